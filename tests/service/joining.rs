@@ -34,13 +34,13 @@ use tower::service_fn;
 /// The address of the new machine.
 const NEW: &str = "new.test:50051";
 
-/// A client at the second door of node `to`, with this certificate or without one.
-fn door(cluster: &Cluster, to: u64, own: Option<&Issued>) -> JoinServiceClient<Channel> {
-    JoinServiceClient::new(through_door(cluster, to, own))
+/// A client at the join endpoint of node `to`, with this certificate or without one.
+fn join_service(cluster: &Cluster, to: u64, own: Option<&Issued>) -> JoinServiceClient<Channel> {
+    JoinServiceClient::new(join_channel(cluster, to, own))
 }
 
-/// Connects to the second door of node `to`, with this certificate or without one.
-fn through_door(cluster: &Cluster, to: u64, own: Option<&Issued>) -> Channel {
+/// Connects to the join endpoint of node `to`, with this certificate or without one.
+fn join_channel(cluster: &Cluster, to: u64, own: Option<&Issued>) -> Channel {
     let own = own.map(|Issued { cert_pem, key_pem }| {
         let certificate = CertificateDer::from_pem_slice(cert_pem.as_bytes()).unwrap();
         let key = PrivateKeyDer::from_pem_slice(key_pem.as_bytes()).unwrap();
@@ -135,7 +135,7 @@ async fn listening(cluster: &Cluster) -> Box<dyn Listener> {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_invitation_admits_one_machine_through_any_node() {
     let cluster = Cluster::of(3).await;
-    let closed = door(&cluster, 1, None).greet(GreetRequest {}).await;
+    let closed = join_service(&cluster, 1, None).greet(GreetRequest {}).await;
     assert!(
         closed.is_err(),
         "without an invitation, strangers cannot connect"
@@ -151,7 +151,9 @@ async fn an_invitation_admits_one_machine_through_any_node() {
     let follower = cluster.followers().await[0];
     for to in [leader, follower] {
         until(async || {
-            let greeted = door(&cluster, to, None).greet(GreetRequest {}).await;
+            let greeted = join_service(&cluster, to, None)
+                .greet(GreetRequest {})
+                .await;
             greeted.is_ok_and(|greeted| {
                 let authorities = greeted.into_inner().authorities.into_iter();
                 let authorities: Vec<_> = authorities
@@ -164,37 +166,37 @@ async fn an_invitation_admits_one_machine_through_any_node() {
     }
 
     let machine = Machine::new();
-    let mut door = door(&cluster, follower, None);
-    let wrong = door.enrol(machine.request(9, Some(NEW))).await;
+    let mut joiner = join_service(&cluster, follower, None);
+    let wrong = joiner.enrol(machine.request(9, Some(NEW))).await;
     refused(
         wrong,
         Code::NotFound,
         "INVITATION_UNKNOWN",
         &["ask for a new one"],
     );
-    let unreachable = door.enrol(machine.request(1, Some(NEW))).await;
+    let unreachable = joiner.enrol(machine.request(1, Some(NEW))).await;
     refused(
         unreachable,
         Code::FailedPrecondition,
         "ADDRESS_UNREACHABLE",
         &[NEW, "--address"],
     );
-    let taken = door.enrol(machine.request(1, Some(&address(2)))).await;
+    let taken = joiner.enrol(machine.request(1, Some(&address(2)))).await;
     refused(taken, Code::AlreadyExists, "ADDRESS_TAKEN", &["n2"]);
     let mut old = machine.request(1, Some(NEW));
     old.node.as_mut().unwrap().newest_format = 1;
-    let old = door.enrol(old).await;
+    let old = joiner.enrol(old).await;
     refused(
         old,
         Code::FailedPrecondition,
         "OLD_VERSION",
         &["newer version"],
     );
-    let client = door.enrol(machine.request(1, None)).await;
+    let client = joiner.enrol(machine.request(1, None)).await;
     assert!(client.is_err(), "the invitation is for a node");
 
     let _open = listening(&cluster).await;
-    let joined = door.enrol(machine.request(1, Some(NEW))).await;
+    let joined = joiner.enrol(machine.request(1, Some(NEW))).await;
     let joined = joined.unwrap().into_inner();
     assert_eq!(joined.name, "new");
     let members = joined.members.iter();
@@ -210,9 +212,9 @@ async fn an_invitation_admits_one_machine_through_any_node() {
     assert_eq!(format!("node:{}", node.node), joined.identity);
 
     // A lost answer wastes no invitation, and a second machine gets nothing.
-    let again = door.enrol(machine.request(1, Some(NEW))).await;
+    let again = joiner.enrol(machine.request(1, Some(NEW))).await;
     assert_eq!(identity(again), joined.identity);
-    let second = door.enrol(Machine::new().request(1, Some(NEW))).await;
+    let second = joiner.enrol(Machine::new().request(1, Some(NEW))).await;
     refused(
         second,
         Code::FailedPrecondition,
@@ -228,7 +230,7 @@ async fn an_invitation_admits_one_machine_through_any_node() {
         without_spare: true,
     };
     cluster.admin(leader).remove_node(request).await.unwrap();
-    let removed = door.enrol(machine.request(1, Some(NEW))).await;
+    let removed = joiner.enrol(machine.request(1, Some(NEW))).await;
     refused(removed, Code::PermissionDenied, "REVOKED", &["revoked"]);
     let nodes = cluster.status(leader).await.nodes;
     assert_eq!(nodes.len(), 3);
@@ -236,7 +238,7 @@ async fn an_invitation_admits_one_machine_through_any_node() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_second_door_leads_to_one_service_and_refuses_invalid_certificates() {
+async fn the_join_endpoint_leads_to_one_service_and_refuses_invalid_certificates() {
     let cluster = Cluster::of(1).await;
     let (own, created) = (&cluster.authority, cluster.created);
     let admin = CallerIdentity::Client(Role::Admin);
@@ -244,12 +246,12 @@ async fn the_second_door_leads_to_one_service_and_refuses_invalid_certificates()
     // Strangers may enter now.
     invite(&cluster, &invitation(1, Purpose::Viewer)).await;
     for certificate in [None, Some(&valid)] {
-        for (method, answer) in call_all(through_door(&cluster, 1, certificate)).await {
+        for (method, answer) in call_all(join_channel(&cluster, 1, certificate)).await {
             let is_missing = answer
                 .as_ref()
                 .is_err_and(|status| status.code() == Code::Unimplemented);
-            let is_of_door = method.starts_with("forwarded ");
-            assert_eq!(is_missing, !is_of_door, "{method}: {answer:?}");
+            let is_of_join_service = method.starts_with("forwarded ");
+            assert_eq!(is_missing, !is_of_join_service, "{method}: {answer:?}");
         }
     }
 
@@ -279,7 +281,7 @@ async fn the_second_door_leads_to_one_service_and_refuses_invalid_certificates()
         ),
         ("revoked", revoked),
     ] {
-        let greeted = door(&cluster, 1, Some(&certificate))
+        let greeted = join_service(&cluster, 1, Some(&certificate))
             .greet(GreetRequest {})
             .await;
         // An answer of the node would have a reason.
@@ -308,8 +310,8 @@ async fn a_voter_gets_the_key_of_the_authority_that_it_lacks() {
 async fn of_two_machines_with_one_invitation_at_once_one_joins() {
     let cluster = Cluster::of(1).await;
     invite(&cluster, &invitation(1, Purpose::Viewer)).await;
-    let mut doors = [(); 2].map(|()| door(&cluster, 1, None));
-    let [first, second] = &mut doors;
+    let mut joiners = [(); 2].map(|()| join_service(&cluster, 1, None));
+    let [first, second] = &mut joiners;
     let (first, second) = tokio::join!(
         first.enrol(Machine::new().request(1, None)),
         second.enrol(Machine::new().request(1, None)),

@@ -1,6 +1,6 @@
 //! Accepts TLS connections from nodes and clients, each with a verified identity.
 //!
-//! Machines that join the cluster have no identity yet. The port has a second door for them ([`JoinDoor`]), which leads
+//! Machines that join the cluster have no identity yet. The port has an endpoint for them ([`JoinEndpoint`]), which leads
 //! to a service of their own.
 //!
 //! Handshakes run concurrently, each with a time limit, so a slow client does not delay others. Above the limit of
@@ -30,13 +30,13 @@ use tokio_util::sync::CancellationToken;
 use tonic::transport::server::Connected;
 use tracing::debug;
 
+mod close_revoked;
 mod connection_counter;
-mod join_door;
-mod last_answers;
+mod join_endpoint;
 mod rejected;
 
-pub use join_door::{JoinConnection, JoinDoor, KnownMember};
-pub use last_answers::RevokedLater;
+pub use close_revoked::RevokedLater;
+pub use join_endpoint::{JoinConnection, JoinEndpoint, KnownMember};
 
 use crate::connect::RevocableStream;
 use crate::network::{Io, Listener};
@@ -74,17 +74,17 @@ pub struct Accepted<C = Connection> {
 }
 
 /// Accepts connections until `stop`. Each handshake uses the certificates that `tls` holds when it begins, so a renewed
-/// certificate applies to the next connection. Those of new members go to `door`; without it, they are refused.
+/// certificate applies to the next connection. Those of new members go to `join_endpoint`; without it, they are refused.
 pub fn incoming(
     listener: Box<dyn Listener>,
     tls: watch::Receiver<Arc<Tls>>,
-    door: Option<JoinDoor>,
+    join_endpoint: Option<JoinEndpoint>,
     stop: CancellationToken,
 ) -> impl Stream<Item = io::Result<Accepted>> + Send + 'static {
     let accepting = AcceptLoop {
         listener,
         tls,
-        door,
+        join_endpoint,
         stop,
         handshakes: FuturesUnordered::new(),
         running: BTreeMap::new(),
@@ -111,7 +111,7 @@ impl<C: Clone + Send + Sync + 'static> Connected for Accepted<C> {
 struct AcceptLoop {
     listener: Box<dyn Listener>,
     tls: watch::Receiver<Arc<Tls>>,
-    door: Option<JoinDoor>,
+    join_endpoint: Option<JoinEndpoint>,
     stop: CancellationToken,
     handshakes: FuturesUnordered<Handshake>,
     /// Unfinished handshakes by number, oldest first.
@@ -144,8 +144,8 @@ impl AcceptLoop {
                     match ended {
                         Ok(Arrival::Member(accepted)) => return Some(accepted),
                         Ok(Arrival::Joining(accepted)) => {
-                            if let Some(door) = &self.door {
-                                door.pass(accepted);
+                            if let Some(join_endpoint) = &self.join_endpoint {
+                                join_endpoint.pass(accepted);
                             }
                         }
                         Err(rejection) => self.log.rejected(&rejection),
@@ -174,7 +174,13 @@ impl AcceptLoop {
             oldest.abort();
         }
         let tls = Arc::clone(&self.tls.borrow());
-        let handshake = handshake(tls, self.door.clone(), io, remote, self.limits.clone());
+        let handshake = handshake(
+            tls,
+            self.join_endpoint.clone(),
+            io,
+            remote,
+            self.limits.clone(),
+        );
         let (handle, registration) = AbortHandle::new_pair();
         let number = self.next;
         self.next += 1;
@@ -190,7 +196,7 @@ impl AcceptLoop {
 
 async fn handshake(
     tls: Arc<Tls>,
-    door: Option<JoinDoor>,
+    join_endpoint: Option<JoinEndpoint>,
     io: Io,
     remote: SocketAddr,
     limits: ConnectionLimits,
@@ -201,8 +207,11 @@ async fn handshake(
         let hello = hello.map_err(failed)?;
         let joins = (hello.client_hello().alpn())
             .is_some_and(|mut protocols| protocols.any(|protocol| protocol == JOIN));
-        if let Some(door) = door.filter(|_| joins) {
-            return door.accept(&tls, hello, remote).await.map(Arrival::Joining);
+        if let Some(join_endpoint) = join_endpoint.filter(|_| joins) {
+            return join_endpoint
+                .accept(&tls, hello, remote)
+                .await
+                .map(Arrival::Joining);
         }
         let stream = hello.into_stream(tls.server()).await.map_err(failed)?;
         member(&tls, stream, remote, &limits).map(Arrival::Member)

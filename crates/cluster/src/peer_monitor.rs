@@ -5,15 +5,15 @@
 //! whose clock is far from the median of all does not stamp changes: every later stamp would have to follow the wrong
 //! time. If it leads, it transfers leadership. So does a leader when another node has much faster links.
 
-mod calm;
 mod clock_skew;
+mod idle_polls;
 mod slow_links;
 mod stale_files;
 mod unreachable;
 
-use calm::CalmPolls;
 use clock_skew::ClockReading;
 pub use clock_skew::Clocks;
+use idle_polls::IdlePolls;
 pub use stale_files::StaleFiles;
 pub use unreachable::UnreachablePeers;
 
@@ -76,14 +76,14 @@ impl PeerMonitor {
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let mut alarms = Vec::new();
         let mut comparisons = Comparisons::default();
-        let mut calm = CalmPolls::default();
+        let mut idle_polls = IdlePolls::default();
         loop {
             tokio::select! {
                 _ = ticks.tick() => {}
                 () = stop.cancelled() => return Ok(()),
             }
             let applied = self.cluster.applied.borrow().index().unwrap_or(0);
-            if calm.leaves_out(applied, self.is_steady() && !comparisons.are_in_progress()) {
+            if idle_polls.leaves_out(applied, self.is_steady() && !comparisons.are_in_progress()) {
                 continue;
             }
             // Read the clock before the requests: a jump during them is detected at the next poll.
@@ -101,7 +101,7 @@ impl PeerMonitor {
                 .collect();
             let all = nodes.iter().chain([&own]);
             self.cluster.stale_files.note(all, self.clock.now());
-            calm.note(&own, &nodes, self.cluster.members().len());
+            idle_polls.note(&own, &nodes, self.cluster.members().len());
             let seen = diverging(&own, &nodes);
             for alarm in seen.iter().filter(|alarm| !alarms.contains(*alarm)) {
                 tracing::error!(%alarm, "nodes hold different states");

@@ -5,6 +5,7 @@
 
 mod appends;
 mod calls;
+mod last_heard;
 mod lineage;
 mod member_memory;
 mod network;
@@ -12,7 +13,6 @@ mod pre_vote;
 mod record_formats;
 mod removal;
 mod round_trips;
-mod silence;
 #[cfg(test)]
 pub(crate) mod test_peers;
 
@@ -27,6 +27,7 @@ use crate::limits;
 use bytes::Bytes;
 use dashmap::DashMap;
 use identity::uri_name::{ClusterId, Peer as PeerIdentity};
+use last_heard::LastHeard;
 use proto::peer::Route;
 use proto::peer::peer_service_client::PeerServiceClient;
 use raft_store::raft::Member;
@@ -35,7 +36,6 @@ use removal::Removal;
 pub use removal::{Exclusion, REMOVED};
 use round_trips::RoundTrips;
 use serde::{Deserialize, Serialize};
-use silence::LastHeard;
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};

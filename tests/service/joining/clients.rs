@@ -1,6 +1,6 @@
 //! Clients join with an invitation and renew their certificates.
 
-use super::{Machine, NEW, door, invitation, invite};
+use super::{Machine, NEW, invitation, invite, join_service};
 use crate::support::{CallerIdentity, Cluster, Hosts, added, reason, refused, until};
 use hosts::{Command, Role, Sha256};
 use identity::issue::{Issued, OwnKey};
@@ -59,7 +59,7 @@ async fn a_client_joins_with_its_role_and_renews_its_certificate() {
     };
     invite(&cluster, &request).await;
     let machine = Machine::new();
-    let mut stranger = door(&cluster, 1, None);
+    let mut stranger = join_service(&cluster, 1, None);
     let joined = stranger.enrol(machine.request(1, None)).await;
     let joined = joined.unwrap().into_inner();
     assert_eq!(joined.identity, "editor:alice");
@@ -80,7 +80,9 @@ async fn a_client_joins_with_its_role_and_renews_its_certificate() {
         &["certificate", "new invitation"],
     );
     let next = OwnKey::generate().unwrap();
-    let renewed = door(&cluster, 1, Some(&own)).renew(renew(&next)).await;
+    let renewed = join_service(&cluster, 1, Some(&own))
+        .renew(renew(&next))
+        .await;
     let renewed = Issued {
         cert_pem: renewed.unwrap().into_inner().certificate,
         key_pem: next.pem(),
@@ -118,7 +120,9 @@ async fn a_client_joins_with_its_role_and_renews_its_certificate() {
         "bob",
         cluster.created,
     );
-    let refusal = door(&cluster, 1, Some(&by_hand)).renew(renew(&next)).await;
+    let refusal = join_service(&cluster, 1, Some(&by_hand))
+        .renew(renew(&next))
+        .await;
     refused(
         refusal,
         Code::PermissionDenied,

@@ -1,6 +1,6 @@
 //! Nodes that have lost their data join again.
 
-use super::{Machine, NEW, door, identity, invitation, invite, listening};
+use super::{Machine, NEW, identity, invitation, invite, join_service, listening};
 use crate::support::{CallerIdentity, Cluster, reason, refused, until};
 use hosts::Role;
 use proto::cluster::InviteRequest;
@@ -28,7 +28,7 @@ async fn a_node_that_has_lost_its_data_joins_again_with_its_certificate() {
     .await;
     let machine = Machine::new();
     let _open = listening(&cluster).await;
-    let mut member = door(&cluster, leader, Some(&own));
+    let mut member = join_service(&cluster, leader, Some(&own));
     let mut joined = None;
     let mut attempts = 0;
     until(async || {
@@ -54,7 +54,7 @@ async fn a_node_that_has_lost_its_data_joins_again_with_its_certificate() {
         "{ids:?}"
     );
     // The old certificate is revoked, and the request can be repeated without it.
-    let again = door(&cluster, leader, None)
+    let again = join_service(&cluster, leader, None)
         .enrol(machine.request(5, Some(NEW)))
         .await;
     assert_eq!(identity(again), joined.identity);
@@ -66,7 +66,9 @@ async fn a_node_that_has_lost_its_data_joins_again_with_its_certificate() {
         cluster.created,
     );
     let request = Machine::new().request(6, Some(NEW));
-    let refusal = door(&cluster, leader, Some(&client)).enrol(request).await;
+    let refusal = join_service(&cluster, leader, Some(&client))
+        .enrol(request)
+        .await;
     refused(
         refusal,
         Code::NotFound,
@@ -90,14 +92,14 @@ async fn a_node_that_has_lost_its_data_gets_a_new_invitation_after_the_end_of_th
     let issue = |identity, name| cluster.issue(&cluster.authority, identity, name, cluster.created);
     let client = issue(CallerIdentity::Client(Role::Admin), "ada");
     let own = issue(CallerIdentity::Node(lost), "");
-    let mut other = door(&cluster, leader, Some(&client));
+    let mut other = join_service(&cluster, leader, Some(&client));
     until(async || {
         let refusal = other.enrol(Machine::new().request(5, None)).await;
         reason(&refusal.unwrap_err()) == "INVITATION_ENDED"
     })
     .await;
     let _open = listening(&cluster).await;
-    let joined = door(&cluster, leader, Some(&own))
+    let joined = join_service(&cluster, leader, Some(&own))
         .enrol(Machine::new().request(5, Some(NEW)))
         .await;
     assert_ne!(identity(joined), format!("node:{lost}"));

@@ -1,6 +1,6 @@
 //! Removed nodes lose their certificates, and those of their administrators, and end.
 
-use super::{Machine, NEW, door, invitation, invite, listening};
+use super::{Machine, NEW, invitation, invite, join_service, listening};
 use crate::support::{CallerIdentity, Cluster, refused, until};
 use hosts::Role;
 use node::api::grpc_status::chain;
@@ -185,7 +185,7 @@ async fn a_removed_node_does_not_join_again_with_its_certificate() {
         cluster.created,
     );
     let _open = listening(&cluster).await;
-    let refusal = door(&cluster, leader, Some(&own))
+    let refusal = join_service(&cluster, leader, Some(&own))
         .enrol(Machine::new().request(5, Some(NEW)))
         .await;
     let words = ["no member", "new invitation"];

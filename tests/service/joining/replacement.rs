@@ -1,6 +1,6 @@
 //! New nodes take the place of others, also in a full cluster.
 
-use super::{Machine, NEW, authority_keys, door, identity, invitation, invite, listening};
+use super::{Machine, NEW, authority_keys, identity, invitation, invite, join_service, listening};
 use crate::support::{Cluster, reason, refused, until};
 use node::Seams;
 use node::limits::MEMBERS_MAX;
@@ -61,7 +61,7 @@ async fn the_next_leader_completes_a_replacement() {
     cluster.lose(dead).await;
     let _open = listening(&cluster).await;
     let machine = Machine::new();
-    let mut follower = door(&cluster, via, None);
+    let mut follower = join_service(&cluster, via, None);
     let members = cluster.membership(leader);
     // The new node is a member then, and the old one perhaps still is.
     let has_begun = async || (6..1000).any(|id| members.member(id).is_some());
@@ -113,8 +113,8 @@ async fn a_full_cluster_invites_no_node_and_earlier_invitations_stay_usable() {
     invite(&cluster, &invitation(3, Purpose::Viewer)).await;
 
     let _open = listening(&cluster).await;
-    let mut door = door(&cluster, leader, None);
-    let refusal = door.enrol(Machine::new().request(1, Some(NEW))).await;
+    let mut joiner = join_service(&cluster, leader, None);
+    let refusal = joiner.enrol(Machine::new().request(1, Some(NEW))).await;
     refused(refusal, Code::FailedPrecondition, "TOO_MANY_NODES", &words);
     let request = RemoveNodeRequest {
         id: 41,
@@ -122,7 +122,7 @@ async fn a_full_cluster_invites_no_node_and_earlier_invitations_stay_usable() {
     };
     cluster.admin(leader).remove_node(request).await.unwrap();
     // The invitation would refuse a second machine if the first one had used it.
-    let joined = door.enrol(Machine::new().request(1, Some(NEW))).await;
+    let joined = joiner.enrol(Machine::new().request(1, Some(NEW))).await;
     assert_ne!(identity(joined), "");
     assert_eq!(cluster.status(leader).await.nodes.len(), MEMBERS_MAX);
     cluster.end().await;
@@ -145,7 +145,7 @@ async fn a_new_node_takes_the_place_of_another_one_in_a_full_cluster() {
     invite(&cluster, &request).await;
     let _open = listening(&cluster).await;
     let leader = cluster.leader().await;
-    let joined = door(&cluster, leader, None)
+    let joined = join_service(&cluster, leader, None)
         .enrol(Machine::new().request(2, Some(NEW)))
         .await;
     let joined = identity(joined);

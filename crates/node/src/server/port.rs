@@ -13,7 +13,7 @@ use crate::api::peer::PeerApi;
 use crate::api::sessions::SessionApi;
 use crate::join::has_invitation;
 use crate::limits;
-use cluster::accept::{self, JoinDoor};
+use cluster::accept::{self, JoinEndpoint};
 use cluster::connect::Timing;
 use cluster::network::Listener;
 use cluster::tasks::PartResult;
@@ -76,9 +76,9 @@ impl Apis {
             auth::peer(&call)?;
             Ok(call)
         });
-        // New members reach only this service, and through the other door.
+        // New members reach only this service, and only at the join endpoint.
         let (invitations, clock) = (self.join.0.reads.follow(), Arc::clone(&self.join.0.clock));
-        let (door, joining) = JoinDoor::new(move || {
+        let (join_endpoint, joining) = JoinEndpoint::new(move || {
             let applied = Arc::clone(&invitations.borrow());
             has_invitation(&applied.projection, clock.now())
         });
@@ -124,7 +124,7 @@ impl Apis {
             .add_service(peer)
             .add_service(forwarded_join)
             .serve_with_incoming_shutdown(
-                accept::incoming(listener, tls, Some(door), stop.clone()),
+                accept::incoming(listener, tls, Some(join_endpoint), stop.clone()),
                 stop.cancelled_owned(),
             );
         tokio::try_join!(members, joining)?;

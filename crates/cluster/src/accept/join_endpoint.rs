@@ -1,4 +1,4 @@
-//! The second door of the port, for machines that join the cluster and for members whose certificate has expired.
+//! The join endpoint of the port, for machines that join the cluster and for members whose certificate has expired.
 //!
 //! Their connections have the ALPN name `rh-join`. A service of its own answers them, so a stranger never reaches any
 //! other one. Clients without a certificate are admitted only while the cluster has an invitation, and only a few at a
@@ -28,9 +28,9 @@ use identity::tls::Tls;
 use identity::uri_name::{Caller, InvalidIdentity};
 use identity::x509::Certificate;
 
-/// The entrance for new members. Clones share it.
+/// The endpoint for new members. Clones share it.
 #[derive(Clone)]
-pub struct JoinDoor {
+pub struct JoinEndpoint {
     admits_strangers: Arc<dyn Fn() -> bool + Send + Sync>,
     /// By [`network`].
     open: ConnectionCounter<IpAddr>,
@@ -60,8 +60,8 @@ pub struct KnownMember {
     pub not_after: Timestamp,
 }
 
-impl JoinDoor {
-    /// Creates the door and the stream of its connections. `admits_strangers` tells whether clients without a
+impl JoinEndpoint {
+    /// Creates the endpoint and the stream of its connections. `admits_strangers` tells whether clients without a
     /// certificate may connect now.
     pub fn new(
         admits_strangers: impl Fn() -> bool + Send + Sync + 'static,
@@ -70,13 +70,13 @@ impl JoinDoor {
         impl Stream<Item = io::Result<Accepted<JoinConnection>>> + Send + 'static,
     ) {
         let (arrivals, accepted) = mpsc::channel(CONNECTIONS_MAX);
-        let door = Self {
+        let join_endpoint = Self {
             admits_strangers: Arc::new(admits_strangers),
             open: ConnectionCounter::default(),
             all: ConnectionCounter::default(),
             arrivals,
         };
-        (door, ReceiverStream::new(accepted).map(Ok))
+        (join_endpoint, ReceiverStream::new(accepted).map(Ok))
     }
 
     /// Completes the handshake of a new member.
@@ -132,9 +132,9 @@ impl KnownMember {
     }
 }
 
-impl fmt::Debug for JoinDoor {
+impl fmt::Debug for JoinEndpoint {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        out.debug_struct("JoinDoor").finish_non_exhaustive()
+        out.debug_struct("JoinEndpoint").finish_non_exhaustive()
     }
 }
 

@@ -7,7 +7,7 @@ use proto::cluster::NodeStatus;
 
 /// The result of the last poll, as far as it allows to leave out the next ones.
 #[derive(Debug, Default)]
-pub(super) struct CalmPolls {
+pub(super) struct IdlePolls {
     /// The log index that every node had applied and published at the last poll; `None` if there was a difference or a
     /// problem.
     settled_at: Option<u64>,
@@ -17,13 +17,13 @@ pub(super) struct CalmPolls {
 /// How many polls in a row are left out, so that the nodes are compared every 8 seconds at least.
 const LEFT_OUT_MAX: usize = 3;
 
-impl CalmPolls {
+impl IdlePolls {
     /// Whether the next poll can be left out. `applied` is this node's log index; `steady` is false if it has noticed
     /// anything else.
     pub(super) fn leaves_out(&mut self, applied: u64, steady: bool) -> bool {
-        let is_calm = steady && self.settled_at == Some(applied) && self.left_out < LEFT_OUT_MAX;
-        self.left_out = if is_calm { self.left_out + 1 } else { 0 };
-        is_calm
+        let is_idle = steady && self.settled_at == Some(applied) && self.left_out < LEFT_OUT_MAX;
+        self.left_out = if is_idle { self.left_out + 1 } else { 0 };
+        is_idle
     }
 
     /// Records a poll of `members` nodes, this one included, that the nodes in `others` answered.
@@ -59,7 +59,7 @@ mod tests {
 
     /// The polls that are left out after one with these results.
     fn left_out(others: &[NodeStatus], applied: u64, steady: bool) -> usize {
-        let mut polls = CalmPolls::default();
+        let mut polls = IdlePolls::default();
         polls.note(&node(5, 5), others, 3);
         (0..100)
             .take_while(|_| polls.leaves_out(applied, steady))
@@ -84,7 +84,7 @@ mod tests {
 
     #[test]
     fn after_some_polls_the_nodes_are_compared_again() {
-        let mut polls = CalmPolls::default();
+        let mut polls = IdlePolls::default();
         polls.note(&node(5, 5), &[], 1);
         let left_out = (0..8).filter(|_| polls.leaves_out(5, true)).count();
         assert_eq!(left_out, 6, "two of eight are made");
