@@ -45,7 +45,7 @@ impl TwoNodes {
         names.collect()
     }
 
-    /// The node that holds the third vote. The name of the file is `router-hosts-SEAL.PAIR.NUMBER.node-ID.SINCE` then.
+    /// The node that holds the third vote. The name of the file is `router-hosts-FILE_ID.PAIR.NUMBER.node-ID.SINCE` then.
     fn holder(&self) -> Option<String> {
         let files = self.files();
         let (_, rest) = files.first()?.split_once(".node-")?;
@@ -238,11 +238,11 @@ fn a_node_that_stops_gives_the_file_back() {
 fn a_destroyed_node_is_replaced_with_one_command() {
     let two = TwoNodes::new(Cluster::of(2));
     let cluster = &two.cluster;
-    let seal = |files: Vec<String>| match &files[..] {
+    let file_id = |files: Vec<String>| match &files[..] {
         [file] => file.split('.').next().unwrap().to_owned(),
         _ => panic!("{files:?}"),
     };
-    let first = seal(two.files());
+    let first = file_id(two.files());
     cluster.kill(["n2"]);
     add_soon(&cluster.via("n1"), "one.lan");
     let home = directory();
@@ -255,7 +255,7 @@ fn a_destroyed_node_is_replaced_with_one_command() {
     );
     // The new pair has a new file: n2 may be cut off, and must never use it.
     two.until_free();
-    assert_ne!(seal(two.files()), first);
+    assert_ne!(file_id(two.files()), first);
     let nodes = cluster.via("n1").status().unwrap().nodes;
     let names: Vec<_> = nodes.iter().map(|node| node.name.as_str()).collect();
     assert_eq!(names, ["n1", "shed"]);

@@ -17,7 +17,7 @@ use std::io;
 use std::path::Path;
 use std::sync::{Arc, Condvar, Mutex};
 use std::time::Duration;
-use third_vote::{MemoryFolder, Pair, Place, State, VoteFile};
+use third_vote::{FolderAccess, MemoryFolder, Pair, State, VoteFile};
 use tokio::time::Instant;
 use tonic::{Code, Request, Response, Status};
 
@@ -64,7 +64,7 @@ fn holder(file: VoteFile) -> Option<u64> {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn either_of_two_nodes_continues_alone() {
     let mut cluster = Cluster::with_third_vote().await;
-    let seal = cluster.vote_file().unwrap().seal;
+    let file_id = cluster.vote_file().unwrap().file_id;
     for name in ["one.lan", "two.lan"] {
         let leader = cluster.leader().await;
         let other = cluster.others(leader)[0];
@@ -78,7 +78,7 @@ async fn either_of_two_nodes_continues_alone() {
         cluster.until_ready(leader).await;
         cluster.until_third_vote_is_free().await;
     }
-    assert_eq!(cluster.vote_file().unwrap().seal, seal);
+    assert_eq!(cluster.vote_file().unwrap().file_id, file_id);
     for id in [1, 2] {
         assert_eq!(listed(&mut cluster.editor(id)).await.len(), 2);
     }
@@ -153,7 +153,7 @@ impl HangingFolder {
     }
 }
 
-impl Place for HangingFolder {
+impl FolderAccess for HangingFolder {
     fn list(&self, folder: &Path) -> io::Result<Vec<String>> {
         self.answering().list(folder)
     }
@@ -266,7 +266,7 @@ async fn a_removed_node_that_was_cut_off_never_gets_the_file() {
     until(async || {
         let file = cluster.vote_file();
         file.is_some_and(|file| {
-            let voter = file.seal.voter_id();
+            let voter = file.file_id.voter_id();
             file.pair == Pair::new(left, 41) && cluster.membership(41).member(voter).is_some()
         })
     })
@@ -343,7 +343,7 @@ async fn the_file_is_no_dead_node() {
     })
     .await;
 
-    let voter = cluster.vote_file().unwrap().seal.voter_id();
+    let voter = cluster.vote_file().unwrap().file_id.voter_id();
     let transfer = TransferLeaderRequest { to: voter, from: 0 };
     let answer = cluster.admin(1).transfer_leader(transfer).await;
     refused(answer, Code::NotFound, "NODE_NOT_FOUND", &[]);
@@ -419,8 +419,8 @@ async fn a_third_vote_is_added_and_tested_on_request() {
     let file = cluster.vote_file().unwrap();
     change(&cluster, 1, Action::Check, &[]).await.unwrap();
     change(&cluster, 1, Action::Add, &[]).await.unwrap();
-    let seal = |file: VoteFile| file.seal;
-    assert_eq!(cluster.vote_file().map(seal), Some(file.seal));
+    let file_id = |file: VoteFile| file.file_id;
+    assert_eq!(cluster.vote_file().map(file_id), Some(file.file_id));
 
     // A lost file never comes back, so the nodes get another one.
     cluster.folder.restore(Vec::new());
@@ -428,7 +428,7 @@ async fn a_third_vote_is_added_and_tested_on_request() {
     refused(lost, Code::FailedPrecondition, "VOTE_FOLDER", &[]);
     change(&cluster, 1, Action::Add, &[]).await.unwrap();
     cluster.until_third_vote_is_free().await;
-    assert_ne!(cluster.vote_file().unwrap().seal, file.seal);
+    assert_ne!(cluster.vote_file().unwrap().file_id, file.file_id);
     cluster.end().await;
 }
 

@@ -71,7 +71,7 @@ impl StatusCollector {
     #[must_use]
     pub fn spare_voters(&self) -> usize {
         let voters = self.voters();
-        let has_third_vote = self.third_vote.obstacle().is_none();
+        let has_third_vote = self.third_vote.unavailable_reason().is_none();
         let view = self.view.borrow();
         let takes_part = |id: &u64| match view.others.get(id) {
             Some(node) => node.is_up && !node.status.as_ref().is_some_and(is_suspended),

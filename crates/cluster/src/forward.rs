@@ -429,8 +429,8 @@ impl Router {
         let others = voters.iter().copied().filter(|voter| *voter != self.id);
         let unreachable = others.filter_map(|voter| match is_third_vote(voter) {
             true => {
-                let obstacle = self.third_vote.obstacle()?;
-                Some(format!("the {} ({obstacle})", name(voter)))
+                let reason = self.third_vote.unavailable_reason()?;
+                Some(format!("the {} ({reason})", name(voter)))
             }
             false => (!self.peers.answers(voter)).then(|| name(voter)),
         });

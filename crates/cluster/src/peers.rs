@@ -298,20 +298,20 @@ impl Peer {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use third_vote::Seal;
+    use third_vote::VoteFileId;
 
     #[tokio::test]
     async fn the_third_vote_is_no_peer_and_cannot_lead() {
-        let seal = Seal::new(7);
+        let file_id = VoteFileId::new(7);
         let file = Member {
             name: "third vote".into(),
-            address: seal.address(),
+            address: file_id.address(),
         };
-        let peers = test_peers::peers(1, &[2, seal.voter_id()]);
-        peers.add_member(seal.voter_id(), &file);
+        let peers = test_peers::peers(1, &[2, file_id.voter_id()]);
+        peers.add_member(file_id.voter_id(), &file);
         let node = peers.get(2).unwrap().member();
-        peers.set_members(&BTreeMap::from([(2, node), (seal.voter_id(), file)]));
+        peers.set_members(&BTreeMap::from([(2, node), (file_id.voter_id(), file)]));
         assert!(peers.members().into_keys().eq([2]));
-        assert!(!peers.may_lead(seal.voter_id()));
+        assert!(!peers.may_lead(file_id.voter_id()));
     }
 }

@@ -102,7 +102,7 @@ impl DiskWatch {
         let voters: Vec<u64> = newest.voter_ids().collect();
         let answers = |id: &&u64| match is_third_vote(**id) {
             // The successor must be able to take it.
-            true => !self.third_vote.is_held() && self.third_vote.obstacle().is_none(),
+            true => !self.third_vote.is_held() && self.third_vote.unavailable_reason().is_none(),
             false => **id != self.own && self.peers.may_lead(**id),
         };
         voters.iter().filter(answers).count() > voters.len() / 2

@@ -28,7 +28,7 @@ use raft_store::log::Log;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
-use third_vote::{FolderError, Hold, Place, Seal, State, VoteFile};
+use third_vote::{FolderAccess, FolderError, Hold, State, VoteFile, VoteFileId};
 use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, sleep, timeout};
 
@@ -38,12 +38,12 @@ pub struct ThirdVote {
     own: u64,
     log: Log,
     peers: Arc<Peers>,
-    place: Arc<dyn Place>,
+    access: Arc<dyn FolderAccess>,
     clock: Arc<dyn Clock>,
     work: Work,
     ask_after: Duration,
     started: Instant,
-    /// Locked for some instructions, never during a wait, an access to the folder or a look at Raft's metrics.
+    /// Locked for some instructions, never during a wait, an access to the folder or a read of Raft's metrics.
     inner: Mutex<Inner>,
     /// Locked only by the job that uses the folder, and before `inner`.
     open: Mutex<Option<OpenFile>>,
@@ -63,7 +63,7 @@ pub struct ThirdVoteParts {
     /// The other nodes.
     pub peers: Arc<Peers>,
     /// Access to the folder.
-    pub place: Arc<dyn Place>,
+    pub access: Arc<dyn FolderAccess>,
     /// This node's clock, for reports.
     pub clock: Arc<dyn Clock>,
     /// Runs the accesses to the folder.
@@ -99,7 +99,7 @@ struct Inner {
 /// A file that is a voter.
 #[derive(Debug)]
 struct FileState {
-    seal: Seal,
+    file_id: VoteFileId,
     /// Whether the newest membership has it. Another leader may undo its removal, so the rest stays until there is another
     /// file.
     is_voter: bool,
@@ -113,7 +113,7 @@ struct FileState {
     seen: Option<(VoteFile, Timestamp)>,
     problem: Option<String>,
     /// When to read the name again, unless this node holds the file. A node that ends gives the file back then instead.
-    look_at: Instant,
+    poll_at: Instant,
     attempts: Attempts,
 }
 
@@ -135,7 +135,7 @@ impl ThirdVote {
             own,
             log,
             peers,
-            place,
+            access,
             clock,
             work,
             ask_after,
@@ -145,7 +145,7 @@ impl ThirdVote {
             own,
             log,
             peers,
-            place,
+            access,
             clock,
             work,
             ask_after,
@@ -171,7 +171,7 @@ impl ThirdVote {
         self.change(|inner| {
             inner.folder = folder;
             if let Some(file) = &mut inner.file {
-                (file.problem, file.look_at) = (None, Instant::now());
+                (file.problem, file.poll_at) = (None, Instant::now());
             }
         });
         self.wake.notify_one();
@@ -183,9 +183,9 @@ impl ThirdVote {
         *self.is_held.borrow()
     }
 
-    /// Why this node could not go on alone now; `None` if it could, or if there is no third vote.
+    /// Why this node could not continue alone now; `None` if it could, or if there is no third vote.
     #[must_use]
-    pub fn obstacle(&self) -> Option<String> {
+    pub fn unavailable_reason(&self) -> Option<String> {
         let inner = self.inner();
         let file = inner.voter().filter(|file| file.name.is_none())?;
         inner.problem().or_else(|| match file.seen?.0.state {
@@ -218,7 +218,7 @@ impl ThirdVote {
             inner.is_leaving = true;
             if let Some(file) = &mut inner.file {
                 // An earlier attempt to give it back may have failed.
-                file.look_at = Instant::now();
+                file.poll_at = Instant::now();
             }
         });
         self.wake.notify_one();
@@ -273,11 +273,11 @@ impl ThirdVote {
     }
 
     /// Follows the newest membership: `voter` is its file, with the node that votes beside this one.
-    fn set_voter(&self, voter: Option<(Seal, Option<u64>)>) {
+    fn set_voter(&self, voter: Option<(VoteFileId, Option<u64>)>) {
         self.change(|inner| match voter {
-            Some((seal, other)) => {
-                let known = inner.file.take().filter(|file| file.seal == seal);
-                let file = known.unwrap_or_else(|| FileState::new(seal));
+            Some((file_id, other)) => {
+                let known = inner.file.take().filter(|file| file.file_id == file_id);
+                let file = known.unwrap_or_else(|| FileState::new(file_id));
                 inner.file = Some(FileState {
                     is_voter: true,
                     other,
@@ -314,10 +314,10 @@ impl Inner {
         self.file.as_ref().filter(|file| file.is_voter)
     }
 
-    /// The file with this seal, if it is a voter.
-    fn voter_with(&mut self, seal: Seal) -> Option<&mut FileState> {
+    /// The file with this id, if it is a voter.
+    fn voter_with(&mut self, file_id: VoteFileId) -> Option<&mut FileState> {
         let file = self.file.as_mut();
-        file.filter(|file| file.is_voter && file.seal == seal)
+        file.filter(|file| file.is_voter && file.file_id == file_id)
     }
 
     /// Why this node cannot use the file.
@@ -335,9 +335,9 @@ impl Inner {
 }
 
 impl FileState {
-    fn new(seal: Seal) -> Self {
+    fn new(file_id: VoteFileId) -> Self {
         Self {
-            seal,
+            file_id,
             is_voter: false,
             other: None,
             hold: Hold::default(),
@@ -345,16 +345,16 @@ impl FileState {
             returning: None,
             seen: None,
             problem: None,
-            look_at: Instant::now(),
+            poll_at: Instant::now(),
             attempts: Attempts::default(),
         }
     }
 
-    /// From now on, nothing is answered for the file. The next look finds out whose name it has.
+    /// From now on, nothing is answered for the file. The next poll finds out whose name it has.
     fn lose(&mut self) {
         self.hold.lose();
         (self.name, self.returning) = (None, None);
-        self.look_at = Instant::now();
+        self.poll_at = Instant::now();
     }
 
     fn see(&mut self, name: VoteFile, at: Timestamp) {

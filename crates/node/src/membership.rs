@@ -16,7 +16,7 @@ mod transfer;
 
 pub use self::third_vote::FolderTest;
 pub(crate) use self::third_vote::{folder_problem, race_problem};
-use ::third_vote::{Seal, is_third_vote};
+use ::third_vote::{VoteFileId, is_third_vote};
 use addresses::Announced;
 pub use error::MembershipError;
 pub use guards::{Voter, Voters};
@@ -262,11 +262,11 @@ impl Membership {
     ) -> Result<Option<usize>, MembershipError> {
         let basis = self.basis(deadline).await?;
         let (voting_nodes, third_vote) = (basis.voting_nodes(), basis.third_vote());
-        if let Some(seal) = third_vote
+        if let Some(file_id) = third_vote
             && voting_nodes.len() == 1
         {
             // The other node has just left.
-            self.take_out_third_vote(&basis, seal, deadline).await?;
+            self.take_out_third_vote(&basis, file_id, deadline).await?;
             return Ok(None);
         }
         let mut nodes = basis.nodes();
@@ -283,7 +283,7 @@ impl Membership {
             return Err(MembershipError::NotLeader);
         }
         let third_vote = third_vote.filter(|_| voting_nodes.contains(&id));
-        if let Some(seal) = third_vote
+        if let Some(file_id) = third_vote
             && !self.third_vote.is_held()
         {
             if !voters.answers(id) {
@@ -291,7 +291,7 @@ impl Membership {
                 return Err(MembershipError::Overtaken);
             }
             // First, because the removed node must never find the file free.
-            self.take_out_third_vote(&basis, seal, deadline).await?;
+            self.take_out_third_vote(&basis, file_id, deadline).await?;
             return Ok(None);
         }
         let mut voting = basis.voting();
@@ -429,7 +429,7 @@ impl Membership {
         let nodes = join_all(asked).await.into_iter();
         // Later than the nodes: if one does not answer, this node takes the file meanwhile.
         let third_vote = basis.third_vote();
-        let third_vote = third_vote.map(|seal| (seal.voter_id(), self.third_voter()));
+        let third_vote = third_vote.map(|file_id| (file_id.voter_id(), self.third_voter()));
         nodes.chain(third_vote).collect()
     }
 
@@ -503,11 +503,11 @@ impl Basis {
         voting.filter(|id| !is_third_vote(*id)).collect()
     }
 
-    /// The seal of the third vote, if two nodes have one.
-    fn third_vote(&self) -> Option<Seal> {
+    /// The id of the third vote, if two nodes have one.
+    fn third_vote(&self) -> Option<VoteFileId> {
         let mut nodes = self.stored.nodes();
         let (_, file) = nodes.find(|(id, _)| is_third_vote(**id))?;
-        Seal::from_address(&file.address)
+        VoteFileId::from_address(&file.address)
     }
 
     /// The index of the log entry with the membership.

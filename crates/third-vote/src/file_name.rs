@@ -1,16 +1,16 @@
-//! The name of the file, which is its whole state: seal, pair of nodes, number, and who holds it since when.
+//! The name of the file, which is its whole state: id, pair of nodes, number, and who holds it since when.
 
 use std::fmt;
 use std::str::FromStr;
 
 use thiserror::Error;
 
-/// The random part of the name: a third vote has one seal for life.
+/// The random part of the name: a third vote has one id for life.
 #[derive(Copy, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-pub struct Seal(u128);
+pub struct VoteFileId(u128);
 
-impl Seal {
-    /// A seal of 128 random bits.
+impl VoteFileId {
+    /// An id of 128 random bits.
     #[must_use]
     pub const fn new(random: u128) -> Self {
         Self(random)
@@ -30,7 +30,7 @@ impl Seal {
         format!("{SCHEME}{self}")
     }
 
-    /// The seal in an address of exactly that form.
+    /// The id in an address of exactly that form.
     #[must_use]
     pub fn from_address(address: &str) -> Option<Self> {
         address.strip_prefix(SCHEME)?.parse().ok()
@@ -38,32 +38,32 @@ impl Seal {
 }
 
 /// 32 lower-case hexadecimal digits.
-impl fmt::Display for Seal {
+impl fmt::Display for VoteFileId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{:032x}", self.0)
     }
 }
 
 /// Accepts only the form that `Display` writes.
-impl FromStr for Seal {
-    type Err = InvalidSeal;
+impl FromStr for VoteFileId {
+    type Err = InvalidVoteFileId;
 
-    fn from_str(text: &str) -> Result<Self, InvalidSeal> {
-        let seal = u128::from_str_radix(text, 16)
+    fn from_str(text: &str) -> Result<Self, InvalidVoteFileId> {
+        let file_id = u128::from_str_radix(text, 16)
             .map(Self)
-            .map_err(|_| InvalidSeal)?;
-        if seal.to_string() == text {
-            Ok(seal)
+            .map_err(|_| InvalidVoteFileId)?;
+        if file_id.to_string() == text {
+            Ok(file_id)
         } else {
-            Err(InvalidSeal)
+            Err(InvalidVoteFileId)
         }
     }
 }
 
-/// A text that is not a [`Seal`].
+/// A text that is not a [`VoteFileId`].
 #[derive(Copy, Clone, PartialEq, Eq, Debug, Error)]
-#[error("a seal has 32 lower-case hexadecimal digits")]
-pub struct InvalidSeal;
+#[error("the id of a vote file has 32 lower-case hexadecimal digits")]
+pub struct InvalidVoteFileId;
 
 /// Whether a voter with this id is a file. Nodes have lower ids.
 #[must_use]
@@ -111,7 +111,7 @@ impl Pair {
 #[derive(Copy, Clone, PartialEq, Eq, Debug)]
 pub struct VoteFile {
     /// Which third vote it is.
-    pub seal: Seal,
+    pub file_id: VoteFileId,
     /// The nodes that may take it.
     pub pair: Pair,
     /// Rises with each rename, so that no name comes twice.
@@ -135,12 +135,12 @@ pub enum State {
 }
 
 impl VoteFile {
-    /// Reads a name of exactly the form that `Display` writes. Anything else with this seal is a copy that another
+    /// Reads a name of exactly the form that `Display` writes. Anything else with this id is a copy that another
     /// program has made.
     #[must_use]
     pub fn parse(name: &str) -> Option<Self> {
         let mut parts = name.strip_prefix(PREFIX)?.split('.');
-        let seal = parts.next()?.parse().ok()?;
+        let file_id = parts.next()?.parse().ok()?;
         let (low, high) = parts.next()?.split_once('-')?;
         let pair = Pair::new(low.parse().ok()?, high.parse().ok()?);
         let number = parts.next()?.parse().ok()?;
@@ -152,7 +152,7 @@ impl VoteFile {
             },
         };
         let file = Self {
-            seal,
+            file_id,
             pair,
             number,
             state,
@@ -162,9 +162,9 @@ impl VoteFile {
         (file.to_string() == name && number < u64::MAX).then_some(file)
     }
 
-    /// What the names of all files with this seal begin with.
-    pub(crate) fn prefix(seal: Seal) -> String {
-        format!("{PREFIX}{seal}.")
+    /// What the names of all files with this id begin with.
+    pub(crate) fn prefix(file_id: VoteFileId) -> String {
+        format!("{PREFIX}{file_id}.")
     }
 }
 
@@ -172,12 +172,12 @@ impl VoteFile {
 impl fmt::Display for VoteFile {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self {
-            seal,
+            file_id,
             pair: Pair { low, high },
             number,
             state,
         } = self;
-        write!(f, "{PREFIX}{seal}.{low}-{high}.{number}.")?;
+        write!(f, "{PREFIX}{file_id}.{low}-{high}.{number}.")?;
         match state {
             State::Free => f.write_str("free"),
             State::Held { by, since } => write!(f, "node-{by}.{since}"),
@@ -193,13 +193,13 @@ const PREFIX: &str = "router-hosts-";
 mod tests {
     use super::*;
 
-    const SEAL: &str = "0123456789abcdef0123456789abcdef";
+    const FILE_ID: &str = "0123456789abcdef0123456789abcdef";
 
     #[test]
     fn a_name_and_its_file_are_equal() {
-        let seal = Seal::new(0x0123_4567_89ab_cdef_0123_4567_89ab_cdef);
+        let file_id = VoteFileId::new(0x0123_4567_89ab_cdef_0123_4567_89ab_cdef);
         let free = VoteFile {
-            seal,
+            file_id,
             pair: Pair::new(7, 3),
             number: 0,
             state: State::Free,
@@ -213,7 +213,7 @@ mod tests {
             ..free
         };
         for (file, end) in [(free, "3-7.0.free"), (held, "3-7.12.node-7.1797861720")] {
-            assert_eq!(file.to_string(), format!("router-hosts-{SEAL}.{end}"));
+            assert_eq!(file.to_string(), format!("router-hosts-{FILE_ID}.{end}"));
             assert_eq!(VoteFile::parse(&file.to_string()), Some(file));
         }
     }
@@ -243,7 +243,7 @@ mod tests {
             "3-7.1.node-7.1.1",
         ] {
             assert_eq!(
-                VoteFile::parse(&format!("router-hosts-{SEAL}.{end}")),
+                VoteFile::parse(&format!("router-hosts-{FILE_ID}.{end}")),
                 None,
                 "{end}"
             );
@@ -256,12 +256,12 @@ mod tests {
             "router-hosts-test-",
         ] {
             assert_eq!(
-                VoteFile::parse(&format!("{start}{SEAL}x.3-7.1.free")),
+                VoteFile::parse(&format!("{start}{FILE_ID}x.3-7.1.free")),
                 None,
                 "{start}"
             );
         }
-        let upper = SEAL.to_uppercase();
+        let upper = FILE_ID.to_uppercase();
         assert_eq!(
             VoteFile::parse(&format!("router-hosts-{upper}.3-7.1.free")),
             None
@@ -270,9 +270,9 @@ mod tests {
 
     #[test]
     fn an_address_has_exactly_one_form() {
-        let seal = Seal::new(0xab);
-        assert_eq!(seal.address(), "file:000000000000000000000000000000ab");
-        assert_eq!(Seal::from_address(&seal.address()), Some(seal));
+        let file_id = VoteFileId::new(0xab);
+        assert_eq!(file_id.address(), "file:000000000000000000000000000000ab");
+        assert_eq!(VoteFileId::from_address(&file_id.address()), Some(file_id));
         for address in [
             "",
             "file:",
@@ -280,18 +280,21 @@ mod tests {
             "attic:7443",
             "file:000000000000000000000000000000AB",
         ] {
-            assert_eq!(Seal::from_address(address), None, "{address}");
+            assert_eq!(VoteFileId::from_address(address), None, "{address}");
         }
     }
 
     #[test]
     fn ids_of_files_are_apart_from_those_of_nodes_and_exact_in_json() {
         for random in [0, 1, u128::MAX, 1 << 52, u128::MAX << 52] {
-            let id = Seal::new(random).voter_id();
+            let id = VoteFileId::new(random).voter_id();
             assert!(is_third_vote(id), "{id}");
             assert!(id < 1 << 53, "{id}");
         }
-        assert_eq!(Seal::new((u128::MAX << 52) | 5).voter_id(), (1 << 52) + 5);
+        assert_eq!(
+            VoteFileId::new((u128::MAX << 52) | 5).voter_id(),
+            (1 << 52) + 5
+        );
         for id in [0, 1, (1 << 52) - 1, 1 << 53, u64::MAX] {
             assert!(!is_third_vote(id), "{id}");
         }

@@ -1,4 +1,4 @@
-//! The file with one seal, as one node uses it: look, take, confirm, give back.
+//! The file with one id, as one node uses it: poll, take, confirm, give back.
 
 use std::io;
 use std::path::PathBuf;
@@ -6,27 +6,32 @@ use std::sync::Arc;
 
 use thiserror::Error;
 
-use crate::{Pair, Place, Seal, State, VoteFile};
+use crate::{FolderAccess, Pair, State, VoteFile, VoteFileId};
 
-/// The file with one seal, as one node uses it. Its functions block, perhaps for ever.
+/// The file with one id, as one node uses it. Its functions block, perhaps for ever.
 #[derive(Debug)]
 pub struct VoteFolder {
-    place: Arc<dyn Place>,
+    access: Arc<dyn FolderAccess>,
     path: PathBuf,
-    seal: Seal,
+    file_id: VoteFileId,
     own: u64,
     /// The highest number seen.
     known: u64,
 }
 
 impl VoteFolder {
-    /// The file with this seal in the folder `path`, for the node `own`. Reads nothing yet.
+    /// The file with this id in the folder `path`, for the node `own`. Reads nothing yet.
     #[must_use]
-    pub fn new(place: Arc<dyn Place>, path: PathBuf, seal: Seal, own: u64) -> Self {
+    pub fn new(
+        access: Arc<dyn FolderAccess>,
+        path: PathBuf,
+        file_id: VoteFileId,
+        own: u64,
+    ) -> Self {
         Self {
-            place,
+            access,
             path,
-            seal,
+            file_id,
             own,
             known: 0,
         }
@@ -39,12 +44,12 @@ impl VoteFolder {
     /// [`FolderError::Folder`].
     pub fn create(&self, pair: Pair) -> Result<(), FolderError> {
         let file = VoteFile {
-            seal: self.seal,
+            file_id: self.file_id,
             pair,
             number: 0,
             state: State::Free,
         };
-        let created = self.place.create(&self.path, &file.to_string(), TEXT);
+        let created = self.access.create(&self.path, &file.to_string(), TEXT);
         created.map_err(|cause| self.failed("create a file in", cause))
     }
 
@@ -54,7 +59,7 @@ impl VoteFolder {
     ///
     /// [`FolderError::Missing`], [`Several`](FolderError::Several), [`Older`](FolderError::Older) or
     /// [`Folder`](FolderError::Folder).
-    pub fn look(&mut self) -> Result<VoteFile, FolderError> {
+    pub fn poll(&mut self) -> Result<VoteFile, FolderError> {
         let found = self.read()?;
         if found.number < self.known {
             return Err(FolderError::Older {
@@ -73,7 +78,7 @@ impl VoteFolder {
     ///
     /// Any [`FolderError`]. After an error, the file may have been taken all the same; the next call finds out.
     pub fn take(&mut self, now: u64) -> Result<VoteFile, FolderError> {
-        let found = self.look()?;
+        let found = self.poll()?;
         if !found.pair.has(self.own) {
             return Err(FolderError::OtherPair);
         }
@@ -137,14 +142,14 @@ impl VoteFolder {
         }
     }
 
-    /// Removes all names with this seal.
+    /// Removes all names with this id.
     ///
     /// # Errors
     ///
     /// [`FolderError::Folder`]. Names that are gone already are none.
     pub fn delete(&mut self) -> Result<(), FolderError> {
         for name in self.names()? {
-            match self.place.remove(&self.path, &name) {
+            match self.access.remove(&self.path, &name) {
                 Err(cause) if cause.kind() != io::ErrorKind::NotFound => {
                     return Err(self.failed("remove a file from", cause));
                 }
@@ -176,7 +181,7 @@ impl VoteFolder {
 
     fn rename(&self, from: &VoteFile, to: &VoteFile) -> Result<(), FolderError> {
         let renamed = self
-            .place
+            .access
             .rename(&self.path, &from.to_string(), &to.to_string());
         renamed.map_err(|cause| match cause.kind() {
             io::ErrorKind::NotFound => FolderError::NotRenamed,
@@ -184,7 +189,7 @@ impl VoteFolder {
         })
     }
 
-    /// The only file with this seal, whatever its number is.
+    /// The only file with this id, whatever its number is.
     fn read(&self) -> Result<VoteFile, FolderError> {
         match self.names()?.as_slice() {
             [] => Err(FolderError::Missing),
@@ -195,10 +200,10 @@ impl VoteFolder {
 
     fn names(&self) -> Result<Vec<String>, FolderError> {
         let mut names = self
-            .place
+            .access
             .list(&self.path)
             .map_err(|cause| self.failed("read", cause))?;
-        let prefix = VoteFile::prefix(self.seal);
+        let prefix = VoteFile::prefix(self.file_id);
         names.retain(|name| name.starts_with(&prefix));
         Ok(names)
     }
@@ -230,10 +235,10 @@ pub enum Confirmed {
 /// Why a node does not have the third vote.
 #[derive(Debug, Error)]
 pub enum FolderError {
-    /// No name has the seal. It counts as no vote: the folder may not be mounted.
+    /// No name has the id. It counts as no vote: the folder may not be mounted.
     #[error("the file of the third vote is not in the folder: is it mounted?")]
     Missing,
-    /// More than one name has the seal, or the only one is none that a node gives.
+    /// More than one name has the id, or the only one is none that a node gives.
     #[error("the folder has several files of the third vote, or a renamed one")]
     Several,
     /// The number is lower than one that this node has seen.

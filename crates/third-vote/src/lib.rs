@@ -1,18 +1,18 @@
 //! The third vote of two nodes: a file in a shared folder. Its name says which of them may answer for it, and a rename
 //! from exactly the name that was read is the only way to change that.
 //!
-//! Nothing here waits for other nodes or knows Raft. All functions that take a [`Place`] block, perhaps for ever.
+//! Nothing here waits for other nodes or knows Raft. All functions that take a [`FolderAccess`] block, perhaps for ever.
 
 #![forbid(unsafe_code)]
 
 mod file_name;
 mod folder;
+mod folder_access;
 mod hold;
-mod place;
 mod race;
 
-pub use file_name::{InvalidSeal, Pair, Seal, State, VoteFile, is_third_vote};
+pub use file_name::{InvalidVoteFileId, Pair, State, VoteFile, VoteFileId, is_third_vote};
 pub use folder::{Confirmed, FolderError, VoteFolder};
+pub use folder_access::{FolderAccess, MemoryFolder, SharedFolder};
 pub use hold::{Answering, Hold, Level, NotHeld, Position};
-pub use place::{MemoryFolder, Place, SharedFolder};
 pub use race::{Fault, RaceResult, Racer, Step, judge};

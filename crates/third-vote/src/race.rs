@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use thiserror::Error;
 
-use crate::{FolderError, Place};
+use crate::{FolderAccess, FolderError};
 
 /// One node's part in a race for a test file, in steps. Each blocks.
 ///
@@ -16,7 +16,7 @@ use crate::{FolderError, Place};
 /// both nodes look before either renames, and on a fast disk neither finishes before the other has begun.
 #[derive(Debug)]
 pub struct Racer {
-    place: Arc<dyn Place>,
+    access: Arc<dyn FolderAccess>,
     folder: PathBuf,
     /// What the names of this race begin with.
     prefix: String,
@@ -25,7 +25,7 @@ pub struct Racer {
     waits_since: Option<Instant>,
     /// Since when the other node takes part: it has created the file, or has renamed the one that this node created.
     begun: Option<Instant>,
-    /// The name of the last look, and its number.
+    /// The name of the last poll, and its number.
     seen: Option<(String, u32)>,
     result: RaceResult,
 }
@@ -33,11 +33,11 @@ pub struct Racer {
 impl Racer {
     /// The part of the node `own` in the race with this random `token`.
     #[must_use]
-    pub fn new(place: Arc<dyn Place>, folder: PathBuf, token: u128, own: u64) -> Self {
+    pub fn new(access: Arc<dyn FolderAccess>, folder: PathBuf, token: u128, own: u64) -> Self {
         let prefix = format!("router-hosts-test-{token:032x}.");
         let result = RaceResult::default();
         Self {
-            place,
+            access,
             folder,
             prefix,
             own,
@@ -55,11 +55,11 @@ impl Racer {
     /// [`FolderError::Folder`].
     pub fn prepare(&self) -> Result<(), FolderError> {
         let text = "router-hosts tests this folder, and removes this file in some seconds.\n";
-        let created = self.place.create(&self.folder, &self.name(0), text);
+        let created = self.access.create(&self.folder, &self.name(0), text);
         created.map_err(|cause| self.failed("create a file in", cause))
     }
 
-    /// Looks at the name, or tries the rename from the name of the last look. They are separate steps, so that both nodes
+    /// Looks at the name, or tries the rename from the name of the last poll. They are separate steps, so that both nodes
     /// look before either renames. The race is over after `rounds` renames, or 8 s on a slow server; or if the other node
     /// does not take part within 10 s.
     ///
@@ -100,7 +100,7 @@ impl Racer {
     /// [`FolderError::Folder`].
     pub fn clean_up(&self) -> Result<(), FolderError> {
         for name in self.names()? {
-            match self.place.remove(&self.folder, &name) {
+            match self.access.remove(&self.folder, &name) {
                 // The other node removes them, too, or renames at this moment.
                 Err(cause) if cause.kind() != io::ErrorKind::NotFound => {
                     return Err(self.failed("remove a file from", cause));
@@ -129,7 +129,7 @@ impl Racer {
     fn rename(&mut self, from: &str, number: u32) -> Result<(), FolderError> {
         let to = self.name(number);
         let begun = Instant::now();
-        let renamed = self.place.rename(&self.folder, from, &to);
+        let renamed = self.access.rename(&self.folder, from, &to);
         let time = begun.elapsed();
         self.result.slowest = self.result.slowest.max(time);
         self.result.total += time;
@@ -154,7 +154,7 @@ impl Racer {
 
     fn names(&self) -> Result<Vec<String>, FolderError> {
         let mut names = self
-            .place
+            .access
             .list(&self.folder)
             .map_err(|cause| self.failed("read", cause))?;
         names.retain(|name| name.starts_with(&self.prefix));

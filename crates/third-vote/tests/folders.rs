@@ -13,7 +13,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use third_vote::{
-    FolderError, Pair, RaceResult, Racer, Seal, SharedFolder, State, Step, VoteFolder, judge,
+    FolderError, Pair, RaceResult, Racer, SharedFolder, State, Step, VoteFileId, VoteFolder, judge,
 };
 
 /// The folder of each machine. A local one is removed with the first value.
@@ -71,11 +71,11 @@ fn two_machines_race_and_each_rename_has_one_winner() {
 #[test]
 fn each_machine_sees_at_once_what_the_other_renamed() {
     let (_dir, folders) = folders();
-    let seal = Seal::new(0x5ea1);
+    let file_id = VoteFileId::new(0x5ea1);
     let mut id = 0;
     let mut nodes = folders.map(|folder| {
         id += 1;
-        VoteFolder::new(Arc::new(SharedFolder), folder, seal, id)
+        VoteFolder::new(Arc::new(SharedFolder), folder, file_id, id)
     });
     nodes[0].create(Pair::new(1, 2)).unwrap();
     let begun = Instant::now();
@@ -88,7 +88,7 @@ fn each_machine_sees_at_once_what_the_other_renamed() {
         };
         let taken = holder.take(turn).unwrap();
         assert_eq!(taken.state, State::Held { by, since: turn });
-        assert_eq!(other.look().unwrap(), taken, "turn {turn}");
+        assert_eq!(other.poll().unwrap(), taken, "turn {turn}");
         assert!(matches!(
             other.take(turn),
             Err(FolderError::HeldByOther { .. })

@@ -218,7 +218,7 @@ impl Cluster {
         until(async || {
             let free = self.vote_file().filter(|file| file.state == State::Free);
             free.is_some_and(|file| {
-                let voter = file.seal.voter_id();
+                let voter = file.file_id.voter_id();
                 let mut nodes = self.running.keys();
                 nodes.all(|id| self.membership(*id).member(voter).is_some())
             })

@@ -7,7 +7,7 @@ use crate::trace::note;
 use std::io::{self, ErrorKind};
 use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use third_vote::{MemoryFolder, Place};
+use third_vote::{FolderAccess, MemoryFolder};
 
 /// The mount. Clones share their state.
 #[derive(Clone, Debug)]
@@ -114,7 +114,7 @@ impl State {
     }
 }
 
-impl Place for Mount {
+impl FolderAccess for Mount {
     fn list(&self, folder: &Path) -> io::Result<Vec<String>> {
         let state = self.state();
         match &state.cached {

@@ -39,10 +39,10 @@ mod tests {
 
     #[test]
     fn each_learner_is_named_with_the_reason() {
-        let node = |name: &str, role: Role, obstacle: &str| NodeStatus {
+        let node = |name: &str, role: Role, reason: &str| NodeStatus {
             name: name.into(),
             role: role.into(),
-            vote_obstacle: obstacle.into(),
+            vote_obstacle: reason.into(),
             ..Default::default()
         };
         let nodes = [

@@ -153,7 +153,7 @@ fn is_alone(nodes: &[NodeStatus], voters: &[u64]) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use ::third_vote::{Pair, Seal, VoteFile};
+    use ::third_vote::{Pair, VoteFile, VoteFileId};
 
     const VOTERS: [u64; 3] = [1, 2, 1 << 52];
     const SINCE: &str = "2026-11-20T18:00:00.000Z";
@@ -161,7 +161,7 @@ mod tests {
 
     fn report(number: u64, holder: Option<u64>, problem: &str) -> VoteFolderStatus {
         let file = VoteFile {
-            seal: Seal::new(7),
+            file_id: VoteFileId::new(7),
             pair: Pair::new(1, 2),
             number,
             state: holder.map_or(State::Free, |by| State::Held {

@@ -111,12 +111,12 @@ mod tests {
     use super::*;
     use raft_store::raft::{Member, RaftMembership};
     use std::collections::BTreeMap;
-    use third_vote::Seal;
+    use third_vote::VoteFileId;
     use tokio::time::advance;
 
     #[tokio::test(start_paused = true)]
     async fn a_third_vote_prevents_no_format() {
-        let (peers, file) = (peers(1, &[2]), Seal::new(7).voter_id());
+        let (peers, file) = (peers(1, &[2]), VoteFileId::new(7).voter_id());
         let status = PeerStatus {
             newest_format: 8,
             ..Default::default()

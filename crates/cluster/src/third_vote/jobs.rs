@@ -1,4 +1,4 @@
-//! The accesses to the file of the third vote: look, take, confirm, give back.
+//! The accesses to the file of the third vote: poll, take, confirm, give back.
 //!
 //! Each runs on a thread of its own, one at a time: a folder that hangs costs one thread. A job writes its result into the
 //! state itself, so its caller may give up, and openraft does.
@@ -8,7 +8,7 @@ use raft_store::blocking::run_on_thread;
 use std::path::PathBuf;
 use std::sync::{Arc, PoisonError};
 use std::time::Duration;
-use third_vote::{Confirmed, FolderError, Seal, State, VoteFile, VoteFolder};
+use third_vote::{Confirmed, FolderError, State, VoteFile, VoteFileId, VoteFolder};
 use tokio::time::Instant;
 
 /// The right to use the folder. It ends with the job.
@@ -33,7 +33,7 @@ impl Drop for Slot {
 #[derive(Debug)]
 pub(super) struct OpenFile {
     path: PathBuf,
-    seal: Seal,
+    file_id: VoteFileId,
     file: VoteFolder,
 }
 
@@ -47,15 +47,15 @@ enum Found {
     SeenAfterRename(VoteFile),
 }
 
-/// How often the name is read while both nodes are well, so that a broken folder is noticed before it is needed. This wakes
+/// How often the name is read while both nodes are healthy, so that a broken folder is noticed before it is needed. This wakes
 /// the disk of the server.
-const LOOK_INTERVAL: Duration = Duration::from_secs(24 * 60 * 60);
+const POLL_INTERVAL: Duration = Duration::from_secs(24 * 60 * 60);
 
 /// The same after a problem, or while the other node has the file.
-pub(super) const LOOK_AGAIN: Duration = Duration::from_secs(60);
+pub(super) const POLL_AGAIN: Duration = Duration::from_secs(60);
 
-/// When to look after a rename without success: it may have been carried out, and then the other node needs the file.
-const LOOK_AFTER_RENAME: Duration = Duration::from_secs(10);
+/// When to poll after a rename without success: it may have been carried out, and then the other node needs the file.
+const POLL_AFTER_RENAME: Duration = Duration::from_secs(10);
 
 /// When a node that ends tries again to give the file back.
 const RETURN_AGAIN: Duration = Duration::from_millis(100);
@@ -82,33 +82,33 @@ impl ThirdVote {
     /// Takes the file, if it is free or has this node's name.
     pub(super) fn take(&self) {
         let now = self.unix_time();
-        if let Some((seal, taken)) = self.with_file(|file| take(file, now)) {
-            self.note(seal, taken, LOOK_AFTER_RENAME);
+        if let Some((file_id, taken)) = self.with_file(|file| take(file, now)) {
+            self.note(file_id, taken, POLL_AFTER_RENAME);
         }
     }
 
     /// Reads the name. If it is this node's, from before a restart or after a lost answer, the file is taken once more: only
     /// after a new rename can no earlier one give the file away.
-    pub(super) fn look(&self) {
+    pub(super) fn poll(&self) {
         let now = self.unix_time();
-        let looked = self.with_file(|file| match file.look() {
-            Ok(name) if self.is_own(&name) => (take(file, now), LOOK_AFTER_RENAME),
-            found => (found.map(Found::Seen), LOOK_AGAIN),
+        let polled = self.with_file(|file| match file.poll() {
+            Ok(name) if self.is_own(&name) => (take(file, now), POLL_AFTER_RENAME),
+            found => (found.map(Found::Seen), POLL_AGAIN),
         });
-        if let Some((seal, (found, again))) = looked {
-            self.note(seal, found, again);
+        if let Some((file_id, (found, again))) = polled {
+            self.note(file_id, found, again);
         }
     }
 
     /// Checks that the file still has the name that this node gave it.
     pub(super) fn confirm(&self, held: &VoteFile) {
-        let Some((seal, confirmed)) = self.with_file(|file| file.confirm(held)) else {
+        let Some((file_id, confirmed)) = self.with_file(|file| file.confirm(held)) else {
             return;
         };
         let at = self.clock.now();
         self.change(|inner| {
-            // If the file has left the members meanwhile, this node no longer answers for it. The next look takes it again.
-            let file = inner.voter_with(seal);
+            // If the file has left the members meanwhile, this node no longer answers for it. The next poll takes it again.
+            let file = inner.voter_with(file_id);
             let Some(file) = file.filter(|file| file.name == Some(*held)) else {
                 return;
             };
@@ -135,7 +135,7 @@ impl ThirdVote {
 
     /// Makes the file free. The caller has ended the hold.
     pub(super) fn give_back(&self, held: &VoteFile) {
-        if let Some((seal, given)) = self.with_file(|file| file.give_back(held)) {
+        if let Some((file_id, given)) = self.with_file(|file| file.give_back(held)) {
             let free = VoteFile {
                 number: held.number + 1,
                 state: State::Free,
@@ -145,19 +145,19 @@ impl ThirdVote {
                 tracing::info!("the third vote is free: both nodes have all changes");
             }
             let found = given.map(|()| Found::Seen(free));
-            self.note(seal, found, LOOK_AFTER_RENAME);
+            self.note(file_id, found, POLL_AFTER_RENAME);
         }
     }
 
-    /// Records what a job has found out. Unless the file is certainly free or taken, the next look is after `again`.
-    fn note(&self, seal: Seal, found: Result<Found, FolderError>, again: Duration) {
+    /// Records what a job has found out. Unless the file is certainly free or taken, the next poll is after `again`.
+    fn note(&self, file_id: VoteFileId, found: Result<Found, FolderError>, again: Duration) {
         let at = self.clock.now();
         self.change(|inner| {
             let again = match inner.is_leaving {
                 true => RETURN_AGAIN,
                 false => again,
             };
-            let Some(file) = inner.voter_with(seal) else {
+            let Some(file) = inner.voter_with(file_id) else {
                 return;
             };
             let pause = match found {
@@ -168,12 +168,12 @@ impl ThirdVote {
                     file.hold.taken();
                     file.name = Some(name);
                     file.see(name, at);
-                    LOOK_INTERVAL
+                    POLL_INTERVAL
                 }
                 Ok(Found::Seen(name)) => {
                     file.see(name, at);
                     match name.state {
-                        State::Free => LOOK_INTERVAL,
+                        State::Free => POLL_INTERVAL,
                         State::Held { .. } => again,
                     }
                 }
@@ -190,26 +190,26 @@ impl ThirdVote {
                     again
                 }
             };
-            file.look_at = Instant::now() + pause;
+            file.poll_at = Instant::now() + pause;
         });
     }
 
-    /// Lets `act` use the file, and returns its seal, too. `None`: there is no file or no folder any more.
-    fn with_file<T>(&self, act: impl FnOnce(&mut VoteFolder) -> T) -> Option<(Seal, T)> {
-        let (path, seal) = {
+    /// Lets `act` use the file, and returns its id, too. `None`: there is no file or no folder any more.
+    fn with_file<T>(&self, act: impl FnOnce(&mut VoteFolder) -> T) -> Option<(VoteFileId, T)> {
+        let (path, file_id) = {
             let inner = self.inner();
-            (inner.folder.clone()?, inner.voter()?.seal)
+            (inner.folder.clone()?, inner.voter()?.file_id)
         };
         let mut open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
         let same = open
             .take()
-            .filter(|open| open.path == path && open.seal == seal);
+            .filter(|open| open.path == path && open.file_id == file_id);
         let open = open.insert(same.unwrap_or_else(|| OpenFile {
-            file: VoteFolder::new(Arc::clone(&self.place), path.clone(), seal, self.own),
+            file: VoteFolder::new(Arc::clone(&self.access), path.clone(), file_id, self.own),
             path,
-            seal,
+            file_id,
         }));
-        Some((seal, act(&mut open.file)))
+        Some((file_id, act(&mut open.file)))
     }
 
     fn is_own(&self, name: &VoteFile) -> bool {
@@ -227,7 +227,7 @@ fn take(file: &mut VoteFolder, now: u64) -> Result<Found, FolderError> {
     match file.take(now) {
         Ok(name) => Ok(Found::Taken(name)),
         Err(FolderError::HeldByOther { .. } | FolderError::NotRenamed) => {
-            file.look().map(Found::SeenAfterRename)
+            file.poll().map(Found::SeenAfterRename)
         }
         Err(error) => Err(error),
     }

@@ -1,10 +1,10 @@
-//! The task that keeps the file where it belongs: with a node that is alone, and free while both are well.
+//! The task that keeps the file where it belongs: with a node that is alone, and free while both are healthy.
 //!
 //! It follows the membership, reads the name of the file once a day, checks it while this node holds the file, and gives the
 //! file back. That has two steps. First this node stops to answer for the file, which otherwise would always be a moment
 //! ahead of the other node. Then it waits until that node has everything that the file has answered for.
 
-use super::jobs::LOOK_AGAIN;
+use super::jobs::POLL_AGAIN;
 use super::{FileState, Inner, ThirdVote};
 use crate::raft::Raft;
 use crate::tasks::PartResult;
@@ -15,7 +15,7 @@ use raft_store::raft::{RaftLogId, TypeConfig};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
-use third_vote::{Level, Position, Seal, VoteFile, is_third_vote};
+use third_vote::{Level, Position, VoteFile, VoteFileId, is_third_vote};
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 
@@ -51,7 +51,7 @@ pub(super) struct Progress {
 
 /// The steps of giving the file back.
 #[derive(Debug, Default)]
-pub(super) struct Return {
+pub(super) struct ReleaseSteps {
     /// Since when the other node takes part without a pause.
     heard_since: Option<Instant>,
     /// Since when this node does not answer for the file.
@@ -62,7 +62,7 @@ pub(super) struct Return {
 
 /// What is due.
 enum Due {
-    Look,
+    Poll,
     Confirm(VoteFile),
     GiveBack(VoteFile),
     /// Nothing for this time.
@@ -90,8 +90,8 @@ impl ThirdVote {
     /// Keeps the file of the newest membership. Returns when Raft ends.
     async fn follow(self: &Arc<Self>, raft: &Raft) {
         let mut metrics = raft.server_metrics();
-        let mut steps = Return::default();
-        let progress = |seal, other| self.progress(raft, seal, other);
+        let mut steps = ReleaseSteps::default();
+        let progress = |file_id, other| self.progress(raft, file_id, other);
         loop {
             let voter = voter(self.own, &metrics.borrow_watched());
             self.set_voter(voter);
@@ -107,8 +107,8 @@ impl ThirdVote {
     /// Does what is due, for ever. `progress` tells how far the other node is, unless the members are being changed.
     pub(super) async fn keep(
         self: &Arc<Self>,
-        steps: &mut Return,
-        progress: &(impl Fn(Seal, u64) -> Option<Progress> + Sync),
+        steps: &mut ReleaseSteps,
+        progress: &(impl Fn(VoteFileId, u64) -> Option<Progress> + Sync),
     ) {
         loop {
             let pause = self.turn(steps, progress);
@@ -119,20 +119,20 @@ impl ThirdVote {
         }
     }
 
-    /// Starts what is due, and returns when to look again. The end of a job wakes the keeper earlier.
+    /// Starts what is due, and returns when to run again. The end of a job wakes the keeper earlier.
     fn turn(
         self: &Arc<Self>,
-        steps: &mut Return,
-        progress: &impl Fn(Seal, u64) -> Option<Progress>,
+        steps: &mut ReleaseSteps,
+        progress: &impl Fn(VoteFileId, u64) -> Option<Progress>,
     ) -> Duration {
         let held = {
             let inner = self.inner();
             let file = inner.voter().filter(|file| file.name.is_some());
-            file.and_then(|file| Some((file.seal, file.other?)))
+            file.and_then(|file| Some((file.file_id, file.other?)))
         };
         // Without the lock: other threads lock Raft's metrics first and then this state, and while Raft waits to change the
         // metrics, no further thread gets them.
-        let progress = held.and_then(|(seal, other)| progress(seal, other));
+        let progress = held.and_then(|(file_id, other)| progress(file_id, other));
         let (due, slot) = self.change(|inner| match self.due(inner, steps, progress) {
             due @ Due::Nothing(_) => (due, None),
             due => (due, self.occupy(inner)),
@@ -140,11 +140,11 @@ impl ThirdVote {
         let Some(slot) = slot else {
             return match due {
                 Due::Nothing(pause) => pause,
-                Due::Look | Due::Confirm(_) | Due::GiveBack(_) => UNTIL_WOKEN,
+                Due::Poll | Due::Confirm(_) | Due::GiveBack(_) => UNTIL_WOKEN,
             };
         };
         let job = move |vote: &Self| match due {
-            Due::Look => vote.look(),
+            Due::Poll => vote.poll(),
             Due::Confirm(held) => vote.confirm(&held),
             Due::GiveBack(held) => vote.give_back(&held),
             Due::Nothing(_) => {}
@@ -155,27 +155,27 @@ impl ThirdVote {
     }
 
     /// Decides what is due. Nothing that uses the folder is, while another job does.
-    fn due(&self, inner: &mut Inner, steps: &mut Return, progress: Option<Progress>) -> Due {
+    fn due(&self, inner: &mut Inner, steps: &mut ReleaseSteps, progress: Option<Progress>) -> Due {
         let is_busy = inner.busy_since.is_some();
-        let may_look = inner.folder.is_some() && !inner.is_leaving && !is_busy;
+        let may_poll = inner.folder.is_some() && !inner.is_leaving && !is_busy;
         let is_leaving = inner.is_leaving;
         let Some(file) = inner.file.as_mut().filter(|file| file.is_voter) else {
             return Due::Nothing(UNTIL_WOKEN);
         };
         let Some(held) = file.name else {
-            *steps = Return::default();
-            // A look would take the file again, with which this node must not end.
+            *steps = ReleaseSteps::default();
+            // A poll would take the file again, with which this node must not end.
             let due = match file.returning.filter(|_| is_leaving && !is_busy) {
                 Some(held) => Due::GiveBack(held),
-                None if may_look => Due::Look,
+                None if may_poll => Due::Poll,
                 None => return Due::Nothing(UNTIL_WOKEN),
             };
-            let left = file.look_at.saturating_duration_since(Instant::now());
+            let left = file.poll_at.saturating_duration_since(Instant::now());
             if !left.is_zero() {
                 return Due::Nothing(left);
             }
             // In case that the job ends without a result.
-            file.look_at = Instant::now() + LOOK_AGAIN;
+            file.poll_at = Instant::now() + POLL_AGAIN;
             return due;
         };
         let is_heard = file
@@ -209,12 +209,12 @@ impl ThirdVote {
 
     /// How far the node `other` is, from Raft's metrics. They may be a moment old: what that node has flushed does not become
     /// less, and `Hold` knows of newer terms of this one. `None`: the members are being changed, or no node leads.
-    fn progress(&self, raft: &Raft, seal: Seal, other: u64) -> Option<Progress> {
+    fn progress(&self, raft: &Raft, file_id: VoteFileId, other: u64) -> Option<Progress> {
         let metrics = raft.metrics().borrow_watched().clone();
         let newest = &metrics.membership_config;
         let voters: BTreeSet<u64> = newest.voter_ids().collect();
         let is_committed = newest.log_id() == metrics.committed_membership_config.log_id();
-        if !is_committed || voters != BTreeSet::from([self.own, other, seal.voter_id()]) {
+        if !is_committed || voters != BTreeSet::from([self.own, other, file_id.voter_id()]) {
             return None;
         }
         let term = metrics.current_term;
@@ -239,7 +239,7 @@ impl ThirdVote {
     }
 }
 
-impl Return {
+impl ReleaseSteps {
     /// Ends the hold if the other node has everything. Otherwise this node soon answers for the file again: changes may need
     /// it.
     fn release(
@@ -250,8 +250,8 @@ impl Return {
         progress: Option<Progress>,
     ) -> Due {
         if progress.is_some_and(|now| file.hold.release(now.level)) {
-            // If that fails without a result, the next look finds this node's name.
-            (file.returning, file.look_at) = (file.name.take(), Instant::now());
+            // If that fails without a result, the next poll finds this node's name.
+            (file.returning, file.poll_at) = (file.name.take(), Instant::now());
             *self = Self::default();
             return Due::GiveBack(held);
         }
@@ -266,13 +266,13 @@ impl Return {
 }
 
 /// The file in the newest membership, with the node that votes beside `own`. `None` also on a node that does not vote.
-fn voter(own: u64, metrics: &RaftServerMetrics<TypeConfig>) -> Option<(Seal, Option<u64>)> {
+fn voter(own: u64, metrics: &RaftServerMetrics<TypeConfig>) -> Option<(VoteFileId, Option<u64>)> {
     let membership = metrics.membership_config.membership();
     let (files, nodes): (Vec<u64>, Vec<u64>) =
         membership.voter_ids().partition(|id| is_third_vote(*id));
     let file = files.first().filter(|_| nodes.contains(&own))?;
-    let seal = Seal::from_address(&membership.get_node(file)?.address)?;
-    Some((seal, nodes.into_iter().find(|id| *id != own)))
+    let file_id = VoteFileId::from_address(&membership.get_node(file)?.address)?;
+    Some((file_id, nodes.into_iter().find(|id| *id != own)))
 }
 
 /// The position of a log entry, as the rules of the third vote have it.

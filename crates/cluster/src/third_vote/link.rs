@@ -24,7 +24,7 @@ use std::future::Future;
 use std::iter;
 use std::sync::Arc;
 use std::time::Duration;
-use third_vote::{Hold, NotHeld, Seal};
+use third_vote::{Hold, NotHeld, VoteFileId};
 use tokio::time::timeout;
 
 /// openraft's connection to a voter.
@@ -41,7 +41,7 @@ pub enum Link {
 pub struct FileLink {
     third_vote: Arc<ThirdVote>,
     /// The file; `None` if the address of the member names none.
-    seal: Option<Seal>,
+    file_id: Option<VoteFileId>,
     purpose: Purpose,
 }
 
@@ -59,7 +59,7 @@ impl FileLink {
     pub(crate) fn new(third_vote: &Arc<ThirdVote>, member: &Member, purpose: Purpose) -> Self {
         Self {
             third_vote: Arc::clone(third_vote),
-            seal: Seal::from_address(&member.address),
+            file_id: VoteFileId::from_address(&member.address),
             purpose,
         }
     }
@@ -100,7 +100,7 @@ impl FileLink {
     /// Applies a rule to the file, if this connection is to the one that votes now.
     fn with_hold<T>(&self, rule: impl FnOnce(&mut Hold) -> Result<T, NotHeld>) -> Rpc<T> {
         let mut inner = self.third_vote.inner();
-        let file = self.seal.and_then(|seal| inner.voter_with(seal));
+        let file = self.file_id.and_then(|file_id| inner.voter_with(file_id));
         let result = file.ok_or(NotHeld).and_then(|file| rule(&mut file.hold));
         result.map_err(|not_held| Unreachable::new(&not_held).into())
     }

@@ -8,7 +8,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
-use third_vote::{FolderError, Pair, RaceResult, Racer, Seal, Step, VoteFile, VoteFolder};
+use third_vote::{FolderError, Pair, RaceResult, Racer, Step, VoteFile, VoteFileId, VoteFolder};
 use tokio::time::{Instant, sleep, timeout_at};
 
 /// Why a race in the folder has no result.
@@ -49,31 +49,35 @@ impl ThirdVote {
     ///
     /// # Errors
     /// The folder is missing or cannot be written.
-    pub async fn create(self: &Arc<Self>, seal: Seal, pair: Pair) -> Result<(), FolderError> {
-        self.access(seal, move |file| file.create(pair)).await
+    pub async fn create(
+        self: &Arc<Self>,
+        file_id: VoteFileId,
+        pair: Pair,
+    ) -> Result<(), FolderError> {
+        self.access(file_id, move |file| file.create(pair)).await
     }
 
-    /// Reads the name of the file with this seal.
+    /// Reads the name of the file with this id.
     ///
     /// # Errors
     /// It is not in the folder, it is older than the one that this node knows, or the folder cannot be read.
-    pub async fn look_for(self: &Arc<Self>, seal: Seal) -> Result<VoteFile, FolderError> {
-        // Before the look, because the other node may rename the file at any time.
-        let seen = self.inner().voter_with(seal).and_then(|file| file.seen);
+    pub async fn look_for(self: &Arc<Self>, file_id: VoteFileId) -> Result<VoteFile, FolderError> {
+        // Before the poll, because the other node may rename the file at any time.
+        let seen = self.inner().voter_with(file_id).and_then(|file| file.seen);
         let known = seen.map_or(0, |(name, _)| name.number);
-        let file = self.access(seal, VoteFolder::look).await?;
+        let file = self.access(file_id, VoteFolder::poll).await?;
         match file.number {
             found if found < known => Err(FolderError::Older { known, found }),
             _ => Ok(file),
         }
     }
 
-    /// Removes the file with this seal. The caller has removed it from the members.
+    /// Removes the file with this id. The caller has removed it from the members.
     ///
     /// # Errors
     /// The folder is missing or cannot be written.
-    pub async fn delete(self: &Arc<Self>, seal: Seal) -> Result<(), FolderError> {
-        self.access(seal, VoteFolder::delete).await
+    pub async fn delete(self: &Arc<Self>, file_id: VoteFileId) -> Result<(), FolderError> {
+        self.access(file_id, VoteFolder::delete).await
     }
 
     /// Races with another node for a test file. Both call this with the same `token`, and one of them `prepares` the file.
@@ -90,15 +94,15 @@ impl ThirdVote {
         deadline: Instant,
     ) -> Result<RaceResult, RaceError> {
         let folder = self.folder().ok_or(RaceError::NoFolder)?;
-        let (place, path) = (Arc::clone(&self.place), folder.clone());
+        let (access, path) = (Arc::clone(&self.access), folder.clone());
         let is_local = self
-            .in_turn(deadline, move || place.is_local(&path))
+            .in_turn(deadline, move || access.is_local(&path))
             .await?;
         let is_local = is_local.map_err(|cause| cannot("find", &folder, cause))?;
         if is_local && !is_loopback {
             return Err(RaceError::Local(folder));
         }
-        let racer = || Racer::new(Arc::clone(&self.place), folder.clone(), token, self.own);
+        let racer = || Racer::new(Arc::clone(&self.access), folder.clone(), token, self.own);
         let end = deadline.checked_sub(CLEANING_TIME).unwrap_or(deadline);
         let raced = self.run_race(racer(), rounds, prepares, end).await;
         // The other node notices that the file is gone, and has ended then, too.
@@ -156,14 +160,14 @@ impl ThirdVote {
         self.in_turn(deadline, act).await
     }
 
-    /// Lets `act` use the file with this seal.
+    /// Lets `act` use the file with this id.
     async fn access<T: Send + 'static>(
         self: &Arc<Self>,
-        seal: Seal,
+        file_id: VoteFileId,
         act: impl FnOnce(&mut VoteFolder) -> Result<T, FolderError> + Send + 'static,
     ) -> Result<T, FolderError> {
         let folder = self.folder().ok_or(FolderError::Missing)?;
-        let mut file = VoteFolder::new(Arc::clone(&self.place), folder.clone(), seal, self.own);
+        let mut file = VoteFolder::new(Arc::clone(&self.access), folder.clone(), file_id, self.own);
         let deadline = Instant::now() + ACCESS_TIME;
         let done = self.in_turn(deadline, move || act(&mut file)).await;
         done.unwrap_or_else(|late| Err(cannot("use", &folder, io::Error::other(late))))

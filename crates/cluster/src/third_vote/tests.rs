@@ -1,6 +1,6 @@
 //! One node with a file in memory. The other node is only heard, or not.
 
-use super::keeper::{Progress, Return};
+use super::keeper::{Progress, ReleaseSteps};
 use super::*;
 use crate::peers::Purpose;
 use crate::peers::test_peers::peers;
@@ -20,7 +20,7 @@ use std::thread;
 use third_vote::{Level, MemoryFolder, Pair, Position, SharedFolder, judge};
 use tokio::time::advance;
 
-const SEAL: Seal = Seal::new(7);
+const FILE_ID: VoteFileId = VoteFileId::new(7);
 const ASK_AFTER: Duration = Duration::from_millis(400);
 
 /// A folder that counts how often it is read, and can hang.
@@ -43,7 +43,7 @@ impl TestFolder {
     }
 }
 
-impl Place for TestFolder {
+impl FolderAccess for TestFolder {
     fn list(&self, folder: &Path) -> io::Result<Vec<String>> {
         self.reads.fetch_add(1, Ordering::Relaxed);
         let cached = self.cached.lock().unwrap().clone();
@@ -73,18 +73,18 @@ fn open_log(disk: &MemoryDisk, work: Work) -> Log {
 }
 
 /// The third vote as node `own` of the nodes 1 and 2 sees it.
-fn node_with(own: u64, place: Arc<dyn Place>, log: Log, work: Work) -> Arc<ThirdVote> {
+fn node_with(own: u64, access: Arc<dyn FolderAccess>, log: Log, work: Work) -> Arc<ThirdVote> {
     let node = ThirdVote::new(ThirdVoteParts {
         own,
         log,
         peers: Arc::new(peers(own, &[3 - own])),
-        place,
+        access,
         clock: Arc::new(SystemClock),
         work,
         ask_after: ASK_AFTER,
         folder: Some("/nas".into()),
     });
-    node.set_voter(Some((SEAL, Some(3 - own))));
+    node.set_voter(Some((FILE_ID, Some(3 - own))));
     node
 }
 
@@ -97,14 +97,14 @@ fn node(own: u64, folder: &TestFolder, work: Work) -> Arc<ThirdVote> {
 async fn folder() -> TestFolder {
     let folder = TestFolder::default();
     let node = node(1, &folder, Work::Inline);
-    node.create(SEAL, Pair::new(1, 2)).await.unwrap();
+    node.create(FILE_ID, Pair::new(1, 2)).await.unwrap();
     folder
 }
 
 fn link(node: &Arc<ThirdVote>, purpose: Purpose) -> FileLink {
     let file = Member {
         name: "third vote".into(),
-        address: SEAL.address(),
+        address: FILE_ID.address(),
     };
     FileLink::new(node, &file, purpose)
 }
@@ -154,24 +154,24 @@ async fn hear(node: &ThirdVote) {
 }
 
 /// Keeps the file for some time, in which the other node is silent.
-async fn alone(node: &Arc<ThirdVote>, steps: &mut Return, time: Duration) {
+async fn alone(node: &Arc<ThirdVote>, steps: &mut ReleaseSteps, time: Duration) {
     let kept = timeout(time, node.keep(steps, &|_, _| None)).await;
     assert!(kept.is_err());
 }
 
 /// Keeps the file for some time, in which the other node takes part and has got this far.
-async fn together(node: &Arc<ThirdVote>, steps: &mut Return, time: Duration, level: Level) {
+async fn together(node: &Arc<ThirdVote>, steps: &mut ReleaseSteps, time: Duration, level: Level) {
     busy_together(node, steps, time, Progress { level, lacks: 0 }).await;
 }
 
 /// The same while there are always new entries.
 async fn busy_together(
     node: &Arc<ThirdVote>,
-    steps: &mut Return,
+    steps: &mut ReleaseSteps,
     time: Duration,
     progress: Progress,
 ) {
-    let progress = move |_: Seal, _: u64| Some(progress);
+    let progress = move |_: VoteFileId, _: u64| Some(progress);
     tokio::select! {
         () = node.keep(steps, &progress) => {}
         () = hear(node) => {}
@@ -180,7 +180,7 @@ async fn busy_together(
 }
 
 /// Ends the node while the other one takes part.
-async fn leave(node: &Arc<ThirdVote>, steps: &mut Return) {
+async fn leave(node: &Arc<ThirdVote>, steps: &mut ReleaseSteps) {
     node.peers.note_raft_message(3 - node.own);
     tokio::select! {
         () = node.leave() => {}
@@ -214,7 +214,7 @@ async fn a_removed_node_cannot_keep_the_file_by_its_messages() {
     let node = node(1, &folder, Work::Inline);
     advance(START_TIME).await;
     node.peers.note_raft_message(2);
-    node.set_voter(Some((SEAL, None)));
+    node.set_voter(Some((FILE_ID, None)));
     assert!(votes(&node).await);
     node.set_voter(None);
     assert!(!node.is_held() && !votes(&node).await);
@@ -230,9 +230,9 @@ async fn only_one_of_two_nodes_gets_the_file() {
     advance(START_TIME).await;
     assert!(votes(&one).await);
     assert!(!votes(&two).await);
-    assert_eq!(one.obstacle(), None);
-    let obstacle = two.obstacle().unwrap();
-    assert!(obstacle.starts_with("n1 has it since "), "{obstacle}");
+    assert_eq!(one.unavailable_reason(), None);
+    let reason = two.unavailable_reason().unwrap();
+    assert!(reason.starts_with("n1 has it since "), "{reason}");
     assert_eq!(two.report().problem, None, "the folder works");
 }
 
@@ -253,7 +253,7 @@ async fn entries_wait_for_the_file_but_not_for_ever() {
 #[tokio::test(start_paused = true)]
 async fn a_holder_alone_leaves_the_file_in_peace() {
     let folder = folder().await;
-    let (node, mut steps) = (node(1, &folder, Work::Inline), Return::default());
+    let (node, mut steps) = (node(1, &folder, Work::Inline), ReleaseSteps::default());
     advance(START_TIME).await;
     assert!(votes(&node).await);
     alone(&node, &mut steps, Duration::from_secs(60)).await;
@@ -266,7 +266,7 @@ async fn a_restarted_holder_takes_the_file_once_more() {
     let before = node(1, &folder, Work::Inline);
     advance(START_TIME).await;
     assert!(votes(&before).await);
-    let (node, mut steps) = (node(1, &folder, Work::Inline), Return::default());
+    let (node, mut steps) = (node(1, &folder, Work::Inline), ReleaseSteps::default());
     assert!(!node.is_held(), "a name proves nothing");
     alone(&node, &mut steps, Duration::from_secs(60)).await;
     assert!(node.is_held() && is_held(&folder, 2));
@@ -276,12 +276,12 @@ async fn a_restarted_holder_takes_the_file_once_more() {
 #[tokio::test(start_paused = true)]
 async fn a_file_that_was_no_member_for_a_moment_is_taken_again() {
     let folder = folder().await;
-    let (node, mut steps) = (node(1, &folder, Work::Inline), Return::default());
+    let (node, mut steps) = (node(1, &folder, Work::Inline), ReleaseSteps::default());
     advance(START_TIME).await;
     assert!(votes(&node).await);
     let (held, _) = node.report().seen.unwrap();
     node.set_voter(None);
-    node.set_voter(Some((SEAL, Some(2))));
+    node.set_voter(Some((FILE_ID, Some(2))));
     let older = VoteFile {
         number: 0,
         state: State::Free,
@@ -296,7 +296,7 @@ async fn a_file_that_was_no_member_for_a_moment_is_taken_again() {
 #[tokio::test(start_paused = true)]
 async fn a_short_silence_costs_two_renames() {
     let folder = folder().await;
-    let (node, mut steps) = (node(1, &folder, Work::Inline), Return::default());
+    let (node, mut steps) = (node(1, &folder, Work::Inline), ReleaseSteps::default());
     advance(START_TIME).await;
     assert!(votes(&node).await);
     together(&node, &mut steps, Duration::from_secs(1), LEVEL).await;
@@ -309,7 +309,7 @@ async fn a_short_silence_costs_two_renames() {
 #[tokio::test(start_paused = true)]
 async fn entries_on_their_way_do_not_keep_the_file() {
     let folder = folder().await;
-    let (node, mut steps) = (node(1, &folder, Work::Inline), Return::default());
+    let (node, mut steps) = (node(1, &folder, Work::Inline), ReleaseSteps::default());
     advance(START_TIME).await;
     assert!(votes(&node).await);
     let behind = |lacks| Progress {
@@ -326,7 +326,7 @@ async fn entries_on_their_way_do_not_keep_the_file() {
 #[tokio::test(start_paused = true)]
 async fn the_file_stays_until_the_other_node_has_everything() {
     let folder = folder().await;
-    let (node, mut steps) = (node(1, &folder, Work::Inline), Return::default());
+    let (node, mut steps) = (node(1, &folder, Work::Inline), ReleaseSteps::default());
     advance(START_TIME).await;
     assert!(votes(&node).await);
     for behind in [
@@ -352,11 +352,11 @@ async fn the_file_stays_until_the_other_node_has_everything() {
 #[tokio::test(start_paused = true)]
 async fn the_state_is_not_locked_while_raft_is_asked() {
     let folder = folder().await;
-    let (node, mut steps) = (node(1, &folder, Work::Inline), Return::default());
+    let (node, mut steps) = (node(1, &folder, Work::Inline), ReleaseSteps::default());
     advance(START_TIME).await;
     assert!(votes(&node).await);
     let asked = AtomicU32::new(0);
-    let progress = |_: Seal, _: u64| {
+    let progress = |_: VoteFileId, _: u64| {
         assert!(node.inner.try_lock().is_ok());
         asked.fetch_add(1, Ordering::Relaxed);
         None
@@ -369,27 +369,27 @@ async fn the_state_is_not_locked_while_raft_is_asked() {
 async fn the_folder_is_read_once_a_day_and_a_problem_is_reported() {
     const DAY: Duration = Duration::from_secs(24 * 60 * 60);
     let folder = folder().await;
-    let (node, mut steps) = (node(1, &folder, Work::Inline), Return::default());
+    let (node, mut steps) = (node(1, &folder, Work::Inline), ReleaseSteps::default());
     alone(&node, &mut steps, DAY / 2).await;
     assert_eq!(folder.reads.load(Ordering::Relaxed), 1);
     alone(&node, &mut steps, DAY).await;
     assert_eq!(folder.reads.load(Ordering::Relaxed), 2);
-    assert_eq!(node.obstacle(), None);
+    assert_eq!(node.unavailable_reason(), None);
 
     folder.files.switch_off(true);
     alone(&node, &mut steps, DAY).await;
     let problem = node.report().problem.unwrap();
     assert!(problem.contains("/nas"), "{problem}");
-    assert_eq!(node.obstacle(), Some(problem));
+    assert_eq!(node.unavailable_reason(), Some(problem));
     folder.files.switch_off(false);
     alone(&node, &mut steps, Duration::from_secs(120)).await;
-    assert_eq!(node.obstacle(), None);
+    assert_eq!(node.unavailable_reason(), None);
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_node_that_ends_takes_no_file_and_gives_its_own_back() {
     let folder = folder().await;
-    let (node, mut steps) = (node(1, &folder, Work::Inline), Return::default());
+    let (node, mut steps) = (node(1, &folder, Work::Inline), ReleaseSteps::default());
     advance(START_TIME).await;
     assert!(votes(&node).await);
     leave(&node, &mut steps).await;
@@ -406,7 +406,7 @@ async fn a_node_that_ends_tries_again_to_give_the_file_back() {
         MemoryFolder::lose_next_answer,
     ] {
         let folder = folder().await;
-        let (node, mut steps) = (node(1, &folder, Work::Inline), Return::default());
+        let (node, mut steps) = (node(1, &folder, Work::Inline), ReleaseSteps::default());
         advance(START_TIME).await;
         assert!(votes(&node).await);
         fail(&folder.files);
@@ -419,7 +419,7 @@ async fn a_node_that_ends_tries_again_to_give_the_file_back() {
 #[tokio::test(start_paused = true)]
 async fn a_node_that_has_taken_the_file_unnoticed_finds_out_soon() {
     let folder = folder().await;
-    let (node, mut steps) = (node(1, &folder, Work::Inline), Return::default());
+    let (node, mut steps) = (node(1, &folder, Work::Inline), ReleaseSteps::default());
     advance(START_TIME).await;
     *folder.cached.lock().unwrap() = Some(folder.files.names());
     assert!(!votes(&node).await);
@@ -445,7 +445,7 @@ async fn a_folder_that_hangs_blocks_only_its_thread() {
     );
     assert!(node.leave().now_or_never().is_some());
     advance(HANGS_AFTER).await;
-    assert_eq!(node.obstacle().unwrap(), "/nas does not answer");
+    assert_eq!(node.unavailable_reason().unwrap(), "/nas does not answer");
 
     folder.hangs.store(false, Ordering::Relaxed);
     while node.inner().busy_since.is_some() {
@@ -484,12 +484,12 @@ async fn the_file_answers_only_for_flushed_entries() {
 async fn a_restored_file_is_not_found() {
     let folder = folder().await;
     let node = node(1, &folder, Work::Inline);
-    assert_eq!(node.look_for(SEAL).await.unwrap().number, 0);
+    assert_eq!(node.look_for(FILE_ID).await.unwrap().number, 0);
     let backup = folder.files.names();
     advance(START_TIME).await;
     assert!(votes(&node).await);
     folder.files.restore(backup);
-    let found = node.look_for(SEAL).await;
+    let found = node.look_for(FILE_ID).await;
     let is_older = matches!(found, Err(FolderError::Older { known: 1, found: 0 }));
     assert!(is_older, "{found:?}");
 }

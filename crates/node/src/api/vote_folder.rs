@@ -9,7 +9,7 @@ use proto::peer::use_vote_folder_request::Action;
 use proto::peer::{UseVoteFolderResponse, VoteRace};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
-use third_vote::{RaceResult, Seal};
+use third_vote::{RaceResult, VoteFileId};
 use tokio::time::{Instant, timeout_at};
 use tonic::{Code, Status};
 
@@ -32,10 +32,10 @@ impl PeerApi {
                 };
                 self.membership.set_own_folder(folder).await
             }
-            Action::Look(seal) => {
-                let seal = seal.parse::<Seal>();
-                let seal = seal.map_err(|error| grpc_status::invalid(&error))?;
-                match timeout_at(deadline, self.third_vote.look_for(seal)).await {
+            Action::Look(file_id) => {
+                let file_id = file_id.parse::<VoteFileId>();
+                let file_id = file_id.map_err(|error| grpc_status::invalid(&error))?;
+                match timeout_at(deadline, self.third_vote.look_for(file_id)).await {
                     Ok(seen) => seen.map(drop).map_err(|error| folder_problem(&error)),
                     Err(_) => Err("it did not answer in time".to_owned()),
                 }

@@ -150,11 +150,11 @@ impl Membership {
         deadline: Instant,
     ) -> Result<u64, MembershipError> {
         let third_vote = basis.third_vote();
-        if let Some(seal) = third_vote {
+        if let Some(file_id) = third_vote {
             // With four voters, changes would need three. From here to the next entry, they need both nodes.
             let voters = self.voters(&basis).await;
-            voters.without(seal.voter_id(), true)?;
-            self.write_without_third_vote(&basis, seal, deadline)
+            voters.without(file_id.voter_id(), true)?;
+            self.write_without_third_vote(&basis, file_id, deadline)
                 .await?;
             basis = self.basis(deadline).await?;
         }
@@ -162,8 +162,8 @@ impl Membership {
         voting.insert(id);
         // The voters that answer are a majority, and so they are together with the new one.
         let written = self.write(&basis, voting, nodes, deadline).await;
-        if let Some(seal) = third_vote {
-            self.delete_file(seal).await;
+        if let Some(file_id) = third_vote {
+            self.delete_file(file_id).await;
         }
         written
     }
@@ -177,12 +177,12 @@ impl Membership {
         };
         let level = self.applied.borrow().projection.position().level;
         let level = level.map_or(record::UNREPORTED, |level| level.format);
-        let obstacle = [&node.problem, &node.vote_obstacle].into_iter();
-        let obstacle = obstacle.map(String::as_str).find(|why| !why.is_empty());
-        if let Some(why) = obstacle {
+        let reason = [&node.problem, &node.vote_obstacle].into_iter();
+        let reason = reason.map(String::as_str).find(|why| !why.is_empty());
+        if let Some(why) = reason {
             tracing::debug!(node = %node.name, id, why, "this learner does not get a vote");
         }
-        obstacle.is_none()
+        reason.is_none()
             && !is_suspended(&node)
             && format.max(record::UNREPORTED) >= level
             && !self.clocks.borrow().others_off.contains(&id)

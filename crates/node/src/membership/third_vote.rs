@@ -22,7 +22,7 @@ use std::future::pending;
 use std::io;
 use std::path::PathBuf;
 use std::time::Duration;
-use third_vote::{FolderError, Pair, Seal, is_third_vote};
+use third_vote::{FolderError, Pair, VoteFileId, is_third_vote};
 use tokio::time::{Instant, sleep, timeout_at};
 
 /// The name of the file in the list of members.
@@ -75,7 +75,7 @@ impl Membership {
         let basis = self.basis(deadline).await?;
         match (basis.third_vote(), basis.other_node(self.own)) {
             // An earlier leader was lost between two changes.
-            (Some(seal), Err(_)) => self.take_out_third_vote(&basis, seal, deadline).await,
+            (Some(file_id), Err(_)) => self.take_out_third_vote(&basis, file_id, deadline).await,
             (None, Ok(other)) => self.add_if_of_use(&basis, other, deadline).await,
             _ => Ok(()),
         }
@@ -175,10 +175,10 @@ impl Membership {
             return Err(MembershipError::NoThirdVote);
         }
         let test = self.race(other, &folders, deadline).await?;
-        if let Some(seal) = third_vote {
-            let seen = in_time(self.third_vote.look_for(seal), deadline).await;
+        if let Some(file_id) = third_vote {
+            let seen = in_time(self.third_vote.look_for(file_id), deadline).await;
             seen.map_err(|error| self.unusable(&folders, self.own, &folder_problem(&error)))?;
-            self.show_file(seal, other, &folders, deadline).await?;
+            self.show_file(file_id, other, &folders, deadline).await?;
         }
         // If there is none yet, the next attempt to add it need not wait.
         self.pauses.clear();
@@ -193,10 +193,10 @@ impl Membership {
         let _turn = self.turn(deadline).await?;
         let basis = self.basis(deadline).await?;
         let third_vote = basis.third_vote();
-        if let Some(seal) = third_vote {
+        if let Some(file_id) = third_vote {
             let voters = self.voters(&basis).await;
-            voters.without(seal.voter_id(), true)?;
-            self.take_out_third_vote(&basis, seal, deadline).await?;
+            voters.without(file_id.voter_id(), true)?;
+            self.take_out_third_vote(&basis, file_id, deadline).await?;
         }
         // Two nodes with a folder would get another one.
         let mut is_known = third_vote.is_some();
@@ -221,7 +221,7 @@ impl Membership {
     pub(super) fn third_voter(&self) -> Voter {
         Voter {
             name: NAME.to_owned(),
-            answers: self.third_vote.is_held() || self.third_vote.obstacle().is_none(),
+            answers: self.third_vote.is_held() || self.third_vote.unavailable_reason().is_none(),
             is_node: false,
         }
     }
@@ -230,11 +230,12 @@ impl Membership {
     pub(super) async fn take_out_third_vote(
         &self,
         basis: &Basis,
-        seal: Seal,
+        file_id: VoteFileId,
         deadline: Instant,
     ) -> Result<(), MembershipError> {
-        self.write_without_third_vote(basis, seal, deadline).await?;
-        self.delete_file(seal).await;
+        self.write_without_third_vote(basis, file_id, deadline)
+            .await?;
+        self.delete_file(file_id).await;
         Ok(())
     }
 
@@ -242,23 +243,23 @@ impl Membership {
     pub(super) async fn write_without_third_vote(
         &self,
         basis: &Basis,
-        seal: Seal,
+        file_id: VoteFileId,
         deadline: Instant,
     ) -> Result<(), MembershipError> {
         let (mut voting, mut nodes) = (basis.voting(), basis.nodes());
-        voting.remove(&seal.voter_id());
-        nodes.remove(&seal.voter_id());
+        voting.remove(&file_id.voter_id());
+        nodes.remove(&file_id.voter_id());
         let index = self.write(basis, voting, nodes, deadline).await?;
-        tracing::info!(%seal, index, "the third vote is removed");
+        tracing::info!(%file_id, index, "the third vote is removed");
         Ok(())
     }
 
     /// Deletes the file of a third vote that is no member any more. A file that is left has no effect.
-    pub(super) async fn delete_file(&self, seal: Seal) {
+    pub(super) async fn delete_file(&self, file_id: VoteFileId) {
         let deadline = Instant::now() + DELETION_TIME;
-        if let Err(error) = in_time(self.third_vote.delete(seal), deadline).await {
+        if let Err(error) = in_time(self.third_vote.delete(file_id), deadline).await {
             let error = chain(&error);
-            tracing::info!(%seal, error, "the file of a former third vote is left, and can be deleted");
+            tracing::info!(%file_id, error, "the file of a former third vote is left, and can be deleted");
         }
     }
 
@@ -270,15 +271,15 @@ impl Membership {
         folders: &Folders,
         deadline: Instant,
     ) -> Result<(), MembershipError> {
-        if let Some(seal) = basis.third_vote() {
-            match in_time(self.third_vote.look_for(seal), deadline).await {
-                Ok(_) => return self.show_file(seal, other, folders, deadline).await,
+        if let Some(file_id) = basis.third_vote() {
+            match in_time(self.third_vote.look_for(file_id), deadline).await {
+                Ok(_) => return self.show_file(file_id, other, folders, deadline).await,
                 Err(error @ FolderError::Folder { .. }) => {
                     return Err(self.unusable(folders, self.own, &folder_problem(&error)));
                 }
-                Err(error) => tracing::warn!(%seal, %error, "the third vote gets a new file"),
+                Err(error) => tracing::warn!(%file_id, %error, "the third vote gets a new file"),
             }
-            self.take_out_third_vote(&basis, seal, deadline).await?;
+            self.take_out_third_vote(&basis, file_id, deadline).await?;
             basis = self.basis(deadline).await?;
         }
         self.add_file(&basis, other, folders, deadline).await
@@ -292,29 +293,29 @@ impl Membership {
         folders: &Folders,
         deadline: Instant,
     ) -> Result<(), MembershipError> {
-        let seal = Seal::new(self.clock.seed());
+        let file_id = VoteFileId::new(self.clock.seed());
         let pair = Pair::new(self.own, other);
-        let created = in_time(self.third_vote.create(seal, pair), deadline).await;
+        let created = in_time(self.third_vote.create(file_id, pair), deadline).await;
         created.map_err(|error| self.unusable(folders, self.own, &folder_problem(&error)))?;
         let added = async {
-            self.show_file(seal, other, folders, deadline).await?;
+            self.show_file(file_id, other, folders, deadline).await?;
             let (mut voting, mut nodes) = (basis.voting(), basis.nodes());
             let file = Member {
                 name: NAME.to_owned(),
-                address: seal.address(),
+                address: file_id.address(),
             };
-            voting.insert(seal.voter_id());
-            nodes.insert(seal.voter_id(), file);
+            voting.insert(file_id.voter_id());
+            nodes.insert(file_id.voter_id(), file);
             self.write(basis, voting, nodes, deadline).await
         };
         match added.await {
             Ok(index) => {
-                tracing::info!(%seal, index, "either of the two nodes may fail from now on");
+                tracing::info!(%file_id, index, "either of the two nodes may fail from now on");
                 Ok(())
             }
             Err(error) => {
                 if !error.is_open() {
-                    self.delete_file(seal).await;
+                    self.delete_file(file_id).await;
                 }
                 Err(error)
             }
@@ -324,12 +325,12 @@ impl Membership {
     /// Checks that the node `other` sees a file.
     async fn show_file(
         &self,
-        seal: Seal,
+        file_id: VoteFileId,
         other: u64,
         folders: &Folders,
         deadline: Instant,
     ) -> Result<(), MembershipError> {
-        let look = Action::Look(seal.to_string());
+        let look = Action::Look(file_id.to_string());
         let seen = self.use_folder_of(other, look, deadline).await;
         seen.map(drop)
             .map_err(|why| self.unusable(folders, other, &why))

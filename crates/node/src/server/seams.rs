@@ -9,7 +9,7 @@ use publish::{Files, RealFiles};
 use raft_store::record;
 use std::path::PathBuf;
 use std::sync::Arc;
-use third_vote::{Place, SharedFolder};
+use third_vote::{FolderAccess, SharedFolder};
 use tokio::sync::Notify;
 
 /// Everything outside the node that it uses; a simulation replaces it.
@@ -26,7 +26,7 @@ pub struct Seams {
     /// Notified when the operator wants the certificates to be read again.
     pub reload: Arc<Notify>,
     /// Folders for a third vote.
-    pub vote_folders: Arc<dyn Place>,
+    pub vote_folders: Arc<dyn FolderAccess>,
     /// Log, snapshots and state.
     pub store: raft_store::Seams,
     /// The directory with the kernel's `proc` and `sys`, which tell the memory limit of the process. `None`: only the

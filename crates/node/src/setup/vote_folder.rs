@@ -6,7 +6,7 @@ use crate::membership::folder_problem;
 use identity::clock::{Clock as _, SystemClock};
 use std::path::{self, Path, PathBuf};
 use std::sync::Arc;
-use third_vote::{FolderError, Pair, Place as _, Seal, SharedFolder, VoteFolder};
+use third_vote::{FolderAccess as _, FolderError, Pair, SharedFolder, VoteFileId, VoteFolder};
 
 /// Creates, renames and removes a file in `folder`, as the node of `config` will do. Returns the absolute path. Blocks,
 /// perhaps for ever.
@@ -39,8 +39,8 @@ pub(super) fn check(folder: &Path, config: &Config) -> Result<PathBuf, SetupErro
 
 fn try_out(folder: PathBuf) -> Result<(), FolderError> {
     let (own, other) = (1, 2);
-    let seal = Seal::new(SystemClock.seed());
-    let mut file = VoteFolder::new(Arc::new(SharedFolder), folder, seal, own);
+    let file_id = VoteFileId::new(SystemClock.seed());
+    let mut file = VoteFolder::new(Arc::new(SharedFolder), folder, file_id, own);
     let tried = file.create(Pair::new(own, other));
     let tried = tried.and_then(|()| file.take(0)).map(drop);
     let removed = file.delete();

@@ -3,11 +3,11 @@ use std::path::Path;
 use super::*;
 use crate::{MemoryFolder, SharedFolder};
 
-const SEAL: Seal = Seal::new(5);
+const FILE_ID: VoteFileId = VoteFileId::new(5);
 
 /// The file as node `own` reaches it, through a connection of its own.
 fn node(own: u64, server: &MemoryFolder) -> VoteFolder {
-    VoteFolder::new(Arc::new(server.connection()), "/nas".into(), SEAL, own)
+    VoteFolder::new(Arc::new(server.connection()), "/nas".into(), FILE_ID, own)
 }
 
 /// A free file of the nodes 1 and 2, and both nodes.
@@ -20,7 +20,7 @@ fn two_nodes() -> (MemoryFolder, VoteFolder, VoteFolder) {
 
 fn free(number: u64) -> VoteFile {
     VoteFile {
-        seal: SEAL,
+        file_id: FILE_ID,
         pair: Pair::new(1, 2),
         number,
         state: State::Free,
@@ -43,7 +43,7 @@ fn one_node_takes_the_file_and_gives_it_back() {
     let (server, mut one, mut two) = two_nodes();
     let taken = one.take(100).unwrap();
     assert_eq!(taken, held(1, 1, 100));
-    assert_eq!(two.look().unwrap(), taken);
+    assert_eq!(two.poll().unwrap(), taken);
     assert!(matches!(
         two.take(101),
         Err(FolderError::HeldByOther { by: 1, since: 100 })
@@ -71,7 +71,7 @@ fn a_missing_file_is_no_vote_and_is_never_created() {
     let (server, mut one, _) = two_nodes();
     let taken = one.take(100).unwrap();
     server.restore(vec!["photos".into(), "router-hosts-6.1-2.0.free".into()]);
-    assert!(matches!(one.look(), Err(FolderError::Missing)));
+    assert!(matches!(one.poll(), Err(FolderError::Missing)));
     assert!(matches!(one.take(101), Err(FolderError::Missing)));
     assert!(matches!(one.confirm(&taken), Err(FolderError::Missing)));
     assert!(matches!(
@@ -91,7 +91,7 @@ fn two_names_and_foreign_copies_are_no_vote() {
     ] {
         let (server, mut one, _) = two_nodes();
         server.restore(found.clone());
-        assert!(matches!(one.look(), Err(FolderError::Several)), "{found:?}");
+        assert!(matches!(one.poll(), Err(FolderError::Several)), "{found:?}");
         assert!(
             matches!(one.take(1), Err(FolderError::Several)),
             "{found:?}"
@@ -104,7 +104,7 @@ fn two_names_and_foreign_copies_are_no_vote() {
 fn a_node_outside_the_pair_never_takes_the_file() {
     let (server, ..) = two_nodes();
     let mut three = node(3, &server);
-    assert_eq!(three.look().unwrap(), free(0));
+    assert_eq!(three.poll().unwrap(), free(0));
     assert!(matches!(three.take(100), Err(FolderError::OtherPair)));
     assert_eq!(server.names(), names(&[free(0)]));
 }
@@ -114,7 +114,7 @@ fn a_lower_number_is_refused() {
     let (server, mut one, mut two) = two_nodes();
     let taken = one.take(100).unwrap();
     one.give_back(&taken).unwrap();
-    assert_eq!(two.look().unwrap(), free(2));
+    assert_eq!(two.poll().unwrap(), free(2));
     server.restore(names(&[free(0)]));
     assert!(matches!(
         two.take(101),
@@ -160,7 +160,7 @@ fn a_server_that_is_off_gives_no_vote() {
     let (server, mut one, mut two) = two_nodes();
     let taken = one.take(100).unwrap();
     server.switch_off(true);
-    assert!(matches!(two.look(), Err(FolderError::Folder { .. })));
+    assert!(matches!(two.poll(), Err(FolderError::Folder { .. })));
     assert!(matches!(
         one.confirm(&taken),
         Err(FolderError::Folder { .. })
@@ -197,7 +197,7 @@ fn a_holder_learns_that_the_other_node_took_a_restored_file() {
 }
 
 #[test]
-fn all_names_with_the_seal_are_deleted() {
+fn all_names_with_the_id_are_deleted() {
     let (server, mut one, _) = two_nodes();
     server.restore(vec![
         free(0).to_string(),
@@ -216,7 +216,7 @@ struct AlwaysDone {
     then: VoteFile,
 }
 
-impl Place for AlwaysDone {
+impl FolderAccess for AlwaysDone {
     fn list(&self, folder: &Path) -> io::Result<Vec<String>> {
         self.server.list(folder)
     }
@@ -240,11 +240,11 @@ impl Place for AlwaysDone {
 fn a_rename_counts_only_if_the_folder_shows_it() {
     let (server, ..) = two_nodes();
     let then = held(1, 2, 99);
-    let place = Arc::new(AlwaysDone {
+    let access = Arc::new(AlwaysDone {
         server: server.clone(),
         then,
     });
-    let mut one = VoteFolder::new(place, "/nas".into(), SEAL, 1);
+    let mut one = VoteFolder::new(access, "/nas".into(), FILE_ID, 1);
     assert!(matches!(one.take(100), Err(FolderError::NotRenamed)));
 
     // The holder finds a restored file, and the other node is a moment faster.
@@ -255,7 +255,7 @@ fn a_rename_counts_only_if_the_folder_shows_it() {
 #[test]
 fn a_real_folder_works_like_the_one_in_memory() {
     let dir = tempfile::tempdir().unwrap();
-    let node = |own| VoteFolder::new(Arc::new(SharedFolder), dir.path().to_owned(), SEAL, own);
+    let node = |own| VoteFolder::new(Arc::new(SharedFolder), dir.path().to_owned(), FILE_ID, own);
     let (mut one, mut two) = (node(1), node(2));
     one.create(Pair::new(1, 2)).unwrap();
     assert!(one.create(Pair::new(1, 2)).is_err());
@@ -267,9 +267,9 @@ fn a_real_folder_works_like_the_one_in_memory() {
     one.give_back(&taken).unwrap();
     two.take(101).unwrap();
     two.delete().unwrap();
-    assert!(matches!(one.look(), Err(FolderError::Missing)));
+    assert!(matches!(one.poll(), Err(FolderError::Missing)));
 
-    let gone = VoteFolder::new(Arc::new(SharedFolder), dir.path().join("gone"), SEAL, 1).look();
+    let gone = VoteFolder::new(Arc::new(SharedFolder), dir.path().join("gone"), FILE_ID, 1).poll();
     let error = gone.unwrap_err();
     assert_eq!(
         error.to_string(),

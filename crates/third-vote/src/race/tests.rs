@@ -6,11 +6,11 @@ use crate::MemoryFolder;
 const ROUNDS: u32 = 100;
 
 /// Two nodes that take turns, step by step, as in a simulation.
-fn take_turns(places: [Arc<dyn Place>; 2]) -> [RaceResult; 2] {
+fn take_turns(accesses: [Arc<dyn FolderAccess>; 2]) -> [RaceResult; 2] {
     let mut id = 0;
-    let mut racers = places.map(|place| {
+    let mut racers = accesses.map(|access| {
         id += 1;
-        Racer::new(place, "/nas".into(), 9, id)
+        Racer::new(access, "/nas".into(), 9, id)
     });
     racers[0].prepare().unwrap();
     for _ in 0..ROUNDS * 4 {
@@ -35,7 +35,7 @@ struct Synchronised {
     other: MemoryFolder,
 }
 
-impl Place for Synchronised {
+impl FolderAccess for Synchronised {
     fn list(&self, folder: &Path) -> io::Result<Vec<String>> {
         self.copy.list(folder)
     }
@@ -62,7 +62,7 @@ impl Place for Synchronised {
 #[test]
 fn a_synchronised_folder_is_refused() {
     let (one, two) = (MemoryFolder::new(), MemoryFolder::new());
-    let places: [Arc<dyn Place>; 2] = [
+    let accesses: [Arc<dyn FolderAccess>; 2] = [
         Arc::new(Synchronised {
             copy: one.clone(),
             other: two.clone(),
@@ -72,7 +72,7 @@ fn a_synchronised_folder_is_refused() {
             other: one,
         }),
     ];
-    let results = take_turns(places);
+    let results = take_turns(accesses);
     assert_eq!(judge(&results), Err(Fault::BothWon), "{results:?}");
 }
 

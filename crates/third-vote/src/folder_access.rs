@@ -14,7 +14,7 @@ mod memory;
 pub use memory::MemoryFolder;
 
 /// The operations on a shared folder. Each blocks, perhaps for ever.
-pub trait Place: fmt::Debug + Send + Sync + 'static {
+pub trait FolderAccess: fmt::Debug + Send + Sync + 'static {
     /// The names in the folder, as the server has them now: not from a cache.
     fn list(&self, folder: &Path) -> io::Result<Vec<String>>;
     /// Renames within the folder. [`io::ErrorKind::NotFound`]: there is no such name.
@@ -31,7 +31,7 @@ pub trait Place: fmt::Debug + Send + Sync + 'static {
 #[derive(Debug, Default, Clone, Copy)]
 pub struct SharedFolder;
 
-impl Place for SharedFolder {
+impl FolderAccess for SharedFolder {
     fn list(&self, folder: &Path) -> io::Result<Vec<String>> {
         // NFS keeps a directory for up to a minute. Asking the server for its attributes makes the next read a new one.
         match statx(

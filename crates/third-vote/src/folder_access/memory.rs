@@ -6,7 +6,7 @@ use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use super::Place;
+use super::FolderAccess;
 
 /// A folder in memory, for tests and simulations. Clones share its files, and every path leads to them.
 #[derive(Debug, Clone, Default)]
@@ -106,7 +106,7 @@ impl Server {
     }
 }
 
-impl Place for MemoryFolder {
+impl FolderAccess for MemoryFolder {
     fn list(&self, _: &Path) -> io::Result<Vec<String>> {
         Ok(self.reach()?.names.iter().cloned().collect())
     }
