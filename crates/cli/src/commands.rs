@@ -25,7 +25,7 @@ mod wait;
 
 use crate::args::cert::Cert;
 #[cfg(feature = "node")]
-use crate::args::cluster::Place;
+use crate::args::cluster::SetupArgs;
 use crate::args::cluster::{Cluster, SetUp};
 use crate::args::{Cli, Command};
 use client::command::{ended, in_one_thread, log, output, settings};
@@ -124,19 +124,19 @@ fn set_up(global: &Global, command: &SetUp) -> ExitCode {
         match command {
             SetUp::Join {
                 invitation,
-                duties,
-                place,
-            } => join::run(invitation.as_deref(), *duties, place, &output).await,
+                mode,
+                setup,
+            } => join::run(invitation.as_deref(), *mode, setup, &output).await,
             #[cfg(feature = "node")]
-            SetUp::Init(place) => new_node::init(place, &output).await,
+            SetUp::Init(setup) => new_node::init(setup, &output).await,
             #[cfg(feature = "node")]
             SetUp::Rejoin { dir, no_service } => {
-                let place = Place {
+                let setup = SetupArgs {
                     dir: dir.clone(),
                     no_service: *no_service,
-                    ..Place::default()
+                    ..SetupArgs::default()
                 };
-                new_node::rejoin(&place, &output).await
+                new_node::rejoin(&setup, &output).await
             }
         }
     });

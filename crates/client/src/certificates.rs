@@ -3,7 +3,7 @@
 use super::{Answer, CHANGE, Client, READ, RequestKey, load_tls, request, revision_of};
 use crate::atomic_file;
 use crate::failure::{Exit, Failure, chain, reasons};
-use crate::join::{Known, Way, greet, renew};
+use crate::join::{JoinTarget, Known, greet, renew};
 use crate::settings::Settings;
 use hosts::Actor;
 use identity::issue::OwnKey;
@@ -123,7 +123,7 @@ impl Client {
         let unusable = |error: &dyn Error| Failure::of(reasons::TLS_FILES, chain(error));
         let certificates = |path: &Path| read_certificates(path).map_err(|error| unusable(&error));
         let private = read_key(key).map_err(|error| unusable(&error))?;
-        let way = Way {
+        let target = JoinTarget {
             addresses: self.endpoints.iter().map(ToString::to_string).collect(),
             cluster: Known::Authorities(certificates(ca)?),
             own: Some((certificates(cert)?, private)),
@@ -131,7 +131,7 @@ impl Client {
         };
         let key = fs::read_to_string(key).map_err(|error| unusable(&error))?;
         let key = OwnKey::from_pem(&key).map_err(|error| unusable(&error))?;
-        renew(&greet(&way).await?, &key).await
+        renew(&greet(&target).await?, &key).await
     }
 
     /// Replaces the client certificate, if nodes accept the new one. Returns whether it did.

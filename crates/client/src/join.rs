@@ -28,7 +28,7 @@ use tokio_rustls::TlsConnector;
 use tonic::transport::Channel;
 
 /// How a machine finds the cluster that it joins.
-pub struct Way {
+pub struct JoinTarget {
     /// Addresses of nodes, `HOST:PORT`, in the order in which to try them.
     pub addresses: Vec<String>,
     /// How it recognises the cluster.
@@ -47,7 +47,7 @@ pub enum Known {
     Authorities(Vec<CertificateDer<'static>>),
 }
 
-impl From<&JoinToken> for Way {
+impl From<&JoinToken> for JoinTarget {
     fn from(token: &JoinToken) -> Self {
         Self {
             addresses: token.addresses().to_vec(),
@@ -137,11 +137,11 @@ const PAUSE: Duration = Duration::from_secs(1);
 ///
 /// # Errors
 /// No address answers, or another cluster does. Nothing secret was sent.
-pub async fn greet(way: &Way) -> Result<Greeted, Failure> {
+pub async fn greet(target: &JoinTarget) -> Result<Greeted, Failure> {
     let mut failed = Vec::new();
-    for address in &way.addresses {
+    for address in &target.addresses {
         let greeted = match address.parse::<Endpoint>() {
-            Ok(node) => timeout(GREET, greet_node(node, way))
+            Ok(node) => timeout(GREET, greet_node(node, target))
                 .await
                 .unwrap_or_else(|_| Err(NotGreeted::Unreachable("no answer in time".to_owned()))),
             Err(cause) => Err(NotGreeted::Unreachable(cause.to_string())),
@@ -172,11 +172,11 @@ pub async fn greet(way: &Way) -> Result<Greeted, Failure> {
 /// # Errors
 /// The cluster refuses, or does not answer for a minute.
 pub async fn enrol(
-    way: &Way,
+    target: &JoinTarget,
     greeted: Greeted,
     applicant: &Applicant<'_>,
 ) -> Result<Enrolled, Failure> {
-    let request = applicant.request(way.secret).map_err(no_request)?;
+    let request = applicant.request(target.secret).map_err(no_request)?;
     let deadline = Instant::now() + ENROL;
     let mut greeted = Ok(greeted);
     loop {
@@ -196,7 +196,7 @@ pub async fn enrol(
         }
         tracing::info!(failure = failure.message, "trying again");
         sleep(PAUSE).await;
-        greeted = greet(way).await;
+        greeted = greet(target).await;
     }
 }
 
@@ -272,7 +272,7 @@ impl NotGreeted {
     }
 }
 
-async fn greet_node(endpoint: Endpoint, way: &Way) -> Result<Greeted, NotGreeted> {
+async fn greet_node(endpoint: Endpoint, target: &JoinTarget) -> Result<Greeted, NotGreeted> {
     let unreachable = NotGreeted::Unreachable;
     let found = look_up(&endpoint).await;
     let found = found.map_err(|cause| unreachable(cause.to_string()))?;
@@ -280,7 +280,7 @@ async fn greet_node(endpoint: Endpoint, way: &Way) -> Result<Greeted, NotGreeted
     let stream = stream.map_err(|cause| unreachable(cause.to_string()))?;
     let own_address = stream.local_addr();
     let own_address = own_address.map_err(|cause| unreachable(cause.to_string()))?;
-    let own = way.own.as_ref();
+    let own = target.own.as_ref();
     let own = own.map(|(chain, key)| (chain.clone(), key.clone_key()));
     let tls = join_client(own).map_err(|cause| unreachable(cause.to_string()))?;
     let connected = TlsConnector::from(tls).connect(endpoint.name(), stream);
@@ -309,7 +309,7 @@ async fn greet_node(endpoint: Endpoint, way: &Way) -> Result<Greeted, NotGreeted
     let announced = authorities.iter();
     let announced = announced.map(|der| CertificateDer::from(der.to_vec()));
     let announced: Vec<_> = announced.collect();
-    let authorities = match &way.cluster {
+    let authorities = match &target.cluster {
         Known::Pin(pin) if Pin::of(&announced) != *pin => {
             let cause = "the node there belongs to another cluster than the invitation";
             return Err(NotGreeted::Foreign(cause.to_owned()));

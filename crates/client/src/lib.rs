@@ -39,7 +39,7 @@ pub use cluster::{
 };
 pub use host_calls::{ChangedHost, Listing, View, required};
 pub use import::{Import, ImportFile, Send};
-pub use members::{ClusterNode, Guest, Invitation};
+pub use members::{ClusterNode, Invitation, Invitee};
 pub use node_client::{AttemptError, NodeClient};
 pub use vote_folders::{FolderTest, InvalidVoteFolder, NodeFolder, VoteFolder};
 

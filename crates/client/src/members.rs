@@ -27,7 +27,7 @@ pub struct ClusterNode {
 
 /// What an invitation is for.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Guest {
+pub enum Invitee {
     /// A node, which removes another one if that is named.
     Node {
         /// Whether it writes no hosts file.
@@ -55,24 +55,24 @@ impl Client {
     /// A node refuses it, or none answers.
     pub async fn invite(
         &mut self,
-        guest: &Guest,
+        invitee: &Invitee,
         name: Option<&str>,
     ) -> Result<Invitation, Failure> {
-        let purpose = match guest {
-            Guest::Node {
+        let purpose = match invitee {
+            Invitee::Node {
                 is_witness: false, ..
             } => Purpose::Voter,
-            Guest::Node {
+            Invitee::Node {
                 is_witness: true, ..
             } => Purpose::Witness,
-            Guest::Client(Role::Admin) => Purpose::Admin,
-            Guest::Client(Role::Editor) => Purpose::Editor,
-            Guest::Client(Role::Viewer) => Purpose::Viewer,
-            Guest::Client(Role::Node) => Purpose::Unspecified,
+            Invitee::Client(Role::Admin) => Purpose::Admin,
+            Invitee::Client(Role::Editor) => Purpose::Editor,
+            Invitee::Client(Role::Viewer) => Purpose::Viewer,
+            Invitee::Client(Role::Node) => Purpose::Unspecified,
         };
-        let replaces = match guest {
-            Guest::Node { replaces, .. } => replaces.as_ref().map_or(0, |node| node.id),
-            Guest::Client(_) => 0,
+        let replaces = match invitee {
+            Invitee::Node { replaces, .. } => replaces.as_ref().map_or(0, |node| node.id),
+            Invitee::Client(_) => 0,
         };
         // A repeated call finds the invitation by its secret.
         let message = pb::InviteRequest {

@@ -15,7 +15,7 @@ use thiserror::Error;
 /// An invitation to join a cluster. Displayed and parsed as `rh1-…`; `Debug` omits the secret.
 #[derive(Clone, PartialEq, Eq)]
 pub struct JoinToken {
-    guest: Guest,
+    invitee: Invitee,
     secret: [u8; SECRET_BYTES],
     pin: Pin,
     addresses: Vec<String>,
@@ -23,7 +23,7 @@ pub struct JoinToken {
 
 /// What a machine becomes with an invitation. Only the cluster decides it; the token tells the machine what to prepare.
 #[derive(Copy, Clone, PartialEq, Eq, Debug)]
-pub enum Guest {
+pub enum Invitee {
     /// A client.
     Client,
     /// A node with a hosts file.
@@ -69,14 +69,14 @@ impl JoinToken {
     /// most 255 bytes long.
     #[must_use]
     pub fn new(
-        guest: Guest,
+        invitee: Invitee,
         secret: [u8; SECRET_BYTES],
         pin: Pin,
         addresses: impl IntoIterator<Item = String>,
     ) -> Self {
         let fits = |address: &String| u8::try_from(address.len()).is_ok();
         Self {
-            guest,
+            invitee,
             secret,
             pin,
             addresses: addresses
@@ -89,8 +89,8 @@ impl JoinToken {
 
     /// What the machine becomes.
     #[must_use]
-    pub const fn guest(&self) -> Guest {
-        self.guest
+    pub const fn invitee(&self) -> Invitee {
+        self.invitee
     }
 
     /// The secret. It is sent only to a cluster with the right [`Pin`], which keeps its hash.
@@ -114,10 +114,10 @@ impl JoinToken {
     /// The message without its length and checksum.
     fn message(&self) -> Vec<u8> {
         let mut message = Vec::with_capacity(MESSAGE_BYTES_USUAL);
-        message.push(match self.guest {
-            Guest::Client => 0,
-            Guest::Node => 1,
-            Guest::Witness => 2,
+        message.push(match self.invitee {
+            Invitee::Client => 0,
+            Invitee::Node => 1,
+            Invitee::Witness => 2,
         });
         message.extend_from_slice(&self.secret);
         message.extend_from_slice(&self.pin.0);
@@ -148,10 +148,10 @@ impl JoinToken {
     /// Reads a message with a valid checksum. `None`: it was not written by [`JoinToken::message`].
     fn read(message: &[u8]) -> Option<Self> {
         let mut rest = Rest(message);
-        let guest = match rest.array()? {
-            [0] => Guest::Client,
-            [1] => Guest::Node,
-            [2] => Guest::Witness,
+        let invitee = match rest.array()? {
+            [0] => Invitee::Client,
+            [1] => Invitee::Node,
+            [2] => Invitee::Witness,
             _ => return None,
         };
         let secret = rest.array()?;
@@ -161,7 +161,7 @@ impl JoinToken {
             addresses.push(rest.address()?);
         }
         let token = Self {
-            guest,
+            invitee,
             secret,
             pin,
             addresses,
@@ -369,7 +369,7 @@ mod tests {
     fn token(addresses: &[&str]) -> JoinToken {
         let pin = Pin::of(&[CertificateDer::from(&b"ca"[..])]);
         let addresses = addresses.iter().map(|&address| address.to_owned());
-        JoinToken::new(Guest::Node, [7; SECRET_BYTES], pin, addresses)
+        JoinToken::new(Invitee::Node, [7; SECRET_BYTES], pin, addresses)
     }
 
     fn usual() -> JoinToken {
@@ -455,12 +455,12 @@ mod tests {
 
         #[test]
         fn any_token_survives_a_round_trip(
-            guest in prop_oneof![Just(Guest::Client), Just(Guest::Node), Just(Guest::Witness)],
+            invitee in prop_oneof![Just(Invitee::Client), Just(Invitee::Node), Just(Invitee::Witness)],
             secret: [u8; SECRET_BYTES],
             pin: [u8; PIN_BYTES],
             addresses in proptest::collection::vec("[a-z0-9.:\\[\\]]{1,300}|[0-9]{1,3}(\\.[0-9]{1,3}){3}:[0-9]{1,5}", 0..5),
         ) {
-            let token = JoinToken::new(guest, secret, Pin(pin), addresses);
+            let token = JoinToken::new(invitee, secret, Pin(pin), addresses);
             prop_assert_eq!(token.to_string().parse(), Ok(token));
         }
 

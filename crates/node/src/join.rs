@@ -33,7 +33,7 @@ use hosts::{
 };
 use identity::clock::Clock;
 use identity::issue::{Authority, RequestedKey};
-use identity::join_token::{Guest, JoinToken, Pin, SECRET_BYTES};
+use identity::join_token::{Invitee, JoinToken, Pin, SECRET_BYTES};
 use identity::pem_files::to_pem;
 use identity::uri_name::Peer;
 use raft_store::blocking::run_blocking;
@@ -174,12 +174,12 @@ impl Enrolment {
         };
         let view = self.reads.linearizable(deadline).await?;
         let pin = Pin::of(&certificates(&view.projection));
-        let guest = match invitation.purpose {
-            Purpose::Voter | Purpose::Learner => Guest::Node,
-            Purpose::Witness => Guest::Witness,
-            Purpose::Admin | Purpose::Editor | Purpose::Viewer => Guest::Client,
+        let invitee = match invitation.purpose {
+            Purpose::Voter | Purpose::Learner => Invitee::Node,
+            Purpose::Witness => Invitee::Witness,
+            Purpose::Admin | Purpose::Editor | Purpose::Viewer => Invitee::Client,
         };
-        let token = JoinToken::new(guest, secret, pin, self.addresses());
+        let token = JoinToken::new(invitee, secret, pin, self.addresses());
         Ok((token, invitation))
     }
 

@@ -28,7 +28,7 @@ mod vote_folder;
 
 /// How a machine is to become a node. All functions block on the disk.
 #[derive(Clone, Copy, Debug)]
-pub struct Wanted<'a> {
+pub struct SetupOptions<'a> {
     /// The configuration of the node. It is written unless it exists.
     pub config: &'a Path,
     /// The data directory, if the configuration does not exist. Relative paths begin at its directory.
@@ -176,21 +176,21 @@ impl NewNode {
     /// # Errors
     /// It is or was a node already, or has the data or the configuration of another one, or the configuration is not
     /// valid, or the folder for the third vote cannot be used.
-    pub fn plan(wanted: &Wanted<'_>) -> Result<Self, SetupError> {
-        let path = wanted.config;
+    pub fn plan(options: &SetupOptions<'_>) -> Result<Self, SetupError> {
+        let path = options.config;
         let existing = match fs::exists(path) {
             Ok(false) => None,
             // Reading it reports the reason.
             Ok(true) | Err(_) => Some(config::text(path)?),
         };
-        let new = existing.is_none().then(|| wanted.text());
+        let new = existing.is_none().then(|| options.text());
         let text = existing.as_deref().or(new.as_deref()).unwrap_or_default();
         let variable = |name: &str| env::var(name).ok();
         if Config::parse(text, path, variable).is_ok() {
             let config = path.to_owned();
             return Err(SetupError::MadeByHand { config });
         }
-        let config = Config::parse_new(text, path, wanted.name, wanted.address)?;
+        let config = Config::parse_new(text, path, options.name, options.address)?;
         let path = path.to_owned();
         refuse_removed(&RealDisk, &config.data_dir)?;
         if let Some(member) = MemberFile::read(&config.data_dir)? {
@@ -212,7 +212,7 @@ impl NewNode {
                 directory: config.data_dir,
             });
         }
-        let vote = wanted.vote;
+        let vote = options.vote;
         let vote = vote.map(|folder| vote_folder::check(folder, &config));
         Ok(Self {
             path,
@@ -391,7 +391,7 @@ impl NewNode {
     }
 }
 
-impl Wanted<'_> {
+impl SetupOptions<'_> {
     /// The text of a new configuration.
     fn text(&self) -> String {
         let port = self.address.rsplit_once(':').map_or("", |(_, port)| port);
@@ -449,7 +449,7 @@ mod tests {
         let (config, data) = (dir.path().join("node.toml"), dir.path().join("data"));
         fs::create_dir(&data).unwrap();
         fs::write(data.join(formation::FORMED), "").unwrap();
-        let wanted = Wanted {
+        let options = SetupOptions {
             config: &config,
             data_dir: &data,
             hosts: None,
@@ -458,10 +458,10 @@ mod tests {
             address: "127.0.0.1:50051",
             vote: None,
         };
-        let refusal = NewNode::plan(&wanted).unwrap_err().to_string();
+        let refusal = NewNode::plan(&options).unwrap_err().to_string();
         assert!(refusal.contains("cluster rejoin"), "{refusal}");
         assert!(refusal.contains("delete this directory"), "{refusal}");
         fs::remove_dir_all(&data).unwrap();
-        NewNode::plan(&wanted).unwrap();
+        NewNode::plan(&options).unwrap();
     }
 }

@@ -1,6 +1,6 @@
 //! Join tokens: any text is a token or has a readable error, and every token parses its own text.
 
-use identity::join_token::{Guest, JoinToken, Pin, SECRET_BYTES};
+use identity::join_token::{Invitee, JoinToken, Pin, SECRET_BYTES};
 use rustls_pki_types::CertificateDer;
 
 use crate::round_trip::check_error;
@@ -14,7 +14,7 @@ pub fn run(bytes: &[u8]) {
     let addresses = String::from_utf8_lossy(rest);
     let addresses = addresses.lines().map(str::to_owned);
     let pin = Pin::of(&[CertificateDer::from(rest)]);
-    let token = JoinToken::new(Guest::Node, *secret, pin, addresses);
+    let token = JoinToken::new(Invitee::Node, *secret, pin, addresses);
     let text = token.to_string();
     assert_eq!(parse(&text), Some(token));
     // No token has the letter `u`.

@@ -19,7 +19,7 @@ pub(crate) enum SetUp {
     /// Create a cluster, with this machine as its first node
     #[cfg(feature = "node")]
     #[command(after_help = INIT_HELP)]
-    Init(Place),
+    Init(SetupArgs),
     /// Join a cluster with an invitation, as a node or a client
     #[command(after_help = JOIN_HELP)]
     Join {
@@ -27,9 +27,9 @@ pub(crate) enum SetUp {
         #[arg(value_name = "INVITATION")]
         invitation: Option<String>,
         #[command(flatten)]
-        duties: Duties,
+        mode: NodeMode,
         #[command(flatten)]
-        place: Place,
+        setup: SetupArgs,
     },
     /// Join again on a node that has lost its data
     #[cfg(feature = "node")]
@@ -77,7 +77,7 @@ pub(crate) enum Manage {
 
 /// What a new node does, and keeps.
 #[derive(Args, Clone, Copy, Debug, Default)]
-pub(crate) struct Duties {
+pub(crate) struct NodeMode {
     /// Only vote, and write no hosts file
     #[arg(long)]
     pub(crate) witness: bool,
@@ -88,7 +88,7 @@ pub(crate) struct Duties {
 
 /// The place of a new node or client on this machine.
 #[derive(Args, Clone, Debug, Default)]
-pub(crate) struct Place {
+pub(crate) struct SetupArgs {
     /// Directory of all files [default: that of the system; for a client, that of the user]
     #[arg(long, value_name = "DIR")]
     pub(crate) dir: Option<PathBuf>,

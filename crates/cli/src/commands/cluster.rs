@@ -6,7 +6,7 @@ use crate::output::{Invited, LeaderView, NodeRemoved};
 use client::failure::{Failure, reasons};
 use client::output::Output;
 use client::signals::Interrupt;
-use client::{Client, Guest, NodeStatus};
+use client::{Client, Invitee, NodeStatus};
 use hosts::Role;
 
 mod vote;
@@ -49,11 +49,11 @@ async fn invited(invite: &Invite, client: &mut Client) -> Result<Invited, Failur
         witness,
         replaces,
     } = invite;
-    let guest = match role {
-        Some(ClientRole::Viewer) => Guest::Client(Role::Viewer),
-        Some(ClientRole::Editor) => Guest::Client(Role::Editor),
-        Some(ClientRole::Admin) => Guest::Client(Role::Admin),
-        None => Guest::Node {
+    let invitee = match role {
+        Some(ClientRole::Viewer) => Invitee::Client(Role::Viewer),
+        Some(ClientRole::Editor) => Invitee::Client(Role::Editor),
+        Some(ClientRole::Admin) => Invitee::Client(Role::Admin),
+        None => Invitee::Node {
             is_witness: *witness,
             replaces: match replaces {
                 Some(node) => Some(client.find_node(node).await?),
@@ -61,8 +61,8 @@ async fn invited(invite: &Invite, client: &mut Client) -> Result<Invited, Failur
             },
         },
     };
-    let vote_folder = match &guest {
-        Guest::Node {
+    let vote_folder = match &invitee {
+        Invitee::Node {
             is_witness: false,
             replaces,
         } => {
@@ -71,10 +71,10 @@ async fn invited(invite: &Invite, client: &mut Client) -> Result<Invited, Failur
         }
         _ => None,
     };
-    let invitation = client.invite(&guest, name.as_deref()).await?;
+    let invitation = client.invite(&invitee, name.as_deref()).await?;
     Ok(Invited {
         invitation,
-        guest,
+        invitee,
         vote_folder,
     })
 }

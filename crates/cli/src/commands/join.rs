@@ -4,22 +4,22 @@
 #[cfg(feature = "node")]
 use super::new_node;
 use super::prompt;
-use crate::args::cluster::{Duties, Place};
+use crate::args::cluster::{NodeMode, SetupArgs};
 use crate::output::Joined;
 use client::client_files::ClientFiles;
 use client::failure::{Failure, escaped, reasons};
-use client::join::{Applicant, Way, enrol, greet};
+use client::join::{Applicant, JoinTarget, enrol, greet};
 use client::output::Output;
 use client::settings::usual_directory;
 use client::signals::Interrupt;
-use identity::join_token::{Guest, InvalidJoinToken, JoinToken};
+use identity::join_token::{InvalidJoinToken, Invitee, JoinToken};
 use std::env;
 use std::path::{Path, PathBuf};
 
 pub(super) async fn run(
     invitation: Option<&str>,
-    duties: Duties,
-    place: &Place,
+    mode: NodeMode,
+    setup: &SetupArgs,
     output: &Output,
 ) -> Result<(), Failure> {
     let token = match invitation {
@@ -27,22 +27,22 @@ pub(super) async fn run(
         None => ask().await?,
     };
     let token = token.map_err(|cause| Failure::of(reasons::INVITATION, cause))?;
-    match token.guest() {
-        Guest::Client if duties.witness || duties.in_memory => Err(Failure::usage(
+    match token.invitee() {
+        Invitee::Client if mode.witness || mode.in_memory => Err(Failure::usage(
             "--witness and --in-memory are for a node, and this invitation is for a client",
         )),
         #[cfg(feature = "node")]
-        Guest::Client if place.vote.is_some() => Err(Failure::usage(
+        Invitee::Client if setup.vote.is_some() => Err(Failure::usage(
             "--vote is for a node, and this invitation is for a client",
         )),
-        Guest::Client => join(place, &token, output).await,
+        Invitee::Client => join(setup, &token, output).await,
         #[cfg(feature = "node")]
-        guest => {
-            let witness = duties.witness || guest == Guest::Witness;
-            new_node::join(place, &token, Duties { witness, ..duties }, output).await
+        invitee => {
+            let witness = mode.witness || invitee == Invitee::Witness;
+            new_node::join(setup, &token, NodeMode { witness, ..mode }, output).await
         }
         #[cfg(not(feature = "node"))]
-        Guest::Node | Guest::Witness => Err(Failure::of(
+        Invitee::Node | Invitee::Witness => Err(Failure::of(
             reasons::NEEDS_NODE,
             "this invitation is for a node, and this program has only the client",
         )),
@@ -80,22 +80,22 @@ fn parse(typed: &str) -> Result<JoinToken, InvalidJoinToken> {
 }
 
 /// Joins as a client.
-async fn join(place: &Place, token: &JoinToken, output: &Output) -> Result<(), Failure> {
-    let files = ClientFiles::new(client_directory(place)?);
+async fn join(setup: &SetupArgs, token: &JoinToken, output: &Output) -> Result<(), Failure> {
+    let files = ClientFiles::new(client_directory(setup)?);
     let config = files.config();
     if config.exists() {
         let message = format!("{} exists already", config.display());
         return Err(Failure::of(reasons::CLIENT_EXISTS, message));
     }
-    let way = Way::from(token);
-    let greeted = greet(&way).await?;
+    let target = JoinTarget::from(token);
+    let greeted = greet(&target).await?;
     let key = files.key()?;
     let applicant = Applicant {
         key: &key,
-        name: &name(place),
+        name: &name(setup),
         node: None,
     };
-    let enrolled = enrol(&way, greeted, &applicant).await?;
+    let enrolled = enrol(&target, greeted, &applicant).await?;
     let nodes = enrolled.members.into_iter().map(|member| member.address);
     files.write(nodes, &enrolled.certificate, &enrolled.authorities)?;
     output.report(&Joined {
@@ -104,7 +104,7 @@ async fn join(place: &Place, token: &JoinToken, output: &Output) -> Result<(), F
         taken: None,
         client: config,
         config: None,
-        finds_client: place.dir.is_none(),
+        finds_client: setup.dir.is_none(),
         is_running: false,
         hosts: None,
         nodes: 0,
@@ -113,8 +113,8 @@ async fn join(place: &Place, token: &JoinToken, output: &Output) -> Result<(), F
     })
 }
 
-fn client_directory(place: &Place) -> Result<PathBuf, Failure> {
-    if let Some(directory) = &place.dir {
+fn client_directory(setup: &SetupArgs) -> Result<PathBuf, Failure> {
+    if let Some(directory) = &setup.dir {
         return absolute(directory);
     }
     let variable = |name: &str| env::var(name).ok().filter(|value| !value.is_empty());
@@ -131,8 +131,8 @@ pub(super) fn absolute(path: &Path) -> Result<PathBuf, Failure> {
 }
 
 /// The name that this machine wants: the first part of its host name, if none is typed.
-pub(super) fn name(place: &Place) -> String {
-    place.name.clone().unwrap_or_else(|| {
+pub(super) fn name(setup: &SetupArgs) -> String {
+    setup.name.clone().unwrap_or_else(|| {
         let host = rustix::system::uname();
         short(&host.nodename().to_string_lossy())
     })

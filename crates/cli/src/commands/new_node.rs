@@ -4,14 +4,14 @@ mod machine;
 mod open_port;
 mod own_address;
 
-use crate::args::cluster::{Duties, Place};
+use crate::args::cluster::{NodeMode, SetupArgs};
 use crate::output::{Invited, Joined, nodes_usual};
 use client::failure::{Failure, chain, reasons};
 use client::flags::Global;
-use client::join::{self, Applicant, Enrolled, Greeted, Known, Way, enrol, greet};
+use client::join::{self, Applicant, Enrolled, Greeted, JoinTarget, Known, enrol, greet};
 use client::output::{Output, harmless};
 use client::settings::Settings;
-use client::{Client, Guest};
+use client::{Client, Invitee};
 use hosts::{Role, Sha256};
 use identity::clock::{Clock as _, SystemClock};
 use identity::issue::{OwnKey, write_private};
@@ -42,13 +42,13 @@ const START_TIME: Duration = Duration::from_secs(30);
 const PAUSE: Duration = Duration::from_secs(1);
 
 /// Creates a cluster.
-pub(super) async fn init(place: &Place, output: &Output) -> Result<(), Failure> {
-    let machine = Machine::of(place)?;
-    let address = match &place.address {
+pub(super) async fn init(setup: &SetupArgs, output: &Output) -> Result<(), Failure> {
+    let machine = Machine::of(setup)?;
+    let address = match &setup.address {
         Some(typed) => typed.to_string(),
         None => SocketAddr::new(own_address::find(PORT)?, PORT).to_string(),
     };
-    let new = machine.plan(place, &address, false)?;
+    let new = machine.plan(setup, &address, false)?;
     // Finds out early whether the node could start.
     let port = OpenPort::new(&Seams::real(), &new.config().listen).await?;
     port.close().await;
@@ -63,24 +63,24 @@ pub(super) async fn init(place: &Place, output: &Output) -> Result<(), Failure> 
 
 /// Joins a cluster.
 pub(super) async fn join(
-    place: &Place,
+    setup: &SetupArgs,
     token: &JoinToken,
-    duties: Duties,
+    mode: NodeMode,
     output: &Output,
 ) -> Result<(), Failure> {
-    let mut machine = Machine::of(place)?;
-    if duties.in_memory {
+    let mut machine = Machine::of(setup)?;
+    if mode.in_memory {
         machine.keep_in_memory();
     }
-    let way = Way::from(token);
-    let greeted = greet(&way).await?;
-    let address = match &place.address {
+    let target = JoinTarget::from(token);
+    let greeted = greet(&target).await?;
+    let address = match &setup.address {
         Some(typed) => typed.to_string(),
         None => SocketAddr::new(greeted.own_address, PORT).to_string(),
     };
-    let new = machine.plan(place, &address, duties.witness)?;
-    let (mut config, taken) = enrol_here(&machine, new, &way, greeted, output).await?;
-    if duties.in_memory {
+    let new = machine.plan(setup, &address, mode.witness)?;
+    let (mut config, taken) = enrol_here(&machine, new, &target, greeted, output).await?;
+    if mode.in_memory {
         ticket::save(&machine.config, &config.data_dir).map_err(refused)?;
         config.has_ticket = true;
     }
@@ -89,49 +89,49 @@ pub(super) async fn join(
 
 /// Joins again before the start of a node that keeps its data in memory, after a reboot has deleted them.
 pub(super) async fn return_to(path: &Path, output: &Output) -> Result<(), Failure> {
-    let place = Place {
+    let setup = SetupArgs {
         // That of a file name without a directory is empty.
         dir: Some(Path::new(".").join(path.parent().unwrap_or(path))),
         no_service: true,
-        ..Place::default()
+        ..SetupArgs::default()
     };
-    let mut machine = Machine::of(&place)?;
+    let mut machine = Machine::of(&setup)?;
     path.clone_into(&mut machine.config);
     let config = Config::load(path).map_err(|error| refused(error.into()))?;
-    let way = way_back(&config)?;
-    let (config, _) = join_again(&machine, config, way, output).await?;
+    let target = rejoin_target(&config)?;
+    let (config, _) = join_again(&machine, config, target, output).await?;
     ticket::save(path, &config.data_dir).map_err(refused)
 }
 
 /// Joins again with the certificate of a node that has lost its data. A node that has them and was off for long only
 /// gets a new certificate.
-pub(super) async fn rejoin(place: &Place, output: &Output) -> Result<(), Failure> {
-    let machine = Machine::of(place)?;
+pub(super) async fn rejoin(setup: &SetupArgs, output: &Output) -> Result<(), Failure> {
+    let machine = Machine::of(setup)?;
     let config = Config::load(&machine.config);
     let config = config.map_err(|error| refused(error.into()))?;
-    let way = way_back(&config)?;
+    let target = rejoin_target(&config)?;
     if has_ended(&config.tls.cert) && NewNode::has_data(&config).map_err(refused)? {
-        renew(&config, way).await?;
+        renew(&config, target).await?;
         return start(machine, &config, None, output).await;
     }
-    let (config, taken) = join_again(&machine, config, way, output).await?;
+    let (config, taken) = join_again(&machine, config, target, output).await?;
     start(machine, &config, taken, output).await
 }
 
 /// Renews the certificate of a node that was off until after its end, if the cluster has issued it.
 pub(super) async fn renew_ended(path: &Path) -> Result<(), Failure> {
     let config = Config::load(path).map_err(|error| refused(error.into()))?;
-    let way = way_back(&config)?;
-    renew(&config, way).await
+    let target = rejoin_target(&config)?;
+    renew(&config, target).await
 }
 
 /// Renews the certificate of the node of `config`, which may have ended. If no other node answers, because there is none
 /// or all were off for as long, this one signs it.
-async fn renew(config: &Config, mut way: Way) -> Result<(), Failure> {
+async fn renew(config: &Config, mut target: JoinTarget) -> Result<(), Failure> {
     let tls = &config.tls;
     let key = fs::read_to_string(&tls.key).map_err(|cause| unusable(&tls.key, &cause))?;
     let key = OwnKey::from_pem(&key).map_err(|cause| unusable(&tls.key, &cause))?;
-    let renewed = match greet_again(&mut way, &tls.cert, [tls.key.as_path(); 2]).await {
+    let renewed = match greet_again(&mut target, &tls.cert, [tls.key.as_path(); 2]).await {
         Ok(greeted) => join::renew(&greeted, &key).await?,
         Err(failure) => sign_again(config)?.ok_or(failure)?,
     };
@@ -157,7 +157,7 @@ fn sign_again(config: &Config) -> Result<Option<String>, Failure> {
 async fn join_again(
     machine: &Machine,
     config: Config,
-    mut way: Way,
+    mut target: JoinTarget,
     output: &Output,
 ) -> Result<(Config, Option<String>), Failure> {
     let new = NewNode::again(&machine.config, config).map_err(refused)?;
@@ -168,14 +168,15 @@ async fn join_again(
         // The cluster is about to replace the certificate in it.
         ticket::save(&machine.config, data_dir).map_err(refused)?;
     }
-    way.secret
+    target
+        .secret
         .copy_from_slice(hash.as_bytes().split_at(SECRET_BYTES).0);
-    let greeted = greet_again(&mut way, &tls.cert, [tls.key.as_path(), new.key_file()]).await?;
-    enrol_here(machine, new, &way, greeted, output).await
+    let greeted = greet_again(&mut target, &tls.cert, [tls.key.as_path(), new.key_file()]).await?;
+    enrol_here(machine, new, &target, greeted, output).await
 }
 
-/// The way of a node to the others of its cluster.
-fn way_back(config: &Config) -> Result<Way, Failure> {
+/// How a node finds the others of its cluster.
+fn rejoin_target(config: &Config) -> Result<JoinTarget, Failure> {
     let tls = &config.tls;
     let read = |path: &Path| read_certificates(path).map_err(|error| unusable(path, &error));
     let mut authorities = read(&tls.ca)?;
@@ -191,7 +192,7 @@ fn way_back(config: &Config) -> Result<Way, Failure> {
     }
     let others = members.iter();
     let others = others.filter(|member| member.id != config.id);
-    Ok(Way {
+    Ok(JoinTarget {
         addresses: others.map(|member| member.address.clone()).collect(),
         cluster: Known::Authorities(authorities),
         own: None,
@@ -214,7 +215,7 @@ fn unusable(path: &Path, cause: &dyn Error) -> Failure {
 /// Finds the cluster with a certificate and the first of `keys` that fits, else without. An interrupted attempt may
 /// have replaced the certificate, or had the old one revoked.
 async fn greet_again(
-    way: &mut Way,
+    target: &mut JoinTarget,
     certificate: &Path,
     keys: [&Path; 2],
 ) -> Result<Greeted, Failure> {
@@ -223,14 +224,14 @@ async fn greet_again(
         let (Ok(chain), Ok(key)) = (read_certificates(certificate), read_key(key)) else {
             continue;
         };
-        way.own = Some((chain, key));
-        match greet(way).await {
+        target.own = Some((chain, key));
+        match greet(target).await {
             Ok(greeted) => return Ok(greeted),
             Err(failure) => refusal = refusal.or(Some(failure)),
         }
     }
-    way.own = None;
-    greet(way)
+    target.own = None;
+    greet(target)
         .await
         .map_err(|failure| refusal.unwrap_or(failure))
 }
@@ -240,7 +241,7 @@ async fn greet_again(
 async fn enrol_here(
     machine: &Machine,
     new: NewNode,
-    way: &Way,
+    target: &JoinTarget,
     greeted: Greeted,
     output: &Output,
 ) -> Result<(Config, Option<String>), Failure> {
@@ -258,7 +259,7 @@ async fn enrol_here(
             administrator: &administrator,
         }),
     };
-    let enrolled = enrol(way, greeted, &applicant).await;
+    let enrolled = enrol(target, greeted, &applicant).await;
     port.close().await;
     let enrolled = enrolled?;
     let member = member(cluster, &enrolled)?;
@@ -365,7 +366,7 @@ async fn next_invitation(client: &Path, config: &Config, output: &Output) -> Opt
         config: Some(client.to_owned()),
         ..Global::default()
     };
-    let guest = Guest::Node {
+    let invitee = Invitee::Node {
         is_witness: false,
         replaces: None,
     };
@@ -374,14 +375,14 @@ async fn next_invitation(client: &Path, config: &Config, output: &Output) -> Opt
         let invited = async {
             let settings = Settings::load(&flags, &|_| None);
             let settings = settings.map_err(|error| Failure::of(reasons::CONFIG, chain(&error)))?;
-            Client::new(&settings, None)?.invite(&guest, None).await
+            Client::new(&settings, None)?.invite(&invitee, None).await
         };
         match invited.await {
             Ok(invitation) => {
                 let folder = config.vote_folder.as_ref();
                 return Some(Invited {
                     invitation,
-                    guest,
+                    invitee,
                     vote_folder: folder.map(|folder| folder.display().to_string()),
                 });
             }
@@ -457,9 +458,9 @@ mod tests {
         };
         let record = config.record.as_ref().unwrap();
         formed.write(record, config.cluster).unwrap();
-        let way = way_back(&config).unwrap();
-        assert_eq!(way.addresses, ["cellar:50051"]);
-        let Known::Authorities(known) = way.cluster else {
+        let target = rejoin_target(&config).unwrap();
+        assert_eq!(target.addresses, ["cellar:50051"]);
+        let Known::Authorities(known) = target.cluster else {
             panic!("a node has no invitation");
         };
         assert!(known.contains(&issuing));

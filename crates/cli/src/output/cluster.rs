@@ -3,7 +3,7 @@
 use super::{Page, Report};
 use client::output::shell_word;
 use client::output::table::records;
-use client::{ClusterNode, Guest, Invitation};
+use client::{ClusterNode, Invitation, Invitee};
 use serde::Serialize;
 use std::path::{Path, PathBuf};
 
@@ -170,7 +170,7 @@ pub(crate) struct Invited {
     pub(crate) invitation: Invitation,
     /// What it is for.
     #[serde(skip)]
-    pub(crate) guest: Guest,
+    pub(crate) invitee: Invitee,
     /// The folder of the third vote, if the new node will be the second one.
     #[serde(skip)]
     pub(crate) vote_folder: Option<String>,
@@ -183,9 +183,9 @@ impl Report for Invited {
 
     fn table(&self, _: Page) -> String {
         let token = &self.invitation.token;
-        let (machine, leaves) = match &self.guest {
-            Guest::Node { replaces, .. } => ("new machine, as root", replaces.as_ref()),
-            Guest::Client(_) => ("computer that is to have access", None),
+        let (machine, leaves) = match &self.invitee {
+            Invitee::Node { replaces, .. } => ("new machine, as root", replaces.as_ref()),
+            Invitee::Client(_) => ("computer that is to have access", None),
         };
         let leaves = leaves.map(|ClusterNode { name, .. }| {
             format!("{name} leaves the cluster, and can never come back as it was.\n")
@@ -251,7 +251,7 @@ mod tests {
                 token: "rh1-04g0820c20a1".into(),
                 ends_at: None,
             },
-            guest: Guest::Node {
+            invitee: Invitee::Node {
                 is_witness: false,
                 replaces: replaces.map(|name| ClusterNode {
                     id: 2,

@@ -4,7 +4,7 @@ use crate::fake_server::unused_address;
 use crate::pki::{Authority, Validity};
 use crate::run::{Finished, Setup, run};
 use client::client_files::ClientFiles;
-use identity::join_token::{Guest, JoinToken, Pin};
+use identity::join_token::{Invitee, JoinToken, Pin};
 use node::setup::ticket;
 use std::fs;
 use std::net::TcpListener;
@@ -31,9 +31,9 @@ fn free_address() -> String {
 }
 
 /// An invitation of a cluster whose only node has this address.
-fn token(guest: Guest, address: &str) -> String {
+fn token(invitee: Invitee, address: &str) -> String {
     let pin = Pin::of(&[]);
-    JoinToken::new(guest, [7; 16], pin, [address.to_owned()]).to_string()
+    JoinToken::new(invitee, [7; 16], pin, [address.to_owned()]).to_string()
 }
 
 #[test]
@@ -277,8 +277,8 @@ ca = 'ca'
 #[test]
 fn each_invalid_invitation_is_refused_with_its_reason() {
     let home = tempfile::tempdir().unwrap();
-    let good = token(Guest::Node, &unused_address());
-    let client = token(Guest::Client, &unused_address());
+    let good = token(Invitee::Node, &unused_address());
+    let client = token(Invitee::Client, &unused_address());
     for (token, status, reason, words) in [
         ("hello", 2, "INVITATION_INVALID", "begins with `rh1-`"),
         (&good[..50], 2, "INVITATION_INVALID", "copy the whole line"),
@@ -307,7 +307,7 @@ fn each_invalid_invitation_is_refused_with_its_reason() {
 #[test]
 fn options_of_nodes_are_refused_for_clients() {
     let home = tempfile::tempdir().unwrap();
-    let client = token(Guest::Client, &unused_address());
+    let client = token(Invitee::Client, &unused_address());
     for option in ["--vote DIR", "--witness", "--in-memory"] {
         let line = format!("cluster join {client} --dir DIR/new {option} -f json");
         let ended = run_in(home.path(), &line);
@@ -340,7 +340,7 @@ fn a_node_with_a_folder_for_the_third_vote_needs_one_more_node() {
 #[test]
 fn an_invitation_can_be_pasted_in_several_ways() {
     let home = tempfile::tempdir().unwrap();
-    let good = token(Guest::Node, &unused_address());
+    let good = token(Invitee::Node, &unused_address());
     let (start, end) = good.split_at(40);
     let config = home.path().join("empty.toml");
     fs::write(&config, "").unwrap();
@@ -377,7 +377,7 @@ fn a_user_who_is_a_client_already_is_not_invited_again() {
     fs::write(home.path().join("client.toml"), "").unwrap();
     let line = format!(
         "cluster join {} --dir DIR -f json",
-        token(Guest::Client, "127.0.0.1:1")
+        token(Invitee::Client, "127.0.0.1:1")
     );
     run_in(home.path(), &line).refused(3, "CLIENT_EXISTS");
 }

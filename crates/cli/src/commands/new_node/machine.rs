@@ -1,13 +1,13 @@
 //! Where the files of a new node are on this machine.
 
-use crate::args::cluster::Place;
+use crate::args::cluster::SetupArgs;
 use crate::commands::join::{absolute, name};
 use crate::commands::service::Service;
 use client::client_files::ClientFiles;
 use client::failure::{Failure, reasons};
 use client::settings::SYSTEM_DIRECTORY;
 use node::join::is_administrator;
-use node::setup::{NewNode, Wanted};
+use node::setup::{NewNode, SetupOptions};
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
@@ -32,8 +32,8 @@ impl Machine {
     ///
     /// # Errors
     /// This user cannot install the service.
-    pub(super) fn of(place: &Place) -> Result<Self, Failure> {
-        let service = match (place.no_service, &place.dir) {
+    pub(super) fn of(setup: &SetupArgs) -> Result<Self, Failure> {
+        let service = match (setup.no_service, &setup.dir) {
             (true, _) => None,
             (false, Some(_)) => {
                 return Err(Failure::usage(
@@ -42,8 +42,8 @@ impl Machine {
             }
             (false, None) => Service::find()?,
         };
-        let typed = place.hosts.as_deref().map(absolute).transpose()?;
-        let (directory, data_dir, hosts, more) = match &place.dir {
+        let typed = setup.hosts.as_deref().map(absolute).transpose()?;
+        let (directory, data_dir, hosts, more) = match &setup.dir {
             Some(directory) => (absolute(directory)?, "data", "hosts", ""),
             None if Path::new("/etc/openwrt_release").exists() => (
                 SYSTEM_DIRECTORY.into(),
@@ -62,7 +62,7 @@ impl Machine {
             config: directory.join("node.toml"),
             client: ClientFiles::new(directory),
             service,
-            is_system: place.dir.is_none(),
+            is_system: setup.dir.is_none(),
             data_dir: Path::new(data_dir),
             hosts: typed.unwrap_or_else(|| hosts.into()),
             more,
@@ -83,7 +83,7 @@ impl Machine {
     /// has joined with the same directory.
     pub(super) fn plan(
         &self,
-        place: &Place,
+        setup: &SetupArgs,
         address: &str,
         is_witness: bool,
     ) -> Result<NewNode, Failure> {
@@ -99,19 +99,19 @@ impl Machine {
             let message = format!("{} gives {client} access to a cluster", config.display());
             return Err(Failure::of(reasons::CLIENT_EXISTS, message));
         }
-        let vote = place.vote.as_deref().map(absolute).transpose()?;
-        let new = NewNode::plan(&Wanted {
+        let vote = setup.vote.as_deref().map(absolute).transpose()?;
+        let new = NewNode::plan(&SetupOptions {
             config: &self.config,
             data_dir: self.data_dir,
             hosts: (!is_witness).then_some(self.hosts.as_path()),
             more: self.more,
-            name: &name(place),
+            name: &name(setup),
             address,
             vote: vote.as_deref(),
         })
         .map_err(super::refused)?;
         let hosts = &new.config().hosts_path;
-        if place.hosts.is_some() && !is_witness && *hosts != self.hosts {
+        if setup.hosts.is_some() && !is_witness && *hosts != self.hosts {
             return Err(Failure::usage(format!(
                 "{} exists and names the hosts file {}: correct it there, or omit --hosts",
                 self.config.display(),
