@@ -48,7 +48,7 @@ pub struct Serving {
     /// The address it listens on.
     pub address: SocketAddr,
     /// The internal state, to read. `None` while the hosts do not fit into the node's memory.
-    pub inside: Option<NodeInternals>,
+    pub internals: Option<NodeInternals>,
 }
 
 /// The internal state of a node, for the program that runs it: a simulation checks it after every step, and changes only

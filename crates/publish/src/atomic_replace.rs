@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 use raft_store::failpoint;
 
 use super::target_path::{TargetPath, Temporary, absent_is_none, kind_if_not_a_file};
-use super::{FileMark, Files, Over, ReadSeek, ReplaceError, Replaced};
+use super::{FileMark, Files, Overwrite, ReadSeek, ReplaceError, Replaced};
 
 /// The file system of this machine.
 #[derive(Debug)]
@@ -90,7 +90,12 @@ impl Files for RealFiles {
         }
     }
 
-    fn replace(&self, path: &Path, parts: &[&[u8]], over: Over) -> Result<Replaced, ReplaceError> {
+    fn replace(
+        &self,
+        path: &Path,
+        parts: &[&[u8]],
+        overwrite: Overwrite,
+    ) -> Result<Replaced, ReplaceError> {
         let resolved = resolve(path)?;
         let old = resolved.old()?;
         let temporary = match Temporary::create(&resolved) {
@@ -101,7 +106,7 @@ impl Files for RealFiles {
                     && old.is_some()
                     && let Ok(file) = resolved.open_old()
                 {
-                    return overwrite(&resolved, &file, parts, over, cause);
+                    return write_in_place(&resolved, &file, parts, overwrite, cause);
                 }
                 let directory = resolved.directory;
                 return Err(ReplaceError::Create { directory, cause });
@@ -110,7 +115,7 @@ impl Files for RealFiles {
         let mut temporary = resolved.write_temporary(temporary, old.as_ref(), parts)?;
         let written = temporary.file.metadata();
         let written = written.map_err(|cause| resolved.write_error(cause))?;
-        check_unchanged(&resolved, over)?;
+        check_unchanged(&resolved, overwrite)?;
         let passed = failpoint::PUBLISH_RENAME.pass();
         match passed.and_then(|()| (self.rename)(&temporary.path, &resolved.target)) {
             Ok(()) => {
@@ -135,7 +140,7 @@ impl Files for RealFiles {
             Err(cause) if is_mount_point(&cause) && old.is_some() => {
                 drop(temporary);
                 match resolved.open_old() {
-                    Ok(file) => overwrite(&resolved, &file, parts, over, cause),
+                    Ok(file) => write_in_place(&resolved, &file, parts, overwrite, cause),
                     Err(cause) => Err(ReplaceError::Rename {
                         path: resolved.target,
                         cause,
@@ -190,9 +195,9 @@ fn resolve(path: &Path) -> Result<TargetPath, ReplaceError> {
 
 /// Checks that the target is still the expected file. Called as late as possible: writing and flushing the new file may
 /// take seconds on slow flash.
-fn check_unchanged(resolved: &TargetPath, over: Over) -> Result<(), ReplaceError> {
-    match over {
-        Over::Only(expected) if resolved.old()?.as_ref().map(mark_of) != expected => {
+fn check_unchanged(resolved: &TargetPath, overwrite: Overwrite) -> Result<(), ReplaceError> {
+    match overwrite {
+        Overwrite::Only(expected) if resolved.old()?.as_ref().map(mark_of) != expected => {
             Err(ReplaceError::Changed {
                 path: resolved.target.clone(),
             })
@@ -203,11 +208,11 @@ fn check_unchanged(resolved: &TargetPath, over: Over) -> Result<(), ReplaceError
 
 /// Overwrites the old file in place: writes the parts, sets the length and flushes. After an error, for example on a
 /// full disk, the old bytes are written back, which needs no further space. `because` is the reason for not renaming.
-fn overwrite(
+fn write_in_place(
     resolved: &TargetPath,
     mut file: &File,
     parts: &[&[u8]],
-    over: Over,
+    overwrite: Overwrite,
     because: io::Error,
 ) -> Result<Replaced, ReplaceError> {
     let error = |cause| ReplaceError::InPlace {
@@ -227,7 +232,7 @@ fn overwrite(
     };
     let mut old = Vec::new();
     file.read_to_end(&mut old).map_err(error)?;
-    check_unchanged(resolved, over)?;
+    check_unchanged(resolved, overwrite)?;
     let metadata = write(parts).map_err(|cause| match write(&[old.as_slice()]) {
         Ok(_) => error(cause),
         Err(_) => ReplaceError::Torn {
@@ -297,7 +302,7 @@ mod tests {
             fs::write(&path, "a longer old text\n").unwrap();
             let inode = fs::metadata(&path).unwrap().ino();
             let replaced = files
-                .replace(&path, &[b"sho", b"rt\n"], Over::Anything)
+                .replace(&path, &[b"sho", b"rt\n"], Overwrite::Anything)
                 .unwrap();
             assert!(replaced.in_place.is_some());
             assert_eq!(fs::read(&path).unwrap(), b"short\n");
@@ -318,7 +323,7 @@ mod tests {
         };
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("hosts");
-        let replaced = files.replace(&path, &[b"ours\n"], Over::Anything);
+        let replaced = files.replace(&path, &[b"ours\n"], Overwrite::Anything);
         assert_ne!(files.mark(&path).unwrap(), Some(replaced.unwrap().mark));
     }
 
@@ -327,7 +332,7 @@ mod tests {
         let files = on_a_mount_point(|_, _| Err(ErrorKind::ResourceBusy.into()));
         let dir = tempfile::tempdir().unwrap();
         let error = files
-            .replace(&dir.path().join("hosts"), &[b"x\n"], Over::Anything)
+            .replace(&dir.path().join("hosts"), &[b"x\n"], Overwrite::Anything)
             .unwrap_err();
         assert!(matches!(error, ReplaceError::Rename { .. }), "{error:?}");
         assert!(names(dir.path()).is_empty());
@@ -340,7 +345,7 @@ mod tests {
         let path = dir.path().join("hosts");
         fs::write(&path, "old\n").unwrap();
         let error = files
-            .replace(&path, &[b"new\n"], Over::Anything)
+            .replace(&path, &[b"new\n"], Overwrite::Anything)
             .unwrap_err();
         assert!(
             error.report().contains("mount the file system writable"),

@@ -13,7 +13,7 @@ use hosts::{Projection, RenderOptions};
 use raft_store::failpoint;
 
 use super::current_file::{self, CurrentFileError, Inside, Surroundings, check_first_block, read};
-use super::{FileHash, FileMark, Files, Mode, Over, ReplaceError, Replaced};
+use super::{FileHash, FileMark, Files, Mode, Overwrite, ReplaceError, Replaced};
 use identity::uri_name::ClusterId;
 
 /// The input of an attempt: the wanted state, and what is known of the file.
@@ -150,7 +150,9 @@ impl Attempt {
         }
         let text = rendering.text();
         let parts: Vec<_> = text.parts().collect();
-        let replaced = self.files.replace(&self.path, &parts, Over::Anything)?;
+        let replaced = self
+            .files
+            .replace(&self.path, &parts, Overwrite::Anything)?;
         Ok(result.after_write(replaced, text.bytes()))
     }
 
@@ -197,7 +199,9 @@ impl Attempt {
         }
         let parts: Vec<_> = text.parts().collect();
         let parts = around.with(&parts);
-        let replaced = self.files.replace(&self.path, &parts, Over::Only(mark))?;
+        let replaced = self
+            .files
+            .replace(&self.path, &parts, Overwrite::Only(mark))?;
         let bytes = parts.iter().map(|part| part.len()).sum();
         result = result.after_write(replaced, bytes);
         let repaired = mark != self.mark && self.header.is_some() && present != self.header;
@@ -239,7 +243,9 @@ impl Attempt {
                 }
             }
         };
-        let replaced = self.files.replace(&self.path, &[&bytes], Over::Only(mark));
+        let replaced = self
+            .files
+            .replace(&self.path, &[&bytes], Overwrite::Only(mark));
         if let Err(failure) = &replaced
             && copy.is_some()
             && failure.keeps_old_file()

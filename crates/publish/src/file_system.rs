@@ -17,7 +17,12 @@ pub trait Files: fmt::Debug + Send + Sync + 'static {
     fn open(&self, path: &Path) -> io::Result<Option<Box<dyn ReadSeek>>>;
     /// Replaces or creates the file at `path`, which then consists of these parts. A reader sees the old file or the
     /// new one, except after [`Replaced::in_place`]. Durable on return, except after [`Replaced::not_flushed`].
-    fn replace(&self, path: &Path, parts: &[&[u8]], over: Over) -> Result<Replaced, ReplaceError>;
+    fn replace(
+        &self,
+        path: &Path,
+        parts: &[&[u8]],
+        overwrite: Overwrite,
+    ) -> Result<Replaced, ReplaceError>;
     /// Returns the path of the copy that [`Files::keep_copy`] made, if it still exists.
     fn copy_of(&self, path: &Path) -> io::Result<Option<PathBuf>>;
     /// Stores `bytes`, the present content of the file at `path`, as a copy beside it, and returns the copy's path.
@@ -34,7 +39,7 @@ impl<T: Read + Seek + Send> ReadSeek for T {}
 
 /// Which present file a replacement may overwrite.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Over {
+pub enum Overwrite {
     /// Any file.
     Anything,
     /// Only the file with this metadata, or none if it is `None`: changes of other processes are not overwritten.

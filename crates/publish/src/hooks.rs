@@ -39,7 +39,7 @@ pub use last_notified::LastNotified;
 use pending::{Due, NotifiedState};
 pub use report::{HookReport, HookResult, HookRun};
 use run_once::run_once;
-pub use shell::{Ended, How, RealShell, Running, Shell};
+pub use shell::{Ended, ExitKind, RealShell, Running, Shell};
 
 /// A command of the operator.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -44,7 +44,7 @@ mod wait;
 
 pub use atomic_replace::RealFiles;
 pub use file_hash::FileHash;
-pub use file_system::{FileMark, Files, Over, ReadSeek, ReplaceError, Replaced};
+pub use file_system::{FileMark, Files, Overwrite, ReadSeek, ReplaceError, Replaced};
 pub use raft_store::disk::Work;
 pub use wait::{Waited, wait_published};
 

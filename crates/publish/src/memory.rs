@@ -5,7 +5,7 @@ use std::io::{self, Cursor, ErrorKind};
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use super::{FileMark, Files, Over, ReadSeek, ReplaceError, Replaced};
+use super::{FileMark, Files, Overwrite, ReadSeek, ReplaceError, Replaced};
 
 /// A file system in memory.
 #[derive(Debug, Default)]
@@ -170,7 +170,12 @@ impl Files for MemoryFiles {
             .map(|bytes| Box::new(Cursor::new(bytes)) as Box<dyn ReadSeek>))
     }
 
-    fn replace(&self, path: &Path, parts: &[&[u8]], over: Over) -> Result<Replaced, ReplaceError> {
+    fn replace(
+        &self,
+        path: &Path,
+        parts: &[&[u8]],
+        overwrite: Overwrite,
+    ) -> Result<Replaced, ReplaceError> {
         let mut state = self.state();
         state.attempts += 1;
         if let Some(kind) = state.failure(Stage::Write) {
@@ -186,7 +191,7 @@ impl Files for MemoryFiles {
             });
         }
         let present = state.files.get(path).map(|file| file.mark);
-        if !matches!(over, Over::Anything) && over != Over::Only(present) {
+        if !matches!(overwrite, Overwrite::Anything) && overwrite != Overwrite::Only(present) {
             let path = path.to_owned();
             return Err(ReplaceError::Changed { path });
         }

@@ -13,7 +13,7 @@ use hosts::Change;
 use openraft::RaftTypeConfig;
 use openraft::vote::RaftLeaderId;
 
-pub use self::runtime::PatientRuntime;
+pub use self::runtime::MinTimeoutRuntime;
 pub use self::timings::{InvalidTimings, RaftTimings, openraft_config};
 use crate::limits::PROPOSAL_BYTES_MAX;
 use crate::record::{self, ChangeTooLong, DecodeError, Proposal};
@@ -32,7 +32,7 @@ impl RaftTypeConfig for TypeConfig {
     type Vote = RaftVote;
     type Payload = RaftPayload;
     type Entry = RaftEntry;
-    type AsyncRuntime = PatientRuntime<openraft_rt_tokio::TokioRuntime>;
+    type AsyncRuntime = MinTimeoutRuntime<openraft_rt_tokio::TokioRuntime>;
     type Responder<T>
         = openraft::impls::ProgressResponder<Self, T>
     where

@@ -416,8 +416,8 @@ impl Cluster {
                 let _dropped = stopped.await;
             };
             node::serve(config, seams, stop, move |serving| {
-                if let Some(inside) = &serving.inside {
-                    found.set(Arc::clone(&inside.membership)).unwrap();
+                if let Some(internals) = &serving.internals {
+                    found.set(Arc::clone(&internals.membership)).unwrap();
                 }
             })
             .await

@@ -4,7 +4,7 @@
 //! [`SimFiles::contents_since_last_check`] returns every state that a reader may have seen.
 
 use crate::seeded_rng::SeededRng;
-use publish::{FileMark, Files, Over, ReadSeek, ReplaceError, Replaced};
+use publish::{FileMark, Files, Overwrite, ReadSeek, ReplaceError, Replaced};
 use std::io::{self, Cursor, ErrorKind};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -132,7 +132,12 @@ impl Files for SimFiles {
             .map(|live| Box::new(Cursor::new(live.bytes.to_vec())) as Box<dyn ReadSeek>))
     }
 
-    fn replace(&self, path: &Path, parts: &[&[u8]], over: Over) -> Result<Replaced, ReplaceError> {
+    fn replace(
+        &self,
+        path: &Path,
+        parts: &[&[u8]],
+        overwrite: Overwrite,
+    ) -> Result<Replaced, ReplaceError> {
         let mut state = self.state();
         let fault = (!state.faults.is_empty()).then(|| state.faults.remove(0));
         let path = path.to_owned();
@@ -148,7 +153,7 @@ impl Files for SimFiles {
             Some(FileFault::NotFlushed) | None => {}
         }
         let present = state.live.as_ref().map(|live| live.mark);
-        if !matches!(over, Over::Anything) && over != Over::Only(present) {
+        if !matches!(overwrite, Overwrite::Anything) && overwrite != Overwrite::Only(present) {
             return Err(ReplaceError::Changed { path });
         }
         state.changes += 1;

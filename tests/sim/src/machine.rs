@@ -62,8 +62,8 @@ struct Process {
     task: JoinHandle<Result<(), NodeError>>,
     stop: Option<oneshot::Sender<()>>,
     /// The node puts its internals here when it starts to accept calls.
-    internals: Arc<Mutex<Option<NodeInternals>>>,
-    inside: Option<NodeInternals>,
+    internals_slot: Arc<Mutex<Option<NodeInternals>>>,
+    internals: Option<NodeInternals>,
     /// The log flushes late.
     flushes_late: bool,
     paused: bool,
@@ -178,20 +178,20 @@ impl Machine {
             kernel_files: None,
             newest_format: FORMAT,
         };
-        let internals = Arc::new(Mutex::new(None));
-        let slot = Arc::clone(&internals);
+        let internals_slot = Arc::new(Mutex::new(None));
+        let slot = Arc::clone(&internals_slot);
         let (stop, stopped) = oneshot::channel::<()>();
         let stopped = stopped.map(drop);
         let serve = node::serve(self.config.clone(), seams, stopped, move |serving| {
-            *slot.lock().unwrap_or_else(PoisonError::into_inner) = serving.inside.clone();
+            *slot.lock().unwrap_or_else(PoisonError::into_inner) = serving.internals.clone();
         });
         let task = runtime.spawn(serve);
         self.running = Some(Process {
             runtime,
             task,
             stop: Some(stop),
-            internals,
-            inside: None,
+            internals_slot,
+            internals: None,
             flushes_late: false,
             paused: false,
             paused_millis: 0,
@@ -228,9 +228,9 @@ impl Machine {
         });
         panics::check()?;
         let Some(task) = finished else {
-            if process.inside.is_none() {
-                let internals = process.internals.lock();
-                process.inside = internals.unwrap_or_else(PoisonError::into_inner).take();
+            if process.internals.is_none() {
+                let internals = process.internals_slot.lock();
+                process.internals = internals.unwrap_or_else(PoisonError::into_inner).take();
             }
             return self.check_stops_after_failure().map(|()| None);
         };
@@ -282,7 +282,7 @@ impl Machine {
         }
         (self.disk, self.states) = (disk, states);
         if let Some(mut process) = self.running.take() {
-            process.inside = None;
+            process.internals = None;
         }
     }
 
@@ -317,9 +317,9 @@ impl Machine {
     /// Delays all flushes of the log, or ends the delay.
     pub(crate) fn delay_flushes(&mut self, delayed: bool) {
         if let Some(process) = &mut self.running
-            && let Some(inside) = &process.inside
+            && let Some(internals) = &process.internals
         {
-            inside.log.delay_flushes(delayed);
+            internals.log.delay_flushes(delayed);
             process.flushes_late = delayed;
         }
     }
@@ -355,7 +355,7 @@ impl Machine {
 
     /// The vote that the node has stored.
     pub(crate) fn vote(&self) -> Option<Vote> {
-        self.inside()?.log.state().vote
+        self.internals()?.log.state().vote
     }
 
     /// The last log index of the newest snapshot, from its file name.
@@ -395,29 +395,29 @@ impl Machine {
 
     /// Whether the node considers itself the leader.
     pub(crate) fn leads(&self) -> bool {
-        let inside = self.inside();
-        inside.is_some_and(|inside| {
-            let metrics = inside.raft.metrics();
+        let internals = self.internals();
+        internals.is_some_and(|internals| {
+            let metrics = internals.raft.metrics();
             metrics.borrow_watched().state == ServerState::Leader
         })
     }
 
     /// Whether the node holds the third vote of its cluster.
     pub(crate) fn holds_third_vote(&self) -> bool {
-        let inside = self.inside();
-        inside.is_some_and(|inside| inside.third_vote.is_held())
+        let internals = self.internals();
+        internals.is_some_and(|internals| internals.third_vote.is_held())
     }
 
     /// The internals of the node, once it accepts calls.
-    pub(crate) fn inside(&self) -> Option<&NodeInternals> {
-        self.running.as_ref()?.inside.as_ref()
+    pub(crate) fn internals(&self) -> Option<&NodeInternals> {
+        self.running.as_ref()?.internals.as_ref()
     }
 }
 
 /// The newest applied state of any node.
 pub(crate) fn newest_state(machines: &[Machine]) -> Option<Arc<Applied>> {
-    let inside = machines.iter().filter_map(Machine::inside);
-    let applied = inside.map(|inside| Arc::clone(&inside.applied.borrow()));
+    let internals = machines.iter().filter_map(Machine::internals);
+    let applied = internals.map(|internals| Arc::clone(&internals.applied.borrow()));
     applied.max_by_key(|applied| applied.index())
 }
 

@@ -91,7 +91,7 @@ impl Observer {
     /// # Errors
     /// The log cannot be read although the disk has no fault.
     pub(crate) fn observe(&mut self, machine: &Machine) -> Result<Option<NodeView>, String> {
-        let Some(inside) = machine.inside() else {
+        let Some(internals) = machine.internals() else {
             return Ok(None);
         };
         let first = self.incarnation != machine.incarnations;
@@ -102,7 +102,7 @@ impl Observer {
             };
         }
         let (leads, committed, running) = {
-            let metrics = inside.raft.metrics();
+            let metrics = internals.raft.metrics();
             let metrics = metrics.borrow_watched();
             let committed = metrics.local_committed.map(|id| LogId {
                 term: id.leader_id.term,
@@ -111,7 +111,7 @@ impl Observer {
             let running = metrics.running_state.is_ok();
             (metrics.state == ServerState::Leader, committed, running)
         };
-        let log = inside.log.state();
+        let log = internals.log.state();
         let disk_healthy = machine.has_healthy_disk() && !machine.flushes_late() && running;
         let mut changed_from = u64::MAX;
         if first || log.last != self.last || log.purged != self.purged {
@@ -133,7 +133,7 @@ impl Observer {
                 start.max(self.committed)
             };
             let end = log.last.map_or(start, |last| last.index + 1).max(from);
-            match inside.log.read(from..end, None) {
+            match internals.log.read(from..end, None) {
                 Ok(entries) => {
                     self.entries.split_off(&end);
                     for entry in entries {
@@ -168,8 +168,8 @@ impl Observer {
             last: log.last,
             corrupt_snapshot: self.corrupt_snapshot.1,
             committed,
-            applied: Arc::clone(&inside.applied.borrow()),
-            published: inside.published.borrow().revision.get(),
+            applied: Arc::clone(&internals.applied.borrow()),
+            published: internals.published.borrow().revision.get(),
             changed_from,
             disk_healthy,
         };

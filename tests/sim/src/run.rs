@@ -415,21 +415,21 @@ impl Run {
 
     /// The internals of the first member.
     fn first(&self) -> Option<&NodeInternals> {
-        self.member_machines().into_iter().next()?.inside()
+        self.member_machines().into_iter().next()?.internals()
     }
 
     /// The revision of the first member.
     fn revision(&self) -> u64 {
-        let inside = self.first();
-        inside.map_or(u64::MAX, |inside| {
-            inside.applied.borrow().projection.revision().get()
+        let internals = self.first();
+        internals.map_or(u64::MAX, |internals| {
+            internals.applied.borrow().projection.revision().get()
         })
     }
 
     /// The digest of the enabled hosts on the first member.
     fn enabled_digest(&self) -> Option<String> {
-        let inside = self.first()?;
-        let applied = inside.applied.borrow();
+        let internals = self.first()?;
+        let applied = internals.applied.borrow();
         Some(applied.projection.enabled_digest().to_string())
     }
 
@@ -458,13 +458,14 @@ impl Run {
     /// Whether all members run with the same state, and with hosts files that match it.
     fn are_equal(&self) -> bool {
         let first = self.first();
-        let Some(first) = first.map(|inside| Arc::clone(&inside.applied.borrow())) else {
+        let Some(first) = first.map(|internals| Arc::clone(&internals.applied.borrow())) else {
             return false;
         };
         let members = self.member_machines();
         let equal_states = members.iter().all(|machine| {
-            machine.inside().is_some_and(|inside| {
-                let (applied, published) = (inside.applied.borrow(), inside.published.borrow());
+            machine.internals().is_some_and(|internals| {
+                let (applied, published) =
+                    (internals.applied.borrow(), internals.published.borrow());
                 applied.index() == first.index()
                     && applied.digest() == first.digest()
                     && published.revision == applied.projection.revision()

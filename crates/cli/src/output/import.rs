@@ -67,7 +67,7 @@ pub(crate) struct FileContent {
 #[serde(untagged)]
 pub(crate) enum Imports {
     Done(CommitInfo),
-    Tried { revision: u64 },
+    DryRun { revision: u64 },
 }
 
 /// Hosts before and after an import, by address and then by name. They are converted while they are written, because
@@ -164,7 +164,7 @@ impl Report for Imported {
     fn done(&self) -> Option<String> {
         match &self.at {
             Imports::Done(done) => Some(done.fact()),
-            Imports::Tried { .. } => None,
+            Imports::DryRun { .. } => None,
         }
     }
 
@@ -194,7 +194,7 @@ impl Report for Imported {
                 "imported {processed} hosts: {created} created, {updated} updated{deleted}, {skipped} skipped{}",
                 done.tail()
             ),
-            Imports::Tried { revision } => format!(
+            Imports::DryRun { revision } => format!(
                 "dry run at revision {revision}: of {processed} hosts, {created} would be created, \
                  {updated} updated{deleted}, {skipped} skipped\n"
             ),

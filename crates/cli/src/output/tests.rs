@@ -302,9 +302,9 @@ fn reports_are_valid_json_and_csv_rows_have_equal_lengths() {
             done,
         });
     }
-    for at in [Imports::Done(done()), Imports::Tried { revision: 41 }] {
+    for at in [Imports::Done(done()), Imports::DryRun { revision: 41 }] {
         check(&Imported {
-            dry_run: matches!(at, Imports::Tried { .. }),
+            dry_run: matches!(at, Imports::DryRun { .. }),
             processed: 3,
             created: 1,
             updated: 1,

@@ -36,7 +36,7 @@ pub(super) fn to_wire(report: VoteReport) -> VoteFolderStatus {
 pub(super) fn combined(nodes: &[NodeStatus], voters: &[u64]) -> ThirdVote {
     let voting = nodes.iter().filter(|node| voters.contains(&node.id));
     let voting = voting.filter(|node| takes_part(node));
-    let obstacles: Vec<String> = voting.clone().filter_map(obstacle).collect();
+    let reasons: Vec<String> = voting.clone().filter_map(why_not_alone).collect();
     let reports = voting.filter_map(|node| node.vote_folder.as_ref());
     let newest = reports
         .filter(|report| report.seen_at.is_some())
@@ -47,12 +47,12 @@ pub(super) fn combined(nodes: &[NodeStatus], voters: &[u64]) -> ThirdVote {
         seen_at: newest.and_then(|report| report.seen_at),
         changes_alone: 0,
         first_alone: 0,
-        problem: obstacles.join("; "),
+        problem: reasons.join("; "),
     }
 }
 
 /// Why the node could not continue alone.
-fn obstacle(node: &NodeStatus) -> Option<String> {
+fn why_not_alone(node: &NodeStatus) -> Option<String> {
     let name = &node.name;
     match &node.vote_folder {
         None => Some(format!("{name} runs a version without a third vote")),

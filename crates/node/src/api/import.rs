@@ -50,7 +50,7 @@ pub(super) struct ReceivedImport {
 }
 
 /// The result of a dry run.
-struct Tried {
+struct DryRunResult {
     counts: ImportCounts,
     differences: Vec<Difference>,
     warnings: ImportWarnings,
@@ -132,7 +132,7 @@ impl HostsApi {
             false => None,
         };
         let (tried, view) = self.compute_import(metadata, by, import).await?;
-        let Tried {
+        let DryRunResult {
             counts,
             differences,
             warnings,
@@ -156,7 +156,7 @@ impl HostsApi {
         metadata: &MetadataMap,
         by: Actor,
         import: &ReceivedImport,
-    ) -> Result<(Result<Tried, WriteError>, Arc<Applied>), Status> {
+    ) -> Result<(Result<DryRunResult, WriteError>, Arc<Applied>), Status> {
         let view = self.select_view(metadata, &by, import.token, Consistency::Linearizable, None);
         let view = view.await?;
         let (command, permit) = (Arc::clone(&import.command), Arc::clone(&import.permit));
@@ -188,7 +188,7 @@ impl HostsApi {
                 let (command, permit) = (Arc::clone(&import.command), Arc::clone(&import.permit));
                 let (hosts, is_list) = (Arc::new(hosts), import.is_list);
                 let warnings = self.import_warnings(before, hosts, command, is_list, permit);
-                Ok(Tried {
+                Ok(DryRunResult {
                     counts,
                     differences,
                     warnings: warnings.await,

@@ -12,7 +12,7 @@ use std::sync::Arc;
 use raft_store::disk::{Disk, DiskFile, DiskLock};
 use rustix::io::Errno;
 
-use publish::{FileMark, Files, Over, ReadSeek, RealFiles, ReplaceError, Replaced};
+use publish::{FileMark, Files, Overwrite, ReadSeek, RealFiles, ReplaceError, Replaced};
 
 /// The file whose existence activates the fault.
 #[derive(Clone, Debug)]
@@ -165,9 +165,14 @@ impl Files for FullFiles {
         self.real.open(path)
     }
 
-    fn replace(&self, path: &Path, parts: &[&[u8]], over: Over) -> Result<Replaced, ReplaceError> {
+    fn replace(
+        &self,
+        path: &Path,
+        parts: &[&[u8]],
+        overwrite: Overwrite,
+    ) -> Result<Replaced, ReplaceError> {
         self.check_space(path)?;
-        self.real.replace(path, parts, over)
+        self.real.replace(path, parts, overwrite)
     }
 
     fn copy_of(&self, path: &Path) -> io::Result<Option<PathBuf>> {
@@ -201,7 +206,7 @@ mod tests {
         let mut file = disk.create(&log).unwrap();
         file.append(b"before").unwrap();
         files
-            .replace(&hosts, &[b"1.2.3.4 a\n"], Over::Anything)
+            .replace(&hosts, &[b"1.2.3.4 a\n"], Overwrite::Anything)
             .unwrap();
 
         File::create(&path).unwrap();
@@ -211,7 +216,7 @@ mod tests {
             disk.create(&dir.path().join("new")).unwrap_err().kind(),
             full
         );
-        let refused = files.replace(&hosts, &[b"1.2.3.4 b\n"], Over::Anything);
+        let refused = files.replace(&hosts, &[b"1.2.3.4 b\n"], Overwrite::Anything);
         let report = refused.unwrap_err().report();
         assert!(report.contains("free space"), "{report}");
         assert_eq!(fs::metadata(&path).unwrap().len(), 3);

@@ -116,7 +116,7 @@ impl Node {
             own: config.id,
             log: read_log.clone(),
             peers: Arc::clone(&peers),
-            place: Arc::clone(&seams.vote_folders),
+            access: Arc::clone(&seams.vote_folders),
             clock: Arc::clone(&seams.clock),
             work,
             // Just before a leader's lease ends, and before an election begins.
@@ -330,7 +330,7 @@ impl Node {
             },
         };
 
-        let inside = NodeInternals {
+        let internals = NodeInternals {
             raft: raft.clone(),
             log: read_log,
             applied: applied.clone(),
@@ -457,7 +457,7 @@ impl Node {
             name: config.name,
             id: config.id,
             address,
-            inside: Some(inside),
+            internals: Some(internals),
         };
         Ok(Self {
             serving,

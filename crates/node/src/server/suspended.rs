@@ -144,7 +144,7 @@ pub(super) async fn run(
             name: config.name.clone(),
             id: config.id,
             address,
-            inside: None,
+            internals: None,
         });
     }
     let peers = Arc::clone(&node.peers);

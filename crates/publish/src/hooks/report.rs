@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use hosts::Revision;
 
-use super::{Event, Hook, How};
+use super::{Event, ExitKind, Hook};
 
 /// The state of one hook of this node.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -119,12 +119,12 @@ impl fmt::Display for HookResult {
     }
 }
 
-impl From<How> for HookResult {
-    fn from(how: How) -> Self {
+impl From<ExitKind> for HookResult {
+    fn from(how: ExitKind) -> Self {
         match how {
-            How::Exited(0) => Self::Succeeded,
-            How::Exited(status) => Self::Exited(status),
-            How::Killed(signal) => Self::Killed(signal),
+            ExitKind::Exited(0) => Self::Succeeded,
+            ExitKind::Exited(status) => Self::Exited(status),
+            ExitKind::Killed(signal) => Self::Killed(signal),
         }
     }
 }

@@ -7,7 +7,7 @@ use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 use tracing::{error, info};
 
-use super::{Ended, Facts, Hook, HookResult, HookRun, How, Running, Shell};
+use super::{Ended, ExitKind, Facts, Hook, HookResult, HookRun, Running, Shell};
 use crate::limits;
 
 /// Runs `hook` for `revision`, which covers `coalesced` earlier writes, too. `stop` kills it.
@@ -61,7 +61,7 @@ async fn watch(
     let result = match (&cut, &ended) {
         // The shell had exited in time, and only its output continued: a process killed by a signal has no exit
         // status.
-        (HookResult::TimedOut(_), Some(ended)) if matches!(ended.how, How::Exited(_)) => {
+        (HookResult::TimedOut(_), Some(ended)) if matches!(ended.how, ExitKind::Exited(_)) => {
             ended.how.into()
         }
         _ => cut,

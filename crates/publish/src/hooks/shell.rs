@@ -38,7 +38,7 @@ pub trait Running: fmt::Debug + Send {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Ended {
     /// Its exit status or signal.
-    pub how: How,
+    pub how: ExitKind,
     /// The end of its output, on one line.
     pub output: String,
     /// The last line of its output that is not blank, at most [`limits::HOOK_LINE_CHARS_MAX`] characters.
@@ -49,7 +49,7 @@ pub struct Ended {
 
 /// How a process ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum How {
+pub enum ExitKind {
     /// It exited with this status.
     Exited(i32),
     /// It was killed by this signal.
@@ -151,10 +151,10 @@ impl Drop for Process {
     }
 }
 
-fn how(status: ExitStatus) -> io::Result<How> {
+fn how(status: ExitStatus) -> io::Result<ExitKind> {
     match (status.code(), status.signal()) {
-        (Some(code), _) => Ok(How::Exited(code)),
-        (None, Some(signal)) => Ok(How::Killed(signal)),
+        (Some(code), _) => Ok(ExitKind::Exited(code)),
+        (None, Some(signal)) => Ok(ExitKind::Killed(signal)),
         (None, None) => Err(io::Error::other("it neither exited nor was killed")),
     }
 }

@@ -13,7 +13,7 @@ use hosts::format::render::{header, verify};
 use identity::uri_name::ClusterId;
 use publish::memory::MemoryFiles;
 use publish::{
-    FileMark, Files, Mode, Over, PublishOptions, Published, ReadSeek, ReplaceError, Replaced,
+    FileMark, Files, Mode, Overwrite, PublishOptions, Published, ReadSeek, ReplaceError, Replaced,
 };
 
 const PATH: &str = "/etc/hosts";
@@ -498,7 +498,12 @@ impl Files for FailsHalfWay {
         self.0.open(path)
     }
 
-    fn replace(&self, path: &Path, parts: &[&[u8]], _over: Over) -> Result<Replaced, ReplaceError> {
+    fn replace(
+        &self,
+        path: &Path,
+        parts: &[&[u8]],
+        _overwrite: Overwrite,
+    ) -> Result<Replaced, ReplaceError> {
         self.0.put(path, &parts.concat()[..20]);
         Err(ReplaceError::Torn {
             path: path.to_owned(),

@@ -13,7 +13,7 @@ use std::time::Duration;
 
 use crate::support::{History, Publisher, options};
 use hosts::format::render::{header, verify};
-use publish::{Files as _, Over, RealFiles, ReplaceError, Work};
+use publish::{Files as _, Overwrite, RealFiles, ReplaceError, Work};
 use tempfile::TempDir;
 
 /// A directory with a path for a hosts file.
@@ -25,7 +25,7 @@ fn place() -> (TempDir, PathBuf) {
 
 fn replace(path: &Path, bytes: &[u8]) -> Result<(), ReplaceError> {
     let files = RealFiles::new();
-    let replaced = files.replace(path, &[bytes], Over::Anything)?;
+    let replaced = files.replace(path, &[bytes], Overwrite::Anything)?;
     assert!(replaced.in_place.is_none());
     assert_eq!(
         files.mark(path).unwrap(),
@@ -109,14 +109,14 @@ fn changes_of_another_process_are_not_overwritten() {
     let read = files.mark(&path).unwrap();
     fs::write(&path, "theirs\n").unwrap();
     let refused = files
-        .replace(&path, &[b"ours\n"], Over::Only(read))
+        .replace(&path, &[b"ours\n"], Overwrite::Only(read))
         .unwrap_err();
     assert!(
         matches!(refused, ReplaceError::Changed { .. }),
         "{refused:?}"
     );
     let refused = files
-        .replace(&path, &[b"ours\n"], Over::Only(None))
+        .replace(&path, &[b"ours\n"], Overwrite::Only(None))
         .unwrap_err();
     assert!(
         matches!(refused, ReplaceError::Changed { .. }),
@@ -126,11 +126,11 @@ fn changes_of_another_process_are_not_overwritten() {
     assert_eq!(names(dir.path()), ["hosts"]);
     let read = files.mark(&path).unwrap();
     files
-        .replace(&path, &[b"ours\n"], Over::Only(read))
+        .replace(&path, &[b"ours\n"], Overwrite::Only(read))
         .unwrap();
     fs::remove_file(&path).unwrap();
     files
-        .replace(&path, &[b"ours\n"], Over::Only(None))
+        .replace(&path, &[b"ours\n"], Overwrite::Only(None))
         .unwrap();
     assert_eq!(fs::read(&path).unwrap(), b"ours\n");
 }

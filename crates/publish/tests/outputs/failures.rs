@@ -9,7 +9,8 @@ use std::time::Duration;
 use crate::support::{DEBOUNCE, History, Publisher, options, pass, settle};
 use publish::memory::MemoryFiles;
 use publish::{
-    FileMark, Files, Mode, Over, ReadSeek, ReplaceError, Replaced, Waited, Work, wait_published,
+    FileMark, Files, Mode, Overwrite, ReadSeek, ReplaceError, Replaced, Waited, Work,
+    wait_published,
 };
 use tokio::time::Instant;
 
@@ -257,10 +258,15 @@ impl Files for Gated {
         self.inner.open(path)
     }
 
-    fn replace(&self, path: &Path, parts: &[&[u8]], over: Over) -> Result<Replaced, ReplaceError> {
+    fn replace(
+        &self,
+        path: &Path,
+        parts: &[&[u8]],
+        overwrite: Overwrite,
+    ) -> Result<Replaced, ReplaceError> {
         self.entered.send(()).unwrap();
         self.released.lock().unwrap().recv().unwrap();
-        self.inner.replace(path, parts, over)
+        self.inner.replace(path, parts, overwrite)
     }
 
     fn copy_of(&self, path: &Path) -> io::Result<Option<PathBuf>> {

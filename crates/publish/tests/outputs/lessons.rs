@@ -12,7 +12,7 @@ use crate::support::{DEBOUNCE, History, Publisher, options, pass};
 use hosts::Address;
 use hosts::format::render::header;
 use publish::memory::MemoryFiles;
-use publish::{Files as _, Mode, Over, PublishOptions, RealFiles, Waited, wait_published};
+use publish::{Files as _, Mode, Overwrite, PublishOptions, RealFiles, Waited, wait_published};
 use tokio::time::Instant;
 
 const PATH: &str = "/etc/hosts";
@@ -22,7 +22,7 @@ fn resolvers_of_other_users_can_read_the_file_after_every_write() {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("hosts");
     let mode = || fs::metadata(&path).unwrap().permissions().mode() & 0o777;
-    let replace = || RealFiles::new().replace(&path, &[b"x\n"], Over::Anything);
+    let replace = || RealFiles::new().replace(&path, &[b"x\n"], Overwrite::Anything);
     replace().unwrap();
     assert_eq!(mode(), 0o644, "dnsmasq runs as user nobody");
     fs::set_permissions(&path, Permissions::from_mode(0o664)).unwrap();
@@ -79,14 +79,14 @@ fn the_hosts_file_of_a_container_can_be_written() {
             ),
             "{refused}"
         );
-        let replaced = RealFiles::new().replace(&path, &[b"10.0.0.1 a.lan\n"], Over::Anything);
+        let replaced = RealFiles::new().replace(&path, &[b"10.0.0.1 a.lan\n"], Overwrite::Anything);
         assert!(replaced.unwrap().in_place.is_some());
         assert_eq!(fs::read(&path).unwrap(), b"10.0.0.1 a.lan\n");
         // An editor on the host replaces the file: the container keeps the old one.
         let edited = machine.path("edited");
         fs::write(&edited, "127.0.0.1 localhost\n").unwrap();
         fs::rename(&edited, &outside).unwrap();
-        let replaced = RealFiles::new().replace(&path, &[b"10.0.0.2 a.lan\n"], Over::Anything);
+        let replaced = RealFiles::new().replace(&path, &[b"10.0.0.2 a.lan\n"], Overwrite::Anything);
         let why = replaced.unwrap().in_place.unwrap().to_string();
         assert!(why.contains("other side of its mount"), "{why}");
     });
@@ -101,7 +101,7 @@ fn a_renamed_file_is_flushed_with_its_directory() {
         machine.sync();
         let path = dir.join("hosts");
         for text in ["10.0.0.1 a.lan\n", "10.0.0.2 a.lan\n"] {
-            let replaced = RealFiles::new().replace(&path, &[text.as_bytes()], Over::Anything);
+            let replaced = RealFiles::new().replace(&path, &[text.as_bytes()], Overwrite::Anything);
             replaced.unwrap();
             machine.cut();
             machine.restart();
@@ -170,7 +170,7 @@ fn a_resolver_that_watches_the_directory_sees_only_the_hosts_file() {
             files.keep_copy(&path, b"127.0.0.1 localhost\n").unwrap();
             for _ in 0..200 {
                 files
-                    .replace(&path, &[b"10.0.0.1 a.lan\n"], Over::Anything)
+                    .replace(&path, &[b"10.0.0.1 a.lan\n"], Overwrite::Anything)
                     .unwrap();
             }
         });

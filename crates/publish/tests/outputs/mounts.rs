@@ -10,7 +10,7 @@ use crate::machine::{Machine, in_mount_namespace};
 use crate::support::{History, Publisher, options};
 use hosts::Revision;
 use hosts::format::block::append;
-use publish::{Files as _, Mode, Over, PublishOptions, RealFiles, Work};
+use publish::{Files as _, Mode, Overwrite, PublishOptions, RealFiles, Work};
 
 const SYSTEM: &[u8] = b"127.0.0.1 localhost\r\n::1 localhost";
 
@@ -214,7 +214,7 @@ fn a_write_in_place_that_fails_on_a_full_disk_restores_the_old_bytes() {
         let files = RealFiles::new();
         let longer = "10.0.0.2 new.lan\n".repeat(3_000);
         let refused = files
-            .replace(&path, &[longer.as_bytes()], Over::Anything)
+            .replace(&path, &[longer.as_bytes()], Overwrite::Anything)
             .unwrap_err();
         let report = refused.report();
         assert!(
@@ -224,7 +224,7 @@ fn a_write_in_place_that_fails_on_a_full_disk_restores_the_old_bytes() {
         assert_eq!(fs::read_to_string(&path).unwrap(), old);
         fs::remove_file(filler).unwrap();
         let replaced = files
-            .replace(&path, &[longer.as_bytes()], Over::Anything)
+            .replace(&path, &[longer.as_bytes()], Overwrite::Anything)
             .unwrap();
         assert!(replaced.in_place.is_some());
         assert_eq!(fs::read_to_string(&outside).unwrap(), longer);

@@ -13,12 +13,12 @@ use openraft::rt::AsyncRuntime;
 
 /// The runtime `RT`, with timeouts of at least [`TIMEOUT_MIN`].
 #[derive(Debug)]
-pub struct PatientRuntime<RT>(RT);
+pub struct MinTimeoutRuntime<RT>(RT);
 
 /// Longer than the lease of a leader with usual settings. A later answer does not renew the lease.
 const TIMEOUT_MIN: Duration = Duration::from_secs(10);
 
-impl<RT: AsyncRuntime> AsyncRuntime for PatientRuntime<RT> {
+impl<RT: AsyncRuntime> AsyncRuntime for MinTimeoutRuntime<RT> {
     type JoinError = RT::JoinError;
     type JoinHandle<T: OptionalSend + 'static> = RT::JoinHandle<T>;
     type Sleep = RT::Sleep;

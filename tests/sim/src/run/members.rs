@@ -187,13 +187,15 @@ impl Run {
             return;
         };
         let leaders = self.machines.iter().filter(|machine| machine.leads());
-        let leaders = leaders.filter_map(|machine| Some((machine, machine.inside()?)));
+        let leaders = leaders.filter_map(|machine| Some((machine, machine.internals()?)));
         // A paused leader may have a successor.
-        let term = |inside: &NodeInternals| inside.raft.metrics().borrow_watched().current_term;
-        let Some((machine, inside)) = leaders.max_by_key(|(_, inside)| term(inside)) else {
+        let term =
+            |internals: &NodeInternals| internals.raft.metrics().borrow_watched().current_term;
+        let Some((machine, internals)) = leaders.max_by_key(|(_, internals)| term(internals))
+        else {
             return;
         };
-        let membership = Arc::clone(&inside.membership);
+        let membership = Arc::clone(&internals.membership);
         let request = async move {
             // The time of this node.
             let deadline = Instant::now() + REQUEST_TIME;
@@ -310,10 +312,14 @@ impl Run {
 
     /// Whether no learner lacks a vote that it should have.
     pub(super) fn has_promoted_learners(&self) -> bool {
-        let Some(inside) = self.member_machines().into_iter().find_map(Machine::inside) else {
+        let Some(internals) = self
+            .member_machines()
+            .into_iter()
+            .find_map(Machine::internals)
+        else {
             return false;
         };
-        let applied = Arc::clone(&inside.applied.borrow());
+        let applied = Arc::clone(&internals.applied.borrow());
         let membership = applied.membership.membership();
         let voters = membership.voter_ids().filter(|id| !is_third_vote(*id));
         let learners = membership.learner_ids();

@@ -137,7 +137,7 @@ impl FileImport {
         };
         let Answer { value, revision } = tried?;
         let revision = required(revision)?.get();
-        let mut report = self.report(value, Imports::Tried { revision });
+        let mut report = self.report(value, Imports::DryRun { revision });
         note_lines("warnings", &report.warnings(), output);
         if report.changes.is_none() {
             output.note("the node is too old to list the changes");
@@ -158,7 +158,7 @@ impl FileImport {
     async fn confirm_deletion(&self, client: &mut Client, output: &Output) -> Result<(), Failure> {
         let changes_max = SHOWN_MAX;
         let tried = self.send(true, Send::DryRun { changes_max }, client, output);
-        let report = self.report(tried.await?.value, Imports::Tried { revision: 0 });
+        let report = self.report(tried.await?.value, Imports::DryRun { revision: 0 });
         let hosts = usize::try_from(report.deleted).unwrap_or(0);
         let confirmation = Confirmation::given();
         confirmation.can_ask_to_delete_all(&self.name, hosts)?;
@@ -197,7 +197,7 @@ impl FileImport {
         warnings.shown.retain(is_new);
         warnings.total = warnings.total.saturating_sub(content.invalid_total);
         Imported {
-            dry_run: matches!(at, Imports::Tried { .. }),
+            dry_run: matches!(at, Imports::DryRun { .. }),
             processed,
             created,
             updated,

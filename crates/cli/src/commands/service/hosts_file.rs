@@ -31,7 +31,7 @@ pub(super) fn check(file: &Path) -> Result<(), Failure> {
             ))
         })?),
     };
-    match obstacle(file, Access::of(&found), old.as_ref().map(Access::of)) {
+    match why_not_writable(file, Access::of(&found), old.as_ref().map(Access::of)) {
         Some(why) => Err(Failure::usage(why)),
         None => Ok(()),
     }
@@ -74,7 +74,7 @@ impl Access {
 }
 
 /// Why the service cannot replace `file`, and the next step. `old` is the present file.
-fn obstacle(file: &Path, directory: Access, old: Option<Access>) -> Option<String> {
+fn why_not_writable(file: &Path, directory: Access, old: Option<Access>) -> Option<String> {
     let parent = file.parent().unwrap_or(file).display();
     if HIDDEN.iter().any(|hidden| file.starts_with(hidden)) {
         return Some(format!(
@@ -155,7 +155,7 @@ mod tests {
                 Some("`chown 0:50 /var/local/hosts`"),
             ),
         ] {
-            let why = obstacle(Path::new(file), directory, old);
+            let why = why_not_writable(Path::new(file), directory, old);
             match (words, &why) {
                 (None, None) => {}
                 (Some(words), Some(why)) if why.contains(words) => {}

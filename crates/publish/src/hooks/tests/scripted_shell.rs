@@ -11,7 +11,7 @@ use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until, timeout};
 
 use super::TIMEOUT;
-use crate::hooks::{Ended, Facts, How, Running, Shell};
+use crate::hooks::{Ended, ExitKind, Facts, Running, Shell};
 
 /// A shell that runs scripted commands: `NAME TIME STATUS`, `NAME for ever`, `NAME left a daemon for ever` and
 /// `NAME cannot start`.
@@ -53,7 +53,7 @@ impl Shell for Scripted {
                 true => 0,
                 false => status.parse().unwrap(),
             };
-            let how = How::Exited(status);
+            let how = ExitKind::Exited(status);
             (Instant::now() + Duration::from_millis(time), how)
         });
         self.runs.send_modify(|runs| {
@@ -68,9 +68,9 @@ impl Shell for Scripted {
             name: name.into(),
             ends,
             cut: if daemon {
-                How::Exited(0)
+                ExitKind::Exited(0)
             } else {
-                How::Killed(9)
+                ExitKind::Killed(9)
             },
             killed: self.killed.clone(),
         }))
@@ -99,9 +99,9 @@ impl Run {
 #[derive(Debug)]
 struct Script {
     name: String,
-    ends: Option<(Instant, How)>,
+    ends: Option<(Instant, ExitKind)>,
     /// The result if the command is killed.
-    cut: How,
+    cut: ExitKind,
     killed: Arc<Mutex<BTreeMap<String, Instant>>>,
 }
 
