@@ -16,9 +16,9 @@ fn a_node_with_a_failing_disk_ends_and_logs_the_error() {
     let _slot = ClusterPermit::take();
     in_mount_namespace(
         "disk::a_node_with_a_failing_disk_ends_and_logs_the_error",
-        |room| {
+        |dir| {
             // The shutdown request of a power cut, while the process runs.
-            fails(room, "Input/output error", |setup, node| {
+            fails(dir, "Input/output error", |setup, node| {
                 setup.machines[node].cut();
             });
         },
@@ -30,8 +30,8 @@ fn a_node_with_a_full_disk_ends_and_logs_the_error() {
     let _slot = ClusterPermit::take();
     in_mount_namespace(
         "disk::a_node_with_a_full_disk_ends_and_logs_the_error",
-        |room| {
-            fails(room, "No space left on device", |setup, node| {
+        |dir| {
+            fails(dir, "No space left on device", |setup, node| {
                 fill(&setup.machines[node].path(FILLER));
             });
         },
@@ -65,8 +65,8 @@ fn fill(path: &Path) {
 }
 
 /// Fails the leader's disk with `fail`; the leader must end with `words` in its last log line.
-fn fails(room: &Path, words: &str, fail: impl FnOnce(&MachineCluster, &str)) {
-    let mut setup = MachineCluster::new(room);
+fn fails(dir: &Path, words: &str, fail: impl FnOnce(&MachineCluster, &str)) {
+    let mut setup = MachineCluster::new(dir);
     let cluster = &setup.cluster;
     let writers = Writers::start(0, cluster.clients(6));
     writers.until_more(20);

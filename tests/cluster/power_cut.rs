@@ -26,9 +26,9 @@ fn every_acknowledged_host_survives_power_cuts_of_one_node_of_the_leader_and_of_
     let _slot = ClusterPermit::take();
     in_mount_namespace(
         "power_cut::every_acknowledged_host_survives_power_cuts_of_one_node_of_the_leader_and_of_all",
-        |room| {
+        |dir| {
             let cuts = env::var("ROUTER_HOSTS_CUTS").map_or(4, |cuts| cuts.parse().unwrap());
-            let mut setup = MachineCluster::new(room);
+            let mut setup = MachineCluster::new(dir);
             // New nodes log this line, too.
             let new = setup.rebuilt();
             let mut all = WriteOutcomes::default();
@@ -79,12 +79,12 @@ pub(crate) struct MachineCluster {
 
 impl MachineCluster {
     /// A cluster of three nodes that takes snapshots and purges its log often.
-    pub(crate) fn new(room: &Path) -> Self {
+    pub(crate) fn new(parent: &Path) -> Self {
         let mut cluster = Cluster::of(3);
         cluster.stop();
         let mut machines = BTreeMap::new();
         for name in cluster.names() {
-            let machine = Machine::new(room, &name);
+            let machine = Machine::new(parent, &name);
             let dir = cluster.node_dir(&name);
             for (what, setting) in [("data", "data_dir"), ("hosts", "path")] {
                 let (from, to) = (dir.join(what), machine.path(what));

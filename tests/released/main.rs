@@ -22,7 +22,7 @@ use serde_json::Value;
 use tempfile::TempDir;
 
 #[test]
-fn a_dev_directory_of_a_release_goes_on_with_all_it_had() {
+fn a_dev_directory_of_a_release_continues_with_all_it_had() {
     for release in releases() {
         let copy = Copy::of(&release.join("dev"));
         for port in 50051..=50053 {
@@ -41,7 +41,7 @@ fn a_dev_directory_of_a_release_goes_on_with_all_it_had() {
 }
 
 #[test]
-fn a_node_of_a_release_that_was_killed_goes_on_with_all_it_had() {
+fn a_node_of_a_release_that_was_killed_continues_with_all_it_had() {
     for release in releases() {
         let copy = Copy::of(&release.join("box"));
         copy.take_as_root();
@@ -188,7 +188,7 @@ struct Cluster {
 
 /// A line of what a release was asked.
 #[derive(Deserialize)]
-struct Asked {
+struct RecordedCall {
     ask: Vec<String>,
     answer: Value,
 }
@@ -196,12 +196,12 @@ struct Asked {
 impl Cluster {
     fn start(words: &[&str], copy: &Copy, client: &str) -> Self {
         let log = copy.path("test.log");
-        let said = File::create(&log).unwrap();
+        let stderr = File::create(&log).unwrap();
         let mut command = program(words);
         command
             .stdin(Stdio::null())
             .stdout(Stdio::null())
-            .stderr(said);
+            .stderr(stderr);
         Self {
             child: command.spawn().unwrap(),
             log,
@@ -216,7 +216,7 @@ impl Cluster {
     /// Asks what the release was asked, and compares.
     fn answers_as_in(&mut self, file: &Path) {
         for line in fs::read_to_string(file).unwrap().lines() {
-            let Asked { ask, answer } = serde_json::from_str(line).unwrap();
+            let RecordedCall { ask, answer } = serde_json::from_str(line).unwrap();
             let words: Vec<_> = ask.iter().map(String::as_str).collect();
             let end = Instant::now() + LIMIT;
             loop {

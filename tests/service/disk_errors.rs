@@ -26,11 +26,11 @@ struct Row {
 const fn row(
     operation: Operation,
     nth: u64,
-    trouble: InjectedError,
+    injected: InjectedError,
     last_line: &'static [&'static str],
 ) -> Row {
     Row {
-        fails: (operation, nth, trouble),
+        fails: (operation, nth, injected),
         last_line,
     }
 }
@@ -65,11 +65,11 @@ async fn a_node_with_a_failing_disk_acknowledges_nothing_more_and_ends() {
     // Concurrently: each row mostly waits for elections.
     join_all(TABLE.map(async |row| {
         let Row {
-            fails: (operation, nth, trouble),
+            fails: (operation, nth, injected),
             last_line,
         } = row;
-        let words = error_after(|machine| machine.disk.fail(operation, nth, trouble)).await;
-        let cause = match trouble {
+        let words = error_after(|machine| machine.disk.fail(operation, nth, injected)).await;
+        let cause = match injected {
             Io => "os error 5",
             NoSpace | Short => "os error 28",
         };

@@ -11,7 +11,7 @@ use std::sync::{Mutex, PoisonError};
 use std::{env, fs};
 
 /// Set inside the namespaces: the directory for the test's files.
-const ROOM: &str = "ROUTER_HOSTS_TRIALS_ROOM";
+const DIR: &str = "ROUTER_HOSTS_TRIALS_DIR";
 /// If 1, a test that lacks a requirement fails.
 const REQUIRED: &str = "ROUTER_HOSTS_REQUIRE_ROOT_TESTS";
 /// Prefix of directories and control groups outside of the namespaces.
@@ -25,7 +25,7 @@ pub(crate) struct Namespaces {
 
 /// Runs the test with this name again in new namespaces, and there calls `body`.
 pub(crate) fn in_namespaces(test: &str, body: impl FnOnce(&Namespaces)) {
-    if let Some(dir) = env::var_os(ROOM) {
+    if let Some(dir) = env::var_os(DIR) {
         let namespaces = Namespaces { dir: dir.into() };
         // `ip netns` keeps its names here; this mount ends with the namespace.
         fs::create_dir_all(NETWORKS).unwrap();
@@ -58,7 +58,7 @@ pub(crate) fn in_namespaces(test: &str, body: impl FnOnce(&Namespaces)) {
         .args(["--pid", "--fork", "--kill-child", "--mount-proc"])
         .arg(env::current_exe().unwrap())
         .args(["--exact", test, "--nocapture"])
-        .env(ROOM, dir.path())
+        .env(DIR, dir.path())
         // The second test harness reports on stdout; the output of the test is on stderr.
         .stdout(Stdio::null());
     let status = inside.status().unwrap();

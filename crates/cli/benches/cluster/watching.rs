@@ -40,7 +40,7 @@ async fn soon(ours: &Ours) {
     for number in 0..CHANGES {
         let started = Instant::now();
         let received = async {
-            until_told(&mut changes, 1).await;
+            until_received(&mut changes, 1).await;
             Instant::now()
         };
         let answered = async {
@@ -80,7 +80,7 @@ async fn many(ours: &Ours) {
                 let mut changes = follow(channel.clone()).await;
                 let finished = Arc::clone(&finished);
                 watchers.spawn(async move {
-                    until_told(&mut changes, CHANGES).await;
+                    until_received(&mut changes, CHANGES).await;
                     finished.fetch_add(1, Ordering::Relaxed);
                 });
             }
@@ -157,7 +157,7 @@ async fn follow(channel: Channel) -> Streaming<WatchChangesResponse> {
     changes
 }
 
-async fn until_told(changes: &mut Streaming<WatchChangesResponse>, count: usize) {
+async fn until_received(changes: &mut Streaming<WatchChangesResponse>, count: usize) {
     let mut received = 0;
     while received < count {
         received += changes.message().await.unwrap().unwrap().changes.len();

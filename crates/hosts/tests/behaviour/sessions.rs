@@ -20,7 +20,7 @@ pub(crate) struct Leader {
     pub(crate) world: World,
     pub(crate) sessions: Sessions,
     now: Duration,
-    chance: u128,
+    random: u128,
 }
 
 pub(crate) fn alice() -> Actor {
@@ -45,20 +45,20 @@ impl Leader {
             world,
             sessions: Sessions::new(7, IDLE),
             now: Duration::ZERO,
-            chance: 0,
+            random: 0,
         }
     }
 
     fn start_as(&mut self, by: &Actor, id: &str) -> Result<EditToken, SessionError> {
-        self.chance += 1;
+        self.random += 1;
         let at = Timestamp::from_millis(self.world.clock);
         let hosts = &self.world.hosts;
         self.sessions
-            .start(hosts, by, &request(id), at, self.chance, self.now)
+            .start(hosts, by, &request(id), at, self.random, self.now)
     }
 
     pub(crate) fn start(&mut self) -> EditToken {
-        let id = format!("start-{}", self.chance);
+        let id = format!("start-{}", self.random);
         self.start_as(&alice(), &id).unwrap()
     }
 

@@ -9,12 +9,12 @@
 mod block;
 mod disk;
 mod failures;
-mod lessons;
+mod regressions;
 // Shared with the power-cut tests of the store: a mount namespace and a file system for one test. Needs root.
+mod backoff;
 #[path = "../../../raft-store/tests/power_cut/machine.rs"]
 mod machine;
 mod mounts;
-mod pace;
 mod readers;
 mod restart;
 mod support;

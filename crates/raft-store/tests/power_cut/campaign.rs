@@ -23,7 +23,7 @@ pub(crate) fn cuts(few: u64) -> u64 {
 
 /// Runs the test with this name on a machine of its own.
 pub(crate) fn with_machine(test: &str, body: impl FnOnce(&Machine)) {
-    in_mount_namespace(test, |room| body(&Machine::new(room, "machine")));
+    in_mount_namespace(test, |dir| body(&Machine::new(dir, "machine")));
 }
 
 /// Creates an empty, durable directory on the machine, replacing an existing one.

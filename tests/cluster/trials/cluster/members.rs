@@ -21,7 +21,7 @@ use crate::wait_for::{LIMIT, wait_for};
 /// The exit status of a node that was removed.
 const REMOVED: i32 = 64;
 /// How long a removed node may take to learn that from the others, before the request is repeated.
-const TOLD: Duration = Duration::from_secs(1);
+const LEARNS_OF_REMOVAL: Duration = Duration::from_secs(1);
 
 impl TrialCluster {
     /// Lets the cluster issue certificates, as it does from its first invitation on. All later clients trust them.
@@ -72,7 +72,7 @@ impl TrialCluster {
         loop {
             // A repetition has no further effect.
             let removed = report_of(&mut self.administer(&["remove", &name, "--yes"]));
-            match self.node(number).end_within(TOLD) {
+            match self.node(number).end_within(LEARNS_OF_REMOVAL) {
                 Some(status) if status.code() == Some(REMOVED) => return self.forget(id),
                 Some(status) => {
                     return Err(format!("n{number} was removed, and ended with {status}"));

@@ -63,7 +63,7 @@ async fn localhost_the_own_name_and_local_lines_are_never_lost() {
 
 #[test]
 fn the_hosts_file_of_a_container_can_be_written() {
-    let name = "lessons::the_hosts_file_of_a_container_can_be_written";
+    let name = "regressions::the_hosts_file_of_a_container_can_be_written";
     with_machine(name, |machine| {
         // Docker binds a file of the host over the one of the container.
         let outside = machine.path("hosts-of-the-container");
@@ -94,7 +94,7 @@ fn the_hosts_file_of_a_container_can_be_written() {
 
 #[test]
 fn a_renamed_file_is_flushed_with_its_directory() {
-    let name = "lessons::a_renamed_file_is_flushed_with_its_directory";
+    let name = "regressions::a_renamed_file_is_flushed_with_its_directory";
     with_machine(name, |machine| {
         let dir = machine.path("etc");
         fs::create_dir(&dir).unwrap();
