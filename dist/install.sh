@@ -17,7 +17,7 @@ else
     system=other
 fi
 
-# is_for_here PATH: whether a file of the package is of use on this system.
+# is_for_here PATH: whether a file of the package applies to this system.
 is_for_here() {
     case $system:$1 in
     openwrt:usr/bin/* | openwrt:etc/* | openwrt:lib/*) ;;

@@ -23,7 +23,7 @@ day=$(sed -n "s/^## $version (\([0-9-]*\))\$/\1/p" CHANGELOG.md)
 git tag --points-at HEAD | grep -qx "v$version" || fail "Cargo.toml has version $version, and this commit has no tag v$version"
 [ -n "$day" ] || fail "CHANGELOG.md has no heading \`## $version (DAY)\`"
 grep -q "The day of this release, $day:" crates/identity/src/clock.rs || fail "RELEASED in crates/identity/src/clock.rs is not $day"
-[ -e dist/allowed_signers ] || fail "dist/allowed_signers is missing: nobody could check the signature"
+[ -e dist/allowed_signers ] || fail "dist/allowed_signers is missing: the signature could not be verified"
 
 mkdir "$out"
 

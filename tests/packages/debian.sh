@@ -73,12 +73,12 @@ on router-hosts host add --ip 10.9.0.7 --hostname nas.lan >/dev/null
 install_version 1.0.0
 wait_for runs /usr/bin/router-hosts
 wait_for on router-hosts host get nas.lan
-grep -q "old program.*/usr/local/bin/router-hosts" "$work/apt" || fail "nobody is told of the old program: $(cat "$work/apt")"
+grep -q "old program.*/usr/local/bin/router-hosts" "$work/apt" || fail "no warning about the old program: $(cat "$work/apt")"
 
 # A unit that somebody wrote stays.
 own=/etc/systemd/system/router-hosts.service
 cp "$root/usr/lib/systemd/system/router-hosts.service" "$root$own"
 install_version 1.1.0
 [ -e "$root$own" ] || fail "the upgrade deleted $own"
-grep -q "$own hides it" "$work/apt" || fail "nobody is told of $own: $(cat "$work/apt")"
+grep -q "$own hides it" "$work/apt" || fail "no warning about $own: $(cat "$work/apt")"
 on systemctl stop router-hosts

@@ -62,7 +62,7 @@ issue() {
 subjectAltName = $5" -cert "$1/ca.pem" -keyfile "$1/ca.key"
 }
 
-# --- What users do, and what they are told.
+# --- What users do, and the answers.
 
 settings='
 [history]

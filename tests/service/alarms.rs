@@ -5,7 +5,7 @@ use std::fs;
 use std::path::Path;
 use std::time::Duration;
 
-/// How long a trouble lasts here before the hooks run: more than one poll has seen it.
+/// How long a problem lasts here before the hooks run: more than one poll has seen it.
 pub(crate) const AFTER: Duration = Duration::from_secs(3);
 
 /// Configures an alarm hook that appends each message to the file at `path`, as `KIND STATE NODE, as REPORTER knows`.

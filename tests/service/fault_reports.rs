@@ -19,7 +19,7 @@ const FILE_TIME: Duration = Duration::from_secs(5);
 /// How soon a node reports a hook that fails: its timeout.
 const HOOK_TIME: Duration = Duration::from_secs(30);
 
-/// How soon an alarm hook runs: a node may notice the beginning of a trouble up to 10 s late.
+/// How soon an alarm hook runs: a node may notice the beginning of a problem up to 10 s late.
 const ALARM_TIME: Duration = AFTER.saturating_add(Duration::from_secs(10));
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -119,7 +119,7 @@ impl Reports<'_> {
         .await;
     }
 
-    /// Waits until an alarm hook reports a trouble of node `id`.
+    /// Waits until an alarm hook reports a problem of node `id`.
     async fn alarm(self, kind: &str, id: u64) {
         until_noted(self.notes, &format!("{kind} begins n{id},")).await;
     }

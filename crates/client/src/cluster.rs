@@ -35,7 +35,7 @@ pub struct Status {
     /// The third vote, if the cluster has two nodes and one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub third_vote: Option<ThirdVote>,
-    /// Troubles that have lasted for two minutes.
+    /// Problems that have lasted for two minutes.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub alarms: Vec<Alarm>,
     /// All nodes of the cluster.

@@ -65,7 +65,7 @@ pub struct StatusCollector {
     pub hooks: watch::Receiver<Vec<HookReport>>,
     /// Results of this node's hooks for alarms.
     pub alarm_hooks: watch::Receiver<Vec<HookReport>>,
-    /// The present troubles, as the peer monitor finds them; `None` before its first poll.
+    /// The present problems, as the peer monitor finds them; `None` before its first poll.
     pub alarms: watch::Receiver<Option<Vec<Alarm>>>,
     /// Clients that watch this node.
     pub sinks: Watchers,
@@ -477,7 +477,7 @@ impl StatusCollector {
             }
         }
         let now = self.clock.now();
-        problems.extend(self.stale_files.troubles(nodes, now));
+        problems.extend(self.stale_files.problems(nodes, now));
         problems.extend(nodes.iter().flat_map(hooks::problems));
         let tls_time = self.tls.borrow().now();
         let (expired, soon): (Vec<_>, Vec<_>) = nodes

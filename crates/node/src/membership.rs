@@ -199,7 +199,7 @@ impl Membership {
     }
 
     /// Adds node `id` as a learner, and returns a log index at which it is a member. The node gets all entries from
-    /// then on. It gets a vote without a further call, once it is reliable and another voter is of use. If it is a
+    /// then on. It gets a vote without a further call, once it is reliable, unless it stays in reserve. If it is a
     /// member already, nothing changes. The id must be new: a node that starts without data under an old one can vote
     /// twice in one term. Its name and address may still be those of a node that it replaces.
     ///

@@ -107,7 +107,7 @@ impl Machine {
         config.retention.snapshots_max = usize::try_from(2 + id)?;
         config.retention.changes_max = usize::try_from(20 * (1 + id))?;
         config.session_idle = SESSION_IDLE;
-        // Nobody asks for it.
+        // The simulation does not use it.
         config.health = None;
         Ok(Self {
             id,

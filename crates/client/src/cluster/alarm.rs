@@ -6,16 +6,16 @@ use proto::cluster as pb;
 use proto::convert::timestamp_from_wire;
 use serde::Serialize;
 
-/// A trouble for which nodes run their alarm hooks.
+/// A problem for which nodes run their alarm hooks.
 #[derive(Serialize, Clone, PartialEq, Eq, Debug)]
 pub struct Alarm {
-    /// The same for the same trouble on every node.
+    /// The same for the same problem on every node.
     pub id: String,
-    /// The kind of trouble, such as `NODE_SILENT`.
+    /// The kind of problem, such as `NODE_SILENT`.
     pub kind: String,
-    /// The node that has it; for a trouble of the whole cluster, the one that answered.
+    /// The node that has it; for a problem of the whole cluster, the one that answered.
     pub node: String,
-    /// One sentence with the trouble and the next step.
+    /// One sentence with the problem and the next step.
     pub text: String,
     /// When the node that answered first saw it.
     #[serde(serialize_with = "serialize_time")]

@@ -1,4 +1,4 @@
-//! Finds the troubles of the cluster that alarms report.
+//! Finds the problems of the cluster that alarms report.
 //!
 //! Every node derives all of them from what it learns anyway: its own state, and the answers to the status requests of
 //! the peer monitor. The hooks of the leader report what another node cannot report itself. All else is reported by the
@@ -95,7 +95,7 @@ const ALARMS_MAX: usize = 256;
 const ID_DIGITS: usize = 16;
 
 impl Poll<'_> {
-    /// Returns the present alarms. A trouble that was there `before` keeps its beginning.
+    /// Returns the present alarms. A problem that was there `before` keeps its beginning.
     fn alarms(&self, before: &[Alarm]) -> Vec<Alarm> {
         let leader = self.leader();
         let leads = leader.is_some_and(|leader| leader.id == self.own.id);
@@ -106,7 +106,7 @@ impl Poll<'_> {
         alarms.extend(self.silent().map(|name| self.silent_node(name, leads)));
         alarms.extend(self.different_states(leads));
         let nodes = iter::once(self.own).chain(self.others);
-        alarms.extend(nodes.flat_map(|node| self.troubles_of(node, leads)));
+        alarms.extend(nodes.flat_map(|node| self.problems_of(node, leads)));
         for alarm in &mut alarms {
             if let Some(earlier) = before.iter().find(|earlier| earlier.id == alarm.id) {
                 (alarm.since, alarm.began) = (earlier.since, earlier.began);
@@ -147,7 +147,7 @@ impl Poll<'_> {
         silent.map(|(_, member)| member.name.as_str())
     }
 
-    /// Whether this poll cannot tell if the trouble is over: a silent node may still have it, and states can only be
+    /// Whether this poll cannot tell if the problem is over: a silent node may still have it, and states can only be
     /// compared at the same revision.
     fn is_unknown(&self, alarm: &Alarm) -> bool {
         match alarm.kind {
@@ -199,8 +199,8 @@ impl Poll<'_> {
         Some(self.alarm(AlarmKind::StatesDiffer, "", leads, text, over))
     }
 
-    /// The troubles of a node that answers.
-    fn troubles_of(&self, node: &NodeStatus, leads: bool) -> Vec<Alarm> {
+    /// The problems of a node that answers.
+    fn problems_of(&self, node: &NodeStatus, leads: bool) -> Vec<Alarm> {
         let (name, is_own) = (&node.name, node.id == self.own.id);
         let mut alarms = Vec::new();
         if let Some((text, is_reported_here)) = self.late_file(node, leads) {
@@ -283,8 +283,8 @@ impl Poll<'_> {
 
     /// A hash, because names may have characters that are not valid in a URL or a file name.
     fn id(&self, kind: AlarmKind, node: &str, hook: &str) -> String {
-        let trouble = format!("{} {} {node} {hook}", self.cluster, kind.as_str());
-        let hash = hosts::hex(&hosts::sha256(trouble));
+        let problem = format!("{} {} {node} {hook}", self.cluster, kind.as_str());
+        let hash = hosts::hex(&hosts::sha256(problem));
         hash.chars().take(ID_DIGITS).collect()
     }
 }
@@ -422,7 +422,7 @@ mod tests {
     }
 
     #[test]
-    fn each_node_reports_its_own_troubles() {
+    fn each_node_reports_its_own_problems() {
         let hook = |name: &str, event: hook::Event| Hook {
             name: name.into(),
             event: event.into(),
@@ -485,7 +485,7 @@ mod tests {
     }
 
     #[test]
-    fn a_trouble_keeps_its_beginning_and_lasts_while_its_node_is_silent() {
+    fn a_problem_keeps_its_beginning_and_lasts_while_its_node_is_silent() {
         let members = members();
         let (first, all) = (leader(1, &[]), [follower(2), follower(3)]);
         let late = Poll {

@@ -51,14 +51,14 @@ impl StaleFiles {
     }
 
     /// Returns a message for each node whose file has been outdated for longer than [`TOLERATED`].
-    pub(crate) fn troubles(&self, nodes: &[NodeStatus], now: Timestamp) -> Vec<String> {
+    pub(crate) fn problems(&self, nodes: &[NodeStatus], now: Timestamp) -> Vec<String> {
         let tolerated = u64::try_from(TOLERATED.as_millis()).unwrap_or(u64::MAX);
-        let trouble = |NodeStatus { id, name, .. }: &NodeStatus| {
+        let problem = |NodeStatus { id, name, .. }: &NodeStatus| {
             let since = self.since.since(*id)?;
             let is_long = since.as_millis().saturating_add(tolerated) <= now.as_millis();
             is_long.then(|| format!("the hosts file of {name} lacks changes since {since}"))
         };
-        nodes.iter().filter_map(trouble).collect()
+        nodes.iter().filter_map(problem).collect()
     }
 }
 
@@ -92,21 +92,21 @@ mod tests {
                 node(2, revision, revision.saturating_sub(10)),
             ];
             stale.note(nodes.iter(), at(second));
-            assert_eq!(stale.troubles(&nodes, at(second)), [""; 0]);
+            assert_eq!(stale.problems(&nodes, at(second)), [""; 0]);
         }
         let stuck = [node(1, 2000, 2000), node(2, 2000, 1000)];
         for second in 100..140 {
             stale.note(stuck.iter(), at(second));
         }
-        let reported = stale.troubles(&stuck, at(140));
+        let reported = stale.problems(&stuck, at(140));
         let since = at(101);
         assert_eq!(
             reported,
             [format!("the hosts file of n2 lacks changes since {since}")]
         );
-        assert_eq!(stale.troubles(&stuck, at(120)), [""; 0]);
+        assert_eq!(stale.problems(&stuck, at(120)), [""; 0]);
         let whole = [node(1, 2000, 2000), node(2, 2000, 2000)];
         stale.note(whole.iter(), at(141));
-        assert_eq!(stale.troubles(&whole, at(200)), [""; 0]);
+        assert_eq!(stale.problems(&whole, at(200)), [""; 0]);
     }
 }

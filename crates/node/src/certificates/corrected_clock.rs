@@ -22,7 +22,7 @@ use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-/// The machine's clock, less its error once other nodes have told the time.
+/// The machine's clock, less its error once other nodes have reported the time.
 #[derive(Debug)]
 pub(super) struct CorrectedClock {
     clock: Arc<dyn Clock>,

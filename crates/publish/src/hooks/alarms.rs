@@ -1,6 +1,6 @@
-//! Runs the hooks for alarms: commands that tell the operator of a trouble, and of its end.
+//! Runs the hooks for alarms: commands that tell the operator of a problem, and of its end.
 //!
-//! An [`Alarm`] is a trouble of the cluster that this node sees. A hook runs when one has lasted for its time
+//! An [`Alarm`] is a problem of the cluster that this node sees. A hook runs when one has lasted for its time
 //! [`AlarmHook::after`], and again when it is over. A hook that fails runs again, at growing intervals. This runner is
 //! separate from that of the other hooks, so a command that waits for the network delays no resolver.
 //!
@@ -25,16 +25,16 @@ mod reported;
 pub use file::AlarmFile;
 use reported::{Notice, Reported, Step};
 
-/// A trouble of a node or of the cluster, as this node sees it.
+/// A problem of a node or of the cluster, as this node sees it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Alarm {
-    /// 16 hexadecimal digits: the same for the same trouble on every node, also if it returns later.
+    /// 16 hexadecimal digits: the same for the same problem on every node, also if it returns later.
     pub id: String,
-    /// The kind of trouble.
+    /// The kind of problem.
     pub kind: AlarmKind,
-    /// The node that has it. For a trouble of the whole cluster, this node.
+    /// The node that has it. For a problem of the whole cluster, this node.
     pub node: String,
-    /// One sentence with the trouble and the next step.
+    /// One sentence with the problem and the next step.
     pub text: String,
     /// One sentence for the time when it is over.
     pub text_at_end: String,
@@ -46,7 +46,7 @@ pub struct Alarm {
     pub is_reported_here: bool,
 }
 
-/// The kinds of troubles.
+/// The kinds of problems.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum AlarmKind {
     /// A node does not answer.
@@ -86,7 +86,7 @@ impl AlarmKind {
 pub struct AlarmHook {
     /// Its name, command and timeout.
     pub hook: Hook,
-    /// How long a trouble lasts before the hook runs.
+    /// How long a problem lasts before the hook runs.
     pub after: Duration,
 }
 
@@ -101,7 +101,7 @@ pub struct AlarmOptions {
     pub file: AlarmFile,
 }
 
-/// Runs the hooks that are due until `stop`, which kills a running one. `alarms` has the present troubles; `None`: they
+/// Runs the hooks that are due until `stop`, which kills a running one. `alarms` has the present problems; `None`: they
 /// are not known yet. `reports` contains a report for each hook from the start.
 pub async fn run(
     stop: CancellationToken,

@@ -58,7 +58,7 @@ impl RewriteCheck {
         self.written = 0;
         let size = store.size()?;
         if size <= SPARE_BYTES {
-            return Ok(false); // without a look at the rows
+            return Ok(false); // without reading the rows
         }
         Ok(size > 2 * new_size(state) + SPARE_BYTES)
     }

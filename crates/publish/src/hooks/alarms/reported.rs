@@ -31,7 +31,7 @@ struct OpenAlarm {
     is_reported: bool,
     /// When the hook last failed for it, if it has not succeeded since.
     failed_at: Option<Instant>,
-    /// Since when the trouble is over.
+    /// Since when the problem is over.
     over_since: Option<Instant>,
 }
 
@@ -285,7 +285,7 @@ mod tests {
     }
 
     #[test]
-    fn a_trouble_that_ends_in_time_is_not_reported() {
+    fn a_problem_that_ends_in_time_is_not_reported() {
         let mut lab = Lab::new();
         assert_eq!(lab.next(&[alarm("n2", lab.now)]), "wait 120 s");
         lab.now += 119 * SECOND;
