@@ -11,17 +11,22 @@ pub struct Chain<'a>(pub &'a dyn Error);
 
 impl fmt::Display for Chain<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let mut line = self.0.to_string();
-        let mut cause = self.0.source();
-        while let Some(error) = cause {
-            let message = error.to_string();
-            if !line.contains(&message) {
-                line = format!("{line}: {message}");
-            }
-            cause = error.source();
-        }
-        f.write_str(&line)
+        f.write_str(&with_causes(self.0.to_string(), self.0))
     }
+}
+
+/// Appends the causes of `error` to `line`, which stands for the error itself.
+#[must_use]
+pub fn with_causes(mut line: String, error: &dyn Error) -> String {
+    let mut cause = error.source();
+    while let Some(error) = cause {
+        let message = error.to_string();
+        if !line.contains(&message) {
+            line = format!("{line}: {message}");
+        }
+        cause = error.source();
+    }
+    line
 }
 
 /// An error and its causes, filtered by type.

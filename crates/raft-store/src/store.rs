@@ -9,7 +9,6 @@
 mod consistency;
 mod stats;
 
-use std::error::Error as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::{fmt, io};
@@ -303,12 +302,7 @@ impl OpenError {
 
 /// Whether the operating system reported one of the causes.
 fn caused_by_the_system(error: &OpenError) -> bool {
-    let mut cause = error.source();
-    while let Some(error) = cause {
-        if error.is::<io::Error>() {
-            return true;
-        }
-        cause = error.source();
-    }
-    false
+    hosts::error_chain::causes::<io::Error>(error)
+        .next()
+        .is_some()
 }

@@ -413,16 +413,7 @@ pub(super) fn is_from_peer(status: &Status) -> bool {
 }
 
 pub(super) fn describe(status: &Status) -> String {
-    let mut text = status.message().to_owned();
-    let mut source = std::error::Error::source(status);
-    while let Some(cause) = source {
-        let cause_text = cause.to_string();
-        if !text.contains(&cause_text) {
-            text = format!("{text}: {cause_text}");
-        }
-        source = cause.source();
-    }
-    text
+    hosts::error_chain::with_causes(status.message().to_owned(), status)
 }
 
 #[cfg(test)]

@@ -195,10 +195,7 @@ async fn other_render_options_are_applied_at_the_start() {
 
 /// A file with a valid hash and any content.
 fn forged(revision: Revision, body: &str) -> Vec<u8> {
-    let sha256: String = sha256(body)
-        .iter()
-        .map(|byte| format!("{byte:02x}"))
-        .collect();
+    let sha256 = hosts::hex(&sha256(body));
     let cluster = HostId::from_u128(CLUSTER.as_u128());
     format!("# router-hosts revision {revision} sha256 {sha256} cluster {cluster}\n{body}").into()
 }

@@ -201,12 +201,7 @@ fn addresses(layout: &Layout) -> Vec<String> {
 /// The SHA-256 of a file in hex; `None` if there is no file.
 fn sha256(path: &Path) -> Result<Option<String>, Failure> {
     match fs::read(path) {
-        Ok(bytes) => {
-            let hash = hosts::sha256(bytes);
-            Ok(Some(
-                hash.iter().map(|byte| format!("{byte:02x}")).collect(),
-            ))
-        }
+        Ok(bytes) => Ok(Some(hosts::hex(&hosts::sha256(bytes)))),
         Err(cause) if cause.kind() == std::io::ErrorKind::NotFound => Ok(None),
         Err(cause) => Err(Failure::of(
             reasons::HOSTS_FILE,

@@ -1,15 +1,12 @@
 //! Frozen bytes of the segment format: later versions must read what this version writes.
 
 use super::*;
+use hosts::hex;
 
 const SEED: u32 = 0x1234_5678;
 
 const fn id(term: u64, index: u64) -> LogId {
     LogId { term, index }
-}
-
-fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
 fn header() -> Header {
