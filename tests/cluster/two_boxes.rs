@@ -45,7 +45,8 @@ impl TwoNodes {
         names.collect()
     }
 
-    /// The node that holds the third vote. The name of the file is `router-hosts-FILE_ID.PAIR.NUMBER.node-ID.SINCE` then.
+    /// The node that holds the third vote. The name of the file is `router-hosts-FILE_ID.PAIR.NUMBER.node-ID.SINCE`
+    /// then.
     fn holder(&self) -> Option<String> {
         let files = self.files();
         let (_, rest) = files.first()?.split_once(".node-")?;

@@ -1,7 +1,7 @@
 //! Accepts TLS connections from nodes and clients, each with a verified identity.
 //!
-//! Machines that join the cluster have no identity yet. The port has an endpoint for them ([`JoinEndpoint`]), which leads
-//! to a service of their own.
+//! Machines that join the cluster have no identity yet. The port has an endpoint for them ([`JoinEndpoint`]), which
+//! leads to a service of their own.
 //!
 //! Handshakes run concurrently, each with a time limit, so a slow client does not delay others. Above the limit of
 //! concurrent handshakes the oldest one is aborted. Rejected connections are logged with the reason, at a limited rate.
@@ -74,7 +74,8 @@ pub struct Accepted<C = Connection> {
 }
 
 /// Accepts connections until `stop`. Each handshake uses the certificates that `tls` holds when it begins, so a renewed
-/// certificate applies to the next connection. Those of new members go to `join_endpoint`; without it, they are refused.
+/// certificate applies to the next connection. Those of new members go to `join_endpoint`; without it, they are
+/// refused.
 pub fn incoming(
     listener: Box<dyn Listener>,
     tls: watch::Receiver<Arc<Tls>>,

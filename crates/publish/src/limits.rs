@@ -23,8 +23,8 @@ pub const ALARM_AFTER: Duration = Duration::from_secs(120);
 /// Longest such time that a hook may have. A message after more than a day would be of no use.
 pub const ALARM_AFTER_MAX: Duration = Duration::from_secs(24 * 60 * 60);
 
-/// How long a problem must be over before its alarm ends, unless the hook's alarms begin earlier: one that returns within
-/// seconds is the same.
+/// How long a problem must be over before its alarm ends, unless the hook's alarms begin earlier: one that returns
+/// within seconds is the same.
 pub(crate) const ALARM_OVER: Duration = Duration::from_secs(30);
 
 /// Largest file with the alarms that hooks have reported, 1 MiB: some thousand alarms.

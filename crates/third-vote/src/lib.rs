@@ -1,7 +1,8 @@
 //! The third vote of two nodes: a file in a shared folder. Its name says which of them may answer for it, and a rename
 //! from exactly the name that was read is the only way to change that.
 //!
-//! Nothing here waits for other nodes or knows Raft. All functions that take a [`FolderAccess`] block, perhaps for ever.
+//! Nothing here waits for other nodes or knows Raft. All functions that take a [`FolderAccess`] block, perhaps for
+//! ever.
 
 #![forbid(unsafe_code)]
 

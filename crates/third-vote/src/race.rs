@@ -59,9 +59,9 @@ impl Racer {
         created.map_err(|cause| self.failed("create a file in", cause))
     }
 
-    /// Looks at the name, or tries the rename from the name of the last poll. They are separate steps, so that both nodes
-    /// look before either renames. The race is over after `rounds` renames, or 8 s on a slow server; or if the other node
-    /// does not take part within 10 s.
+    /// Looks at the name, or tries the rename from the name of the last poll. They are separate steps, so that both
+    /// nodes look before either renames. The race is over after `rounds` renames, or 8 s on a slow server; or if the
+    /// other node does not take part within 10 s.
     ///
     /// # Errors
     ///

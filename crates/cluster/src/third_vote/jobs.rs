@@ -47,8 +47,8 @@ enum Found {
     SeenAfterRename(VoteFile),
 }
 
-/// How often the name is read while both nodes are healthy, so that a broken folder is noticed before it is needed. This wakes
-/// the disk of the server.
+/// How often the name is read while both nodes are healthy, so that a broken folder is noticed before it is needed.
+/// This wakes the disk of the server.
 const POLL_INTERVAL: Duration = Duration::from_secs(24 * 60 * 60);
 
 /// The same after a problem, or while the other node has the file.
@@ -107,7 +107,8 @@ impl ThirdVote {
         };
         let at = self.clock.now();
         self.change(|inner| {
-            // If the file has left the members meanwhile, this node no longer answers for it. The next poll takes it again.
+            // If the file has left the members meanwhile, this node no longer answers for it. The next poll takes it
+            // again.
             let file = inner.voter_with(file_id);
             let Some(file) = file.filter(|file| file.name == Some(*held)) else {
                 return;
