@@ -18,6 +18,7 @@ mod elections;
 mod etcd;
 mod gaps;
 mod idle_leader;
+mod joined;
 mod large;
 mod load;
 mod ours;
@@ -26,11 +27,10 @@ mod quiet;
 mod reading;
 mod session;
 mod watching;
-mod witness;
 
 type Section = (&'static str, fn());
 
-const SECTIONS: [Section; 17] = [
+const SECTIONS: [Section; 18] = [
     ("load", reading::load),
     ("one", reading::one),
     ("many", reading::many),
@@ -45,7 +45,8 @@ const SECTIONS: [Section; 17] = [
     ("kill", gaps::kill),
     ("stop", gaps::stop),
     ("size", quiet::size),
-    ("witness", witness::witness),
+    ("router", joined::router),
+    ("witness", joined::witness),
     ("deleted", deleted::deleted),
     ("idle", quiet::idle),
 ];

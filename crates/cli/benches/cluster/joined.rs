@@ -1,6 +1,12 @@
-//! Memory of a witness: a node that votes and writes no hosts file.
+//! Memory of a node that has joined the cluster: with a hosts file, or as a witness without one.
+//!
+//! This node runs `ROUTER_HOSTS_ROUTER_PROGRAM` if that is set. The program for routers has no command `dev`, so the other
+//! sections cannot measure it.
 
+use std::env;
+use std::fs;
 use std::net::TcpListener;
+use std::path::PathBuf;
 use std::process::{Command, Stdio};
 use std::thread::sleep;
 use std::time::Duration;
@@ -9,31 +15,43 @@ use crate::ours::{Ours, program};
 use crate::quiet::{mib, number};
 use crate::{head, row};
 
-/// Adds a witness to the cluster, and measures its memory with 0, 1,000 and 100,000 hosts.
+/// Measures a node with a hosts file, and the size of its program.
+pub(crate) fn router() {
+    measure("Node that has joined", &[]);
+    let bytes = fs::metadata(router_program()).unwrap().len();
+    println!("\nSize of its program: {}.", mib(bytes / 1024));
+}
+
+/// Measures a witness.
 pub(crate) fn witness() {
+    measure("Witness", &["--witness"]);
+}
+
+/// Invites a node with these flags, and measures its memory with 0, 1,000 and 100,000 hosts.
+fn measure(title: &str, flags: &[&str]) {
     let ours = Ours::start();
-    let (dir, token) = (ours.scratch("witness"), invitation(&ours));
+    let (dir, token) = (ours.scratch("joined"), invitation(&ours, flags));
     let port = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = port.local_addr().unwrap().to_string();
     drop(port);
-    let joined = Command::new(program())
+    let joined = Command::new(router_program())
         .args(["cluster", "join", &token, "--address", &address])
         .args(["--no-service", "--dir"])
         .arg(&dir)
         .stdout(Stdio::null())
         .status();
     assert!(joined.unwrap().success());
-    let mut node = Command::new(program())
+    let mut node = Command::new(router_program())
         .args(["serve", "--config"])
         .arg(dir.join("node.toml"))
-        // The node ends with this process.
+        // The normal program ends with this process.
         .env("ROUTER_HOSTS_DEV_PROCESS", std::process::id().to_string())
         .stdout(Stdio::null())
         .stderr(Stdio::null())
         .spawn()
         .unwrap();
     head(
-        "Witness",
+        title,
         &["hosts", "resident", "anonymous part of it", "program code"],
     );
     for hosts in [0, 1_000, 100_000] {
@@ -48,11 +66,15 @@ pub(crate) fn witness() {
     node.wait().unwrap();
 }
 
+fn router_program() -> PathBuf {
+    env::var_os("ROUTER_HOSTS_ROUTER_PROGRAM").map_or_else(program, PathBuf::from)
+}
+
 /// An invitation. The leader needs a moment to learn that all nodes support it.
-fn invitation(ours: &Ours) -> String {
+fn invitation(ours: &Ours, flags: &[&str]) -> String {
     loop {
-        let mut invite = ours.command(&["cluster", "invite", "--witness"]);
-        let invited = invite.stderr(Stdio::null()).output().unwrap();
+        let mut invite = ours.command(&["cluster", "invite"]);
+        let invited = invite.args(flags).stderr(Stdio::null()).output().unwrap();
         if invited.status.success() {
             let report: serde_json::Value = serde_json::from_slice(&invited.stdout).unwrap();
             return report["token"].as_str().unwrap().to_owned();
