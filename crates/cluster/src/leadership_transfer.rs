@@ -39,7 +39,7 @@ pub fn successor(raft: &Raft, peers: &Peers, own: u64, off: &BTreeSet<u64>) -> O
         .map(|(_, _, voter)| voter)
 }
 
-/// Transfers leadership from this node to `successor`, and waits until another node leads, [`limits::TRANSFER_TIME`] at
+/// Transfers leadership from this node to `successor`, and waits until another node leads, `limits::TRANSFER_TIME` at
 /// most. Returns that node; `None` if the transfer has failed, after which the nodes elect a leader.
 pub async fn transfer_to(raft: &Raft, peers: &Peers, own: u64, successor: u64) -> Option<u64> {
     let mut metrics = raft.metrics();

@@ -1,6 +1,6 @@
 //! Reads the host records in files of other programs, such as dnsmasq and Pi-hole.
 //!
-//! Each program has a module, which adds the records of a file to [`records::Records`]. That resolves aliases and makes
+//! Each program has a module, which adds the records of a file to `records::Records`. That resolves aliases and makes
 //! hosts of them. Records that a hosts file cannot represent are listed in the result.
 #![forbid(unsafe_code)]
 

@@ -454,7 +454,7 @@ impl Enrolment {
 }
 
 /// Whether a machine without a certificate may have an invitation now. One that was used counts until its end, because
-/// another machine with it must learn who was faster, and for [`REPETITION_TIME`].
+/// another machine with it must learn who was faster, and for `REPETITION_TIME`.
 #[must_use]
 pub fn has_invitation(hosts: &Projection, now: Timestamp) -> bool {
     // A clock that is not set would show a time before the end of all invitations.

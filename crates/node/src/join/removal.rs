@@ -17,7 +17,7 @@ impl Enrolment {
         Ok(())
     }
 
-    /// Removes node `id` as [`Membership::remove`] does, and revokes its certificates if the trust table is in use.
+    /// Removes node `id` as `Membership::remove` does, and revokes its certificates if the trust table is in use.
     /// Returns the number of voters that are left.
     ///
     /// # Errors

@@ -41,7 +41,7 @@ pub struct Ended {
     pub how: ExitKind,
     /// The end of its output, on one line.
     pub output: String,
-    /// The last line of its output that is not blank, at most [`limits::HOOK_LINE_CHARS_MAX`] characters.
+    /// The last line of its output that is not blank, at most `limits::HOOK_LINE_CHARS_MAX` characters.
     pub last_line: String,
     /// Whether a process outside its group still holds its output.
     pub left_behind: bool,

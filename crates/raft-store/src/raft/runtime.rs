@@ -11,7 +11,7 @@ use std::time::Duration;
 use openraft::OptionalSend;
 use openraft::rt::AsyncRuntime;
 
-/// The runtime `RT`, with timeouts of at least [`TIMEOUT_MIN`].
+/// The runtime `RT`, with timeouts of at least `TIMEOUT_MIN`.
 #[derive(Debug)]
 pub struct MinTimeoutRuntime<RT>(RT);
 
