@@ -1,16 +1,34 @@
 //! openraft with this node's types, and what callers need of it: the leader, the led term and read indexes.
 
+use crate::peers::Transport;
+use futures::future::BoxFuture;
 use openraft::async_runtime::WatchReceiver as _;
-use openraft::errors::{LinearizableReadError, RaftError};
+use openraft::errors::{Fatal, LinearizableReadError, RaftError};
 use openraft::metrics::RaftServerMetrics;
-use openraft::{Instant as _, LinearizerOption};
-use raft_store::StateMachine;
+use openraft::{Config, Instant as _, LinearizerOption};
 use raft_store::raft::TypeConfig;
+use raft_store::{LogStore, StateMachine};
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
 /// openraft with the types and the state machine of this project.
 pub type Raft = openraft::Raft<TypeConfig, StateMachine>;
+
+/// Starts the tasks of openraft for node `id`. The future is boxed, so that they are compiled here, and not again after
+/// each edit in `node`.
+///
+/// # Errors
+/// The log or the state cannot be read.
+pub fn start(
+    id: u64,
+    config: Config,
+    transport: Transport,
+    log: LogStore,
+    machine: StateMachine,
+) -> BoxFuture<'static, Result<Raft, Fatal<TypeConfig>>> {
+    Box::pin(Raft::new(id, Arc::new(config), transport, log, machine))
+}
 
 /// Why there is no read index.
 #[derive(Debug, thiserror::Error)]

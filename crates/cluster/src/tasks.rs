@@ -2,6 +2,7 @@
 //!
 //! The first part that ends early, with or without an error, stops the node, and the last line of the log names it.
 
+use futures::future::BoxFuture;
 use std::collections::BTreeMap;
 use std::error::Error;
 use std::future::Future;
@@ -39,7 +40,11 @@ impl Tasks {
         P: FnOnce(CancellationToken) -> F,
         F: Future<Output = PartResult> + Send + 'static,
     {
-        let future = part(self.stop.clone());
+        self.spawn_boxed(name, Box::pin(part(self.stop.clone())));
+    }
+
+    /// Takes a boxed future, so that tokio's code for a task is compiled once, and not for each part.
+    fn spawn_boxed(&mut self, name: &'static str, future: BoxFuture<'static, PartResult>) {
         let handle = self.parts.spawn(async move { (name, future.await) });
         self.names.insert(handle.id(), name);
     }

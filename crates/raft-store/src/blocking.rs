@@ -1,9 +1,10 @@
 //! Runs blocking work off the async threads: a leader whose tasks are blocked for a second loses its followers.
 
+use std::any::Any;
 use std::{io, thread};
 
 use futures::channel::oneshot;
-use tokio::task::{JoinError, spawn_blocking};
+use tokio::task::{JoinError, JoinHandle, spawn_blocking};
 
 use crate::disk::Work;
 use crate::freed_memory;
@@ -16,11 +17,19 @@ pub async fn run_blocking<T: Send + 'static>(
     work: Work,
     job: impl FnOnce() -> T + Send + 'static,
 ) -> Result<T, JoinError> {
-    match work {
-        Work::Inline => Ok(job()),
-        Work::Threads => spawn_blocking(job).await,
+    if work == Work::Inline {
+        return Ok(job());
     }
+    let result = spawn_boxed(Box::new(|| Box::new(job()))).await?;
+    Ok(*result.downcast().expect("the job has returned a `T`"))
 }
+
+/// Takes a boxed job, so that tokio's code for a task is compiled once, and not for each caller.
+fn spawn_boxed(job: Box<dyn FnOnce() -> AnyResult + Send>) -> JoinHandle<AnyResult> {
+    spawn_blocking(job)
+}
+
+type AnyResult = Box<dyn Any + Send>;
 
 /// Runs `act` on a new thread called `name` and waits for it; with [`Work::Inline`] runs it on this thread.
 ///

@@ -483,7 +483,7 @@ async fn start_raft(
     machine: raft_store::StateMachine,
 ) -> Result<Raft, NodeError> {
     let options = openraft_config(&config.raft).map_err(|cause| NodeError::Raft(cause.into()))?;
-    let raft = Raft::new(config.id, Arc::new(options), transport, log, machine).await;
+    let raft = cluster::raft::start(config.id, options, transport, log, machine).await;
     raft.map_err(|cause| NodeError::Raft(Box::new(cause)))
 }
 
