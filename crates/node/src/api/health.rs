@@ -58,7 +58,7 @@ impl Health for HealthProbes {
     async fn watch(
         &self,
         request: Request<HealthCheckRequest>,
-    ) -> Result<Response<Self::WatchStream>, Status> {
+    ) -> Result<Response<BoxStream<'static, Result<HealthCheckResponse, Status>>>, Status> {
         let service = request.into_inner().service;
         let closing = self.0.closing.clone().cancelled_owned();
         let seen = (self.clone(), service, None);

@@ -33,7 +33,7 @@ impl HistoryService for HistoryApi {
     async fn show_snapshot(
         &self,
         request: Request<ShowSnapshotRequest>,
-    ) -> Result<Response<Self::ShowSnapshotStream>, Status> {
+    ) -> Result<Response<AnswerStream<ShowSnapshotResponse>>, Status> {
         let Self(api) = self;
         let by = caller(&request, Permission::Read)?;
         let (metadata, _, message) = request.into_parts();
@@ -62,7 +62,7 @@ impl HistoryService for HistoryApi {
     async fn diff_snapshot(
         &self,
         request: Request<DiffSnapshotRequest>,
-    ) -> Result<Response<Self::DiffSnapshotStream>, Status> {
+    ) -> Result<Response<AnswerStream<DiffSnapshotResponse>>, Status> {
         let Self(api) = self;
         let by = caller(&request, Permission::Read)?;
         let (metadata, _, message) = request.into_parts();
@@ -92,7 +92,7 @@ impl HistoryService for HistoryApi {
     async fn list_changes(
         &self,
         request: Request<ListChangesRequest>,
-    ) -> Result<Response<Self::ListChangesStream>, Status> {
+    ) -> Result<Response<AnswerStream<ListChangesResponse>>, Status> {
         let by = caller(&request, Permission::Read)?;
         let (metadata, _, message) = request.into_parts();
         let query = parsed(message.try_into())?;
@@ -102,7 +102,7 @@ impl HistoryService for HistoryApi {
     async fn watch_changes(
         &self,
         request: Request<WatchChangesRequest>,
-    ) -> Result<Response<Self::WatchChangesStream>, Status> {
+    ) -> Result<Response<AnswerStream<WatchChangesResponse>>, Status> {
         let by = caller(&request, Permission::Read)?;
         let (metadata, _, message) = request.into_parts();
         let query = parsed(message.try_into())?;

@@ -267,7 +267,7 @@ impl HostsService for HostsApi {
     async fn list_hosts(
         &self,
         request: Request<v1::ListHostsRequest>,
-    ) -> Result<Response<Self::ListHostsStream>, Status> {
+    ) -> Result<Response<AnswerStream<v1::ListHostsResponse>>, Status> {
         let by = caller(&request, Permission::Read)?;
         let (metadata, _, message) = request.into_parts();
         let token = token(message.edit_token.as_deref())?;
@@ -296,7 +296,7 @@ impl HostsService for HostsApi {
     async fn search_hosts(
         &self,
         request: Request<v1::SearchHostsRequest>,
-    ) -> Result<Response<Self::SearchHostsStream>, Status> {
+    ) -> Result<Response<AnswerStream<v1::SearchHostsResponse>>, Status> {
         let by = caller(&request, Permission::Read)?;
         let (metadata, _, message) = request.into_parts();
         let token = token(message.edit_token.as_deref())?;
@@ -321,7 +321,7 @@ impl HostsService for HostsApi {
     async fn import_hosts(
         &self,
         request: Request<Streaming<v1::ImportHostsRequest>>,
-    ) -> Result<Response<Self::ImportHostsStream>, Status> {
+    ) -> Result<Response<AnswerStream<v1::ImportHostsResponse>>, Status> {
         let by = caller(&request, Permission::Write)?;
         let (metadata, _, chunks) = request.into_parts();
         match self.import(&metadata, by, chunks).await {
@@ -343,7 +343,7 @@ impl HostsService for HostsApi {
     async fn export_hosts(
         &self,
         request: Request<v1::ExportHostsRequest>,
-    ) -> Result<Response<Self::ExportHostsStream>, Status> {
+    ) -> Result<Response<AnswerStream<v1::ExportHostsResponse>>, Status> {
         let by = caller(&request, Permission::Read)?;
         let (metadata, _, message) = request.into_parts();
         let v1::ExportHostsRequest {
@@ -368,7 +368,7 @@ impl HostsService for HostsApi {
     async fn watch_hosts(
         &self,
         request: Request<Streaming<v1::WatchHostsRequest>>,
-    ) -> Result<Response<Self::WatchHostsStream>, Status> {
+    ) -> Result<Response<AnswerStream<v1::WatchHostsResponse>>, Status> {
         let by = caller(&request, Permission::Read)?;
         let from = address(&request)?;
         let (metadata, _, messages) = request.into_parts();
@@ -378,7 +378,7 @@ impl HostsService for HostsApi {
     async fn bulk_add_hosts(
         &self,
         request: Request<Streaming<v1::BulkAddHostsRequest>>,
-    ) -> Result<Response<Self::BulkAddHostsStream>, Status> {
+    ) -> Result<Response<AnswerStream<v1::BulkAddHostsResponse>>, Status> {
         let by = caller(&request, Permission::Write)?;
         let from = connection(&request)?.clone();
         let (metadata, _, rows) = request.into_parts();
@@ -432,7 +432,7 @@ impl HostsService for HostsApi {
     async fn list_snapshots(
         &self,
         request: Request<v1::ListSnapshotsRequest>,
-    ) -> Result<Response<Self::ListSnapshotsStream>, Status> {
+    ) -> Result<Response<AnswerStream<v1::ListSnapshotsResponse>>, Status> {
         let by = caller(&request, Permission::Read)?;
         let (metadata, _, message) = request.into_parts();
         let page: ListSnapshots = parsed(message.try_into())?;

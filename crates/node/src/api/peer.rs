@@ -91,7 +91,7 @@ impl PeerService for PeerApi {
     async fn append(
         &self,
         request: Request<Streaming<Envelope>>,
-    ) -> Result<Response<Self::AppendStream>, Status> {
+    ) -> Result<Response<BoxStream<'static, Result<Reply, Status>>>, Status> {
         let from = auth::peer(&request)?;
         let (reject, mut rejection) = oneshot::channel();
         let requests = stream::unfold(
@@ -301,7 +301,7 @@ impl PeerService for PeerApi {
     async fn fetch_snapshot(
         &self,
         request: Request<FetchSnapshotRequest>,
-    ) -> Result<Response<Self::FetchSnapshotStream>, Status> {
+    ) -> Result<Response<BoxStream<'static, Result<Reply, Status>>>, Status> {
         self.send_snapshot(request).await
     }
 

@@ -153,7 +153,7 @@ impl SessionService for SessionApi {
     async fn diff_session(
         &self,
         request: Request<DiffSessionRequest>,
-    ) -> Result<Response<Self::DiffSessionStream>, Status> {
+    ) -> Result<Response<AnswerStream<DiffSnapshotResponse>>, Status> {
         let Self(api) = self;
         let by = caller(&request, Permission::Write)?;
         let (metadata, _, message) = request.into_parts();

@@ -234,7 +234,7 @@ impl Health for SuspendedApi {
     async fn watch(
         &self,
         request: Request<HealthCheckRequest>,
-    ) -> Result<Response<Self::WatchStream>, Status> {
+    ) -> Result<Response<BoxStream<'static, Result<HealthCheckResponse, Status>>>, Status> {
         let status = serving(&request.into_inner().service);
         let statuses = stream::once(ready(Ok(response(status)))).chain(stream::pending());
         let closing = self.0.closing.clone().cancelled_owned();
@@ -257,7 +257,7 @@ impl PeerService for SuspendedApi {
     async fn append(
         &self,
         _: Request<Streaming<Envelope>>,
-    ) -> Result<Response<Self::AppendStream>, Status> {
+    ) -> Result<Response<BoxStream<'static, Result<Reply, Status>>>, Status> {
         Err(self.0.peer_refusal())
     }
 
@@ -324,7 +324,7 @@ impl PeerService for SuspendedApi {
     async fn fetch_snapshot(
         &self,
         _: Request<FetchSnapshotRequest>,
-    ) -> Result<Response<Self::FetchSnapshotStream>, Status> {
+    ) -> Result<Response<BoxStream<'static, Result<Reply, Status>>>, Status> {
         Err(self.0.peer_refusal())
     }
 
