@@ -250,7 +250,7 @@ impl Membership {
         voting.remove(&file_id.voter_id());
         nodes.remove(&file_id.voter_id());
         let index = self.write(basis, voting, nodes, deadline).await?;
-        tracing::info!(%file_id, index, "the third vote is removed");
+        tracing::info!(seal = %file_id, index, "the third vote is removed");
         Ok(())
     }
 
@@ -259,7 +259,7 @@ impl Membership {
         let deadline = Instant::now() + DELETION_TIME;
         if let Err(error) = in_time(self.third_vote.delete(file_id), deadline).await {
             let error = chain(&error);
-            tracing::info!(%file_id, error, "the file of a former third vote is left, and can be deleted");
+            tracing::info!(seal = %file_id, error, "the file of a former third vote is left, and can be deleted");
         }
     }
 
@@ -277,7 +277,9 @@ impl Membership {
                 Err(error @ FolderError::Folder { .. }) => {
                     return Err(self.unusable(folders, self.own, &folder_problem(&error)));
                 }
-                Err(error) => tracing::warn!(%file_id, %error, "the third vote gets a new file"),
+                Err(error) => {
+                    tracing::warn!(seal = %file_id, %error, "the third vote gets a new file")
+                }
             }
             self.take_out_third_vote(&basis, file_id, deadline).await?;
             basis = self.basis(deadline).await?;
@@ -310,7 +312,7 @@ impl Membership {
         };
         match added.await {
             Ok(index) => {
-                tracing::info!(%file_id, index, "either of the two nodes may fail from now on");
+                tracing::info!(seal = %file_id, index, "either of the two nodes may fail from now on");
                 Ok(())
             }
             Err(error) => {
