@@ -314,7 +314,7 @@ impl Inner {
         self.file.as_ref().filter(|file| file.is_voter)
     }
 
-    /// The file with this id, if it is a voter.
+    /// The file with this `file_id`, if it is a voter.
     fn voter_with(&mut self, file_id: VoteFileId) -> Option<&mut FileState> {
         let file = self.file.as_mut();
         file.filter(|file| file.is_voter && file.file_id == file_id)

@@ -503,7 +503,7 @@ impl Basis {
         voting.filter(|id| !is_third_vote(*id)).collect()
     }
 
-    /// The id of the third vote, if two nodes have one.
+    /// The file id of the third vote, if two nodes have one.
     fn third_vote(&self) -> Option<VoteFileId> {
         let mut nodes = self.stored.nodes();
         let (_, file) = nodes.find(|(id, _)| is_third_vote(**id))?;

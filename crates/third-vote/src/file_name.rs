@@ -1,11 +1,11 @@
-//! The name of the file, which is its whole state: id, pair of nodes, number, and who holds it since when.
+//! The name of the file, which is its whole state: file id, pair of nodes, number, and who holds it since when.
 
 use std::fmt;
 use std::str::FromStr;
 
 use thiserror::Error;
 
-/// The random part of the name: a third vote has one id for life.
+/// The random part of the name: a third vote has one file id for life.
 #[derive(Copy, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct VoteFileId(u128);
 
@@ -30,7 +30,7 @@ impl VoteFileId {
         format!("{SCHEME}{self}")
     }
 
-    /// The id in an address of exactly that form.
+    /// The file id in an address of exactly that form.
     #[must_use]
     pub fn from_address(address: &str) -> Option<Self> {
         address.strip_prefix(SCHEME)?.parse().ok()

@@ -1,4 +1,4 @@
-//! The file with one id, as one node uses it: poll, take, confirm, give back.
+//! One vote file, as one node uses it: poll, take, confirm, give back.
 
 use std::io;
 use std::path::PathBuf;
@@ -8,7 +8,7 @@ use thiserror::Error;
 
 use crate::{FolderAccess, Pair, State, VoteFile, VoteFileId};
 
-/// The file with one id, as one node uses it. Its functions block, perhaps for ever.
+/// One vote file, as one node uses it. Its functions block, perhaps for ever.
 #[derive(Debug)]
 pub struct VoteFolder {
     access: Arc<dyn FolderAccess>,

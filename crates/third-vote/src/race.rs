@@ -13,7 +13,7 @@ use crate::{FolderAccess, FolderError};
 /// One node's part in a race for a test file, in steps. Each blocks.
 ///
 /// The file's name ends in a number and the node that gave it. Between two steps, the caller waits some milliseconds: so
-/// both nodes look before either renames, and on a fast disk neither finishes before the other has begun.
+/// both nodes read before either renames, and on a fast disk neither finishes before the other has begun.
 #[derive(Debug)]
 pub struct Racer {
     access: Arc<dyn FolderAccess>,
@@ -25,7 +25,7 @@ pub struct Racer {
     waits_since: Option<Instant>,
     /// Since when the other node takes part: it has created the file, or has renamed the one that this node created.
     begun: Option<Instant>,
-    /// The name of the last poll, and its number.
+    /// The name that was read last, and its number.
     seen: Option<(String, u32)>,
     result: RaceResult,
 }
@@ -59,8 +59,8 @@ impl Racer {
         created.map_err(|cause| self.failed("create a file in", cause))
     }
 
-    /// Looks at the name, or tries the rename from the name of the last poll. They are separate steps, so that both
-    /// nodes look before either renames. The race is over after `rounds` renames, or 8 s on a slow server; or if the
+    /// Reads the name, or tries the rename from the name that it read last. They are separate steps, so that both
+    /// nodes read before either renames. The race is over after `rounds` renames, or 8 s on a slow server; or if the
     /// other node does not take part within 10 s.
     ///
     /// # Errors

@@ -1,7 +1,7 @@
 //! Memory of a node that has joined the cluster: with a hosts file, or as a witness without one.
 //!
-//! This node runs `ROUTER_HOSTS_ROUTER_PROGRAM` if that is set. The program for routers has no command `dev`, so the other
-//! sections cannot measure it.
+//! This node runs `ROUTER_HOSTS_ROUTER_PROGRAM` if that is set. The program for routers has no command `dev`, so the
+//! other sections cannot measure it.
 
 use std::env;
 use std::fs;

@@ -72,7 +72,7 @@ impl Peers {
         self.removal.was_added.store(true, Ordering::Relaxed);
     }
 
-    /// Returns when a member has answered that it cannot take part any more.
+    /// Returns when a member has answered that this node cannot take part any more.
     pub async fn until_excluded(&self) -> Exclusion {
         tokio::select! {
             biased;

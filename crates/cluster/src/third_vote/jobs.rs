@@ -70,8 +70,8 @@ impl ThirdVote {
         Some(Slot(Arc::clone(self)))
     }
 
-    /// Runs `job` on a thread of its own, and waits for its end. The first poll starts it; after that, it continues without
-    /// its caller.
+    /// Runs `job` on a thread of its own, and waits for its end. It starts when it is awaited; after that, it continues
+    /// without its caller.
     pub(super) async fn run_job(&self, slot: Slot, job: impl FnOnce(&Self) + Send + 'static) {
         let done = run_on_thread(self.work, "third-vote", move || slot.run(job)).await;
         if let Err(error) = done {

@@ -19,8 +19,8 @@ use tonic::Status;
 
 /// A stream of response messages.
 ///
-/// Methods of a service name this type, not `Self::…Stream`: for each of those, the compiler proves again that the whole
-/// service is `Send`, which takes a third of a second.
+/// Methods of a service name this type, not `Self::…Stream`: for each of those, the compiler proves again that the
+/// whole service is `Send`, which takes a third of a second.
 pub(super) type AnswerStream<T> = Pin<Box<dyn Stream<Item = Result<T, Status>> + Send>>;
 
 /// Creates the chunks of long responses.

@@ -65,7 +65,7 @@ pub enum MembershipError {
     /// The cluster has as many members as it can have.
     #[error("a cluster has at most {MEMBERS_MAX} nodes")]
     TooManyNodes,
-    /// A third vote needs exactly two voters.
+    /// A third vote needs exactly two nodes that vote.
     #[error("a third vote is for two nodes that vote, and this cluster has {count}")]
     NotTwoNodes {
         /// The number of nodes that vote.

@@ -6,15 +6,15 @@
     reason = "helpers of tests may fail loudly, too"
 )]
 
+mod backoff;
 mod block;
 mod disk;
 mod failures;
-mod regressions;
 // Shared with the power-cut tests of the store: a mount namespace and a file system for one test. Needs root.
-mod backoff;
 #[path = "../../../raft-store/tests/power_cut/machine.rs"]
 mod machine;
 mod mounts;
 mod readers;
+mod regressions;
 mod restart;
 mod support;
