@@ -5,6 +5,7 @@ pub mod reasons;
 
 pub use file_lines::{FileLine, FileLines};
 
+use crate::output::is_invisible;
 use hosts::error_chain::Chain;
 use reasons::FailureReason;
 use std::borrow::Cow;
@@ -106,7 +107,7 @@ pub fn escaped(text: &str) -> String {
             shown.push('…');
             break;
         }
-        match c.is_control() || is_format(c) {
+        match c.is_control() || is_invisible(c) || matches!(c, '\u{200c}' | '\u{200d}') {
             true => shown.extend(c.escape_default()),
             false => shown.push(c),
         }
@@ -116,11 +117,6 @@ pub fn escaped(text: &str) -> String {
 
 /// Maximum length of escaped text: enough for a host name, and at most two lines on a terminal.
 const SHOWN_CHARS_MAX: usize = 160;
-
-/// Whether the character is invisible or changes the direction of text.
-const fn is_format(c: char) -> bool {
-    matches!(c, '\u{200b}'..='\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}' | '\u{feff}')
-}
 
 /// An error and its causes as one line: `error: cause: cause`.
 pub fn chain(error: &dyn std::error::Error) -> String {

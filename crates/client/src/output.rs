@@ -6,8 +6,11 @@ mod file_lines;
 mod progress;
 mod status;
 pub mod table;
+mod visible;
 
 pub use file_lines::lines_table;
+pub(crate) use visible::is_invisible;
+pub use visible::visible;
 
 use crate::failure::{Failure, FileLine, FileLines, reasons};
 use clap::ValueEnum;
@@ -130,7 +133,7 @@ impl Output {
     /// The text that [`report`](Self::report) would write.
     pub fn text(&self, report: &impl Report) -> String {
         match self.format {
-            Format::Table => report.table(self.page),
+            Format::Table => visible(report.table(self.page)),
             Format::Json => json(report),
             Format::Csv => table::csv(&report.csv()),
         }
@@ -336,11 +339,12 @@ fn failure_as_text(failure: &Failure, color: bool) -> String {
     text
 }
 
-/// Escapes all control characters but line ends and tabs: text from a file or a node must not control the terminal.
+/// Escapes all control characters but line ends and tabs, and those of [`visible`]: text from a file or a node must not
+/// control the terminal.
 pub fn harmless(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     for c in text.chars() {
-        match c.is_control() && c != '\n' && c != '\t' {
+        match c.is_control() && c != '\n' && c != '\t' || is_invisible(c) {
             true => out.extend(c.escape_default()),
             false => out.push(c),
         }

@@ -3,7 +3,7 @@
 use super::ChangeView;
 use client::failure::Failure;
 use client::output::table::{csv, header};
-use client::output::{Format, Output, json_line, written};
+use client::output::{Format, Output, json_line, visible, written};
 use std::io::{self, Write as _};
 
 /// Prints each change as a line on standard output, without buffering.
@@ -31,7 +31,7 @@ impl Follower {
         self.begun = true;
         for change in changes {
             text.push_str(&match self.format {
-                Format::Table => change.line() + "\n",
+                Format::Table => visible(change.line()) + "\n",
                 Format::Json => json_line(change),
                 Format::Csv => csv(&[change.csv_row()]),
             });

@@ -1,6 +1,6 @@
 //! Lays out tables, and writes comma-separated values (RFC 4180).
 
-use crate::output::Page;
+use crate::output::{Page, visible};
 use comfy_table::{ColumnConstraint, ContentArrangement, Table, presets};
 use hosts::format::escape_formula;
 use serde::Serialize;
@@ -30,7 +30,8 @@ pub fn columns(
     } = columns;
     let mut table = Table::new();
     table.load_style(presets::NOTHING).set_header(header);
-    table.add_rows(rows);
+    // Before the layout, because escapes need space.
+    table.add_rows(rows.into_iter().map(|row| row.into_iter().map(visible)));
     let Some(width) = page.width.map(usize::from) else {
         return bold_header(fit(table, page), page);
     };
@@ -72,7 +73,7 @@ pub fn pairs(page: Page, rows: Vec<(&str, String)>) -> String {
     table.load_style(presets::NOTHING);
     table.add_rows(
         rows.into_iter()
-            .map(|(name, value)| [name.to_owned(), value]),
+            .map(|(name, value)| [name.to_owned(), visible(value)]),
     );
     fit(table, page)
 }
