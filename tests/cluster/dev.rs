@@ -184,3 +184,14 @@ fn the_directory_of_a_killed_dev_is_removed_by_the_next() {
     assert_eq!(output.status, 0, "{output:?}");
     assert!(directories().is_empty(), "{:?}", directories());
 }
+
+#[test]
+fn health_inside_dev_checks_the_nodes_of_that_cluster() {
+    let script = "router-hosts health live -f csv && router-hosts chaos kill n2 >/dev/null && router-hosts health live";
+    let output = dev(&["--nodes", "2", "--run", "sh", "-c", script]);
+    for node in ["\nn1/", "\nn2/"] {
+        assert!(output.stdout.contains(node), "{output:?}");
+    }
+    assert_eq!(output.status, 5, "{output:?}");
+    assert!(output.stderr.contains("error: n2: no answer"), "{output:?}");
+}

@@ -12,6 +12,8 @@ mod chaos;
 mod commands;
 #[cfg(feature = "dev")]
 mod dev;
+#[cfg(feature = "dev")]
+mod health_ports;
 mod output;
 mod seeded_rng;
 
@@ -23,3 +25,5 @@ pub use commands::chaos::{ChaosArgs, run as run_chaos};
 pub use commands::dev::{DevArgs, run as run_dev};
 #[cfg(feature = "dev")]
 pub use dev::process::{DEV_PROCESS, FAULT_FLAGS};
+#[cfg(feature = "dev")]
+pub use health_ports::health_ports;

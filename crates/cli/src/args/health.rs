@@ -7,6 +7,8 @@ use clap::{Args, ValueEnum};
 `live`: the node runs. `ready`: it can read and change hosts, which needs a majority. `names`: its
 hosts file is right, also without a majority.
 
+If ROUTER_HOSTS_DEV names a test cluster, as inside `dev --run`, the command checks all its nodes.
+
 Examples:
   router-hosts health
   router-hosts health ready")]
@@ -14,9 +16,9 @@ pub(crate) struct Health {
     /// What to check
     #[arg(value_enum, default_value_t = Kind::Names)]
     pub(crate) check: Kind,
-    /// Port of the node for health checks
-    #[arg(long, value_name = "HOST:PORT", default_value = "127.0.0.1:8054")]
-    pub(crate) address: String,
+    /// Port of the node for health checks [default: 127.0.0.1:8054]
+    #[arg(long, value_name = "HOST:PORT")]
+    pub(crate) address: Option<String>,
 }
 
 /// What a check is about.

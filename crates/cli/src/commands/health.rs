@@ -2,6 +2,7 @@
 
 use crate::args::health::{Health, Kind};
 use crate::output::{Check, Checks};
+use client::failure::reasons::FailureReason;
 use client::failure::{Failure, escaped, reasons};
 use client::output::Output;
 use std::io;
@@ -16,6 +17,9 @@ const ANSWER_TIME: Duration = Duration::from_secs(12);
 /// The answer has a line for each check.
 const ANSWER_BYTES_MAX: u64 = 64 * 1024;
 
+/// The port that nodes have by default.
+const ADDRESS: &str = "127.0.0.1:8054";
+
 pub(super) async fn run(
     Health { check, address }: &Health,
     limit: Option<Duration>,
@@ -27,18 +31,68 @@ pub(super) async fn run(
         Kind::Names => "/healthz",
     };
     let limit = limit.unwrap_or(ANSWER_TIME);
+    #[cfg(all(feature = "node", feature = "testbed"))]
+    if address.is_none()
+        && let Some(nodes) = testbed::health_ports()?
+    {
+        return of_nodes(nodes, path, limit, output).await;
+    }
+    let checks = of_node(address.as_deref().unwrap_or(ADDRESS), path, limit).await?;
+    output.report(&checks)?;
+    verdict(&checks, reasons::UNHEALTHY)
+}
+
+/// Checks several nodes, given by name and address. The name of each check starts with that of its node.
+#[cfg(all(feature = "node", feature = "testbed"))]
+async fn of_nodes(
+    nodes: Vec<(String, String)>,
+    path: &str,
+    limit: Duration,
+    output: &Output,
+) -> Result<(), Failure> {
+    let mut all = Checks {
+        healthy: true,
+        checks: Vec::new(),
+    };
+    let mut reason = reasons::UNHEALTHY;
+    for (node, address) in nodes {
+        match of_node(&address, path, limit).await {
+            Ok(Checks { healthy, checks }) => {
+                all.healthy &= healthy;
+                all.checks.extend(checks.into_iter().map(|check| Check {
+                    name: format!("{node}/{}", check.name),
+                    ..check
+                }));
+            }
+            Err(failure) => {
+                (all.healthy, reason) = (false, reasons::NO_HEALTH_PORT);
+                all.checks.push(Check {
+                    name: node,
+                    problem: Some(failure.message),
+                });
+            }
+        }
+    }
+    output.report(&all)?;
+    verdict(&all, reason).map_err(|failure| failure.hint(reasons::UNHEALTHY.hint()))
+}
+
+async fn of_node(address: &str, path: &str, limit: Duration) -> Result<Checks, Failure> {
     let answer = timeout(limit, ask(address, path)).await;
     let answer = answer.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()));
     let answer = answer.map_err(|cause| {
         let message = format!("no answer to a health check from {address}: {cause}");
         Failure::of(reasons::NO_HEALTH_PORT, message)
     })?;
-    let checks = read(&answer).ok_or_else(|| {
+    read(&answer).ok_or_else(|| {
         let first = escaped(answer.lines().next().unwrap_or_default());
         let message = format!("{address} answers with `{first}`, and not with health checks");
         Failure::of(reasons::NO_HEALTH_PORT, message)
-    })?;
-    output.report(&checks)?;
+    })
+}
+
+/// Fails with this reason unless all checks have succeeded.
+fn verdict(checks: &Checks, reason: FailureReason) -> Result<(), Failure> {
     if checks.healthy {
         return Ok(());
     }
@@ -47,7 +101,7 @@ pub(super) async fn run(
         Some(format!("{}: {problem}", check.name))
     });
     let failed: Vec<_> = failed.collect();
-    Err(Failure::of(reasons::UNHEALTHY, failed.join("; ")))
+    Err(Failure::of(reason, failed.join("; ")))
 }
 
 /// Requests a path with HTTP/1.1, and returns the whole answer.
