@@ -43,4 +43,5 @@ mod start;
 mod stop;
 mod support;
 mod two_boxes;
+mod updates;
 mod write;

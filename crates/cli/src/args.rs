@@ -8,11 +8,15 @@ pub(crate) mod cluster;
 pub(crate) mod edit;
 pub(crate) mod errors;
 pub(crate) mod health;
+pub(crate) mod help;
 pub(crate) mod history;
 pub(crate) mod host;
+mod host_ref;
 pub(crate) mod import_format;
 pub(crate) mod session;
+pub(crate) mod short_form;
 pub(crate) mod snapshot;
+mod tips;
 pub(crate) mod vote;
 
 use clap::{Parser, Subcommand};
@@ -39,19 +43,21 @@ pub(crate) struct Cli {
 
 const EXAMPLES: &str = "\
 Examples:
-  router-hosts host add --ip 10.0.0.7 --hostname nas.lan --alias files.lan
+  router-hosts cluster init
+  router-hosts host add nas.lan 10.0.0.7
+  router-hosts status
+  router-hosts host update nas.lan --add-alias files.lan
   router-hosts host list --filter tag:lab
   router-hosts host import home.hosts --conflict skip
   router-hosts edit
   router-hosts snapshot create --name 'before the move'
-  router-hosts cluster status
 
 Flags win over the environment, the environment over the file.
 Exit status: 0 done, 1 failed, 2 invalid input, 3 conflict, 4 not found,
 5 unavailable, 6 not permitted or TLS refused, 7 outcome unknown,
 130 interrupted, 64 configuration or data needs repair (serve only).";
 
-/// All commands. Those that start nodes need the feature `node`, and those for tests `testbed`.
+/// All commands; the help lists them in [`help::GROUPS`]. Those that start nodes need the feature `node`, and those for tests `testbed`.
 #[derive(Subcommand, Debug)]
 pub(crate) enum Command {
     /// Run a node of a cluster
@@ -72,7 +78,7 @@ pub(crate) enum Command {
     #[command(
         subcommand,
         after_help = "Examples:
-  router-hosts host add --ip 10.0.0.7 --hostname nas.lan
+  router-hosts host add nas.lan 10.0.0.7
   router-hosts host list --filter tag:lab"
     )]
     Host(Box<Host>),
@@ -83,7 +89,7 @@ pub(crate) enum Command {
         subcommand,
         after_help = "Examples:
   eval \"$(router-hosts session start -f table)\"
-  router-hosts session add --ip 10.0.0.7 --hostname nas.lan
+  router-hosts session add nas.lan 10.0.0.7
   router-hosts session finish"
     )]
     Session(Box<session::Session>),
@@ -104,6 +110,8 @@ pub(crate) enum Command {
     /// Show the cluster's state, and manage its nodes
     #[command(subcommand, after_help = "Example:\n  router-hosts cluster status")]
     Cluster(cluster::Cluster),
+    #[command(flatten)]
+    ShortForm(short_form::ShortForm),
     /// Check the node on this machine, by exit status
     Health(health::Health),
     /// Show and revoke certificates

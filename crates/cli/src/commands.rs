@@ -27,6 +27,7 @@ use crate::args::cert::Cert;
 #[cfg(feature = "node")]
 use crate::args::cluster::SetupArgs;
 use crate::args::cluster::{Cluster, SetUp};
+use crate::args::short_form::ShortForm;
 use crate::args::{Cli, Command};
 use client::command::{ended, in_one_thread, log, output, settings};
 use client::failure::{Failure, reasons};
@@ -105,6 +106,10 @@ pub(crate) fn run(Cli { global, command }: Cli) -> ExitCode {
             let output = Output::new(global.format, global.notes());
             let checked = in_one_thread(health::run(&args, global.timeout, &output));
             ended(&output, checked)
+        }
+        Command::ShortForm(ShortForm(command)) => {
+            let command = Command::Cluster(command);
+            run(Cli { global, command })
         }
         Command::Cluster(Cluster::SetUp(command)) => set_up(&global, &command),
         Command::Cluster(Cluster::Manage(command)) => {

@@ -18,19 +18,22 @@ fn main() -> ExitCode {
     let arguments: Vec<OsString> = std::env::args_os().collect();
     // Read before parsing, so that it also applies to parse errors.
     let plain = arguments.iter().any(|argument| argument == "--no-color");
-    let definition = Cli::command().color(match plain {
-        true => ColorChoice::Never,
-        false => ColorChoice::Auto,
-    });
-    match parse(definition, &arguments) {
+    let definition = || {
+        Cli::command().color(match plain {
+            true => ColorChoice::Never,
+            false => ColorChoice::Auto,
+        })
+    };
+    match parse(definition(), &arguments) {
         Ok(cli) => commands::run(cli),
-        Err(error) => errors::report(error, &arguments),
+        Err(error) => errors::report(error, definition(), &arguments),
     }
 }
 
 fn parse(mut definition: clap::Command, arguments: &[OsString]) -> Result<Cli, clap::Error> {
     let matches = definition.try_get_matches_from_mut(arguments)?;
     let cli = Cli::from_arg_matches(&matches).map_err(|error| error.format(&mut definition))?;
+    errors::check_new_host(&cli, arguments)?;
     #[cfg(feature = "testbed")]
     let cli = errors::check_conflicts(cli, &mut definition)?;
     Ok(cli)

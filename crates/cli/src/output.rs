@@ -13,6 +13,7 @@ mod host;
 mod import;
 mod session;
 mod snapshot;
+mod updated_fields;
 mod vote;
 
 pub(crate) use cert::{CertificateView, Certificates, RevokedIdentities};
@@ -35,6 +36,7 @@ pub(crate) use snapshot::{
     Differences, RolledBack, ShownSnapshot, SnapshotCreated, SnapshotDeleted, SnapshotView,
     Snapshots, TriedRollback,
 };
+pub(crate) use updated_fields::UpdatedFields;
 pub(crate) use vote::{VoteAdded, VoteChecked, VoteRemoved};
 
 use client::output::{Page, Report, harmless};

@@ -1,6 +1,9 @@
 //! Generates docs/commands.md from the help of every command (tests only).
 
 use super::example_check;
+use super::help::{self, Length};
+use super::short_form::ShortForm;
+use clap::Subcommand as _;
 use std::path::Path;
 use std::{env, fs};
 
@@ -8,12 +11,16 @@ const HEAD: &str = "\
 # Commands
 
 The output of `--help` for every command, generated from the program. A test runs every example
-(`tests/cluster/examples.rs`), except those with a comment that says why not.
+(`tests/cluster/examples.rs`), except those with a comment that says why not. `status`, `init` and `join` are short for
+`cluster status`, `cluster init` and `cluster join`.
 ";
 
 /// Commands whose examples no test runs, and why.
 const NOT_RUN: &[(&str, &str)] = &[
-    ("router-hosts", "they are run below"),
+    (
+        "router-hosts",
+        "it sets up this machine; the others are run below",
+    ),
     ("router-hosts serve", "it runs until it is stopped"),
     (
         "router-hosts dev",
@@ -25,7 +32,7 @@ const NOT_RUN: &[(&str, &str)] = &[
     ("router-hosts assert", "they are run below"),
     (
         "router-hosts health",
-        "its node has the default port; tests/cluster/monitoring.rs has nodes with others",
+        "it checks the node of this machine; tests/cluster/monitoring.rs runs it",
     ),
     ("router-hosts cluster init", SETS_UP),
     ("router-hosts cluster join", SETS_UP),
@@ -42,8 +49,15 @@ const NEEDS_TWO: &str = "it needs two nodes; tests/cluster/two_boxes.rs has them
 fn reference() -> String {
     let mut text = HEAD.to_owned();
     for (words, command) in example_check::commands() {
+        if ShortForm::has_subcommand(words.trim_start_matches("router-hosts ")) {
+            continue;
+        }
         // Global flags are listed only for the program itself.
         let first = words == "router-hosts";
+        let command = match first {
+            true => help::grouped(command, Length::Long),
+            false => command,
+        };
         let after = command.get_after_help().map(ToString::to_string);
         let after = after.unwrap_or_default();
         let (more, examples) = after.split_once("Example").unwrap_or((&after, ""));

@@ -1,17 +1,24 @@
 //! Reports invalid arguments safely: escaped and shortened.
 
-use super::host::Wait;
-#[cfg(feature = "testbed")]
-use super::{Cli, Command};
+use super::help::{self, Length};
+use super::host::{Host, Wait};
+use super::session::Session;
+use super::{Cli, Command, tips};
 use clap::ValueEnum as _;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use client::failure::{Exit, Failure, escaped};
 use client::output;
+use hosts::Address;
 use std::ffi::OsString;
 use std::process::ExitCode;
 
 /// Prints the error, or the requested help, and returns the exit status.
-pub(crate) fn report(error: clap::Error, arguments: &[OsString]) -> ExitCode {
+pub(crate) fn report(
+    error: clap::Error,
+    definition: clap::Command,
+    arguments: &[OsString],
+) -> ExitCode {
+    let mut error = with_arranged_help(error, &definition, arguments);
     if !error.use_stderr() {
         return match error.print() {
             Ok(()) => ExitCode::SUCCESS,
@@ -27,15 +34,90 @@ pub(crate) fn report(error: clap::Error, arguments: &[OsString]) -> ExitCode {
         error.print().ok();
         return ExitCode::from(Exit::Usage as u8);
     }
+    let hint = hint(&error, &definition, arguments);
+    if hint.is_some() {
+        // These are guesses from the spelling.
+        error.remove(ContextKind::SuggestedSubcommand);
+    }
     let rendered = bounded(error).render().to_string();
     let message = rendered.trim().trim_start_matches("error: ");
-    let failure = Failure::usage(message);
-    let failure = match wait_without_equals(arguments) {
-        Some(state) => failure.hint(format!("write it as --wait={state}")),
-        None => failure,
+    let failure = Failure {
+        hint,
+        ..Failure::usage(message)
     };
     output::refused(&failure, arguments);
     ExitCode::from(Exit::Usage as u8)
+}
+
+/// Replaces a help text by the one in the layout of [`help`].
+fn with_arranged_help(
+    error: clap::Error,
+    definition: &clap::Command,
+    arguments: &[OsString],
+) -> clap::Error {
+    let is_long = arguments.iter().any(|argument| argument == "--help");
+    let length = match error.kind() {
+        ErrorKind::DisplayHelp if is_long => Length::Long,
+        ErrorKind::DisplayHelp | ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand => {
+            Length::Short
+        }
+        _ => return error,
+    };
+    let arranged = help::arranged(definition.clone(), length);
+    let parsed = arranged.try_get_matches_from(arguments);
+    parsed.err().unwrap_or(error)
+}
+
+/// The right form, for mistakes that people often make.
+fn hint(error: &clap::Error, definition: &clap::Command, arguments: &[OsString]) -> Option<String> {
+    if let Some(state) = wait_without_equals(arguments) {
+        return Some(format!("write it as --wait={state}"));
+    }
+    let words = arguments.iter().skip(1);
+    let words: Vec<_> = words.filter_map(|word| word.to_str()).collect();
+    let invalid = |kind| error.get(kind).map(ToString::to_string);
+    match error.kind() {
+        ErrorKind::InvalidSubcommand => {
+            let unknown = invalid(ContextKind::InvalidSubcommand)?;
+            let form = tips::right_form(definition, &words, &unknown)?;
+            Some(format!("use `{form}`"))
+        }
+        ErrorKind::UnknownArgument => {
+            let address = Address::parse(&invalid(ContextKind::InvalidArg)?).ok()?;
+            let has = |commands: &[&str]| words.iter().any(|word| commands.contains(word));
+            let select = format!("select a host by its address with NAME@{address}");
+            if has(&["update"]) {
+                return Some(format!(
+                    "set a new address with --ip {address}, or {select}"
+                ));
+            }
+            let selects = has(&["get", "history", "delete", "rm", "remove"]);
+            (selects && has(&["host", "session"])).then_some(select)
+        }
+        _ => None,
+    }
+}
+
+/// Checks that the arguments of `host add` and `session add` are one name and one address.
+pub(crate) fn check_new_host(cli: &Cli, arguments: &[OsString]) -> Result<(), clap::Error> {
+    let add = match &cli.command {
+        Command::Host(command) => match &**command {
+            Host::Add(add) => add,
+            _ => return Ok(()),
+        },
+        Command::Session(command) => match &**command {
+            Session::Add(add) => add,
+            _ => return Ok(()),
+        },
+        _ => return Ok(()),
+    };
+    let problem = match (wait_without_equals(arguments), add.host()) {
+        // The value would become the name of the host.
+        (Some(state), _) => format!("unexpected argument '{state}' found"),
+        (None, Err(invalid)) => invalid.to_string(),
+        (None, Ok(_)) => return Ok(()),
+    };
+    Err(clap::Error::raw(ErrorKind::ValueValidation, problem))
 }
 
 /// Checks a rule that a clap definition cannot express: the flags of a load test are not valid with a subcommand of

@@ -101,7 +101,9 @@ fn words(line: &str) -> Vec<String> {
 
 fn is_called(arg: &Arg, name: &str) -> bool {
     match name.strip_prefix('-') {
-        Some(long) => arg.get_long() == Some(long),
+        Some(long) => arg
+            .get_long_and_visible_aliases()
+            .is_some_and(|names| names.contains(&long)),
         None => arg.get_short() == name.chars().next(),
     }
 }

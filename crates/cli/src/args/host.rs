@@ -1,31 +1,33 @@
 //! Arguments of `router-hosts host`, and flags that other commands share.
 
 use super::history::At;
+use super::host_ref::{InvalidHost, NameOrAddress};
 use super::import_format::ImportFormat;
 use clap::{Args, Subcommand, ValueEnum};
 use client::failure::escaped;
 use client::flags::Consistency;
 use hosts::format::FileFormat;
-use hosts::{
-    Address, Comment, ConflictMode, HostId, Hostname, InvalidHostname, InvalidText, RequestId,
-    Revision, Tag,
-};
+use hosts::{Address, Comment, ConflictMode, Hostname, InvalidText, RequestId, Revision, Tag};
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
 use thiserror::Error;
 
+pub(crate) use super::host_ref::HostRef;
+
 /// Subcommands of `router-hosts host`.
 #[derive(Subcommand, Debug)]
 pub(crate) enum Host {
     /// Add a host
-    #[command(after_help = "Example:
-  router-hosts host add --ip 10.0.0.7 --hostname nas.lan --alias files.lan --tag home --wait")]
+    #[command(after_help = "Examples:
+  router-hosts host add nas.lan 10.0.0.7
+  router-hosts host add 10.0.0.20 radio.lan --alias music.lan --tag home --wait
+  router-hosts host add --ip 10.0.0.21 --hostname lamp.lan")]
     Add(Add),
     /// Show one host
     #[command(after_help = "Example:\n  router-hosts host get nas.lan")]
     Get {
-        /// The host; a name must belong to only one host
+        /// Name or id of the host, or NAME@ADDRESS; that form selects one of several hosts with a name
         #[arg(value_name = "ID|NAME")]
         host: HostRef,
         #[command(flatten)]
@@ -34,22 +36,28 @@ pub(crate) enum Host {
         read: Read,
     },
     /// Change fields of a host; the others stay
-    #[command(after_help = "Examples:
-  router-hosts host update nas.lan --ip 10.0.0.8
-  router-hosts host update nas.lan --comment '' --clear-tags --if-version 41")]
+    #[command(after_help = UPDATE_HELP)]
     Update(Update),
     /// Delete a host
-    #[command(after_help = "Example:\n  router-hosts host delete nas.lan --missing-ok")]
+    #[command(
+        visible_aliases = ["rm", "remove"],
+        after_help = "Examples:
+  router-hosts host delete nas.lan --missing-ok
+  router-hosts host rm radio.lan@10.0.0.20"
+    )]
     Delete(Delete),
     /// List hosts, by address and then by name
-    #[command(after_help = "Examples:
+    #[command(
+        visible_alias = "ls",
+        after_help = "Examples:
   router-hosts host list --filter 'tag:lab 10.0.0.0/8' --limit 50
-  router-hosts host list --at '2026-12-24 18:00:00'")]
+  router-hosts host list --at '2026-12-24 18:00:00'"
+    )]
     List(List),
     /// Show the changes of one host
     #[command(after_help = "Example:\n  router-hosts host history nas.lan")]
     History {
-        /// The host; may be deleted, and may be named by an earlier name
+        /// Name or id of the host, or NAME@ADDRESS; also of a deleted host, and also an earlier name
         #[arg(value_name = "ID|NAME")]
         host: HostRef,
         #[command(flatten)]
@@ -98,12 +106,23 @@ Example:
 
 #[derive(Args, Debug)]
 pub(crate) struct Add {
+    /// Host name, before or after the address
+    #[arg(value_name = "NAME")]
+    first: Option<NameOrAddress>,
     /// IPv4 or IPv6 address
-    #[arg(long)]
-    pub(crate) ip: Address,
-    /// Host name
-    #[arg(long, value_name = "NAME")]
-    pub(crate) hostname: Hostname,
+    #[arg(value_name = "IP")]
+    second: Option<NameOrAddress>,
+    /// The address, instead of the argument IP
+    #[arg(long, required_unless_present = "first")]
+    ip: Option<Address>,
+    /// The name, instead of the argument NAME
+    #[arg(
+        long,
+        visible_alias = "name",
+        value_name = "NAME",
+        required_unless_present = "first"
+    )]
+    hostname: Option<Hostname>,
     /// Additional name; may be repeated
     #[arg(long, value_name = "NAME")]
     pub(crate) alias: Vec<Hostname>,
@@ -117,9 +136,35 @@ pub(crate) struct Add {
     pub(crate) change: Change,
 }
 
+impl Add {
+    /// The address and the name, from arguments and flags.
+    pub(crate) fn host(&self) -> Result<(Address, Hostname), InvalidHost> {
+        let (mut address, mut name) = (self.ip, self.hostname.clone());
+        for word in self.first.iter().chain(&self.second) {
+            match word {
+                NameOrAddress::Address(new) => {
+                    if let Some(old) = address.replace(*new) {
+                        return Err(InvalidHost::TwoAddresses(old, *new));
+                    }
+                }
+                NameOrAddress::Name(new) => {
+                    if let Some(old) = name.replace(new.clone()) {
+                        return Err(InvalidHost::TwoNames(old, new.clone()));
+                    }
+                }
+            }
+        }
+        match (address, name) {
+            (Some(address), Some(name)) => Ok((address, name)),
+            (None, Some(name)) => Err(InvalidHost::NoAddress(name)),
+            (_, None) => Err(InvalidHost::NoName),
+        }
+    }
+}
+
 #[derive(Args, Debug)]
 pub(crate) struct Delete {
-    /// The host; a name must belong to only one host
+    /// Name or id of the host, or NAME@ADDRESS; that form selects one of several hosts with a name
     #[arg(value_name = "ID|NAME")]
     pub(crate) host: HostRef,
     /// Only if the host still has this version (see `host get`)
@@ -136,7 +181,7 @@ pub(crate) struct Delete {
 pub(crate) struct Import {
     /// File to import; `-` for standard input
     pub(crate) file: PathBuf,
-    /// Format of the file, or the program that it belongs to [default: by its content, else by its suffix, else hosts]
+    /// Format of the file, or its program [default: by its content, else by its suffix, else hosts]
     #[arg(long, value_enum, value_name = "FORMAT")]
     pub(crate) from: Option<ImportFormat>,
     /// What to do if a host with the same address and name exists
@@ -220,6 +265,17 @@ impl FileKind {
     }
 }
 
+const UPDATE_HELP: &str = "\
+--add-alias, --remove-alias, --add-tag and --remove-tag keep the other aliases and tags,
+also those that others add at the same time. The command lists what it has changed on
+standard error; with JSON or CSV only what it has removed.
+
+Examples:
+  router-hosts host update nas.lan --add-alias files.lan
+  router-hosts host update nas.lan --ip 10.0.0.8
+  router-hosts host update nas.lan@10.0.0.8 --remove-tag home
+  router-hosts host update nas.lan --comment '' --clear-tags --if-version 41";
+
 const IMPORT_HELP: &str = "\
 JSON and CSV have the keys ip_address and hostname, and may have aliases, tags,
 comment and disabled; lists in CSV are separated by `;`. A row with the id of an
@@ -248,7 +304,7 @@ Examples:
 
 #[derive(Args, Debug)]
 pub(crate) struct Update {
-    /// The host; a name must belong to only one host
+    /// Name or id of the host, or NAME@ADDRESS; that form selects one of several hosts with a name
     #[arg(value_name = "ID|NAME")]
     pub(crate) host: HostRef,
     #[command(flatten)]
@@ -268,15 +324,27 @@ pub(crate) struct Fields {
     #[arg(long)]
     pub(crate) ip: Option<Address>,
     /// New host name
-    #[arg(long, value_name = "NAME")]
+    #[arg(long, visible_alias = "name", value_name = "NAME")]
     pub(crate) hostname: Option<Hostname>,
-    /// New additional name, replaces all existing ones; may be repeated
+    /// Add an additional name; may be repeated
+    #[arg(long, value_name = "NAME", conflicts_with_all = ["alias", "clear_aliases"])]
+    pub(crate) add_alias: Vec<Hostname>,
+    /// Remove an additional name; may be repeated
+    #[arg(long, value_name = "NAME", conflicts_with_all = ["alias", "clear_aliases"])]
+    pub(crate) remove_alias: Vec<Hostname>,
+    /// Replace all additional names; may be repeated
     #[arg(long, value_name = "NAME")]
     pub(crate) alias: Vec<Hostname>,
     /// Remove all additional names
     #[arg(long, conflicts_with = "alias")]
     pub(crate) clear_aliases: bool,
-    /// New tag, replaces all existing ones; may be repeated
+    /// Add a tag; may be repeated
+    #[arg(long, value_name = "TAG", value_parser = Tag::parse, conflicts_with_all = ["tag", "clear_tags"])]
+    pub(crate) add_tag: Vec<Tag>,
+    /// Remove a tag; may be repeated
+    #[arg(long, value_name = "TAG", value_parser = Tag::parse, conflicts_with_all = ["tag", "clear_tags"])]
+    pub(crate) remove_tag: Vec<Tag>,
+    /// Replace all tags; may be repeated
     #[arg(long, value_parser = Tag::parse)]
     pub(crate) tag: Vec<Tag>,
     /// Remove all tags
@@ -334,7 +402,7 @@ pub(crate) struct Change {
 /// The flag `--wait` of changes.
 #[derive(Args, Copy, Clone, Debug)]
 pub(crate) struct Waits {
-    /// Return after the commit (as without this flag), or when every reachable node has written its hosts file
+    /// Wait until the change is published; with =committed only for its commit, as without this flag
     #[arg(
         long,
         value_enum,
@@ -385,27 +453,6 @@ pub(crate) enum InvalidLines {
     Reject,
     /// Import the valid lines and list the others
     Skip,
-}
-
-/// A host on the command line. A text of 26 letters and digits may be both an id and a name: the id takes precedence.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) enum HostRef {
-    Id(HostId),
-    Name(Hostname),
-    Either(HostId, Hostname),
-}
-
-impl FromStr for HostRef {
-    type Err = InvalidHostname;
-
-    fn from_str(text: &str) -> Result<Self, InvalidHostname> {
-        match (text.parse(), Hostname::parse(text)) {
-            (Ok(id), Ok(name)) => Ok(Self::Either(id, name)),
-            (Ok(id), Err(_)) => Ok(Self::Id(id)),
-            (Err(_), Ok(name)) => Ok(Self::Name(name)),
-            (Err(_), Err(fault)) => Err(fault),
-        }
-    }
 }
 
 /// The value of `--comment`; an empty text removes the comment.

@@ -17,7 +17,7 @@ pub(crate) enum Session {
     /// Stage a new host
     #[command(
         mut_arg("wait", hidden),
-        after_help = "Example:\n  router-hosts session add --ip 10.0.0.7 --hostname nas.lan"
+        after_help = "Example:\n  router-hosts session add nas.lan 10.0.0.7"
     )]
     Add(Add),
     /// Stage new fields of a host; the others stay
@@ -29,6 +29,7 @@ pub(crate) enum Session {
     /// Stage the deletion of a host
     #[command(
         mut_arg("wait", hidden),
+        visible_aliases = ["rm", "remove"],
         after_help = "Example:\n  router-hosts session delete nas.lan"
     )]
     Delete(Delete),
@@ -57,7 +58,10 @@ pub(crate) enum Session {
     #[command(after_help = "Example:\n  router-hosts session cancel")]
     Cancel,
     /// Show the open session of any user
-    #[command(after_help = "Example:\n  router-hosts session list")]
+    #[command(
+        visible_alias = "ls",
+        after_help = "Example:\n  router-hosts session list"
+    )]
     List,
     /// End another user's session (role admin)
     #[command(after_help = "Example:\n  router-hosts session break 7-1")]
@@ -84,7 +88,7 @@ outside the session remain possible.
 
 Example:
   eval \"$(router-hosts session start -f table)\"
-  router-hosts session add --ip 10.0.0.7 --hostname nas.lan
+  router-hosts session add nas.lan 10.0.0.7
   router-hosts session finish";
 
 const DIFF_HELP: &str = "\

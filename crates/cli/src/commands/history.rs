@@ -1,12 +1,13 @@
 //! Runs `router-hosts log`, `watch` and `host history`.
 
+use super::host::resolve;
 use crate::args::history::{Log, Watch};
 use crate::args::host::{HostRef, Read};
 use crate::output::{ChangeView, Changes, Follower};
-use client::Client;
 use client::failure::{Exit, Failure};
 use client::output::{Output, abandoned};
-use hosts::Revision;
+use client::{Client, View};
+use hosts::{HostId, Revision};
 use proto::convert::{Consistency, ListChanges, ReceivedChange};
 use std::pin::pin;
 
@@ -84,10 +85,11 @@ pub(super) async fn of_host(
         host: None,
         consistency,
     };
-    let (id, name) = match host {
+    let (id, name) = match host.clone() {
         HostRef::Id(id) => (Some(id), None),
         HostRef::Name(name) => (None, Some(name)),
         HostRef::Either(id, name) => (Some(id), Some(name)),
+        HostRef::At(..) => (Some(last_selected(&host, &query, client).await?), None),
     };
     let mut found = Vec::new();
     if let Some(id) = id {
@@ -100,10 +102,31 @@ pub(super) async fn of_host(
             Ok(answer) => found = answer.value,
             // The text was probably meant as an id: that host has no changes.
             Err(failure) if id.is_some() && failure.exit == Exit::NotFound => {}
-            Err(failure) => return Err(failure),
+            Err(failure) => return Err(resolve::with_selection(failure, &host, client).await),
         }
     }
     output.report(&Changes(views(&found)))
+}
+
+/// The host that `named` selects, or selected last in the history. `all` lists the whole history.
+async fn last_selected(
+    named: &HostRef,
+    all: &ListChanges,
+    client: &mut Client,
+) -> Result<HostId, Failure> {
+    let view = View {
+        consistency: all.consistency,
+        at: None,
+    };
+    let missing = match resolve::host(client, named, view).await {
+        Err(failure) if failure.exit == Exit::NotFound => failure,
+        found => return found.map(|host| host.value.id),
+    };
+    let changes = client.list_changes(all).await?.value;
+    let differences = changes.iter().rev().flat_map(|change| &change.differences);
+    let mut earlier = differences.filter_map(|difference| difference.before.as_deref());
+    let last = earlier.find(|host| resolve::selects(named, host));
+    last.map(|host| host.id).ok_or(missing)
 }
 
 fn views(changes: &[ReceivedChange]) -> Vec<ChangeView> {

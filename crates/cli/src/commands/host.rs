@@ -3,7 +3,9 @@
 mod change;
 mod export;
 mod import;
-mod resolve;
+mod patch;
+mod read_first;
+pub(super) mod resolve;
 
 use crate::args::history::{At, When};
 use crate::args::host::{FileKind, Host, List, Read};

@@ -1,32 +1,29 @@
 //! Adds, updates and deletes a host.
 
+use super::patch::{Patch, aliases, tags};
+use super::read_first::{self, Target};
 use super::resolve;
-use crate::args::host::{Add, Delete, Fields, HostRef, Remark, Update};
+use crate::args::host::{Add, Delete, HostRef, Remark, Update};
 use crate::commands::wait::Request;
-use crate::output::{Changed, Deleted, HostView, Outcome};
+use crate::output::{Changed, Deleted, HostView, Outcome, UpdatedFields};
 use client::failure::{Exit, Failure};
-use client::output::{Output, harmless};
+use client::output::{Format, Output, harmless};
 use client::{Answer, ChangedHost, Client, RequestKey, View};
-use hosts::{Aliases, Host, HostPatch, Hostname, NewHost, Tag, Tags};
+use hosts::{Host, Hostname, NewHost, Revision};
+use proto::convert::{Consistency, ListChanges};
 
 /// Runs `host add`.
 pub(super) async fn add(add: Add, client: &mut Client, output: &Output) -> Result<(), Failure> {
-    let Add {
-        ip,
-        hostname,
-        alias,
-        tag,
-        comment,
-        change,
-    } = add;
+    let (address, hostname) = add.host().map_err(Failure::usage)?;
     let host = NewHost {
-        aliases: aliases(alias)?,
-        tags: tags(tag)?,
-        comment: comment.and_then(|Remark(comment)| comment),
-        ..NewHost::new(ip, hostname)
+        aliases: aliases(add.alias)?,
+        tags: tags(add.tag)?,
+        comment: add.comment.and_then(|Remark(comment)| comment),
+        ..NewHost::new(address, hostname)
     };
-    let request = Request::of(&change, client)?;
+    let request = Request::of(&add.change, client)?;
     let answer = client.add_host(&host, &request.key).await?;
+    warn_of_multicast(host.names(), output);
     report(Outcome::Added, answer, request, client, output).await
 }
 
@@ -42,24 +39,110 @@ pub(super) async fn update(
         if_version,
         change,
     } = update;
-    let patch = patch(fields)?;
+    let patch = Patch::of(fields)?;
     let mut request = Request::of(&change, client)?;
-    // Before a retry, the host may already have the change, so its version proves nothing.
-    let before = match change.request_since {
-        Some(_) => None,
-        None => before(client, &host).await?,
-    };
-    request.key = (request.key).after(before.as_ref().and_then(|before| before.revision));
-    let update = async |client: &mut Client, host: &hosts::HostRef, key: &RequestKey| {
-        client.update_host(host, &patch, if_version, key).await
-    };
-    let answer = resolve::change(client, &host, &request.key, update).await?;
-    let outcome =
-        match before.is_some_and(|before| before.value.version == answer.value.host.version) {
-            true => Outcome::Unchanged,
-            false => Outcome::Updated,
+    let (before, answer, replaced) = if patch.edits_lists() || matches!(host, HostRef::At(..)) {
+        let target = Target {
+            named: &host,
+            version: if_version,
+            key: &request.key,
+            may_be_repeated: change.request_id.is_some(),
         };
-    report(outcome, answer, request, client, output).await
+        let send = async |client: &mut Client, host: &Host, version: Revision, key: &RequestKey| {
+            let (id, patch) = (hosts::HostRef::Id(host.id), patch.for_host(host)?);
+            client.update_host(&id, &patch, Some(version), key).await
+        };
+        let (before, answer) = read_first::change(client, target, send).await?;
+        for warning in patch.absent_in(&before) {
+            output.note(&format!("warning: {warning}"));
+        }
+        (Some(before.version), answer, Some(before))
+    } else {
+        // Before a retry, the host may already have the change, so its version proves nothing.
+        let read = match change.request_since {
+            Some(_) => None,
+            None => before(client, &host).await?,
+        };
+        request.key = (request.key).after(read.as_ref().and_then(|read| read.revision));
+        let send = async |client: &mut Client, host: &hosts::HostRef, key: &RequestKey| {
+            client
+                .update_host(host, &patch.fields, if_version, key)
+                .await
+        };
+        let answer = resolve::change(client, &host, &request.key, send).await?;
+        let version = read.as_ref().map(|read| read.value.version);
+        // No other change can be between the read and the update.
+        let is_last = |read: &Answer<Host>| {
+            let next = read.revision.map(|revision| revision.get() + 1);
+            client.session().is_some() || next == Some(answer.value.host.version.get())
+        };
+        let replaced = read.filter(is_last).map(|read| read.value);
+        (version, answer, replaced)
+    };
+    let after = &answer.value.host;
+    if before == Some(after.version) {
+        return report(Outcome::Unchanged, answer, request, client, output).await;
+    }
+    match replaced {
+        Some(replaced) => note_fields(&replaced, after, output),
+        None => note_fields_from_history(after, &request.key, client, output).await,
+    }
+    report(Outcome::Updated, answer, request, client, output).await
+}
+
+/// Lists what an update has changed. If programs read the output, only what it has removed.
+fn note_fields(before: &Host, after: &Host, output: &Output) {
+    let UpdatedFields { removed, others } = UpdatedFields::of(&before.into(), &after.into());
+    let others = others.iter().filter(|_| output.format() == Format::Table);
+    for line in removed.iter().chain(others) {
+        output.note(&harmless(line));
+    }
+    let is_new = |name: &&Hostname| before.names().all(|old| old != *name);
+    warn_of_multicast(after.names().filter(is_new), output);
+}
+
+/// As [`note_fields`], if the host may have changed between the read and the update.
+async fn note_fields_from_history(
+    after: &Host,
+    key: &RequestKey,
+    client: &mut Client,
+    output: &Output,
+) {
+    // Staged changes have no history.
+    if output.is_quiet() || client.session().is_some() {
+        return;
+    }
+    let query = ListChanges {
+        after: Some(Revision::new(after.version.get().saturating_sub(1))),
+        limit: None,
+        host: Some(hosts::HostRef::Id(after.id)),
+        consistency: Consistency::Linearizable,
+    };
+    match client.list_changes(&query).await {
+        Ok(Answer { value: changes, .. }) => {
+            // After an update without an effect, the version is that of another request.
+            let own = changes.first();
+            let own = own.filter(|change| read_first::key_of(&change.request, key).is_some());
+            let before = own.and_then(|change| change.differences.first()?.before.as_deref());
+            if let Some(before) = before {
+                note_fields(before, after, output);
+            }
+        }
+        Err(failure) => output.note(&harmless(&format!(
+            "warning: cannot list what the update has changed: {}",
+            failure.message
+        ))),
+    }
+}
+
+/// Warns of names that devices resolve by multicast (RFC 6762, section 3).
+fn warn_of_multicast<'a>(mut names: impl Iterator<Item = &'a Hostname>, output: &Output) {
+    if let Some(name) = names.find(|name| name.as_str().ends_with(".local")) {
+        output.note(&format!(
+            "warning: many devices do not ask the resolver for {name}: .local is reserved for multicast DNS; \
+             use a domain such as .home.arpa or .lan"
+        ));
+    }
 }
 
 /// The host before the update: if its version stays, nothing changed. `None` if it is not found, which is no error,
@@ -85,14 +168,27 @@ pub(super) async fn delete(
         change,
     } = delete;
     let request = Request::of(&change, client)?;
-    let named = match &host {
-        HostRef::Id(id) | HostRef::Either(id, _) => id.to_string(),
-        HostRef::Name(name) => name.to_string(),
+    let named = host.to_string();
+    let deleted = if matches!(host, HostRef::At(..)) {
+        let target = Target {
+            named: &host,
+            version: if_version,
+            key: &request.key,
+            may_be_repeated: change.request_id.is_some(),
+        };
+        let send = async |client: &mut Client, host: &Host, version: Revision, key: &RequestKey| {
+            let id = hosts::HostRef::Id(host.id);
+            client.delete_host(&id, Some(version), key).await
+        };
+        let deleted = read_first::change(client, target, send).await;
+        deleted.map(|(_, answer)| answer)
+    } else {
+        let send = async |client: &mut Client, host: &hosts::HostRef, key: &RequestKey| {
+            client.delete_host(host, if_version, key).await
+        };
+        resolve::change(client, &host, &request.key, send).await
     };
-    let delete = async |client: &mut Client, host: &hosts::HostRef, key: &RequestKey| {
-        client.delete_host(host, if_version, key).await
-    };
-    match resolve::change(client, &host, &request.key, delete).await {
+    match deleted {
         Ok(Answer { value, revision }) => {
             let (done, waited) = request.finish(client, revision).await?;
             output.report(&Deleted {
@@ -130,38 +226,4 @@ async fn report(
         ..Changed::new(outcome, HostView::from(&host), done)
     })?;
     waited
-}
-
-fn patch(fields: Fields) -> Result<HostPatch, Failure> {
-    let Fields {
-        ip,
-        hostname,
-        alias,
-        clear_aliases,
-        tag,
-        clear_tags,
-        comment,
-        enable,
-        disable,
-    } = fields;
-    Ok(HostPatch {
-        address: ip,
-        hostname,
-        aliases: (clear_aliases || !alias.is_empty())
-            .then(|| aliases(alias))
-            .transpose()?,
-        tags: (clear_tags || !tag.is_empty())
-            .then(|| tags(tag))
-            .transpose()?,
-        comment: comment.map(|Remark(comment)| comment),
-        enabled: (enable || disable).then_some(enable),
-    })
-}
-
-fn aliases(names: Vec<Hostname>) -> Result<Aliases, Failure> {
-    Aliases::new(names).map_err(Failure::usage)
-}
-
-fn tags(tags: Vec<Tag>) -> Result<Tags, Failure> {
-    Tags::new(tags).map_err(Failure::usage)
 }

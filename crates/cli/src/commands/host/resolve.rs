@@ -3,23 +3,38 @@
 use crate::args::host::HostRef;
 use client::failure::{Exit, Failure, reasons};
 use client::{Answer, Client, RequestKey, View};
-use hosts::{Host, Hostname, limits};
+use hosts::{Address, Host, Hostname, limits};
 
 /// Reads the host. A name must be the host name or an alias of exactly one host.
-pub(super) async fn host(
+pub(in crate::commands) async fn host(
     client: &mut Client,
     named: &HostRef,
     view: View,
 ) -> Result<Answer<Host>, Failure> {
+    let address = match named {
+        HostRef::At(_, address) => Some(*address),
+        _ => None,
+    };
     let read = async |client: &mut Client, host: &hosts::HostRef| match host {
         hosts::HostRef::Id(id) => client.host(*id, view).await,
-        hosts::HostRef::Name(name) => by_name(client, name, view).await,
+        hosts::HostRef::Name(name) => by_name(client, name, address, view).await,
     };
     call(client, named, read).await
 }
 
+/// Whether the command line may mean this host.
+pub(in crate::commands) fn selects(named: &HostRef, host: &Host) -> bool {
+    let has = |name: &Hostname| host.names().any(|held| held == name);
+    match named {
+        HostRef::Id(id) => host.id == *id,
+        HostRef::Name(name) => has(name),
+        HostRef::Either(id, name) => host.id == *id || has(name),
+        HostRef::At(name, address) => host.address == *address && has(name),
+    }
+}
+
 /// Changes the host. The node resolves the name, so that a retry applies to the same host, even if that has been
-/// renamed or deleted meanwhile.
+/// renamed or deleted meanwhile. Nodes do not select by address: [`HostRef::At`] needs [`super::read_first`].
 pub(super) async fn change<T>(
     client: &mut Client,
     named: &HostRef,
@@ -33,7 +48,28 @@ pub(super) async fn change<T>(
         }
         _ => change(client, host, key).await,
     };
-    call(client, named, change).await
+    match call(client, named, change).await {
+        Err(failure) => Err(with_selection(failure, named, client).await),
+        changed => changed,
+    }
+}
+
+/// If a node has refused a name because several hosts have it, adds the hint that selects one of them.
+pub(in crate::commands) async fn with_selection(
+    failure: Failure,
+    named: &HostRef,
+    client: &mut Client,
+) -> Failure {
+    if failure.reason != reasons::AMBIGUOUS.reason() {
+        return failure;
+    }
+    match host(client, named, View::default()).await {
+        Err(read) if read.reason == failure.reason => Failure {
+            hint: read.hint,
+            ..failure
+        },
+        _ => failure.hint("select one by its address, with NAME@ADDRESS, or by its id"),
+    }
 }
 
 /// Calls with the id or the name of the host; if the text may be both, first with the id.
@@ -44,7 +80,9 @@ async fn call<T>(
 ) -> Result<T, Failure> {
     let (id, name) = match named {
         HostRef::Id(id) => return call(client, &hosts::HostRef::Id(*id)).await,
-        HostRef::Name(name) => return call(client, &by_its_name(name)).await,
+        HostRef::Name(name) | HostRef::At(name, _) => {
+            return call(client, &by_its_name(name)).await;
+        }
         HostRef::Either(id, name) => (id, name),
     };
     match call(client, &hosts::HostRef::Id(*id)).await {
@@ -67,6 +105,7 @@ fn by_its_name(name: &Hostname) -> hosts::HostRef {
 async fn by_name(
     client: &mut Client,
     name: &Hostname,
+    address: Option<Address>,
     view: View,
 ) -> Result<Answer<Host>, Failure> {
     let query = format!("name:{name}");
@@ -74,29 +113,43 @@ async fn by_name(
     let (mut found, revision) = (answer.value, answer.revision);
     // The search also finds parts of names.
     found.retain(|host| host.names().any(|held| held == name));
-    match found.len() {
-        0 => Err(Failure::of(
+    let is_selected = |host: &&Host| address.is_none_or(|address| host.address == address);
+    let mut selected = found.iter().filter(is_selected);
+    match (selected.next(), selected.next(), address) {
+        (Some(host), None, _) => Ok(Answer {
+            value: host.clone(),
+            revision,
+        }),
+        (Some(first), Some(second), _) => {
+            let message = format!("{} hosts are named {name}:{}", found.len(), lines(&found));
+            Err(Failure::of(reasons::AMBIGUOUS, message).hint(format!(
+                "select one by its address, as in {name}@{} or {name}@{}, or by its id",
+                first.address, second.address
+            )))
+        }
+        (None, _, Some(address)) if !found.is_empty() => {
+            let others = lines(&found);
+            let message = format!("no host named {name} has the address {address}:{others}");
+            Err(Failure::of(reasons::NOT_FOUND, message))
+        }
+        (None, ..) => Err(Failure::of(
             reasons::NOT_FOUND,
             format!("no host is named {name}"),
         )),
-        1 => Ok(Answer {
-            value: found.swap_remove(0),
-            revision,
-        }),
-        _ => Err(ambiguous(name, &found)),
     }
 }
 
-fn ambiguous(name: &Hostname, found: &[Host]) -> Failure {
-    let mut message = format!("{} hosts are named {name}:", found.len());
+/// The first hosts, each after a line end, and the number of the others.
+fn lines(found: &[Host]) -> String {
+    let mut text = String::new();
     for host in found.iter().take(limits::LISTED_MAX) {
-        message.push_str(&format!(
+        text.push_str(&format!(
             "\n  {}  {}  {}",
             host.id, host.address, host.hostname
         ));
     }
     if let Some(more @ 1..) = found.len().checked_sub(limits::LISTED_MAX) {
-        message.push_str(&format!("\n  and {more} more"));
+        text.push_str(&format!("\n  and {more} more"));
     }
-    Failure::of(reasons::AMBIGUOUS, message)
+    text
 }

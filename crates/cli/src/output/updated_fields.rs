@@ -1,0 +1,43 @@
+//! Describes what an update has changed in a host.
+
+use super::HostView;
+
+/// The changed fields of a host, as lines for people.
+pub(crate) struct UpdatedFields {
+    /// Aliases, tags and the comment that the host no longer has.
+    pub(crate) removed: Vec<String>,
+    pub(crate) others: Vec<String>,
+}
+
+impl UpdatedFields {
+    pub(crate) fn of(before: &HostView, after: &HostView) -> Self {
+        let (mut removed, mut others) = (Vec::new(), Vec::new());
+        for (field, old, new) in [
+            ("address", before.ip_address.as_str(), &*after.ip_address),
+            ("name", &before.hostname, &after.hostname),
+            ("state", before.state(), after.state()),
+        ] {
+            if old != new {
+                others.push(format!("{field}: {old} → {new}"));
+            }
+        }
+        for (what, old, new) in [
+            ("alias", &before.aliases, &after.aliases),
+            ("tag", &before.tags, &after.tags),
+        ] {
+            let gone = old.iter().filter(|value| !new.contains(value));
+            removed.extend(gone.map(|value| format!("removed {what} {value}")));
+            let added = new.iter().filter(|value| !old.contains(value));
+            others.extend(added.map(|value| format!("added {what} {value}")));
+        }
+        match (&before.comment, &after.comment) {
+            (Some(old), None) => removed.push(format!("removed comment \"{old}\"")),
+            (None, Some(new)) => others.push(format!("added comment \"{new}\"")),
+            (Some(old), Some(new)) if old != new => {
+                others.push(format!("comment: \"{old}\" → \"{new}\""));
+            }
+            _ => {}
+        }
+        Self { removed, others }
+    }
+}

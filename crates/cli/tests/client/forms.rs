@@ -1,0 +1,201 @@
+//! Tests of the forms that people type first, of the tips for wrong ones, and of the help.
+
+use crate::run::Setup;
+use serde_json::json;
+
+#[test]
+fn a_host_is_added_with_name_and_address_in_any_form() {
+    for (words, address) in [
+        ("nas.lan 10.0.0.7", "10.0.0.7"),
+        ("10.0.0.7 nas.lan", "10.0.0.7"),
+        ("fd00::7 --tag home NAS.lan", "fd00::7"),
+        ("nas.lan --ip 10.0.0.7", "10.0.0.7"),
+        ("10.0.0.7 --name nas.lan", "10.0.0.7"),
+        ("--name nas.lan --ip 10.0.0.7", "10.0.0.7"),
+    ] {
+        let added = Setup::new().run(&format!("host add {words}")).json();
+        assert_eq!(added["hostname"], "nas.lan", "{words}");
+        assert_eq!(added["ip_address"], address, "{words}");
+    }
+}
+
+#[test]
+fn a_new_host_needs_one_name_and_one_address() {
+    let bench = Setup::new();
+    for (words, problem) in [
+        ("nas.lan", "the address is missing"),
+        ("10.0.0.7", "the name is missing"),
+        ("nas.lan tv.lan", "both names"),
+        ("nas.lan 10.0.0.7 --name tv.lan", "both names"),
+        ("10.0.0.7 10.0.0.8", "both addresses"),
+        ("nas.lan 10.0.0.256", "`10.0.0.256` is not an IP address"),
+        ("nas.lan 10.0.0.7/24", "is not an IP address"),
+        ("nas.lan 10.0.0.07", "leading zeros"),
+        ("nas..lan 10.0.0.7", "nas..lan"),
+        ("10.0.0.7 --wait published", "--wait=published"),
+    ] {
+        for command in ["host", "session"] {
+            let ended = bench.run(&format!("{command} add {words} -f json"));
+            ended.refused(2, "INVALID_ARGUMENT");
+            assert!(ended.stderr.contains(problem), "{words}: {}", ended.stderr);
+        }
+    }
+    assert!(bench.node.calls().is_empty());
+}
+
+#[test]
+fn a_name_for_multicast_dns_gets_a_warning() {
+    let bench = Setup::new();
+    let warns = |line: &str| {
+        let ended = bench.run(line);
+        ended.json();
+        ended.stderr.contains("reserved for multicast DNS")
+    };
+    assert!(warns("host add printer.local 10.0.0.9"));
+    assert!(!warns("host update printer.local --add-tag office"));
+    assert!(!warns("host add local.lan 10.0.0.7"));
+    assert!(warns("host update local.lan --add-alias nas.local"));
+}
+
+#[test]
+fn short_forms_do_the_same_as_long_ones() {
+    let bench = Setup::new();
+    for command in ["rm", "remove"] {
+        bench.add("10.0.0.7", "old.lan", "");
+        bench.run("host update old.lan --name nas.lan").json();
+        assert_eq!(bench.run("host ls").json(), bench.run("host list").json());
+        let deleted = bench.run(&format!("host {command} nas.lan")).json();
+        assert_eq!(deleted["deleted"], true);
+    }
+    let status = bench.run("cluster status").json();
+    assert_eq!(bench.run("-f json status").json(), status);
+    let dir = bench.place.path("new");
+    let join = format!("join rh1-x --dir {} -f json", dir.display());
+    let refused = bench.run(&format!("cluster {join}")).error();
+    assert_eq!(bench.run(&join).error(), refused);
+}
+
+#[cfg(feature = "node")]
+#[test]
+fn init_works_without_the_word_cluster() {
+    let bench = Setup::new();
+    let dir = bench.place.path("attic");
+    let flags = "--name attic --address 127.0.0.1:50051 --no-service";
+    let ended = bench.run(&format!("init --dir {} {flags}", dir.display()));
+    assert_eq!(ended.status, 0, "{}", ended.stderr);
+    assert!(dir.join("node.toml").exists());
+}
+
+#[test]
+fn a_session_accepts_the_same_forms() {
+    let bench = Setup::new();
+    bench.add("10.0.0.8", "old.lan", "");
+    let started = bench.run("session start").json();
+    let token = started["edit_token"].as_str().unwrap();
+    let run = |line: &str| bench.run(&format!("session {line} --session {token}"));
+    run("add nas.lan 10.0.0.7 --alias a.lan").json();
+    run("add fd00::7 nas.lan").json();
+    run("update nas.lan@10.0.0.7 --add-alias b.lan --add-tag home").json();
+    let removed = run("update b.lan --remove-alias a.lan");
+    assert_eq!(removed.stderr, "removed alias a.lan\n");
+    run("rm nas.lan@fd00::7").json();
+    run("remove old.lan").json();
+    assert_eq!(run("ls").json().as_array().unwrap().len(), 1);
+    assert_eq!(bench.run("host ls").json()[0]["hostname"], "old.lan");
+    run("finish").json();
+    let nas = bench.run("host get nas.lan").json();
+    assert_eq!(nas["aliases"], json!(["b.lan"]));
+    assert_eq!(nas["tags"], json!(["home"]));
+    assert_eq!(bench.node.hosts(), 1);
+}
+
+#[test]
+fn a_command_in_the_wrong_place_gets_the_right_form() {
+    let bench = Setup::new();
+    for (line, form) in [
+        ("add nas.lan 10.0.0.7", "host add"),
+        ("list", "host list"),
+        ("ls", "host list"),
+        ("rm nas.lan", "host delete"),
+        ("import home.hosts", "host import"),
+        ("invite", "cluster invite"),
+        ("rollback x", "snapshot rollback"),
+        ("list snapshots", "snapshot list"),
+        ("add host nas.lan", "host add"),
+        ("host show nas.lan", "host get"),
+        ("host status", "status"),
+        ("host edit", "edit"),
+        ("snapshot restore x", "snapshot rollback"),
+        ("cluster rm cellar", "cluster remove"),
+        ("help host", "host --help"),
+        ("version", "--version"),
+    ] {
+        let ended = bench.run(&format!("-f json {line}"));
+        ended.refused(2, "INVALID_ARGUMENT");
+        let hint = format!("use `router-hosts {form}`");
+        assert_eq!(ended.error()["hint"], hint, "{line}");
+        assert!(!ended.stderr.contains("similar"), "{}", ended.stderr);
+    }
+    for (line, tip) in [
+        ("host update nas.lan 10.0.0.8", "--ip 10.0.0.8"),
+        ("host rm nas.lan 10.0.0.8", "NAME@10.0.0.8"),
+        ("host get 10.0.0.8", "NAME@10.0.0.8"),
+    ] {
+        let ended = bench.run(line);
+        assert_eq!(ended.status, 2);
+        assert!(ended.stderr.contains(tip), "{}", ended.stderr);
+    }
+    assert!(bench.node.calls().is_empty());
+}
+
+#[test]
+fn the_help_has_groups_and_a_short_form() {
+    let bench = Setup::new();
+    let (short, long) = (bench.run("-h").stdout, bench.run("--help").stdout);
+    assert_eq!(bench.run("").stderr, short);
+    for help in [&short, &long] {
+        let place = |text: &str| help.find(text).unwrap_or_else(|| panic!("{text}: {help}"));
+        assert!(place("Everyday:\n  host ") < place("Setup:"));
+        assert!(place("Setup:") < place("router-hosts cluster init"));
+    }
+    assert!(long.contains("--server") && long.contains("Exit status"));
+    let short = bench.run("host update -h").stdout;
+    assert!(short.lines().count() <= 24, "{short}");
+    assert!(short.contains("--add-alias") && !short.contains("--request-id"));
+    let long = bench.run("host update --help").stdout;
+    assert!(long.contains("--request-id") && long.contains("may be repeated"));
+}
+
+#[test]
+fn tables_escape_characters_that_hide_or_reverse_text() {
+    let bench = Setup::new();
+    let text = "a\u{202e}b\u{2067}c\u{200b}d\u{61c}";
+    let shown = r"a\u{202e}b\u{2067}c\u{200b}d\u{61c}";
+    bench.add("10.0.0.7", "nas.lan", "");
+    bench.run("snapshot create --name empty").json();
+    for line in [
+        &format!("host update nas.lan --comment {text}"),
+        &format!("snapshot create --name {text}"),
+        "host list",
+        "host get nas.lan",
+        "host history nas.lan",
+        "log",
+        "snapshot list",
+        &format!("snapshot show {text}"),
+        "snapshot diff empty",
+    ] {
+        let ended = bench.run(&format!("{line} -f table"));
+        let printed = ended.stdout + &ended.stderr;
+        assert_eq!(ended.status, 0, "{line}: {printed}");
+        assert!(!printed.contains('\u{202e}'), "{line}: {printed}");
+        assert!(
+            line.starts_with("snapshot create") || printed.contains(shown),
+            "{line}: {printed}"
+        );
+    }
+    assert_eq!(bench.run("host get nas.lan").json()["comment"], text);
+    // Persian needs the non-joiner, and emoji the joiner.
+    let joined = "می\u{200c}رود👩\u{200d}💻";
+    bench.add("10.0.0.8", "tv.lan", &format!("--comment {joined}"));
+    assert!(bench.run("host list -f table").stdout.contains(joined));
+}
