@@ -50,6 +50,7 @@ run kills env ROUTER_HOSTS_KILLS=$((share * 10)) cargo test --profile campaign -
 run "kills of one of two nodes" env ROUTER_HOSTS_TWO_BOXES=$((share * 10)) \
     cargo test --profile campaign -p router-hosts --test cluster -- --nocapture two_boxes::
 run "third vote on NFS and SMB" tests/nas/run.sh
+run "third vote on sshfs" tests/nas/sshfs.sh
 # Some minutes and up to 2 GB of memory each.
 for bounds in 3,4,4 3,3,6; do
     run "interleavings of two nodes" env ROUTER_HOSTS_MODEL=$bounds cargo test --profile campaign -p third-vote --test model -- --nocapture

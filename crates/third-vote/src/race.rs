@@ -226,12 +226,18 @@ pub enum Fault {
     #[error("both nodes won a race for one file: the folder is synchronised or replicated")]
     BothWon,
     /// A node never saw the file.
-    #[error("one node does not see the file that the other created: is it the same folder?")]
+    #[error(
+        "one node does not see the file that the other created: is it the same folder? If so, {NO_CACHE}"
+    )]
     NotShared,
     /// The result proves nothing.
-    #[error("the nodes never met in the folder: try again")]
+    #[error("the nodes never met in the folder: try again; if that fails, {NO_CACHE}")]
     NeverMet,
 }
+
+/// The next step if a node may have read the folder from a cache, which only a mount option turns off.
+const NO_CACHE: &str = "mount it on both nodes without a cache of file names: sshfs with `-o dir_cache=no`, SMB with \
+                        `-o nohandlecache`";
 
 /// How long a node waits for the other one at the start. A sleeping disk needs up to 10 s.
 const START_WAIT: Duration = Duration::from_secs(10);

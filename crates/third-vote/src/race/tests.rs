@@ -117,3 +117,14 @@ fn a_race_is_judged_by_its_meetings() {
         assert_eq!(judge(&[other, one]), judged);
     }
 }
+
+#[test]
+fn faults_that_a_cache_can_cause_name_the_mount_options_of_the_manual() {
+    let manual = include_str!("../../../../docs/two-boxes.md");
+    for option in ["`-o dir_cache=no`", "`-o nohandlecache`"] {
+        assert!(manual.contains(option), "{option}");
+        for fault in [Fault::NotShared, Fault::NeverMet] {
+            assert!(fault.to_string().contains(option), "{fault}");
+        }
+    }
+}
