@@ -1,9 +1,10 @@
 # shellcheck shell=sh disable=SC2154 # inside.sh reads this
 # The .deb on a bare Debian system: first without a service manager, then with a stub of systemd.
 
+# install_version VERSION [OPTION]
 install_version() {
     cp "$work/$1/router-hosts_$1_amd64.deb" "$root/tmp"
-    on apt-get install -qy "/tmp/router-hosts_$1_amd64.deb" >"$work/apt" 2>&1 || fail "$(cat "$work/apt")"
+    on apt-get install -qy ${2:+"$2"} "/tmp/router-hosts_$1_amd64.deb" >"$work/apt" 2>&1 || fail "$(cat "$work/apt")"
 }
 
 # The installer of Debian writes it, debootstrap does not.
@@ -81,4 +82,12 @@ cp "$root/usr/lib/systemd/system/router-hosts.service" "$root$own"
 install_version 1.1.0
 [ -e "$root$own" ] || fail "the upgrade deleted $own"
 grep -q "$own hides it" "$work/apt" || fail "no warning about $own: $(cat "$work/apt")"
-on systemctl stop router-hosts
+
+# A node that does not start leaves no unconfigured package, and only one that still runs prevents the removal.
+touch "$root/run/stop-fails"
+! on dpkg --remove router-hosts >"$work/apt" 2>&1 || fail "the package of a running node is removed"
+mv "$root/run/stop-fails" "$root/run/start-fails"
+install_version 1.1.0 --reinstall
+grep -q "the node did not start" "$work/apt" || fail "no warning about the node: $(cat "$work/apt")"
+touch "$root/run/stop-fails"
+on apt-get remove -qy router-hosts >"$work/apt" 2>&1 || fail "$(cat "$work/apt")"
