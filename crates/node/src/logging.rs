@@ -1,11 +1,13 @@
-//! Log output as text or JSON, to standard error.
+//! Log output as text or JSON, to standard error or divided by level.
 
 use crate::config::{LogConfig, LogFormat};
 use std::io::{self, IsTerminal as _};
 use std::iter;
+use tracing::Level;
 use tracing::level_filters::LevelFilter;
 use tracing_subscriber::filter::Targets;
 use tracing_subscriber::fmt;
+use tracing_subscriber::fmt::writer::MakeWriterExt as _;
 use tracing_subscriber::layer::{Layer as _, SubscriberExt as _};
 use tracing_subscriber::util::SubscriberInitExt as _;
 
@@ -32,7 +34,16 @@ pub enum StartError {
     Configuration(#[source] InvalidLevel),
 }
 
-/// Writes all events to standard error until the process ends.
+/// Where the log is written.
+#[derive(Copy, Clone, PartialEq, Eq, Debug)]
+pub enum Streams {
+    /// All events go to standard error.
+    StandardError,
+    /// Warnings and errors go to standard error, and other events to standard output.
+    ByLevel,
+}
+
+/// Writes all events to `streams` until the process ends.
 ///
 /// `RUST_LOG` has priority over the configured level, unless it is empty. A plain level applies to this program.
 /// openraft writes several lines a second while a peer is unreachable, so only its errors are logged, except at level
@@ -40,13 +51,18 @@ pub enum StartError {
 ///
 /// # Errors
 /// The level is invalid.
-pub fn start(log: &LogConfig) -> Result<(), StartError> {
+pub fn start(log: &LogConfig, streams: Streams) -> Result<(), StartError> {
     let filter = match std::env::var_os("RUST_LOG").filter(|level| !level.is_empty()) {
         Some(level) => filter(&level.to_string_lossy()).map_err(StartError::Environment)?,
         None => filter(&log.level).map_err(StartError::Configuration)?,
     };
+    let to_standard_error = match streams {
+        Streams::StandardError => Level::TRACE,
+        Streams::ByLevel => Level::WARN,
+    };
+    let writer = io::stderr.with_max_level(to_standard_error);
     let lines = fmt::layer()
-        .with_writer(io::stderr)
+        .with_writer(writer.or_else(io::stdout))
         // On a full disk log lines are lost; reporting that to standard error would panic.
         .log_internal_errors(false)
         .with_ansi(io::stderr().is_terminal());
@@ -127,7 +143,6 @@ fn invalid(input: &str) -> InvalidLevel {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use tracing::Level;
 
     #[test]
     fn a_misspelt_level_is_refused_with_the_nearest_one() {

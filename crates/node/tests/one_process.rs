@@ -105,7 +105,8 @@ fn start(config: Config, channel: Channel) -> Node {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_write_through_each_node_reaches_every_hosts_file() {
-    node::logging::start(&node::config::LogConfig::default()).unwrap();
+    let streams = node::logging::Streams::StandardError;
+    node::logging::start(&node::config::LogConfig::default(), streams).unwrap();
     let dir = tempfile::tempdir().unwrap();
     let now: Timestamp = SystemClock.now();
     let cluster = ClusterId::new(now, SystemClock.seed());

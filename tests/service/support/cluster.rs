@@ -92,7 +92,8 @@ impl Cluster {
     pub(crate) fn planned(size: u64) -> Self {
         time_limit::begin();
         if std::env::var_os("RUST_LOG").is_some() {
-            node::logging::start(&node::config::LogConfig::default()).unwrap();
+            let streams = node::logging::Streams::StandardError;
+            node::logging::start(&node::config::LogConfig::default(), streams).unwrap();
         }
         let now = SystemClock.now();
         let id = ClusterId::new(now, SystemClock.seed());

@@ -1,6 +1,7 @@
 //! Runs `router-hosts serve`: a node, until SIGTERM or SIGINT. On SIGHUP it reads its certificates again.
 //!
-//! The node prints one line on standard output when it accepts calls. Everything else is logged on standard error.
+//! The node prints one line on standard output when it accepts calls. Everything else is logged on standard error,
+//! except under procd.
 
 #[cfg(feature = "testbed")]
 mod dev;
@@ -63,7 +64,7 @@ fn serve(path: &Path, output: &Output) -> u8 {
         Ok(config) => config,
         Err(error) => return fail(BAD_CONFIGURATION, &error),
     };
-    if let Err(error) = logging::start(&config.log) {
+    if let Err(error) = logging::start(&config.log, procd::log_streams()) {
         return fail(BAD_CONFIGURATION, &error);
     }
     #[cfg(all(feature = "testbed", target_os = "linux"))]

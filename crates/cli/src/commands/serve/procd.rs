@@ -1,5 +1,7 @@
-//! Ends the service with procd of OpenWrt when a restart does not help: procd restarts it whatever its exit status is.
+//! Adapts a node to procd of OpenWrt, which logs each line on standard error as an error, and restarts a service whatever
+//! its exit status is.
 
+use node::logging::Streams;
 use std::env;
 use std::io::{self, Write as _};
 use std::os::unix::process::CommandExt as _;
@@ -7,6 +9,14 @@ use std::process::Command;
 
 /// The variable with the name of the service. Its script sets it (deploy/openwrt).
 const SERVICE: &str = "ROUTER_HOSTS_PROCD_SERVICE";
+
+/// Where this process writes its log.
+pub(super) fn log_streams() -> Streams {
+    match env::var_os(SERVICE) {
+        Some(_) => Streams::ByLevel,
+        None => Streams::StandardError,
+    }
+}
 
 /// Replaces this process with a command that deletes the service until its next start. Does nothing if procd has not
 /// started this process.
