@@ -84,6 +84,11 @@ install_files() {
         mv "/$file.new" "/$file"
     done
     [ "$system" != systemd ] || ./own-unit.sh
+    if [ "$system" = openwrt ]; then
+        # shellcheck source=/dev/null
+        . ./old-hook.sh
+        replace_old_hook /etc/router-hosts/node.toml
+    fi
     if [ "$system" = systemd ] && [ -d /run/systemd/system ]; then
         systemd-sysusers router-hosts.conf
         systemd-tmpfiles --create router-hosts.conf

@@ -105,6 +105,7 @@ pack_tar_gz() {
     install -m 755 dist/install.sh "$work/tar/install.sh"
     install -m 755 dist/own-unit.sh "$work/tar/own-unit.sh"
     install -m 755 dist/purge.sh "$work/tar/purge.sh"
+    install -m 644 dist/openwrt/old-hook.sh "$work/tar/old-hook.sh"
     cp -a "$tree" "$work/tar/files"
     archive "$work/tar" --transform="s,^\.,$name," | compressed >"$out/$name.tar.gz"
 }
@@ -174,6 +175,7 @@ Section: net
 Description: $summary
 END
     install -m 755 dist/openwrt/postinst dist/openwrt/prerm "$ipk/control"
+    sed '1r dist/openwrt/old-hook.sh' dist/openwrt/postinst >"$ipk/control/postinst"
     echo 2.0 >"$ipk/package/debian-binary"
     for half in control data; do archive "$ipk/$half" | compressed >"$ipk/package/$half.tar.gz"; done
     archive "$ipk/package" | compressed >"$out/router-hosts_${version}_openwrt_$arch.ipk"

@@ -13,9 +13,19 @@ router_hosts_conffiles() {
             grep -E '^/etc/router-hosts/([^/]*|data/MEMBER|data/VOTE_FOLDER|data/pki/.*)$' >>"$1"
     else
         # The copy is complete only after the node has stopped.
-        /etc/init.d/router-hosts stop
+        [ ! -e /etc/init.d/router-hosts ] || /etc/init.d/router-hosts stop
         find /etc/router-hosts \( -type f -o -type l \) >>"$1"
+        router_hosts_keep_script "$1"
     fi
+}
+
+# router_hosts_keep_script LIST: keeps this script, for another upgrade before the package is installed again. The copy has
+# another name, because opkg refuses to replace a file that belongs to no package. sysupgrade reads it before the original.
+router_hosts_keep_script() {
+    set -- "$1" /lib/upgrade/router-hosts.sh /lib/upgrade/router-hosts-kept.sh
+    # A part of a script would stop sysupgrade.
+    [ ! -e "$2" ] || cp "$2" "$3" || rm -f "$3"
+    [ ! -e "$3" ] || grep -qxF "$3" "$1" || echo "$3" >>"$1"
 }
 
 # shellcheck disable=SC2034 # sysupgrade calls these functions

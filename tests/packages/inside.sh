@@ -13,7 +13,7 @@ here=$(cd "$(dirname "$0")" && pwd)
 
 fail() {
     echo "$kind: $*" >&2
-    [ ! -e "$root/tmp/log" ] || tail -n 20 "$root/tmp/log" >&2
+    for log in "$root/tmp/log" "$root/tmp/errors"; do [ ! -e "$log" ] || tail -n 20 "$log" >&2; done
     exit 1
 }
 

@@ -17,8 +17,7 @@ install_version() {
 }
 
 busybox_system
-# The service of dnsmasq creates the last one.
-mkdir -p "$root/lib" "$root/tmp/hosts"
+mkdir -p "$root/lib" "$root/etc/init.d"
 touch "$root/etc/openwrt_release" "$root/sbin/procd"
 install -m 755 "$here/rc.common" "$root/etc/rc.common"
 # Debian's busybox has no pgrep.
@@ -32,15 +31,24 @@ for process in /proc/[0-9]*; do
 done
 [ -n "$found" ]
 END
-# procd ends the process of a deleted service, and kills it after 5 s.
+# procd ends the process of a deleted service, and kills it after 5 s. /tmp/signals has a line for each signal to dnsmasq.
 cat >"$root/bin/ubus" <<'END'
 #!/bin/sh
+if [ "$*" = 'call service signal {"name":"dnsmasq"}' ] && /etc/init.d/dnsmasq enabled; then exec echo HUP >>/tmp/signals; fi
 if [ "$*" != 'call service delete {"name":"router-hosts"}' ] || [ ! -e /tmp/node ]; then exit 4; fi
 node=$(cat /tmp/node)
 rm /tmp/node
 { kill "$node" && sleep 5 && kill -KILL "$node"; } >/dev/null 2>&1 &
 END
-chmod +x "$root/bin/pgrep" "$root/bin/ubus"
+cat >"$root/etc/init.d/dnsmasq" <<'END'
+#!/bin/sh
+[ "$1" = enabled ] && [ -e /etc/rc.d/S19dnsmasq ]
+END
+cat >"$root/bin/uci" <<'END'
+#!/bin/sh
+[ "$*" = "show dhcp" ] && echo "dhcp.guest.ignore_hosts_dir='1'"
+END
+chmod +x "$root/bin/pgrep" "$root/bin/ubus" "$root/etc/init.d/dnsmasq" "$root/bin/uci"
 # An upgrade starts no service that is disabled.
 cat >"$root/lib/functions.sh" <<'END'
 default_postinst() {
@@ -64,17 +72,37 @@ mkdir "$root/etc/router-hosts"
 echo "not a configuration" >"$root/etc/router-hosts/node.toml"
 on /etc/init.d/router-hosts start
 wait_for test ! -e "$root/tmp/node"
-grep -q node.toml "$root/tmp/log" || fail "the node did not start"
-rm -r "$root/etc/router-hosts"
+grep -q node.toml "$root/tmp/errors" || fail "the node did not start"
+rm -r "$root/etc/router-hosts" "$root/tmp/errors"
+
+# An access point: dnsmasq is disabled, and has not created the directory of the hosts file.
+rm -rf "$root/tmp/hosts"
+config=$root/etc/router-hosts/node.toml
+on router-hosts cluster init >/dev/null 2>"$work/notes" || fail "cluster init: $(cat "$work/notes")"
+serves /tmp/hosts/router-hosts "router-hosts revision"
+! grep -q hooks "$config" || fail "a hook for a disabled dnsmasq"
+grep -q "dnsmasq is disabled" "$work/notes" || fail "no warning about dnsmasq: $(cat "$work/notes")"
+wait_for sh -c "$machine router-hosts cluster status | grep -q '\"verdict\": *\"healthy\"'"
+on /etc/init.d/router-hosts stop
+rm -r "$root/etc/router-hosts" "$root/tmp/hosts/router-hosts"
+touch "$root/etc/rc.d/S19dnsmasq"
 
 # As if only the program had been copied to the router.
 rm "$root/etc/init.d/router-hosts" "$root/lib/upgrade/router-hosts.sh"
-on router-hosts cluster init >"$work/printed" || fail "cluster init"
+on router-hosts cluster init >"$work/printed" 2>"$work/notes" || fail "cluster init: $(cat "$work/notes")"
+grep -q "dhcp.guest has ignore_hosts_dir" "$work/notes" || fail "no warning about ignore_hosts_dir: $(cat "$work/notes")"
 [ -e "$root/lib/upgrade/router-hosts.sh" ] || fail "an upgrade of the firmware would delete the node"
 grep -q '"token"' "$work/printed" || fail "cluster init invites no other node: $(cat "$work/printed")"
 on router-hosts host add --ip 10.9.0.7 --hostname nas.lan >/dev/null
 serves /tmp/hosts/router-hosts nas.lan
+wait_for test -s "$root/tmp/signals"
+! grep INFO "$root/tmp/errors" || fail "procd logs these lines as errors"
 first=$(cat "$root/tmp/node")
+
+# The configuration of version 0.1.
+cp "$config" "$work/config"
+sed -i 's/^command = .*/command = "killall -HUP dnsmasq"/' "$config"
+: >"$root/tmp/log"
 
 # The stop takes longer than procd waits.
 kill -STOP "$first"
@@ -83,7 +111,38 @@ install_version 1.1.0 1
 [ "$(cat "$root/tmp/node")" != "$first" ] || fail "the upgrade did not restart the node"
 grep -q "shutdown: stopped" "$root/tmp/log" || fail "the node was killed"
 wait_for on router-hosts host get nas.lan
+cmp "$config" "$work/config" || fail "the upgrade did not replace the old hook"
+[ "$(stat -c %a "$config")" = 600 ] || fail "the upgrade changed the mode of the configuration"
+
+# upgrade_firmware: what sysupgrade does with the files of the package and the node. Its archive has no directories.
+upgrade_firmware() {
+    # shellcheck disable=SC2016 # for the shell of the machine
+    on sh -c ': >/tmp/kept
+        for script in /lib/upgrade/*.sh; do [ ! -e "$script" ] || . "$script"; done
+        for hook in $sysupgrade_init_conffiles; do $hook /tmp/kept; done'
+    sed 's,^/,,' "$root/tmp/kept" | tar -C "$root" -cf "$work/kept.tar" -T -
+    (cd "$root" && rm -rf etc/router-hosts lib/upgrade etc/init.d/router-hosts etc/rc.d/*router-hosts usr/bin/router-hosts tmp/control)
+    tar -C "$root" -xf "$work/kept.tar"
+}
+
+upgrade_firmware
+upgrade_firmware
+[ -e "$root/etc/router-hosts/data/MEMBER" ] || fail "the second upgrade of the firmware deleted the node"
+# opkg would refuse to replace them.
+! grep -xFf "$root/usr/lib/opkg/info/router-hosts.list" "$root/tmp/kept" || fail "these files of the package are kept"
+install_version 1.1.0
+wait_for on router-hosts host get nas.lan
+[ "$(stat -c %a "$root/etc/router-hosts/data")" = 700 ] || fail "other users can read the data"
 
 on /tmp/control/prerm remove
 is_gone /tmp/node /etc/rc.d/S95router-hosts /etc/rc.d/K10router-hosts
 [ -e "$root/etc/router-hosts/data/MEMBER" ] || fail "the removal deleted the data"
+
+# The archive for other systems replaces the old hook, too.
+sed -i 's/^command = .*/command = "killall -HUP dnsmasq"/' "$config"
+VERSION=1.1.0 "$here/../../dist/pack.sh" "$program" amd64 "$work/1.1.0" tar.gz
+tar -xzf "$work/1.1.0/router-hosts-1.1.0-linux-amd64.tar.gz" -C "$root/tmp"
+on /tmp/router-hosts-1.1.0-linux-amd64/install.sh >/dev/null
+cmp "$config" "$work/config" || fail "install.sh did not replace the old hook"
+on /tmp/router-hosts-1.1.0-linux-amd64/install.sh purge >/dev/null
+is_gone /etc/router-hosts /lib/upgrade/router-hosts-kept.sh

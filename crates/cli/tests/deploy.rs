@@ -228,7 +228,8 @@ fn a_backup_of_openwrt_omits_the_data_and_an_upgrade_keeps_them() {
         let hook = fs::read_to_string(deploy().join("openwrt/sysupgrade.sh")).unwrap();
         let hook = hook
             .replace("/etc/router-hosts", &node.to_string())
-            .replace("/etc/init.d/router-hosts", "echo");
+            .replace("/etc/init.d/router-hosts", "/bin/echo")
+            .replace("/lib/upgrade", &dir.path().to_string_lossy());
         let list = list.display();
         let printed = shell(&format!(
             "CONF_BACKUP={backup} CONF_BACKUP_LIST=0 sysupgrade_init_conffiles=other\n{hook}\n\
@@ -301,7 +302,7 @@ fn a_node_on_openwrt_ends_its_service_if_a_restart_does_not_help() {
 /// A parameter that the OpenWrt script gives to procd.
 fn procd_parameter(key: &str) -> String {
     // `test` stands for the machine, which has a configuration.
-    let procd = "procd_open_instance() { :; }; procd_close_instance() { :; }; procd_set_param() { echo \"$@\"; }; test() { :; }";
+    let procd = "procd_open_instance() { :; }; procd_close_instance() { :; }; procd_set_param() { echo \"$@\"; }; test() { :; }; chmod() { :; }";
     let printed = shell(&format!(
         "{procd}; . ./openwrt/router-hosts.init; start_service"
     ));
@@ -315,6 +316,9 @@ fn a_reload_sends_the_signal_that_reads_certificates_again() {
     let machine = "pgrep() { echo 4711; }; kill() { echo \"$@\"; }";
     let script = format!("{machine}; . ./openwrt/router-hosts.init; reload_service");
     assert_eq!(shell(&script), "-HUP 4711\n");
+    let stopped = "pgrep() { false; }; kill() { echo \"$@\"; }";
+    let script = format!("{stopped}; . ./openwrt/router-hosts.init; reload_service");
+    assert_eq!(shell(&script), "");
 }
 
 /// procd would kill the node after 5 s. With a longer `term_timeout`, it would sleep before a firmware upgrade until
@@ -445,6 +449,7 @@ fn the_packages_are_complete_and_the_same_input_gives_the_same_bytes() {
     let listed = String::from_utf8(listed.stdout).unwrap();
     for path in [
         "install.sh",
+        "old-hook.sh",
         "own-unit.sh",
         "purge.sh",
         "files/usr/bin/router-hosts",

@@ -1,5 +1,6 @@
 //! Sets up this machine as a node: `cluster init`, `cluster join` with the invitation of a node, and `cluster rejoin`.
 
+mod dnsmasq;
 mod machine;
 mod open_port;
 mod own_address;
@@ -338,6 +339,9 @@ async fn start(
     let nodes = config.initial.len();
     if let Some(service) = machine.service {
         service.start(config)?;
+    }
+    for warning in machine.warnings(config) {
+        output.note(&harmless(&format!("warning: {warning}")));
     }
     let is_running = machine.service.is_some();
     let has_vote_folder = config.vote_folder.is_some();

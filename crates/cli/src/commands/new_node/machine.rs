@@ -1,11 +1,13 @@
 //! Where the files of a new node are on this machine.
 
+use super::dnsmasq::{self, Dnsmasq};
 use crate::args::cluster::SetupArgs;
 use crate::commands::join::{absolute, name};
 use crate::commands::service::Service;
 use client::client_files::ClientFiles;
 use client::failure::{Failure, reasons};
 use client::settings::SYSTEM_DIRECTORY;
+use node::config::Config;
 use node::join::is_administrator;
 use node::setup::{NewNode, SetupOptions};
 use std::net::SocketAddr;
@@ -23,8 +25,8 @@ pub(super) struct Machine {
     pub(super) is_system: bool,
     data_dir: &'static Path,
     hosts: PathBuf,
-    /// Further text of the configuration.
-    more: &'static str,
+    /// `None`: the machine is no OpenWrt system, or the user has chosen the directories.
+    dnsmasq: Option<Dnsmasq>,
 }
 
 impl Machine {
@@ -43,19 +45,19 @@ impl Machine {
             (false, None) => Service::find()?,
         };
         let typed = setup.hosts.as_deref().map(absolute).transpose()?;
-        let (directory, data_dir, hosts, more) = match &setup.dir {
-            Some(directory) => (absolute(directory)?, "data", "hosts", ""),
+        let (directory, data_dir, hosts, dnsmasq) = match &setup.dir {
+            Some(directory) => (absolute(directory)?, "data", "hosts", None),
             None if Path::new("/etc/openwrt_release").exists() => (
                 SYSTEM_DIRECTORY.into(),
                 "/etc/router-hosts/data",
-                "/tmp/hosts/router-hosts",
-                RELOAD_DNSMASQ,
+                dnsmasq::HOSTS,
+                Some(Dnsmasq::find()),
             ),
             None => (
                 SYSTEM_DIRECTORY.into(),
                 "/var/lib/router-hosts",
                 "/etc/hosts",
-                "",
+                None,
             ),
         };
         Ok(Self {
@@ -65,7 +67,7 @@ impl Machine {
             is_system: setup.dir.is_none(),
             data_dir: Path::new(data_dir),
             hosts: typed.unwrap_or_else(|| hosts.into()),
-            more,
+            dnsmasq,
         })
     }
 
@@ -100,11 +102,12 @@ impl Machine {
             return Err(Failure::of(reasons::CLIENT_EXISTS, message));
         }
         let vote = setup.vote.as_deref().map(absolute).transpose()?;
+        let dnsmasq = self.dnsmasq.as_ref().filter(|_| !is_witness);
         let new = NewNode::plan(&SetupOptions {
             config: &self.config,
             data_dir: self.data_dir,
             hosts: (!is_witness).then_some(self.hosts.as_path()),
-            more: self.more,
+            more: dnsmasq.map_or("", Dnsmasq::hook),
             name: &name(setup),
             address,
             vote: vote.as_deref(),
@@ -123,15 +126,13 @@ impl Machine {
         }
         Ok(new)
     }
+
+    /// Why the resolver of this machine does not serve the hosts file of this configuration, as far as that is known.
+    pub(super) fn warnings(&self, config: &Config) -> Vec<String> {
+        let dnsmasq = self.dnsmasq.as_ref().filter(|_| !config.is_witness);
+        dnsmasq.map_or_else(Vec::new, |dnsmasq| dnsmasq.warnings(&config.hosts_path))
+    }
 }
 
 /// A data directory in memory. On OpenWrt, `/var` is in memory, too.
 const MEMORY: &str = "/var/run/router-hosts";
-
-/// Makes dnsmasq read the file again.
-const RELOAD_DNSMASQ: &str = "
-[[hooks.on_success]]
-name = \"reload-dnsmasq\"
-command = \"killall -HUP dnsmasq\"
-timeout = \"10s\"
-";
