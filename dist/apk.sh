@@ -18,7 +18,8 @@ mkdir files scripts
 tar -xzf "$ipk"
 tar -xzf data.tar.gz -C files
 tar -xzf control.tar.gz -C scripts
-version=$(sed -n 's/^Version: //p' scripts/control)
+# apk writes a version such as 0.2.0~rc.1 as 0.2.0_rc1.
+version=$(sed -n 's/^Version: //p' scripts/control | sed 's/~\([a-z]*\)\.\{0,1\}/_\1/')
 summary=$(sed -n 's/^Description: //p' scripts/control)
 
 # The functions of OpenWrt find the service in this list.

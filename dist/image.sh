@@ -69,8 +69,11 @@ config=$(blob "$layout/config")
 printf '{"schemaVersion":2,"mediaType":"application/vnd.oci.image.manifest.v1+json","config":%s,"layers":[%s]}' \
     "$(descriptor config.v1+json "$config")" "$(descriptor layer.v1.tar+gzip "$layer")" >"$layout/manifest"
 manifest=$(blob "$layout/manifest")
+# containerd, also as the image store of Docker, takes the name from its own annotation and ignores manifest.json.
+names="\"io.containerd.image.name\":\"docker.io/library/router-hosts:$version\""
+names="$names,\"org.opencontainers.image.ref.name\":\"$version\""
 printf '{"schemaVersion":2,"manifests":[%s]}' "$(descriptor manifest.v1+json "$manifest" \
-    ",\"platform\":{$platform},\"annotations\":{\"org.opencontainers.image.ref.name\":\"$version\"}")" >"$layout/index.json"
+    ",\"platform\":{$platform},\"annotations\":{$names}")" >"$layout/index.json"
 printf '{"imageLayoutVersion":"1.0.0"}' >"$layout/oci-layout"
 # For `docker load`: engines before 25 do not read OCI layouts.
 printf '[{"Config":"blobs/sha256/%s","RepoTags":["router-hosts:%s"],"Layers":["blobs/sha256/%s"]}]' \

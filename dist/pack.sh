@@ -26,6 +26,8 @@ shift 3
 
 cd "$(dirname "$0")/.."
 version=${VERSION:-$(sed -n 's/^version = "\(.*\)"/\1/p' Cargo.toml | head -n 1)}
+# With `~`, dpkg and opkg sort a version such as 0.2.0-rc.1 before 0.2.0.
+package_version=$(echo "$version" | sed 's/-/~/')
 maintainer=${MAINTAINER:-router-hosts developers <root@localhost>}
 SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct)}
 export SOURCE_DATE_EPOCH
@@ -112,8 +114,6 @@ pack_tar_gz() {
 
 pack_deb() {
     deb=$work/deb
-    # `~` sorts a version such as 0.2.0-rc.1 before 0.2.0.
-    debian_version=$(echo "$version" | sed 's/-/~/')
     part "$deb" usr
     mkdir -p "$deb/DEBIAN" "$deb/usr/share/zsh/vendor-completions"
     # The folder of zsh on Debian.
@@ -122,7 +122,7 @@ pack_deb() {
     doc=$deb/usr/share/doc/router-hosts
     gzip -9n "$doc/CHANGELOG.md"
     {
-        printf 'router-hosts (%s) stable; urgency=medium\n\n  * CHANGELOG.md has the changes.\n\n' "$debian_version"
+        printf 'router-hosts (%s) stable; urgency=medium\n\n  * CHANGELOG.md has the changes.\n\n' "$package_version"
         printf ' -- %s  %s\n' "$maintainer" "$(LC_ALL=C date -u -R -d "@$SOURCE_DATE_EPOCH")"
     } | compressed >"$doc/changelog.gz"
     # Debian has the Apache licence in /usr/share/common-licenses.
@@ -136,7 +136,7 @@ pack_deb() {
 
     cat >"$deb/DEBIAN/control" <<END
 Package: router-hosts
-Version: $debian_version
+Version: $package_version
 Architecture: $arch
 Maintainer: $maintainer
 Installed-Size: $(du -sk --apparent-size "$deb/usr" | cut -f1)
@@ -166,7 +166,7 @@ pack_ipk() {
     # OpenWrt has a dozen names for the processors of one program, so the package is for all, and postinst tries the program.
     cat >"$ipk/control/control" <<END
 Package: router-hosts
-Version: $version
+Version: $package_version
 Architecture: all
 Maintainer: $maintainer
 Installed-Size: $(du -sb "$ipk/data" | cut -f1)

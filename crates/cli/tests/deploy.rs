@@ -466,6 +466,61 @@ fn the_packages_are_complete_and_the_same_input_gives_the_same_bytes() {
     }
 }
 
+#[cfg(target_os = "linux")]
+#[test]
+fn each_package_has_the_name_and_version_that_its_installer_expects() {
+    let dir = tempfile::tempdir().unwrap();
+    let (out, program) = (dir.path().display(), env!("CARGO_BIN_EXE_router-hosts"));
+    // The stub of `apk` prints the version among its arguments.
+    let printed = shell(&format!(
+        r#"echo program >{out}/program
+        HOST_PROGRAM={program} VERSION=1.2.3-rc.1 SOURCE_DATE_EPOCH=0 ../dist/pack.sh {out}/program arm64 {out} ipk oci
+        tar -xzOf {out}/*.ipk ./control.tar.gz | tar -xzO ./control | grep ^Version
+        (apk() {{ printf '%s\n' "$@" | grep ^version; }}; set -- {out}/*.ipk {out}; . ../dist/apk.sh)
+        tar -xOf {out}/*.tar index.json"#
+    ));
+    let lines: Vec<_> = printed.lines().collect();
+    assert_eq!(lines[..2], ["Version: 1.2.3~rc.1", "version:1.2.3_rc1-r1"]);
+    let index: serde_json::Value = serde_json::from_str(lines[2]).unwrap();
+    assert_eq!(
+        index["manifests"][0]["annotations"]["io.containerd.image.name"],
+        "docker.io/library/router-hosts:1.2.3-rc.1"
+    );
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn an_upgrade_on_openwrt_replaces_only_the_old_default_hook() {
+    let dir = tempfile::tempdir().unwrap();
+    let path = dir.path().join("node.toml");
+    let upgraded = |text: &str| {
+        fs::write(&path, text).unwrap();
+        let path = path.display();
+        let script = format!(". ../dist/openwrt/old-hook.sh; replace_old_hook {path} 2>&1");
+        let warns = shell(&script).contains("warning");
+        (fs::read_to_string(path.to_string()).unwrap(), warns)
+    };
+    let example = fs::read_to_string(deploy().join("openwrt/node.toml")).unwrap();
+    let line = example.lines().find(|line| line.starts_with("command = "));
+    let new = line.unwrap().strip_prefix("command = ").unwrap();
+    let released = deploy().join("../tests/released/2f7a35b/deploy/openwrt/node.toml");
+    let released = fs::read_to_string(released).unwrap();
+    let old = "\"killall -HUP dnsmasq\"";
+    assert_ne!(old, new);
+    assert_eq!(upgraded(&released), (released.replace(old, new), false));
+    assert_eq!(
+        upgraded("\tcommand='killall -HUP dnsmasq' # mine\r\n"),
+        (format!("\tcommand={new} # mine\r\n"), false)
+    );
+    for (text, warns) in [
+        (example.as_str(), false),
+        ("# command = \"killall -HUP dnsmasq\"\n", false),
+        ("command = \"killall -HUP dnsmasq; logger done\"\n", true),
+    ] {
+        assert_eq!(upgraded(text), (text.to_owned(), warns));
+    }
+}
+
 /// The values of a key in the systemd unit, in order.
 fn settings(key: &str) -> Vec<String> {
     let unit = fs::read_to_string(deploy().join("systemd/router-hosts.service")).unwrap();
