@@ -3,7 +3,7 @@
 #
 #   tests/packages/inside.sh KIND WORK PROGRAM
 #
-# WORK has the packages of two versions and the folder `root`.
+# WORK has the folder `root` and, except for `lookup`, the packages of two versions.
 set -eu
 kind=$1
 work=$2

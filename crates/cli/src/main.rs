@@ -7,6 +7,8 @@
 mod allocator;
 mod args;
 mod commands;
+#[cfg(all(target_os = "linux", target_env = "gnu"))]
+mod name_lookup;
 mod output;
 
 use args::{Cli, errors};
@@ -15,6 +17,10 @@ use std::ffi::OsString;
 use std::process::ExitCode;
 
 fn main() -> ExitCode {
+    #[cfg(all(target_os = "linux", target_env = "gnu"))]
+    if cfg!(target_feature = "crt-static") {
+        name_lookup::use_built_in_sources();
+    }
     let arguments: Vec<OsString> = std::env::args_os().collect();
     // Read before parsing, so that it also applies to parse errors.
     let plain = arguments.iter().any(|argument| argument == "--no-color");
