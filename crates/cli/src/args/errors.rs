@@ -38,6 +38,7 @@ pub(crate) fn report(
     if hint.is_some() {
         // These are guesses from the spelling.
         error.remove(ContextKind::SuggestedSubcommand);
+        error.remove(ContextKind::Suggested);
     }
     let rendered = bounded(error).render().to_string();
     let message = rendered.trim().trim_start_matches("error: ");

@@ -149,24 +149,34 @@ fn subcommand(command: Command, globals: &[Arg], length: Length) -> Command {
         }
         Length::Short => {
             let example = examples(&command).next().unwrap_or_default();
+            let about = first_part(command.get_about());
             command
+                .about(about)
                 .mut_args(short_argument)
                 .after_help(format!("Example: {example}\n{MORE}"))
         }
     }
 }
 
-/// An argument with only the first part of its help, without details and defaults.
+/// An argument as `-h` lists it.
 fn short_argument(arg: Arg) -> Arg {
-    let help = plain(arg.get_help());
-    let ends = ["; ", " ["].iter().filter_map(|mark| help.find(mark));
-    let first = help.get(..ends.min().unwrap_or(help.len()));
+    let help = first_part(arg.get_help());
     let is_rare = arg.get_long().is_some_and(|flag| RARE.contains(&flag));
     let is_hidden = arg.is_hide_set() || is_rare;
     let value_is_optional = arg.is_require_equals_set();
-    arg.help(first.unwrap_or_default().to_owned())
+    let has_many_values = arg.get_possible_values().len() > VALUES_MAX;
+    arg.help(help)
         .hide(is_hidden)
-        .hide_possible_values(value_is_optional)
+        .hide_possible_values(value_is_optional || has_many_values)
+}
+
+/// A description without details and defaults, which follow a `;` or are in brackets.
+fn first_part(description: Option<&StyledStr>) -> String {
+    let mut text = plain(description);
+    let ends = ["; ", " ["].iter().filter_map(|mark| text.find(mark));
+    let end = ends.min().unwrap_or(text.len());
+    text.truncate(end);
+    text
 }
 
 /// The command lines among the examples of a command.
@@ -184,6 +194,9 @@ fn plain(text: Option<&StyledStr>) -> String {
 /// Width of the column of command names.
 const NAME_WIDTH: usize = 12;
 
+/// The longest list of values that `-h` shows.
+const VALUES_MAX: usize = 5;
+
 const EXAMPLES_OF_PROGRAM: usize = 3;
 
 const MORE: &str = "All options and more examples: --help";
@@ -194,7 +207,7 @@ const GLOBAL_OPTIONS: &str =
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::args::Cli;
+    use crate::args::{Cli, example_check};
     use clap::CommandFactory as _;
 
     #[test]
@@ -209,5 +222,24 @@ mod tests {
         listed.sort_unstable();
         all.sort_unstable();
         assert_eq!(listed, all, "add new commands to GROUPS");
+    }
+
+    #[test]
+    fn the_short_help_of_every_command_fits_on_one_screen() {
+        let program = arranged(Cli::command().term_width(80), Length::Short);
+        let mut too_large = String::new();
+        for (words, _) in example_check::commands() {
+            let line = words.split(' ').chain(["-h"]);
+            let help = program.clone().try_get_matches_from(line).unwrap_err();
+            let help = help.to_string();
+            assert!(help.contains("Example"), "{help}");
+            if help.lines().count() > 24 || help.lines().any(|line| line.chars().count() > 80) {
+                too_large.push_str(&format!("{words}:\n{help}\n"));
+            }
+        }
+        assert!(
+            too_large.is_empty(),
+            "{too_large}Shorten these texts, put details after a `;`, or add flags to RARE"
+        );
     }
 }

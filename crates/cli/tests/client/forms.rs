@@ -1,7 +1,8 @@
 //! Tests of the forms that people type first, of the tips for wrong ones, and of the help.
 
-use crate::run::Setup;
+use crate::run::{Setup, start};
 use serde_json::json;
+use std::io::{BufRead as _, BufReader};
 
 #[test]
 fn a_host_is_added_with_name_and_address_in_any_form() {
@@ -193,6 +194,13 @@ fn tables_escape_characters_that_hide_or_reverse_text() {
             "{line}: {printed}"
         );
     }
+    let config = bench.place.path("client.toml");
+    let mut follower = start(&config, &["log", "--follow", "-f", "table"]);
+    let mut lines = BufReader::new(follower.stdout.take().unwrap()).lines();
+    let update = lines.nth(2).unwrap().unwrap();
+    follower.kill().unwrap();
+    follower.wait().unwrap();
+    assert!(update.contains(shown), "{update}");
     assert_eq!(bench.run("host get nas.lan").json()["comment"], text);
     // Persian needs the non-joiner, and emoji the joiner.
     let joined = "می\u{200c}رود👩\u{200d}💻";
