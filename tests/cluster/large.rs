@@ -125,6 +125,32 @@ fn assert_bounded_memory(cluster: &Cluster, lines: u32) {
     }
 }
 
+#[test]
+fn an_export_of_the_most_hosts_of_one_import_is_imported_again() {
+    const HOSTS: u32 = 200_000;
+    let first = Cluster::of(1);
+    let import = |cluster: &Cluster, file: &str| {
+        let imported = cluster.via_any().run(&["host", "import", file]);
+        assert_eq!(imported.json()["created"], HOSTS);
+    };
+    import(&first, &generated(&first, HOSTS));
+    let backup = first.scratch("backup.json");
+    let backup = backup.to_str().unwrap();
+    let export = || first.via_any().run(&["host", "export", "-o", backup]);
+    assert_eq!(export().stderr, "");
+    let saved = tempfile::Builder::new().suffix(".json").tempfile().unwrap();
+    fs::copy(backup, &saved).unwrap();
+
+    first.via_any().add("one-more.lan", "192.168.0.1");
+    let exported = export();
+    assert_eq!(exported.status, 0);
+    let warning = "cannot be imported in one piece: it has more than 200000 hosts";
+    assert!(exported.stderr.contains(warning), "{exported:?}");
+    drop(first);
+
+    import(&Cluster::of(1), saved.path().to_str().unwrap());
+}
+
 fn lines() -> u32 {
     match std::env::var("CLUSTER_LINES") {
         Ok(lines) => lines.parse().unwrap(),

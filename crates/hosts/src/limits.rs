@@ -50,12 +50,19 @@ pub const LISTED_MAX: usize = 100;
 /// not corrected before the next attempt, and a large file of another kind is rejected at once.
 pub const FILE_ERRORS_MAX: usize = 1000;
 
-/// Bytes of an imported file: the maximum of rows at 160 bytes, five times the length of a line in block lists.
-pub const FILE_BYTES_MAX: usize = 32 * 1024 * 1024;
+/// Bytes of one change in the log: an import of the maximum of rows, with names, tags and a comment of 270 bytes each.
+pub const CHANGE_BYTES_MAX: usize = 64 * 1024 * 1024;
+
+/// Bytes of an imported file: the export of the largest import. In JSON, the keys, id and times of a host take 230 bytes.
+pub const FILE_BYTES_MAX: usize = 128 * 1024 * 1024;
+
+/// Bytes of a text that is no export, such as the file of another program: the maximum of rows at 160 bytes, five times
+/// the length of a line in block lists.
+pub const TEXT_BYTES_MAX: usize = 32 * 1024 * 1024;
 
 /// Bytes of an imported file that are not UTF-8. Each needs up to five bytes in memory; as parts of comments, so many
 /// would fill thousands of pages.
-pub const LEGACY_BYTES_MAX: usize = FILE_BYTES_MAX / 8;
+pub const LEGACY_BYTES_MAX: usize = TEXT_BYTES_MAX / 8;
 
 /// Bytes of one line of an imported hosts file, without its end. Older versions of `CoreDNS` have the same limit.
 pub const FILE_LINE_BYTES_MAX: usize = 64 * 1024;
@@ -151,9 +158,9 @@ pub const SNAPSHOT_ROWS_MAX: usize = 2 * HOSTS_MAX;
 /// ([`REQUESTS_MAX`]) and so never removes one. Larger changes can be imported, which is one command.
 pub const SESSION_COMMANDS_MAX: u32 = 10_000;
 
-/// Bytes of all commands in one edit session: the largest import. The first command is always accepted, as outside of a
+/// Bytes of all commands in one edit session: a large import. The first command is always accepted, as outside of a
 /// session.
-pub const SESSION_BYTES_MAX: usize = FILE_BYTES_MAX;
+pub const SESSION_BYTES_MAX: usize = TEXT_BYTES_MAX;
 
 /// Lower limit of the configured idle limit of edit sessions: users need time to think.
 pub const SESSION_IDLE_MIN: Duration = Duration::from_secs(60);

@@ -1,5 +1,6 @@
 //! The limits of the node, each with its reason. Those of the hosts file and of the cluster are in their crates.
 
+use hosts::limits::{FILE_BYTES_MAX, TEXT_BYTES_MAX};
 use std::time::Duration;
 
 /// Maximum number of members. More voters only make a Raft group slower.
@@ -12,8 +13,15 @@ pub const CLIENT_MESSAGE_BYTES_MAX: usize = 128 * 1024;
 /// Largest request of services that take only names, numbers and tokens.
 pub const SMALL_REQUEST_BYTES_MAX: usize = 16 * 1024;
 
-/// Largest imported file: the limit of the parser.
-pub const IMPORT_BYTES_MAX: usize = hosts::limits::FILE_BYTES_MAX;
+/// Largest imported file on a node with this memory limit: a quarter of it, between the limits of texts and of exports.
+/// The hosts in a larger export do not fit into that node.
+#[must_use]
+pub fn import_bytes_max(memory: Option<u64>) -> usize {
+    let share = memory.and_then(|limit| usize::try_from(limit / 4).ok());
+    share.map_or(FILE_BYTES_MAX, |share| {
+        share.clamp(TEXT_BYTES_MAX, FILE_BYTES_MAX)
+    })
+}
 
 /// Largest forwarded command: the limit of the store's encoding. An import takes up to twice the size of its text.
 pub const COMMAND_BYTES_MAX: usize = raft_store::limits::COMMAND_BYTES_MAX;

@@ -224,7 +224,7 @@ fn invalid_utf8_is_an_error_of_its_line() {
     };
     assert_eq!(reason(b"#10.0.0.7 b\xfccher.lan"), "NOT_UTF8");
     assert_eq!(reason(b"# K\xfcche"), "COMMENT_ALONE");
-    let large = vec![b'\n'; 32 * 1024 * 1024 + 1];
+    let large = vec![b'\n'; 128 * 1024 * 1024 + 1];
     assert_eq!(EditableText::default().read(&large).unwrap_err().total, 1);
 }
 

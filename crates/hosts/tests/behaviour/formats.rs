@@ -466,7 +466,7 @@ fn every_dimension_of_a_file_is_limited() {
         faults(FileFormat::Csv, rows.as_bytes()),
         [(200_002, 200_002, "TOO_MANY_ROWS")]
     );
-    let large = vec![b' '; 32 * 1024 * 1024 + 1];
+    let large = vec![b' '; 128 * 1024 * 1024 + 1];
     for format in FileFormat::ALL {
         assert_eq!(faults(format, &large), [(1, 0, "FILE_TOO_LARGE")]);
     }
@@ -578,4 +578,20 @@ proptest! {
             }
         }
     }
+}
+
+#[test]
+fn an_export_that_is_larger_than_other_files_may_be_is_read() {
+    let comment = Comment::parse(&"c".repeat(1000)).unwrap();
+    let rows = (0..32_000).map(|n| NewHost {
+        comment: Some(comment.clone()),
+        ..row(&format!("10.0.0.1 n{n}.lan"))
+    });
+    let mut world = World::new();
+    let import = Command::import(rows.collect(), ConflictMode::Strict);
+    world.run(&import).unwrap();
+    let file = exported(&world, FileFormat::Json);
+    assert!(file.len() > hosts::limits::TEXT_BYTES_MAX, "{}", file.len());
+    let parsed = parse(FileFormat::Json, &file, Invalid::Reject).unwrap();
+    assert_eq!(parsed.rows.len(), 32_000);
 }

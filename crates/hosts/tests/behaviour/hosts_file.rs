@@ -166,8 +166,8 @@ fn a_line_has_64_kib_at_most() {
 }
 
 #[test]
-fn a_file_has_32_mib_at_most() {
-    let mut blank = vec![b' '; 32 * 1024 * 1024 + 1];
+fn a_file_has_128_mib_at_most() {
+    let mut blank = vec![b' '; 128 * 1024 * 1024 + 1];
     blank.iter_mut().step_by(60_000).for_each(|b| *b = b'\n');
     for bytes in [blank.len() - 2, blank.len() - 1] {
         assert_eq!(parse(&blank[..bytes]).unwrap(), Parsed::default());

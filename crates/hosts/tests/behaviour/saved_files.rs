@@ -328,6 +328,6 @@ fn the_limits_also_apply_to_utf16() {
         parsed(65_537).unwrap_err().shown[0].fault.reason(),
         "TOO_LONG"
     );
-    let large = utf16(&" ".repeat(16 * 1024 * 1024 + 1), u16::to_le_bytes);
+    let large = b" \0".repeat(64 * 1024 * 1024 + 1);
     assert_eq!(refused(FileFormat::Hosts, &large).1, "FILE_TOO_LARGE");
 }

@@ -47,6 +47,7 @@ pub struct HostsApi {
     pub(super) started: Instant,
     pub(super) response_metadata: ResponseMetadata,
     pub(super) imports: Arc<Semaphore>,
+    pub(super) import_bytes_max: usize,
     pub(super) closing: CancellationToken,
     pub(super) sinks: Watchers,
     pub(super) streams: ResponseStreams,
@@ -77,6 +78,8 @@ pub struct HostsParts<'a> {
     pub closing: CancellationToken,
     /// The watching clients.
     pub sinks: Watchers,
+    /// The memory limit of the node in bytes.
+    pub memory: Option<u64>,
 }
 
 impl HostsApi {
@@ -94,6 +97,7 @@ impl HostsApi {
             work,
             closing,
             sinks,
+            memory,
         }: HostsParts<'_>,
     ) -> Self {
         let (started, response_metadata) = (Instant::now(), ResponseMetadata::of(name));
@@ -108,6 +112,7 @@ impl HostsApi {
             started,
             response_metadata,
             imports,
+            import_bytes_max: limits::import_bytes_max(memory),
             closing,
             sinks,
             streams: ResponseStreams::new(work),

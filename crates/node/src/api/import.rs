@@ -83,7 +83,8 @@ impl HostsApi {
         chunks: Streaming<v1::ImportHostsRequest>,
     ) -> Result<Response<AnswerStream<v1::ImportHostsResponse>>, ImportFailure> {
         let deadline = metadata::deadline(metadata, limits::IMPORT_TIME);
-        let import = receive(chunks, &self.imports, self.work, deadline).await?;
+        let bytes_max = self.import_bytes_max;
+        let import = receive(chunks, bytes_max, &self.imports, self.work, deadline).await?;
         let answered = match import.dry_run {
             true => self.try_import(metadata, by, &import).await,
             false => self.run_import(metadata, by, &import, deadline).await,
@@ -207,6 +208,7 @@ impl HostsApi {
 /// not end by `deadline`; or the file is too large or has invalid lines. Nothing is changed then.
 async fn receive(
     chunks: Streaming<v1::ImportHostsRequest>,
+    bytes_max: usize,
     imports: &Arc<Semaphore>,
     work: Work,
     deadline: Instant,
@@ -219,7 +221,8 @@ async fn receive(
         Err(_) => return Err(too_many_imports().into()),
     };
     let mut file = Vec::new();
-    let (token, options) = match timeout_at(deadline, collect_file(chunks, &mut file)).await {
+    let collected = collect_file(chunks, bytes_max, &mut file);
+    let (token, options) = match timeout_at(deadline, collected).await {
         Ok(gathered) => gathered?,
         Err(_) => return Err(truncated(file.len(), "was cut off by the deadline").into()),
     };
@@ -273,6 +276,7 @@ fn places_and_rows(mut parsed: Parsed) -> (Vec<Place>, Vec<ImportRow>, Parsed) {
 
 async fn collect_file(
     mut chunks: Streaming<v1::ImportHostsRequest>,
+    bytes_max: usize,
     file: &mut Vec<u8>,
 ) -> Result<(Option<EditToken>, ImportOptions), Status> {
     let mut options = None;
@@ -298,10 +302,9 @@ async fn collect_file(
                 *options.insert((token, read.map_err(|error| grpc_status::invalid(&error))?))
             }
         };
-        if file.len() + message.chunk.len() > limits::IMPORT_BYTES_MAX {
+        if file.len() + message.chunk.len() > bytes_max {
             return Err(grpc_status::too_large(format!(
-                "an import may have at most {} bytes; nothing was imported",
-                limits::IMPORT_BYTES_MAX
+                "an import may have at most {bytes_max} bytes; nothing was imported"
             )));
         }
         file.extend_from_slice(&message.chunk);

@@ -295,6 +295,7 @@ impl Node {
             work: seams.store.work,
             closing: port.clone(),
             sinks,
+            memory: memory.bytes(),
         });
         let apis = Apis {
             hosts: hosts.clone(),

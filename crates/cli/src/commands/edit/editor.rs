@@ -16,7 +16,7 @@ use std::{env, io};
 use tokio::process::Command;
 
 /// Maximum size of the text, the limit of `EditableText::read`.
-const TEXT_BYTES_MAX: usize = hosts::limits::FILE_BYTES_MAX;
+const TEXT_BYTES_MAX: usize = hosts::limits::TEXT_BYTES_MAX;
 
 /// The user's editor and the temporary file that it edits.
 pub(super) struct Editor {

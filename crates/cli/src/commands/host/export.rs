@@ -3,10 +3,11 @@
 use crate::output::Exported;
 use client::atomic_file::replace;
 use client::failure::{Failure, reasons};
-use client::output::Output;
+use client::output::{Output, to_stderr};
 use client::{Answer, Client, Listing, View};
-use hosts::Host;
-use hosts::format::FileFormat;
+use hosts::format::{FileFormat, Invalid, ParseFault, parse};
+use hosts::limits::{CHANGE_BYTES_MAX, FILE_BYTES_MAX, IMPORT_ROWS_MAX};
+use hosts::{Host, NewHost};
 use std::path::Path;
 
 pub(super) async fn run(
@@ -20,6 +21,13 @@ pub(super) async fn run(
         value: bytes,
         revision,
     } = client.export_hosts(format, view).await?;
+    if let Some(why) = beyond_one_import(format, &bytes) {
+        // Also with --quiet: a script that makes backups must not hide it.
+        to_stderr(&format!(
+            "warning: this export cannot be imported in one piece: {why}; to restore it, split a CSV export into \
+             files that each begin with its first line, and import them one after the other\n"
+        ));
+    }
     let Some(path) = file.filter(|path| *path != Path::new("-")) else {
         client::output::bytes(&bytes)?;
         return left_out(format, view, client, output).await;
@@ -45,6 +53,41 @@ pub(super) async fn run(
         revision: revision.map(hosts::Revision::get),
     })?;
     left_out(format, view, client, output).await
+}
+
+/// The limit of an import that this export exceeds.
+fn beyond_one_import(format: FileFormat, export: &[u8]) -> Option<String> {
+    if export.len() > FILE_BYTES_MAX {
+        return Some(format!("it is larger than {} MiB", FILE_BYTES_MAX >> 20));
+    }
+    if export.len() <= IMPORT_ROWS_MAX * LINE_BYTES_MIN {
+        return None;
+    }
+    match parse(format, export, Invalid::Skip) {
+        Ok(parsed) => {
+            let bytes: usize = parsed.rows.iter().map(|row| logged_bytes(&row.host)).sum();
+            let most = CHANGE_BYTES_MAX >> 20;
+            (bytes > CHANGE_BYTES_MAX).then(|| format!("its hosts take more than {most} MiB"))
+        }
+        Err(errors) => {
+            let mut faults = errors.shown.iter().map(|error| &error.fault);
+            let has_too_many = faults.any(|fault| matches!(fault, ParseFault::TooManyRows));
+            has_too_many.then(|| format!("it has more than {IMPORT_ROWS_MAX} hosts"))
+        }
+    }
+}
+
+/// The shortest line of a host: `::1 a`.
+const LINE_BYTES_MIN: usize = 6;
+
+/// An upper bound of the size of a new host in a change: its id, address and field numbers, and its texts.
+fn logged_bytes(host: &NewHost) -> usize {
+    let names = [&host.hostname].into_iter().chain(&host.aliases);
+    let names = names.map(|name| name.as_str());
+    let tags = host.tags.iter().map(|tag| tag.as_str());
+    let comment = host.comment.iter().map(|comment| comment.as_str());
+    let texts = names.chain(tags).chain(comment);
+    64 + texts.map(|text| text.len() + 3).sum::<usize>()
 }
 
 /// Reports what a hosts file cannot contain. The export is already written, so an error here is only a message.
@@ -100,5 +143,42 @@ fn lost(hosts: &[Host]) -> Option<String> {
         (Some(one), None) if one.starts_with("1 ") => Some(format!("{one} is left out")),
         (Some(one), None) | (None, Some(one)) => Some(format!("{one} are left out")),
         (Some(one), Some(other)) => Some(format!("{one} and {other} are left out")),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::fmt::Write as _;
+
+    fn export(hosts: usize, comment: &str) -> Vec<u8> {
+        let mut text = String::new();
+        for n in 0..hosts {
+            writeln!(text, "10.0.0.1 n{n}.lan{comment}").unwrap();
+        }
+        text.into_bytes()
+    }
+
+    #[test]
+    fn an_export_beyond_a_limit_of_imports_is_reported() {
+        let comment = format!(" # {}", "c".repeat(1000));
+        for (export, why) in [
+            (export(IMPORT_ROWS_MAX, ""), None),
+            (
+                export(IMPORT_ROWS_MAX + 1, ""),
+                Some("it has more than 200000 hosts"),
+            ),
+            (
+                export(64_000, &comment),
+                Some("its hosts take more than 64 MiB"),
+            ),
+            (
+                vec![0; FILE_BYTES_MAX + 1],
+                Some("it is larger than 128 MiB"),
+            ),
+        ] {
+            let found = beyond_one_import(FileFormat::Hosts, &export);
+            assert_eq!(found.as_deref(), why);
+        }
     }
 }

@@ -179,7 +179,7 @@ fn endless_input_is_refused_at_the_size_limit() {
         // Writing fails when the command stops reading.
         let piece = vec![b'['; 1024 * 1024];
         let pieces = std::iter::from_fn(|| input.write_all(&piece).ok()).count();
-        assert!((32..40).contains(&pieces), "{pieces}");
+        assert!((128..136).contains(&pieces), "{pieces}");
         drop(input);
         end(child).refused(2, "FILE_TOO_LARGE");
     }

@@ -11,7 +11,7 @@ use hosts::edit;
 use hosts::format::{
     FileFormat, Invalid, ParseError, ParseErrors, ParseFault, Parsed, Place, parse, plain_text,
 };
-use hosts::limits::LISTED_MAX;
+use hosts::limits::{LISTED_MAX, TEXT_BYTES_MAX};
 use migrate::limits::DETECTED_BYTES_MAX;
 use migrate::{LeftOut, Migrated, Program, WhyLeftOut};
 use std::path::Path;
@@ -106,6 +106,10 @@ impl Content {
 
     /// Converts a file of another program.
     fn convert(path: &Path, file: &[u8], program: Program) -> Result<Self, Failure> {
+        if file.len() > TEXT_BYTES_MAX {
+            let message = format!("{} is larger than {TEXT_BYTES_MAX} bytes", path.display());
+            return Err(Failure::of(reasons::FILE_TOO_LARGE, message));
+        }
         let Migrated {
             hosts,
             left_out,
