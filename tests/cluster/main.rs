@@ -38,6 +38,7 @@ mod python;
 mod quorum;
 mod resolver;
 mod session;
+mod small_node;
 mod snapshot;
 mod start;
 mod stop;

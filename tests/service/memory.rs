@@ -199,3 +199,45 @@ async fn a_node_does_not_apply_an_import_that_exceeds_its_memory() {
     until(async || text(&file).contains("10.0.0.1 n1.lan\n")).await;
     cluster.end().await;
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_whose_start_ran_out_of_memory_is_suspended_until_hosts_are_deleted() {
+    let mut cluster = Cluster::of(3).await;
+    let many = block_list(1000);
+    let answer = import(&mut cluster.editor(1), chunks(many.as_bytes(), "strict")).await;
+    assert_eq!(answer.unwrap().into_inner().created, 1000);
+    until_member(&mut cluster, 3, "n999.lan").await;
+    cluster.stop(3).await.unwrap();
+    cluster.limit_memory(3, Some(SMALL));
+    let kernel = cluster.home(3).join("kernel");
+    fs::create_dir_all(kernel.join("proc/sys/kernel/random")).unwrap();
+    fs::write(kernel.join("proc/sys/kernel/random/boot_id"), "first\n").unwrap();
+    let start = |cluster: &mut Cluster, oom_kills: u32| {
+        let counters = format!("pgfault 9\noom_kill {oom_kills}\n");
+        fs::write(kernel.join("proc/vmstat"), counters).unwrap();
+        let mut seams = cluster.seams(3);
+        seams.kernel_files = Some(kernel.clone());
+        cluster.start_on(3, seams);
+    };
+    let mark = cluster.data(3).join("STARTING");
+    // The second start follows a `kill -9`.
+    for _ in 0..2 {
+        start(&mut cluster, 7);
+        until_member(&mut cluster, 3, "n999.lan").await;
+        // A killed process leaves the file.
+        let left = fs::read(&mark).unwrap();
+        cluster.stop(3).await.unwrap();
+        assert!(!mark.exists());
+        fs::write(&mark, left).unwrap();
+    }
+
+    start(&mut cluster, 8);
+    until_suspended(&cluster, 3).await;
+    let problem = cluster.node(3).await.problem;
+    assert!(problem.contains("ended its last start"), "{problem}");
+    let few = b"10.0.0.0 n0.lan\n";
+    let answer = import(&mut cluster.editor(1), chunks(few, "exact")).await;
+    assert_eq!(answer.unwrap().into_inner().deleted, 999);
+    until_member(&mut cluster, 3, "n0.lan").await;
+    cluster.end().await;
+}

@@ -1,29 +1,38 @@
 //! Estimates the memory that a node needs for its hosts.
 //!
-//! An estimate is for the whole process. It depends only on sums that a projection keeps, so it takes no time, and nodes
-//! with the same hosts get the same one. The constants are measurements with the allocator of glibc, as on small machines:
-//! 14 MiB without hosts, 99.5 MiB with 100,000, and up to 156 MiB after their import. The other programs in
-//! docs/benchmarks.md need 2 MiB less to 17 MiB more; the larger ones include 14 MiB of the program file, which the system
-//! can drop from memory.
+//! An estimate is for the whole process, at its peak. It depends only on sums that a projection keeps, so it takes no time,
+//! and nodes with the same hosts get the same one. It includes the full tables of requests and changes from the first change
+//! on: every cluster fills them in the end, and an operator cannot empty them.
+//!
+//! The constants are measurements with the allocator of glibc, as on small machines. They include the program file, most
+//! of which the system can drop from memory: this is the room for the excess that [`check`] tolerates.
+
+mod texts;
 
 use thiserror::Error;
 
+pub(crate) use self::texts::{Texts, long_request_bytes};
 use crate::event::{Change, Event, Reply};
+use crate::host::HostId;
+use crate::limits::{HISTORY_BYTES_KEPT, HISTORY_CHANGE_BYTES_MAX, REQUESTS_MAX};
 use crate::projection::Projection;
 use crate::row::Row;
 use crate::snapshot::old_bytes;
 
-/// A node without hosts.
+/// A node without hosts and changes.
 const EMPTY_BYTES: u64 = 14 * MIB;
+/// What many ordinary changes add to that: the tables of requests and changes, the index and the cache of the log, and the
+/// records that a snapshot keeps while it is built or loaded.
+const TABLES_BYTES: u64 = 14 * MIB;
 /// A host with one name: its record, its entries in three maps, and its shares of the log and of the state store. 85 MiB
 /// for 100,000 of them.
 const HOST_BYTES: u64 = 896;
 /// Each further name: its text, and its entries in two maps.
 const ALIAS_BYTES: u64 = 256;
-/// The old record of a deleted host in a named snapshot, see [`crate::limits::SNAPSHOT_ROWS_MAX`].
-const OLD_BYTES: u64 = 300;
-/// An answered request, with its host record and its entries in two maps.
-const REQUEST_BYTES: u64 = 600;
+/// The excess of a history over its configured size: the newest change, whatever its size.
+const HISTORY_SLACK_BYTES: usize = HISTORY_CHANGE_BYTES_MAX;
+/// The share of one request in [`TABLES_BYTES`], without the history.
+const REQUEST_BYTES: u64 = (TABLES_BYTES - HISTORY_BYTES_KEPT as u64) / REQUESTS_MAX as u64;
 /// What the application of a change needs for each new name or record in addition: its parts, the decoded events, and
 /// free memory that the allocator keeps. 57 MiB for 100,000 new hosts.
 const APPLYING_BYTES: u64 = 600;
@@ -33,6 +42,10 @@ const SMALL_CHANGE: u64 = 100;
 
 /// The lowest limit that a node can run with: some 2,000 hosts.
 pub const LIMIT_MIN: u64 = 16 * MIB;
+
+/// The lowest limit with room for these hosts and the full tables. A node with less accepts the same hosts, and exceeds
+/// its limit after many changes.
+pub const LIMIT_WITH_TABLES: u64 = LIMIT_MIN + TABLES_BYTES;
 
 const MIB: u64 = 1 << 20;
 
@@ -52,8 +65,7 @@ pub struct OverMemory {
 /// What an operator can do about [`OverMemory`].
 pub const REMEDY: &str = "delete hosts or snapshots, or give it more memory";
 
-/// Numbers of the records that an operator can delete. The tables of recent requests and changes are not among them:
-/// they have limits of their own, and every cluster fills them in the end.
+/// The sums on which an estimate depends.
 #[derive(Copy, Clone, PartialEq, Eq, Debug, Default)]
 pub struct RecordCounts {
     /// Hosts, disabled ones included.
@@ -63,6 +75,8 @@ pub struct RecordCounts {
     /// The approximate size of the old records in named snapshots, in bytes. Some only mark that a host did not exist,
     /// and are much smaller than the others.
     pub old_bytes: u64,
+    /// The memory of texts in hosts and requests beyond that of ordinary ones, in bytes.
+    pub long_bytes: u64,
 }
 
 /// The estimated memory that a change needs on every node.
@@ -72,12 +86,10 @@ pub struct ChangeMemory {
     after: u64,
     /// In addition, while it is applied.
     applying: u64,
-    /// The tables of recent requests and changes.
-    tables: u64,
+    /// The part of [`TABLES_BYTES`] that the tables do not take yet.
+    unused: u64,
     /// How many names and records it writes. A deletion writes none.
     written: u64,
-    /// How many names it adds; 0 if it removes as many.
-    added: u64,
 }
 
 /// Checks whether a node with this limit can hold hosts that need so much memory. The estimate is not exact: a node uses
@@ -89,14 +101,34 @@ pub const fn check(needed: u64, limit: u64) -> Result<(), OverMemory> {
     within(needed, tolerated(limit), limit)
 }
 
+/// Checks the parts of a change that wait for their commit. If they alone take half of the memory, the hosts that they
+/// describe do not fit.
+///
+/// # Errors
+/// [`OverMemory`] if they do.
+pub const fn check_parts(bytes: u64, limit: u64) -> Result<(), OverMemory> {
+    within(2 * bytes, limit.saturating_add(limit / 8), limit)
+}
+
 /// About how many hosts can be imported into an empty cluster whose smallest member has this limit.
 #[must_use]
-pub const fn hosts_within(limit: u64) -> u64 {
-    limit.saturating_sub(EMPTY_BYTES) / (HOST_BYTES + APPLYING_BYTES)
+pub fn hosts_within(limit: u64) -> u64 {
+    let room = usable(limit).saturating_sub(EMPTY_BYTES);
+    let kept = room.saturating_sub(TABLES_BYTES) / HOST_BYTES;
+    kept.min(room / (HOST_BYTES + APPLYING_BYTES))
+}
+
+/// The estimate that a limit allows. Below [`LIMIT_WITH_TABLES`], the tables count only as far as there is room for them.
+const fn usable(limit: u64) -> u64 {
+    match limit {
+        ..LIMIT_MIN => limit + TABLES_BYTES,
+        LIMIT_MIN..LIMIT_WITH_TABLES => LIMIT_WITH_TABLES,
+        LIMIT_WITH_TABLES.. => limit,
+    }
 }
 
 const fn tolerated(limit: u64) -> u64 {
-    limit.saturating_add(limit / 8)
+    usable(limit).saturating_add(limit / 8)
 }
 
 const fn within(needed: u64, most: u64, limit: u64) -> Result<(), OverMemory> {
@@ -114,32 +146,36 @@ impl RecordCounts {
             hosts,
             names: hosts,
             old_bytes: 0,
+            long_bytes: 0,
         }
     }
 
     /// Adds a row.
     pub fn count(&mut self, row: &Row) {
         match row {
-            Row::Host(host) => self.count_host(host.aliases.as_slice().len()),
+            Row::Host(host) => self.count_host(Texts::of(host)),
             Row::Old(old) => self.old_bytes += old_bytes(old.host.as_deref()) as u64,
+            Row::Request(request) => self.long_bytes += long_request_bytes(request),
             // The limits of the trust table keep it below half a MiB.
-            Row::Request(_) | Row::Snapshot(_) | Row::Past(_) | Row::Trust(_) => {}
+            Row::Snapshot(_) | Row::Past(_) | Row::Trust(_) => {}
         }
     }
 
-    const fn count_host(&mut self, aliases: usize) {
+    const fn count_host(&mut self, texts: Texts) {
         self.hosts += 1;
-        self.names += 1 + aliases as u64;
+        self.names += texts.names();
+        self.long_bytes += texts.long_host_bytes();
     }
 
     /// The estimated memory of a node with these records, in bytes.
     #[must_use]
     pub const fn memory_bytes(self) -> u64 {
         let aliases = self.names.saturating_sub(self.hosts);
-        EMPTY_BYTES
+        (EMPTY_BYTES + TABLES_BYTES)
             .saturating_add(self.hosts.saturating_mul(HOST_BYTES))
             .saturating_add(aliases.saturating_mul(ALIAS_BYTES))
             .saturating_add(self.old_bytes)
+            .saturating_add(self.long_bytes)
     }
 }
 
@@ -150,32 +186,72 @@ impl Projection {
         self.record_counts().memory_bytes()
     }
 
+    /// The part of [`Projection::memory_bytes`] that this projection takes now: a node that loads another one has both.
+    #[must_use]
+    pub fn own_bytes(&self) -> u64 {
+        self.memory_bytes() - EMPTY_BYTES - self.unused_table_bytes()
+    }
+
     fn record_counts(&self) -> RecordCounts {
+        // Only a history that is configured to be longer has such bytes.
+        let history = self.kept_history().bytes();
+        let long_history = history.saturating_sub(HISTORY_BYTES_KEPT + HISTORY_SLACK_BYTES);
         RecordCounts {
             hosts: self.len() as u64,
             names: self.names_len() as u64,
             old_bytes: self.snapshot_bytes() as u64,
+            long_bytes: self.long_bytes() + long_history as u64,
         }
+    }
+
+    fn unused_table_bytes(&self) -> u64 {
+        let requests = self.requests_len() as u64 * REQUEST_BYTES;
+        TABLES_BYTES.saturating_sub(requests + self.kept_history().bytes() as u64)
     }
 
     /// The memory that `change` needs.
     #[must_use]
     pub fn memory_for(&self, change: &Change) -> ChangeMemory {
         let (mut added, mut removed) = (RecordCounts::default(), RecordCounts::default());
-        let mut updated = 0;
-        for event in &change.events {
-            match event {
-                Event::HostCreated { aliases, .. } => added.count_host(aliases.as_slice().len()),
-                Event::HostRestored { host } => added.count_host(host.aliases.as_slice().len()),
-                Event::HostDeleted { old, .. } => removed.count_host(old.aliases.as_slice().len()),
-                Event::AliasesModified { old, new, .. } => {
-                    added.names += new.as_slice().len() as u64;
-                    removed.names += old.as_slice().len() as u64;
-                }
-                _ => updated += u64::from(event.host().is_some()),
+        let (mut written, mut last) = (0, Texts::default());
+        // The events of one host follow each other.
+        for events in change.events.chunk_by(|a, b| a.host() == b.host()) {
+            let Some(id) = events.first().and_then(Event::host) else {
+                continue;
+            };
+            let before = self.host(id).map(|host| Texts::of(host));
+            let after = events.iter().fold(before, Texts::after);
+            if let Some(before) = before {
+                removed.count_host(before);
+                added.old_bytes += self.old_bytes_for(id);
+            }
+            if let Some(after) = after {
+                added.count_host(after);
+                let kept_names = before.map_or(0, Texts::names);
+                written += after.names().saturating_sub(kept_names).max(1);
+                last = after;
             }
         }
-        self.memory_with(added, removed, updated)
+        let answered = match change.reply {
+            Reply::Added(_) | Reply::Updated(_) => last,
+            _ => Texts::default(),
+        };
+        added.long_bytes += answered.long_request_bytes(&change.stamp.by, &change.stamp.request);
+        let replaced = self.kept_requests().next_replaced();
+        removed.long_bytes += replaced.map_or(0, long_request_bytes);
+        self.memory_with(added, removed, written)
+    }
+
+    /// What the newest snapshot grows by when this host is changed or deleted.
+    fn old_bytes_for(&self, id: HostId) -> u64 {
+        let Some(newest) = self.snapshots().next_back() else {
+            return 0;
+        };
+        let old = self.kept_snapshots().old(newest.revision);
+        match old.is_some_and(|old| old.contains_key(&id)) {
+            true => 0,
+            false => old_bytes(self.host(id).map(AsRef::as_ref)) as u64,
+        }
     }
 
     /// The memory that a change with this reply needs at least. A node can thus recognise a change that is too large for
@@ -189,34 +265,37 @@ impl Projection {
             _ => (0, 0, 0),
         };
         let of = |hosts: u32| RecordCounts::of_hosts(hosts.into());
-        self.memory_with(of(created), of(deleted), updated.into())
+        let mut removed = of(deleted);
+        if updated > 0 || deleted > 0 {
+            // These may be the hosts with all aliases and long texts.
+            let present = self.record_counts();
+            removed.names += present.names - present.hosts;
+            removed.long_bytes = present.long_bytes;
+        }
+        let written = u64::from(created) + u64::from(updated);
+        self.memory_with(of(created), removed, written)
     }
 
     fn memory_with(
         &self,
         added: RecordCounts,
         removed: RecordCounts,
-        updated: u64,
+        written: u64,
     ) -> ChangeMemory {
         let before = self.record_counts();
-        // The newest snapshot keeps the records of deleted hosts.
-        let kept = match self.snapshots_len() {
-            0 => 0,
-            _ => removed.hosts,
-        };
         let after = RecordCounts {
             hosts: (before.hosts + added.hosts).saturating_sub(removed.hosts),
             names: (before.names + added.names).saturating_sub(removed.names),
-            old_bytes: before.old_bytes + kept * OLD_BYTES,
+            old_bytes: before.old_bytes + added.old_bytes,
+            long_bytes: (before.long_bytes + added.long_bytes).saturating_sub(removed.long_bytes),
         };
-        let written = added.names + updated;
         ChangeMemory {
             before: before.memory_bytes(),
             after: after.memory_bytes(),
-            applying: written * APPLYING_BYTES,
-            tables: self.requests_len() as u64 * REQUEST_BYTES + self.kept_history().bytes() as u64,
+            // Long texts are also in the parts of the change.
+            applying: written * APPLYING_BYTES + added.long_bytes,
+            unused: self.unused_table_bytes(),
             written,
-            added: added.names.saturating_sub(removed.names),
         }
     }
 }
@@ -225,26 +304,21 @@ impl ChangeMemory {
     /// Checks whether the leader may accept the change, for a member with this limit.
     ///
     /// - A member that cannot even hold the present hosts does not take part, and prevents no change.
-    /// - A deletion is always accepted, and so is a small change, of up to 100 names and records, that adds no names.
+    /// - A deletion is always accepted, and so is a small change, of up to 100 names and records, that needs no more memory.
     /// - Another small change is accepted as long as the member can hold the result.
     /// - A large change must leave room for its new records, within the limit. With a new list in place of the present one,
-    ///   all records are new. If the change adds names, it must also leave room for the tables.
+    ///   all records are new.
     ///
     /// # Errors
     /// [`OverMemory`] if the leader must reject it.
     pub const fn check_member(&self, limit: u64) -> Result<(), OverMemory> {
-        if check(self.before, limit).is_err() || (self.is_small() && self.added == 0) {
+        if check(self.before, limit).is_err() || self.written == 0 {
             return Ok(());
         }
         if self.is_small() {
             return check(self.after, limit);
         }
-        let tables = if self.added > SMALL_CHANGE {
-            self.tables
-        } else {
-            0
-        };
-        within(self.while_applied().saturating_add(tables), limit, limit)
+        within(self.while_applied(), usable(limit), limit)
     }
 
     /// Checks whether a node with this limit can apply the change, which the leader has accepted. The leader may not have
@@ -263,8 +337,10 @@ impl ChangeMemory {
         self.written <= SMALL_CHANGE
     }
 
+    /// A change can use the memory that is reserved for the tables, as far as they are empty.
     const fn while_applied(&self) -> u64 {
-        self.after.saturating_add(self.applying)
+        let beyond = self.applying.saturating_sub(self.unused);
+        self.after.saturating_add(beyond)
     }
 }
 
@@ -273,23 +349,22 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_estimate_matches_the_measurements() {
+    fn the_estimate_without_the_tables_matches_the_measurements() {
         for (hosts, measured) in [(0, 14.1), (1_000, 16.0), (100_000, 99.5)] {
-            let bytes = RecordCounts::of_hosts(hosts).memory_bytes();
+            let bytes = RecordCounts::of_hosts(hosts).memory_bytes() - TABLES_BYTES;
             let ratio = bytes as f64 / MIB as f64 / measured;
             assert!((0.9..1.1).contains(&ratio), "{hosts} hosts: {ratio}");
         }
     }
 
     /// A change that writes this many records of 1 KiB, with its other sizes in MiB.
-    fn change(before: u64, after: u64, tables: u64, written: u64, added: u64) -> ChangeMemory {
+    fn change(before: u64, after: u64, unused: u64, written: u64) -> ChangeMemory {
         ChangeMemory {
             before: before * MIB,
             after: after * MIB,
             applying: written * 1024,
-            tables: tables * MIB,
+            unused: unused * MIB,
             written,
-            added,
         }
     }
 
@@ -297,36 +372,17 @@ mod tests {
     fn the_leader_accepts_what_every_member_can_hold() {
         // The limit is 32 MiB, and up to 36 MiB are tolerated.
         for (change, is_accepted, why) in [
-            (change(15, 20, 7, 5000, 5000), true, "an import with room"),
-            (
-                change(15, 20, 8, 5000, 5000),
-                false,
-                "an import without room",
-            ),
-            (
-                change(15, 50, 0, 42_531, 42_531),
-                false,
-                "the size of a block list",
-            ),
-            (change(33, 33, 14, 1, 1), true, "one host above the limit"),
-            (change(36, 37, 0, 1, 1), false, "one host too many"),
-            (change(36, 36, 14, 1, 0), true, "an update"),
-            (change(36, 37, 14, 0, 0), true, "deletions"),
-            (
-                change(27, 27, 14, 5000, 0),
-                true,
-                "a new list in place of this one",
-            ),
-            (
-                change(30, 30, 0, 15_000, 0),
-                false,
-                "a new list whose records do not fit beside this one",
-            ),
-            (
-                change(37, 60, 0, 42_531, 42_531),
-                true,
-                "a member that is out already",
-            ),
+            (change(26, 31, 4, 5000), true, "an import with room"),
+            (change(26, 31, 3, 5000), false, "one beside fuller tables"),
+            (change(26, 33, 12, 5000), false, "no room for the tables"),
+            (change(26, 62, 12, 42_531), false, "a block list"),
+            (change(33, 33, 0, 1), true, "one host above the limit"),
+            (change(36, 37, 0, 1), false, "one host too many"),
+            (change(36, 36, 0, 1), true, "an update"),
+            (change(36, 37, 0, 0), true, "deletions"),
+            (change(27, 27, 0, 5000), true, "a new list in its place"),
+            (change(30, 30, 0, 5000), false, "no room for both lists"),
+            (change(37, 60, 0, 42_531), true, "a suspended member"),
         ] {
             let checked = change.check_member(32 * MIB);
             assert_eq!(checked.is_ok(), is_accepted, "{why}: {checked:?}");
@@ -336,16 +392,26 @@ mod tests {
     #[test]
     fn a_node_applies_small_changes_and_deletions_in_any_case() {
         for (change, is_applied) in [
-            (change(15, 31, 14, 5000, 5000), true),
-            (change(15, 32, 14, 5000, 5000), false),
-            (change(30, 30, 0, 15_000, 0), false),
-            (change(37, 60, 0, 42_531, 42_531), false),
-            (change(40, 41, 0, 1, 1), true),
-            (change(40, 20, 0, 0, 0), true),
+            (change(26, 31, 0, 5000), true),
+            (change(26, 32, 0, 5000), false),
+            (change(30, 30, 0, 15_000), false),
+            (change(37, 60, 0, 42_531), false),
+            (change(40, 41, 0, 1), true),
+            (change(40, 30, 0, 0), true),
         ] {
             let checked = change.check_apply(32 * MIB);
             assert_eq!(checked.is_ok(), is_applied, "{change:?}");
         }
+    }
+
+    #[test]
+    fn a_limit_without_room_for_the_tables_holds_the_hosts_of_the_lowest_one() {
+        let hosts = hosts_within(LIMIT_MIN);
+        assert!(hosts > 2000, "{hosts}");
+        assert_eq!(hosts_within(LIMIT_WITH_TABLES), hosts);
+        assert!(hosts_within(LIMIT_WITH_TABLES + MIB) > hosts);
+        let needed = RecordCounts::of_hosts(hosts).memory_bytes();
+        assert_eq!(check(needed, LIMIT_MIN), Ok(()));
     }
 
     #[test]

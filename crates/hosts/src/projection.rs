@@ -19,6 +19,7 @@ use crate::format::RenderOptions;
 use crate::format_level::FormatLevel;
 use crate::history::{History, HistoryEntry};
 use crate::host::{Host, HostId};
+use crate::memory::Texts;
 use crate::name::Hostname;
 use crate::plan::{Plan, Touched, plan};
 use crate::rejection::Rejection;
@@ -46,6 +47,8 @@ pub struct Projection {
     /// The sum of the enabled hosts. It is derived from the hosts, so it is not part of the digest.
     enabled_sum: Sum,
     enabled: usize,
+    /// The memory of the hosts' texts beyond that of ordinary ones, in bytes.
+    long_bytes: u64,
 }
 
 /// The revisions and the time up to which a projection is current.
@@ -380,6 +383,15 @@ impl Projection {
         self
     }
 
+    /// The memory of long texts in hosts and requests, in bytes.
+    pub(crate) const fn long_bytes(&self) -> u64 {
+        self.long_bytes + self.requests.long_bytes()
+    }
+
+    pub(crate) const fn kept_requests(&self) -> &Requests {
+        &self.requests
+    }
+
     pub(crate) const fn trust(&self) -> &Trust {
         &self.trust
     }
@@ -456,6 +468,7 @@ impl Projection {
     pub(crate) fn insert(&mut self, host: Arc<Host>) -> Option<(Hostname, HostId)> {
         let sum = host_sum(&host);
         self.hosts_sum.add(sum);
+        self.long_bytes += Texts::of(&host).long_host_bytes();
         if host.enabled {
             self.enabled_sum.add(sum);
             self.enabled += 1;
@@ -492,6 +505,7 @@ impl Projection {
     fn subtract(&mut self, host: &Host) {
         let sum = host_sum(host);
         self.hosts_sum.remove(sum);
+        self.long_bytes -= Texts::of(host).long_host_bytes();
         if host.enabled {
             self.enabled_sum.remove(sum);
             self.enabled -= 1;

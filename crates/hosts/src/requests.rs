@@ -3,11 +3,13 @@
 //! The table is bounded: a new request replaces the one of the oldest revision. It is part of the replicated state, so
 //! every node has the same rows.
 
+use std::cmp;
 use std::net::IpAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use imbl::OrdMap;
+use equivalent::{Comparable, Equivalent};
+use imbl::{OrdMap, OrdSet};
 
 use crate::actor::Actor;
 use crate::command::{
@@ -15,6 +17,7 @@ use crate::command::{
 };
 use crate::digest::{Canon, Fingerprint, Sum};
 use crate::limits::REQUESTS_MAX;
+use crate::memory::long_request_bytes;
 use crate::stamp::{RequestId, Revision};
 
 /// Rows that a table holds: [`REQUESTS_MAX`], except in simulations.
@@ -49,16 +52,17 @@ pub struct RequestRow {
 /// The last 16,384 answered requests, by caller and id and by revision.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(crate) struct Requests {
-    by_caller: OrdMap<(Actor, RequestId), Arc<RequestRow>>,
+    by_caller: OrdSet<ByCaller>,
     by_revision: OrdMap<Revision, Arc<RequestRow>>,
     sum: Sum,
+    /// The sum of [`long_request_bytes`] of all rows.
+    long_bytes: u64,
 }
 
 impl Requests {
     pub(crate) fn get(&self, by: &Actor, request: &RequestId) -> Option<&RequestRow> {
-        self.by_caller
-            .get(&(by.clone(), request.clone()))
-            .map(Arc::as_ref)
+        let found = self.by_caller.get(&Caller(by, request));
+        found.map(|ByCaller(row)| row.as_ref())
     }
 
     pub(crate) fn at(&self, revision: Revision) -> Option<&Arc<RequestRow>> {
@@ -67,18 +71,25 @@ impl Requests {
 
     /// Adds a row. Its request and revision must be new. Returns the revision of the row that it replaced, if the table
     /// was full.
-    pub(crate) fn record(&mut self, row: Arc<RequestRow>) -> Option<Revision> {
+    pub(crate) fn record(&mut self, mut row: Arc<RequestRow>) -> Option<Revision> {
+        // A few callers make most requests, and their rows share one name.
+        if let Some((_, newest)) = self.by_revision.get_max()
+            && newest.by == row.by
+            && let Some(row) = Arc::get_mut(&mut row)
+        {
+            row.by = newest.by.clone();
+        }
         self.sum.add(row_sum(&row));
-        let caller = (row.by.clone(), row.request.clone());
-        self.by_caller.insert(caller, Arc::clone(&row));
+        self.long_bytes += long_request_bytes(&row);
+        self.by_caller.insert(ByCaller(Arc::clone(&row)));
         self.by_revision.insert(row.answer.revision, row);
         if self.by_revision.len() <= capacity() {
             return None;
         }
         let (oldest, _) = self.by_revision.get_min().cloned()?;
         let row = self.by_revision.remove(&oldest)?;
-        let caller = (row.by.clone(), row.request.clone());
-        self.by_caller.remove(&caller);
+        self.by_caller.remove(&Caller::of(&row));
+        self.long_bytes -= long_request_bytes(&row);
         self.sum.remove(row_sum(&row));
         Some(oldest)
     }
@@ -102,6 +113,62 @@ impl Requests {
 
     pub(crate) const fn sum(&self) -> Sum {
         self.sum
+    }
+
+    pub(crate) const fn long_bytes(&self) -> u64 {
+        self.long_bytes
+    }
+
+    /// The row that the next one replaces.
+    pub(crate) fn next_replaced(&self) -> Option<&RequestRow> {
+        let (_, oldest) = self.by_revision.get_min()?;
+        (self.len() >= capacity()).then_some(oldest)
+    }
+}
+
+/// A row that is ordered by its caller and id. It takes a sixth of the memory of a map entry with a copy of both.
+#[derive(Clone, Debug)]
+struct ByCaller(Arc<RequestRow>);
+
+/// The key of a [`ByCaller`].
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Caller<'a>(&'a Actor, &'a RequestId);
+
+impl<'a> Caller<'a> {
+    const fn of(row: &'a RequestRow) -> Self {
+        Self(&row.by, &row.request)
+    }
+}
+
+impl Ord for ByCaller {
+    fn cmp(&self, other: &Self) -> cmp::Ordering {
+        Caller::of(&self.0).cmp(&Caller::of(&other.0))
+    }
+}
+
+impl PartialOrd for ByCaller {
+    fn partial_cmp(&self, other: &Self) -> Option<cmp::Ordering> {
+        Some(self.cmp(other))
+    }
+}
+
+impl PartialEq for ByCaller {
+    fn eq(&self, other: &Self) -> bool {
+        self.cmp(other).is_eq()
+    }
+}
+
+impl Eq for ByCaller {}
+
+impl Equivalent<ByCaller> for Caller<'_> {
+    fn equivalent(&self, row: &ByCaller) -> bool {
+        self.compare(row).is_eq()
+    }
+}
+
+impl Comparable<ByCaller> for Caller<'_> {
+    fn compare(&self, row: &ByCaller) -> cmp::Ordering {
+        Caller(self.0, self.1).cmp(&Caller::of(&row.0))
     }
 }
 

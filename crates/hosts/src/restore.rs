@@ -2,17 +2,20 @@
 //!
 //! `restore` accepts only what `apply` could have produced, so it detects damage that checksums have missed.
 
+use std::sync::Arc;
+
 use thiserror::Error;
 
 use crate::actor::Actor;
 use crate::address::Address;
+use crate::command::Outcome;
 use crate::host::{Host, HostId};
 use crate::limits::{HOSTS_MAX, REQUESTS_MAX, SNAPSHOTS_MAX};
 use crate::name::Hostname;
 use crate::plan::within_hosts;
 use crate::projection::{Position, Projection};
 use crate::requests::RequestRow;
-use crate::row::{OldRow, Row};
+use crate::row::{OldRow, PastRow, Row};
 use crate::snapshot::{Snapshot, SnapshotId};
 use crate::stamp::{RequestId, Revision};
 use crate::trust::{TrustKey, TrustRow};
@@ -149,8 +152,9 @@ impl Projection {
                         });
                     }
                 }
-                Row::Request(row) => {
+                Row::Request(mut row) => {
                     check_request(&projection, &row)?;
+                    share_with_host(&projection, &mut row);
                     if projection.record(row).is_some() {
                         return Err(RestoreError::TooManyRequests);
                     }
@@ -169,7 +173,10 @@ impl Projection {
                         return Err(RestoreError::Old { revision, id });
                     }
                 }
-                Row::Past(row) => past.push(row),
+                Row::Past(mut row) => {
+                    share_with_requests(&projection, &mut row);
+                    past.push(row);
+                }
                 Row::Trust(row) => {
                     let key = row.key();
                     let fits = !is_ahead(&row, position) && projection.trust().row(key).is_none();
@@ -183,6 +190,44 @@ impl Projection {
         }
         projection.restore_history(past)?;
         Ok(projection)
+    }
+}
+
+/// Lets the record in an answer share its memory with the live host, as it did when it was applied.
+fn share_with_host(projection: &Projection, row: &mut Arc<RequestRow>) {
+    let outcome = Arc::get_mut(row).map(|row| &mut row.answer.outcome);
+    let Some(Outcome::Added(answered) | Outcome::Updated(answered)) = outcome else {
+        return;
+    };
+    let Some(live) = projection.host(answered.id) else {
+        return;
+    };
+    if live == answered {
+        *answered = Arc::clone(live);
+    } else if let Some(answered) = Arc::get_mut(answered) {
+        share(&mut answered.hostname, &live.hostname);
+        share(&mut answered.aliases, &live.aliases);
+        share(&mut answered.tags, &live.tags);
+        share(&mut answered.comment, &live.comment);
+    }
+}
+
+/// Lets the records that a change has replaced share their memory with the answers of the changes that made them.
+fn share_with_requests(projection: &Projection, row: &mut PastRow) {
+    row.differences.shrink_to_fit();
+    let replaced = row.differences.iter_mut();
+    for before in replaced.filter_map(|difference| difference.before.as_mut()) {
+        let request = projection.request_at(before.version);
+        if let Some(answered) = request.and_then(|request| request.answer.outcome.host()) {
+            share(before, answered);
+        }
+    }
+}
+
+/// Replaces `value` by a clone of `other`, which shares its memory, if they are equal.
+fn share<T: Clone + PartialEq>(value: &mut T, other: &T) {
+    if value == other {
+        value.clone_from(other);
     }
 }
 

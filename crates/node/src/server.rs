@@ -4,7 +4,8 @@
 //! calls still finish, the port closes, the parts stop (the hosts file in progress is finished), then Raft, and the
 //! store is flushed. If a part ends early, the node stops in the same way, and the error names the part.
 //!
-//! If the hosts do not fit into the node's memory, it is suspended instead of ended: see [`suspended`].
+//! If the hosts do not fit into the node's memory, or its last start has run out of memory ([`start_mark`]), it is
+//! suspended instead of ended: see [`suspended`].
 
 mod error;
 mod hosts_file;
@@ -12,6 +13,7 @@ mod port;
 mod seams;
 mod shutdown;
 mod start;
+mod start_mark;
 mod suspended;
 
 use crate::config::Config;
@@ -30,11 +32,12 @@ use raft_store::disk::{Disk, Work};
 use raft_store::log::Log;
 use raft_store::{Applied, MemoryLimit};
 pub use seams::Seams;
+use start_mark::StartMark;
 use std::future::Future;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
-use suspended::Suspension;
+use suspended::{Shortage, Suspension};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
@@ -97,14 +100,30 @@ fn run<'a>(
 ) -> BoxFuture<'a, Result<(), NodeError>> {
     let running = async move {
         let (stop, mut serving) = (stop.shared(), Some(serving));
+        let failed = StartMark::failed_starts(&config, &seams);
+        let limit = seams.memory(&config).filter(|_| failed > 0);
+        let mut shortage = limit.map(|limit| Shortage::Killed { limit, failed });
         loop {
+            let mark = StartMark::set(&config, &seams, failed);
+            if let Some(why) = shortage.take() {
+                tracing::error!(%why, "this node does not take part until its hosts fit into its memory");
+                match suspended::run(&config, &seams, why, &mut serving, stop.clone()).await? {
+                    Suspension::Stopped => return Ok(()),
+                    Suspension::Over => tracing::info!("the hosts fit into the memory again"),
+                }
+                continue;
+            }
             let memory = MemoryLimit::new(seams.memory(&config));
             let ended = match Node::start(config.clone(), seams.clone(), memory.clone()).await {
                 Ok(node) => {
                     if let Some(serving) = serving.take() {
                         serving(&node.serving);
                     }
-                    node.run(stop.clone()).await
+                    tokio::select! {
+                        biased;
+                        ended = node.run(stop.clone()) => ended,
+                        never = mark.expire() => match never {},
+                    }
                 }
                 Err(error) => Err(error),
             };
@@ -113,11 +132,7 @@ fn run<'a>(
             let Some(over) = over else {
                 return ended;
             };
-            tracing::error!(%over, "this node does not take part until its hosts fit into its memory");
-            match suspended::run(&config, &seams, over, &mut serving, stop.clone()).await? {
-                Suspension::Stopped => return Ok(()),
-                Suspension::Over => tracing::info!("the hosts fit into the memory again"),
-            }
+            shortage = Some(Shortage::Estimated(over));
         }
     };
     running.boxed()

@@ -17,3 +17,20 @@ pub(crate) fn return_to_system() {
 /// Does nothing: only glibc needs it.
 #[cfg(not(all(target_os = "linux", target_env = "gnu")))]
 pub(crate) const fn return_to_system() {}
+
+/// Makes all threads allocate from one pool, and large blocks return to the system when they are
+/// freed. By default, each thread has a pool that no other one reuses: the tables that one thread
+/// has loaded and two others have replaced take three times their size.
+#[cfg(all(target_os = "linux", target_env = "gnu"))]
+#[expect(unsafe_code, reason = "no safe function does this")]
+pub(crate) fn share_between_threads() {
+    // SAFETY: `mallopt` takes no pointers, and only affects later allocations.
+    unsafe {
+        libc::mallopt(libc::M_ARENA_MAX, 1);
+        libc::mallopt(libc::M_MMAP_THRESHOLD, 128 * 1024);
+    }
+}
+
+/// Does nothing: only glibc needs it.
+#[cfg(not(all(target_os = "linux", target_env = "gnu")))]
+pub(crate) const fn share_between_threads() {}

@@ -10,9 +10,9 @@ pub const PROPOSAL_BYTES_MAX: usize = 256 * 1024;
 /// are rejected before they are parsed.
 pub const ENTRY_BYTES_MAX: usize = PROPOSAL_BYTES_MAX + 1024;
 
-/// Maximum size in bytes of a change that is split into parts: an import of 200,000 rows with long
-/// names. A node keeps the parts in memory until they are committed.
-pub const CHANGE_BYTES_MAX: usize = 64 * 1024 * 1024;
+/// Maximum size in bytes of a change that is split into parts.
+/// A node keeps the parts in memory until they are committed.
+pub const CHANGE_BYTES_MAX: usize = hosts::limits::CHANGE_BYTES_MAX;
 
 /// Maximum number of entries from the first part of a change to its commit. Snapshots wait for the
 /// commit, and an abandoned change must not block them for ever.
@@ -73,6 +73,10 @@ pub const SPARE_BYTES: u64 = 8 * 1024 * 1024;
 /// the log, which has all of them. After a kill, the next start applies the changes since the last
 /// write again. So does the start after a stop at which this number of keys or more was waiting.
 pub const STORED_AFTER_ROWS: usize = 32_768;
+
+/// Memory limit in bytes up to which a node has no state store. sled takes some 10 MiB while it is
+/// written or opened, and the few hosts of such a node are loaded quickly from snapshot and log.
+pub const SMALL_NODE_BYTES: u64 = 128 * 1024 * 1024;
 
 /// Maximum number of changed keys that wait for the state store. Beyond it, `apply` waits, so that
 /// memory is bounded if the disk is slower than the changes.

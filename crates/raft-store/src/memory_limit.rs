@@ -4,13 +4,19 @@
 //! would kill it. So the limit is checked while a state is loaded, and before a change is applied.
 //! The first excess is recorded, and the node stops taking part in Raft.
 
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+
 use hosts::memory::{self, OverMemory};
 use hosts::{Change, Projection, Reply};
 use tokio::sync::watch;
 
-/// The part of the memory that the log's cache may take: 2 MiB of 32 MiB. Entries that are not in
+use crate::freed_memory;
+use crate::limits::SMALL_NODE_BYTES;
+
+/// The part of the memory that the log's cache may take: 1 MiB of 32 MiB. Entries that are not in
 /// it are read from disk.
-const LOG_CACHE_SHARE: u64 = 16;
+const LOG_CACHE_SHARE: u64 = 32;
 
 /// The memory that a node may use, and whether its hosts exceed it. Clones share the result. The
 /// default has no limit.
@@ -18,6 +24,8 @@ const LOG_CACHE_SHARE: u64 = 16;
 pub struct MemoryLimit {
     bytes: Option<u64>,
     exceeded: watch::Sender<Option<OverMemory>>,
+    /// The memory of the applied state, which stays while a received snapshot is loaded.
+    held: Arc<AtomicU64>,
 }
 
 impl MemoryLimit {
@@ -32,6 +40,23 @@ impl MemoryLimit {
     /// The limit in bytes.
     pub const fn bytes(&self) -> Option<u64> {
         self.bytes
+    }
+
+    /// Whether the node saves memory at the cost of time: it has no state store.
+    pub(crate) fn is_small(&self) -> bool {
+        self.bytes.is_some_and(|limit| limit <= SMALL_NODE_BYTES)
+    }
+
+    /// Makes the allocator of a small node keep little free memory. Call it before threads start.
+    pub fn configure_allocator(&self) {
+        if self.is_small() {
+            freed_memory::share_between_threads();
+        }
+    }
+
+    /// Notes the applied state.
+    pub(crate) fn hold(&self, hosts: &Projection) {
+        self.held.store(hosts.own_bytes(), Ordering::Relaxed);
     }
 
     /// The size of the log's cache: `most`, or less on a small node.
@@ -58,8 +83,10 @@ impl MemoryLimit {
         }
     }
 
-    /// Checks a state that needs this much memory.
+    /// Checks a state that needs this much memory, and is loaded beside the applied one. A node
+    /// without room for both gets the snapshot again while it is suspended, and has no state.
     pub(crate) fn check(&self, needed: u64) -> Result<(), OverMemory> {
+        let needed = needed.saturating_add(self.held.load(Ordering::Relaxed));
         self.checked(|limit| memory::check(needed, limit))
     }
 
@@ -85,10 +112,9 @@ impl MemoryLimit {
         })
     }
 
-    /// Checks the parts of a change that wait for their commit. If they alone take half of the
-    /// memory, the hosts that they describe do not fit.
+    /// Checks the parts of a change that wait for their commit.
     pub(crate) fn check_parts(&self, len: usize) -> Result<(), OverMemory> {
-        self.checked(|limit| memory::check(2 * len as u64, limit))
+        self.checked(|limit| memory::check_parts(len as u64, limit))
     }
 
     fn checked(&self, check: impl FnOnce(u64) -> Result<(), OverMemory>) -> Result<(), OverMemory> {

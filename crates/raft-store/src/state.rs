@@ -4,7 +4,7 @@
 //! rarely: with each snapshot, after many changes and at a normal stop, unless that takes long. The
 //! stored state may therefore be older than the applied one; openraft applies the missing entries
 //! again at the next start. A state that cannot be opened or verified is kept under another name
-//! and rebuilt.
+//! and rebuilt. A node with little memory has none.
 
 mod batches;
 mod checksums;

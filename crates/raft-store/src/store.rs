@@ -5,6 +5,8 @@
 //! vote: it refuses to start, and the error says what to do. A state that is missing, damaged or
 //! older than the snapshot is rebuilt from the snapshot. openraft then applies the log from there:
 //! the state is rarely written, so there may be many entries.
+//!
+//! A node with little memory has no state store, and always starts from snapshot and log.
 
 mod consistency;
 mod stats;
@@ -132,13 +134,25 @@ impl Store {
             memory.clone(),
         )
         .map_err(|cause| OpenError::Snapshots(Box::new(cause)))?;
-        let (generations, opened) =
-            Generations::open(disk, states, &raft_dir.join("state"), &memory)
+        let state_dir = raft_dir.join("state");
+        let snapshot = snapshots.current().clone();
+        // If the snapshot is lost, the store of an earlier start may still have the state.
+        let is_complete = || consistency::check(&log, snapshot.as_ref(), None, false).is_ok();
+        let (writer, state) = if memory.is_small() && is_complete() {
+            let state = load_snapshot(&snapshots)?;
+            Generations::remove_all(disk.as_ref(), states.as_ref(), &state_dir)
+                .map_err(|cause| OpenError::State(Box::new(OpenStateError::Database(cause))))?;
+            (StateWriter::without_store(), state)
+        } else {
+            let (generations, opened) = Generations::open(disk, states, &state_dir, &memory)
                 .map_err(|cause| OpenError::State(Box::new(cause)))?;
-        let (generations, store, state) =
-            recover(&log, &snapshots, generations, opened, &raft_dir)?;
-        let writer = StateWriter::start(generations, store, log.clone(), work, stored_after_rows);
-        let writer = Arc::new(writer.map_err(OpenError::Thread)?);
+            let (generations, store, state) =
+                recover(&log, &snapshots, generations, opened, &raft_dir)?;
+            let writer =
+                StateWriter::start(generations, store, log.clone(), work, stored_after_rows);
+            (writer.map_err(OpenError::Thread)?, state)
+        };
+        let writer = Arc::new(writer);
         let machine = StateMachine::new(
             state,
             log.clone(),
@@ -196,21 +210,23 @@ fn recover(
     {
         return Ok((generations, store, state));
     }
-    let state = match &snapshot {
-        Some(current) => {
-            let file = &current.file;
-            let (cluster, memory) = (snapshots.cluster(), snapshots.memory());
-            load(file.path(), file.disk_file(), cluster, memory)
-                .map_err(|cause| OpenError::Rebuild(Box::new(cause)))?
-        }
-        None => Applied::default(),
-    };
+    let state = load_snapshot(snapshots)?;
     tracing::info!(
         from = state.index(),
         "the state is rebuilt from snapshot and log"
     );
     let store = generations.rebuild(&state).map_err(OpenError::Store)?;
     Ok((generations, store, state))
+}
+
+/// The state in the current snapshot; an empty one if there is none.
+fn load_snapshot(snapshots: &Snapshots) -> Result<Applied, OpenError> {
+    let Some(current) = snapshots.current().clone() else {
+        return Ok(Applied::default());
+    };
+    let (file, cluster, memory) = (&current.file, snapshots.cluster(), snapshots.memory());
+    load(file.path(), file.disk_file(), cluster, memory)
+        .map_err(|cause| OpenError::Rebuild(Box::new(cause)))
 }
 
 /// Closes a store.

@@ -38,7 +38,7 @@ impl Load {
             .arg("bench")
             .args(args)
             // Longer than any test; dropping this value kills the process.
-            .args(["--for", "5m", "--prefix", prefix, "--acked"])
+            .args(["--for", "30m", "--prefix", prefix, "--acked"])
             .arg(acked)
             .stdin(Stdio::null())
             .stdout(Stdio::null());

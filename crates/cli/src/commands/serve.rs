@@ -82,6 +82,7 @@ fn serve(path: &Path, output: &Output) -> u8 {
     };
     #[cfg(not(feature = "testbed"))]
     let seams = Seams::real();
+    seams.configure_allocator(&config);
     #[cfg(feature = "failpoints")]
     if let Err(error) = node::failpoint::watch(path.with_file_name("failpoints")) {
         return fail(Exit::Failed as u8, &error);

@@ -44,7 +44,8 @@ impl Session {
         Self {
             by,
             began,
-            base: hosts.clone(),
+            // Without the tables, which the cluster replaces while the session is open.
+            base: hosts.hosts_only(hosts.revision()),
             overlay: hosts.hosts_only(STAGED_VERSIONS),
             touched: OrdSet::new(),
             seeds: IdSeeds::default(),

@@ -1,9 +1,9 @@
 //! The estimated memory of hosts and changes.
 
 use hosts::memory::RecordCounts;
-use hosts::{Address, Command, ConflictMode, NewHost, Projection, Row};
+use hosts::{Address, Command, Comment, ConflictMode, HostPatch, NewHost, Projection, Row};
 
-use crate::world::{World, delete, name, row};
+use crate::world::{World, delete, name, row, update};
 
 const MIB: u64 = 1 << 20;
 
@@ -14,6 +14,14 @@ fn block_list(hosts: u32) -> Command {
         NewHost::new(address, name(&format!("n{n}.lan")))
     });
     Command::import(rows.collect(), ConflictMode::Strict)
+}
+
+/// Sets a comment of this length that differs for each number.
+fn comment(len: usize, number: usize) -> HostPatch {
+    HostPatch {
+        comment: Some(Some(Comment::parse(&format!("{number:0len$}")).unwrap())),
+        ..HostPatch::default()
+    }
 }
 
 const fn snapshot() -> Command {
@@ -53,7 +61,8 @@ fn the_rows_of_a_projection_have_its_estimate() {
     let tv = world.add("10.0.0.8 tv.lan screen.lan");
     world.run(&snapshot()).unwrap();
     world.run(&delete(tv.id)).unwrap();
-    world.add("10.0.0.9 new.lan");
+    let new = world.add("10.0.0.9 new.lan");
+    world.update(new.id, comment(1000, 0)).unwrap();
     assert_eq!(world.hosts.snapshot_rows(), 2);
     let mut counts = RecordCounts::default();
     for row in world.hosts.rows() {
@@ -82,8 +91,8 @@ fn marks_of_hosts_that_a_snapshot_does_not_show_are_small() {
 #[test]
 fn a_list_is_not_replaced_by_another_one_that_does_not_fit_beside_it() {
     let mut world = World::new();
-    world.run(&block_list(20_000)).unwrap();
-    let other = (0..20_000).map(|n| row(&format!("0.0.0.0 other{n}.lan")).into());
+    world.run(&block_list(40_000)).unwrap();
+    let other = (0..40_000).map(|n| row(&format!("0.0.0.0 other{n}.lan")).into());
     let replacement = world.change(&Command::ImportHosts {
         rows: other.collect(),
         mode: ConflictMode::Exact,
@@ -91,8 +100,8 @@ fn a_list_is_not_replaced_by_another_one_that_does_not_fit_beside_it() {
     });
     let needed = world.hosts.memory_for(&replacement);
     assert_eq!(world.hosts.memory_for_reply(&replacement.reply), needed);
-    // The hosts alone fit into 32 MiB.
-    for (limit, fits) in [(32, false), (48, true)] {
+    // The hosts alone fit into 56 MiB.
+    for (limit, fits) in [(56, false), (80, true)] {
         assert_eq!(needed.check_member(limit * MIB).is_ok(), fits, "{limit}");
         assert_eq!(needed.check_apply(limit * MIB).is_ok(), fits, "{limit}");
     }
@@ -126,6 +135,51 @@ fn a_node_with_32_mib_prevents_the_import_of_a_block_list() {
         assert_eq!(needed.check_apply(limit * MIB), Ok(()), "{limit} MiB");
     }
     world.apply(&deletion).unwrap();
-    assert!(world.hosts.memory_bytes() < 15 * MIB);
+    assert!(world.hosts.memory_bytes() < Projection::new().memory_bytes() + MIB);
     assert!(matches!(world.hosts.rows().next(), Some(Row::Host(_))));
+}
+
+#[test]
+fn ordinary_changes_need_no_more_than_the_estimate_before_them() {
+    let mut world = World::new();
+    let nas = world.add("10.0.0.7 nas.lan");
+    let (estimate, own) = (world.hosts.memory_bytes(), world.hosts.own_bytes());
+    for number in 0..1000 {
+        world.update(nas.id, comment(40, number)).unwrap();
+    }
+    assert_eq!(world.hosts.memory_bytes(), estimate);
+    assert!(world.hosts.own_bytes() > own + 500_000);
+}
+
+#[test]
+fn long_records_in_the_request_table_cannot_exceed_the_limit() {
+    const LIMIT: u64 = 16 * MIB;
+    let mut world = World::new();
+    let nas = world.add("10.0.0.7 nas.lan");
+    let accepted = (0..10_000).take_while(|&number| {
+        let change = world.change(&update(nas.id, comment(1000, number)));
+        let needed = world.hosts.memory_for(&change);
+        needed.check_member(LIMIT).is_ok() && world.apply(&change).is_ok()
+    });
+    // 4 MiB, of which an ordinary request has a part.
+    let accepted = accepted.count();
+    assert!((4000..5500).contains(&accepted), "{accepted}");
+    let needed = world.hosts.memory_bytes();
+    assert_eq!(hosts::memory::check(needed, LIMIT), Ok(()));
+    for command in [update(nas.id, comment(10, 0)), delete(nas.id)] {
+        let change = world.change(&command);
+        assert_eq!(world.hosts.memory_for(&change).check_member(LIMIT), Ok(()));
+    }
+}
+
+#[test]
+fn an_update_needs_memory_for_the_old_record_in_a_snapshot() {
+    let mut world = World::new();
+    let nas = world.add("10.0.0.7 nas.lan");
+    world.run(&snapshot()).unwrap();
+    let needed = world.hosts.memory_bytes();
+    let holds = |limit: &u64| hosts::memory::check(needed, *limit).is_ok();
+    let limit = (12 * MIB..).step_by(64).find(holds).unwrap();
+    let first = world.change(&update(nas.id, comment(10, 1)));
+    assert!(world.hosts.memory_for(&first).check_member(limit).is_err());
 }

@@ -6,7 +6,7 @@ use cluster::network::{Network, Tcp};
 use identity::clock::{Clock, SystemClock};
 use publish::hooks::{RealShell, Shell};
 use publish::{Files, RealFiles};
-use raft_store::record;
+use raft_store::{MemoryLimit, record};
 use std::path::PathBuf;
 use std::sync::Arc;
 use third_vote::{FolderAccess, SharedFolder};
@@ -51,6 +51,11 @@ impl Seams {
             kernel_files: Some("/".into()),
             newest_format: record::FORMAT,
         }
+    }
+
+    /// Prepares the allocator for a node with this configuration. Call it before threads start.
+    pub fn configure_allocator(&self, config: &Config) {
+        MemoryLimit::new(self.memory(config)).configure_allocator();
     }
 
     /// The memory that a node with this configuration may use.

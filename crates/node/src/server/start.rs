@@ -28,6 +28,7 @@ use cluster::tasks::{PartResult, Tasks};
 use cluster::third_vote::{ThirdVote, ThirdVoteParts};
 use cluster::watchers::Watchers;
 use cluster::{heartbeats, purge};
+use hosts::memory::LIMIT_WITH_TABLES;
 use identity::uri_name::{ClusterId, Peer};
 use monitoring::Calls;
 use openraft::async_runtime::WatchReceiver as _;
@@ -46,6 +47,13 @@ impl Node {
         memory: MemoryLimit,
     ) -> Result<Self, NodeError> {
         refuse_removed(&*seams.store.disk, &config.data_dir)?;
+        if let Some(limit) = memory.bytes().filter(|limit| *limit < LIMIT_WITH_TABLES) {
+            tracing::warn!(
+                limit,
+                needed = LIMIT_WITH_TABLES,
+                "this node will exceed its memory limit after some thousand changes: give it more memory"
+            );
+        }
         let own = Peer {
             cluster: config.cluster,
             node: config.id,

@@ -4,6 +4,9 @@
 //! lose. Its hosts file stays as it is. The suspension is over when the memory limit was raised, or when a peer has
 //! hosts that fit. In the second case the node gets a snapshot from that peer, and continues from it
 //! ([`SuspendedStore`]).
+//!
+//! If the system has ended the last start, the estimate was wrong, or other programs have taken the memory. The node then
+//! waits for a larger limit or fewer hosts, and otherwise tries again at growing intervals.
 
 use super::port::limited_server;
 use super::{NodeError, OnServing, Seams, Serving, StopSignal, hosts_file};
@@ -48,6 +51,20 @@ use tonic::{Request, Status};
 use tonic_health::pb::health_server::HealthServer;
 use tower::util::MapResponseLayer;
 
+/// Why a node is suspended.
+#[derive(Clone, Copy, Debug, thiserror::Error)]
+pub(super) enum Shortage {
+    /// The hosts exceed the limit, by the estimate.
+    #[error(transparent)]
+    Estimated(OverMemory),
+    /// The last `failed` starts have run out of memory.
+    #[error(
+        "the system ended its last start for lack of memory, and the limit is {} MiB",
+        limit >> 20
+    )]
+    Killed { limit: u64, failed: u32 },
+}
+
 /// Why a suspension ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Suspension {
@@ -69,16 +86,32 @@ const FETCH_PAUSE: Duration = Duration::from_secs(60);
 /// How long a peer may send nothing before the transfer of its snapshot is abandoned.
 const FETCH_SILENCE: Duration = Duration::from_secs(30);
 
+/// Pause after the first start that has run out of memory. It doubles with each further one, up to an hour.
+const RETRY_PAUSE: Duration = Duration::from_secs(60);
+
+/// By how much the estimate must shrink for an earlier attempt: some 300 hosts.
+const FREED_BYTES_MIN: u64 = 256 * 1024;
+
 /// Runs the suspended node until its hosts fit, or until `stop`.
 pub(super) async fn run(
     config: &Config,
     seams: &Seams,
-    over: OverMemory,
+    why: Shortage,
     serving: &mut Option<OnServing<'_>>,
     stop: StopSignal<'_>,
 ) -> Result<Suspension, NodeError> {
-    // Before the store is locked: this opens it, too.
-    hosts_file::write_if_missing(config, seams).await;
+    let over = match why {
+        Shortage::Estimated(over) => {
+            // Before the store is locked: this opens it, too.
+            hosts_file::write_if_missing(config, seams).await;
+            over
+        }
+        // Only this much is known of the need.
+        Shortage::Killed { limit, .. } => OverMemory {
+            needed: limit,
+            limit,
+        },
+    };
     let own = Peer {
         cluster: config.cluster,
         node: config.id,
@@ -124,7 +157,7 @@ pub(super) async fn run(
             address: config.advertise.clone(),
         },
         over,
-        problem: problem(config, seams, over).await,
+        problem: problem(config, seams, why).await,
         tls: tls.clone(),
         term: store.term(),
         last_index: store.last_index(),
@@ -164,7 +197,7 @@ pub(super) async fn run(
         why = peers.until_excluded() => {
             return Err(formation::leave(&*seams.store.disk, &config.data_dir, why).into());
         }
-        () = suspended.until_hosts_fit() => Suspension::Over,
+        () = suspended.until_hosts_fit(why) => Suspension::Over,
         ended = tasks.ended_early() => return Err(ended.into()),
     };
     port.cancel();
@@ -178,7 +211,7 @@ pub(super) async fn run(
 }
 
 /// The reason of the suspension for the status, with the next step and the age of the hosts file.
-async fn problem(config: &Config, seams: &Seams, over: OverMemory) -> String {
+async fn problem(config: &Config, seams: &Seams, why: Shortage) -> String {
     let (files, path) = (Arc::clone(&seams.files), config.hosts_path.clone());
     let mark = run_blocking(seams.store.work, move || files.mark(&path)).await;
     let file = match mark.map_err(io::Error::from).flatten() {
@@ -190,7 +223,7 @@ async fn problem(config: &Config, seams: &Seams, over: OverMemory) -> String {
         Ok(None) => "it has no hosts file".to_owned(),
         Err(cause) => format!("its hosts file cannot be read: {cause}"),
     };
-    format!("it does not take part: {over}; {}; {file}", memory::REMEDY)
+    format!("it does not take part: {why}; {}; {file}", memory::REMEDY)
 }
 
 /// Serves the port until it is closed.
@@ -237,6 +270,11 @@ async fn serve(
     Ok(())
 }
 
+/// The pause after this many starts in a row have run out of memory.
+fn retry_pause(failed: u32) -> Duration {
+    RETRY_PAUSE * 2_u32.saturating_pow(failed.saturating_sub(1)).min(60)
+}
+
 /// The search for hosts that fit.
 struct Suspended<'a> {
     config: &'a Config,
@@ -248,25 +286,47 @@ struct Suspended<'a> {
 
 impl Suspended<'_> {
     /// Returns when the node can start.
-    async fn until_hosts_fit(&self) {
+    async fn until_hosts_fit(&self, why: Shortage) {
         let mut ticks = interval(POLL_INTERVAL);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        let mut next_fetch = Instant::now();
+        let began = Instant::now();
+        let mut next_fetch = began;
+        // The largest estimate of a peer so far.
+        let mut most = 0;
         loop {
             ticks.tick().await;
             // The limit of a service or container can change while it runs.
             let limit = self.seams.memory(self.config).unwrap_or(u64::MAX);
-            if memory::check(self.node.over.needed, limit).is_ok() {
+            let (is_raised, is_retry_due) = match why {
+                Shortage::Estimated(over) => (memory::check(over.needed, limit).is_ok(), false),
+                Shortage::Killed {
+                    limit: before,
+                    failed,
+                } => (limit > before, began.elapsed() >= retry_pause(failed)),
+            };
+            if is_raised {
                 return;
             }
             let nodes = self.ask().await;
-            let fits = |node: &&NodeStatus| {
-                let memory = node.memory.as_ref().filter(|memory| !memory.suspended);
-                let fits = memory.is_some_and(|m| memory::check(m.needed_bytes, limit).is_ok());
-                fits && node.applied >= self.node.last_index
+            let needed = |node: &NodeStatus| {
+                let memory = node.memory.filter(|memory| !memory.suspended);
+                memory.map(|memory| memory.needed_bytes)
             };
-            let newest = nodes.iter().filter(fits).max_by_key(|node| node.applied);
+            most = nodes.iter().filter_map(needed).fold(most, u64::max);
+            let fits = |needed: u64| {
+                let is_worth_trying = matches!(why, Shortage::Estimated(_))
+                    || is_retry_due
+                    || needed.saturating_add(FREED_BYTES_MIN) <= most;
+                is_worth_trying && memory::check(needed, limit).is_ok()
+            };
+            let usable = |node: &&NodeStatus| {
+                needed(node).is_some_and(fits) && node.applied >= self.node.last_index
+            };
+            let newest = nodes.iter().filter(usable).max_by_key(|node| node.applied);
             let Some(newest) = newest.filter(|_| next_fetch <= Instant::now()) else {
+                if is_retry_due {
+                    return; // with its own data
+                }
                 continue;
             };
             match self.fetch(newest).await {

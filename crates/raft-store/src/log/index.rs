@@ -14,6 +14,9 @@ use crate::log_id::LogId;
 /// Approximate memory of a cached entry besides its payload, in bytes.
 const SLOT_BYTES: usize = 64;
 
+/// Number of slots by which the index grows at least.
+const SLOTS_SPARE: usize = 1024;
+
 #[derive(Debug)]
 pub(super) struct Index {
     /// The log index of the first slot, or of the next entry if there is no slot.
@@ -93,6 +96,10 @@ impl Index {
             self.first = id.index;
         }
         debug_assert_eq!(id.index, self.next(), "the caller has checked for gaps");
+        if self.slots.len() == self.slots.capacity() {
+            // A ring uses all of its capacity in turn, so doubling it would double its memory.
+            self.slots.reserve_exact(self.slots.len() / 8 + SLOTS_SPARE);
+        }
         self.slots.push_back(Slot {
             term: id.term,
             place,
@@ -121,6 +128,7 @@ impl Index {
             self.first += 1;
         }
         self.first = self.first.max(index.saturating_add(1));
+        self.slots.shrink_to(2 * self.slots.len() + SLOTS_SPARE);
     }
 
     /// Sets the place of the entry at `index` after the append `ticket` was written. Has no effect

@@ -205,7 +205,7 @@ mod tests {
             panic!("{outcome:?}");
         };
         let rejection = decode_rejection(&rejection).unwrap();
-        assert!(matches!(rejection, Rejection::TooManyHosts { limit } if limit > 10_000));
+        assert!(matches!(rejection, Rejection::TooManyHosts { limit: 4681 }));
     }
 
     #[test]

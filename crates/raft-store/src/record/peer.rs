@@ -72,7 +72,7 @@ pub fn encode_append_entries_request(request: &AppendEntriesRequest) -> Bytes {
     })
 }
 
-/// Decodes an append request; its entries share `bytes`.
+/// Decodes an append request; its long entries share `bytes`.
 pub fn decode_append_entries_request(bytes: &Bytes) -> Result<AppendEntriesRequest, DecodeError> {
     const WHAT: &str = "a request to append entries";
     let AppendEntriesRequestShape {
@@ -99,6 +99,11 @@ pub fn decode_append_entries_request(bytes: &Bytes) -> Result<AppendEntriesReque
 /// An entry for the log. One of a newer format is rejected here: in the log, it would stop this
 /// node for good.
 fn entry_from(EntryShape { id, payload }: EntryShape) -> Result<RaftEntry, FieldError> {
+    // In the cache of the log, a short entry would keep the whole buffer of its connection.
+    let payload = match payload.len() {
+        ..SHARED_PAYLOAD_BYTES_MIN => Bytes::copy_from_slice(&payload),
+        _ => payload,
+    };
     let readable = decode_payload(&payload).and_then(|payload| {
         if let RaftPayload::Normal(proposal) = &payload {
             check_proposal_format(proposal.bytes())?;
@@ -110,6 +115,9 @@ fn entry_from(EntryShape { id, payload }: EntryShape) -> Result<RaftEntry, Field
         payload: readable.map_err(|cause| FieldError::new("payload", cause))?,
     })
 }
+
+/// Length from which an entry is most of the buffer that it arrived in.
+const SHARED_PAYLOAD_BYTES_MIN: usize = 64 * 1024;
 
 #[derive(Clone, PartialEq, prost::Message)]
 struct AppendEntriesResponseShape {

@@ -145,7 +145,9 @@ impl Snapshots {
             memory,
             ..
         } = self.inner.as_ref();
-        IncomingSnapshot::new(Arc::clone(disk), *cluster, memory.clone(), path, len)
+        let covered = self.newest().and_then(|(meta, _)| meta.last_log_id);
+        let (disk, memory) = (Arc::clone(disk), memory.clone());
+        IncomingSnapshot::new(disk, *cluster, memory, covered, path, len)
     }
 
     /// Requires a snapshot that includes the entry at `index`. If openraft requests one before there

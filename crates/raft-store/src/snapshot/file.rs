@@ -41,8 +41,12 @@ impl SnapshotFile {
 
     /// Adds the loaded state of a received file, and the guard that removes it unless it is
     /// installed.
-    pub(super) fn received(mut self, loaded: Arc<Applied>, temporary: Arc<Temporary>) -> Self {
-        self.loaded = Some(loaded);
+    pub(super) fn received(
+        mut self,
+        loaded: Option<Arc<Applied>>,
+        temporary: Arc<Temporary>,
+    ) -> Self {
+        self.loaded = loaded;
         self.temporary = Some(temporary);
         self
     }

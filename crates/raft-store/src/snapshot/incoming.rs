@@ -4,10 +4,12 @@ use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use super::reader::{last_entry, verify};
 use super::{SnapshotError, SnapshotFile, load};
 use crate::disk::{Disk, DiskFile};
 use crate::failpoint;
 use crate::memory_limit::MemoryLimit;
+use crate::raft::RaftLogId;
 
 /// A partially received snapshot in a temporary file.
 ///
@@ -17,6 +19,8 @@ use crate::memory_limit::MemoryLimit;
 pub struct IncomingSnapshot {
     cluster: u128,
     memory: MemoryLimit,
+    /// The last entry of the snapshot that this node has.
+    covered: Option<RaftLogId>,
     path: PathBuf,
     file: Box<dyn DiskFile>,
     temporary: Temporary,
@@ -29,6 +33,7 @@ impl IncomingSnapshot {
         disk: Arc<dyn Disk>,
         cluster: u128,
         memory: MemoryLimit,
+        covered: Option<RaftLogId>,
         path: PathBuf,
         announced: u64,
     ) -> Result<Self, SnapshotError> {
@@ -40,6 +45,7 @@ impl IncomingSnapshot {
         Ok(Self {
             cluster,
             memory,
+            covered,
             path: path.clone(),
             file,
             temporary: Temporary { disk, path },
@@ -80,6 +86,10 @@ impl IncomingSnapshot {
 
     /// Flushes the file and verifies it completely: length, frames, rows, counts and digest. The
     /// result can be installed.
+    ///
+    /// A snapshot that is not newer than the current one is not loaded, because Raft discards it. A
+    /// leader repeats its transfer until that succeeds, also to a node that had no memory for it
+    /// and has got one from another source since.
     pub fn finish(mut self) -> Result<SnapshotFile, SnapshotError> {
         if self.len != self.announced {
             return Err(SnapshotError::NotAsAnnounced {
@@ -95,10 +105,18 @@ impl IncomingSnapshot {
             path: self.path.clone(),
             cause,
         })?;
-        let state = load(&self.path, self.file.as_ref(), self.cluster, &self.memory)?;
-        let rows = state.projection.rows_len() as u64;
+        let (path, file) = (&self.path, self.file.as_ref());
+        let is_known =
+            self.covered.is_some() && last_entry(path, file, self.cluster)? <= self.covered;
+        let (state, rows) = if is_known {
+            (None, verify(path, file, self.cluster)?.1)
+        } else {
+            let state = load(path, file, self.cluster, &self.memory)?;
+            let rows = state.projection.rows_len() as u64;
+            (Some(Arc::new(state)), rows)
+        };
         let file = SnapshotFile::new(self.path, self.len, rows, self.file.into());
-        Ok(file.received(Arc::new(state), Arc::new(self.temporary)))
+        Ok(file.received(state, Arc::new(self.temporary)))
     }
 }
 

@@ -12,6 +12,7 @@ use crate::applied::Applied;
 use crate::disk::DiskFile;
 use crate::load_projection::{self, AssembleError};
 use crate::memory_limit::MemoryLimit;
+use crate::raft::RaftLogId;
 use crate::record::{
     DecodeError, PositionRow, SnapshotHead, decode_snapshot_head, decode_snapshot_tail,
 };
@@ -68,6 +69,15 @@ pub(super) fn verify(
     let position = reader.head(cluster)?;
     while reader.encoded_row()?.is_some() {}
     Ok((position, reader.rows))
+}
+
+/// The last entry that a snapshot of `cluster` includes, by its head.
+pub(super) fn last_entry(
+    path: &Path,
+    file: &dyn DiskFile,
+    cluster: u128,
+) -> Result<Option<RaftLogId>, SnapshotError> {
+    Ok(Reader::open(path, file)?.head(cluster)?.applied)
 }
 
 struct Reader<'a> {

@@ -113,6 +113,19 @@ impl Generations {
         Ok(())
     }
 
+    /// Removes all generations in `dir`, of a node that had a state store. None may be open.
+    pub(crate) fn remove_all(
+        disk: &dyn Disk,
+        stores: &dyn StateStores,
+        dir: &Path,
+    ) -> Result<(), StateError> {
+        let discarded = disk.create_dir_all(dir);
+        let discarded = discarded.and_then(|()| Self::discard(disk, dir));
+        discarded.map_err(|cause| StateError::new("remove", dir, cause))?;
+        let mut names = stores.names(dir)?.into_iter();
+        names.try_for_each(|name| stores.remove(&dir.join(name)))
+    }
+
     /// Creates an empty generation. It becomes current by [`Generations::adopt`].
     pub(crate) fn begin(&self) -> Result<(u64, Box<dyn StateStore>), StateError> {
         let number = self.current + 1;

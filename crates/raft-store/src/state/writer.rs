@@ -60,6 +60,7 @@ impl From<StateFault> for io::Error {
 pub(crate) struct StateWriter {
     shared: Arc<Shared>,
     thread: Mutex<Option<JoinHandle<()>>>,
+    has_store: bool,
 }
 
 #[derive(Debug)]
@@ -103,14 +104,7 @@ impl StateWriter {
             Work::Inline => (Some(Mutex::new(worker)), None),
             Work::Threads => (None, Some(worker)),
         };
-        let shared = Arc::new(Shared {
-            queue: Mutex::default(),
-            rows_max: rows_max.min(STORED_AFTER_ROWS),
-            wake: Condvar::new(),
-            taken: watch::Sender::new(0),
-            fault: watch::Sender::new(None),
-            inline,
-        });
+        let shared = Shared::new(inline, rows_max);
         let thread = threaded
             .map(|worker| {
                 let shared = Arc::clone(&shared);
@@ -122,7 +116,17 @@ impl StateWriter {
         Ok(Self {
             shared,
             thread: Mutex::new(thread),
+            has_store: true,
         })
+    }
+
+    /// The writer of a node without a state store: it writes nothing.
+    pub(crate) fn without_store() -> Self {
+        Self {
+            shared: Shared::new(None, STORED_AFTER_ROWS),
+            thread: Mutex::new(None),
+            has_store: false,
+        }
     }
 
     /// Set when the state can no longer be stored.
@@ -150,6 +154,9 @@ impl StateWriter {
         rows: BTreeSet<RowKey>,
         parts_follow: bool,
     ) -> Result<(), StateFault> {
+        if !self.has_store {
+            return Ok(());
+        }
         // A large change has many keys, which must not be added while the queue is locked.
         let keys = rows.into_iter().map(StateKey::of).collect();
         self.queue(|queue| {
@@ -176,6 +183,9 @@ impl StateWriter {
 
     /// Waits until all queued writes are durable.
     pub(crate) async fn sync(&self) -> Result<(), StateFault> {
+        if !self.has_store {
+            return Ok(());
+        }
         let (done, wait) = oneshot::channel();
         self.queue(|queue| queue.waiting.push(done))?;
         self.finished(wait).await
@@ -183,6 +193,9 @@ impl StateWriter {
 
     /// Replaces the whole state with a new, durable generation.
     pub(crate) async fn replace(&self, with: Arc<Applied>) -> Result<(), StateFault> {
+        if !self.has_store {
+            return Ok(());
+        }
         let (done, wait) = oneshot::channel();
         self.queue(|queue| {
             // The changed keys belong to the replaced state.
@@ -251,6 +264,17 @@ impl Drop for StateWriter {
 }
 
 impl Shared {
+    fn new(inline: Option<Mutex<Worker>>, rows_max: usize) -> Arc<Self> {
+        Arc::new(Self {
+            queue: Mutex::default(),
+            rows_max: rows_max.min(STORED_AFTER_ROWS),
+            wake: Condvar::new(),
+            taken: watch::Sender::new(0),
+            fault: watch::Sender::new(None),
+            inline,
+        })
+    }
+
     fn queue(&self) -> MutexGuard<'_, Queue> {
         self.queue.lock().unwrap_or_else(PoisonError::into_inner)
     }

@@ -43,6 +43,7 @@ struct Step {
 
 impl Applier {
     pub(super) fn new(state: Applied, writer: Arc<StateWriter>, memory: MemoryLimit) -> Self {
+        memory.hold(&state.projection);
         Self {
             publish: watch::Sender::new(Arc::new(state)),
             writer,
@@ -226,7 +227,7 @@ impl Applier {
             self.store(&state)?;
         }
         failpoint::APPLY_PUBLISH.pass()?;
-        self.publish.send_replace(state);
+        self.publish(state);
         for (responder, response) in answers {
             responder.send(response);
         }
@@ -245,6 +246,7 @@ impl Applier {
     }
 
     pub(super) fn publish(&self, state: Arc<Applied>) {
+        self.memory.hold(&state.projection);
         self.publish.send_replace(state);
     }
 }

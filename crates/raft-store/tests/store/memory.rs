@@ -10,7 +10,8 @@ use hosts::{Command, ConflictMode};
 use openraft::storage::RaftStateMachine as _;
 use raft_store::raft::RaftSnapshot;
 use raft_store::record::Proposal;
-use raft_store::snapshot::SnapshotError;
+use raft_store::snapshot::{SnapshotError, Snapshots};
+use raft_store::state::StateStores as _;
 use raft_store::{MemoryLimit, OpenError, Store, StoreOptions, SuspendedStore};
 
 use crate::driver::{IDENTITY, Machine, Node};
@@ -45,12 +46,88 @@ fn with_block_list() -> (Machine, History) {
 fn a_state_that_exceeds_the_limit_is_kept() {
     let (machine, history) = with_block_list();
     let memory = MemoryLimit::new(Some(LIMIT));
-    assert!(open(&machine, &memory).is_err());
+    let mut node = open(&machine, &memory).unwrap();
+    assert!(node.apply_committed().is_err());
+    node.close();
     let over = memory.exceeded().expect("the reason");
     assert_eq!(over.limit, LIMIT);
     assert!(over.needed > over.limit, "{over:?}");
+    let mut node = open(&machine, &MemoryLimit::default()).unwrap();
+    node.apply_committed().unwrap();
+    node.snapshot().unwrap();
+    node.close();
+
+    let memory = MemoryLimit::new(Some(LIMIT));
+    assert!(open(&machine, &memory).is_err());
+    assert!(memory.exceeded().is_some());
     let node = open(&machine, &MemoryLimit::default()).unwrap();
     assert_eq!(node.applied().digest(), history.model.digest());
+}
+
+#[test]
+fn a_small_node_has_no_state_store_and_starts_from_snapshot_and_log() {
+    let (machine, mut history) = with_block_list();
+    let stores = || machine.states.names(&Machine::raft_path("state")).unwrap();
+    assert_eq!(stores().len(), 1);
+    let small = || open(&machine, &MemoryLimit::new(Some(32 << 20))).unwrap();
+    let mut node = small();
+    node.apply_committed().unwrap();
+    node.snapshot().unwrap();
+    node.purge(history.last()).unwrap();
+    history.add(1);
+    let next = node.applied().index();
+    node.run(history.after(next)).unwrap();
+    node.close();
+
+    let mut node = small();
+    node.apply_committed().unwrap();
+    assert_eq!(node.applied().digest(), history.model.digest());
+    assert_eq!(stores().len(), 0);
+}
+
+#[test]
+fn a_small_node_without_its_snapshot_uses_the_state_store_that_it_has() {
+    let (machine, history) = with_block_list();
+    let mut node = machine.open().unwrap();
+    // As if the snapshot before the purge were lost.
+    node.purge(history.last()).unwrap();
+    node.close();
+    let node = open(&machine, &MemoryLimit::new(Some(32 << 20))).unwrap();
+    assert_eq!(node.applied().digest(), history.model.digest());
+}
+
+#[test]
+fn a_snapshot_is_not_loaded_beside_a_state_if_both_exceed_the_limit() {
+    // Enough for some 2,600 hosts.
+    let limit = Some(LIMIT + (3 << 19));
+    let (machine, history) = with_block_list();
+    let other = Machine::default();
+    let mut peer = other.open().unwrap();
+    peer.vote(1).unwrap();
+    peer.run(&history.entries).unwrap();
+    let snapshot = peer.snapshot().unwrap();
+
+    let memory = MemoryLimit::new(limit);
+    let mut node = open(&machine, &memory).unwrap();
+    node.apply_committed().unwrap();
+    assert_eq!(memory.exceeded(), None);
+    assert!(node.install(&snapshot).is_err());
+    assert!(memory.exceeded().is_some());
+    node.close();
+
+    let memory = MemoryLimit::new(limit);
+    let suspended =
+        SuspendedStore::open(machine.seams(), Machine::dir(), IDENTITY, memory).unwrap();
+    let received = receive(suspended.snapshots(), &snapshot).unwrap();
+    suspended.adopt(received).unwrap();
+    drop(suspended);
+
+    // The leader does not know that, and sends its snapshot again.
+    let memory = MemoryLimit::new(limit);
+    let node = open(&machine, &memory).unwrap();
+    assert_eq!(node.applied().digest(), history.model.digest());
+    receive(&node.store.snapshots, &snapshot).unwrap();
+    assert_eq!(memory.exceeded(), None);
 }
 
 #[test]
@@ -134,12 +211,12 @@ fn a_suspended_node_continues_from_a_later_snapshot() {
     let suspended =
         SuspendedStore::open(machine.seams(), Machine::dir(), IDENTITY, memory.clone()).unwrap();
     assert_eq!((suspended.term(), suspended.last_index()), (7, 1));
-    let refused = receive(&suspended, &too_large).unwrap_err();
+    let refused = receive(suspended.snapshots(), &too_large).unwrap_err();
     assert!(matches!(refused, SnapshotError::Memory { .. }), "{refused}");
-    let early = receive(&suspended, &too_early).unwrap();
+    let early = receive(suspended.snapshots(), &too_early).unwrap();
     let refused = suspended.adopt(early).unwrap_err().to_string();
     assert!(refused.contains("does not include entry 1"), "{refused}");
-    let received = receive(&suspended, &fitting).unwrap();
+    let received = receive(suspended.snapshots(), &fitting).unwrap();
     suspended.adopt(received).unwrap();
     drop(suspended);
 
@@ -149,9 +226,9 @@ fn a_suspended_node_continues_from_a_later_snapshot() {
     assert_eq!(node.saved_vote().unwrap().leader_id.term, 7);
 }
 
-fn receive(store: &SuspendedStore, from: &RaftSnapshot) -> Result<RaftSnapshot, SnapshotError> {
+fn receive(snapshots: &Snapshots, from: &RaftSnapshot) -> Result<RaftSnapshot, SnapshotError> {
     let file = &from.snapshot;
-    let mut incoming = store.snapshots().receive(file.len())?;
+    let mut incoming = snapshots.receive(file.len())?;
     loop {
         let bytes = file.read_at(incoming.len(), 100_000).unwrap();
         if bytes.is_empty() {
