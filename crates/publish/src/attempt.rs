@@ -12,7 +12,7 @@ use hosts::format::render::Header;
 use hosts::{Projection, RenderOptions};
 use raft_store::failpoint;
 
-use super::current_file::{self, CurrentFileError, Inside, Surroundings, check_first_block, read};
+use super::current_file::{self, CurrentFileError, Inside, Surroundings, check_new_block, read};
 use super::{FileHash, FileMark, Files, Mode, Overwrite, ReplaceError, Replaced};
 use identity::uri_name::ClusterId;
 
@@ -62,7 +62,7 @@ pub(super) struct Written {
     pub(super) bytes: usize,
     /// Whether another process had changed the block since this one wrote it.
     pub(super) repaired: bool,
-    /// The copy of the original file, if this write added the first block to it.
+    /// The copy of the original file, if this write added a block to it.
     pub(super) copy: Option<PathBuf>,
 }
 
@@ -224,7 +224,7 @@ impl Attempt {
         let others = if was_whole || mark.is_none() {
             b""
         } else {
-            check_first_block(&*self.files, &self.path, file, self.had_block)?;
+            check_new_block(&*self.files, &self.path, file, self.had_block)?;
             file
         };
         let rendering = self.render(rendering);
@@ -261,15 +261,14 @@ impl Attempt {
         };
         result.shadows = block::shadows(others, 0, &self.projection);
         result.written = result.written.map(|written| Written {
-            repaired: mark.is_none() && self.had_block,
+            repaired: self.had_block,
             copy,
             ..written
         });
         Ok(result)
     }
 
-    /// Removes the copy if no block was written: a copy without a block means that the block was removed
-    /// by another program or by hand.
+    /// Removes the copy if no block was written: a copy means that the file has had one.
     fn remove_copy(&self) -> Result<(), CurrentFileError> {
         let removed = self.files.remove_copy(&self.path);
         removed.map_err(|cause| CurrentFileError::Read {

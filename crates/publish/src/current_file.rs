@@ -50,12 +50,15 @@ pub(super) enum CurrentFileError {
         #[source]
         cause: InvalidMarkers,
     },
-    /// The file had a block, and the markers are gone.
+    /// The markers are gone, and the lines between them are left.
     #[error("{path} has lost the two marker lines of its block")]
-    Vanished {
+    Unmarked { path: PathBuf },
+    /// The file has lost its end, or another program is still writing it.
+    #[error("{path} is empty or incomplete")]
+    Incomplete {
         path: PathBuf,
-        /// The copy of the file from before its first block, if it was kept.
-        copy: Option<PathBuf>,
+        /// The copy of the file from before its block was added.
+        copy: PathBuf,
     },
     /// Writing the whole file would remove the entry of `localhost`.
     #[error(
@@ -73,14 +76,11 @@ impl CurrentFileError {
             Self::Markers { cause, .. } => {
                 format!("{self}: {cause}; leave one line `{begin}` and, below it, one line `{end}`")
             }
-            Self::Vanished { copy: None, .. } => {
-                format!("{self}; put back `{begin}` and, below it, `{end}`")
-            }
-            Self::Vanished {
-                copy: Some(copy), ..
-            } => format!(
-                "{self}; put back `{begin}` and, below it, `{end}`, or, to have a block appended \
-                 again, remove {} and restart the node",
+            Self::Unmarked { .. } => format!(
+                "{self}; put back `{begin}` and, below it, `{end}`, or delete the lines that were between them"
+            ),
+            Self::Incomplete { copy, .. } => format!(
+                "{self}; put back its lines from {}, and the node adds its block again",
                 copy.display()
             ),
             Self::Localhost { .. } => {
@@ -121,7 +121,7 @@ pub(super) fn inspect(
             return Err(CurrentFileError::Localhost { path });
         }
         Mode::Block if found.is_none() && whole.is_none() => {
-            check_first_block(files, path, &bytes, had_block)?;
+            check_new_block(files, path, &bytes, had_block)?;
         }
         _ => {}
     }
@@ -226,33 +226,35 @@ pub(super) fn read(
     })
 }
 
-/// Refuses a second first block. A file without a block gets one only once: if it is gone, it was removed on purpose. A
-/// later process recognizes this by the copy from before the first block, unless the file still equals the copy: a
-/// process may end between the copy and the block.
-pub(super) fn check_first_block(
+/// Checks that a file without markers can get a block. One that another program has written anew gets it again, but not
+/// one that still has the old rendering, whose names would stay for ever, or one that has lost its end. A later process
+/// knows of an earlier block by the copy, unless the file still equals it: a process may end between the copy and the
+/// block.
+pub(super) fn check_new_block(
     files: &dyn Files,
     path: &Path,
     file: &[u8],
     had_block: bool,
 ) -> Result<(), CurrentFileError> {
-    let copy = files
-        .copy_of(path)
-        .map_err(|cause| CurrentFileError::Read {
-            path: path.to_owned(),
-            cause,
-        })?;
-    let first = match &copy {
-        _ if had_block => false,
-        None => true,
-        Some(copy) => read(files, copy)?.is_none_or(|(_, kept)| kept == file),
+    let path = path.to_owned();
+    let copy = match files.copy_of(&path) {
+        Ok(Some(copy)) => read(files, &copy)?.map(|(_, kept)| (copy, kept)),
+        Ok(None) => None,
+        Err(cause) => return Err(CurrentFileError::Read { path, cause }),
     };
-    if first {
-        return Ok(());
+    let changed = copy.filter(|(_, kept)| kept != file);
+    let mut lines = file.split_inclusive(|&b| b == b'\n');
+    if (had_block || changed.is_some())
+        && lines.any(|line| str::from_utf8(line).is_ok_and(render::is_header))
+    {
+        return Err(CurrentFileError::Unmarked { path });
     }
-    Err(CurrentFileError::Vanished {
-        path: path.to_owned(),
-        copy,
-    })
+    match changed {
+        Some((copy, kept)) if kept.starts_with(file) && !file.ends_with(b"\n") => {
+            Err(CurrentFileError::Incomplete { path, copy })
+        }
+        _ => Ok(()),
+    }
 }
 
 /// The header of these bytes if they are a complete rendering of `cluster`.

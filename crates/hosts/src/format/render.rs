@@ -49,7 +49,8 @@ pub fn verify(bytes: &[u8]) -> bool {
 }
 
 /// Whether a line is the header of a rendering. Its hash may be wrong, because the file may have been edited since.
-pub(super) fn is_header(line: &str) -> bool {
+#[must_use]
+pub fn is_header(line: &str) -> bool {
     line.starts_with(TITLE)
 }
 

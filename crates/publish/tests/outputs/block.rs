@@ -177,7 +177,7 @@ async fn missing_duplicate_or_swapped_markers_stop_the_writing_until_they_are_co
         (good.replace(begin, ""), "no `# BEGIN router-hosts`"),
         (good.replace(end, ""), "no `# END router-hosts`"),
         (good.replace(begin, "").replace(end, ""), "put back"),
-        (SYSTEM.to_owned(), "put back"),
+        (SYSTEM[..30].to_owned(), "incomplete"),
         (String::new(), "put back"),
         (format!("{good}{good}"), "again on line"),
         (
@@ -214,28 +214,34 @@ async fn missing_duplicate_or_swapped_markers_stop_the_writing_until_they_are_co
 }
 
 #[tokio::test(start_paused = true)]
-async fn markers_removed_while_the_node_was_down_are_not_added_again() {
+async fn a_file_that_another_program_has_written_anew_gets_its_block_again() {
     let (files, history) = (with(SYSTEM), History::of(2));
     let mut publisher = start(&files, &history);
     publisher.until(|now| now.writes == 1).await;
+    let edited = format!("{SYSTEM}\n192.0.2.10 new.lan\n");
+    for (n, anew) in (1..).zip([SYSTEM, "127.0.0.1\tlocalhost\r\n", &edited]) {
+        files.put(Path::new(PATH), anew.as_bytes());
+        let now = publisher.until(|now| now.repairs == n).await;
+        assert_eq!((now.writes, now.error), (n + 1, None));
+        let expected = append(anew.as_bytes(), &history.rendered());
+        assert_eq!(text(&files).as_bytes(), expected);
+    }
     publisher.stop().await;
 
-    let edited = format!("{SYSTEM}\n192.0.2.10 new.lan\n");
-    files.put(Path::new(PATH), edited.as_bytes());
+    // cloud-init does it before the node starts.
+    files.put(Path::new(PATH), b"127.0.1.1 attic\n");
+    let mut publisher = start(&files, &history);
+    publisher.until(|now| now.writes == 1).await;
+    let expected = append(b"127.0.1.1 attic\n", &history.rendered());
+    assert_eq!(text(&files).as_bytes(), expected);
+    publisher.stop().await;
+
+    let unmarked = [b"127.0.1.1 attic\n", &history.rendered()[..]].concat();
+    files.put(Path::new(PATH), &unmarked);
     let mut publisher = start(&files, &history);
     let error = publisher.until_failed().await;
-    let copy = files.copy_of(Path::new(PATH)).unwrap().expect("a copy");
-    assert!(error.contains(copy.to_str().unwrap()), "{error}");
-    pass(Duration::from_secs(60)).await;
-    assert_eq!(text(&files), edited);
-    publisher.stop().await;
-
-    // The report names this step for adding a block again.
-    files.remove(&copy);
-    let mut publisher = start(&files, &history);
-    publisher.until_at(Revision::new(2)).await;
-    let expected = append(edited.as_bytes(), &history.rendered());
-    assert_eq!(text(&files).as_bytes(), expected);
+    assert!(error.contains("delete the lines"), "{error}");
+    assert_eq!(text(&files).as_bytes(), unmarked);
     publisher.stop().await;
 }
 
