@@ -208,19 +208,21 @@ const KIND_V6: u8 = 6;
 impl FromStr for JoinToken {
     type Err = InvalidJoinToken;
 
-    /// Letters may have either case, white space is ignored, because a terminal or a message may have wrapped the line,
-    /// and so is a repetition of the whole text.
+    /// Letters may have either case. A terminal or a chat may have wrapped, quoted or decorated the text, so everything
+    /// before `rh1-` is ignored, and so are characters that are no letters or digits, and a repetition of the token.
+    /// The checksum decides.
     fn from_str(text: &str) -> Result<Self, InvalidJoinToken> {
         let text: String = text
             .chars()
-            .filter(|c| !c.is_whitespace())
+            .filter_map(significant)
             .take(TEXT_BYTES_MAX + 1)
             .collect();
-        let text = text.to_ascii_lowercase();
+        let is_long = text.len() > TEXT_BYTES_MAX;
+        let text = from_prefix(&text).ok_or(InvalidJoinToken::NotAToken)?;
         // It may have been pasted twice. One token has one hyphen, so it is no repetition.
         let text = match text.split_at_checked(text.len() / 2) {
             Some((once, again)) if once == again => once,
-            _ => text.as_str(),
+            _ => text,
         };
         let (format, digits) = text
             .strip_prefix(PREFIX)
@@ -231,10 +233,12 @@ impl FromStr for JoinToken {
             Ok(format) if format > FORMAT => return Err(InvalidJoinToken::Newer { format }),
             _ => return Err(InvalidJoinToken::NotAToken),
         }
-        if text.len() > TEXT_BYTES_MAX {
+        if is_long {
             return Err(InvalidJoinToken::Trailing);
         }
-        let (bytes, is_complete) = base32::decode(digits).ok_or(InvalidJoinToken::Mistyped)?;
+        // Where a line was broken, a hyphen may have been added.
+        let digits = digits.replace('-', "");
+        let (bytes, is_complete) = base32::decode(&digits).ok_or(InvalidJoinToken::Mistyped)?;
         let (length, rest) = bytes
             .split_first_chunk()
             .ok_or(InvalidJoinToken::Truncated)?;
@@ -252,6 +256,28 @@ impl FromStr for JoinToken {
         }
         Self::read(message).ok_or(InvalidJoinToken::Mistyped)
     }
+}
+
+/// What a pasted character stands for; `None` if it cannot be a part of a token.
+fn significant(c: char) -> Option<char> {
+    match c {
+        '-' | '\u{2010}'..='\u{2015}' | '\u{2212}' | '\u{fe58}' | '\u{fe63}' | '\u{ff0d}' => {
+            Some('-')
+        }
+        // Letters that are invisible.
+        '\u{115f}' | '\u{1160}' | '\u{3164}' | '\u{ffa0}' => None,
+        _ => c.is_alphanumeric().then(|| c.to_ascii_lowercase()),
+    }
+}
+
+/// The text from the first `rh` on that a number and a hyphen follow.
+fn from_prefix(text: &str) -> Option<&str> {
+    text.match_indices(PREFIX).find_map(|(at, _)| {
+        let number = text.get(at + PREFIX.len()..)?;
+        let rest = number.trim_start_matches(|c: char| c.is_ascii_digit());
+        let is_prefix = rest.len() < number.len() && rest.starts_with('-');
+        text.get(at..).filter(|_| is_prefix)
+    })
 }
 
 impl fmt::Display for JoinToken {
@@ -392,6 +418,23 @@ mod tests {
     }
 
     #[test]
+    fn a_token_survives_a_chat() {
+        let written = usual().to_string();
+        let (start, end) = written.split_at(40);
+        for text in [
+            format!("{start} \u{200b}\u{ad}\u{2060}\u{a0}\u{3164}{end}\u{feff}"),
+            format!("> {start}-\n> {end}"),
+            written.replace('-', "\u{2011}"),
+            written.replace('-', " \u{2013} "),
+            format!("`{written}`."),
+            format!("\u{201c}{written}\u{201d}%"),
+            format!("[12:01] Bob: ```sudo router-hosts cluster join {written}```"),
+        ] {
+            assert_eq!(text.parse(), Ok(usual()), "{text}");
+        }
+    }
+
+    #[test]
     fn a_token_with_three_ipv4_addresses_has_100_characters() {
         let three = token(&["10.0.0.1:50051", "10.0.0.2:50051", "10.0.0.3:50051"]);
         assert_eq!(three.to_string().len(), 100);
@@ -422,7 +465,11 @@ mod tests {
                 InvalidJoinToken::Newer { format: 2 },
             ),
             (format!("{written}00000000"), InvalidJoinToken::Trailing),
-            (format!("{written}!"), InvalidJoinToken::Mistyped),
+            (format!("{written}u"), InvalidJoinToken::Mistyped),
+            (
+                format!("{written} \u{2014}vote /mnt/nas"),
+                InvalidJoinToken::Trailing,
+            ),
             (
                 format!("rh1-{}", "0".repeat(1 << 20)),
                 InvalidJoinToken::Trailing,
