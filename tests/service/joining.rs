@@ -328,3 +328,19 @@ async fn of_two_machines_with_one_invitation_at_once_one_joins() {
     );
     cluster.end().await;
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_invitation_names_the_earlier_version_that_stores_no_key() {
+    let cluster = Cluster::with_earlier_version(raft_store::record::TRUST - 1).await;
+    // As in a cluster in which only the leader is upgraded, no other node stores a key.
+    for id in [2, 3] {
+        fs::write(cluster.data(id).join("pki"), "").unwrap();
+    }
+    until(async || {
+        let request = invitation(1, Purpose::Voter);
+        let refusal = cluster.admin(1).invite(request).await.unwrap_err();
+        refusal.message().contains("needs a newer version on n3:")
+    })
+    .await;
+    cluster.end().await;
+}

@@ -87,7 +87,7 @@ const EXACT: u32 = 7;
 const LEVEL: u32 = 7;
 
 /// Adds the trust table.
-const TRUST: u32 = 8;
+pub const TRUST: u32 = 8;
 
 /// Adds the end of passes.
 const PASS_ENDS: u32 = FormatLevel::PASS_ENDS;

@@ -65,6 +65,12 @@ impl Peers {
             .is_some_and(|peer| peer.format.recent().is_some())
     }
 
+    /// Whether node `id` answers, and does not read `format`.
+    pub fn reads_less_than(&self, id: u64, format: u32) -> bool {
+        let reported = self.get(id).and_then(|peer| peer.format.recent());
+        reported.is_some_and(|reported| reported < format)
+    }
+
     /// Records that node `id` has lost its data, and that its machine reads `format`. The node will never answer again,
     /// but must not prevent the records with which the machine joins again.
     pub fn note_lost(&self, id: u64, format: u32) {
