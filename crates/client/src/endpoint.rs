@@ -3,6 +3,7 @@
 use crate::failure::escaped;
 use rustls_pki_types::ServerName;
 use std::fmt;
+use std::net::IpAddr;
 use std::str::FromStr;
 use thiserror::Error;
 
@@ -23,7 +24,7 @@ pub enum InvalidEndpoint {
     #[error("the address is empty: write HOST:PORT, such as router.lan:50051")]
     Empty,
     /// The port is missing.
-    #[error("`{input}` has no port: write HOST:PORT, such as {example}:50051", example = bracketed(.input))]
+    #[error("`{input}` has no port: write HOST:PORT, such as {example}:50051", example = host_alone(.input))]
     NoPort {
         /// The text.
         input: String,
@@ -42,14 +43,47 @@ pub enum InvalidEndpoint {
     },
 }
 
-fn bracketed(host: &str) -> String {
-    match host.parse::<std::net::Ipv6Addr>() {
-        Ok(address) => format!("[{address}]"),
-        Err(_) => host.to_owned(),
+/// An IP address as it is written before a port, also from `10.0.0.1/24` and `[fd00::1]`. Other text stays.
+fn host_alone(text: &str) -> String {
+    match ip_address(text) {
+        Some(IpAddr::V6(address)) => format!("[{address}]"),
+        Some(IpAddr::V4(address)) => address.to_string(),
+        None => text.to_owned(),
     }
 }
 
+/// The IP address in a text that has no port, and may have brackets or a prefix length.
+fn ip_address(text: &str) -> Option<IpAddr> {
+    let brackets: &[char] = &['[', ']'];
+    let (address, length) = text.split_once('/').unwrap_or((text, "0"));
+    let address: IpAddr = address.trim_matches(brackets).parse().ok()?;
+    let length: u8 = length.trim_end_matches(']').parse().ok()?;
+    (length <= if address.is_ipv4() { 32 } else { 128 }).then_some(address)
+}
+
+/// The usual port of a node.
+pub const PORT: u16 = 50051;
+
 impl Endpoint {
+    /// Parses the address of this machine, also as `ip address` prints it. Without a port, it gets [`PORT`].
+    ///
+    /// # Errors
+    /// The host or the port is not valid.
+    pub fn of_machine(text: &str) -> Result<Self, InvalidEndpoint> {
+        let text = text.trim();
+        let completed = match (text.parse::<Self>(), text.rsplit_once(':')) {
+            (Err(InvalidEndpoint::NoPort { .. }), _) => format!("{}:{PORT}", host_alone(text)),
+            (Err(InvalidEndpoint::Host { .. }), Some((host, port))) if host.contains('/') => {
+                format!("{}:{port}", host_alone(host))
+            }
+            (parsed, _) => return parsed,
+        };
+        let input = escaped(text);
+        completed
+            .parse()
+            .map_err(|_| InvalidEndpoint::Host { input })
+    }
+
     /// The host, without brackets, and the port.
     pub(crate) fn target(&self) -> (&str, u16) {
         (&self.host, self.port)
@@ -70,7 +104,7 @@ impl FromStr for Endpoint {
         }
         let input = || escaped(text);
         let no_port = || InvalidEndpoint::NoPort { input: input() };
-        if text.parse::<std::net::Ipv6Addr>().is_ok() {
+        if ip_address(text).is_some() {
             return Err(no_port());
         }
         let (host, port) = text.rsplit_once(':').ok_or_else(no_port)?;
@@ -85,7 +119,7 @@ impl FromStr for Endpoint {
         {
             Some(inner) => {
                 let address: std::net::Ipv6Addr = inner.parse().map_err(|_| refused())?;
-                ServerName::from(std::net::IpAddr::from(address))
+                ServerName::from(IpAddr::from(address))
             }
             None => ServerName::try_from(host)
                 .ok()
@@ -136,10 +170,34 @@ mod tests {
     }
 
     #[test]
+    fn the_address_of_a_machine_may_lack_its_port_and_have_a_prefix_length() {
+        for (text, expected) in [
+            ("127.0.0.1/8", Some("127.0.0.1:50051")),
+            (" 10.0.0.1 ", Some("10.0.0.1:50051")),
+            ("10.0.0.1/24:7", Some("10.0.0.1:7")),
+            ("fd00::1/64", Some("[fd00::1]:50051")),
+            ("fd00::1:7", Some("[fd00::1:7]:50051")),
+            ("[fd00::1]", Some("[fd00::1]:50051")),
+            ("[fd00::1/64]:7", Some("[fd00::1]:7")),
+            ("attic.lan", Some("attic.lan:50051")),
+            ("attic.lan:7", Some("attic.lan:7")),
+            ("10.0.0.1/33", None),
+            ("10.0.0.300", None),
+            ("attic.lan/24", None),
+            ("50051", None),
+        ] {
+            let parsed = Endpoint::of_machine(text).ok().map(|one| one.to_string());
+            assert_eq!(parsed.as_deref(), expected, "{text}");
+        }
+    }
+
+    #[test]
     fn an_error_names_the_missing_part() {
         for (text, expected) in [
             ("router.lan", "such as router.lan:50051"),
             ("fd00::1", "such as [fd00::1]:50051"),
+            ("[fd00::1]", "such as [fd00::1]:50051"),
+            ("10.0.0.1/24", "such as 10.0.0.1:50051"),
             ("", "such as router.lan:50051"),
             ("router.lan:", "not a number"),
             ("router.lan:0", "not a number"),

@@ -74,6 +74,13 @@ impl Failure {
         self
     }
 
+    /// Whether the client certificate is revoked, or has expired for good.
+    pub fn is_end_of_access(&self) -> bool {
+        let rows = [reasons::TLS_OWN_REVOKED, reasons::TLS_OWN_ENDED];
+        rows.iter()
+            .any(|row| self.reason == row.reason && self.hint.as_deref() == Some(row.hint))
+    }
+
     /// Adds the invalid lines of an input file.
     pub fn lines(mut self, lines: FileLines) -> Self {
         self.lines = lines;
@@ -85,6 +92,10 @@ impl Failure {
     pub(crate) fn answered(code: Code, reason: Option<&str>, message: &str) -> Self {
         let row = reasons::answered(code, reason);
         let failure = match message {
+            "" if code == Code::Unimplemented => Self::of(
+                row,
+                "the node runs an earlier version, which does not know this command",
+            ),
             "" => Self::of(row, format!("the node answered {code:?} without a message")),
             message => Self::of(row, message),
         };

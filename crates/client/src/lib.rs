@@ -175,7 +175,7 @@ impl Client {
     /// A usage failure if no node is configured, or a TLS file cannot be used.
     pub fn new(settings: &Settings, timeout: Option<Duration>) -> Result<Self, Failure> {
         if settings.server.value.is_empty() {
-            return Err(Failure::of(reasons::NO_SERVER, "no node is configured"));
+            return Err(settings.no_server());
         }
         Ok(Self {
             endpoints: settings.server.value.clone(),

@@ -352,14 +352,24 @@ pub fn harmless(text: &str) -> String {
     out
 }
 
-/// The text as one word of a shell command, in quotes if it needs them.
+/// The text as one word of a shell command, in quotes if it needs them. `printf` supplies control characters, which could
+/// change the content of the terminal.
 #[must_use]
 pub fn shell_word(text: &str) -> String {
     let is_plain = |c: char| c.is_ascii_alphanumeric() || "/._-+,:@".contains(c);
-    match !text.is_empty() && text.chars().all(is_plain) {
-        true => text.to_owned(),
-        false => format!("'{}'", text.replace('\'', r"'\''")),
+    if !text.is_empty() && text.chars().all(is_plain) {
+        return text.to_owned();
     }
+    let quoted = text.chars().map(|c| match c {
+        '\'' => r"'\''".to_owned(),
+        _ if c.is_control() && c != '\n' => {
+            let bytes = c.to_string().into_bytes();
+            let octal: Vec<_> = bytes.iter().map(|byte| format!("\\{byte:03o}")).collect();
+            format!("'\"$(printf '{}')\"'", octal.concat())
+        }
+        _ => c.to_string(),
+    });
+    format!("'{}'", quoted.collect::<String>())
 }
 
 #[cfg(test)]

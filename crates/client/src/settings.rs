@@ -7,7 +7,7 @@ mod earlier_file;
 mod file;
 
 use crate::endpoint::{Endpoint, InvalidEndpoint};
-use crate::failure::escaped;
+use crate::failure::{Failure, escaped, reasons};
 use crate::flags::Global;
 use crate::output::Format;
 use clap::ValueEnum as _;
@@ -141,6 +141,17 @@ impl Settings {
         }
     }
 
+    /// The failure for settings without a node, which tells why there is none.
+    pub fn no_server(&self) -> Failure {
+        let find = |name| std::fs::File::open(Path::new(SYSTEM_DIRECTORY).join(name));
+        let missing = |name| find(name).err().map(|cause| cause.kind());
+        no_server(
+            self.file.is_some(),
+            missing("client.toml"),
+            missing("node.toml"),
+        )
+    }
+
     fn combine(
         flags: &Global,
         set: Environment<'_>,
@@ -173,6 +184,26 @@ impl Settings {
 
 /// The directory of a node's configuration. Its `client.toml` is for root on that machine.
 pub const SYSTEM_DIRECTORY: &str = "/etc/router-hosts";
+
+/// `client` and `node` tell why the configurations in [`SYSTEM_DIRECTORY`] cannot be opened.
+fn no_server(
+    has_file: bool,
+    client: Option<io::ErrorKind>,
+    node: Option<io::ErrorKind>,
+) -> Failure {
+    use io::ErrorKind::{NotFound, PermissionDenied};
+    match (has_file, client, node) {
+        (false, Some(PermissionDenied), _) => Failure::of(
+            reasons::NEEDS_ROOT,
+            format!("only root can read the settings of this machine, in {SYSTEM_DIRECTORY}"),
+        ),
+        (false, Some(NotFound), Some(NotFound)) => Failure::of(
+            reasons::NO_CLUSTER,
+            "this machine is no node, and this user has not joined a cluster",
+        ),
+        _ => Failure::of(reasons::NO_SERVER, "no node is configured"),
+    }
+}
 
 /// Reads the named file, else that of this user, else that of this machine.
 fn read(flags: &Global, set: Environment<'_>) -> Result<(Option<PathBuf>, File), ConfigError> {

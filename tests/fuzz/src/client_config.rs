@@ -7,8 +7,11 @@ use client::settings::{ConfigError, FileError, Settings};
 
 use crate::round_trip::check_error;
 
-/// Parses a configuration.
+/// Parses a configuration, and the address of a machine.
 pub fn run(bytes: &[u8]) {
+    if let Ok(own) = Endpoint::of_machine(&String::from_utf8_lossy(bytes)) {
+        assert_eq!(own.to_string().parse::<Endpoint>().unwrap(), own);
+    }
     match Settings::parse(Path::new("/etc/router-hosts/client.toml"), bytes) {
         Ok(settings) => {
             for node in &settings.server.value {

@@ -209,6 +209,10 @@ const JOINING: &[(FailureReason, &str, u8, &str)] = &[
     (r::NEEDS_NODE, "NEEDS_NODE", 2, "new node"),
     (r::ADDRESS_IN_USE, "ADDRESS_IN_USE", 2, "--address"),
     (r::SERVICE, "SERVICE", 1, "serve"),
+    (r::NEEDS_ROOT, "NO_SERVER", 2, "sudo"),
+    (r::NO_CLUSTER, "NO_SERVER", 2, "cluster init"),
+    (r::NODE_RUNS, "NODE_RUNS", 3, "stop the node"),
+    (r::HOOK_FAILED, "HOOK_FAILED", 1, "correct the hook"),
 ];
 
 const LOCAL: &[(FailureReason, &str, u8, &str)] = &[
@@ -382,4 +386,11 @@ fn foreign_text_is_escaped_and_shortened() {
 fn an_answer_without_a_message_names_its_code() {
     let failure = Failure::answered(Code::Internal, None, "");
     assert!(failure.message.contains("Internal"));
+}
+
+#[test]
+fn a_call_that_a_node_does_not_know_needs_an_upgrade() {
+    let failure = Failure::answered(Code::Unimplemented, None, "");
+    assert!(failure.message.contains("earlier version"), "{failure:?}");
+    assert!(failure.hint.unwrap().starts_with("upgrade"));
 }

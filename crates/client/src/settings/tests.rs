@@ -162,3 +162,30 @@ fn the_file_may_have_the_encoding_and_line_ends_of_an_editor() {
         drop(directory);
     }
 }
+
+#[test]
+fn settings_without_a_node_name_the_first_step() {
+    let (absent, closed) = (
+        Some(io::ErrorKind::NotFound),
+        Some(io::ErrorKind::PermissionDenied),
+    );
+    for (has_file, client, node, step) in [
+        (false, closed, closed, "run the command with sudo"),
+        (
+            false,
+            absent,
+            absent,
+            "create one with `router-hosts cluster init`",
+        ),
+        // A node that was set up by hand.
+        (false, absent, None, "name one with --server"),
+        (true, absent, absent, "name one with --server"),
+    ] {
+        let failure = no_server(has_file, client, node);
+        assert_eq!(failure.reason, "NO_SERVER");
+        assert!(
+            failure.hint.as_ref().unwrap().starts_with(step),
+            "{failure:?}"
+        );
+    }
+}

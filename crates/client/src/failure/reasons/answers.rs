@@ -27,7 +27,8 @@ pub const AMBIGUOUS: FailureReason = row("AMBIGUOUS", Exit::Usage, "name one of 
 pub(crate) const PERMISSION_DENIED: FailureReason = row(
     "PERMISSION_DENIED",
     Exit::NotPermitted,
-    "changes need a certificate of the role editor or admin: see --cert and --key",
+    "changes of hosts need the role editor or admin, and those of the cluster and its certificates need admin: see \
+     --cert and --key",
 );
 /// The cluster has no leader now.
 pub(crate) const NO_LEADER: FailureReason = row("NO_LEADER", Exit::Unavailable, SEE_STATUS);
@@ -276,7 +277,7 @@ fn of_code(code: Code) -> FailureReason {
         C::Unimplemented => row(
             "UNIMPLEMENTED",
             Exit::Failed,
-            "the node is of another version: see `router-hosts cluster status`",
+            "upgrade all nodes: `router-hosts cluster status` shows their versions",
         ),
         C::Ok | C::Unknown | C::Internal | C::DataLoss => row("INTERNAL", Exit::Failed, SEE_LOG),
     }

@@ -16,6 +16,10 @@ pub(in crate::failure) const JOINING: &[FailureReason] = &[
     NEEDS_NODE,
     ADDRESS_IN_USE,
     SERVICE,
+    NEEDS_ROOT,
+    NO_CLUSTER,
+    NODE_RUNS,
+    HOOK_FAILED,
 ];
 
 /// The text is not an invitation. The message names the next step.
@@ -51,6 +55,31 @@ pub const SERVICE: FailureReason = row(
     "SERVICE",
     Exit::Failed,
     "the node is set up: correct that, then start its service, or run the node with `router-hosts serve`",
+);
+/// Only root can read the settings of this machine.
+pub(crate) const NEEDS_ROOT: FailureReason = row(
+    "NO_SERVER",
+    Exit::Usage,
+    "run the command with sudo; for access of your own, run `sudo router-hosts cluster invite --role editor NAME`",
+);
+/// Nothing is set up on this machine.
+pub(crate) const NO_CLUSTER: FailureReason = row(
+    "NO_SERVER",
+    Exit::Usage,
+    "create one with `router-hosts cluster init`, or join one with `router-hosts cluster join`; or name a node with \
+     --server or --config",
+);
+/// The files of a node cannot be deleted while it runs.
+pub const NODE_RUNS: FailureReason = row(
+    "NODE_RUNS",
+    Exit::Conflict,
+    "stop the node, then run the command again",
+);
+/// A hook that a command has run failed.
+pub const HOOK_FAILED: FailureReason = row(
+    "HOOK_FAILED",
+    Exit::Failed,
+    "correct the hook, then run the command again",
 );
 /// The node at an address of the invitation is not one of its cluster.
 pub(crate) const INVITATION_FOREIGN: FailureReason = row(
