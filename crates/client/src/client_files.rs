@@ -110,6 +110,55 @@ impl ClientFiles {
         Ok(renamed)
     }
 
+    /// Whether the configuration exists, and names these files.
+    #[must_use]
+    pub fn are_in_use(&self) -> bool {
+        fs::read(self.config()).is_ok_and(|content| self.are_named_in(&content))
+    }
+
+    /// Whether certificate and key exist.
+    #[must_use]
+    pub fn are_complete(&self) -> bool {
+        [KEY, CERTIFICATE]
+            .iter()
+            .all(|name| self.directory.join(name).exists())
+    }
+
+    /// Deletes a certificate with its key, which may have been stolen. A key without a certificate stays: it belongs to
+    /// a request that is being repeated.
+    ///
+    /// # Errors
+    /// The disk fails.
+    pub fn discard_certificate(&self) -> Result<(), Failure> {
+        match self.directory.join(CERTIFICATE).exists() {
+            true => self.remove(&[KEY, CERTIFICATE]),
+            false => Ok(()),
+        }
+    }
+
+    /// Deletes these files, and the configuration if it names them.
+    ///
+    /// # Errors
+    /// The disk fails.
+    pub fn delete(&self) -> Result<(), Failure> {
+        self.remove(&[KEY, CERTIFICATE, AUTHORITIES])?;
+        if let Err(cause) = fs::remove_dir(self.directory.join(FILES)) {
+            tracing::debug!(%cause, "the directory of the client stays");
+        }
+        match self.are_in_use() {
+            true => self.remove(&["client.toml"]),
+            false => Ok(()),
+        }
+    }
+
+    fn remove(&self, names: &[&str]) -> Result<(), Failure> {
+        let mut paths = names.iter().map(|name| self.directory.join(name));
+        paths.try_for_each(|path| match fs::remove_file(&path) {
+            Err(cause) if cause.kind() != io::ErrorKind::NotFound => Err(unusable(&path, &cause)),
+            _ => Ok(()),
+        })
+    }
+
     /// Whether a configuration with this content names these files.
     fn are_named_in(&self, content: &[u8]) -> bool {
         Settings::parse(&self.config(), content).is_ok_and(|settings| {
@@ -143,7 +192,10 @@ fn server_line(servers: impl IntoIterator<Item = String>) -> String {
 }
 
 /// Renames a file to `NAME.old1`, or to the next such name that is free, and returns it.
-fn set_aside(path: &Path) -> io::Result<PathBuf> {
+///
+/// # Errors
+/// The disk fails.
+pub fn set_aside(path: &Path) -> io::Result<PathBuf> {
     let mut names = (1_u32..).map(|n| path.with_added_extension(format!("old{n}")));
     let free = names.find(|name| fs::symlink_metadata(name).is_err());
     let free = free.expect("a directory has fewer files than there are numbers");

@@ -23,8 +23,11 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 use toml::Value;
 
+mod leaving;
 pub mod ticket;
 mod vote_folder;
+
+pub use leaving::LeavingNode;
 
 /// How a machine is to become a node. All functions block on the disk.
 #[derive(Clone, Copy, Debug)]
@@ -75,7 +78,8 @@ pub enum SetupError {
     /// It is one already.
     #[error(
         "this machine is the node {name} of cluster {cluster} already, and nothing was changed: start its service, or \
-         run it with `router-hosts serve --config {config}`; for another node, name another directory with --dir"
+         run it with `router-hosts serve --config {config}`; to undo that, run `router-hosts cluster leave`; for \
+         another node, name another directory with --dir"
     )]
     IsNode {
         /// The name of the node.
@@ -118,6 +122,22 @@ pub enum SetupError {
         "{config} describes a node with certificates made by hand: name another directory with --dir, or remove the file"
     )]
     MadeByHand {
+        /// The configuration.
+        config: PathBuf,
+    },
+    /// There is no node that could leave.
+    #[error(
+        "this machine is no node, because {config} does not exist: name the directory of a node with --dir"
+    )]
+    NoNode {
+        /// The configuration.
+        config: PathBuf,
+    },
+    /// A node that was set up by hand cannot leave by itself.
+    #[error(
+        "{config} describes a node that was set up by hand: run `router-hosts cluster remove`, then delete its files"
+    )]
+    LeavesByHand {
         /// The configuration.
         config: PathBuf,
     },

@@ -27,6 +27,7 @@ use super::{FileHash, Published, reached};
 use crate::limits;
 
 pub mod alarms;
+pub mod by_hand;
 mod last_notified;
 mod pending;
 mod report;
@@ -300,15 +301,19 @@ impl Runner {
         let HookOptions { node, file, .. } = &self.options;
         // Unknown for a file of an earlier process.
         let entries = now.entries.map(|count| count.to_string());
-        [
-            ("ROUTER_HOSTS_EVENT", what.event.as_str().to_owned()),
-            ("ROUTER_HOSTS_ENTRY_COUNT", entries.unwrap_or_default()),
-            ("ROUTER_HOSTS_ERROR", what.error.clone()),
-            ("ROUTER_HOSTS_REVISION", what.revision.to_string()),
-            ("ROUTER_HOSTS_NODE", node.clone()),
-            ("ROUTER_HOSTS_FILE", file.display().to_string()),
-        ]
+        facts(node, file, entries.unwrap_or_default(), what)
     }
+}
+
+fn facts(node: &str, file: &Path, entries: String, what: &Due) -> Facts {
+    [
+        ("ROUTER_HOSTS_EVENT", what.event.as_str().to_owned()),
+        ("ROUTER_HOSTS_ENTRY_COUNT", entries),
+        ("ROUTER_HOSTS_ERROR", what.error.clone()),
+        ("ROUTER_HOSTS_REVISION", what.revision.to_string()),
+        ("ROUTER_HOSTS_NODE", node.to_owned()),
+        ("ROUTER_HOSTS_FILE", file.display().to_string()),
+    ]
 }
 
 /// Names and values that a hook gets in its environment.

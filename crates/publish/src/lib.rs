@@ -41,12 +41,14 @@ pub mod memory;
 mod output;
 mod target_path;
 mod wait;
+mod withdraw;
 
 pub use atomic_replace::RealFiles;
 pub use file_hash::FileHash;
 pub use file_system::{FileMark, Files, Overwrite, ReadSeek, ReplaceError, Replaced};
 pub use raft_store::disk::Work;
 pub use wait::{Waited, wait_published};
+pub use withdraw::{WithdrawError, withdraw};
 
 /// The state of the hosts file, and why it is not newer.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -84,7 +86,7 @@ pub const AHEAD: &str = "ahead of this node, and stays until the node has caught
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Mode {
-    /// The lines between two markers. A file without markers gets them once, at its end. This is the default, because
+    /// The lines between two markers. A file without markers gets them at its end. This is the default, because
     /// it removes no lines of others.
     #[default]
     Block,

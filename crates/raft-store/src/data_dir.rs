@@ -38,6 +38,21 @@ impl Identity {
         let bytes = read_to_end(disk, &path, IDENTITY_BYTES_MAX).map_err(disk_error)?;
         parse(&path, &bytes).map(Some)
     }
+
+    /// Whether a node runs on the data directory `dir`.
+    pub fn is_in_use(disk: &dyn Disk, dir: &Path) -> Result<bool, IdentityError> {
+        let path = dir.join(RAFT_DIR).join(LOCK);
+        match disk.lock(&path) {
+            Ok(_) => Ok(false),
+            Err(cause) if cause.kind() == io::ErrorKind::NotFound => Ok(false),
+            Err(cause) if cause.kind() == io::ErrorKind::WouldBlock => Ok(true),
+            Err(cause) => Err(IdentityError::Disk {
+                action: "lock",
+                path,
+                cause,
+            }),
+        }
+    }
 }
 
 impl fmt::Display for Identity {

@@ -23,7 +23,7 @@ mod file;
 mod reported;
 
 pub use file::AlarmFile;
-use reported::{Notice, Reported, Step};
+use reported::{Notice, Reported, State, Step};
 
 /// A problem of a node or of the cluster, as this node sees it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -168,6 +168,21 @@ pub async fn run(
             changed = alarms.changed(), if fed => fed = changed.is_ok(),
         }
     }
+}
+
+/// The facts of the beginning and of the end of an alarm that is only a test.
+pub(super) fn test_facts(node: &str) -> [Facts; 2] {
+    [(State::Begins, "begins"), (State::Ends, "is over")].map(|(state, verb)| {
+        let notice = Notice {
+            id: "0".repeat(16),
+            kind: "TEST".to_owned(),
+            state,
+            node: node.to_owned(),
+            text: format!("A test of the alarms of {node} {verb}."),
+            text_at_end: String::new(),
+        };
+        facts(node, &notice)
+    })
 }
 
 fn facts(node: &str, notice: &Notice) -> Facts {
