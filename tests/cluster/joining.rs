@@ -23,6 +23,8 @@ use crate::support::{
     Cli, ClusterPermit, CommandOutput, binary, free_ports, output_within, replace_in, wait_for,
 };
 
+mod leaving;
+
 /// Above the timeout of `cluster join`.
 const LIMIT: Duration = Duration::from_secs(90);
 
@@ -469,5 +471,6 @@ fn laptop_uses(home: &TempDir, first: &Machine) {
     laptop.client().run(&published).json();
     assert!(first.hosts_file().contains("tv.lan"));
     let refused = laptop.client().run(&["cluster", "invite"]);
-    refused.refused(6, "PERMISSION_DENIED");
+    let hint = refused.refused(6, "PERMISSION_DENIED").hint;
+    assert!(hint.contains("need admin"), "{hint}");
 }

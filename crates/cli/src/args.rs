@@ -177,7 +177,7 @@ pub(crate) enum Config {
     /// Show the active settings and their sources
     #[command(after_help = "Example:\n  router-hosts config show --server attic.lan:50051")]
     Show,
-    /// Check settings, certificate, key and CA, without a connection
+    /// Check settings and certificates, on a node also its own, without a connection
     #[cfg_attr(
         feature = "node",
         command(after_help = "Examples:
@@ -191,6 +191,14 @@ pub(crate) enum Config {
     Check {
         /// Check this node configuration instead
         #[cfg(feature = "node")]
+        #[arg(long, value_name = "FILE")]
+        node: Option<PathBuf>,
+    },
+    /// Run the alarm hooks of this node for a test alarm
+    #[cfg(feature = "node")]
+    #[command(after_help = "Example:\n  router-hosts config test-alarm")]
+    TestAlarm {
+        /// Configuration of the node [default: that of this machine]
         #[arg(long, value_name = "FILE")]
         node: Option<PathBuf>,
     },

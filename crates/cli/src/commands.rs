@@ -9,9 +9,13 @@ mod health;
 mod history;
 mod host;
 mod join;
+#[cfg(feature = "node")]
+mod leave;
 mod man;
 #[cfg(feature = "node")]
 mod new_node;
+#[cfg(feature = "node")]
+mod own_node;
 mod prompt;
 #[cfg(feature = "node")]
 mod root_access;
@@ -114,7 +118,7 @@ pub(crate) fn run(Cli { global, command }: Cli) -> ExitCode {
         Command::Cluster(Cluster::SetUp(command)) => set_up(&global, &command),
         Command::Cluster(Cluster::Manage(command)) => {
             with_client(&global, is_read, async |client, output| {
-                cluster::run(&command, client, output).await
+                cluster::run(&command, &global, client, output).await
             })
         }
     }
@@ -131,9 +135,11 @@ fn set_up(global: &Global, command: &SetUp) -> ExitCode {
                 invitation,
                 mode,
                 setup,
-            } => join::run(invitation.as_deref(), *mode, setup, &output).await,
+            } => join::run(invitation, *mode, setup, &output).await,
             #[cfg(feature = "node")]
             SetUp::Init(setup) => new_node::init(setup, &output).await,
+            #[cfg(feature = "node")]
+            SetUp::Leave(arguments) => leave::run(arguments, &output).await,
             #[cfg(feature = "node")]
             SetUp::Rejoin { dir, no_service } => {
                 let setup = SetupArgs {
@@ -170,6 +176,8 @@ fn with_client(
             client.save_nodes(&settings).await;
             Ok(())
         });
+        #[cfg(feature = "node")]
+        let result = result.map_err(|failure| own_node::explain(failure, &settings));
         // Only the leader has an edit session.
         match is_read && client.session().is_none() {
             true => result.map_err(suggest_local_read),

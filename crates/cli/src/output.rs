@@ -11,6 +11,8 @@ mod health;
 mod history;
 mod host;
 mod import;
+#[cfg(feature = "node")]
+mod left;
 mod session;
 mod snapshot;
 mod updated_fields;
@@ -21,6 +23,8 @@ pub(crate) use change::{Changed, CommitInfo, Deleted, Outcome};
 #[cfg(feature = "node")]
 pub(crate) use cluster::nodes_usual;
 pub(crate) use cluster::{Invited, Joined, LeaderView, NodeRemoved};
+#[cfg(feature = "node")]
+pub(crate) use config::AlarmTested;
 pub(crate) use config::{Checked, Shown};
 pub(crate) use difference_lines::SHOWN_MAX;
 pub(crate) use edit::{Edited, difference};
@@ -31,6 +35,8 @@ pub(crate) use host::{HostView, Hosts, OneHost};
 pub(crate) use import::{
     Changes as ImportChanges, Exported, FileContent, Imported, Imports, Written,
 };
+#[cfg(feature = "node")]
+pub(crate) use left::Left;
 pub(crate) use session::{SessionEnded, SessionFinished, SessionStarted, SessionView, Sessions};
 pub(crate) use snapshot::{
     Differences, RolledBack, ShownSnapshot, SnapshotCreated, SnapshotDeleted, SnapshotView,

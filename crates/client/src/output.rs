@@ -362,7 +362,7 @@ pub fn shell_word(text: &str) -> String {
     }
     let quoted = text.chars().map(|c| match c {
         '\'' => r"'\''".to_owned(),
-        _ if c.is_control() && c != '\n' => {
+        _ if (c.is_control() && c != '\n') || is_invisible(c) => {
             let bytes = c.to_string().into_bytes();
             let octal: Vec<_> = bytes.iter().map(|byte| format!("\\{byte:03o}")).collect();
             format!("'\"$(printf '{}')\"'", octal.concat())

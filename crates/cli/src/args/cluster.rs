@@ -23,9 +23,9 @@ pub(crate) enum SetUp {
     /// Join a cluster with an invitation, as a node or a client
     #[command(after_help = JOIN_HELP)]
     Join {
-        /// The invitation; without it, the command asks for it
+        /// The invitation; without it or with `-`, it is read from standard input
         #[arg(value_name = "INVITATION")]
-        invitation: Option<String>,
+        invitation: Vec<String>,
         #[command(flatten)]
         mode: NodeMode,
         #[command(flatten)]
@@ -42,6 +42,28 @@ pub(crate) enum SetUp {
         #[arg(long)]
         no_service: bool,
     },
+    /// Leave the cluster, and delete the node on this machine
+    #[cfg(feature = "node")]
+    #[command(after_help = LEAVE_HELP)]
+    Leave(Leave),
+}
+
+/// Arguments of `cluster leave`.
+#[cfg(feature = "node")]
+#[derive(Args, Debug)]
+pub(crate) struct Leave {
+    /// Directory of the node [default: that of the system]
+    #[arg(long, value_name = "DIR")]
+    pub(crate) dir: Option<PathBuf>,
+    /// Stop no service, as with --dir
+    #[arg(long)]
+    pub(crate) no_service: bool,
+    /// Do not tell the other nodes, because they are gone
+    #[arg(long)]
+    pub(crate) force: bool,
+    /// Do not ask
+    #[arg(long, short)]
+    pub(crate) yes: bool,
 }
 
 /// Commands that call a cluster.
@@ -97,7 +119,7 @@ pub(crate) struct SetupArgs {
     pub(crate) name: Option<String>,
     /// Address of this machine for other nodes and for clients [default: found, with port 50051]
     #[cfg(feature = "node")]
-    #[arg(long, value_name = "HOST:PORT")]
+    #[arg(long, value_name = "HOST[:PORT]", value_parser = client::endpoint::Endpoint::of_machine)]
     pub(crate) address: Option<client::endpoint::Endpoint>,
     /// The hosts file that the node writes [default: `hosts` in --dir, else that of the system]
     #[cfg(feature = "node")]
@@ -172,6 +194,9 @@ A new node gets all hosts, and then a vote. As root, the command also installs a
 the service, and prints an invitation for the next node. A new client gets a client.toml.
 After an error, run the command again with the same invitation.
 
+Other users of a machine can see the arguments of a command. If there are any, omit the
+invitation, and paste it when the command asks for it.
+
 Examples:
   router-hosts cluster join
   router-hosts cluster join rh1-04g0820c20a1
@@ -187,6 +212,15 @@ A node whose certificate has ended while it was off gets a new one, and keeps it
 
 Example:
   router-hosts cluster rejoin";
+
+#[cfg(feature = "node")]
+const LEAVE_HELP: &str = "\
+The command undoes `cluster init` and `cluster join`. It asks, has the cluster remove this
+node, and stops the service. Then it deletes the data and keys of the node, and its names
+in the hosts file. With the only node, all hosts are lost: export them first.
+
+Example:
+  router-hosts cluster leave";
 
 const REMOVE_HELP: &str = "\
 A node that does not answer can be removed, too. One that runs keeps its hosts file,

@@ -37,6 +37,11 @@ const NOT_RUN: &[(&str, &str)] = &[
     ("router-hosts cluster init", SETS_UP),
     ("router-hosts cluster join", SETS_UP),
     ("router-hosts cluster rejoin", SETS_UP),
+    ("router-hosts cluster leave", SETS_UP),
+    (
+        "router-hosts config test-alarm",
+        "it needs a node with an alarm hook",
+    ),
     ("router-hosts cluster vote", NEEDS_TWO),
     ("router-hosts cluster vote add", NEEDS_TWO),
     ("router-hosts cluster vote check", NEEDS_TWO),

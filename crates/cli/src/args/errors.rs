@@ -9,6 +9,7 @@ use clap::error::{ContextKind, ContextValue, ErrorKind};
 use client::failure::{Exit, Failure, escaped};
 use client::output;
 use hosts::Address;
+use identity::join_token::{InvalidJoinToken, JoinToken};
 use std::ffi::OsString;
 use std::process::ExitCode;
 
@@ -43,8 +44,8 @@ pub(crate) fn report(
     let rendered = bounded(error).render().to_string();
     let message = rendered.trim().trim_start_matches("error: ");
     let failure = Failure {
-        hint,
-        ..Failure::usage(message)
+        hint: hint.map(|hint| without_invitation(&hint, arguments)),
+        ..Failure::usage(without_invitation(message, arguments))
     };
     output::refused(&failure, arguments);
     ExitCode::from(Exit::Usage as u8)
@@ -147,6 +148,32 @@ fn wait_without_equals(arguments: &[OsString]) -> Option<&str> {
         }
         _ => None,
     })
+}
+
+/// Hides an invitation among the arguments, which is a secret, also if it is broken into several of them.
+fn without_invitation(message: &str, arguments: &[OsString]) -> String {
+    let words: Vec<_> = arguments
+        .iter()
+        .skip(1)
+        .map(|word| word.to_string_lossy())
+        .collect();
+    let typed = words.join(" ");
+    if typed.parse::<JoinToken>() == Err(InvalidJoinToken::NotAToken) {
+        return message.to_owned();
+    }
+    let is_border = |c: char| !c.is_ascii_alphanumeric();
+    let is_part = |word: &str| {
+        let has_digit = word.contains(|c: char| c.is_ascii_digit());
+        word.len() >= if has_digit { 6 } else { 12 } && typed.contains(word)
+    };
+    let pieces = message.split_inclusive(is_border).map(|piece| {
+        let word = piece.trim_end_matches(is_border);
+        match is_part(word) {
+            true => piece.replacen(word, "…", 1),
+            false => piece.to_owned(),
+        }
+    });
+    pieces.collect()
 }
 
 /// Escapes and shortens all values in the error, see [`escaped`].

@@ -4,20 +4,31 @@ use super::prompt::{self, Confirmation};
 use crate::args::cluster::{ClientRole, Invite, Manage};
 use crate::output::{Invited, LeaderView, NodeRemoved};
 use client::failure::{Failure, reasons};
+use client::flags::Global;
 use client::output::Output;
 use client::signals::Interrupt;
-use client::{Client, Invitee, NodeStatus};
+use client::{Client, ClusterNode, Invitee, NodeStatus};
 use hosts::Role;
 
 mod vote;
 
 pub(super) async fn run(
     command: &Manage,
+    #[cfg_attr(
+        not(feature = "node"),
+        expect(unused_variables, reason = "only for a node")
+    )]
+    global: &Global,
     client: &mut Client,
     output: &Output,
 ) -> Result<(), Failure> {
     match command {
-        Manage::Status => output.report(&client.status().await?),
+        Manage::Status => {
+            let status = client.status().await?;
+            #[cfg(feature = "node")]
+            super::own_node::explain_status(&status, global, output);
+            output.report(&status)
+        }
         Manage::Invite(invite) => output.report(&invited(invite, client).await?),
         Manage::TransferLeader { node } => {
             let to = match node {
@@ -29,16 +40,25 @@ pub(super) async fn run(
         }
         Manage::Remove { node, yes } => {
             let removed = client.find_node(node).await?;
-            let voters = match client.remove_node(&removed, *yes).await {
-                Err(failure) if may_ask(&failure) => {
-                    confirm(&failure).await?;
-                    client.remove_node(&removed, true).await?
-                }
-                answer => answer?,
-            };
+            let voters = remove_node(client, &removed, *yes).await?;
             output.report(&NodeRemoved { removed, voters })
         }
         Manage::Vote(command) => vote::run(command, client, output).await,
+    }
+}
+
+/// Removes a node, and returns the number of voters that are left. Without `yes`, it asks if no further one may fail then.
+pub(super) async fn remove_node(
+    client: &mut Client,
+    node: &ClusterNode,
+    yes: bool,
+) -> Result<u32, Failure> {
+    match client.remove_node(node, yes).await {
+        Err(failure) if may_ask(&failure) => {
+            confirm(&failure).await?;
+            client.remove_node(node, true).await
+        }
+        answer => answer,
     }
 }
 

@@ -1,5 +1,8 @@
 //! Runs `router-hosts config`: shows and checks settings.
 
+#[cfg(feature = "node")]
+mod node_file;
+
 use crate::args::Config;
 use crate::output::{Checked, Shown};
 use client::failure::{Failure, reasons};
@@ -12,7 +15,9 @@ pub(super) fn run(command: &Config, settings: &Settings, output: &Output) -> Res
     match command {
         Config::Show => output.report(&shown(settings)),
         #[cfg(feature = "node")]
-        Config::Check { node: Some(path) } => check_node(path, output),
+        Config::Check { node: Some(path) } => output.report(&node_file::check(path, output)?),
+        #[cfg(feature = "node")]
+        Config::TestAlarm { node } => node_file::test_alarm(node.as_deref(), settings, output),
         Config::Check { .. } => check(settings, output),
     }
 }
@@ -46,10 +51,16 @@ fn shown(settings: &Settings) -> Shown {
     shown
 }
 
-/// Checks all files that a call needs, without a call.
+/// Checks all files that a call needs, without a call, and those of the node on this machine.
 fn check(settings: &Settings, output: &Output) -> Result<(), Failure> {
+    #[cfg(feature = "node")]
+    let node_config = super::own_node::config_path(settings)
+        .map(|path| node_file::check(&path, output).map(|_| text(path)))
+        .transpose()?;
+    #[cfg(not(feature = "node"))]
+    let node_config = None;
     if settings.server.value.is_empty() {
-        return Err(Failure::of(reasons::NO_SERVER, "no node is configured"));
+        return Err(settings.no_server());
     }
     let tls = load_tls(settings)?;
     let Some(own) = tls.own() else {
@@ -68,61 +79,7 @@ fn check(settings: &Settings, output: &Output) -> Result<(), Failure> {
         certificate: Some(text(&own.path)),
         identity: own.identity.clone(),
         certificate_expires_at: Some(own.not_after.to_string()),
-    })
-}
-
-#[cfg(feature = "node")]
-fn check_node(path: &Path, output: &Output) -> Result<(), Failure> {
-    use client::failure::chain;
-    use identity::tls::TlsError;
-    let config = node::config::Config::load(path)
-        .map_err(|error| Failure::of(reasons::NODE_CONFIG, chain(&error)))?;
-    let unusable = |error: &TlsError| {
-        let row = match error {
-            TlsError::NotYetValid { .. } => reasons::NODE_NOT_YET_VALID,
-            TlsError::ServerNameMissing { .. } => reasons::NODE_WRONG_NAME,
-            error if error.is_expiry_or_clock() => reasons::NODE_EXPIRED,
-            _ => reasons::NODE_CONFIG,
-        };
-        Failure::of(row, chain(error))
-    };
-    let own = identity::uri_name::Peer {
-        cluster: config.cluster,
-        node: config.id,
-    };
-    let clock = std::sync::Arc::new(identity::clock::SystemClock);
-    let tls = identity::tls::Tls::load(&config.tls, clock).map_err(|error| unusable(&error))?;
-    tls.check_identity(&config.tls, own)
-        .and_then(|()| tls.check_server_name(&config.tls, &config.advertise))
-        .map_err(|error| unusable(&error))?;
-    if config.data_is_in_memory() && !config.has_ticket {
-        let data_dir = config.data_dir.display();
-        output.note(&format!("warning: {data_dir}: {}", super::serve::IN_MEMORY));
-    }
-    // Only a warning: the node would start, and the check may run on another machine.
-    if !config.is_witness
-        && let Err(error) = publish::RealFiles::new().can_be(&config.hosts_path)
-    {
-        let report = error.report();
-        output.note(&format!(
-            "warning: the hosts file cannot be written on this machine: {report}"
-        ));
-    }
-    let for_alarms = config.alarm_hooks.iter().map(|alarm| &alarm.hook);
-    for hook in config.hooks.iter().chain(for_alarms) {
-        if let Some(program) = hook.missing_program() {
-            output.note(&format!(
-                "warning: the hook `{}` runs {}, which is not on this machine",
-                hook.name,
-                program.display()
-            ));
-        }
-    }
-    output.report(&Checked {
-        server: vec![config.advertise],
-        certificate: Some(text(&config.tls.cert)),
-        identity: Some(tls.own().to_string()),
-        certificate_expires_at: Some(tls.not_after().to_string()),
+        node_config,
     })
 }
 

@@ -6,25 +6,30 @@ use super::new_node;
 use super::prompt;
 use crate::args::cluster::{NodeMode, SetupArgs};
 use crate::output::Joined;
+use client::Client;
 use client::client_files::ClientFiles;
-use client::failure::{Failure, escaped, reasons};
+use client::failure::{Failure, chain, escaped, reasons};
+use client::flags::Global;
 use client::join::{Applicant, JoinTarget, enrol, greet};
 use client::output::Output;
-use client::settings::usual_directory;
+use client::settings::{Settings, usual_directory};
 use client::signals::Interrupt;
 use identity::join_token::{InvalidJoinToken, Invitee, JoinToken};
 use std::env;
+use std::io::{self, IsTerminal as _};
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 pub(super) async fn run(
-    invitation: Option<&str>,
+    invitation: &[String],
     mode: NodeMode,
     setup: &SetupArgs,
     output: &Output,
 ) -> Result<(), Failure> {
-    let token = match invitation {
-        Some(typed) => parse(typed),
-        None => ask().await?,
+    let token = match invitation.join(" ").as_str() {
+        "-" => ask().await?,
+        _ if invitation.is_empty() => ask().await?,
+        typed => typed.parse(),
     };
     let token = token.map_err(|cause| Failure::of(reasons::INVITATION, cause))?;
     match token.invitee() {
@@ -49,46 +54,79 @@ pub(super) async fn run(
     }
 }
 
-/// Asks for the invitation. A terminal or a message may have wrapped it, so it may come in several lines.
+/// Reads the invitation from standard input. A terminal or a message may have wrapped it, so it may come in several
+/// lines. In a pipe, other lines may come first, as in the output of `cluster invite`.
 async fn ask() -> Result<Result<JoinToken, InvalidJoinToken>, Failure> {
-    let mut interrupt = Interrupt::watch();
-    let question = "Paste the invitation that `router-hosts cluster invite` prints on a node: ";
-    let mut text = prompt::line(question, &mut interrupt).await?;
-    if text.contains(" --") {
-        return Err(Failure::usage(
-            "this command has options: run it as it is, instead of `router-hosts cluster join`",
-        ));
-    }
-    loop {
-        let parsed = parse(&text);
-        if parsed != Err(InvalidJoinToken::Truncated) {
-            return Ok(parsed);
+    let (mut interrupt, is_terminal) = (Interrupt::watch(), io::stdin().is_terminal());
+    let mut question = "Paste the invitation that `router-hosts cluster invite` prints on a node: ";
+    let (mut text, mut parsed) = (String::new(), Err(InvalidJoinToken::NotAToken));
+    for _ in 0..LINES_MAX {
+        let line = prompt::line(question, &mut interrupt).await?;
+        if line.is_empty() || (is_terminal && line.trim().is_empty()) {
+            break;
         }
-        let rest = prompt::line("Its end is missing. Paste the rest: ", &mut interrupt).await?;
-        if rest.trim().is_empty() {
-            return Ok(parsed);
+        text += &line;
+        parsed = text.parse();
+        match parsed {
+            Err(InvalidJoinToken::NotAToken) if !is_terminal => text.clear(),
+            _ if text.contains(" --") => {
+                return Err(Failure::usage(
+                    "this command has options: add them to `router-hosts cluster join`, and paste only the invitation",
+                ));
+            }
+            Err(InvalidJoinToken::Truncated) => question = "Its end is missing. Paste the rest: ",
+            _ => break,
         }
-        text += &rest;
     }
+    Ok(parsed)
 }
 
-/// Reads an invitation, also from the whole command that `cluster invite` prints.
-fn parse(typed: &str) -> Result<JoinToken, InvalidJoinToken> {
-    let typed = typed.trim();
-    let token = typed.strip_prefix("router-hosts cluster join");
-    token.unwrap_or(typed).parse()
+/// Lines of standard input that are searched for an invitation.
+const LINES_MAX: usize = 100;
+
+/// The client with these files, whatever the environment says. It calls `nodes`, or else those of its configuration.
+pub(super) async fn client_of(
+    files: &ClientFiles,
+    nodes: Vec<String>,
+    timeout: Option<Duration>,
+) -> Result<Client, Failure> {
+    let flags = Global {
+        config: Some(files.config()),
+        server: nodes,
+        ..Global::default()
+    };
+    let settings = Settings::load(&flags, &|_| None);
+    let settings = settings.map_err(|error| Failure::of(reasons::CONFIG, chain(&error)))?;
+    let mut client = Client::new(&settings, timeout)?;
+    client.renew_ended_certificate(&settings).await;
+    Ok(client)
+}
+
+/// Whether this client has joined a cluster, and its access has ended.
+async fn has_lost_access(files: &ClientFiles) -> bool {
+    let ask = async || {
+        client_of(files, Vec::new(), None)
+            .await?
+            .status_without_hashes()
+            .await
+    };
+    files.are_in_use()
+        && (!files.are_complete() || ask().await.is_err_and(|failure| failure.is_end_of_access()))
 }
 
 /// Joins as a client.
 async fn join(setup: &SetupArgs, token: &JoinToken, output: &Output) -> Result<(), Failure> {
     let files = ClientFiles::new(client_directory(setup)?);
     let config = files.config();
-    if config.exists() {
+    if config.exists() && !has_lost_access(&files).await {
         let message = format!("{} exists already", config.display());
         return Err(Failure::of(reasons::CLIENT_EXISTS, message));
     }
     let target = JoinTarget::from(token);
     let greeted = greet(&target).await?;
+    if config.exists() {
+        files.discard_certificate()?;
+    }
     let key = files.key()?;
     let applicant = Applicant {
         key: &key,
@@ -101,6 +139,7 @@ async fn join(setup: &SetupArgs, token: &JoinToken, output: &Output) -> Result<(
     output.report(&Joined {
         identity: enrolled.identity.to_string(),
         name: enrolled.name,
+        address: None,
         taken: None,
         client: config,
         config: None,

@@ -4,10 +4,12 @@ mod dnsmasq;
 mod machine;
 mod open_port;
 mod own_address;
+mod readers;
 
+use super::own_node::foreign_address;
 use crate::args::cluster::{NodeMode, SetupArgs};
 use crate::output::{Invited, Joined, nodes_usual};
-use client::failure::{Failure, chain, reasons};
+use client::failure::{Exit, Failure, chain, reasons};
 use client::flags::Global;
 use client::join::{self, Applicant, Enrolled, Greeted, JoinTarget, Known, enrol, greet};
 use client::output::{Output, harmless};
@@ -22,19 +24,16 @@ use identity::uri_name::ClusterId;
 use identity::x509::Certificate;
 use machine::Machine;
 use node::Seams;
-use node::config::{Config, InitialMember, MemberFile, Stage};
+use node::config::{Config, ConfigError, InitialMember, MemberFile, Stage};
 use node::join::{AuthorityKeys, certified_names};
 use node::setup::{NewNode, SetupError, ticket};
 use open_port::OpenPort;
 use std::error::Error;
 use std::fs;
-use std::net::SocketAddr;
+use std::io::ErrorKind;
 use std::path::Path;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
-
-/// The usual port of a node.
-const PORT: u16 = 50051;
 
 /// How long a node that was just started may take to create an invitation.
 const START_TIME: Duration = Duration::from_secs(30);
@@ -47,12 +46,13 @@ pub(super) async fn init(setup: &SetupArgs, output: &Output) -> Result<(), Failu
     let machine = Machine::of(setup)?;
     let address = match &setup.address {
         Some(typed) => typed.to_string(),
-        None => SocketAddr::new(own_address::find(PORT)?, PORT).to_string(),
+        None => own_address::find(None)?.to_string(),
     };
     let new = machine.plan(setup, &address, false)?;
     // Finds out early whether the node could start.
     let port = OpenPort::new(&Seams::real(), &new.config().listen).await?;
     port.close().await;
+    readers::create_directory(&machine.config, &new.config().hosts_path)?;
     let key = machine.client.key()?;
     let founded = new.found(&key, &SystemClock).map_err(refused)?;
     let address = new.config().peer_address().to_owned();
@@ -77,9 +77,10 @@ pub(super) async fn join(
     let greeted = greet(&target).await?;
     let address = match &setup.address {
         Some(typed) => typed.to_string(),
-        None => SocketAddr::new(greeted.own_address, PORT).to_string(),
+        None => own_address::find(Some(greeted.own_address))?.to_string(),
     };
     let new = machine.plan(setup, &address, mode.witness)?;
+    readers::create_directory(&machine.config, &new.config().hosts_path)?;
     let (mut config, taken) = enrol_here(&machine, new, &target, greeted, output).await?;
     if mode.in_memory {
         ticket::save(&machine.config, &config.data_dir).map_err(refused)?;
@@ -108,15 +109,40 @@ pub(super) async fn return_to(path: &Path, output: &Output) -> Result<(), Failur
 /// gets a new certificate.
 pub(super) async fn rejoin(setup: &SetupArgs, output: &Output) -> Result<(), Failure> {
     let machine = Machine::of(setup)?;
-    let config = Config::load(&machine.config);
-    let config = config.map_err(|error| refused(error.into()))?;
+    let config = Config::load(&machine.config).map_err(cannot_rejoin)?;
     let target = rejoin_target(&config)?;
     if has_ended(&config.tls.cert) && NewNode::has_data(&config).map_err(refused)? {
         renew(&config, target).await?;
         return start(machine, &config, None, output).await;
     }
-    let (config, taken) = join_again(&machine, config, target, output).await?;
+    let joined = join_again(&machine, config, target, output).await;
+    let (config, taken) = joined.map_err(|failure| match failure.exit {
+        Exit::Unavailable => failure.hint(NO_MAJORITY),
+        _ => failure,
+    })?;
     start(machine, &config, taken, output).await
+}
+
+/// The hint if the cluster does not admit a node again.
+const NO_MAJORITY: &str = "start the other nodes, and run the command again. If they have no majority without this one, or \
+    it held the third vote, create the cluster again: run `router-hosts host export -o backup.json --consistency local` on \
+    another node, `router-hosts cluster leave --force` on each, then `router-hosts cluster init`, and import the file";
+
+/// The failure for a configuration with which a node cannot join again.
+fn cannot_rejoin(error: ConfigError) -> Failure {
+    let is_lost = match &error {
+        ConfigError::Read { cause, .. } => cause.kind() == ErrorKind::NotFound,
+        ConfigError::Invalid { key, .. } => *key == "cluster",
+        _ => false,
+    };
+    let failure = refused(error.into());
+    match is_lost {
+        true => failure.hint(
+            "without its certificate, a node needs an invitation: run `router-hosts cluster invite --replaces NAME` on \
+             another node",
+        ),
+        false => failure,
+    }
 }
 
 /// Renews the certificate of a node that was off until after its end, if the cluster has issued it.
@@ -208,7 +234,7 @@ pub(super) fn has_ended(path: &Path) -> bool {
     own.is_some_and(|own| own.not_after < SystemClock.now())
 }
 
-fn unusable(path: &Path, cause: &dyn Error) -> Failure {
+pub(super) fn unusable(path: &Path, cause: &dyn Error) -> Failure {
     let message = format!("cannot use {}: {}", path.display(), chain(cause));
     Failure::of(reasons::SETUP_DISK, message)
 }
@@ -349,7 +375,13 @@ async fn start(
         true => next_invitation(&client, config, output).await,
         false => None,
     };
+    let foreign = foreign_address(config, &machine.config).map(|text| format!("warning: {text}"));
+    let closed = readers::warning(&config.hosts_path).filter(|_| !config.is_witness);
+    for warning in foreign.iter().chain(&closed) {
+        output.note(&harmless(warning));
+    }
     output.report(&Joined {
+        address: Some(config.peer_address().to_owned()),
         identity: format!("node:{}", config.id),
         name: config.name.clone(),
         taken,
@@ -403,7 +435,7 @@ async fn next_invitation(client: &Path, config: &Config, output: &Output) -> Opt
 }
 
 /// The failure for a machine that cannot become a node.
-fn refused(error: SetupError) -> Failure {
+pub(super) fn refused(error: SetupError) -> Failure {
     let row = match &error {
         SetupError::Disk { .. } | SetupError::Write(_) | SetupError::Key(_) => reasons::SETUP_DISK,
         _ => reasons::SETUP,

@@ -3,7 +3,7 @@
 use client::failure::{Failure, reasons};
 use client::signals::Interrupt;
 use std::fmt;
-use std::io::{self, IsTerminal as _, Write as _};
+use std::io::{self, BufRead as _, IsTerminal as _, Read as _, Write as _};
 use std::thread;
 use tokio::sync::oneshot;
 
@@ -139,11 +139,14 @@ pub(super) async fn line(question: &str, interrupt: &mut Interrupt) -> Result<St
 async fn read_line(interrupt: &mut Interrupt) -> Result<Option<String>, Failure> {
     let (sender, receiver) = oneshot::channel();
     thread::spawn(move || {
-        let mut line = String::new();
-        let read = io::stdin().read_line(&mut line);
+        let mut line = Vec::new();
+        let read = io::stdin()
+            .lock()
+            .take(LINE_BYTES_MAX)
+            .read_until(b'\n', &mut line);
         // After Ctrl-C there is no receiver.
         let answer = match read {
-            Ok(1..) => Some(line),
+            Ok(1..) => Some(String::from_utf8_lossy(&line).into_owned()),
             Ok(0) | Err(_) => None,
         };
         sender.send(answer).ok();
@@ -153,6 +156,9 @@ async fn read_line(interrupt: &mut Interrupt) -> Result<Option<String>, Failure>
         () = interrupt.comes() => Err(Failure::of(reasons::INTERRUPTED, "interrupted")),
     }
 }
+
+/// A longer line is read in parts.
+const LINE_BYTES_MAX: u64 = 4096;
 
 fn all_hosts(count: usize) -> String {
     match count {

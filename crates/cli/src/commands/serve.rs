@@ -75,6 +75,9 @@ fn serve(path: &Path, output: &Output) -> u8 {
         let data_dir = config.data_dir.display();
         tracing::warn!(%data_dir, "{IN_MEMORY}");
     }
+    if let Some(warning) = super::own_node::foreign_address(&config, path) {
+        tracing::warn!("{warning}");
+    }
     #[cfg(feature = "testbed")]
     let seams = match dev::seams() {
         Ok(seams) => seams,

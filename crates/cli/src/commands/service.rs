@@ -1,6 +1,7 @@
 //! Installs and starts the service of a node, with systemd or with procd of OpenWrt.
 
 mod hosts_file;
+mod removal;
 
 use client::failure::{Failure, reasons};
 use node::config::Config;

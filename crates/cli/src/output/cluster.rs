@@ -1,6 +1,6 @@
 //! Reports of commands that change the leader or the members.
 
-use super::{Page, Report};
+use super::{Page, Report, harmless};
 use client::output::shell_word;
 use client::output::table::records;
 use client::{ClusterNode, Invitation, Invitee};
@@ -30,6 +30,9 @@ pub(crate) struct Joined {
     pub(crate) identity: String,
     /// Its name.
     pub(crate) name: String,
+    /// The address of a node for other nodes and clients.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) address: Option<String>,
     /// The name that this machine wanted, if another node has it.
     #[serde(skip)]
     pub(crate) taken: Option<String>,
@@ -65,7 +68,7 @@ impl Joined {
             true => format!("  router-hosts {words}\n"),
             false => format!(
                 "  router-hosts {words} --config {}\n",
-                self.client.display()
+                shell_word(&self.client.to_string_lossy())
             ),
         }
     }
@@ -76,9 +79,15 @@ impl Joined {
             nodes => format!("{} is one of the {nodes} nodes of the cluster.", self.name),
         };
         text += &match &self.hosts {
-            Some(hosts) => format!(" It writes the host names into {}.\n", hosts.display()),
+            Some(hosts) => harmless(&format!(
+                " It writes the host names into {}.\n",
+                hosts.display()
+            )),
             None => " It votes, and writes no hosts file.\n".to_owned(),
         };
+        if let Some(address) = &self.address {
+            text += &format!("Its address is {address}.\n");
+        }
         if let Some(taken) = &self.taken {
             text += &format!(
                 "Another node is called {taken}, so this one is {}.\n",
@@ -100,7 +109,7 @@ impl Joined {
             _ => "",
         };
         if !self.is_running {
-            let config = config.display();
+            let config = shell_word(&config.to_string_lossy());
             text += &format!("\nStart it:\n  router-hosts serve --config {config}\n");
             text += "\nThen, in another terminal:\n";
             text += &self.command("cluster status");
@@ -266,6 +275,7 @@ mod tests {
         Joined {
             identity: "node:1".into(),
             name: "attic".into(),
+            address: None,
             taken: None,
             config: Some("/x/node.toml".into()),
             client: "/x/client.toml".into(),

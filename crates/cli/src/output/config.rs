@@ -59,6 +59,9 @@ pub(crate) struct Checked {
     pub(crate) certificate: Option<String>,
     pub(crate) identity: Option<String>,
     pub(crate) certificate_expires_at: Option<String>,
+    /// The configuration of the node on this machine, if that was checked, too.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) node_config: Option<String>,
 }
 
 impl Report for Checked {
@@ -68,14 +71,16 @@ impl Report for Checked {
             certificate,
             identity,
             certificate_expires_at,
+            node_config,
         } = self.clone();
         let text = |value: Option<String>| value.unwrap_or_else(|| "none".to_owned());
-        let rows = vec![
+        let mut rows = vec![
             ("nodes", server.join(" ")),
             ("certificate", text(certificate)),
             ("identity", text(identity)),
             ("valid until", text(certificate_expires_at)),
         ];
+        rows.extend(node_config.map(|path| ("this node", path)));
         format!(
             "{}{}\n",
             pairs(page, rows),
@@ -91,5 +96,24 @@ impl Report for Checked {
             "certificate_expires_at",
         ];
         records(&fields, [self])
+    }
+}
+
+/// Report of `config test-alarm`: the hooks that have succeeded.
+#[cfg(feature = "node")]
+#[derive(Serialize, Clone, PartialEq, Eq, Debug)]
+pub(crate) struct AlarmTested {
+    pub(crate) hooks: Vec<String>,
+}
+
+#[cfg(feature = "node")]
+impl Report for AlarmTested {
+    fn table(&self, _: Page) -> String {
+        let hooks = self.hooks.join(", ");
+        format!("ran {hooks} for the beginning and the end of the alarm TEST\n")
+    }
+
+    fn csv(&self) -> Vec<Vec<String>> {
+        records(&["hooks"], [self])
     }
 }

@@ -13,7 +13,7 @@ use std::path::Path;
 use std::sync::atomic::{AtomicU16, Ordering};
 
 /// Runs a command line in `directory`, split at blanks, with an empty client configuration.
-fn run_in(directory: &Path, line: &str) -> Finished {
+pub(crate) fn run_in(directory: &Path, line: &str) -> Finished {
     let line = line.replace("DIR", directory.to_str().unwrap());
     let arguments: Vec<&str> = line.split_whitespace().collect();
     let config = directory.join("empty.toml");
@@ -23,7 +23,7 @@ fn run_in(directory: &Path, line: &str) -> Finished {
 
 /// An address of this machine that no program uses now. Its port is above those of `dev` and below those that the
 /// system assigns, so that no other test gets it before the command listens there.
-fn free_address() -> String {
+pub(crate) fn free_address() -> String {
     static NEXT: AtomicU16 = AtomicU16::new(32_000);
     let mut ports = std::iter::repeat_with(|| NEXT.fetch_add(1, Ordering::Relaxed));
     let listener = ports.find_map(|port| TcpListener::bind(("127.0.0.1", port)).ok());
@@ -31,7 +31,7 @@ fn free_address() -> String {
 }
 
 /// An invitation of a cluster whose only node has this address.
-fn token(invitee: Invitee, address: &str) -> String {
+pub(crate) fn token(invitee: Invitee, address: &str) -> String {
     let pin = Pin::of(&[]);
     JoinToken::new(invitee, [7; 16], pin, [address.to_owned()]).to_string()
 }
@@ -364,6 +364,17 @@ fn an_invitation_can_be_pasted_in_several_ways() {
             2,
             "INVALID_ARGUMENT",
         ),
+        (
+            format!("{{\n  \"token\": \"{good}\",\n}}\n"),
+            5,
+            "UNAVAILABLE",
+        ),
+        (
+            format!("Here:\r\n`{start}\r\n\r\n{end}`."),
+            5,
+            "UNAVAILABLE",
+        ),
+        ("x".repeat(1 << 20), 2, "INVITATION_INVALID"),
         (format!("{start}\n"), 2, "INVITATION_INVALID"),
         (String::new(), 2, "INVITATION_INVALID"),
     ] {

@@ -197,7 +197,8 @@ impl Check<'_> {
         let own = own.expect("a file without this node is refused when it is read");
         if let Some(name) = name.filter(|name| *name != own.name) {
             let message = format!(
-                "`{name}` is called `{}` in its cluster: use that name",
+                "`{name}` is called `{}` in its cluster: use that name, or rename the node with `router-hosts cluster leave` \
+                 and `router-hosts cluster join --name`",
                 own.name
             );
             return Err(self.invalid("node.name", message));

@@ -41,7 +41,9 @@ pub enum MembershipError {
         name: String,
     },
     /// Without this node there would be no cluster.
-    #[error("{name} is the only voter, so it cannot be removed")]
+    #[error(
+        "{name} is the only voter, so it cannot be removed: `router-hosts cluster leave` on it deletes the cluster"
+    )]
     OnlyVoter {
         /// The node's name.
         name: String,

@@ -182,7 +182,7 @@ mod tests {
                 1,
                 &[][..],
                 1,
-                "n1 is the only voter, so it cannot be removed",
+                "n1 is the only voter, so it cannot be removed: `router-hosts cluster leave` on it deletes the cluster",
             ),
             (
                 3,

@@ -68,6 +68,12 @@ pub(super) async fn run(
     let report = import.report(value, Imports::Done(done));
     note_lines("warnings", &report.warnings(), output);
     output.report(&report.with_warnings(&import.content.warnings))?;
+    if path.ends_with("etc/hosts") {
+        output.note(
+            "note: delete the imported lines from /etc/hosts on the nodes: after a change, a resolver would answer with \
+             the old address, too",
+        );
+    }
     waited
 }
 

@@ -1,80 +1,124 @@
-//! Finds the address of this machine for other nodes, on Linux.
+//! Finds the address of this machine for other nodes.
 
+use client::endpoint::PORT;
 use client::failure::Failure;
-use std::collections::BTreeSet;
-use std::fs;
-use std::net::{IpAddr, Ipv4Addr};
+use std::net::{IpAddr, SocketAddr};
 
-/// The only IPv4 address that other machines can use, else the only private one: a router also has a public address.
+/// An address of this machine, and the name of its interface.
+type Local = (IpAddr, String);
+
+/// The address of this machine. `used` is the one with which it has reached the cluster, if there is one.
 ///
 /// # Errors
-/// There is none, or there are several. The message lists them with `port`.
-pub(super) fn find(port: u16) -> Result<IpAddr, Failure> {
-    let routes = fs::read_to_string("/proc/net/fib_trie").unwrap_or_default();
-    let all = local(&routes);
-    let private: BTreeSet<_> = all.iter().filter(|address| address.is_private()).collect();
-    if let (Some(address), 1) = (private.first(), private.len()) {
-        return Ok(IpAddr::V4(**address));
-    }
-    if let (Some(address), 1) = (all.first(), all.len()) {
-        return Ok(IpAddr::V4(*address));
-    }
-    let known: Vec<_> = all.iter().map(|one| format!("{one}:{port}")).collect();
-    Err(Failure::usage(match known.is_empty() {
-        true => {
-            "the address of this machine was not found: name it with --address HOST:PORT".into()
-        }
-        false => format!(
-            "this machine has several addresses: name the one that the other nodes reach with --address, such as {}",
-            known.join(" or ")
-        ),
-    }))
+/// There is none, or there are several. The message lists them.
+pub(super) fn find(used: Option<IpAddr>) -> Result<SocketAddr, Failure> {
+    let interfaces = if_addrs::get_if_addrs().unwrap_or_else(|error| {
+        tracing::info!(%error, "cannot list the addresses of this machine");
+        Vec::new()
+    });
+    let all = interfaces.into_iter().map(|one| (one.ip(), one.name));
+    let chosen = choose(all.collect(), used).map_err(Failure::usage)?;
+    Ok(SocketAddr::new(chosen, PORT))
 }
 
-/// The local addresses in the kernel's table of routes, without loopback.
-fn local(routes: &str) -> BTreeSet<Ipv4Addr> {
-    let mut found = BTreeSet::new();
-    let mut address = None;
-    for line in routes.lines().map(str::trim) {
-        match line.strip_prefix("|-- ") {
-            Some(text) => address = text.parse::<Ipv4Addr>().ok(),
-            None if line == "/32 host LOCAL" => {
-                found.extend(address.filter(|address| !address.is_loopback()));
-            }
-            None => {}
-        }
+/// Takes `used`, else the only private IPv4 address, because a router also has a public one, else the only IPv4 address.
+/// Other machines do not reach a bridge for containers or virtual machines.
+fn choose(mut all: Vec<Local>, used: Option<IpAddr>) -> Result<IpAddr, String> {
+    let is_on_bridge = |used: &IpAddr| {
+        all.iter()
+            .any(|(ip, name)| ip == used && is_for_guests(name))
+    };
+    if let Some(used) = used.filter(|used| !is_on_bridge(used)) {
+        return Ok(used);
     }
-    found
+    all.retain(|(ip, _)| match ip {
+        IpAddr::V4(ip) => !ip.is_loopback() && !ip.is_link_local(),
+        IpAddr::V6(ip) => !ip.is_loopback() && !ip.is_unicast_link_local(),
+    });
+    all.sort();
+    all.dedup_by_key(|(ip, _)| *ip);
+    let usable = all.iter().filter_map(|(ip, name)| match ip {
+        IpAddr::V4(ip) if !is_for_guests(name) => Some(*ip),
+        _ => None,
+    });
+    let (private, public): (Vec<_>, Vec<_>) = usable.partition(|ip| ip.is_private());
+    if let ([only], _) | ([], [only]) = (&private[..], &public[..]) {
+        return Ok(IpAddr::V4(*only));
+    }
+    if all.is_empty() {
+        return Err("the address of this machine was not found: name it with --address".into());
+    }
+    let shown = |(ip, name): &Local| format!("{} ({name})", SocketAddr::new(*ip, PORT));
+    let known: Vec<_> = all.iter().map(shown).collect();
+    Err(format!(
+        "the address of this machine is not obvious: name the one that the other nodes reach with --address, such as {}",
+        known.join(" or ")
+    ))
 }
+
+/// Whether an interface with this name leads to containers or virtual machines. `br-lan`, `br0` and `vmbr0` usually are
+/// the LAN.
+fn is_for_guests(name: &str) -> bool {
+    // Docker names the bridge of a network by its id.
+    let is_id = |id: &str| id.len() == 12 && id.bytes().all(|b| b.is_ascii_hexdigit());
+    name.strip_prefix("br-").is_some_and(is_id)
+        || GUESTS.iter().any(|start| name.starts_with(start))
+}
+
+/// How the names of such interfaces begin.
+const GUESTS: [&str; 14] = [
+    "cali", "cilium", "cni", "docker", "flannel", "hassio", "incusbr", "kube-", "lxcbr", "lxdbr",
+    "podman", "vboxnet", "virbr", "vmnet",
+];
 
 #[cfg(test)]
 mod tests {
-    use super::local;
+    use super::*;
+
+    fn chosen(all: &str, used: Option<&str>) -> Result<String, String> {
+        let all = all.split(' ').map(|one| one.split_once('@').unwrap());
+        let all = all.map(|(ip, name)| (ip.parse().unwrap(), name.to_owned()));
+        choose(all.collect(), used.map(|ip| ip.parse().unwrap())).map(|ip| ip.to_string())
+    }
 
     #[test]
-    fn only_addresses_of_this_machine_are_found() {
-        let routes = "\
-Main:
-  +-- 0.0.0.0/0 3 0 5
-     |-- 0.0.0.0
-        /0 universe UNICAST
-     +-- 192.168.1.0/24 2 0 2
-        |-- 192.168.1.0
-           /24 link UNICAST
-        |-- 192.168.1.11
-           /32 host LOCAL
-        |-- 192.168.1.255
-           /32 link BROADCAST
-Local:
-     |-- 127.0.0.1
-        /32 host LOCAL
-     |-- 192.168.1.11
-        /32 host LOCAL
-     |-- 203.0.113.7
-        /32 host LOCAL
-";
-        let found: Vec<_> = local(routes).iter().map(ToString::to_string).collect();
-        assert_eq!(found, ["192.168.1.11", "203.0.113.7"]);
-        assert!(local("").is_empty());
+    fn no_bridge_for_containers_is_taken() {
+        let docker = "127.0.0.1@lo 203.0.113.7@eth0 172.17.0.1@docker0";
+        for (all, used, expected) in [
+            (docker, None, "203.0.113.7"),
+            (docker, Some("172.17.0.1"), "203.0.113.7"),
+            (docker, Some("127.0.0.1"), "127.0.0.1"),
+            (
+                "10.0.0.1@br-lan 203.0.113.7@wan fd00::1@br-lan",
+                None,
+                "10.0.0.1",
+            ),
+            (
+                "10.0.0.2@vmbr0 192.168.122.1@virbr0 172.18.0.1@br-3f2a9c01d4e7",
+                None,
+                "10.0.0.2",
+            ),
+            ("203.0.113.7@eth0 169.254.3.4@eth1", None, "203.0.113.7"),
+        ] {
+            assert_eq!(chosen(all, used).as_deref(), Ok(expected), "{all}");
+        }
+    }
+
+    #[test]
+    fn without_an_obvious_address_all_are_named() {
+        for (all, words) in [
+            (
+                "10.0.0.1@eth0 10.0.1.1@eth1",
+                "10.0.0.1:50051 (eth0) or 10.0.1.1:50051 (eth1)",
+            ),
+            (
+                "10.88.0.1@podman0 fd00::1@eth0",
+                "(podman0) or [fd00::1]:50051 (eth0)",
+            ),
+            ("127.0.0.1@lo fe80::1@eth0", "was not found"),
+        ] {
+            let refusal = chosen(all, None).unwrap_err();
+            assert!(refusal.contains(words), "{refusal}");
+        }
     }
 }

@@ -1,0 +1,129 @@
+//! Checks the configuration of a node, and tests its alarm hooks.
+
+use super::text;
+use crate::commands::own_node::{config_path, foreign_address};
+use crate::commands::serve::IN_MEMORY;
+use crate::output::{AlarmTested, Checked};
+use client::command::in_one_thread;
+use client::failure::{Failure, chain, reasons};
+use client::output::{Output, harmless};
+use client::settings::Settings;
+use identity::tls::{Tls, TlsError};
+use identity::x509::Certificate;
+use node::config::Config;
+use publish::hooks::by_hand;
+use std::path::Path;
+
+/// Checks what `serve` would check at its start.
+pub(super) fn check(path: &Path, output: &Output) -> Result<Checked, Failure> {
+    let config = load(path)?;
+    let unusable = |error: &TlsError| {
+        let row = match error {
+            TlsError::NotYetValid { .. } => reasons::NODE_NOT_YET_VALID,
+            error if error.is_expiry_or_clock() => reasons::NODE_EXPIRED,
+            _ => reasons::NODE_CONFIG,
+        };
+        Failure::of(row, chain(error))
+    };
+    let own = identity::uri_name::Peer {
+        cluster: config.cluster,
+        node: config.id,
+    };
+    let clock = std::sync::Arc::new(identity::clock::SystemClock);
+    let tls = Tls::load(&config.tls, clock).map_err(|error| unusable(&error))?;
+    tls.check_identity(&config.tls, own)
+        .map_err(|error| unusable(&error))?;
+    let foreign = foreign_address(&config, path).map(|text| format!("warning: {text}"));
+    for note in check_address(&config, &tls)?.iter().chain(&foreign) {
+        output.note(&harmless(note));
+    }
+    if config.data_is_in_memory() && !config.has_ticket {
+        let data_dir = config.data_dir.display();
+        output.note(&format!("warning: {data_dir}: {IN_MEMORY}"));
+    }
+    // Only a warning: the node would start, and the check may run on another machine.
+    if !config.is_witness
+        && let Err(error) = publish::RealFiles::new().can_be(&config.hosts_path)
+    {
+        let report = error.report();
+        output.note(&format!(
+            "warning: the hosts file cannot be written on this machine: {report}"
+        ));
+    }
+    let for_alarms = config.alarm_hooks.iter().map(|alarm| &alarm.hook);
+    for hook in config.hooks.iter().chain(for_alarms) {
+        if let Some(program) = hook.missing_program() {
+            output.note(&format!(
+                "warning: the hook `{}` runs {}, which is not on this machine",
+                hook.name,
+                program.display()
+            ));
+        }
+    }
+    Ok(Checked {
+        server: vec![config.advertise],
+        certificate: Some(text(&config.tls.cert)),
+        identity: Some(tls.own().to_string()),
+        certificate_expires_at: Some(tls.not_after().to_string()),
+        node_config: None,
+    })
+}
+
+/// Checks that clients accept the certificate at the address of the node. One from the cluster follows an IP address by
+/// itself; the note says so.
+fn check_address(config: &Config, tls: &Tls) -> Result<Option<String>, Failure> {
+    let address = &config.advertise;
+    let Err(error) = tls.check_server_name(&config.tls, address) else {
+        return Ok(None);
+    };
+    let is_issued = Certificate::parse(tls.certificate()).is_ok_and(|own| own.is_renewable);
+    match (is_issued, config.peer_address() == address) {
+        (true, true) => Ok(Some(format!(
+            "note: {address} is a new address: restart the node, and it gets a certificate for it"
+        ))),
+        (true, false) if config.stage.is_some() => {
+            let message =
+                format!("the cluster issues no certificate for the new name in {address}");
+            let failure = Failure::of(reasons::NODE_WRONG_NAME, message);
+            Err(failure.hint("write an IP address as `advertise`"))
+        }
+        _ => Err(Failure::of(reasons::NODE_WRONG_NAME, chain(&error))),
+    }
+}
+
+/// Runs all alarm hooks of the node with the configuration at `path`, else of the one on this machine.
+pub(super) fn test_alarm(
+    path: Option<&Path>,
+    settings: &Settings,
+    output: &Output,
+) -> Result<(), Failure> {
+    let path = path.map(Path::to_owned).or_else(|| config_path(settings));
+    let path = path.ok_or_else(|| {
+        Failure::usage("this user has no node: run the command with sudo on a node, or name its configuration with --node")
+    })?;
+    let config = load(&path)?;
+    if config.alarm_hooks.is_empty() {
+        let path = path.display();
+        return Err(Failure::usage(format!(
+            "{path} has no alarm hook: add a table [[hooks.on_alarm]]"
+        )));
+    }
+    let (mut hooks, mut failed) = (Vec::new(), Vec::new());
+    in_one_thread(async {
+        for hook in config.alarm_hooks.iter().map(|alarm| &alarm.hook) {
+            match by_hand::test_alarm(hook, &config.name).await {
+                Ok(()) => hooks.push(hook.name.clone()),
+                Err(why) => failed.push(format!("the hook `{}` failed: {why}", hook.name)),
+            }
+        }
+        Ok(())
+    })?;
+    match failed.is_empty() {
+        true => output.report(&AlarmTested { hooks }),
+        false => Err(Failure::of(reasons::HOOK_FAILED, failed.join("; "))),
+    }
+}
+
+fn load(path: &Path) -> Result<Config, Failure> {
+    Config::load(path).map_err(|error| Failure::of(reasons::NODE_CONFIG, chain(&error)))
+}

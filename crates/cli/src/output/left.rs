@@ -1,0 +1,44 @@
+//! Report of `cluster leave`.
+
+use super::{Page, Report, harmless};
+use client::output::shell_word;
+use client::output::table::records;
+use serde::Serialize;
+use std::path::PathBuf;
+
+/// A node that is deleted from this machine.
+#[derive(Serialize, Clone, PartialEq, Eq, Debug)]
+pub(crate) struct Left {
+    pub(crate) name: String,
+    /// Whether other nodes may still count it.
+    pub(crate) is_still_member: bool,
+    /// The hosts file from which its names were removed.
+    pub(crate) hosts: Option<PathBuf>,
+    /// The new path of its configuration.
+    pub(crate) config: PathBuf,
+}
+
+impl Report for Left {
+    fn done(&self) -> Option<String> {
+        Some(format!("{} is deleted", self.name))
+    }
+
+    fn table(&self, _: Page) -> String {
+        let name = &self.name;
+        let mut text =
+            format!("This machine is no node any more: the data and keys of {name} are deleted.\n");
+        if let Some(hosts) = &self.hosts {
+            text += &format!("Its names are removed from {}.\n", hosts.display());
+        }
+        text += &format!("Its settings are kept in {}.\n", self.config.display());
+        if self.is_still_member {
+            text += "\nThe other nodes were not told. If they still count it, run this on one of them:\n";
+            text += &format!("  router-hosts cluster remove {}\n", shell_word(name));
+        }
+        harmless(&text)
+    }
+
+    fn csv(&self) -> Vec<Vec<String>> {
+        records(&["name", "is_still_member", "hosts", "config"], [self])
+    }
+}

@@ -1,0 +1,75 @@
+//! Machines that leave a cluster, and clients whose access has ended.
+
+use super::*;
+
+impl Machine {
+    fn leave(&self, more: &[&str]) -> CommandOutput {
+        let mut leave = binary(["cluster", "leave", "--yes", "-f", "json", "--dir"]);
+        CommandOutput::of(output_within(leave.arg(&self.dir).args(more), LIMIT))
+    }
+
+    /// Checks that only the log of the test and earlier configurations are left.
+    #[track_caller]
+    fn assert_empty(&self) {
+        for entry in fs::read_dir(&self.dir).unwrap() {
+            let name = entry.unwrap().file_name().into_string().unwrap();
+            assert!(name == "log" || name.starts_with("node.toml.old"), "{name}");
+        }
+    }
+}
+
+#[test]
+fn a_machine_leaves_its_own_cluster_joins_another_and_leaves_that() {
+    let _permit = ClusterPermit::take();
+    let home = directory();
+    let [mut attic, mut cellar, mut nas] =
+        ["attic", "cellar", "nas"].map(|n| Machine::new(&home, n));
+    attic.start(&["init"]);
+    cellar.start(&["init"]);
+    let token = attic.invitation(&[]);
+    let refusal = cellar.set_up(&["join", &token]).refused(2, "SETUP");
+    assert!(refusal.message.contains("cluster leave"), "{refusal:?}");
+    cellar.invitation(&[]);
+    cellar.leave(&[]).refused(3, "NODE_RUNS");
+    cellar.kill();
+    cellar.leave(&[]).json();
+    cellar.assert_empty();
+
+    cellar.start(&["join", &token]);
+    join(&mut nas, &attic.client(), &[], &[]);
+    until_voters(&[&attic, &cellar, &nas]);
+    attic.client().add("nas.lan", "10.0.0.7");
+    until_in_all_files(&[&attic], "nas.lan");
+    // The leader.
+    assert_eq!(attic.leave(&[]).json()["is_still_member"], false);
+    attic.assert_empty();
+    until_voters(&[&cellar, &nas]);
+    cellar.client().get("nas.lan").json();
+
+    cellar.kill();
+    nas.kill();
+    let hint = nas.leave(&[]).refused(5, "UNAVAILABLE").hint;
+    assert!(hint.contains("--force"), "{hint}");
+    assert!(nas.dir.join("data/MEMBER").exists());
+    assert_eq!(nas.leave(&["--force"]).json()["is_still_member"], true);
+    nas.assert_empty();
+}
+
+#[test]
+fn a_revoked_client_joins_again_with_a_new_key() {
+    let _permit = ClusterPermit::take();
+    let home = directory();
+    let [mut attic, laptop] = ["attic", "laptop"].map(|name| Machine::new(&home, name));
+    attic.start(&["init"]);
+    let invite = |name| attic.invitation(&["--role", "editor", name]);
+    let key = || fs::read(laptop.dir.join("client/key.pem")).unwrap();
+    laptop.set_up(&["join", &invite("alice")]).json();
+    laptop
+        .set_up(&["join", &invite("bob")])
+        .refused(3, "CLIENT_EXISTS");
+    let stolen = key();
+    attic.client().run(&["cert", "revoke", "alice"]).json();
+    laptop.set_up(&["join", &invite("alice")]).json();
+    laptop.client().add("nas.lan", "10.0.0.7");
+    assert!(key() != stolen);
+}
