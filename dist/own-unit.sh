@@ -1,9 +1,10 @@
 #!/bin/sh
-# Removes the unit that `router-hosts cluster init` or `join` has written for a program without a package: it would hide the
-# unit of the package, and run the old program. The .deb package contains these lines, too.
+# Removes the unit that `router-hosts cluster init` or `join` has written for a program without a package, or an unchanged one
+# from before there were packages: it would hide the unit of the package. The .deb package contains these lines, too.
 set -eu
 own=/etc/systemd/system/router-hosts.service
-if grep -qs '^# router-hosts wrote this unit' "$own"; then
+earlier=391d9365f347c5ccd028265f36bd0f0d95841b05dc184759e0c71d1ceb469876
+if grep -qs '^# router-hosts wrote this unit' "$own" || sha256sum "$own" 2>/dev/null | grep -q "^$earlier"; then
     old=$(sed -n 's/^ExecStart=\([^ ]*\).*/\1/p' "$own")
     rm "$own"
     if [ "$old" != /usr/bin/router-hosts ]; then

@@ -4,7 +4,8 @@
 set -eu
 if [ -e /etc/router-hosts/node.toml ]; then
     echo "The node of this machine is deleted, and can never come back as it was. If its cluster has other nodes, remove it"
-    echo "there: \`router-hosts cluster remove\`."
+    echo "there: \`router-hosts cluster remove\`. A resolver answers its names until it is restarted, as with"
+    echo "\`service dnsmasq restart\`."
 fi
 rm -rf /etc/router-hosts /var/lib/router-hosts
 # `router-hosts cluster init` and `join` write these.
