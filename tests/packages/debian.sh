@@ -50,6 +50,7 @@ wait_for on router-hosts host get tv.lan
 
 on apt-get purge -qy router-hosts >"$work/apt" 2>&1 || fail "$(cat "$work/apt")"
 grep -q "cluster remove" "$work/apt" || fail "the purge did not say what it deletes"
+grep -q "dnsmasq restart" "$work/apt" || fail "the purge did not say that the resolver keeps the names"
 is_gone /run/node /etc/router-hosts /var/lib/router-hosts /etc/systemd/system/router-hosts.service.d \
     /usr/share/doc/router-hosts
 [ "$(cat "$root/etc/hosts")" = "127.0.0.1 localhost" ] || fail "/etc/hosts has: $(cat "$root/etc/hosts")"
@@ -65,6 +66,20 @@ install -D -m 755 "$program" "$root/usr/local/bin/router-hosts"
 on install -d -o nobody /tmp/lan
 ! on router-hosts cluster init --hosts /tmp/lan/hosts 2>"$work/errors" || fail "the service cannot write this file"
 grep -q "belongs to another user" "$work/errors" || fail "$(cat "$work/errors")"
+! on router-hosts host list 2>"$work/errors" || fail "there is no cluster yet"
+grep -q "cluster init" "$work/errors" || fail "$(cat "$work/errors")"
+
+# `cluster leave` undoes `cluster init`.
+on router-hosts cluster init >/dev/null || fail "cluster init"
+on router-hosts host add --ip 10.9.0.7 --hostname nas.lan >/dev/null
+serves /etc/hosts nas.lan
+! on setpriv --reuid nobody env -u HOME router-hosts host list 2>"$work/errors" || fail "every user has access"
+grep -q "with sudo" "$work/errors" || fail "$(cat "$work/errors")"
+on router-hosts cluster leave --yes >/dev/null || fail "cluster leave"
+is_gone /run/node /run/enabled /var/lib/router-hosts /etc/router-hosts/client /etc/.hosts.before-router-hosts \
+    /etc/systemd/system/router-hosts.service /etc/systemd/system/router-hosts.service.d
+[ "$(cat "$root/etc/hosts")" = "127.0.0.1 localhost" ] || fail "/etc/hosts has: $(cat "$root/etc/hosts")"
+
 on router-hosts cluster init >/dev/null || fail "cluster init"
 wait_for runs /usr/local/bin/router-hosts
 # systemd compares the two at each start, and reports a difference.
@@ -76,8 +91,13 @@ wait_for runs /usr/bin/router-hosts
 wait_for on router-hosts host get nas.lan
 grep -q "old program.*/usr/local/bin/router-hosts" "$work/apt" || fail "no warning about the old program: $(cat "$work/apt")"
 
-# A unit that somebody wrote stays.
+# An unchanged unit from before there were packages is replaced, too.
 own=/etc/systemd/system/router-hosts.service
+cp "$here/earlier.service" "$root$own"
+install_version 1.0.0 --reinstall
+is_gone "$own"
+
+# A unit that somebody wrote stays.
 cp "$root/usr/lib/systemd/system/router-hosts.service" "$root$own"
 install_version 1.1.0
 [ -e "$root$own" ] || fail "the upgrade deleted $own"
