@@ -45,7 +45,10 @@ pub(super) async fn run(arguments: &Leave, output: &Output) -> Result<(), Failur
     if service.is_none() && !matches!(place, Place::Member(..)) && !node.is_removed {
         wait_for_end(&node, Duration::ZERO).await?;
     }
-    if Confirmation::new(arguments.yes)?.is_interactive() {
+    let confirmation = Confirmation::new(arguments.yes);
+    let confirmation = confirmation
+        .map_err(|failure| failure.hint("use --yes to delete the node without a question"))?;
+    if confirmation.is_interactive() {
         let question = harmless(&place.question(&name, &node));
         if !prompt::affirms(&question, &mut Interrupt::watch()).await? {
             return Err(Failure::of(reasons::INTERRUPTED, "nothing was changed"));

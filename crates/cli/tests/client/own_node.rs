@@ -185,7 +185,7 @@ fn leave_asks_and_undoes_init() {
     fs::write(place.join("data/NOTES"), "not of the node").unwrap();
 
     let leave = format!("cluster leave --dir {} -f json", place.display());
-    run_in(home.path(), &leave).refused(2, "NO_TERMINAL");
+    run_in(home.path(), &leave).refused(2, "INVALID_ARGUMENT");
     if let Some(shown) = on_terminal(Path::new("/dev/null"), &leave, &[], "n\n") {
         assert!(
             shown.contains("ALL HOSTS") && shown.contains("status 130"),
