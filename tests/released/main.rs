@@ -58,11 +58,63 @@ fn a_node_of_a_release_that_was_killed_continues_with_all_it_had() {
 }
 
 #[test]
+fn nodes_that_have_joined_a_release_continue_with_their_clients() {
+    for release in releases_with("joined") {
+        let copy = Copy::of(&release.join("joined"));
+        let _nodes = continued(&release, "joined", &copy, &["attic", "cellar", "shed"]);
+        let list = |client: &str| run(&["host", "list", "--config", &copy.path(client)]);
+        list("laptop/client.toml").unwrap();
+        let refusal = list("stolen/client.toml").unwrap_err();
+        assert!(refusal.contains("revoked"), "{refusal}");
+    }
+}
+
+#[test]
+fn two_nodes_of_a_release_continue_with_the_changes_of_the_holder_of_the_third_vote() {
+    for release in releases_with("pair") {
+        let copy = Copy::of(&release.join("pair"));
+        for node in ["attic", "cellar"] {
+            let file = copy.path(&format!("{node}/data/VOTE_FOLDER"));
+            fs::write(file, copy.path("nas\n")).unwrap();
+        }
+        continued(&release, "pair", &copy, &["attic", "cellar"]);
+    }
+}
+
+/// Starts these nodes of the copy of the cluster `name` on other ports, and checks their answers and files.
+fn continued(release: &Path, name: &str, copy: &Copy, nodes: &[&str]) -> Vec<Cluster> {
+    for port in 50051..=50053 {
+        copy.replace(&format!("127.0.0.1:{port}"), &free_address());
+    }
+    let start = |node: &&str| {
+        let config = copy.path(&format!("{node}/node.toml"));
+        let client = format!("{node}/client.toml");
+        Cluster::start(&["serve", "--config", &config], copy, &client)
+    };
+    let mut running: Vec<_> = nodes.iter().map(start).collect();
+    // Its client has asked the release: a request id belongs to its caller.
+    let first = running.first_mut().unwrap();
+    first.answers_as_in(&release.join(format!("{name}.jsonl")));
+    first.add_a_host();
+    for node in nodes {
+        let published = copy.path(&format!("{node}/hosts"));
+        has_one_host_more(&published, &release.join(name).join("attic/hosts"));
+    }
+    running
+}
+
+#[test]
 fn the_configurations_of_a_release_are_taken() {
     for release in releases() {
         // The certificates that the examples name are there.
         let copy = Copy::of(&release.join("box"));
         copy_all(&release.join("deploy"), &copy.0.path().join("deploy"));
+        copy.replace("~/cluster/alice/cert.pem", "/etc/router-hosts/client.pem");
+        copy.replace(
+            "~/cluster/alice/key.pem",
+            "/etc/router-hosts/client-key.pem",
+        );
+        copy.replace("~/cluster/", "/etc/router-hosts/");
         copy.take_as_root();
         for file in [
             "etc/router-hosts/node.toml",
@@ -88,12 +140,21 @@ fn releases() -> Vec<PathBuf> {
     found
 }
 
+/// The folders of the releases that could make a cluster of this kind.
+fn releases_with(kind: &str) -> Vec<PathBuf> {
+    let mut found = releases();
+    found.retain(|release| release.join(kind).is_dir());
+    assert!(!found.is_empty(), "no release has {kind}");
+    found
+}
+
 /// Files of a release in a temporary folder, which may be changed.
 struct Copy(TempDir);
 
 impl Copy {
     fn of(folder: &Path) -> Self {
-        let copy = tempfile::tempdir().unwrap();
+        // On a disk: a node with its data in memory gets no third vote.
+        let copy = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
         copy_all(folder, copy.path());
         Self(copy)
     }
@@ -114,10 +175,8 @@ impl Copy {
     /// Puts `to` for `from` in all its configurations.
     fn replace(&self, from: &str, to: &str) {
         for_each_file(self.0.path(), &mut |path| {
-            if path
-                .extension()
-                .is_some_and(|end| end == "toml" || end == "json")
-            {
+            let end = path.extension().or(path.file_name()).unwrap();
+            if end == "toml" || end == "json" || end == "MEMBER" {
                 let text = fs::read_to_string(path).unwrap();
                 fs::write(path, text.replace(from, to)).unwrap();
             }
@@ -196,7 +255,8 @@ struct RecordedCall {
 impl Cluster {
     fn start(words: &[&str], copy: &Copy, client: &str) -> Self {
         let log = copy.path("test.log");
-        let stderr = File::create(&log).unwrap();
+        let stderr = File::options().append(true).create(true).open(&log);
+        let stderr = stderr.unwrap();
         let mut command = program(words);
         command
             .stdin(Stdio::null())

@@ -10,7 +10,7 @@ release=$here/$2
 work=/tmp/router-hosts-released # the same on every machine: nodes write it into their logs
 mkdir "$work" "$release"
 node=
-trap 'test -z "$node" || kill -9 "$node"; rm -r "$work"' EXIT
+trap 'test -z "$node" || kill -9 $node; rm -r "$work"' EXIT
 mkdir "$work/bin"
 cp "$1" "$work/bin/router-hosts"
 PATH=$work/bin:$PATH
@@ -28,9 +28,11 @@ new_certs_dir = $work
 rand_serial = yes
 default_md = sha256
 unique_subject = no
+copy_extensions = copy
 policy = name
 [name]
 commonName = supplied
+organizationalUnitName = optional
 END
 
 # sign NAME KEY CERTIFICATE EXTENSIONS [OPTIONS]
@@ -259,9 +261,86 @@ kill -9 "$node"
 wait "$node" || true
 node=
 
-# The store makes this again from snapshot and log, as ARCHITECTURE.md says; n1 and the box keep theirs.
-rm -r "$dev/n2/data/raft/state" "$dev/n3/data/raft/state"
-cp -R "$dev" "$box" "$release"
+# --- Clusters of `cluster init` and `cluster join`.
+
+# machine DIRECTORY PORT COMMAND: sets up a machine and starts its node. `$node` lists all processes, the newest first.
+machine() {
+    dir=$1 port=$2
+    shift 2
+    router-hosts cluster "$@" --dir "$dir" --name "${dir##*/}" --address "127.0.0.1:$port" --no-service
+    printf '%s\n' "$settings" >>"$dir/node.toml"
+    router-hosts serve --config "$dir/node.toml" &
+    node="$! $node"
+}
+
+invitation() {
+    router-hosts cluster invite "$@" | jq -r .token
+}
+
+# until_status CONDITION
+until_status() {
+    until test "$(router-hosts cluster status | jq "$1")" = true; do sleep 0.1; done
+}
+
+# stop SIGNAL: ends all nodes.
+stop() {
+    for process in $node; do
+        kill "-$1" "$process"
+        wait "$process" || test "$1" = KILL
+    done
+    node=
+}
+
+# prolong DIRECTORY: signs its certificates again, with the same keys and names, valid from 2000 to 2200.
+prolong() {
+    for certificate in "$1"/*/data/pki/cert.pem "$1"/*/client/cert.pem; do
+        openssl x509 -x509toreq -in "$certificate" -key "${certificate%/*}/key.pem" -copy_extensions copy \
+            -out "$work/request"
+        openssl ca -batch -notext -config "$work/ca.cnf" -startdate 20000101000000Z -enddate 22000101000000Z \
+            -cert "$1/attic/data/pki/ca.pem" -keyfile "$1"/attic/data/pki/authority-*.key \
+            -in "$work/request" -out "$certificate"
+    done
+}
+
+# Three nodes, a client and a revoked client, stopped in good order.
+joined=$work/joined
+machine "$joined/attic" 50051 init
+until_healthy "$joined/attic/client.toml"
+machine "$joined/cellar" 50052 join "$(invitation)"
+machine "$joined/shed" 50053 join "$(invitation)"
+until_status '[.nodes[] | select(.role == "voter" or .role == "leader")] | length == 3'
+for client in laptop stolen; do
+    router-hosts cluster join "$(invitation --role editor $client)" --dir "$joined/$client"
+done
+router-hosts cert revoke stolen
+fill
+until_status '[.nodes[].published_revision] | unique | length == 1'
+questions >"$release/joined.jsonl"
+stop TERM
+prolong "$joined"
+
+# Two nodes and their third vote. cellar is killed; attic continues alone, and is killed, too.
+pair=$work/pair
+mkdir -p "$pair/nas"
+machine "$pair/attic" 50051 init --vote "$pair/nas"
+until_healthy "$pair/attic/client.toml"
+machine "$pair/cellar" 50052 join "$(invitation)" --vote "$pair/nas"
+until_status '.third_vote.state == "free"'
+fill
+kill -9 "${node%% *}"
+node=${node#* }
+until router-hosts host add --ip 192.168.7.50 --hostname alone.home.arpa --request-id alone --wait=published; do :; done
+questions | jq -c 'select(.ask != ["cluster", "status"])' >"$work/answers"
+# The status, as it is when cellar has caught up.
+router-hosts cluster status | jq -c '.nodes[0] as {$revision, $digest, $hosts}
+    | {ask: ["cluster", "status"], answer: {verdict: "healthy", third_vote: {state: "free"},
+       nodes: [.nodes[] | {name, $revision, $digest, $hosts}]}}' | cat - "$work/answers" >"$release/pair.jsonl"
+stop KILL
+prolong "$pair"
+
+# The store makes this again from snapshot and log, as ARCHITECTURE.md says; the first node of each cluster keeps it.
+rm -r "$dev"/n[23]/data/raft/state "$joined/cellar/data/raft/state" "$joined/shed/data/raft/state"
+cp -R "$dev" "$box" "$joined" "$pair" "$release"
 # Git keeps no empty folder: the test makes one where it finds this file.
 find "$release" -type d -empty -exec touch {}/.empty \;
 chmod -R u=rwX,go=rX "$release"
