@@ -15,8 +15,9 @@ use super::proposal::check_proposal_format;
 use super::wire::{DecodeError, FieldError, Nothing, encoded, message, required};
 use crate::limits::PEER_MESSAGE_BYTES_MAX;
 use crate::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, RaftEntry, RaftPayload, RaftVote, SnapshotMeta,
-    SnapshotResponse, TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendEntriesResponse, RaftEntry, RaftLogId, RaftPayload, RaftVote,
+    SnapshotMeta, SnapshotResponse, TransferLeaderRequest, TransferLeaderResponse, VoteRequest,
+    VoteResponse,
 };
 
 /// The announcement of a snapshot, sent before its bytes.
@@ -61,7 +62,7 @@ pub fn encode_append_entries_request(request: &AppendEntriesRequest) -> Bytes {
     encoded(&AppendEntriesRequestShape {
         vote: Some(vote_shape(vote)),
         previous: prev_log_id.as_ref().map(log_id_shape),
-        committed: leader_commit.as_ref().map(log_id_shape),
+        committed: commit_of(vote, *leader_commit).as_ref().map(log_id_shape),
         entries: entries
             .iter()
             .map(|RaftEntry { log_id, payload }| EntryShape {
@@ -82,10 +83,11 @@ pub fn decode_append_entries_request(bytes: &Bytes) -> Result<AppendEntriesReque
         entries,
     } = message(WHAT, bytes, PEER_MESSAGE_BYTES_MAX)?;
     let read = || {
+        let vote = vote_from(required("vote", vote)?);
         Ok(AppendEntriesRequest {
-            vote: vote_from(required("vote", vote)?),
+            vote,
             prev_log_id: previous.map(log_id_from),
-            leader_commit: committed.map(log_id_from),
+            leader_commit: commit_of(&vote, committed.map(log_id_from)),
             entries: entries
                 .into_iter()
                 .enumerate()
@@ -94,6 +96,15 @@ pub fn decode_append_entries_request(bytes: &Bytes) -> Result<AppendEntriesReque
         })
     };
     read().map_err(|error: FieldError| error.in_record(WHAT))
+}
+
+/// The commit index that a leader with `vote` may announce: none of a later term.
+///
+/// If a node loses and regains leadership while one of its threads stalls, openraft can send the
+/// old vote and entries with the new commit index. A follower would commit an entry that has been
+/// replaced (ADR 8). Sender and receiver both check this, because either may be of version 0.1.
+fn commit_of(vote: &RaftVote, committed: Option<RaftLogId>) -> Option<RaftLogId> {
+    committed.filter(|id| log_id_shape(id).term <= vote.leader_id.term)
 }
 
 /// An entry for the log. One of a newer format is rejected here: in the log, it would stop this
@@ -438,4 +449,32 @@ pub fn decode_snapshot_response(bytes: &Bytes) -> Result<SnapshotResponse, Decod
     let SnapshotResponseShape { vote } = message(WHAT, bytes, PEER_MESSAGE_BYTES_MAX)?;
     let vote = required("vote", vote).map_err(|error| error.in_record(WHAT))?;
     Ok(SnapshotResponse::new(vote_from(vote)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_commit_index_of_a_later_term_is_neither_sent_nor_accepted() {
+        for (term, is_kept) in [(1, true), (2, true), (3, false)] {
+            let request = AppendEntriesRequest {
+                vote: RaftVote::new_committed(2, 1),
+                prev_log_id: None,
+                entries: vec![],
+                leader_commit: Some(RaftLogId::new_term_index(term, 13)),
+            };
+            let unchecked = encoded(&AppendEntriesRequestShape {
+                vote: Some(vote_shape(&request.vote)),
+                committed: request.leader_commit.as_ref().map(log_id_shape),
+                ..AppendEntriesRequestShape::default()
+            });
+
+            let sent = encode_append_entries_request(&request);
+            let received = decode_append_entries_request(&unchecked).unwrap();
+
+            assert_eq!(sent == unchecked, is_kept, "term {term}");
+            assert_eq!(received.leader_commit.is_some(), is_kept, "term {term}");
+        }
+    }
 }
