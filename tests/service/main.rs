@@ -33,6 +33,7 @@ mod regressions;
 mod roles;
 mod sessions;
 mod shutdown;
+mod snapshot_flush;
 mod snapshots;
 mod stalled_disk;
 mod startup_errors;

@@ -413,7 +413,7 @@ fn a_long_import_is_decided_while_all_threads_parse_files() {
     });
 }
 
-fn route(cluster: &Cluster, from: u64, to: u64) -> Route {
+pub(crate) fn route(cluster: &Cluster, from: u64, to: u64) -> Route {
     Route {
         cluster: cluster.lineage(to).into(),
         from,

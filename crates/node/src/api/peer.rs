@@ -33,6 +33,7 @@ use proto::peer::{
 };
 use raft_store::blocking::{drop_on_thread, run_blocking};
 use raft_store::disk::Work;
+use raft_store::log::Log;
 use raft_store::raft::AppendEntriesRequest;
 use raft_store::record;
 use raft_store::snapshot::Snapshots;
@@ -68,6 +69,8 @@ pub struct PeerApi {
     pub third_vote: Arc<ThirdVote>,
     /// Whether this node belongs to a formed cluster.
     pub formation: Arc<Formation>,
+    /// The Raft log.
+    pub log: Log,
     /// Stores received snapshots.
     pub snapshots: Snapshots,
     /// Number of snapshots that could not be stored since the last success.

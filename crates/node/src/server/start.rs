@@ -328,6 +328,7 @@ impl Node {
                 cluster,
                 membership: Arc::clone(&membership),
                 formation: Arc::clone(&formation),
+                log: read_log.clone(),
                 snapshots: snapshots.clone(),
                 refused_snapshots: Arc::default(),
                 work: seams.store.work,

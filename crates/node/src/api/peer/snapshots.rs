@@ -56,6 +56,11 @@ impl PeerApi {
         drop_on_thread(self.work, file);
         let response =
             installed.map_err(|fatal| grpc_status::internal(grpc_status::chain(&fatal)))?;
+        // openraft answers at once if it knows the entries as committed, although they may not be flushed here (ADR 8).
+        let log = self.log.clone();
+        let flushed = run_blocking(self.work, move || log.until_appends_are_durable()).await;
+        let flushed = flushed.map_err(grpc_status::internal)?;
+        flushed.map_err(grpc_status::internal)?;
         reply(record::encode_snapshot_response(&response))
     }
 
