@@ -17,6 +17,8 @@ pub(super) enum Column {
     Aliases,
     Tags,
     Comment,
+    /// A further column of comments, with its name. It is read where `Comment` is empty.
+    OtherComment(&'static str),
     Disabled,
     /// The opposite of `Disabled`.
     Enabled,
@@ -66,7 +68,12 @@ impl Columns {
                 Entry::Occupied(mut entry) if precision < entry.get().0 => entry.insert(candidate),
                 Entry::Occupied(_) => candidate,
             };
-            skipped.push(shown(other.2));
+            match (column, NAMES.get(other.0), columns.get_mut(other.1)) {
+                (Column::Comment, Some((name, _)), Some(field)) => {
+                    *field = Some(Column::OtherComment(name));
+                }
+                _ => skipped.push(shown(other.2)),
+            }
         }
         for (column, (_, place, _)) in chosen {
             if let Some(chosen) = columns.get_mut(place) {
@@ -148,6 +155,9 @@ const NAMES: &[(&str, Column)] = &[
     ("ipv6address", Column::Address),
     ("ipv6adresse", Column::Address),
     ("ipv6", Column::Address),
+    ("primaryip", Column::Address),
+    ("primaryipv4", Column::Address),
+    ("primaryip4", Column::Address),
     ("hostname", Column::Hostname),
     ("rechnername", Column::Hostname),
     ("nomdhôte", Column::Hostname),
@@ -160,6 +170,13 @@ const NAMES: &[(&str, Column)] = &[
     ("name", Column::Hostname),
     ("nom", Column::Hostname),
     ("nombre", Column::Hostname),
+    ("devicename", Column::Hostname),
+    ("gerätename", Column::Hostname),
+    ("geraetename", Column::Hostname),
+    ("nomdelappareil", Column::Hostname),
+    ("nombredeldispositivo", Column::Hostname),
+    ("clientname", Column::Hostname),
+    ("device", Column::Hostname),
     ("aliases", Column::Aliases),
     ("alias", Column::Aliases),
     ("tags", Column::Tags),

@@ -73,6 +73,7 @@ pub(super) fn parse(bytes: &[u8], invalid: Invalid) -> Result<Parsed, ParseError
                 }
                 collector.accept_record(place, host);
             }
+            Err(ParseFault::NoName(address)) => collector.warn(place, WarningKind::NoName(address)),
             Err(fault) => collector.refuse(place, fault),
         }
     }
@@ -141,6 +142,9 @@ impl Fields {
                 Some(Column::Address) => host.address = field,
                 Some(Column::Hostname) => host.hostname = field,
                 Some(Column::Comment) => comment = unescape_formula(field),
+                Some(Column::OtherComment(name)) => {
+                    host.other_comments.push((*name, unescape_formula(field)));
+                }
                 Some(Column::Tags) => tags = unescape_formula(field),
                 Some(Column::Aliases) if field.is_empty() => {}
                 Some(Column::Aliases) => host.aliases = vec![field],

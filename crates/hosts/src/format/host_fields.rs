@@ -1,6 +1,7 @@
 //! Host fields as text, shared by JSON and CSV.
 
 use std::borrow::Cow;
+use std::net::IpAddr;
 
 use serde::Serialize;
 
@@ -34,12 +35,18 @@ pub(super) struct HostFields<'a> {
     /// Texts with one or more tags each.
     pub(super) tags: Vec<&'a str>,
     pub(super) comment: &'a str,
+    /// Further fields with comments, and their names. The first comment with text counts.
+    pub(super) other_comments: Vec<(&'static str, Cow<'a, str>)>,
     pub(super) disabled: &'a str,
     /// The opposite of `disabled`. A host is enabled if both say so.
     pub(super) enabled: &'a str,
 }
 
 impl HostFields<'_> {
+    /// Makes a host of the fields.
+    ///
+    /// # Errors
+    /// A field is invalid; [`ParseFault::NoName`] for a record of a device list that has only an address.
     pub(super) fn parse(self) -> Result<ParsedRecord, ParseFault> {
         let Self {
             id,
@@ -48,11 +55,19 @@ impl HostFields<'_> {
             aliases,
             tags,
             comment,
+            other_comments,
             disabled,
             enabled,
         } = self;
         let mut warnings = Vec::new();
         let address = parse_address(required(ADDRESS, address)?).map_err(in_field(ADDRESS))?;
+        // With aliases or the id of a host, the name was deleted by mistake.
+        if NO_NAME.contains(&trim(hostname))
+            && aliases.iter().all(|names| trim(names).is_empty())
+            && !matches!(parse_id(id), Ok(Some(_)))
+        {
+            return Err(ParseFault::NoName(address));
+        }
         let hostname = parse_name(required(HOSTNAME, hostname)?).map_err(in_field(HOSTNAME))?;
         let names = aliases
             .iter()
@@ -61,6 +76,14 @@ impl HostFields<'_> {
         let names: Result<Vec<Hostname>, _> = names.map(parse_name).collect();
         let aliases = names.and_then(|names| Ok(aliases_beside(&hostname, names)?));
         let tags = parse_tags(&tags, &mut warnings).map_err(in_field(TAGS))?;
+        let (mut comment, mut skipped) = (comment, Vec::new());
+        for (field, other) in &other_comments {
+            if trim(comment).is_empty() {
+                comment = other;
+            } else if !trim(other).is_empty() && trim(other) != trim(comment) {
+                skipped.push(*field);
+            }
+        }
         let (comment, legacy) = text::comment(comment);
         warnings.extend(legacy);
         let comment = Comment::parse_optional(&on_one_line(&comment));
@@ -73,7 +96,6 @@ impl HostFields<'_> {
             enabled: !parse_bool(DISABLED, disabled)?.unwrap_or(false)
                 && parse_bool(ENABLED, enabled)?.unwrap_or(true),
         };
-        let mut skipped = Vec::new();
         let id = parse_id(id).unwrap_or_else(|_| {
             skipped.push(ID);
             None
@@ -86,6 +108,9 @@ impl HostFields<'_> {
         })
     }
 }
+
+/// What device lists have in place of an unknown name.
+const NO_NAME: [&str; 6] = ["", "-", "--", "–", "—", "*"];
 
 fn in_field(field: &'static str) -> impl Fn(ParseFault) -> ParseFault {
     move |fault| ParseFault::Field {
@@ -125,6 +150,9 @@ pub(super) const NOT_TEXT: &str = "?";
 const OTHER_ID_DIGITS_MAX: usize = 20;
 
 fn parse_address(text: &str) -> Result<Address, ParseFault> {
+    if let Some(ip) = interface_address(text) {
+        return Ok(Address::new(ip));
+    }
     Address::parse(text).map_err(|fault| match fault {
         _ if is_legacy(text) => ParseFault::NotUtf8,
         _ if is_converted(text) => ParseFault::AddressAsNumber {
@@ -132,6 +160,24 @@ fn parse_address(text: &str) -> Result<Address, ParseFault> {
         },
         fault => fault.into(),
     })
+}
+
+/// Whether a field is an address, with or without a prefix length.
+pub(super) fn is_address(field: &str) -> bool {
+    field.parse::<IpAddr>().is_ok() || interface_address(field).is_some()
+}
+
+/// The address in `10.0.0.5/24`. `None` without a prefix length, and for a network such as `10.0.0.0/24`.
+fn interface_address(text: &str) -> Option<IpAddr> {
+    let (address, length) = text.split_once('/')?;
+    let address: IpAddr = address.trim_end().parse().ok()?;
+    let (bits, width) = match address {
+        IpAddr::V4(ip) => (ip.to_bits().into(), u32::BITS),
+        IpAddr::V6(ip) => (ip.to_bits(), u128::BITS),
+    };
+    let host_bits = width.checked_sub(length.trim_start().parse().ok()?)?;
+    // Both addresses of a point-to-point link belong to hosts (RFC 3021).
+    (host_bits < 2 || bits.trailing_zeros() < host_bits).then_some(address)
 }
 
 /// Whether a spreadsheet has converted an address to a number, as German ones do with `192.168.100.100`. The number may

@@ -3,7 +3,7 @@
 //!
 //! | Key | Value |
 //! |---|---|
-//! | `ip_address`, `hostname` | text; required |
+//! | `ip_address`, `hostname` | text; required. A record with only an address is left out with a warning |
 //! | `aliases`, `tags` | list of texts, or one text with the items |
 //! | `comment` | text |
 //! | `disabled` | Boolean, also as text |
@@ -25,8 +25,10 @@ use serde_json::value::RawValue;
 
 use self::object::{Entries, Field};
 use super::columns::{Column, Columns};
-use super::host_fields::{HostFields, NOT_TEXT, Record};
-use super::parsed::{Collector, Invalid, ParseErrors, ParseFault, Parsed, ParsedRecord, Place};
+use super::host_fields::{HOSTNAME, HostFields, NOT_TEXT, Record};
+use super::parsed::{
+    Collector, Invalid, ParseErrors, ParseFault, Parsed, ParsedRecord, Place, WarningKind,
+};
 use super::text::{LineCounter, is_blank, is_legacy};
 use crate::host::Host;
 use crate::limits::{FILE_RECORD_BYTES_MAX, LISTED_MAX, PARSER_WORDS_CHARS_MAX};
@@ -46,6 +48,8 @@ pub(super) fn parse(bytes: &[u8], invalid: Invalid) -> Result<Parsed, ParseError
         keys: Keys::default(),
         skipped: BTreeSet::new(),
         skipped_at: None,
+        has_name_key: false,
+        first_nameless: None,
     };
     let read = if text.trim_start().starts_with('[') {
         let mut json = serde_json::Deserializer::from_str(text);
@@ -127,6 +131,10 @@ struct Records<'a> {
     /// Keys that are not read, and the first record with one.
     skipped: BTreeSet<String>,
     skipped_at: Option<Place>,
+    /// Whether any record has a key for its name. If none has, the names are probably under an unknown key.
+    has_name_key: bool,
+    /// The first record that was left out because it has no name.
+    first_nameless: Option<Place>,
 }
 
 /// The keys of an object, and what they mean.
@@ -185,6 +193,10 @@ impl<'a> Records<'a> {
         if !self.collector.is_full(place) {
             match self.host(place, raw) {
                 Ok(host) => self.collector.accept_record(place, host),
+                Err(ParseFault::NoName(address)) => {
+                    self.first_nameless.get_or_insert(place);
+                    self.collector.warn(place, WarningKind::NoName(address));
+                }
                 Err(fault) => self.collector.refuse(place, fault),
             }
         }
@@ -212,6 +224,7 @@ impl<'a> Records<'a> {
                 self.skipped_at.get_or_insert(place);
                 self.skipped.extend(columns.skipped.iter().cloned());
             }
+            self.has_name_key |= columns.columns.contains(&Some(Column::Hostname));
             let names = names().map(str::to_owned).collect();
             self.keys = Keys { names, columns };
         }
@@ -224,6 +237,10 @@ impl<'a> Records<'a> {
                 Some(Column::Address) => host.address = text()?,
                 Some(Column::Hostname) => host.hostname = text()?,
                 Some(Column::Comment) => host.comment = text()?,
+                Some(Column::OtherComment(name)) => {
+                    let text = value.text().unwrap_or_default();
+                    host.other_comments.push((*name, text.into()));
+                }
                 Some(Column::Tags) => host.tags = list()?,
                 Some(Column::Aliases) => host.aliases = list()?,
                 Some(Column::Disabled) => host.disabled = text()?,
@@ -264,6 +281,10 @@ impl<'a> Records<'a> {
     }
 
     fn finish(mut self) -> Result<Parsed, ParseErrors> {
+        if let Some(place) = self.first_nameless.filter(|_| !self.has_name_key) {
+            let fault = ParseFault::Missing { field: HOSTNAME };
+            self.collector.refuse(place, fault);
+        }
         if let Some(place) = self.skipped_at {
             let names: Vec<String> = self.skipped.into_iter().collect();
             self.collector.warn_skipped(place, &names);

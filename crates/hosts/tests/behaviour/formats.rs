@@ -216,7 +216,7 @@ fn every_invalid_record_is_reported() {
     let json = br#"[
 {"ip_address": "10.0.0.1", "hostname": "a.lan"},
 {"ip_address": "10.0.0.300", "hostname": "a.lan"},
-{"hostname": "a.lan"}, {"ip_address": "10.0.0.1", "hostname": " "},
+{"hostname": "a.lan"}, {"ip_address": "10.0.0.1", "hostname": " ", "aliases": ["b.lan"]},
 {"ip_address": "10.0.0.1", "hostname": "*.lan"},
 {"ip_address": "10.0.0.1", "hostname": "a.lan", "aliases": ["b..lan"]},
 {"ip_address": "10.0.0.1", "hostname": "a.lan", "tags": ["a*b"]},
@@ -254,7 +254,7 @@ fn every_invalid_record_is_reported() {
         10.0.0.1,a.lan,,\"a\nb*c\",,\r\n\
         10.0.0.1,a.lan,,,\"a\n\x07b\",\r\n\
         10.0.0.1,a.lan,,,,maybe\r\n\
-        10.0.0.1\r\n\
+        10.0.0.1,,b.lan\r\n\
         10.0.0.1,a.lan,,,,,,b\r\n";
     assert_eq!(
         faults(FileFormat::Csv, csv.as_bytes()),

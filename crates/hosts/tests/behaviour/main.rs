@@ -7,6 +7,7 @@
 )]
 
 mod block;
+mod device_lists;
 mod edit;
 mod enabled;
 mod exact_import;

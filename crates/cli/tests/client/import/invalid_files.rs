@@ -101,14 +101,10 @@ fn invalid_lines_are_a_list_in_json() {
     assert_eq!(error["lines_total"], 2);
 
     let csv = ["host", "import", "-", "-f", "json", "--from", "csv"];
-    let ended = place.run_with(
-        &[&node.address],
-        &csv,
-        b"ip_address,hostname\n\n10.0.0.1,\n",
-    );
+    let ended = place.run_with(&[&node.address], &csv, b"ip_address,hostname\n\n,nas.lan\n");
     assert_eq!(
         ended.error()["lines"],
-        json!([{"line": 3, "record": 2, "reason": "MISSING", "message": "`hostname` is missing"}])
+        json!([{"line": 3, "record": 2, "reason": "MISSING", "message": "`ip_address` is missing"}])
     );
 
     place

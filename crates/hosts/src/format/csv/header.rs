@@ -3,10 +3,9 @@
 //! The header is the first record that names an address and a host name. Only its names decide on the separator: in the
 //! data, the other separators are part of lists and comments. A line `sep=;` and title lines may precede it.
 
-use std::net::IpAddr;
-
 use super::records::Records;
 use crate::format::columns::Columns;
+use crate::format::host_fields::is_address;
 use crate::format::parsed::{ParseFault, Place};
 use crate::format::text::{is_blank, line_ranges};
 use crate::limits::{FILE_COLUMNS_MAX, FILE_RECORD_BYTES_MAX, HEADER_LINES_MAX};
@@ -159,10 +158,7 @@ fn named_separator(line: &str) -> Option<u8> {
 
 /// The separator beside an address that is a field of its own.
 fn address_separator(line: &str) -> Option<u8> {
-    let is_address = |field: &str| {
-        let field = field.trim_matches(|c| is_blank(c) || c == '"');
-        field.parse::<IpAddr>().is_ok()
-    };
+    let is_address = |field: &str| is_address(field.trim_matches(|c| is_blank(c) || c == '"'));
     SEPARATORS.into_iter().find(|separator| {
         let mut fields = line.split(char::from(*separator)).take(FILE_COLUMNS_MAX);
         fields.any(is_address)

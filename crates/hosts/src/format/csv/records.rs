@@ -1,9 +1,8 @@
 //! Splits CSV into records and fields (RFC 4180). Any line end outside of quotes ends a record.
 
-use std::net::IpAddr;
-
 use csv_core::{ReadRecordResult, Reader, ReaderBuilder};
 
+use crate::format::host_fields::is_address;
 use crate::format::parsed::{ParseFault, Place};
 use crate::format::text::{LineCounter, lines};
 use crate::limits::{FILE_COLUMNS_MAX, FILE_RECORD_BYTES_MAX};
@@ -184,10 +183,7 @@ fn has_text_after_quotes(raw: &str, separator: u8) -> bool {
 /// first line of its record.
 fn is_similar(first: &str, line: &str, separator: u8) -> bool {
     let separator = char::from(separator);
-    let is_address = |field: &str| {
-        let field = field.trim_matches([' ', '"']);
-        field.parse::<IpAddr>().is_ok()
-    };
+    let is_address = |field: &str| is_address(field.trim_matches([' ', '"']));
     let mut fields = first.split(separator).zip(line.split(separator));
     line.split(separator).nth(2).is_some()
         && fields.any(|(one, other)| is_address(one) && is_address(other))

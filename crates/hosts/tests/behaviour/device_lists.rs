@@ -1,0 +1,80 @@
+//! Lists of devices as inventories and routers export them.
+
+use hosts::format::{FileFormat, Invalid, parse};
+
+/// The hosts as `ADDRESS NAME COMMENT`, and the warnings.
+#[track_caller]
+fn read(format: FileFormat, text: &str) -> (Vec<String>, Vec<String>) {
+    let parsed = parse(format, text.as_bytes(), Invalid::Reject).unwrap();
+    let hosts = parsed.rows.iter().map(|row| {
+        let comment = row.host.comment.as_ref().map_or("", |text| text.as_str());
+        format!("{} {} {comment}", row.host.address, row.host.hostname)
+    });
+    let warnings = parsed.warnings.iter().map(|one| one.kind.to_string());
+    (hosts.collect(), warnings.collect())
+}
+
+#[track_caller]
+fn reason(format: FileFormat, text: &str) -> &'static str {
+    let errors = parse(format, text.as_bytes(), Invalid::Reject).unwrap_err();
+    errors.shown[0].fault.reason()
+}
+
+#[test]
+fn prefix_lengths_records_without_a_name_and_two_comments_are_read() {
+    for (format, text) in [
+        (
+            FileFormat::Csv,
+            "Address,DNS Name,Description,Comments\n10.1.0.5/16,a.lan,rack,\n10.1.0.6/16,,scan,\nfd00::7/64,b.lan,,desk\n",
+        ),
+        (
+            FileFormat::Csv,
+            "Device Name;Notes;IP;Comment\na.lan;rack;10.1.0.5/32;\n--;;10.1.0.6;\nb.lan;desk;fd00::7/128;desk\n",
+        ),
+        (
+            FileFormat::Json,
+            r#"{"results": [{"address": "10.1.0.5/24", "dns_name": "a.lan", "description": "rack", "comments": ""},
+                {"address": "10.1.0.6/24"}, {"address": "fd00::7/64", "device_name": "b.lan", "comments": "desk"}]}"#,
+        ),
+    ] {
+        let (hosts, warnings) = read(format, text);
+        assert_eq!(hosts, ["10.1.0.5 a.lan rack", "fd00::7 b.lan desk"]);
+        assert_eq!(warnings, ["10.1.0.6 has no name: the line was left out"]);
+    }
+}
+
+#[test]
+fn a_second_comment_with_other_text_is_reported() {
+    let (hosts, warnings) = read(
+        FileFormat::Csv,
+        "IP,Name,Notes,Comment\n10.0.0.5,a,old,new\n",
+    );
+    assert_eq!(hosts, ["10.0.0.5 a new"]);
+    assert_eq!(warnings, ["these fields are not imported: `notes`"]);
+}
+
+#[test]
+fn a_network_is_not_the_address_of_a_host() {
+    for address in [
+        "10.0.0.0/24",
+        "fd00::/64",
+        "10.0.0.5/33",
+        "10.0.0.5/",
+        "0.0.0.0/0",
+    ] {
+        let text = format!("IP,Name\n{address},a\n");
+        assert_eq!(reason(FileFormat::Csv, &text), "INVALID_ADDRESS");
+    }
+    assert_eq!(read(FileFormat::Csv, "IP,Name\n10.0.0.0/31,a\n").0.len(), 1);
+}
+
+#[test]
+fn a_name_that_is_missing_by_mistake_is_an_error() {
+    for text in [
+        r#"[{"ip": "10.0.0.5", "title": "a.lan"}]"#,
+        r#"[{"ip": "10.0.0.5", "name": "", "aliases": ["a.lan"]}]"#,
+        r#"[{"ip": "10.0.0.5", "name": "", "id": "01ARZ3NDEKTSV4RRFFQ69G5FAV"}]"#,
+    ] {
+        assert_eq!(reason(FileFormat::Json, text), "MISSING");
+    }
+}
