@@ -1,7 +1,9 @@
-//! DNS rewrites of `AdGuard` Home: its configuration `AdGuardHome.yaml`, and the answer of its API to
+//! DNS rewrites and filter rules of `AdGuard` Home: its configuration `AdGuardHome.yaml`, and the answer of its API to
 //! `/control/rewrite/list`, which is JSON and therefore also YAML.
 //!
 //! The file is read as a stream of events. References are rejected, so that no small file becomes a large one.
+
+mod rules;
 
 use std::collections::BTreeSet;
 use std::net::IpAddr;
@@ -12,10 +14,39 @@ use saphyr_parser::{Event, Parser, ScanError};
 
 use crate::limits::{CONFIG_BYTES_MAX, YAML_DEPTH_MAX};
 use crate::records::{Records, WhyLeftOut};
+use crate::text::check_config_size;
 use crate::unreadable;
 
-/// Whether a text has a list of rewrites in a place where `AdGuard` Home keeps it.
+/// Whether a text is a configuration of `AdGuard` Home, valid or not, or has a list of its rewrites.
 pub(crate) fn recognises(text: &str) -> bool {
+    has_own_keys(text) || has_rewrites(text)
+}
+
+/// Whether a text has keys that no other program has.
+fn has_own_keys(text: &str) -> bool {
+    let has = |key: &&str| {
+        let is_first = |(at, _): (usize, &str)| {
+            let before = text.get(..at).unwrap_or_default();
+            let before = before.trim_end_matches([' ', '\t']);
+            before.is_empty() || before.ends_with('\n')
+        };
+        text.match_indices(*key).any(is_first)
+    };
+    let own = [
+        "user_rules:",
+        "whitelist_filters:",
+        "upstream_dns:",
+        "bootstrap_dns:",
+        "bind_hosts:",
+        "filtering_enabled:",
+    ];
+    own.iter().any(has)
+        || ["rewrites:", "schema_version:"].iter().any(has)
+            && ["filtering:", "dns:"].iter().any(has)
+}
+
+/// Whether a text has a list of rewrites in a place where `AdGuard` Home keeps it.
+fn has_rewrites(text: &str) -> bool {
     // Other files are not parsed.
     if !text.contains("rewrites") && !text.contains("\"answer\"") {
         return false;
@@ -58,10 +89,7 @@ fn is_indented_by_tab(line: &str) -> bool {
 }
 
 pub(crate) fn records(text: &str) -> Result<Records, (u32, ParseFault)> {
-    if text.len() > CONFIG_BYTES_MAX {
-        let why = format!("the file is larger than {CONFIG_BYTES_MAX} bytes");
-        return Err(unreadable(1, &why));
-    }
+    check_config_size(text.len())?;
     let mut reader = Reader::default();
     for event in Parser::new_from_str(text) {
         let (event, span) = event.map_err(|error| invalid(text, &error))?;
@@ -102,7 +130,9 @@ struct Reader {
     /// Whether all rewrites are switched off.
     are_disabled: bool,
     rewrites: Vec<Rewrite>,
-    /// Records that are not rewrites.
+    /// The filter rules that define or exempt names, with their lines.
+    rules: Vec<(u32, String)>,
+    /// Records that are neither rewrites nor rules.
     records: Records,
 }
 
@@ -192,7 +222,20 @@ impl Reader {
         if is_at(&self.levels, &["filtering", "rewrites_enabled"]) {
             self.are_disabled = is_false(text);
         } else if is_at(&self.levels, &["user_rules", LIST]) {
-            self.user_rule(text, line);
+            if rules::is_record(text.trim()) {
+                self.rules.push((line, text.trim().to_owned()));
+            }
+        } else if is_at(&self.levels, &["dns", "upstream_dns", LIST]) {
+            if text.trim_start().starts_with("[/") {
+                self.records.leave_out(line, text, WhyLeftOut::Forwarder);
+            }
+        } else if is_at(&self.levels, &["dns", "upstream_dns_file"]) && !text.is_empty()
+            || is_at(&self.levels, &["filters", LIST, "url"]) && text.starts_with('/')
+        {
+            self.records.leave_out(line, text, WhyLeftOut::OtherFile);
+        } else if is_at(&self.levels, &["dhcp", "enabled"]) && text.eq_ignore_ascii_case("true") {
+            let record = "dhcp.enabled: true, for data/leases.json";
+            self.records.leave_out(line, record, WhyLeftOut::OtherFile);
         }
         let Some((Level::Mapping(Some(key)), list)) = self.levels.split_last() else {
             return;
@@ -211,21 +254,14 @@ impl Reader {
         }
     }
 
-    /// Adds a filter rule if it has the form of a hosts file. Rules that only block names are not records.
-    fn user_rule(&mut self, rule: &str, line: u32) {
-        let (words, comment) = rule.split_once('#').unwrap_or((rule, ""));
-        let mut words = words.split_whitespace();
-        if let Some(address) = words.next().filter(|word| word.parse::<IpAddr>().is_ok()) {
-            let names: Vec<_> = words.collect();
-            self.records.host(line, address, &names, Some(comment));
-        } else if rule.contains("dnsrewrite") && !rule.starts_with('!') {
-            self.records.leave_out(line, rule, WhyLeftOut::OtherRecord);
-        }
-    }
-
-    /// Adds the rewrites. If a name has one to another name, then `AdGuard` Home ignores those to addresses.
+    /// Adds the rules and the rewrites. If a name has one to another name, then `AdGuard` Home ignores those to addresses.
     fn finish(self) -> Records {
         let mut records = self.records;
+        let answered = self.rewrites.iter().filter(|rewrite| {
+            !self.are_disabled && !rewrite.is_disabled && !rewrite.is_exception()
+        });
+        let answered = answered.map(|rewrite| (rewrite.domain.as_str(), rewrite.answer.as_str()));
+        rules::add(&mut records, &self.rules, answered);
         let aliases = self.rewrites.iter().filter(|rewrite| rewrite.is_alias());
         let aliases: BTreeSet<_> = aliases
             .map(|rewrite| rewrite.domain.to_lowercase())

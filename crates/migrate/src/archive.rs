@@ -3,11 +3,11 @@
 use std::io::{self, Read};
 
 use flate2::read::{DeflateDecoder, GzDecoder};
-use hosts::format::{ParseFault, plain_text};
+use hosts::format::ParseFault;
 use rawzip::{CompressionMethod, ZipArchive};
 
 use crate::limits::{ARCHIVE_FILES_MAX, UNPACKED_BYTES_MAX};
-use crate::unreadable;
+use crate::{text, unreadable};
 
 /// A file of an archive.
 pub(crate) struct Member {
@@ -37,7 +37,7 @@ pub(crate) fn members(
     let unpacked =
         unpacked.map_err(|error| unreadable(1, &format!("the archive cannot be read: {error}")))?;
     let members = unpacked.into_iter().map(|(path, bytes)| {
-        let text = plain_text(&bytes)?;
+        let text = text::decode(&bytes)?;
         Ok(Member { path, text })
     });
     members.collect()

@@ -1,14 +1,20 @@
-//! Backups of the configuration of `OPNsense` and `pfSense` (`config.xml`): host overrides of Unbound and Dnsmasq, and
-//! static mappings of the DHCP server.
+//! Backups of the configuration of `OPNsense` and `pfSense` (`config.xml`): host overrides of Unbound and Dnsmasq, static
+//! mappings of the DHCP server, and the name of the firewall itself.
 //!
 //! `OPNsense` began as a copy of `pfSense`. It now keeps the overrides of Unbound in another place, with aliases that
 //! refer to their hosts.
 
+mod dhcp;
+mod elements;
+
 use std::collections::BTreeMap;
+use std::net::IpAddr;
 
 use hosts::format::ParseFault;
 use roxmltree::{Document, Node, ParsingOptions};
 
+use self::dhcp::LeaseDomains;
+use self::elements::{child, is_disabled, is_set, items, joined, prose, text};
 use crate::limits::{XML_ATTRIBUTES_MAX, XML_NAMESPACES_MAX, XML_NODES_MAX};
 use crate::lines::Lines;
 use crate::records::{Records, WhyLeftOut};
@@ -75,8 +81,11 @@ pub(crate) fn records(text: &str) -> Result<Records, (u32, ParseFault)> {
     })?;
     let root = document.root_element();
     let is_area = AREAS.contains(&root.tag_name().name());
+    let config = if is_area { document.root() } else { root };
     let mut reader = Reader {
-        config: if is_area { document.root() } else { root },
+        config,
+        is_opnsense: root.has_tag_name("opnsense"),
+        lease_domains: LeaseDomains::of(config),
         lines,
         skipped,
         records: Records::default(),
@@ -108,6 +117,8 @@ fn attributes(tag: &str) -> usize {
 
 struct Reader<'a> {
     config: Node<'a, 'a>,
+    is_opnsense: bool,
+    lease_domains: LeaseDomains<'a>,
     lines: Lines<'a>,
     /// The bytes before the XML.
     skipped: usize,
@@ -146,6 +157,14 @@ impl Reader<'_> {
         if !unbound.is_enabled && !dnsmasq.is_enabled {
             (unbound.is_enabled, dnsmasq.is_enabled) = (true, true);
         }
+        let hides_own_name = has(general, "noregrecords")
+            || has(legacy, "noregrecords")
+            || has(legacy, "disable_auto_added_host_entries");
+        let by_unbound = unbound.is_enabled && !hides_own_name;
+        let by_dnsmasq = dnsmasq.is_enabled && forwarder.is_some() && !has(forwarder, "no_hosts");
+        if by_unbound || by_dnsmasq {
+            self.own_name(by_dnsmasq || self.is_opnsense);
+        }
         for (node, service) in [(legacy, unbound), (forwarder, dnsmasq)] {
             for node in node.iter().flat_map(Node::children) {
                 if self.records.is_rejected() {
@@ -153,7 +172,7 @@ impl Reader<'_> {
                 }
                 match node.tag_name().name() {
                     "hosts" => self.host(node, service),
-                    "domainoverrides" => self.leave_out(node, WhyLeftOut::OtherRecord),
+                    "domainoverrides" => self.leave_out(node, WhyLeftOut::Forwarder),
                     "custom_options" if node.text().is_some_and(|text| !text.trim().is_empty()) => {
                         let why = "import the custom options separately, if they define names";
                         let line = self.line(node);
@@ -170,7 +189,31 @@ impl Reader<'_> {
         let has_dns = legacy.or(plus).or(forwarder).is_some();
         let services = [unbound, dnsmasq].into_iter().filter(|one| one.is_enabled);
         let service = services.clone().find(|one| one.has_mappings || !has_dns);
-        self.mappings(service);
+        self.mappings(service, services.clone().next());
+    }
+
+    /// Adds the name of the firewall, with the addresses of the interface `lan`. It is the reverse name of these.
+    fn own_name(&mut self, has_short_name: bool) {
+        let Some(system) = child(self.config, "system") else {
+            return;
+        };
+        let (name, domain) = (text(system, "hostname"), text(system, "domain"));
+        if name.is_empty() {
+            return;
+        }
+        let full = joined(name, domain);
+        let short = has_short_name.then_some(name);
+        let names: Vec<_> = [full.as_str()].into_iter().chain(short).collect();
+        let lan = child(self.config, "interfaces").and_then(|all| child(all, "lan"));
+        // Other values are methods, such as `dhcp` and `track6`.
+        let addresses = ["ipaddr", "ipaddrv6"].map(|key| lan.map_or("", |lan| text(lan, key)));
+        let is_fixed = |address: &&str| address.parse::<IpAddr>().is_ok();
+        if !addresses.iter().any(is_fixed) {
+            self.leave_out(system, WhyLeftOut::UnknownAddress);
+        }
+        for address in addresses.into_iter().filter(is_fixed) {
+            self.records.host(self.line(system), address, &names, None);
+        }
     }
 
     /// Adds an override of `pfSense`, or of Dnsmasq in `OPNsense`.
@@ -185,15 +228,22 @@ impl Reader<'_> {
         let mut names = Vec::new();
         let mut add = |host: &str, domain: &str| {
             names.push(joined(host, domain));
-            if service.has_short_names && !host.is_empty() && !domain.is_empty() {
+            if service.has_short_names && !matches!(host, "" | "*") && !domain.is_empty() {
                 names.push(host.to_owned());
             }
         };
-        add(text(node, "host"), text(node, "domain"));
+        // Since Dnsmasq in `OPNsense` serves DHCP, its entries have ids, and a domain alone is not a name.
+        if !text(node, "host").is_empty() || !node.has_attribute("uuid") {
+            add(text(node, "host"), text(node, "domain"));
+        }
         if let Some(aliases) = child(node, "aliases") {
             for alias in aliases.children().filter(Node::is_element) {
                 add(text(alias, "host"), text(alias, "domain"));
             }
+        }
+        if let Some(leased) = self.lease_domains.name(node) {
+            let is_first = text(node, "domain").is_empty();
+            names.insert(if is_first { 0 } else { names.len() }, leased);
         }
         // Lists in `OPNsense`.
         for list in [text(node, "aliases"), text(node, "cnames")] {
@@ -251,90 +301,31 @@ impl Reader<'_> {
         }
         for forwarder in list("domains", "domain").chain(list("dots", "dot")) {
             if !text(forwarder, "domain").is_empty() {
-                self.leave_out(forwarder, WhyLeftOut::OtherRecord);
+                self.leave_out(forwarder, WhyLeftOut::Forwarder);
             }
         }
     }
 
-    /// Adds the static mappings of the DHCP servers, if a DNS server answers for their names.
-    fn mappings(&mut self, service: Option<Service>) {
-        let system = child(self.config, "system").map_or("", |system| text(system, "domain"));
-        for (server, address) in [("dhcpd", "ipaddr"), ("dhcpdv6", "ipaddrv6")] {
-            let interfaces = child(self.config, server);
-            for interface in interfaces.iter().flat_map(Node::children) {
-                let domain = [text(interface, "domain"), system];
-                let service = service.filter(|_| is_set(interface, "enable"));
-                for mapping in interface
-                    .children()
-                    .filter(|node| node.has_tag_name("staticmap"))
-                {
-                    self.mapping(mapping, address, domain, service);
-                }
-            }
-        }
-        let kea = child(self.config, "OPNsense").and_then(|node| child(node, "Kea"));
-        for server in ["dhcp4", "dhcp6"] {
-            let Some(server) = kea.and_then(|kea| child(kea, server)) else {
-                continue;
-            };
-            let is_enabled =
-                child(server, "general").is_some_and(|general| is_set(general, "enabled"));
-            let subnets = child(server, "subnets");
-            let subnets = subnets
-                .iter()
-                .flat_map(Node::children)
-                .filter_map(|subnet| {
-                    let options = child(subnet, "option_data")?;
-                    Some((subnet.attribute("uuid")?, text(options, "domain_name")))
-                });
-            let domains: BTreeMap<_, _> = subnets.collect();
-            for mapping in child(server, "reservations")
-                .iter()
-                .flat_map(Node::children)
-            {
-                let subnet = domains.get(text(mapping, "subnet")).copied();
-                let domain = [subnet.unwrap_or_default(), system];
-                self.mapping(
-                    mapping,
-                    "ip_address",
-                    domain,
-                    service.filter(|_| is_enabled),
-                );
-            }
-        }
-    }
-
-    fn mapping(
-        &mut self,
-        node: Node<'_, '_>,
-        address: &str,
-        domains: [&str; 2],
-        service: Option<Service>,
-    ) {
-        let (address, name) = (text(node, address), text(node, "hostname"));
-        if address.is_empty() || name.is_empty() || self.records.is_rejected() {
-            return;
-        }
-        let Some(service) = service else {
-            return self.leave_out(node, WhyLeftOut::Unregistered);
-        };
-        let domains = [text(node, "domain")].into_iter().chain(domains);
-        let domain = domains.into_iter().find(|domain| !domain.is_empty());
-        let mut names = vec![joined(name, domain.unwrap_or_default())];
-        if service.has_short_names {
-            names.push(name.to_owned());
-        }
-        self.add(node, address, &names);
-    }
-
-    /// Adds a host for each address in a list.
+    /// Adds a host for each address in a list. `*.apps.lan` stands for `apps.lan` and all names below it.
     fn add(&mut self, node: Node<'_, '_>, addresses: &str, names: &[String]) {
-        let comment = ["descr", "description"]
-            .map(|name| text(node, name))
+        let comment = ["descr", "description", "comments"]
+            .map(|name| prose(node, name))
             .join(" ");
-        let names = names.iter().map(String::as_str);
-        let names: Vec<_> = names.filter(|name| !name.is_empty()).collect();
         let line = self.line(node);
+        let names = names.iter().filter(|name| !name.is_empty());
+        let (zones, names): (Vec<&String>, Vec<&String>) =
+            names.partition(|name| name.starts_with("*."));
+        for zone in &zones {
+            let record = format!("{addresses} {zone}");
+            self.records
+                .leave_out(line, &record, WhyLeftOut::Subdomains);
+        }
+        // They come last, because they are not reverse names.
+        let zones = zones.iter().filter_map(|zone| zone.strip_prefix("*."));
+        let names: Vec<_> = names.into_iter().map(String::as_str).chain(zones).collect();
+        if names.is_empty() {
+            return self.leave_out(node, WhyLeftOut::NoName);
+        }
         if items(addresses).next().is_none() {
             self.leave_out(node, WhyLeftOut::NoAddress);
         }
@@ -377,45 +368,5 @@ impl Reader<'_> {
 
     fn line(&self, node: Node<'_, '_>) -> u32 {
         self.lines.at(self.skipped + node.range().start)
-    }
-}
-
-fn child<'a>(node: Node<'a, 'a>, name: &str) -> Option<Node<'a, 'a>> {
-    node.children().find(|child| child.has_tag_name(name))
-}
-
-/// The text of a child element; empty without one.
-fn text<'a>(node: Node<'a, 'a>, name: &str) -> &'a str {
-    let text = child(node, name).and_then(|child| child.text());
-    text.unwrap_or_default().trim()
-}
-
-/// Whether a switch is on. In `pfSense` and the older parts of `OPNsense`, the element only has to exist. The other parts
-/// have a version, and write `1`.
-fn is_set(node: Node<'_, '_>, name: &str) -> bool {
-    let has_version = |node: Node<'_, '_>| node.has_attribute("version");
-    match text(node, name) {
-        "" => child(node, name).is_some() && !node.ancestors().any(has_version),
-        value => value != "0",
-    }
-}
-
-fn is_disabled(node: Node<'_, '_>) -> bool {
-    text(node, "enabled") == "0"
-}
-
-/// The items of a list that is separated by commas.
-fn items(list: &str) -> impl Iterator<Item = &str> {
-    list.split(',')
-        .map(str::trim)
-        .filter(|item| !item.is_empty())
-}
-
-/// The name of a host in a domain, one of which may be empty.
-fn joined(host: &str, domain: &str) -> String {
-    match (host, domain.trim_matches('.')) {
-        ("", domain) => domain.to_owned(),
-        (host, "") => host.to_owned(),
-        (host, domain) => format!("{host}.{domain}"),
     }
 }

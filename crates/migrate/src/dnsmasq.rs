@@ -3,6 +3,8 @@
 //! If several settings define a name, dnsmasq answers from the first kind of these: `host-record`, `dhcp-host` (while
 //! the device has a lease), `address`. The records are added in this order, so that the reverse names are the same, too.
 
+mod options;
+
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
@@ -13,43 +15,11 @@ use hosts::limits::{FILE_LINE_BYTES_MAX, IMPORT_ROWS_MAX};
 use crate::leases;
 use crate::limits::NAMES_MAX;
 use crate::records::{Records, WhyLeftOut, completed};
-
-/// Settings that no other program has. A file with one of them belongs to dnsmasq if all its lines are settings.
-const DISTINCTIVE: [&str; 16] = [
-    "addn-hosts",
-    "bogus-priv",
-    "conf-dir",
-    "dhcp-host",
-    "dhcp-option",
-    "dhcp-range",
-    "domain-needed",
-    "expand-hosts",
-    "host-record",
-    "interface-name",
-    "mx-host",
-    "no-resolv",
-    "ptr-record",
-    "rev-server",
-    "srv-host",
-    "txt-record",
-];
+use crate::text::{fits, statements};
 
 /// Whether a text is a configuration file or a lease file of dnsmasq.
 pub(crate) fn recognises(text: &str) -> bool {
-    let mut distinctive = false;
-    let all_settings = text.lines().all(|line| {
-        let line = line.trim_start();
-        let line = line.strip_prefix("--").unwrap_or(line);
-        let (name, value) = line.split_once('=').unwrap_or((line, ""));
-        let name = name.split('#').next().unwrap_or_default().trim();
-        distinctive |= match name {
-            "address" | "local" | "server" => value.trim_start().starts_with('/'),
-            "cname" => value.contains(','),
-            _ => DISTINCTIVE.contains(&name),
-        };
-        name.bytes().all(|b| b.is_ascii_alphanumeric() || b == b'-')
-    });
-    all_settings && distinctive || leases::recognises(text)
+    fits(statements(text).map(options::fit)) || leases::recognises(text)
 }
 
 pub(crate) fn records(text: &str) -> Records {
@@ -376,10 +346,11 @@ impl Reader {
     fn other(&mut self, setting: &Setting<'_>) {
         let why = match setting.name.as_ref() {
             "txt-record" | "mx-host" | "srv-host" | "naptr-record" | "caa-record" | "dns-rr"
-            | "synth-domain" | "auth-zone" | "rev-server" => WhyLeftOut::OtherRecord,
+            | "synth-domain" | "auth-zone" => WhyLeftOut::OtherRecord,
+            "rev-server" => WhyLeftOut::Forwarder,
             "interface-name" | "dynamic-host" => WhyLeftOut::UnknownAddress,
             "addn-hosts" | "hostsdir" | "dhcp-hostsfile" | "dhcp-hostsdir" | "conf-file"
-            | "conf-dir" | "servers-file" => WhyLeftOut::OtherFile,
+            | "conf-dir" | "servers-file" | "read-ethers" | "conf-script" => WhyLeftOut::OtherFile,
             "ptr-record" => {
                 let mut words = setting.words();
                 let (address, name) = (words.next(), words.next());
@@ -388,8 +359,10 @@ impl Reader {
             }
             "server" | "local" => match setting.domains() {
                 Some((names, "")) => return self.local_domains(setting.line, names),
-                _ => WhyLeftOut::OtherRecord,
+                Some(_) => WhyLeftOut::Forwarder,
+                None => WhyLeftOut::OtherRecord,
             },
+            name if !options::is_name(name) => WhyLeftOut::Syntax("it is not `OPTION=VALUE`"),
             _ => return,
         };
         self.leave_out(setting, why);

@@ -5,16 +5,15 @@
 use std::net::IpAddr;
 
 use crate::records::{Records, WhyLeftOut};
+use crate::text::{Fit, fits, statements};
 
-/// Whether all lines are leases.
+/// Whether a text is a lease file.
 pub(crate) fn recognises(text: &str) -> bool {
-    let mut lines = text.lines().filter(|line| !line.trim().is_empty());
-    let mut found = false;
-    lines.all(|line| {
-        let is_lease = lease(line).is_some();
-        found |= is_lease;
-        is_lease || line.starts_with("duid ")
-    }) && found
+    fits(statements(text).map(|line| match lease(line) {
+        Some(_) => Fit::Distinctive,
+        None if line.starts_with("duid ") => Fit::Valid,
+        None => Fit::Odd,
+    }))
 }
 
 pub(crate) fn records(text: &str) -> Records {
@@ -26,7 +25,7 @@ pub(crate) fn records(text: &str) -> Records {
         match lease(text) {
             Some((_, "*")) => records.leave_out(line, text, WhyLeftOut::NoName),
             Some((address, name)) => records.host(line, address, &[name], None),
-            None if text.trim().is_empty() || text.starts_with("duid ") => {}
+            None if statements(text).all(|text| text.starts_with("duid ")) => {}
             None => records.leave_out(line, text, WhyLeftOut::Syntax("it is not a lease")),
         }
     }

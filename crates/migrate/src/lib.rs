@@ -8,6 +8,7 @@ mod adguard;
 mod archive;
 mod config_xml;
 mod dnsmasq;
+mod existing;
 mod leases;
 pub mod limits;
 mod lines;
@@ -16,10 +17,12 @@ mod openwrt;
 mod pihole;
 mod program;
 mod records;
+mod text;
 mod unbound;
 mod zone_file;
 
-use hosts::format::{ParseFault, plain_text};
+pub use existing::Existing;
+use hosts::format::ParseFault;
 use hosts::limits::{FILE_LINE_BYTES_MAX, PARSER_WORDS_CHARS_MAX};
 use limits::DETECTED_BYTES_MAX;
 pub use program::{Program, UnknownProgram};
@@ -36,15 +39,17 @@ pub fn detect(file: &[u8]) -> Option<Program> {
         return (!is_other).then_some(Program::PiHole);
     }
     let begin = file.get(..DETECTED_BYTES_MAX);
-    let text = plain_text(begin.unwrap_or(file)).ok()?;
+    let text = text::decode(begin.unwrap_or(file)).ok()?;
     // The last line may not be complete.
     let complete = begin.and_then(|_| Some(text.rsplit_once('\n')?.0));
     let text = complete.unwrap_or(&text);
     // Files such as JSON without line ends, in which the other programs would search for the end of a word.
     let has_long_line = text.lines().next()?.len() > FILE_LINE_BYTES_MAX;
+    // Elements may contain lines of the programs that a firewall runs.
+    let is_xml = text.trim_start().starts_with('<') && text.contains("</");
     Program::ALL
         .into_iter()
-        .filter(|program| !has_long_line || program.has_long_lines())
+        .filter(|program| !(has_long_line || is_xml) || program.has_long_lines())
         .find(|program| program.recognises(text))
 }
 
@@ -54,6 +59,18 @@ pub fn detect(file: &[u8]) -> Option<Program> {
 /// The line of the first error, counted from 1, and the error: the file is too large, is not a text, or does not follow
 /// the format.
 pub fn read(program: Program, file: &[u8]) -> Result<Migrated, (u32, ParseFault)> {
+    read_beside(program, file, Existing::default())
+}
+
+/// Reads the records of a file, whose aliases may have their targets among existing hosts.
+///
+/// # Errors
+/// As [`read`].
+pub fn read_beside(
+    program: Program,
+    file: &[u8],
+    existing: Existing<'_>,
+) -> Result<Migrated, (u32, ParseFault)> {
     let records = if program == Program::PiHole && archive::is_archive(file) {
         let members = archive::members(file, pihole::needs)?;
         if members.is_empty() {
@@ -62,9 +79,14 @@ pub fn read(program: Program, file: &[u8]) -> Result<Migrated, (u32, ParseFault)
         }
         pihole::archive_records(&members)?
     } else {
-        program.records(&plain_text(file)?)?
+        let text = text::decode(file)?;
+        let is_toml = program == Program::PiHole && pihole::recognises(&text);
+        if is_toml || program == Program::AdGuardHome {
+            text::check_config_size(file.len())?;
+        }
+        program.records(&text)?
     };
-    records.finish()
+    records.finish(existing)
 }
 
 /// Rejects a file. The reason may quote it, so its length is limited, and it is printed on one line.

@@ -10,7 +10,7 @@ pub const NAMES_MAX: usize = 5 * IMPORT_ROWS_MAX;
 /// address of its target.
 pub const ALIAS_NAMES_MAX: usize = IMPORT_ROWS_MAX;
 
-/// Records that are listed as left out; the rest is only counted. A longer list has no use.
+/// Records of one kind that are listed as left out; the rest is only counted. A longer list has no use.
 pub const LEFT_OUT_MAX: usize = 10_000;
 
 /// Invalid records among them. With more, the file is rejected, and its rest is not read: it is damaged, or has another
@@ -20,12 +20,22 @@ pub const INVALID_MAX: usize = 10_000;
 /// Characters of a record in that list: the width of a terminal.
 pub const RECORD_CHARS_MAX: usize = 80;
 
-/// Bytes of a TOML or YAML file, which can need 50 times as much memory. 50,000 hosts fit.
+/// Bytes of a TOML or YAML file, both as it is saved and as UTF-8. 50,000 hosts fit.
 pub const CONFIG_BYTES_MAX: usize = 4 * 1024 * 1024;
 
 /// Bytes at the beginning of a file that are searched for signs of a program: those of the largest TOML or YAML file,
 /// because its hosts may come last. Larger files repeat the same kinds of lines.
 pub const DETECTED_BYTES_MAX: usize = CONFIG_BYTES_MAX;
+
+/// Tokens of a TOML file: values, punctuation, comments, blanks and line ends. A host has four, and each needs some 70
+/// bytes of memory.
+pub const TOML_TOKENS_MAX: usize = 500_000;
+
+/// Keys, tables and arrays among them: twenty times those of Pi-hole. A table needs 1 KiB of memory.
+pub const TOML_KEYS_MAX: usize = 10_000;
+
+/// Bytes of an OpenWrt configuration times its instances of dnsmasq, for each of which it is read.
+pub const INSTANCE_BYTES_MAX: usize = 32 * 1024 * 1024;
 
 /// Levels of a YAML file: ten times those of `AdGuard` Home. On one line, there can be millions.
 pub const YAML_DEPTH_MAX: usize = 64;

@@ -3,25 +3,53 @@
 //! The table that `print` writes without these words shortens long names, so its entries are left out.
 
 use std::borrow::Cow;
+use std::net::IpAddr;
 
 use hosts::format::ParseFault;
 use hosts::limits::FILE_LINE_BYTES_MAX;
 
 use crate::records::{Records, WhyLeftOut};
+use crate::text::{Fit, fits, statements};
 
-/// Whether a text has static DNS entries of a MikroTik router.
+/// The menus with which exports begin.
+const MENUS: [&str; 9] = [
+    "caps-man",
+    "certificate",
+    "container",
+    "disk",
+    "interface",
+    "ip",
+    "ipv6",
+    "routing",
+    "system",
+];
+
+/// Whether a text is an export of a MikroTik router, or a list of its static DNS entries.
 pub(crate) fn recognises(text: &str) -> bool {
-    let commands = commands(text).skip_while(|(_, command)| {
-        let command = command.trim_start();
-        command.is_empty() || command.starts_with('#')
+    let first = text.trim_start().lines().next().unwrap_or_default();
+    let has_header = first.starts_with('#') && first.contains(" by RouterOS ");
+    // Before the first menu, there may be a few lines of a script or a terminal, but none of a hosts file.
+    let is_host = |line: &str| {
+        let first = line.split_whitespace().next().unwrap_or_default();
+        first.parse::<IpAddr>().is_ok()
+    };
+    let begin = statements(text).take(LINES_TO_MENU);
+    let has_menu = begin.take_while(|line| !is_host(line)).any(|line| {
+        let path = line.strip_prefix('/').unwrap_or_default();
+        let top = path.split([' ', '/']).next().unwrap_or_default();
+        MENUS.contains(&top)
     });
-    let mut commands = commands.peekable();
-    let begins_with_menu = commands
-        .peek()
-        .is_some_and(|(_, command)| menu(command).is_some());
-    let mut menus = commands.filter_map(|(_, command)| Some(menu(&command)?.0));
-    begins_with_menu && menus.any(|is_static| is_static) || is_table(text) || is_list(text)
+    let begins_with_menu = statements(text).next().and_then(menu).is_some();
+    let has_entries = || statements(text).any(|line| matches!(menu(line), Some((true, _))));
+    // Copied into a hosts file, the header of an export says nothing about the lines after it.
+    has_menu
+        || has_header && statements(text).next().is_none()
+        || (has_header || begins_with_menu) && has_entries()
+        || is_table(text)
+        || is_list(text)
 }
+
+const LINES_TO_MENU: usize = 20;
 
 pub(crate) fn records(text: &str) -> Records {
     let mut records = Records::default();
@@ -98,6 +126,7 @@ fn add(records: &mut Records, line: u32, command: &str, entry: &str, disabled: b
         _ if pattern => WhyLeftOut::Wildcard,
         (None, _) => WhyLeftOut::NoName,
         (_, "NXDOMAIN") => WhyLeftOut::Blocked,
+        (_, "FWD") => WhyLeftOut::Forwarder,
         (Some(name), "" | "A" | "AAAA" | "CNAME") => {
             match (address, target) {
                 (Some(address), _) => {
@@ -128,15 +157,13 @@ fn is_table(text: &str) -> bool {
 
 /// Whether a text is the output of `print terse` or `print detail`.
 fn is_list(text: &str) -> bool {
-    let mut found = false;
-    let all_entries = commands(text).all(|(_, command)| {
+    fits(commands(text).filter_map(|(_, command)| {
         let command = command.trim_start();
         let is_entry = is_numbered(command)
             && fields(command).any(|(key, _)| key == "name" || key == "regexp");
-        found |= is_entry;
-        is_entry || command.is_empty() || command.starts_with("Flags:")
-    });
-    all_entries && found
+        let is_record = !command.is_empty() && !command.starts_with("Flags:");
+        is_record.then_some(if is_entry { Fit::Distinctive } else { Fit::Odd })
+    }))
 }
 
 /// Whether a command begins with the number of an entry.

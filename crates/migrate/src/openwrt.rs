@@ -5,49 +5,130 @@
 
 mod uci;
 
+use std::collections::BTreeSet;
+
 use uci::Section;
 
 use crate::dnsmasq::{self, Setting};
-use crate::records::{Records, completed};
+use crate::limits::INSTANCE_BYTES_MAX;
+use crate::records::{Records, WhyLeftOut, completed};
+use crate::text::{Fit, fits};
+
+/// The kinds of sections that only this file has.
+const KINDS: [&str; 7] = [
+    "cname",
+    "dhcp",
+    "dnsmasq",
+    "domain",
+    "host",
+    "hostrecord",
+    "odhcpd",
+];
 
 /// Whether a text is the configuration of dnsmasq on OpenWrt.
 pub(crate) fn recognises(text: &str) -> bool {
-    let kinds = ["dnsmasq", "host", "domain", "cname", "hostrecord", "dhcp"];
-    let mut found = false;
-    let valid = uci::sections(text).all(|section| {
-        found |= matches!(&section, Ok(section) if kinds.contains(&section.kind.as_str()));
-        section.is_ok()
-    });
-    valid && found
+    fits(uci::sections(text).flat_map(|section| {
+        let (fit, options) = match section {
+            Ok(section) if KINDS.contains(&section.kind.as_str()) => {
+                (Fit::Distinctive, section.len())
+            }
+            Ok(section) => (Fit::Valid, section.len()),
+            Err(_) => (Fit::Odd, 0),
+        };
+        std::iter::repeat_n(fit, 1 + options)
+    }))
+}
+
+/// A process of dnsmasq. It reads the sections that name it in `option instance`, and those without this option.
+#[derive(Default)]
+struct Instance {
+    /// The line and the name of its section.
+    line: u32,
+    name: Option<String>,
+    domain: Option<String>,
+    expands: bool,
 }
 
 pub(crate) fn records(text: &str) -> Records {
     let mut records = Records::of_lines(text);
-    let mut domain = None;
-    let mut expand = false;
-    let mut lines = (1..).zip(text.lines());
+    let mut instances = Vec::new();
+    let mut has_bound_sections = false;
+    let mut lines = (1..).zip(text.lines()).peekable();
     for section in uci::sections(text) {
         if records.is_rejected() {
             return records;
         }
         match section {
-            Ok(section) if section.kind == "dnsmasq" && domain.is_none() => {
-                domain = section.get("domain").map(str::to_owned);
-                expand = section.is("expandhosts", false);
+            Ok(section) if section.kind == "dnsmasq" => {
+                if instances.len().saturating_mul(text.len()) > INSTANCE_BYTES_MAX {
+                    let why = "the file has too many instances of dnsmasq for its size";
+                    records.reject(section.line, why);
+                }
+                instances.push(Instance {
+                    line: section.line,
+                    name: section.name().map(str::to_owned),
+                    domain: section.get("domain").map(str::to_owned),
+                    expands: section.is("expandhosts", false),
+                });
             }
-            Ok(_) => {}
+            Ok(section) => has_bound_sections |= section.get("instance").is_some(),
             Err((line, why)) => {
-                let text = lines.find(|(number, _)| *number == line);
-                records.leave_out(line, text.map_or("", |(_, text)| text), why);
+                while lines.next_if(|(number, _)| *number < line).is_some() {}
+                records.leave_out(line, lines.peek().map_or("", |(_, text)| *text), why);
             }
         }
     }
-    let expanded = domain.as_deref().filter(|_| expand);
-    dnsmasq::read(records, || {
-        let domain = domain.iter().map(|domain| setting(1, "domain", domain));
-        let sections = uci::sections(text).filter_map(Result::ok);
-        domain.chain(sections.flat_map(move |section| settings(&section, expanded)))
-    })
+    if instances.is_empty() {
+        instances.push(Instance::default());
+    }
+    let sections = || uci::sections(text).filter_map(Result::ok);
+    let names: BTreeSet<_> = instances
+        .iter()
+        .filter_map(|one| one.name.as_deref())
+        .collect();
+    // A section without a name gets one such as `cfg01411c`, which is not in the file.
+    let unnamed = instances.iter().position(|one| one.name.is_none());
+    for (number, instance) in instances.iter().enumerate() {
+        let expanded = instance.domain.as_deref().filter(|_| instance.expands);
+        let is_mine = |name: &str| match &instance.name {
+            Some(own) => name == own,
+            None => unnamed == Some(number) && !names.contains(name),
+        };
+        let translate = |section: Section| match (section.kind.as_str(), section.get("instance")) {
+            ("dnsmasq", _) if section.line == instance.line => settings(&section, expanded),
+            ("dnsmasq", _) => Vec::new(),
+            (_, Some(name)) if is_mine(name) => settings(&section, expanded),
+            (_, None) if number == 0 || gets_domain(&section) => settings(&section, expanded),
+            _ => Vec::new(),
+        };
+        records = dnsmasq::read(records, || {
+            let domain = instance.domain.iter();
+            let domain = domain.map(|domain| setting(1, "domain", domain));
+            domain.chain(sections().flat_map(&translate))
+        });
+    }
+    if has_bound_sections && unnamed.is_none() {
+        let is_lost = |one: &Section| {
+            one.get("instance")
+                .is_some_and(|name| !names.contains(name))
+        };
+        for lost in sections()
+            .filter(is_lost)
+            .flat_map(|one| settings(&one, None))
+        {
+            let why = WhyLeftOut::Syntax("no section `dnsmasq` has the name of its instance");
+            records.leave_out(lost.line, &lost.text, why);
+        }
+    }
+    records
+}
+
+/// Whether a section defines names that each instance completes with its own domain.
+fn gets_domain(section: &Section) -> bool {
+    matches!(section.kind.as_str(), "host" | "domain")
+        && section.get("name").is_some()
+        && section.get("ip").is_some()
+        && section.is("enable", true)
 }
 
 /// Translates a section. Lines of a hosts file become `host-record`; `expanded` is the domain that completes their
@@ -70,6 +151,13 @@ fn settings(section: &Section, expanded: Option<&str>) -> Vec<Setting<'static>> 
             list("server", "server"),
             list("local", "local"),
             list("addnhosts", "addn-hosts"),
+            list("confdir", "conf-dir"),
+            list("dhcphostsfile", "dhcp-hostsfile"),
+            list("serversfile", "servers-file"),
+            match section.is("readethers", false) {
+                true => one("read-ethers", "/etc/ethers".to_owned()),
+                false => Vec::new(),
+            },
         ]
         .concat(),
         "domain" => {

@@ -3,48 +3,57 @@
 //!
 //! Pi-hole is dnsmasq with another configuration: a hosts file, and settings of dnsmasq.
 
-use hosts::format::ParseFault;
+use hosts::format::{ParseFault, TomlCharacter};
 use hosts::limits::FILE_LINE_BYTES_MAX;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
+use toml_parser::Source;
+use toml_parser::lexer::TokenKind;
 
 use crate::archive::Member;
 use crate::dnsmasq;
-use crate::limits::CONFIG_BYTES_MAX;
+use crate::limits::{TOML_KEYS_MAX, TOML_TOKENS_MAX};
 use crate::lines::Lines;
 use crate::records::{Records, WhyLeftOut, completed};
+use crate::text::check_config_size;
 use crate::unreadable;
 
-/// Keys in the table `dns` that no other program has.
-const KEYS: [&str; 3] = ["hosts", "cnameRecords", "expandHosts"];
+/// Tables and keys that no other program has.
+const KEYS: [(&str, &str); 9] = [
+    ("dns", "hosts"),
+    ("dns", "cnameRecords"),
+    ("dns", "expandHosts"),
+    ("dns", "hostRecord"),
+    ("dns", "listeningMode"),
+    ("dns", "revServers"),
+    ("dns", "upstreams"),
+    ("misc", "dnsmasq_lines"),
+    ("misc", "etc_dnsmasq_d"),
+];
 
 /// Whether a text is a `pihole.toml`. The files of version 5 are a hosts file and a configuration of dnsmasq.
 pub(crate) fn recognises(text: &str) -> bool {
     // Other files are not split into lines.
-    if !KEYS.iter().any(|key| text.contains(*key)) {
+    if !KEYS.iter().any(|(_, key)| text.contains(*key)) {
         return false;
     }
-    let mut is_dns = false;
+    let mut table = "";
     text.lines().map(str::trim).any(|line| {
-        if line.starts_with('[') {
-            is_dns = line.starts_with("[dns]");
+        if let Some(header) = line.strip_prefix('[') {
+            table = header.split(']').next().unwrap_or_default().trim();
         }
         let Some((key, _)) = line.split_once('=') else {
             return false;
         };
-        let key = match key.trim().strip_prefix("dns.") {
-            Some(key) => key,
-            None if is_dns => key.trim(),
-            None => return false,
-        };
-        KEYS.contains(&key)
+        let key = key.trim();
+        KEYS.contains(&key.split_once('.').unwrap_or((table, key)))
     })
 }
 
 /// Reads one file, of either version.
 pub(crate) fn records(text: &str) -> Result<Records, (u32, ParseFault)> {
     if recognises(text) {
-        return toml_records(text);
+        return toml_records(text, None);
     }
     let is_setting = |(_, line): &(u32, &str)| {
         let text = line.split('#').next();
@@ -58,15 +67,39 @@ pub(crate) fn records(text: &str) -> Result<Records, (u32, ParseFault)> {
     Ok(dnsmasq::add(records, lines.filter(is_setting)))
 }
 
-fn toml_records(text: &str) -> Result<Records, (u32, ParseFault)> {
-    if text.len() > CONFIG_BYTES_MAX {
-        let why = format!("the file is larger than {CONFIG_BYTES_MAX} bytes");
-        return Err(unreadable(1, &why));
+/// Rejects a TOML file whose parsed form would need too much memory.
+fn check_tokens(text: &str, lines: &Lines<'_>) -> Result<(), (u32, ParseFault)> {
+    let mut keys = 0;
+    for (number, token) in Source::new(text).lex().enumerate() {
+        keys += usize::from(matches!(
+            token.kind(),
+            TokenKind::Equals
+                | TokenKind::Dot
+                | TokenKind::LeftSquareBracket
+                | TokenKind::LeftCurlyBracket
+        ));
+        let why = if keys > TOML_KEYS_MAX {
+            format!("it has more than {TOML_KEYS_MAX} keys, tables and arrays")
+        } else if number > TOML_TOKENS_MAX {
+            format!("it has more than {TOML_TOKENS_MAX} values, comments and separators")
+        } else {
+            continue;
+        };
+        return Err(unreadable(lines.at(token.span().start()), &why));
     }
+    Ok(())
+}
+
+/// Reads a `pihole.toml`. `archive` has the files beside it, if it is from an archive.
+fn toml_records(text: &str, archive: Option<&[Member]>) -> Result<Records, (u32, ParseFault)> {
+    check_config_size(text.len())?;
     let lines = Lines::of(text);
+    check_tokens(text, &lines)?;
     let config = DeTable::parse(text).map_err(|error| {
-        let line = lines.at(error.span().map_or(0, |span| span.start));
-        unreadable(line, &format!("it is not valid TOML: {}", error.message()))
+        let at = error.span().map_or(0, |span| span.start);
+        let character = TomlCharacter::at(text, at).map(|found| found.to_string());
+        let cause = character.as_deref().unwrap_or(error.message());
+        unreadable(lines.at(at), &format!("it is not valid TOML: {cause}"))
     })?;
     let get = |table, key| {
         let table = config.get_ref().get(table)?.get_ref().as_table()?;
@@ -96,26 +129,39 @@ fn toml_records(text: &str) -> Result<Records, (u32, ParseFault)> {
         add_host(&mut records, line, host, domain);
     }
     for (line, forwarder) in items("dns", "revServers") {
-        records.leave_out(line, forwarder, WhyLeftOut::OtherRecord);
+        records.leave_out(line, forwarder, WhyLeftOut::Forwarder);
     }
     let setting = |name| move |(line, value)| (line, format!("{name}={value}"));
     let record = one("dns", "hostRecord").map(setting("host-record"));
     let aliases = items("dns", "cnameRecords").map(setting("cname"));
-    let others = items("misc", "dnsmasq_lines").map(|(line, setting)| (line, setting.to_owned()));
-    let records = add_settings(records, record.into_iter().chain(aliases).chain(others));
-    if !is_on("dhcp", "active") {
-        return Ok(records);
+    let mut own: Vec<_> = record.into_iter().chain(aliases).collect();
+    if is_on("dhcp", "active") {
+        own.extend(items("dhcp", "hosts").map(setting("dhcp-host")));
     }
+    let mut files: Vec<&Member> = Vec::new();
+    if is_on("misc", "etc_dnsmasq_d") {
+        files.extend(archive.into_iter().flatten());
+        files.retain(|file| file.path.starts_with(DNSMASQ_OF_6));
+        if archive.is_none() {
+            let misc = config.get_ref().get("misc");
+            let switch = misc.and_then(|misc| misc.get_ref().get("etc_dnsmasq_d"));
+            let line = switch.map_or(1, |switch| lines.at(switch.span().start));
+            let record = "etc_dnsmasq_d = true, for /etc/dnsmasq.d";
+            records.leave_out(line, record, WhyLeftOut::OtherFile);
+        }
+    }
+    let others: Vec<_> = items("misc", "dnsmasq_lines").collect();
+    let settings = own.iter().map(|(line, text)| (*line, text.as_str()));
+    let settings = settings.chain(others.iter().copied());
+    let settings = settings.chain(files.iter().flat_map(|file| (1..).zip(file.text.lines())));
     // Only the names of devices are always completed with the domain.
-    let domain = domain.map(|domain| (1, format!("domain={domain}")));
-    let devices = items("dhcp", "hosts").map(setting("dhcp-host"));
-    Ok(add_settings(records, domain.into_iter().chain(devices)))
-}
-
-fn add_settings(records: Records, settings: impl Iterator<Item = (u32, String)>) -> Records {
-    let settings: Vec<_> = settings.collect();
-    let settings = settings.iter().map(|(line, text)| (*line, text.as_str()));
-    dnsmasq::add(records, settings)
+    let is_of_devices = |(_, text): &(u32, &str)| text.trim_start().starts_with("dhcp-");
+    let records = dnsmasq::add(records, settings.clone().filter(|one| !is_of_devices(one)));
+    let domain = domain.map(|domain| format!("domain={domain}"));
+    let domain = domain.iter().map(|domain| (1, domain.as_str()));
+    let is_domain = |(_, text): &(u32, &str)| text.trim_start().starts_with("domain=");
+    let devices = settings.filter(|one| is_of_devices(one) || is_domain(one));
+    Ok(dnsmasq::add(records, domain.chain(devices)))
 }
 
 /// Adds a line of a hosts file. Names without a dot also get the `domain`.
@@ -141,28 +187,38 @@ fn add_host(records: &mut Records, line: u32, host: &str, domain: Option<&str>) 
 
 /// Whether a file of an archive defines names.
 pub(crate) fn needs(path: &str) -> bool {
-    matches!(path, TOML | "custom.list" | HOSTS) || path.starts_with(DNSMASQ)
+    let name = path
+        .strip_prefix(DNSMASQ)
+        .or(path.strip_prefix(DNSMASQ_OF_6));
+    // dnsmasq skips the files that editors leave.
+    let is_read = |name: &str| !name.starts_with(['.', '#']) && !name.ends_with('~');
+    matches!(path, TOML | "custom.list" | HOSTS) || name.is_some_and(is_read)
 }
 
 const TOML: &str = "etc/pihole/pihole.toml";
 /// The hosts file of the machine.
 const HOSTS: &str = "etc/hosts";
-/// Version 5 has its settings there. Version 6 ignores the directory by default; its archives call it `etc/dnsmasq.d`.
+/// Version 5 has its settings there.
 const DNSMASQ: &str = "dnsmasq.d/";
+/// The same directory in archives of version 6, which reads it only with `misc.etc_dnsmasq_d`.
+const DNSMASQ_OF_6: &str = "etc/dnsmasq.d/";
 
 /// Reads the files of an archive. The line numbers are those in each file.
 pub(crate) fn archive_records(members: &[Member]) -> Result<Records, (u32, ParseFault)> {
     let toml = members.iter().find(|member| member.path == TOML);
-    let mut records =
-        toml.map_or_else(|| Ok(Records::default()), |toml| toml_records(&toml.text))?;
-    let settings = members
-        .iter()
-        .filter(|member| member.path.starts_with(DNSMASQ));
+    let mut records = match toml {
+        Some(toml) => toml_records(&toml.text, Some(members))?,
+        None => Records::default(),
+    };
+    // Without a `pihole.toml`, nothing switches the directory off.
+    let is_read =
+        |path: &str| path.starts_with(DNSMASQ) || toml.is_none() && path.starts_with(DNSMASQ_OF_6);
+    let settings = members.iter().filter(|member| is_read(&member.path));
     let settings = settings.flat_map(|member| {
-        // Pi-hole writes the files with lower numbers itself.
-        let is_generated = ["/01-", "/06-"]
+        // Pi-hole writes these files itself.
+        let is_generated = ["/01-pihole.conf", "/06-rfc6761.conf"]
             .iter()
-            .any(|name| member.path.contains(name));
+            .any(|name| member.path.ends_with(name));
         (1..)
             .zip(member.text.lines())
             .map(move |(line, text)| (line, text.trim(), is_generated))
@@ -176,7 +232,7 @@ pub(crate) fn archive_records(members: &[Member]) -> Result<Records, (u32, Parse
         .filter(|_| expands);
     for member in members
         .iter()
-        .filter(|member| !member.path.starts_with(DNSMASQ) && member.path != TOML)
+        .filter(|member| matches!(member.path.as_str(), "custom.list" | HOSTS))
     {
         for (line, host) in (1..).zip(member.text.lines()) {
             if member.path != HOSTS || !is_local(host) {

@@ -4,6 +4,7 @@
 //! further name of every host that has its target, which may come later in the file or be an alias itself.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, btree_map, hash_map};
+use std::mem::{Discriminant, discriminant};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 use hosts::format::{ParseFault, Place, Row};
@@ -11,6 +12,7 @@ use hosts::limits::{ALIASES_MAX, COMMENT_BYTES_MAX, IMPORT_ROWS_MAX};
 use hosts::{Address, Aliases, Comment, Hostname, HostnameFault, InvalidHostname, NewHost};
 use thiserror::Error;
 
+use crate::existing::Existing;
 use crate::limits::{ALIAS_NAMES_MAX, INVALID_MAX, LEFT_OUT_MAX, NAMES_MAX, RECORD_CHARS_MAX};
 use crate::unreadable;
 
@@ -19,10 +21,41 @@ use crate::unreadable;
 pub struct Migrated {
     /// Its hosts, in the order of the file. None has tags, and all are enabled.
     pub hosts: Vec<Row>,
-    /// The first records that are not completely among the hosts, by line.
+    /// Existing hosts with the aliases that the file has for them. Each has its id, and all its fields.
+    pub changed: Vec<Row>,
+    /// The first records of each kind that are not completely among the hosts, by line.
     pub left_out: Vec<LeftOut>,
     /// The number of all such records.
     pub left_out_total: usize,
+}
+
+impl Migrated {
+    /// The first `max` records that are left out for each reason, so that many of one kind do not hide the others.
+    pub fn first_left_out(&self, max: usize) -> impl Iterator<Item = &LeftOut> {
+        let mut kinds = Kinds::default();
+        let left_out = self.left_out.iter();
+        left_out.filter(move |record| kinds.count(&record.why) <= max)
+    }
+
+    /// Whether an alias is left out because no host has its target.
+    #[must_use]
+    pub fn has_unknown_targets(&self) -> bool {
+        let mut left_out = self.left_out.iter();
+        left_out.any(|record| matches!(record.why, WhyLeftOut::UnknownTarget(_)))
+    }
+}
+
+/// The number of records that are left out for each reason.
+#[derive(Debug, Default)]
+struct Kinds(HashMap<Discriminant<WhyLeftOut>, usize>);
+
+impl Kinds {
+    /// Counts a record, and returns its number among those of its kind.
+    fn count(&mut self, why: &WhyLeftOut) -> usize {
+        let number = self.0.entry(discriminant(why)).or_default();
+        *number += 1;
+        *number
+    }
 }
 
 /// A record that a hosts file cannot represent, or only in part, or that is invalid.
@@ -45,7 +78,13 @@ pub enum WhyLeftOut {
     /// Its name is imported, and the program also answers for all names below it.
     #[error("only the name itself was imported: a hosts file has no wildcards for its subdomains")]
     Subdomains,
-    /// It is of a type such as MX, or sends queries to another server.
+    /// Its name is imported, and the program also answers for names that contain it.
+    #[error("only the name itself was imported: the rule also matches longer names")]
+    LongerNames,
+    /// It sends the queries for a domain to another server.
+    #[error("a hosts file has only names and addresses: another server answers for this domain")]
+    Forwarder,
+    /// It is of a type such as MX, or names an upstream server.
     #[error("a hosts file has only names and addresses")]
     OtherRecord,
     /// It says that a name does not exist.
@@ -75,8 +114,8 @@ pub enum WhyLeftOut {
     /// Its address is only known to the program, for example because it depends on an interface.
     #[error("its address is not in the file: the program determines it")]
     UnknownAddress,
-    /// The target of an alias has no address in the file.
-    #[error("`{0}` has no address in this file")]
+    /// The target of an alias has no address in the file, and is not a host that exists after the import.
+    #[error("`{0}` has no address in this file, and no other enabled host has this name")]
     UnknownTarget(String),
     /// An address or a name is invalid.
     #[error(transparent)]
@@ -119,6 +158,7 @@ pub(crate) struct Records {
     local_domains: Vec<(u32, String)>,
     left_out: Vec<LeftOut>,
     left_out_total: usize,
+    kinds: Kinds,
     /// The number of invalid records among those left out.
     invalid: usize,
     /// The line and the reason because of which the file is rejected.
@@ -134,11 +174,14 @@ struct Named {
 }
 
 #[derive(Debug)]
-struct Alias {
-    line: u32,
-    name: Hostname,
-    target: Hostname,
+pub(crate) struct Alias {
+    pub(crate) line: u32,
+    pub(crate) name: Hostname,
+    pub(crate) target: Hostname,
 }
+
+/// Aliases by their target.
+pub(crate) type AliasesOf = BTreeMap<Hostname, Vec<Alias>>;
 
 impl Records {
     /// No records yet, for a text that is read several times. It is rejected if it has more lines than names are allowed.
@@ -160,7 +203,8 @@ impl Records {
         self.rejected.is_some()
     }
 
-    fn reject(&mut self, line: u32, why: &str) {
+    /// Rejects the file, unless an earlier reason has.
+    pub(crate) fn reject(&mut self, line: u32, why: &str) {
         self.rejected.get_or_insert_with(|| unreadable(line, why));
     }
 
@@ -289,7 +333,7 @@ impl Records {
             }
         }
         self.left_out_total += 1;
-        if self.left_out.len() < LEFT_OUT_MAX {
+        if self.kinds.count(&why) <= LEFT_OUT_MAX {
             // Control characters could change the terminal that shows the record.
             let shown = record.trim().chars().take(RECORD_CHARS_MAX);
             let record = shown.map(|c| if c.is_control() { ' ' } else { c });
@@ -302,9 +346,13 @@ impl Records {
     ///
     /// # Errors
     /// The line and the reason because of which the file is rejected.
-    pub(crate) fn finish(mut self) -> Result<Migrated, (u32, ParseFault)> {
-        if !self.is_rejected() {
-            self.resolve_aliases();
+    pub(crate) fn finish(mut self, existing: Existing<'_>) -> Result<Migrated, (u32, ParseFault)> {
+        let mut unknown = self.resolve_aliases();
+        let changed = existing.resolve(&mut unknown, &mut self);
+        for alias in unknown.into_values().flatten() {
+            let record = format!("{} {}", alias.name, alias.target);
+            let why = WhyLeftOut::UnknownTarget(alias.target.to_string());
+            self.leave_out(alias.line, &record, why);
         }
         if let Some(rejected) = self.rejected.take() {
             return Err(rejected);
@@ -336,6 +384,7 @@ impl Records {
         self.left_out.sort_by_key(|record| record.line);
         Ok(Migrated {
             hosts,
+            changed,
             left_out: self.left_out,
             left_out_total: self.left_out_total,
         })
@@ -400,16 +449,16 @@ impl Records {
         }
     }
 
-    /// Adds each alias to the hosts that have its target.
-    fn resolve_aliases(&mut self) {
-        if self.aliases.is_empty() {
-            return;
+    /// Adds each alias to the hosts that have its target, and returns the others.
+    fn resolve_aliases(&mut self) -> AliasesOf {
+        if self.aliases.is_empty() || self.is_rejected() {
+            return AliasesOf::new();
         }
         let mut hosts_of: BTreeMap<Hostname, Vec<usize>> = BTreeMap::new();
         for ((_, name), index) in &self.owners {
             hosts_of.entry(name.clone()).or_default().push(*index);
         }
-        let mut aliases_of: BTreeMap<Hostname, Vec<Alias>> = BTreeMap::new();
+        let mut aliases_of = AliasesOf::new();
         let mut known = Vec::new();
         for alias in std::mem::take(&mut self.aliases) {
             if hosts_of.contains_key(&alias.target) {
@@ -426,7 +475,8 @@ impl Records {
             for Alias { line, name, target } in known {
                 let steps = hosts_of.get(&target).map_or(0, Vec::len);
                 let Some(left) = steps_left.checked_sub(steps) else {
-                    return self.reject_names_from(line);
+                    self.reject_names_from(line);
+                    return AliasesOf::new();
                 };
                 steps_left = left;
                 let indexes = hosts_of.get(&target).cloned().unwrap_or_default();
@@ -438,11 +488,7 @@ impl Records {
             }
             known = next;
         }
-        for alias in aliases_of.into_values().flatten() {
-            let record = format!("{} {}", alias.name, alias.target);
-            let why = WhyLeftOut::UnknownTarget(alias.target.to_string());
-            self.leave_out(alias.line, &record, why);
-        }
+        aliases_of
     }
 }
 

@@ -4,6 +4,7 @@ use hosts::format::ParseFault;
 use hosts::limits::FILE_LINE_BYTES_MAX;
 
 use crate::records::{Records, WhyLeftOut};
+use crate::text::{Fit, fits, statements};
 
 /// The parts of a file.
 const CLAUSES: [&str; 13] = [
@@ -22,70 +23,120 @@ const CLAUSES: [&str; 13] = [
     "view",
 ];
 
-/// Whether a text is a configuration of unbound that has local names.
+/// Whether a text is a configuration of unbound.
 pub(crate) fn recognises(text: &str) -> bool {
-    let mut found = false;
-    let all_attributes = text.lines().all(|line| {
-        let line = line.trim_start();
-        let attribute = attribute(line);
-        found |= matches!(
-            attribute,
-            Some(("local-data" | "local-data-ptr" | "local-zone", _))
-        );
-        line.is_empty() || line.starts_with('#') || attribute.is_some()
-    });
-    all_attributes && found
+    // Indented, this word is a key of many YAML files, too.
+    let has_server = text.starts_with("server:") || text.contains("\nserver:");
+    fits(statements(text).map(|line| match attribute(line) {
+        None if line.starts_with(['"', '\'']) => Fit::Valid,
+        None => Fit::Odd,
+        Some(("server", _)) if has_server => Fit::Distinctive,
+        Some(("include", file)) if file.contains(".conf") => Fit::Distinctive,
+        Some((key, _)) if is_record(key) || DISTINCTIVE.contains(&key) => Fit::Distinctive,
+        Some(_) => Fit::Valid,
+    }))
 }
 
+/// Keys that no other program has.
+const DISTINCTIVE: [&str; 6] = [
+    "auth-zone",
+    "auto-trust-anchor-file",
+    "forward-zone",
+    "include-toplevel",
+    "remote-control",
+    "stub-zone",
+];
+
 pub(crate) fn records(text: &str) -> Records {
-    let mut reader = Reader {
-        records: Records::default(),
-        clause: String::new(),
-    };
+    let mut reader = Reader::default();
     for (line, text) in (1..).zip(text.lines()) {
         if reader.records.is_rejected() {
             break;
         }
         if text.len() > FILE_LINE_BYTES_MAX {
+            reader.end_attribute();
             let why = ParseFault::LineTooLong.into();
             reader.records.leave_out(line, text, why);
         } else {
             reader.line(line, text);
         }
     }
+    reader.end_attribute();
     reader.records
 }
 
-struct Reader {
+#[derive(Default)]
+struct Reader<'a> {
     records: Records,
     /// The current one of [`CLAUSES`]; empty in a file that another one includes.
-    clause: String,
+    clause: &'a str,
+    /// The last attribute, whose values may follow on the next line.
+    open: Option<Attribute<'a>>,
 }
 
-impl Reader {
-    fn line(&mut self, line: u32, text: &str) {
+struct Attribute<'a> {
+    line: u32,
+    key: &'a str,
+    /// The first values, with their quotes.
+    values: Vec<&'a str>,
+}
+
+impl Attribute<'_> {
+    /// Whether it lacks a value. No attribute that is read has more than two.
+    fn is_incomplete(&self) -> bool {
+        let needed = match self.key {
+            key if CLAUSES.contains(&key) => 0,
+            "local-zone" => 2,
+            _ => 1,
+        };
+        self.values.len() < needed
+    }
+}
+
+impl<'a> Reader<'a> {
+    /// Reads a line. Any white space separates keys and values, so it may have several attributes, or a part of one.
+    fn line(&mut self, line: u32, text: &'a str) {
         let mut rest = text;
-        let (key, rest) = loop {
-            match attribute(rest) {
-                // The first attribute of a clause may be on the same line.
-                Some((key, after)) if CLAUSES.contains(&key) => {
-                    key.clone_into(&mut self.clause);
-                    rest = after;
-                }
-                Some(attribute) => break attribute,
-                None if rest.trim().is_empty() || rest.trim_start().starts_with('#') => return,
-                None => {
+        let mut has_key = false;
+        loop {
+            if let Some((key, after)) = attribute(rest) {
+                self.end_attribute();
+                let values = Vec::new();
+                self.open = Some(Attribute { line, key, values });
+                (rest, has_key) = (after, true);
+                continue;
+            }
+            let Some((value, after)) = value(rest) else {
+                return;
+            };
+            match &mut self.open {
+                Some(open) if open.is_incomplete() => open.values.push(value),
+                // Other attributes may have any number of values.
+                Some(open) if has_key && !is_record(open.key) && !CLAUSES.contains(&open.key) => {}
+                _ => {
+                    self.end_attribute();
                     let why = WhyLeftOut::Syntax("it is not `ATTRIBUTE: VALUE`");
-                    return self.records.leave_out(line, text, why);
+                    return self.records.leave_out(line, rest, why);
                 }
             }
+            rest = after;
+        }
+    }
+
+    fn end_attribute(&mut self) {
+        let Some(Attribute { line, key, values }) = self.open.take() else {
+            return;
         };
-        let mut values = values(rest);
-        let value = values.next().unwrap_or_default();
-        let second = values.next();
+        let text = || format!("{key}: {}", values.join(" "));
+        let mut plain = values.iter().map(|value| without_quotes(value));
+        let value = plain.next().unwrap_or_default();
         let why = match key {
+            _ if CLAUSES.contains(&key) => {
+                self.clause = key;
+                return;
+            }
             _ if is_record(key) && self.clause == "view" => WhyLeftOut::SomeClients,
-            "local-data" => return self.local_data(line, text, value),
+            "local-data" => return self.local_data(line, &text(), value),
             "local-data-ptr" => {
                 let mut words = value.split_whitespace();
                 let address = words.next().unwrap_or_default();
@@ -93,17 +144,18 @@ impl Reader {
                 let name = words.last().unwrap_or_default();
                 return self.records.reverse(line, address, name);
             }
-            "local-zone" => match second.unwrap_or_default() {
+            "local-zone" => match plain.next().unwrap_or_default() {
                 "redirect" | "inform_redirect" => WhyLeftOut::Subdomains,
                 "static" => return self.records.local_domain(line, value),
                 kind if blocks(kind) => WhyLeftOut::Blocked,
                 _ => return,
             },
+            "name" if matches!(self.clause, "forward-zone" | "stub-zone") => WhyLeftOut::Forwarder,
             "name" if self.clause != "view" => WhyLeftOut::OtherRecord,
-            "include" | "include-toplevel" => WhyLeftOut::OtherFile,
+            "include" | "include-toplevel" | "zonefile" => WhyLeftOut::OtherFile,
             _ => return,
         };
-        self.records.leave_out(line, text, why);
+        self.records.leave_out(line, &text(), why);
     }
 
     /// Adds a record such as `nas.lan. 3600 IN A 10.0.0.5`.
@@ -134,28 +186,35 @@ fn blocks(kind: &str) -> bool {
         || matches!(kind, "deny" | "refuse" | "inform_deny")
 }
 
-/// The key of `key: values`, and the rest of the line.
+/// The key at the start of `key: values`, and the rest of the line.
 fn attribute(line: &str) -> Option<(&str, &str)> {
-    let (key, rest) = line.trim_start().split_once(':')?;
-    let is_key = |b: u8| b.is_ascii_alphanumeric() || b == b'-' || b == b'_';
-    (!key.is_empty() && key.bytes().all(is_key)).then_some((key, rest))
+    let line = line.trim_start();
+    let is_key = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';
+    let (key, rest) = line.split_at(line.find(|c| !is_key(c))?);
+    let rest = rest.strip_prefix(':')?;
+    // An IPv6 address begins with digits and a colon, too.
+    (!key.bytes().all(|b| b.is_ascii_hexdigit())).then_some((key, rest))
 }
 
-/// The values of an attribute, without quotes. A `#` begins a comment only after a blank.
-fn values(text: &str) -> impl Iterator<Item = &str> {
-    let mut rest = text;
-    std::iter::from_fn(move || {
-        rest = rest.trim_start();
-        let quote = rest.chars().next().filter(|c| ['"', '\'', '#'].contains(c));
-        let (value, after) = match quote {
-            Some('#') => return None,
-            Some(quote) => {
-                let quoted = rest.get(1..)?;
-                quoted.split_once(quote).unwrap_or((quoted, ""))
-            }
-            None => rest.split_at(rest.find(char::is_whitespace).unwrap_or(rest.len())),
-        };
-        rest = after;
-        (quote.is_some() || !value.is_empty()).then_some(value)
-    })
+/// The next value with its quotes, and the rest of the line. A `#` begins a comment only after a blank.
+fn value(text: &str) -> Option<(&str, &str)> {
+    let text = text.trim_start();
+    let end = match text.chars().next()? {
+        '#' => return None,
+        quote @ ('"' | '\'') => {
+            let mut is_escaped = false;
+            let end = text.get(1..)?.find(|c| {
+                let protected = std::mem::take(&mut is_escaped);
+                is_escaped = !protected && c == '\\';
+                !protected && c == quote
+            });
+            end.map(|end| end + 2)
+        }
+        _ => text.find(char::is_whitespace),
+    };
+    Some(text.split_at(end.unwrap_or(text.len())))
+}
+
+fn without_quotes(value: &str) -> &str {
+    value.trim_matches(['"', '\''])
 }

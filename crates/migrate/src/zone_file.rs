@@ -102,18 +102,12 @@ fn absolute(line: u32, name: &str, origin: Option<&str>) -> Result<String, (u32,
 ///
 /// It is the name of the SOA record, or follows from a name server: if `ns1.home.lan.` serves the zone, and the file
 /// has an address for `ns1`, then the zone is `home.lan`. Without such a record, the name server itself may have the
-/// name of the zone: then the mailbox of the SOA record is in it.
+/// name of the zone: then the mailbox of the SOA record is in it. A guess that the file contradicts is dropped.
 fn zone_name(text: &str) -> Option<String> {
     let absolute = |name: &&str| name.ends_with('.').then(|| name.to_ascii_lowercase());
     let mut servers = BTreeSet::new();
     let mut apex = None;
-    for entry in Entries::of(text) {
-        let Some(record) = entry.record() else {
-            match entry.directive() {
-                Some(("$ORIGIN", name)) if name.ends_with('.') => break,
-                _ => continue,
-            }
-        };
+    for record in before_origin(text) {
         match record.kind.as_str() {
             "SOA" => {
                 if let Some(name) = record.owner.as_ref().and_then(absolute) {
@@ -141,13 +135,54 @@ fn zone_name(text: &str) -> Option<String> {
                     .iter()
                     .find_map(|server| server.strip_prefix(&owner));
                 if let Some(zone) = zone {
-                    return Some(without_dot(zone));
+                    return Some(without_dot(zone)).filter(|zone| has_all_owners(zone, text));
                 }
             }
             _ => {}
         }
     }
-    apex
+    apex.filter(|apex| has_all_owners(apex, text) && !is_only_a_host(apex, text))
+}
+
+/// The records before the first `$ORIGIN` with a full name.
+fn before_origin(text: &str) -> impl Iterator<Item = Record<'_>> {
+    let is_origin = |entry: &Entry<'_>| matches!(entry.directive(), Some(("$ORIGIN", name)) if name.ends_with('.'));
+    let entries = Entries::of(text).take_while(move |entry| !is_origin(entry));
+    entries.filter_map(|entry| entry.record())
+}
+
+/// Whether all records with a full name are in a zone. Small files have reverse names among their records.
+fn has_all_owners(zone: &str, text: &str) -> bool {
+    let records = before_origin(text).filter(|record| record.kind != "PTR");
+    let mut owners = records.filter_map(|record| record.owner);
+    owners.all(|owner| !owner.ends_with('.') || is_in(owner, zone))
+}
+
+/// Whether a name server is a host in the zone, and does not have its name: it is called like `ns1`, has an address under
+/// its full name instead of `@`, or a record refers to a name beside it.
+fn is_only_a_host(server: &str, text: &str) -> bool {
+    let Some((label, parent)) = server.split_once('.') else {
+        return false;
+    };
+    let label = label.trim_end_matches(|c: char| c.is_ascii_digit() || c == '-');
+    let is_server = |name: &str| without_dot(name).eq_ignore_ascii_case(server);
+    // Beside `example.com` are the zones of others.
+    let is_beside = |name: &&str| {
+        parent.contains('.') && name.ends_with('.') && is_in(name, parent) && !is_in(name, server)
+    };
+    matches!(label, "ns" | "dns")
+        || before_origin(text).any(|record| match record.kind.as_str() {
+            "A" | "AAAA" => parent.contains('.') && record.owner.is_some_and(is_server),
+            "CNAME" | "MX" | "NS" | "SRV" => record.data.last().is_some_and(is_beside),
+            _ => false,
+        })
+}
+
+/// Whether a full name is that of a zone, or below it.
+fn is_in(name: &str, zone: &str) -> bool {
+    let name = without_dot(name).to_ascii_lowercase();
+    let before = name.strip_suffix(zone);
+    before.is_some_and(|before| before.is_empty() || before.ends_with('.'))
 }
 
 fn without_dot(name: &str) -> String {

@@ -46,7 +46,8 @@ fn check(migrated: &Migrated) {
     if let Ok(parsed) = hosts_file::parse(file.as_bytes()) {
         assert!(parsed.rows.len() <= migrated.hosts.len());
     }
-    assert!(migrated.left_out.len() == migrated.left_out_total.min(LEFT_OUT_MAX));
+    let total = migrated.left_out_total;
+    assert!((total.min(LEFT_OUT_MAX)..=total).contains(&migrated.left_out.len()));
     for left_out in &migrated.left_out {
         assert!(left_out.line >= 1);
         assert!(!left_out.record.contains(char::is_control), "{left_out:?}");

@@ -3,6 +3,7 @@
 use std::iter::Peekable;
 use std::str::Chars;
 
+use super::KINDS;
 use crate::limits::NAMES_MAX;
 use crate::records::WhyLeftOut;
 
@@ -20,6 +21,16 @@ pub(super) struct Section {
 }
 
 impl Section {
+    /// Its name; `None` if it has none, and `uci show` refers to it by its position.
+    pub(super) fn name(&self) -> Option<&str> {
+        Some(self.id.as_str()).filter(|id| !id.is_empty() && !id.starts_with('@'))
+    }
+
+    /// The number of its values.
+    pub(super) const fn len(&self) -> usize {
+        self.options.len()
+    }
+
     /// The values of an option or a list.
     pub(super) fn all<'a>(&'a self, key: &'a str) -> impl Iterator<Item = &'a str> {
         let options = self.options.iter().filter(move |(name, _)| name == key);
@@ -51,12 +62,15 @@ pub(super) fn sections(text: &str) -> Sections<'_> {
             rest: text.chars().peekable(),
         },
         open: None,
+        is_ended: false,
     }
 }
 
 pub(super) struct Sections<'a> {
     statements: Statements<'a>,
     open: Option<Section>,
+    /// Whether an invalid statement was meant to begin a section, whose options do not belong to the open one.
+    is_ended: bool,
 }
 
 impl Iterator for Sections<'_> {
@@ -75,12 +89,15 @@ impl Iterator for Sections<'_> {
                 ["config", kind] => ("", *kind),
                 ["config", kind, id] => (*id, *kind),
                 ["option" | "list", key, values @ ..]
-                    if values.len() < 2 && self.open.is_some() =>
+                    if values.len() < 2 && self.open.is_some() && !self.is_ended =>
                 {
                     if let Err(why) = self.add(key, values) {
                         return Some(Err((line, why)));
                     }
                     continue;
+                }
+                ["option" | "list", _] | ["option" | "list", _, _] => {
+                    return Some(Err((line, WhyLeftOut::Syntax("it is not in a section"))));
                 }
                 [first, more @ ..] => match shown(first) {
                     // The output of `uci show` without `dhcp` has other packages, too.
@@ -95,7 +112,12 @@ impl Iterator for Sections<'_> {
                         }
                         continue;
                     }
-                    _ => return Some(Err((line, WhyLeftOut::Syntax("it is not a UCI statement")))),
+                    _ => {
+                        let is_config = |word: &&str| word.eq_ignore_ascii_case("config");
+                        self.is_ended |= words.iter().take(2).any(is_config)
+                            || matches!(more, [kind] if KINDS.contains(kind));
+                        return Some(Err((line, WhyLeftOut::Syntax("it is not a UCI statement"))));
+                    }
                 },
                 [] => continue,
             };
@@ -105,6 +127,7 @@ impl Iterator for Sections<'_> {
                 id: id.to_owned(),
                 options: Vec::new(),
             };
+            self.is_ended = false;
             if let Some(complete) = self.open.replace(section) {
                 return Some(Ok(complete));
             }
@@ -187,11 +210,19 @@ impl Statements<'_> {
         c
     }
 
-    /// Reads up to the closing quote; `None` if there is none.
+    /// Whether the next line begins as a statement does.
+    fn is_at_statement(&self) -> bool {
+        let line = self.rest.clone().skip_while(|c| matches!(c, ' ' | '\t'));
+        let begins = |word: &&str| line.clone().take(word.len()).eq(word.chars());
+        ["config ", "option ", "list ", "dhcp."].iter().any(begins)
+    }
+
+    /// Reads up to the closing quote; `None` if there is none before the next statement.
     fn quoted(&mut self, quote: char, word: &mut String) -> Option<()> {
         loop {
             match self.read()? {
                 c if c == quote => return Some(()),
+                '\n' if self.is_at_statement() => return None,
                 '\\' if quote == '"' => match self.read()? {
                     '\n' => {}
                     c => word.push(c),

@@ -107,3 +107,42 @@ fn other_records_are_listed() {
         ],
     );
 }
+
+#[test]
+fn a_host_gets_the_domain_of_each_instance_that_reads_it() {
+    let instances =
+        "config dnsmasq main\n option domain lan\nconfig dnsmasq guest\n option domain guest\n";
+    let cases: [(_, &[&str], &[&str]); 4] = [
+        ("option instance guest", &["10.0.0.7 tv.guest tv"], &[]),
+        ("option instance main", &["10.0.0.7 tv.lan tv"], &[]),
+        ("", &["10.0.0.7 tv.lan tv tv.guest"], &[]),
+        (
+            "option instance gone",
+            &[],
+            &["5: dhcp-host=tv,10.0.0.7: it cannot be read: no section"],
+        ),
+    ];
+    for (option, hosts, left_out) in cases {
+        let text =
+            format!("{instances}config host\n option name tv\n option ip 10.0.0.7\n {option}");
+        check(Program::OpenWrt, &[(&text, hosts, left_out)]);
+    }
+    let shown = "dhcp.@dnsmasq[0]=dnsmasq\ndhcp.@dnsmasq[0].domain='lan'\ndhcp.@dnsmasq[0].readethers='1'\n\
+                 dhcp.tv=host\ndhcp.tv.name='tv'\ndhcp.tv.ip='10.0.0.7'\ndhcp.tv.instance='cfg01411c'\n";
+    let ethers = ["1: read-ethers=/etc/ethers: it refers to other files"];
+    check(
+        Program::OpenWrt,
+        &[(shown, &["10.0.0.7 tv.lan tv"], &ethers)],
+    );
+}
+
+#[test]
+fn the_options_after_a_mistyped_section_do_not_join_the_one_before() {
+    let text = "config domain\n option name nas\n option ip 10.0.0.5\nconfg domain\n option name tv\n option ip 10.0.0.7";
+    let left_out = [
+        "4: confg domain",
+        "5: option name tv",
+        "6: option ip 10.0.0.7",
+    ];
+    check(Program::OpenWrt, &[(text, &["10.0.0.5 nas"], &left_out)]);
+}

@@ -187,8 +187,8 @@ fn other_files_are_not_recognised() {
         "ip_address;hostname\n10.0.0.5;nas.lan\n",
         "[{\"ip_address\": \"10.0.0.5\", \"hostname\": \"nas.lan\", \"comment\": \"address=/a/10.0.0.5\"}]",
         "config interface 'lan'\n\toption ipaddr '192.168.1.1'\n",
-        "server:\n\tinterface: 0.0.0.0\n",
-        "/ip address\nadd address=192.168.1.1/24 interface=bridge\n",
+        "services:\n  server:\n    image: unbound\n",
+        "/etc/hosts\n10.0.0.5 nas.lan\n",
         "PIHOLE_DNS_1=9.9.9.9\nDNSMASQ_LISTENING=local\n",
     ] {
         assert_eq!(migrate::detect(text.as_bytes()), None, "{text}");
@@ -197,15 +197,15 @@ fn other_files_are_not_recognised() {
 
 #[test]
 fn the_beginning_of_a_large_file_decides() {
-    let line = "host-record=nas.lan,10.0.0.5\n";
+    let line = "# A comment that is not short\n";
     let begin = line.repeat(DETECTED_BYTES_MAX / line.len());
     assert_ne!(
         begin.len(),
         DETECTED_BYTES_MAX,
         "the limit must be in a line"
     );
-    let text = format!("{begin}{line}10.0.0.6 is not a setting\n");
-    assert_eq!(migrate::detect(text.as_bytes()), Some(Program::Dnsmasq));
+    let text = format!("{begin}host-record=nas.lan,10.0.0.5\n");
+    assert_eq!(migrate::detect(text.as_bytes()), None);
     let shorter = &text[2 * line.len()..];
-    assert_eq!(migrate::detect(shorter.as_bytes()), None);
+    assert_eq!(migrate::detect(shorter.as_bytes()), Some(Program::Dnsmasq));
 }

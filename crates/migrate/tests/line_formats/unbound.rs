@@ -100,3 +100,20 @@ fn a_reverse_name_comes_first() {
         );
     }
 }
+
+#[test]
+fn any_white_space_separates_attributes_and_values() {
+    for text in [
+        "local-data: \"a.lan A 10.0.0.5\" local-data: \"b.lan A 10.0.0.6\"",
+        "server: interface: fd00::1 local-data:'a.lan A 10.0.0.5'\tport: 53 local-data: 'b.lan A 10.0.0.6' # x: y",
+        "local-zone: lan.\n static local-data:\n \"a.lan A 10.0.0.5\" local-data: # next\n'b.lan A 10.0.0.6'",
+    ] {
+        check(
+            Program::Unbound,
+            &[(text, &["10.0.0.5 a.lan", "10.0.0.6 b.lan"], &[])],
+        );
+    }
+    let text = "local-data: 'a.lan A 10.0.0.5' 'b.lan A 10.0.0.6'";
+    let left_out = ["1: 'b.lan A 10.0.0.6': it cannot be read"];
+    check(Program::Unbound, &[(text, &["10.0.0.5 a.lan"], &left_out)]);
+}

@@ -104,3 +104,46 @@ fn other_archives_are_not_taken() {
         "{message}"
     );
 }
+
+#[test]
+fn version_6_reads_the_directory_of_dnsmasq_if_it_is_switched_on() {
+    let toml =
+        "[dns]\ndomain = 'lan'\nhosts = ['10.0.0.5 nas.lan']\n[misc]\netc_dnsmasq_d = true\n";
+    let files: [(&str, &[u8]); 4] = [
+        (
+            "etc/dnsmasq.d/01-mine.conf",
+            b"host-record=git.lan,10.0.0.6\ncname=www.lan,nas.lan\n",
+        ),
+        (
+            "etc/dnsmasq.d/04-static.conf",
+            b"dhcp-host=02:00:00:00:00:07,10.0.0.7,tv\n",
+        ),
+        (
+            "etc/dnsmasq.d/04-static.conf~",
+            b"host-record=old.lan,10.0.0.8\n",
+        ),
+        ("etc/pihole/pihole.toml", toml.as_bytes()),
+    ];
+    for archive in [zip(&files), tar_gz(&files)] {
+        let (hosts, left_out) = read(Program::PiHole, archive);
+        let expected = [
+            "10.0.0.5 nas.lan www.lan",
+            "10.0.0.6 git.lan",
+            "10.0.0.7 tv.lan tv",
+        ];
+        assert_eq!(hosts, expected);
+        assert_eq!(left_out, [""; 0]);
+    }
+    for (toml, line) in [(toml, 5), ("misc.etc_dnsmasq_d=true", 1)] {
+        let (_, left_out) = read(Program::PiHole, toml);
+        let expected =
+            format!("{line}: etc_dnsmasq_d = true, for /etc/dnsmasq.d: it refers to other files");
+        assert!(left_out.concat().starts_with(&expected), "{left_out:?}");
+    }
+}
+
+#[test]
+fn version_5_reads_files_whose_numbers_pi_hole_uses_too() {
+    let archive = tar_gz(&[("dnsmasq.d/06-lan.conf", b"host-record=git.lan,10.0.0.6\n")]);
+    assert_eq!(read(Program::PiHole, archive).0, ["10.0.0.6 git.lan"]);
+}

@@ -2,8 +2,8 @@
 
 use migrate::Program;
 use migrate::limits::{
-    ARCHIVE_FILES_MAX, CONFIG_BYTES_MAX, INVALID_MAX, UNPACKED_BYTES_MAX, XML_ATTRIBUTES_MAX,
-    XML_NAMESPACES_MAX, XML_NODES_MAX,
+    ARCHIVE_FILES_MAX, CONFIG_BYTES_MAX, INVALID_MAX, TOML_KEYS_MAX, TOML_TOKENS_MAX,
+    UNPACKED_BYTES_MAX, XML_ATTRIBUTES_MAX, XML_NAMESPACES_MAX, XML_NODES_MAX,
 };
 
 use crate::archives::{tar_gz, zip};
@@ -98,4 +98,37 @@ fn a_backup_with_too_many_invalid_hosts_is_rejected() {
     assert_eq!(usize::try_from(line).unwrap(), INVALID_MAX + 2);
     let cause = "more than 10000 records are invalid, this one too: `nas–1";
     assert!(message.starts_with(cause), "{message}");
+}
+
+#[test]
+fn toml_is_limited_before_it_is_parsed() {
+    let toml = |rest: String| format!("[dns]\nhosts = []\n{rest}");
+    let tables = (0..TOML_KEYS_MAX / 2).map(|n| format!("a{n}.b=1\n"));
+    let (_, message) = rejected(Program::PiHole, toml(tables.collect()));
+    assert!(message.ends_with("tables and arrays"), "{message}");
+    let values = format!("a = [{}]", "1,".repeat(TOML_TOKENS_MAX / 2));
+    let (_, message) = rejected(Program::PiHole, toml(values));
+    assert!(message.ends_with("separators"), "{message}");
+    let hosts = "  \"10.0.0.5 nas.lan\",\n".repeat(50_000);
+    assert!(
+        migrate::read(
+            Program::PiHole,
+            format!("[dns]\nhosts = [\n{hosts}]").as_bytes()
+        )
+        .is_ok()
+    );
+}
+
+#[test]
+fn the_size_of_toml_and_yaml_is_that_of_the_file() {
+    for (program, head) in [
+        (Program::PiHole, "dns.hosts = []"),
+        (Program::AdGuardHome, "a: b"),
+    ] {
+        let text = format!("{head}\n#{}", "x".repeat(CONFIG_BYTES_MAX / 2));
+        let utf16: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
+        assert!(migrate::read(program, &utf16[..CONFIG_BYTES_MAX]).is_ok());
+        let (_, message) = rejected(program, utf16);
+        assert!(message.contains("larger than"), "{message}");
+    }
 }

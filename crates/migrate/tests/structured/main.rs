@@ -3,10 +3,14 @@
 #![expect(clippy::unwrap_used, reason = "helpers of tests panic on failure")]
 
 mod adguard;
+mod adguard_rules;
 mod archives;
 mod config_xml;
+mod existing;
+mod firewall_names;
 mod hostile;
 mod pihole;
+mod recognition;
 mod samples;
 mod zone_file;
 

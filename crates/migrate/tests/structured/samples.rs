@@ -32,12 +32,14 @@ fn a_household_keeps_its_names() {
         ],
         &[
             "192.168.1.40 tv.home.lan",
+            "192.168.1.10 old.home.lan",
             "192.168.1.1 router.home.lan",
             "192.168.1.10 nas.home.lan photos.home.lan",
             "fd00:1::10 nas.home.lan photos.home.lan",
         ],
         &["192.168.1.10 nas.home.lan photos.home.lan"],
         &[
+            "192.168.1.1 firewall.home.lan",
             "192.168.1.10 nas.home.lan photos.home.lan files.lan # Files & photos",
             "fd00:1::10 nas.home.lan photos.home.lan files.lan # Files & photos",
             "192.168.1.1 home.lan",
@@ -45,7 +47,7 @@ fn a_household_keeps_its_names() {
         ],
         &[
             "192.168.1.10 nas.home.lan photos.home.lan # Files",
-            "192.168.1.10 wiki.home.lan",
+            "192.168.1.10 wiki.home.lan apps.home.lan",
             "192.168.1.30 camera.devices.lan",
         ],
         &[
@@ -70,7 +72,8 @@ fn records_that_a_hosts_file_cannot_represent_are_listed() {
             "56: /dev.home.lan/192.168.1.10: only the name itself was imported",
         ],
         &[
-            "27: ||old.home.lan^$dnsrewrite=192.168.1.10: a hosts file has only names and addresses",
+            "17: [/office.example/]10.20.0.1: a hosts file has only names and addresses: another server",
+            "27: ||old.home.lan^$dnsrewrite=192.168.1.10: only the name itself was imported",
             "47: *.apps.home.lan 192.168.1.10: a hosts file has no wildcards",
             "50: attic.home.lan 192.168.1.50: it is disabled",
             "53: www.example.com A: a hosts file has only names and addresses",
@@ -78,9 +81,10 @@ fn records_that_a_hosts_file_cannot_represent_are_listed() {
         &["1: attic.home.lan 192.168.1.50: it is disabled"],
         &["68: office.example 10.20.0.1: a hosts file has only names and addresses"],
         &[
+            "3: firewall.home.lan: its address is not in the file",
             "20: old.home.lan 192.168.1.99: it is disabled",
             "38: office.example 10.20.0.1: a hosts file has only names and addresses",
-            "56: 192.168.1.10 *.apps.home.lan: a hosts file has no wildcards",
+            "56: 192.168.1.10 *.apps.home.lan: only the name itself was imported",
             "64: attic.home.lan A 192.168.1.50: it is disabled",
             "72: home.lan MX mail.home.lan: a hosts file has only names and addresses",
         ],

@@ -58,3 +58,25 @@ fn records_may_span_lines_and_omit_their_owner() {
     assert_eq!(line, 2);
     assert!(message.contains("never closed"), "{message}");
 }
+
+#[test]
+fn a_guess_that_the_file_contradicts_is_not_used() {
+    let soa = |server: &str| format!("@ SOA {server}. admin.{server}. 1 2 3 4 5\n");
+    for head in [
+        soa("pi.home.example") + "gate.home.example. A 10.0.0.1\n",
+        soa("pi.home.example") + "PI.home.example. A 10.0.0.2\n",
+        soa("pi.home.example") + "www CNAME nas.home.example.\n",
+        soa("ns2.lan"),
+        "@ NS ns.provider.example.\nns A 10.0.0.2\ngate.lan. A 10.0.0.1\n".to_owned(),
+    ] {
+        let (_, message) = rejected(Program::Zone, format!("{head}nas A 10.0.0.5\n"));
+        assert!(message.contains("$ORIGIN"), "{head}{message}");
+    }
+    let text =
+        soa("home.example") + "tv.home.example. A 10.0.0.6\nnas A 10.0.0.5\n@ MX 1 mx.example.\n";
+    let (hosts, _) = read(Program::Zone, text);
+    assert_eq!(
+        hosts,
+        ["10.0.0.6 tv.home.example", "10.0.0.5 nas.home.example"]
+    );
+}

@@ -13,7 +13,7 @@ use crate::output::{ImportChanges, Imported, Imports, SHOWN_MAX};
 use client::failure::{Failure, FileLine, FileLines, reasons};
 use client::output::{Format, Output, lines_table, to_stderr};
 use client::signals::Interrupt;
-use client::{Answer, Client, Import, ImportFile, RequestKey, Send, required};
+use client::{Answer, Client, Import, ImportFile, Listing, RequestKey, Send, View, required};
 use content::Content;
 use hosts::ConflictMode;
 use hosts::limits::IMPORT_ROWS_MAX;
@@ -35,17 +35,29 @@ pub(super) async fn run(
         change,
     } = arguments;
     let bytes = input::read(&path, no_follow_symlinks)?;
-    let content = Content::read(&path, bytes, from, invalid)?;
+    let mut content = Content::read(&path, bytes, from, invalid)?;
+    let mode = match exact {
+        true => ConflictMode::Exact,
+        false => conflict.into(),
+    };
+    // An exact import deletes the hosts that are not in the file.
+    if content.has_unknown_targets() && !exact {
+        let all = Listing {
+            filter: None,
+            limit: None,
+            offset: None,
+            view: View::default(),
+        };
+        let existing = client.list_hosts(&all).await?.value;
+        content = content.beside(&path, &existing, mode)?;
+    }
     note_lines("warnings", &content.warnings, output);
     let skipped = content.summary.invalid();
     note_lines("skipped lines that are not valid", &skipped, output);
     let import = FileImport {
         name: path.display().to_string(),
         skip_invalid: skipped.total > 0,
-        mode: match exact {
-            true => ConflictMode::Exact,
-            false => conflict.into(),
-        },
+        mode,
         content,
     };
     if dry_run {

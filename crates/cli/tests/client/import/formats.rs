@@ -171,3 +171,56 @@ fn a_byte_order_mark_and_mixed_line_ends_are_accepted() {
         assert_eq!(summary.json()["created"], 2, "{format}");
     }
 }
+
+#[test]
+fn aliases_in_a_second_file_go_to_the_existing_host() {
+    let aliases = "cname=a.lan,nas.lan\ncname=b.lan,a.lan\nhost-record=tv.lan,10.0.0.8\ncname=c.lan,gone.lan\n";
+    for (conflict, expected) in [
+        ("skip", json!(["files.lan", "a.lan", "b.lan"])),
+        ("replace", json!(["files.lan", "a.lan", "b.lan"])),
+        ("strict", json!(["files.lan"])),
+    ] {
+        let place = ClientDir::new();
+        let node = place.node();
+        let import = |text: &str| {
+            let import = ["host", "import", "-", "--conflict", conflict];
+            place
+                .run_with(&[&node.address], &import, text.as_bytes())
+                .json()
+        };
+        let get = |name| place.run(&[&node.address], &["host", "get", name]).json();
+        import("ip,name,aliases,tags,comment\n10.0.0.7,nas.lan,files.lan,home,attic\n");
+        let summary = import(aliases);
+        assert_eq!(summary["format"], "dnsmasq");
+        assert_eq!(summary["omitted_total"], 1, "{summary}");
+        assert_eq!(summary["omitted"][0]["line"], 4);
+        let nas = get("nas.lan");
+        assert_eq!(nas["aliases"], expected, "{conflict}");
+        assert_eq!(
+            (&nas["tags"], &nas["comment"]),
+            (&json!(["home"]), &json!("attic"))
+        );
+        assert_eq!(get("b.lan")["ip_address"], "10.0.0.7");
+        assert_eq!(get("tv.lan")["ip_address"], "10.0.0.8");
+    }
+}
+
+#[test]
+fn the_report_names_the_program_of_a_file_without_names() {
+    let place = ClientDir::new();
+    let node = place.node();
+    let import = |text: &str| {
+        let import = ["host", "import", "-", "-f", "table"];
+        place.run_with(&[&node.address], &import, text.as_bytes())
+    };
+    let empty = import("# 2026-03-01 10:00:00 by RouterOS 7.16\n").stdout;
+    assert!(
+        empty.starts_with("read as MikroTik export: 0 hosts"),
+        "{empty}"
+    );
+    let invalid = import("user_rules: [\n").stderr;
+    assert!(
+        invalid.contains("cannot be read as AdGuard Home"),
+        "{invalid}"
+    );
+}

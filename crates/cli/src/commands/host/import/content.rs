@@ -1,19 +1,22 @@
 //! Finds out the format of a file, and checks the file with the parser of the nodes.
 //!
 //! A file of another program becomes a hosts file with one host per line. Messages about its lines are translated back
-//! to the lines of the original.
+//! to the lines of the original. If its aliases belong to existing hosts, which are otherwise skipped, it becomes JSON: only
+//! a record with an id changes such a host.
 
 use crate::args::host::InvalidLines;
 use crate::args::import_format::ImportFormat;
 use crate::output::FileContent;
 use client::failure::{Failure, FileLine, FileLines, chain, reasons};
-use hosts::edit;
+use client::output::json_line;
 use hosts::format::{
-    FileFormat, Invalid, ParseError, ParseErrors, ParseFault, Parsed, Place, parse, plain_text,
+    FileFormat, Invalid, ParseError, ParseErrors, ParseFault, Parsed, Place, Row, parse, plain_text,
 };
 use hosts::limits::{LISTED_MAX, TEXT_BYTES_MAX};
+use hosts::{Comment, ConflictMode, Host, Hostname, NewHost, Tag, Tags, edit};
 use migrate::limits::DETECTED_BYTES_MAX;
-use migrate::{LeftOut, Migrated, Program, WhyLeftOut};
+use migrate::{Existing, LeftOut, Program, WhyLeftOut};
+use serde::Serialize;
 use std::path::Path;
 
 /// A file that can be sent.
@@ -24,6 +27,8 @@ pub(super) struct Content {
     pub(super) format: FileFormat,
     /// The original position of each sent line, if the file was converted.
     lines: Option<Vec<Place>>,
+    /// The original file, if it has aliases whose targets are not in it.
+    unresolved: Option<(Program, Vec<u8>)>,
     /// Warnings about accepted lines.
     pub(super) warnings: FileLines,
     pub(super) summary: FileContent,
@@ -46,6 +51,14 @@ impl Content {
             Some(format) => (format, None),
             // A file that fits its suffix is never taken for another.
             None => match parse(by_suffix, &file, Invalid::Reject) {
+                // A file with only comments fits every format.
+                Ok(parsed) if parsed == Parsed::default() => {
+                    let program = migrate::detect(&file).map(ImportFormat::Program);
+                    (
+                        program.unwrap_or(ImportFormat::File(by_suffix)),
+                        Some(parsed),
+                    )
+                }
                 Ok(parsed) => (ImportFormat::File(by_suffix), Some(parsed)),
                 Err(errors) => {
                     let expected = ImportFormat::File(by_suffix);
@@ -61,7 +74,9 @@ impl Content {
             },
         };
         let mut content = match format {
-            ImportFormat::Program(program) => Self::convert(path, &file, program)?,
+            ImportFormat::Program(program) => {
+                Self::convert(path, file, program, &[], ConflictMode::Skip)?
+            }
             ImportFormat::File(format) => {
                 let parsed = match parsed {
                     Some(parsed) => parsed,
@@ -90,6 +105,7 @@ impl Content {
             bytes,
             format,
             lines: None,
+            unresolved: None,
             warnings: FileLines {
                 shown: warnings.collect(),
                 total: parsed.warnings_total,
@@ -104,28 +120,68 @@ impl Content {
         }
     }
 
+    /// Whether it has aliases whose targets may be among the existing hosts.
+    pub(super) const fn has_unknown_targets(&self) -> bool {
+        self.unresolved.is_some()
+    }
+
+    /// The same file, with the aliases of existing hosts.
+    ///
+    /// # Errors
+    /// It has too many names with them.
+    pub(super) fn beside(
+        mut self,
+        path: &Path,
+        existing: &[Host],
+        mode: ConflictMode,
+    ) -> Result<Self, Failure> {
+        let Some((program, file)) = self.unresolved.take() else {
+            return Ok(self);
+        };
+        let mut content = Self::convert(path, file, program, existing, mode)?;
+        content.summary.format = self.summary.format;
+        content.summary.detected = self.summary.detected;
+        Ok(content)
+    }
+
     /// Converts a file of another program.
-    fn convert(path: &Path, file: &[u8], program: Program) -> Result<Self, Failure> {
+    fn convert(
+        path: &Path,
+        file: Vec<u8>,
+        program: Program,
+        existing: &[Host],
+        mode: ConflictMode,
+    ) -> Result<Self, Failure> {
         if file.len() > TEXT_BYTES_MAX {
             let message = format!("{} is larger than {TEXT_BYTES_MAX} bytes", path.display());
             return Err(Failure::of(reasons::FILE_TOO_LARGE, message));
         }
-        let Migrated {
-            hosts,
-            left_out,
-            left_out_total,
-        } = migrate::read(program, file).map_err(|(line, fault)| {
-            let message = format!("{} is not imported: it cannot be read", path.display());
-            let place = Place { line, record: None };
-            Failure::of(reasons::INVALID_FILE, message).lines(FileLines {
-                shown: vec![FileLine::at(place, fault.reason(), chain(&fault))],
-                total: 1,
-            })
-        })?;
+        let existing = Existing {
+            hosts: existing,
+            may_change: mode != ConflictMode::Strict,
+        };
+        let migrated =
+            migrate::read_beside(program, &file, existing).map_err(|(line, fault)| {
+                let (path, format) = (path.display(), ImportFormat::Program(program).words());
+                let message = format!("{path} is not imported: it cannot be read as {format}");
+                let place = Place { line, record: None };
+                Failure::of(reasons::INVALID_FILE, message).lines(FileLines {
+                    shown: vec![FileLine::at(place, fault.reason(), chain(&fault))],
+                    total: 1,
+                })
+            })?;
+        let (by_id, by_line) = match mode {
+            ConflictMode::Skip => (migrated.changed.as_slice(), [].as_slice()),
+            _ => ([].as_slice(), migrated.changed.as_slice()),
+        };
         let mut text = String::new();
-        let mut lines = Vec::with_capacity(hosts.len());
-        for row in &hosts {
-            text.push_str(&edit::line(&row.host));
+        let mut lines = Vec::with_capacity(migrated.hosts.len());
+        for row in migrated.hosts.iter().chain(by_line) {
+            // A line has no tags, and keeps those of the host that it replaces.
+            text.push_str(&edit::line(&NewHost {
+                tags: Tags::default(),
+                ..row.host.clone()
+            }));
             text.push('\n');
             lines.push(row.place);
         }
@@ -140,9 +196,18 @@ impl Content {
         })?;
         let mut content = Self::new(text.into_bytes(), FileFormat::Hosts, &parsed);
         content.warnings = origin.translate(content.warnings);
-        content.summary.omitted = left_out.iter().take(LISTED_MAX).map(omitted).collect();
-        content.summary.omitted_total = left_out_total;
+        content.summary.omitted = migrated.first_left_out(LISTED_MAX).map(omitted).collect();
+        content.summary.omitted_total = migrated.left_out_total;
+        if !by_id.is_empty() {
+            let place = |row: &Row| origin.of(row.place.line).unwrap_or(row.place);
+            let places = parsed.rows.iter().map(place);
+            lines = places.chain(by_id.iter().map(|row| row.place)).collect();
+            let records: String = parsed.rows.iter().chain(by_id).map(json_record).collect();
+            (content.bytes, content.format) = (records.into_bytes(), FileFormat::Json);
+            content.summary.hosts += by_id.len();
+        }
         content.lines = Some(lines);
+        content.unresolved = migrated.has_unknown_targets().then_some((program, file));
         Ok(content)
     }
 
@@ -233,6 +298,28 @@ fn rejected(path: &Path, format: FileFormat, file: &[u8], errors: &ParseErrors) 
         false => reasons::INVALID_FILE,
     };
     Failure::of(row, message).lines(FileLines::from(errors))
+}
+
+/// An enabled host as a record of JSON.
+#[derive(Serialize)]
+struct JsonRecord<'a> {
+    hostname: &'a str,
+    ip_address: String,
+    aliases: Vec<&'a str>,
+    tags: Vec<&'a str>,
+    comment: Option<&'a str>,
+    id: Option<String>,
+}
+
+fn json_record(Row { id, host, .. }: &Row) -> String {
+    json_line(&JsonRecord {
+        hostname: host.hostname.as_str(),
+        ip_address: host.address.to_string(),
+        aliases: host.aliases.iter().map(Hostname::as_str).collect(),
+        tags: host.tags.iter().map(Tag::as_str).collect(),
+        comment: host.comment.as_ref().map(Comment::as_str),
+        id: id.map(|id| id.to_string()),
+    })
 }
 
 /// A record of another program that is not imported, or only in part.

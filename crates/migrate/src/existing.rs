@@ -1,0 +1,90 @@
+//! Aliases whose targets are not in the file, but among the hosts that exist: Pi-hole 5 has names and aliases in two
+//! files.
+
+use std::collections::BTreeSet;
+
+use hosts::format::{Place, Row};
+use hosts::limits::ALIASES_MAX;
+use hosts::{Aliases, Host, Hostname, NewHost};
+
+use crate::limits::ALIAS_NAMES_MAX;
+use crate::records::{Alias, AliasesOf, Records};
+
+/// The hosts that exist before an import.
+#[derive(Copy, Clone, Debug, Default)]
+pub struct Existing<'a> {
+    /// The hosts. Disabled ones are not targets of aliases.
+    pub hosts: &'a [Host],
+    /// Whether they may get further aliases. If not, the aliases become new hosts with the same address.
+    pub may_change: bool,
+}
+
+impl Existing<'_> {
+    /// Takes the aliases that lead to an existing host out of `aliases_of`, and returns the changed hosts, with their
+    /// ids. Aliases that such a host cannot take are added to `records`.
+    ///
+    /// A host that already has its aliases is returned, too, so that a repeated import is the same request.
+    pub(crate) fn resolve(self, aliases_of: &mut AliasesOf, records: &mut Records) -> Vec<Row> {
+        let mut taken = BTreeSet::new();
+        for host in self.hosts {
+            taken.extend(host.names().map(|name| (host.address, name)));
+        }
+        let mut used = BTreeSet::new();
+        let mut changed = Vec::new();
+        let mut steps_left = ALIAS_NAMES_MAX;
+        for host in self.hosts.iter().filter(|host| host.enabled) {
+            let found = leading_to(host, aliases_of);
+            let Some(line) = found.iter().map(|alias| alias.line).min() else {
+                continue;
+            };
+            let Some(left) = steps_left.checked_sub(found.len()) else {
+                records.reject_names_from(line);
+                break;
+            };
+            steps_left = left;
+            let address = host.address.to_string();
+            let mut aliases: Vec<Hostname> = host.aliases.iter().cloned().collect();
+            for Alias { line, name, target } in found {
+                used.insert(target.clone());
+                if !taken.insert((host.address, name)) || records.has(&address, name.as_str()) {
+                    continue;
+                }
+                if self.may_change && aliases.len() < ALIASES_MAX {
+                    aliases.push(name.clone());
+                } else {
+                    records.host(*line, &address, &[name.as_str()], None);
+                }
+            }
+            if self.may_change {
+                let aliases = Aliases::new(aliases).expect("aliases are added up to the maximum");
+                changed.push(Row {
+                    place: Place { line, record: None },
+                    id: Some(host.id),
+                    host: NewHost {
+                        aliases,
+                        ..host.facts()
+                    },
+                });
+            }
+        }
+        aliases_of.retain(|target, _| !used.contains(target));
+        changed
+    }
+}
+
+/// The aliases of the names of a host, and the aliases of those, in the order of the file.
+fn leading_to<'a>(host: &'a Host, aliases_of: &'a AliasesOf) -> Vec<&'a Alias> {
+    let mut targets: Vec<&Hostname> = host.names().collect();
+    let mut visited = BTreeSet::new();
+    let mut found = Vec::new();
+    while let Some(target) = targets.pop() {
+        if let Some(aliases) = aliases_of.get(target)
+            && visited.insert(target)
+        {
+            targets.extend(aliases.iter().map(|alias| &alias.name));
+            found.extend(aliases);
+        }
+    }
+    found.sort_by_key(|alias| alias.line);
+    found
+}
