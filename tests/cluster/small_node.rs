@@ -49,7 +49,7 @@ fn survives_changes_and_starts(hosts: Option<u64>) {
     let imported = import_up_to(&cluster, hosts.map_or(u64::MAX, |hosts| hosts - EDITED));
     match hosts {
         Some(hosts) => assert_eq!(EDITED + imported, hosts),
-        None => assert!(imported > 8000, "{imported}"),
+        None => assert!(imported > 5000, "{imported}"),
     }
 
     for start in 1..=5 {

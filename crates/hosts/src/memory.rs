@@ -88,6 +88,8 @@ pub struct ChangeMemory {
     applying: u64,
     /// The part of [`TABLES_BYTES`] that the tables do not take yet.
     unused: u64,
+    /// If it adds hosts: what a later change would need in addition to delete all of them.
+    deleting: u64,
     /// How many names and records it writes. A deletion writes none.
     written: u64,
 }
@@ -115,7 +117,8 @@ pub const fn check_parts(bytes: u64, limit: u64) -> Result<(), OverMemory> {
 pub fn hosts_within(limit: u64) -> u64 {
     let room = usable(limit).saturating_sub(EMPTY_BYTES);
     let kept = room.saturating_sub(TABLES_BYTES) / HOST_BYTES;
-    kept.min(room / (HOST_BYTES + APPLYING_BYTES))
+    let deletable = tolerated(limit).saturating_sub(EMPTY_BYTES + TABLES_BYTES);
+    kept.min(room.min(deletable) / (HOST_BYTES + APPLYING_BYTES))
 }
 
 /// The estimate that a limit allows. Below [`LIMIT_WITH_TABLES`], the tables count only as far as there is room for them.
@@ -295,6 +298,10 @@ impl Projection {
             // Long texts are also in the parts of the change.
             applying: written * APPLYING_BYTES + added.long_bytes,
             unused: self.unused_table_bytes(),
+            deleting: match after.hosts > before.hosts {
+                true => after.hosts * APPLYING_BYTES,
+                false => 0,
+            },
             written,
         }
     }
@@ -305,6 +312,7 @@ impl ChangeMemory {
     ///
     /// - A member that cannot even hold the present hosts does not take part, and prevents no change.
     /// - A deletion is always accepted, and so is a small change, of up to 100 names and records, that needs no more memory.
+    /// - A change that adds hosts must therefore leave room for the deletion of all hosts in one change.
     /// - Another small change is accepted as long as the member can hold the result.
     /// - A large change must leave room for its new records, within the limit. With a new list in place of the present one,
     ///   all records are new.
@@ -315,10 +323,12 @@ impl ChangeMemory {
         if check(self.before, limit).is_err() || self.written == 0 {
             return Ok(());
         }
-        if self.is_small() {
-            return check(self.after, limit);
+        if !self.is_small()
+            && let Err(over) = within(self.while_applied(), usable(limit), limit)
+        {
+            return Err(over);
         }
-        within(self.while_applied(), usable(limit), limit)
+        check(self.after + self.deleting, limit)
     }
 
     /// Checks whether a node with this limit can apply the change, which the leader has accepted. The leader may not have
@@ -364,6 +374,7 @@ mod tests {
             after: after * MIB,
             applying: written * 1024,
             unused: unused * MIB,
+            deleting: 0,
             written,
         }
     }
@@ -386,6 +397,17 @@ mod tests {
         ] {
             let checked = change.check_member(32 * MIB);
             assert_eq!(checked.is_ok(), is_accepted, "{why}: {checked:?}");
+        }
+    }
+
+    #[test]
+    fn new_hosts_leave_room_for_the_deletion_of_all() {
+        for (deleting, is_accepted) in [(3, true), (4, false)] {
+            let added = ChangeMemory {
+                deleting: deleting * MIB,
+                ..change(33, 33, 0, 1)
+            };
+            assert_eq!(added.check_member(32 * MIB).is_ok(), is_accepted);
         }
     }
 
