@@ -51,7 +51,8 @@ pub enum TrustCommand {
         /// The key in its next certificate.
         new: Sha256,
     },
-    /// Revokes all certificates of an identity, also those made by hand.
+    /// Revokes all certificates of an identity, also those made by hand. Cancels the open invitations for it, and those
+    /// that it has created.
     Revoke {
         /// The node or client.
         identity: Actor,

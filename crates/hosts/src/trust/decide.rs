@@ -173,6 +173,10 @@ fn admit(
         return Ok(TrustDraft::Nothing(outcome));
     }
     invitation.check_open(stamp.at)?;
+    // The revocation has left it: an earlier version decided that, or both were decided at the same time.
+    if hosts.is_revoked(&invitation.by) {
+        return Err(TrustRejection::InvitationUnknown);
+    }
     let purpose = invitation.purpose;
     if purpose.is_node() != *is_node {
         return Err(TrustRejection::InvitationPurpose { purpose });
@@ -226,14 +230,22 @@ fn renew(
 }
 
 fn revoke(hosts: &Projection, identity: &Actor, now: Timestamp) -> TrustDraft {
+    let open = hosts.invitations().filter(|one| one.is_open(now));
+    let ending = open.filter(|one| one.ends_with(identity));
+    let mut events: Vec<_> = ending.map(cancelled).collect();
     let pass = hosts.pass(identity);
-    if let Some(revoked) = pass.filter(|pass| pass.key.is_none()) {
-        return TrustDraft::Nothing(TrustOutcome::Revoked(Arc::clone(revoked)));
+    match pass.filter(|pass| pass.key.is_none()) {
+        Some(revoked) if events.is_empty() => {
+            return TrustDraft::Nothing(TrustOutcome::Revoked(Arc::clone(revoked)));
+        }
+        Some(_) => {}
+        None => {
+            // Without a pass, the cluster may not have admitted it.
+            let ends = pass.and_then(|_| end_of_certificates(hosts, now));
+            events.push(pass_changed(pass, identity, None, ends));
+        }
     }
-    // Without a pass, the cluster may not have admitted it.
-    let ends = pass.and_then(|_| end_of_certificates(hosts, now));
-    let event = pass_changed(pass, identity, None, ends);
-    TrustDraft::Change(vec![event], TrustReply::Revoked(identity.clone()))
+    TrustDraft::Change(events, TrustReply::Revoked(identity.clone()))
 }
 
 /// When no certificate can count any more that an identity has `now`, if the cluster has issued them all.
@@ -265,12 +277,16 @@ fn cancel(hosts: &Projection, id: InvitationId) -> Result<TrustDraft, TrustRejec
     if let Some(used) = &old.used {
         return Err(TrustRejection::used(used));
     }
-    let event = TrustEvent::InvitationDropped {
+    let reply = TrustReply::InvitationCancelled(id);
+    Ok(TrustDraft::Change(vec![cancelled(old)], reply))
+}
+
+/// If the invitation is used before this is applied, the leader decides again.
+fn cancelled(old: &Arc<Invitation>) -> TrustEvent {
+    TrustEvent::InvitationDropped {
         old: Arc::clone(old),
         reason: DropReason::Requested,
-    };
-    let reply = TrustReply::InvitationCancelled(id);
-    Ok(TrustDraft::Change(vec![event], reply))
+    }
 }
 
 /// Events that drop the invitations that are over, apart from those that `events` concern.

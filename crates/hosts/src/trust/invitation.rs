@@ -64,6 +64,21 @@ pub enum Purpose {
 }
 
 impl Invitation {
+    /// Whether it was not used and has not ended.
+    #[must_use]
+    pub fn is_open(&self, now: Timestamp) -> bool {
+        self.used.is_none() && self.end > now
+    }
+
+    /// Whether the revocation of `identity` cancels it: it is for that client, or that caller has created it.
+    #[must_use]
+    pub fn ends_with(&self, identity: &Actor) -> bool {
+        let is_for_it = !self.purpose.is_node()
+            && self.purpose.role() == identity.role
+            && self.name.as_ref() == Some(&identity.name);
+        is_for_it || self.by == *identity
+    }
+
     /// The identity of the node or client that it has admitted.
     #[must_use]
     pub fn admitted(&self) -> Option<Actor> {

@@ -47,8 +47,71 @@ fn a_client_has_a_name_of_its_own_until_it_is_revoked() {
     assert_eq!(reason(cluster.admit("t", "l", "laptop")), "NAME_TAKEN");
     assert_eq!(reason(cluster.invite(named("u"))), "NAME_TAKEN");
     cluster.run(&revoke("editor:bob")).unwrap();
-    cluster.admit("t", "l", "laptop").unwrap();
+    cluster.invite(named("u")).unwrap();
+    cluster.admit("u", "l", "laptop").unwrap();
     assert!(cluster.pass("editor:bob").unwrap().permits(&hash("l")));
+}
+
+fn for_client(purpose: Purpose, client: &str, secret: &str) -> NewInvitation {
+    NewInvitation {
+        name: Some(name(client)),
+        ..invitation(purpose, secret)
+    }
+}
+
+#[test]
+fn a_revocation_cancels_the_invitations_for_a_client_and_those_that_it_has_created() {
+    let mut cluster = Cluster::new();
+    for new in [
+        for_client(Purpose::Admin, "bob", "for bob"),
+        for_client(Purpose::Viewer, "bob", "another role"),
+        for_client(Purpose::Admin, "ann", "another name"),
+    ] {
+        cluster.invite(new).unwrap();
+    }
+    cluster.by = actor("admin:bob");
+    for secret in ["by bob", "used"] {
+        cluster.invite(invitation(Purpose::Voter, secret)).unwrap();
+    }
+    cluster.by = actor("admin:alice");
+    cluster.admit("used", "k", "nas").unwrap();
+
+    cluster.run(&revoke("admin:bob")).unwrap();
+    for secret in ["for bob", "by bob"] {
+        assert_eq!(cluster.world.hosts.invitation_with(&hash(secret)), None);
+    }
+    for secret in ["another role", "another name"] {
+        cluster.admit(secret, secret, "laptop").unwrap();
+    }
+    cluster.admit("used", "k", "nas").unwrap();
+
+    // The name is revoked already.
+    let again = for_client(Purpose::Admin, "bob", "again");
+    cluster.invite(again).unwrap();
+    cluster.run(&revoke("admin:bob")).unwrap();
+    let refused = cluster.admit("again", "l", "laptop");
+    assert_eq!(reason(refused), "INVITATION_UNKNOWN");
+}
+
+#[test]
+fn an_invitation_that_was_decided_beside_the_revocation_of_its_creator_admits_nobody() {
+    let mut cluster = Cluster::new();
+    let revocation = cluster.change(&revoke("admin:bob"));
+    cluster.by = actor("admin:bob");
+    cluster.invite(invitation(Purpose::Admin, "s")).unwrap();
+    cluster.world.apply(&revocation).unwrap();
+    cluster.by = actor("node:1");
+    assert_eq!(reason(cluster.admit("s", "k", "eve")), "INVITATION_UNKNOWN");
+}
+
+#[test]
+fn a_revocation_is_decided_again_if_its_client_has_joined_meanwhile() {
+    let mut cluster = Cluster::new();
+    let invitation = for_client(Purpose::Editor, "bob", "s");
+    cluster.invite(invitation).unwrap();
+    let late = cluster.change(&revoke("editor:bob"));
+    cluster.admit("s", "k", "laptop").unwrap();
+    assert_eq!(reason(cluster.world.apply(&late)), "MOVED");
 }
 
 #[test]
