@@ -16,8 +16,9 @@ mod start;
 mod start_mark;
 mod suspended;
 
+use crate::certificates::AuthorityKeys;
 use crate::config::Config;
-use crate::formation;
+use crate::formation::{self, FormationError};
 use crate::membership::Membership;
 use cluster::peer_monitor::Clocks;
 use cluster::peers::Peers;
@@ -28,6 +29,7 @@ pub use error::NodeError;
 use futures::FutureExt as _;
 use futures::future::{BoxFuture, Shared};
 use publish::Published;
+use raft_store::blocking::run_blocking;
 use raft_store::disk::{Disk, Work};
 use raft_store::log::Log;
 use raft_store::{Applied, MemoryLimit};
@@ -98,6 +100,8 @@ fn run<'a>(
     stop: BoxFuture<'a, ()>,
     serving: OnServing<'a>,
 ) -> BoxFuture<'a, Result<(), NodeError>> {
+    let keys = AuthorityKeys::new(&config.data_dir, config.cluster);
+    let work = seams.store.work;
     let running = async move {
         let (stop, mut serving) = (stop.shared(), Some(serving));
         let failed = StartMark::failed_starts(&config, &seams);
@@ -135,7 +139,30 @@ fn run<'a>(
             shortage = Some(Shortage::Estimated(over));
         }
     };
+    let running = running.then(move |ended| async move {
+        use FormationError::{Removed, Revoked};
+        if let Err(NodeError::Formation(Removed { .. } | Revoked)) = &ended {
+            delete_authority_keys(keys, work).await;
+        }
+        ended
+    });
     running.boxed()
+}
+
+/// Deletes the keys with which a node that is no member could give access to anyone. A node that was off at its removal
+/// learns only that it is revoked. If it is a member with another certificate, it gets the keys from the others again.
+async fn delete_authority_keys(keys: AuthorityKeys, work: Work) {
+    let deleted = run_blocking(work, move || keys.delete_all()).await;
+    let error = match deleted {
+        Ok(Ok(0)) => return,
+        Ok(Ok(_)) => return tracing::info!("the key of the cluster's authority is deleted"),
+        Ok(Err(error)) => crate::api::grpc_status::chain(&error),
+        Err(error) => error.to_string(),
+    };
+    tracing::error!(
+        error,
+        "this machine still has the key of the cluster's authority: delete its data directory"
+    );
 }
 
 /// A running node.

@@ -1,6 +1,6 @@
 //! Removed nodes lose their certificates, and those of their administrators, and end.
 
-use super::{Machine, NEW, invitation, invite, join_service, listening};
+use super::{Machine, NEW, authority_keys, invitation, invite, join_service, listening};
 use crate::support::{CallerIdentity, Cluster, refused, until};
 use hosts::Role;
 use node::api::grpc_status::chain;
@@ -47,6 +47,40 @@ async fn a_removed_node_loses_its_certificate_and_ends() {
     assert!(error.requires_intervention(), "{error:?}");
     assert!(chain(&error).contains("as revoked"), "{error:?}");
     cluster.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_removed_node_deletes_the_key_of_the_authority_also_if_it_was_off() {
+    for was_off in [false, true] {
+        let mut cluster = Cluster::with_lasting_leader(3).await;
+        invite(&cluster, &invitation(1, Purpose::Viewer)).await;
+        let leader = cluster.leader().await;
+        let gone = cluster.others(leader)[0];
+        until(async || authority_keys(&cluster, gone).len() == 1).await;
+        let file = authority_keys(&cluster, gone).remove(0);
+        let key = fs::read(&file).unwrap();
+        if was_off {
+            cluster.stop(gone).await.unwrap();
+        }
+        let request = RemoveNodeRequest {
+            id: gone,
+            without_spare: true,
+        };
+        cluster.admin(leader).remove_node(request).await.unwrap();
+        if was_off {
+            cluster.start(gone);
+        }
+        cluster.ended(gone).await.unwrap_err();
+        assert!(!file.exists(), "was off: {was_off}");
+
+        // An earlier version has left it.
+        fs::write(&file, key).unwrap();
+        cluster.start(gone);
+        cluster.ended(gone).await.unwrap_err();
+        assert!(!file.exists(), "was off: {was_off}");
+        assert_eq!(authority_keys(&cluster, leader).len(), 1);
+        cluster.end().await;
+    }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

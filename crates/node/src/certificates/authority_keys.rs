@@ -48,6 +48,15 @@ pub enum AuthorityKeyError {
     /// The key cannot be written.
     #[error("cannot save the key of an authority")]
     Write(#[from] WriteError),
+    /// A key cannot be deleted.
+    #[error("cannot delete {path}")]
+    Delete {
+        /// The file.
+        path: PathBuf,
+        /// The operating system's error.
+        #[source]
+        cause: io::Error,
+    },
     /// There are already too many.
     #[error("{directory} has {FILES_MAX} keys of authorities already")]
     TooMany {
@@ -123,6 +132,25 @@ impl AuthorityKeys {
         Ok(write_private(&path, &content)?)
     }
 
+    /// Deletes all keys durably, also those whose write was interrupted. Returns how many there were.
+    ///
+    /// # Errors
+    /// The disk fails.
+    pub fn delete_all(&self) -> Result<usize, AuthorityKeyError> {
+        let _turn = self.writing.lock().unwrap_or_else(PoisonError::into_inner);
+        let files = self.files_named(|name| name.trim_start_matches('.').starts_with(PREFIX))?;
+        for path in &files {
+            fs::remove_file(path).map_err(|cause| AuthorityKeyError::Delete {
+                path: path.clone(),
+                cause,
+            })?;
+        }
+        if !files.is_empty() {
+            flush(&self.directory)?;
+        }
+        Ok(files.len())
+    }
+
     /// Signs `certificate` again with the authority that has issued it, for the present `addresses` of a node; `None`
     /// if this node lacks its key. It may be revoked: the other nodes refuse it as long as they know of that.
     ///
@@ -155,6 +183,10 @@ impl AuthorityKeys {
 
     /// The files of all keys.
     fn files(&self) -> Result<Vec<PathBuf>, AuthorityKeyError> {
+        self.files_named(|name| name.starts_with(PREFIX) && name.ends_with(SUFFIX))
+    }
+
+    fn files_named(&self, fits: fn(&str) -> bool) -> Result<Vec<PathBuf>, AuthorityKeyError> {
         let failed = |cause| AuthorityKeyError::Read {
             path: self.directory.clone(),
             cause,
@@ -166,9 +198,7 @@ impl AuthorityKeys {
         let mut found = Vec::new();
         for entry in entries {
             let entry = entry.map_err(failed)?;
-            let name = entry.file_name();
-            let is_key = |name: &str| name.starts_with(PREFIX) && name.ends_with(SUFFIX);
-            if name.to_str().is_some_and(is_key) {
+            if entry.file_name().to_str().is_some_and(fits) {
                 found.push(entry.path());
             }
         }
@@ -252,6 +282,22 @@ mod tests {
             assert!(keys.read(one.certificate()).unwrap().is_some());
             assert_eq!(fs::read_dir(dir.path().join(PKI)).unwrap().count(), 1);
         }
+    }
+
+    #[test]
+    fn all_keys_of_authorities_are_deleted_and_no_other_file() {
+        let dir = tempfile::tempdir().unwrap();
+        let keys = AuthorityKeys::new(dir.path(), CLUSTER);
+        assert_eq!(keys.delete_all().unwrap(), 0);
+        keys.write(&authority()).unwrap();
+        let others = ["authorities.pem", "key.pem"];
+        for name in others.iter().chain(&[".authority-0.key.unfinished"]) {
+            fs::write(keys.directory.join(name), "").unwrap();
+        }
+        assert_eq!(keys.delete_all().unwrap(), 2);
+        let mut left = keys.files_named(|_| true).unwrap();
+        left.sort();
+        assert_eq!(left, others.map(|name| keys.directory.join(name)));
     }
 
     #[test]
