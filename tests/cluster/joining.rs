@@ -1,5 +1,7 @@
 //! Clusters that grow from nothing, as a script sets them up: `init`, `invite`, `join` and `serve`.
 
+mod access;
+
 use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};

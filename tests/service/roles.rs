@@ -3,7 +3,10 @@
 use crate::support::{CallerIdentity, Cluster, add, chunks, reason, update};
 use hosts::Role;
 use proto::certificates::certificate_service_client::CertificateServiceClient;
-use proto::certificates::{RenewRequest, RevokeRequest};
+use proto::certificates::{
+    CancelInvitationRequest, DiscoverRequest, ListRequest, ListSeenRequest, RenewRequest,
+    RevokeRequest,
+};
 use proto::cluster::cluster_service_client::ClusterServiceClient;
 use proto::cluster::{
     ChangeThirdVoteRequest, InviteRequest, RemoveNodeRequest, StatusRequest, TransferLeaderRequest,
@@ -36,7 +39,7 @@ use tonic_reflection::pb::v1::server_reflection_client::ServerReflectionClient;
 use tonic_reflection::pb::v1alpha::server_reflection_client as v1alpha;
 
 /// Methods for reading.
-const READS: [&str; 16] = [
+const READS: [&str; 17] = [
     "get",
     "list",
     "search",
@@ -53,6 +56,7 @@ const READS: [&str; 16] = [
     "wait_published",
     "list_sessions",
     "renew",
+    "discover",
 ];
 const WRITES: [&str; 15] = [
     "add",
@@ -71,15 +75,17 @@ const WRITES: [&str; 15] = [
     "get_session",
     "diff_session",
 ];
-const MANAGES: [&str; 6] = [
+const MANAGES: [&str; 8] = [
     "break_session",
     "transfer_leader",
     "remove_node",
     "change_third_vote",
     "invite",
     "revoke",
+    "list access",
+    "cancel_invitation",
 ];
-const PEERS: [&str; 17] = [
+const PEERS: [&str; 18] = [
     "peer append",
     "peer vote",
     "peer pre_vote",
@@ -94,6 +100,7 @@ const PEERS: [&str; 17] = [
     "peer keep_authority",
     "peer fetch_authority",
     "peer use_vote_folder",
+    "list_seen",
     "forwarded greet",
     "forwarded enrol",
     "forwarded renew",
@@ -310,6 +317,23 @@ pub(crate) async fn call_all(channel: Channel) -> BTreeMap<&'static str, Result<
             done(certificates.revoke(RevokeRequest::default()).await),
         ),
         ("renew", done(certificates.renew(RenewRequest {}).await)),
+        ("list access", done(certificates.list(ListRequest {}).await)),
+        (
+            "cancel_invitation",
+            done(
+                certificates
+                    .cancel_invitation(CancelInvitationRequest::default())
+                    .await,
+            ),
+        ),
+        (
+            "discover",
+            done(certificates.discover(DiscoverRequest {}).await),
+        ),
+        (
+            "list_seen",
+            done(certificates.list_seen(ListSeenRequest {}).await),
+        ),
         (
             "health check",
             done(probes.check(HealthCheckRequest::default()).await),

@@ -34,7 +34,7 @@ use crate::args::cluster::{Cluster, SetUp};
 use crate::args::short_form::ShortForm;
 use crate::args::{Cli, Command};
 use client::command::{ended, in_one_thread, log, output, settings};
-use client::failure::{Failure, reasons};
+use client::failure::{Exit, Failure, reasons};
 use client::flags::Global;
 use client::output::Output;
 use client::{Client, signals};
@@ -100,6 +100,7 @@ pub(crate) fn run(Cli { global, command }: Cli) -> ExitCode {
                 settings.and_then(|settings| cert::show(&settings, &output)),
             )
         }
+        Command::Cert(Cert::List) => with_client(&global, is_read, cert::list),
         Command::Cert(Cert::Revoke { who }) => {
             with_client(&global, is_read, async |client, output| {
                 cert::revoke(who, client, output).await
@@ -169,12 +170,20 @@ fn with_client(
         root_access::renew(&settings);
         let mut client = Client::new(&settings, global.timeout)?;
         client.enter(settings.session);
+        client.add_learned_nodes();
+        #[cfg(feature = "node")]
+        root_access::add_members(&settings, &mut client);
         let result = in_one_thread(async {
             client.renew_ended_certificate(&settings).await;
-            command(&mut client, &output).await?;
-            client.renew_certificate().await;
-            client.save_nodes(&settings).await;
-            Ok(())
+            let result = command(&mut client, &output).await;
+            match result.as_ref().map_err(|failure| failure.exit) {
+                Ok(()) => client.renew_certificate().await,
+                // The node may not answer, or the user does not want to wait.
+                Err(Exit::Unavailable | Exit::OutcomeUnknown | Exit::Interrupted) => return result,
+                Err(_) => {}
+            }
+            client.discover().await;
+            result
         });
         #[cfg(feature = "node")]
         let result = result.map_err(|failure| own_node::explain(failure, &settings));

@@ -1,5 +1,6 @@
 //! Reports of the commands: what they print as a table, JSON or CSV.
 
+mod access;
 mod cert;
 mod change;
 mod cluster;
@@ -18,6 +19,7 @@ mod snapshot;
 mod updated_fields;
 mod vote;
 
+pub(crate) use access::{AccessList, InvitationCancelled};
 pub(crate) use cert::{CertificateView, Certificates, RevokedIdentities};
 pub(crate) use change::{Changed, CommitInfo, Deleted, Outcome};
 #[cfg(feature = "node")]

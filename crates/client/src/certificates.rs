@@ -153,6 +153,6 @@ impl Client {
     }
 }
 
-fn service(channel: Channel) -> CertificateServiceClient<Channel> {
+pub(super) fn service(channel: Channel) -> CertificateServiceClient<Channel> {
     CertificateServiceClient::new(channel)
 }

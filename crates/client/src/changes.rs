@@ -92,6 +92,12 @@ pub struct Changes<'a> {
 }
 
 impl Changes<'_> {
+    /// Learns the present nodes of the cluster, as [`Client::discover`] does, and uses them to resume the stream.
+    pub async fn discover(&mut self) {
+        self.client.discover().await;
+        self.client.add_learned_nodes();
+    }
+
     /// Waits for the next changes. The list is empty if a node only reports its progress.
     ///
     /// # Errors

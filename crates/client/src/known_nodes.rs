@@ -1,59 +1,93 @@
-//! Keeps the list of nodes in a `client.toml` current, if this program has written it.
+//! The nodes that a client tries. The list in a `client.toml` is kept current if this program has written it.
 //!
 //! Nodes join, leave and move. A client that knew only those of its first day would lose the cluster with them.
 
 use super::Client;
 use crate::atomic_file;
 use crate::client_files::with_nodes;
+use crate::discovery::DISCOVERY_TIME;
 use crate::endpoint::Endpoint;
-use crate::settings::{Settings, Source};
+use crate::settings::Source;
+use identity::uri_name::ClusterId;
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-/// How old a list with several nodes may become before it is checked.
+/// How old a list with several nodes may become before a node without the call `Discover` is asked for its status.
 const AGE_MAX: Duration = Duration::from_secs(24 * 60 * 60);
 
-/// Timeout of the check, which must not delay a command noticeably: the next one tries again.
-const CHECK_TIME: Duration = Duration::from_secs(3);
-
 impl Client {
-    /// Writes the present nodes of the cluster into the configuration that `settings` come from, unless the user
-    /// chooses them. They are those of the last status. Without one, the cluster is asked if the list is old, or has
-    /// only one node. A failure is only logged: the next command tries again.
-    pub async fn save_nodes(&mut self, settings: &Settings) {
-        let Some(path) = &settings.file else {
-            return;
-        };
-        let known = &settings.server;
-        let text = match fs::read_to_string(path) {
-            Ok(text) => text,
-            Err(error) => {
-                tracing::warn!(path = %path.display(), %error, "cannot read the list of nodes");
-                return;
-            }
-        };
-        if known.source != Source::File || with_nodes(&text, &known.value).is_none() {
-            return;
+    /// Also tries the nodes that have joined a cluster with certificates made by hand, after those in the file. Nodes
+    /// in a flag or a variable stay the only ones.
+    pub fn add_learned_nodes(&mut self) {
+        if let (Source::File, Some(learned)) = (self.settings.server.source, self.tls.learned()) {
+            self.add_nodes(learned.nodes());
         }
-        let is_old = is_old(path);
+    }
+
+    /// Also tries these members of `cluster`, if it is that of the client and the user does not choose the nodes.
+    pub fn add_members(&mut self, cluster: ClusterId, members: Vec<Endpoint>) {
+        if self.tls.cluster() == Some(cluster) && self.kept_list().is_some() {
+            self.add_nodes(members);
+        }
+    }
+
+    fn add_nodes(&mut self, nodes: Vec<Endpoint>) {
+        for node in nodes {
+            if !self.endpoints.contains(&node) {
+                self.endpoints.push(node);
+            }
+        }
+    }
+
+    /// Writes the present nodes of the cluster into the configuration, unless the user chooses them. They are those of
+    /// the last status, else the `discovered` ones. Without both, the status is requested if the list is old, or has
+    /// only one node. A failure is only logged: the next command tries again.
+    pub(super) async fn save_nodes(&mut self, discovered: Option<Vec<Endpoint>>) {
+        let Some((path, text)) = self.kept_list() else {
+            return;
+        };
+        let known = self.settings.server.value.clone();
+        let is_old = discovered.is_none() && is_old(&path);
         if self.nodes.is_empty()
-            && (is_old || known.value.len() == 1)
-            && let Err(failure) = self.status_within(CHECK_TIME).await
+            && discovered.is_none()
+            && (is_old || known.len() == 1)
+            && let Err(failure) = self.status_within(DISCOVERY_TIME).await
         {
             tracing::info!(reason = %failure.reason, "the list of nodes is not checked yet");
         }
-        let current: Vec<_> = self.nodes.values().cloned().collect();
-        let current = in_order(&known.value, &current);
-        if current.is_empty() || (current == known.value && !is_old) {
+        let current = match discovered {
+            Some(discovered) if self.nodes.is_empty() => discovered,
+            _ => self.nodes.values().cloned().collect(),
+        };
+        let current = in_order(&known, &current);
+        if current.is_empty() || (current == known && !is_old) {
             return;
         }
         // An old file is also written if it stays the same: its time tells when it was checked.
         let text = with_nodes(&text, &current).unwrap_or(text);
-        match atomic_file::replace(path, text.as_bytes()) {
-            Ok(_) => tracing::info!(path = %path.display(), "the list of nodes is current"),
+        match atomic_file::replace(&path, text.as_bytes()) {
+            Ok(_) => {
+                tracing::info!(path = %path.display(), "the list of nodes is current");
+                self.settings.server.value.clone_from(&current);
+            }
             Err(error) => {
                 tracing::warn!(path = %path.display(), %error, "cannot store the list of nodes");
+            }
+        }
+        self.add_nodes(current);
+    }
+
+    /// The configuration and its text, if the nodes come from a list there that this program keeps current.
+    fn kept_list(&self) -> Option<(PathBuf, String)> {
+        let known = &self.settings.server;
+        let path = self.settings.file.clone();
+        let path = path.filter(|_| known.source == Source::File)?;
+        match fs::read_to_string(&path) {
+            Ok(text) => with_nodes(&text, &known.value).map(|_| (path, text)),
+            Err(error) => {
+                tracing::warn!(path = %path.display(), %error, "cannot read the list of nodes");
+                None
             }
         }
     }

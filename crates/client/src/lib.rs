@@ -6,6 +6,7 @@
 
 #![forbid(unsafe_code)]
 
+mod access;
 pub mod atomic_file;
 mod certificates;
 mod changes;
@@ -13,6 +14,7 @@ pub mod client_files;
 mod cluster;
 pub mod command;
 mod connect;
+mod discovery;
 mod dns;
 pub mod endpoint;
 pub mod failure;
@@ -21,6 +23,7 @@ mod host_calls;
 mod import;
 pub mod join;
 mod known_nodes;
+mod learned;
 mod members;
 mod node_client;
 pub mod output;
@@ -32,11 +35,13 @@ mod snapshots;
 pub mod tls;
 mod vote_folders;
 
+pub use access::{Access, Holder, OpenInvitation};
 pub use changes::Changes;
 pub use cluster::{
     Alarm, Hook, HookState, Memory, NodeStatus, Publication, PublicationState, Published, Sink,
     Sinks, Status, StoreSize, ThirdVote,
 };
+pub use discovery::AddedAuthority;
 pub use host_calls::{ChangedHost, Listing, View, required};
 pub use import::{Import, ImportFile, Send};
 pub use members::{ClusterNode, Invitation, Invitee};
@@ -62,6 +67,8 @@ use tonic::transport::Channel;
 
 /// A connection to a cluster, through one node at a time.
 pub struct Client {
+    settings: Settings,
+    /// The configured nodes, then those that were learned.
     endpoints: Vec<Endpoint>,
     tls: Tls,
     /// The value of `--timeout`, for each call.
@@ -178,6 +185,7 @@ impl Client {
             return Err(settings.no_server());
         }
         Ok(Self {
+            settings: settings.clone(),
             endpoints: settings.server.value.clone(),
             tls: load_tls(settings)?,
             timeout,
@@ -359,6 +367,7 @@ pub fn load_tls(settings: &Settings) -> Result<Tls, Failure> {
         cert: settings.cert.value.as_deref(),
         key: settings.key.value.as_deref(),
         ca,
+        state: settings.state.as_deref(),
     })
     .map_err(|error| Failure::of(reasons::TLS_FILES, chain(&error)))
 }

@@ -40,6 +40,8 @@ pub struct Settings {
     pub format: Sourced<Option<Format>>,
     /// Edit session of calls about hosts. The token is a secret: no output contains it.
     pub session: Option<EditToken>,
+    /// The user's directory for what the client has learned, if that cannot be beside the CA file.
+    pub state: Option<PathBuf>,
 }
 
 /// A setting and its source.
@@ -178,6 +180,7 @@ impl Settings {
             ca: path_of(&flags.ca, "ROUTER_HOSTS_CA", file.ca),
             format: format(flags, set, file.format)?,
             session: session(flags, set)?,
+            state: user_directory(set, "XDG_STATE_HOME", ".local/state"),
         })
     }
 }
@@ -236,13 +239,17 @@ fn read(flags: &Global, set: Environment<'_>) -> Result<(Option<PathBuf>, File),
 /// The directory of `client.toml` for this user: `$XDG_CONFIG_HOME/router-hosts`, else `~/.config/router-hosts`.
 /// Relative values are ignored, as the XDG Base Directory Specification requires.
 pub fn usual_directory(set: Environment<'_>) -> Option<PathBuf> {
+    user_directory(set, "XDG_CONFIG_HOME", ".config")
+}
+
+fn user_directory(set: Environment<'_>, variable: &str, in_home: &str) -> Option<PathBuf> {
     let absolute = |name| {
         set(name)
             .map(PathBuf::from)
             .filter(|path| path.is_absolute())
     };
-    absolute("XDG_CONFIG_HOME")
-        .or_else(|| absolute("HOME").map(|home| home.join(".config")))
+    absolute(variable)
+        .or_else(|| absolute("HOME").map(|home| home.join(in_home)))
         .map(|base| base.join("router-hosts"))
 }
 

@@ -13,11 +13,13 @@ pub use preflight::UnusableCertificate;
 pub(crate) use stream::{NodeStream, TlsOutcome, tls_error};
 
 use super::endpoint::Endpoint;
+use super::learned::Learned;
 use hosts::{Sha256, Timestamp};
 use identity::InvalidCertificate;
 use identity::clock::{Clock, SystemClock};
 use identity::pem_files::{FILE_BYTES_MAX, PemFileError, read_certificates, read_key};
 use identity::tls::TlsTime;
+use identity::uri_name::{Caller, ClusterId};
 use identity::x509::Certificate;
 use rustls::crypto::ring;
 use rustls::{ClientConfig, RootCertStore};
@@ -38,6 +40,8 @@ pub struct Tls {
     own: Option<OwnCertificate>,
     roots: Arc<RootCertStore>,
     authorities: Vec<Authority>,
+    /// `None` without an identity: it names the cluster.
+    learned: Option<Learned>,
     /// What certificates are checked against: root changes hosts also on a router whose clock is not set.
     time: Arc<TlsTime>,
 }
@@ -77,6 +81,8 @@ pub(crate) struct TlsFiles<'a> {
     pub(crate) key: Option<&'a Path>,
     /// One or more CA certificates.
     pub(crate) ca: &'a Path,
+    /// The user's directory for a learned CA.
+    pub(crate) state: Option<&'a Path>,
 }
 
 /// Why the TLS files cannot be used.
@@ -145,9 +151,16 @@ impl Tls {
         let certificates = |what, path: &Path| {
             read_certificates(path).map_err(|error| TlsFileError::of_file(what, path, error))
         };
+        let configured = certificates("CA", files.ca)?;
+        let chain = match (files.cert, files.key) {
+            (Some(cert), Some(_)) => certificates("client certificate", cert)?,
+            _ => Vec::new(),
+        };
+        let learned = cluster_of(&chain).map(|id| Learned::new(files, configured.clone(), id));
+        let added = learned.as_ref().and_then(Learned::authority);
         let mut roots = RootCertStore::empty();
         let (mut authorities, mut cas) = (Vec::new(), Vec::new());
-        for certificate in certificates("CA", files.ca)? {
+        for certificate in configured.into_iter().chain(added.map(|(_, der)| der)) {
             // An unreadable one fails below.
             let parsed = Certificate::parse(&certificate).ok();
             authorities.extend(parsed.as_ref().map(|ca| Authority::of(&certificate, ca)));
@@ -161,10 +174,6 @@ impl Tls {
                 })?;
         }
         let roots = Arc::new(roots);
-        let chain = match (files.cert, files.key) {
-            (Some(cert), Some(_)) => certificates("client certificate", cert)?,
-            _ => Vec::new(),
-        };
         let parsed = chain.iter().filter_map(|one| Certificate::parse(one).ok());
         let parsed: Vec<_> = parsed.collect();
         let time = Arc::new(TlsTime::new(clock, &parsed, &cas));
@@ -193,8 +202,19 @@ impl Tls {
             own,
             roots,
             authorities,
+            learned,
             time,
         })
+    }
+
+    /// The files with what the client has learned about its cluster.
+    pub(crate) fn learned(&self) -> Option<&Learned> {
+        self.learned.as_ref()
+    }
+
+    /// The cluster in the client certificate.
+    pub(crate) fn cluster(&self) -> Option<ClusterId> {
+        cluster_of(&self.own.as_ref()?.chain)
     }
 
     /// The time that certificates are checked against, in whole seconds: that of this machine's clock, if it is set.
@@ -235,7 +255,7 @@ impl Tls {
         })
     }
 
-    /// The CAs that the nodes' certificates must be signed by, in the order of the file.
+    /// The CAs that the nodes' certificates must be signed by, in the order of the file, then a learned one.
     pub fn authorities(&self) -> &[Authority] {
         &self.authorities
     }
@@ -277,6 +297,10 @@ pub(crate) enum ConnectError {
     /// One side rejected the other.
     #[error("TLS failed")]
     Refused(#[source] Refusal),
+}
+
+fn cluster_of(chain: &[CertificateDer<'_>]) -> Option<ClusterId> {
+    Some(Caller::from_certificate(chain.first()?).ok()?.cluster)
 }
 
 fn speaks_http2(stream: &TlsStream<TcpStream>) -> bool {
@@ -378,6 +402,7 @@ mod tests {
             cert: Some(&cert),
             key: Some(&key),
             ca: &ca_file,
+            state: None,
         };
         let tls = Tls::load_with(files, Arc::new(NotSet)).unwrap();
         tls.check_own().unwrap();

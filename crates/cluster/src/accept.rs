@@ -57,6 +57,8 @@ pub struct Connection {
     pub certificate: Arc<CertificateDer<'static>>,
     /// The hash of the public key in the certificate.
     pub key: Sha256,
+    /// The end of the certificate, if the cluster has issued it.
+    pub issued_until: Option<hosts::Timestamp>,
     /// The remote address.
     pub remote: SocketAddr,
     /// Tells which identities are revoked, also of clients whose calls a node forwards.
@@ -240,9 +242,12 @@ fn member(
     let revoked = tls.revoked(stream.get_ref().1.peer_certificates());
     let revoked_later = RevokedLater::default();
     let closing = revoked_later.closing(&caller.principal, revoked);
+    let parsed = Certificate::parse(&certificate).ok();
+    let issued = parsed.filter(|parsed| parsed.is_renewable);
     Ok(Accepted {
         stream: RevocableStream::new(stream, closing),
         connection: Connection {
+            issued_until: issued.map(|issued| issued.not_after),
             caller: Arc::new(caller),
             certificate: Arc::new(certificate),
             key,

@@ -12,9 +12,12 @@ mod corrected_clock;
 mod file_marks;
 mod passes;
 mod renewal;
+mod seen;
 
 pub use authority_keys::{AuthorityKeyError, AuthorityKeys};
 pub(crate) use passes::{Passes, passes_to_wire};
+pub use seen::SeenCertificates;
+pub(crate) use seen::{Ends, keep_later};
 
 use crate::api::grpc_status::chain;
 use crate::config::Config;

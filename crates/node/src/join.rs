@@ -12,7 +12,7 @@ mod own_files;
 mod removal;
 mod removed_nodes;
 
-pub use crate::certificates::{AuthorityKeyError, AuthorityKeys};
+pub use crate::certificates::{AuthorityKeyError, AuthorityKeys, SeenCertificates};
 pub use authorities::{Authorities, certificates};
 pub use error::EnrolError;
 pub(crate) use own_files::OwnFiles;
@@ -63,6 +63,8 @@ pub struct Enrolment {
     pub membership: Arc<Membership>,
     /// The authorities that sign certificates.
     pub authorities: Arc<Authorities>,
+    /// Notes the ends of new certificates.
+    pub seen: Arc<SeenCertificates>,
     /// The CA file of this node, for a cluster whose trust table is still empty.
     pub ca: PathBuf,
     /// The file with the members, if the configuration of this node names no other one.
@@ -244,9 +246,7 @@ impl Enrolment {
         let invitation = hosts.invitation_with(&joining.secret);
         // Without a valid invitation for a node, this node connects to no address that a stranger names.
         let now = self.now(hosts);
-        let is_open = |invitation: &&Arc<Invitation>| {
-            invitation.purpose.is_node() && invitation.used.is_none() && invitation.end > now
-        };
+        let is_open = |one: &&Arc<Invitation>| one.purpose.is_node() && one.is_open(now);
         if let Some(invitation) = invitation.filter(is_open)
             && let Some(node) = &joining.node
         {
@@ -328,6 +328,7 @@ impl Enrolment {
             new: key.hash(),
         };
         self.change_as_node(renew, sender.from, deadline).await?;
+        self.seen.note_signed(&certificate);
         Ok((certificate, to_pem(&certificates(&view.projection))))
     }
 

@@ -10,6 +10,9 @@ pub(crate) enum Cert {
     /// Show your certificate and the CAs you trust, without a connection
     #[command(after_help = "Example:\n  router-hosts cert show")]
     Show,
+    /// List nodes, clients and open invitations (role admin)
+    #[command(after_help = LIST_HELP)]
+    List,
     /// Revoke all certificates of a person or program (role admin)
     #[command(after_help = REVOKE_HELP)]
     Revoke {
@@ -19,9 +22,21 @@ pub(crate) enum Cert {
     },
 }
 
+const LIST_HELP: &str = "\
+The state is valid, expired or revoked. An expired client can still renew its
+certificate for 400 days: revoke it to end its access. The cluster does not know
+clients with certificates made by hand.
+
+Example:
+  router-hosts cert list";
+
 const REVOKE_HELP: &str = "\
 Every node that can be reached refuses the certificates at once, and closes the
-connections that use them. Certificates made by hand can never use this name again.
+connections that use them. Open invitations for this name are cancelled, and those
+that it has created.
+
+An unknown name is an error, unless the cluster accepts certificates made by hand.
+These can never use a revoked name again.
 
 Examples:
   router-hosts cert revoke bob

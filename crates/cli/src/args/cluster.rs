@@ -150,6 +150,9 @@ pub(crate) struct Invite {
     /// Remove this node, by name or id, when the new one joins
     #[arg(long, value_name = "NODE", conflicts_with = "role")]
     pub(crate) replaces: Option<String>,
+    /// Cancel an open invitation, by its token, or its name or id in `cert list`
+    #[arg(long, value_name = "INVITATION", conflicts_with_all = ["name", "role", "witness", "replaces"])]
+    pub(crate) cancel: Option<String>,
 }
 
 /// The role of a client.
@@ -187,6 +190,7 @@ private channel.
 Examples:
   router-hosts cluster invite
   router-hosts cluster invite --role editor alice
+  router-hosts cluster invite --cancel alice
   router-hosts cluster invite --replaces cellar";
 
 const JOIN_HELP: &str = "\

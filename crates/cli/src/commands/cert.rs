@@ -1,12 +1,15 @@
-//! Runs `router-hosts cert`.
+//! Runs `router-hosts cert`, and the parts of `cluster invite` that are about access.
 
 use super::request_id;
 use crate::args::cert::Revoked;
-use crate::output::{CertificateView, Certificates, RevokedIdentities};
-use client::failure::Failure;
-use client::output::Output;
+use crate::output::{
+    AccessList, CertificateView, Certificates, InvitationCancelled, RevokedIdentities,
+};
+use client::failure::{Failure, reasons};
+use client::output::{Output, shell_word};
 use client::settings::Settings;
-use client::{Client, RequestKey, load_tls, required};
+use client::{Access, AddedAuthority, Client, OpenInvitation, RequestKey, load_tls, required};
+use hosts::Actor;
 
 /// Shows the certificates that the settings name.
 pub(super) fn show(settings: &Settings, output: &Output) -> Result<(), Failure> {
@@ -17,19 +20,107 @@ pub(super) fn show(settings: &Settings, output: &Output) -> Result<(), Failure> 
     })
 }
 
+/// Lists who has access.
+pub(super) async fn list(client: &mut Client, output: &Output) -> Result<(), Failure> {
+    output.report(&AccessList(client.access().await?))
+}
+
 /// Revokes one identity after the other. If one fails, the command can be repeated.
+///
+/// The names are checked here, because the call has to accept any: earlier clients revoke a name in every role.
 pub(super) async fn revoke(
-    Revoked(identities): Revoked,
+    Revoked(wanted): Revoked,
     client: &mut Client,
     output: &Output,
 ) -> Result<(), Failure> {
+    let access = match client.access().await {
+        Err(failure) if failure.reason == reasons::UNIMPLEMENTED.reason() => None,
+        access => Some(access?),
+    };
+    let (identities, warning) = match &access {
+        Some(access) => to_revoke(wanted, access)?,
+        None => (wanted, Some(OLD_NODE)),
+    };
     let mut revision = None;
     for identity in &identities {
-        let key = RequestKey::new(request_id(None)?, None);
-        revision = client.revoke(identity, &key).await?.revision;
+        revision = client.revoke(identity, &new_key()?).await?.revision;
+    }
+    let open = access.into_iter().flat_map(|access| access.invitations);
+    let ends = |one: &OpenInvitation| identities.iter().any(|identity| one.ends_with(identity));
+    let cancelled: Vec<_> = open.filter(ends).collect();
+    for invitation in &cancelled {
+        // Only a leader of an earlier version has left it.
+        match client.cancel_invitation(invitation, &new_key()?).await {
+            Err(failure) if failure.reason == reasons::INVITATION_UNKNOWN.reason() => {}
+            answer => answer?,
+        }
     }
     output.report(&RevokedIdentities {
         revoked: identities.iter().map(ToString::to_string).collect(),
         revision: required(revision)?.get(),
-    })
+        cancelled,
+    })?;
+    if let Some(warning) = warning {
+        output.note(warning);
+    }
+    Ok(())
+}
+
+/// Those of the `wanted` identities that may have a certificate, and a warning if the cluster knows none of them.
+fn to_revoke(
+    wanted: Vec<Actor>,
+    access: &Access,
+) -> Result<(Vec<Actor>, Option<&'static str>), Failure> {
+    let known = wanted.iter().filter(|identity| access.knows(identity));
+    let known: Vec<_> = known.cloned().collect();
+    if access.has_unknown_clients {
+        // An earlier revocation does not prove that the name is right.
+        let unchecked = known.iter().all(|identity| access.is_revoked(identity));
+        return Ok((wanted, unchecked.then_some(MADE_BY_HAND)));
+    }
+    match (known.is_empty(), &wanted[..]) {
+        (true, [only]) => Err(access.not_found(&only.to_string(), only.name.as_str())),
+        (true, [first, ..]) => Err(access.not_found(first.name.as_str(), first.name.as_str())),
+        _ => Ok((known, None)),
+    }
+}
+
+const MADE_BY_HAND: &str = "warning: the cluster does not know clients with certificates made by hand, so the name is not \
+                            checked: compare it with that in the certificate";
+
+const OLD_NODE: &str = "warning: the node has an earlier version, so the name is not checked, and its invitations may \
+                        stay open for 15 minutes";
+
+/// Cancels the invitation with this id, name or token.
+pub(super) async fn cancel_invitation(
+    wanted: &str,
+    client: &mut Client,
+    output: &Output,
+) -> Result<(), Failure> {
+    let cancelled = client.access().await?.invitation(wanted)?.clone();
+    client.cancel_invitation(&cancelled, &new_key()?).await?;
+    output.report(&InvitationCancelled { cancelled })
+}
+
+/// Says which CA file other programs need, if invited nodes have an authority that is missing in that of the user.
+pub(super) async fn note_added_authority(client: &mut Client, output: &Output) {
+    let advice = match client.discover().await {
+        None => return,
+        Some(AddedAuthority::Stored(path)) => format!(
+            "Clients of this version learn it with their next command: run one before the last of your own nodes \
+             leaves. Other programs and earlier clients need this file as their CA:\n  {}",
+            shell_word(&path.to_string_lossy())
+        ),
+        Some(AddedAuthority::NotStored(why)) => format!(
+            "This client cannot store it ({why}). Like other programs and earlier clients, it needs this file of a \
+             node that has joined as its CA:\n  /etc/router-hosts/client/ca.pem"
+        ),
+    };
+    output.note(&format!(
+        "note: invited nodes have certificates of the cluster's own authority. {advice}"
+    ));
+}
+
+fn new_key() -> Result<RequestKey, Failure> {
+    Ok(RequestKey::new(request_id(None)?, None))
 }

@@ -1,5 +1,6 @@
 //! Runs the commands of `router-hosts cluster` that call a cluster.
 
+use super::cert;
 use super::prompt::{self, Confirmation};
 use crate::args::cluster::{ClientRole, Invite, Manage};
 use crate::output::{Invited, LeaderView, NodeRemoved};
@@ -29,7 +30,15 @@ pub(super) async fn run(
             super::own_node::explain_status(&status, global, output);
             output.report(&status)
         }
-        Manage::Invite(invite) => output.report(&invited(invite, client).await?),
+        Manage::Invite(Invite {
+            cancel: Some(wanted),
+            ..
+        }) => cert::cancel_invitation(wanted, client, output).await,
+        Manage::Invite(invite) => {
+            output.report(&invited(invite, client).await?)?;
+            cert::note_added_authority(client, output).await;
+            Ok(())
+        }
         Manage::TransferLeader { node } => {
             let to = match node {
                 Some(name) => Some(client.find_node(name).await?),
@@ -68,6 +77,7 @@ async fn invited(invite: &Invite, client: &mut Client) -> Result<Invited, Failur
         role,
         witness,
         replaces,
+        cancel: _,
     } = invite;
     let invitee = match role {
         Some(ClientRole::Viewer) => Invitee::Client(Role::Viewer),

@@ -32,6 +32,7 @@ fn shown(settings: &Settings) -> Shown {
         ca,
         format,
         session: _, // a secret
+        state: _,
     } = settings;
     let mut shown = Shown {
         file: file.as_deref().map(text),

@@ -10,6 +10,7 @@ use client::{Client, View};
 use hosts::{HostId, Revision};
 use proto::convert::{Consistency, ListChanges, ReceivedChange};
 use std::pin::pin;
+use std::time::{Duration, Instant};
 
 /// Default of `--limit`: one or two screens.
 const LISTED: usize = 50;
@@ -61,6 +62,7 @@ async fn print_new(
 ) -> Result<(), Failure> {
     let mut changes = client.watch_changes(after, consistency);
     let mut abandoned = pin!(abandoned());
+    let mut discovered: Option<Instant> = None;
     loop {
         let found = tokio::select! {
             found = changes.next() => found?,
@@ -69,8 +71,15 @@ async fn print_new(
         if !follower.changes(&views(&found))? {
             return Ok(());
         }
+        if discovered.is_none_or(|last| last.elapsed() > DISCOVERY_INTERVAL) {
+            changes.discover().await;
+            discovered = Some(Instant::now());
+        }
     }
 }
+
+/// How often `watch` asks for the nodes of the cluster, at most. It may run for longer than they stay.
+const DISCOVERY_INTERVAL: Duration = Duration::from_secs(10);
 
 /// `host history`: the changes of one host.
 pub(super) async fn of_host(

@@ -1,10 +1,12 @@
-//! Renews the certificate with which root on a node uses the cluster, if no command has needed it for years.
+//! Keeps the access of root on a node with the files of that node: they have the other members, and can renew a
+//! certificate that no command has needed for years.
 //!
 //! The cluster renews the certificate of a client until 400 days after its end: later, it may have forgotten a
 //! revocation. If no admin has used the cluster for longer, none could invite another one. But root on a node that votes
 //! has the key of the cluster's authority.
 
 use super::new_node::has_ended;
+use client::Client;
 use client::failure::chain;
 use client::settings::Settings;
 use identity::clock::{Clock as _, SystemClock};
@@ -16,18 +18,37 @@ use identity::x509::Certificate;
 use node::config::Config;
 use node::join::{AuthorityKeys, administrator};
 use std::error::Error;
-use std::path::Path;
+use std::path::{Path, PathBuf};
+
+/// Lets the client try all members that the node beside its configuration knows. They may have joined after the last
+/// command, and this node may be down now.
+pub(super) fn add_members(settings: &Settings, client: &mut Client) {
+    match node_beside(settings).map(|node| Config::load(&node)) {
+        Some(Ok(config)) => {
+            let members = config.initial.iter();
+            let members = members.filter_map(|member| member.address.parse().ok());
+            client.add_members(config.cluster, members.collect());
+        }
+        Some(Err(error)) => {
+            let error = chain(&error);
+            tracing::info!(error, "cannot read the members that this node knows");
+        }
+        None => {}
+    }
+}
+
+/// The configuration of a node in the directory of that of the client.
+fn node_beside(settings: &Settings) -> Option<PathBuf> {
+    let node = settings.file.as_ref()?.with_file_name("node.toml");
+    node.exists().then_some(node)
+}
 
 /// Renews the certificate of `settings` if the cluster would not do it any more, and the configuration of a node is
 /// beside theirs. A failure is only logged: the next call reports that the certificate has ended.
 pub(super) fn renew(settings: &Settings) {
-    let (Some(file), Some(certificate)) = (&settings.file, &settings.cert.value) else {
+    let (Some(node), Some(certificate)) = (node_beside(settings), &settings.cert.value) else {
         return;
     };
-    let node = file.with_file_name("node.toml");
-    if !node.exists() {
-        return;
-    }
     let path = certificate.display();
     match renew_on(&node, certificate) {
         Ok(true) => tracing::info!(%path, "the client certificate is renewed"),

@@ -1,6 +1,8 @@
 //! Reports of `cert show` and `cert revoke`.
 
+use super::access::cancelled_line;
 use super::{Page, Report};
+use client::OpenInvitation;
 use client::output::table::{Columns, columns, record, records};
 use client::tls::{Authority, OwnCertificate};
 use serde::Serialize;
@@ -103,6 +105,9 @@ impl Report for Certificates {
 pub(crate) struct RevokedIdentities {
     pub(crate) revoked: Vec<String>,
     pub(crate) revision: u64,
+    /// The invitations that have ended with them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) cancelled: Vec<OpenInvitation>,
 }
 
 impl Report for RevokedIdentities {
@@ -112,7 +117,11 @@ impl Report for RevokedIdentities {
 
     fn table(&self, _: Page) -> String {
         let revoked = self.revoked.join(", ");
-        format!("revoked {revoked} at revision {}\n", self.revision)
+        let cancelled: String = self.cancelled.iter().map(cancelled_line).collect();
+        format!(
+            "revoked {revoked} at revision {}\n{cancelled}",
+            self.revision
+        )
     }
 
     fn csv(&self) -> Vec<Vec<String>> {

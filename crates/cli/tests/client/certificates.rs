@@ -33,9 +33,12 @@ fn the_own_certificate_and_its_authority_are_shown_without_a_node() {
 }
 
 #[test]
-fn a_name_is_revoked_in_every_role_and_again_without_an_effect() {
+fn an_earlier_node_revokes_a_name_in_every_role_with_a_warning() {
     let setup = Setup::new();
-    let revoked = setup.run("cert revoke bob").json();
+    let revoked = setup.run("cert revoke bob");
+    let warning = &revoked.stderr;
+    assert!(warning.contains("the name is not checked"), "{warning}");
+    let revoked = revoked.json();
     let roles = ["admin:bob", "editor:bob", "viewer:bob"];
     assert_eq!(revoked, json!({ "revoked": roles, "revision": 3 }));
     let one = setup.run("cert revoke editor:bob").json();

@@ -209,7 +209,8 @@ pub const RUNTIME: FailureReason = row(
 pub(crate) const TLS_UNKNOWN_CA: FailureReason = row(
     "TLS_UNKNOWN_CA",
     Exit::NotPermitted,
-    "use the CA of this cluster: see --ca and `router-hosts config show`",
+    "use the CA of this cluster: see --ca and `router-hosts config show`; a node that has joined with an invitation \
+     has it in /etc/router-hosts/client/ca.pem",
 );
 /// The node's certificate has expired.
 pub(crate) const TLS_EXPIRED: FailureReason = row(

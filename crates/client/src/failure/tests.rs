@@ -70,6 +70,7 @@ fn every_reason_has_its_exit_status() {
         ("OLD_LEADER", 1),
         ("OLD_MEMBER", 1),
         ("NODE_NOT_FOUND", 4),
+        ("CLIENT_NOT_FOUND", 4),
         ("CANNOT_LEAD", 3),
         ("NOT_TRANSFERRED", 1),
         ("TOO_FEW_VOTERS", 3),

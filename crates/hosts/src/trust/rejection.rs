@@ -63,7 +63,10 @@ pub enum TrustRejection {
         purpose: Purpose,
     },
     /// There would be too many invitations.
-    #[error("{INVITATIONS_MAX} invitations are open: cancel one, or wait until one has ended")]
+    #[error(
+        "{INVITATIONS_MAX} invitations are open: cancel one with `router-hosts cluster invite --cancel`, or wait until \
+         one has ended"
+    )]
     TooManyInvitations,
     /// A client with this role and name exists.
     #[error("{identity} already exists: choose another name, or revoke its certificates first")]

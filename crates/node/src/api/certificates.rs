@@ -1,17 +1,24 @@
-//! `router_hosts.certificates.v1.CertificateService`: revocation and renewal.
+//! `router_hosts.certificates.v1.CertificateService`: who has access, revocation and renewal.
+
+mod list;
 
 use super::auth::{Permission, caller, connection};
 use super::hosts::HostsApi;
 use super::{grpc_status, leader_proxy, metadata};
-use crate::certificates::AuthorityKeys;
-use crate::join::certified_names;
+use crate::certificates::{AuthorityKeys, SeenCertificates};
+use crate::join::{certificates, certified_names};
 use crate::limits;
 use cluster::cluster_status::StatusCollector;
 use hosts::trust::{TrustCommand, node_identity};
 use hosts::{Actor, Command};
 use identity::tls::Tls;
 use proto::certificates::certificate_service_server::CertificateService;
-use proto::certificates::{RenewRequest, RenewResponse, RevokeRequest, RevokeResponse};
+use proto::certificates::{
+    CancelInvitationRequest, CancelInvitationResponse, DiscoverRequest, DiscoverResponse,
+    ListRequest, ListResponse, ListSeenRequest, ListSeenResponse, Node, RenewRequest,
+    RenewResponse, RevokeRequest, RevokeResponse,
+};
+use proto::convert::{Consistency, timestamp_to_wire};
 use proto::metadata::CALLER;
 use raft_store::blocking::run_blocking;
 use std::sync::Arc;
@@ -27,31 +34,77 @@ pub struct CertificateApi {
     pub(crate) cluster: Arc<StatusCollector>,
     /// Signs certificates.
     pub(crate) keys: AuthorityKeys,
+    /// The ends of certificates that this node has seen.
+    pub(crate) seen: Arc<SeenCertificates>,
+    /// Whether `cluster init` or `cluster join` has set up this node. Others have certificates from outside.
+    pub(crate) was_set_up: bool,
     /// Tells the time that certificates are checked against.
     pub(crate) tls: watch::Receiver<Arc<Tls>>,
 }
 
 #[tonic::async_trait]
 impl CertificateService for CertificateApi {
+    async fn list(&self, request: Request<ListRequest>) -> Result<Response<ListResponse>, Status> {
+        caller(&request, Permission::Manage)?;
+        let metadata = request.metadata();
+        let view = self.hosts.view(metadata, Consistency::Linearizable).await?;
+        let list = self.list_of(&view.projection).await;
+        Ok(self.hosts.respond_at(list, view.projection.revision()))
+    }
+
+    async fn cancel_invitation(
+        &self,
+        request: Request<CancelInvitationRequest>,
+    ) -> Result<Response<CancelInvitationResponse>, Status> {
+        let by = caller(&request, Permission::Manage)?;
+        let CancelInvitationRequest { id } = request.get_ref();
+        let id = id.parse().map_err(|error| grpc_status::invalid(&error))?;
+        let cancel = TrustCommand::CancelInvitation { id };
+        self.change(request, by, cancel).await
+    }
+
+    async fn discover(
+        &self,
+        request: Request<DiscoverRequest>,
+    ) -> Result<Response<DiscoverResponse>, Status> {
+        caller(&request, Permission::Read)?;
+        let hosts = &self.hosts.reads.local().projection;
+        let authorities = certificates(hosts).into_iter();
+        let nodes = self.cluster.members().into_iter();
+        let nodes = nodes.map(|(id, member)| Node {
+            address: member.address,
+            was_invited: hosts.pass(&node_identity(id)).is_some(),
+        });
+        Ok(Response::new(DiscoverResponse {
+            authorities: authorities.map(|der| der.to_vec().into()).collect(),
+            nodes: nodes.collect(),
+        }))
+    }
+
+    async fn list_seen(
+        &self,
+        request: Request<ListSeenRequest>,
+    ) -> Result<Response<ListSeenResponse>, Status> {
+        caller(&request, Permission::Peer)?;
+        let ends = self.seen.ends().into_iter();
+        let ends = ends.map(|(identity, end)| (identity.to_string(), timestamp_to_wire(end)));
+        Ok(Response::new(ListSeenResponse {
+            ends: ends.collect(),
+        }))
+    }
+
     async fn revoke(
         &self,
         request: Request<RevokeRequest>,
     ) -> Result<Response<RevokeResponse>, Status> {
         let by = caller(&request, Permission::Manage)?;
-        let from = connection(&request)?.clone();
-        let (mut metadata, _, RevokeRequest { identity }) = request.into_parts();
-        leader_proxy::describe(&from, metadata.as_mut());
+        let RevokeRequest { identity } = request.get_ref();
         let identity: Actor = identity
             .parse()
             .map_err(|error| grpc_status::invalid(&error))?;
         self.check_revocable(&identity, &by)?;
-        let command = Arc::new(Command::Trust(TrustCommand::Revoke { identity }));
-        let deadline = metadata::deadline(&metadata, limits::CALL_TIME);
-        let write = self.hosts.write(&metadata, by, None, command, deadline);
-        let answer = write
-            .await?
-            .map_err(|error| grpc_status::write_failed(&error))?;
-        Ok(self.hosts.respond_at(RevokeResponse {}, answer.revision))
+        let revoke = TrustCommand::Revoke { identity };
+        self.change(request, by, revoke).await
     }
 
     async fn renew(
@@ -79,13 +132,35 @@ impl CertificateService for CertificateApi {
         let renewed = run_blocking(self.hosts.work, renew).await;
         let renewed = renewed.map_err(grpc_status::internal)?;
         match renewed.map_err(|error| grpc_status::internal(grpc_status::chain(&error)))? {
-            Some(certificate) => Ok(Response::new(RenewResponse { certificate })),
+            Some(certificate) => {
+                self.seen.note_signed(&certificate);
+                Ok(Response::new(RenewResponse { certificate }))
+            }
             None => Err(no_authority_key()),
         }
     }
 }
 
 impl CertificateApi {
+    /// Changes the trust table for the caller of `request`, and answers with an empty message.
+    async fn change<M, T: Default>(
+        &self,
+        request: Request<M>,
+        by: Actor,
+        command: TrustCommand,
+    ) -> Result<Response<T>, Status> {
+        let from = connection(&request)?.clone();
+        let (mut metadata, ..) = request.into_parts();
+        leader_proxy::describe(&from, metadata.as_mut());
+        let command = Arc::new(Command::Trust(command));
+        let deadline = metadata::deadline(&metadata, limits::CALL_TIME);
+        let write = self.hosts.write(&metadata, by, None, command, deadline);
+        let answer = write
+            .await?
+            .map_err(|error| grpc_status::write_failed(&error))?;
+        Ok(self.hosts.respond_at(T::default(), answer.revision))
+    }
+
     /// Refuses a revocation that would lock out its caller or separate a member.
     fn check_revocable(&self, identity: &Actor, by: &Actor) -> Result<(), Status> {
         let message = if identity == by {

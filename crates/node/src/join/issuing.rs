@@ -20,7 +20,10 @@ impl Enrolment {
         let view = self.reads.linearizable(deadline).await?;
         let authority = self.authorities.signing(&view.projection, deadline).await?;
         let now = self.now(&view.projection);
-        let sign = |subject, key: &RequestedKey| authority.sign(&subject, &key.public_key(), now);
+        let sign = |subject, key: &RequestedKey| {
+            let signed = authority.sign(&subject, &key.public_key(), now);
+            signed.inspect(|pem| self.seen.note_signed(pem))
+        };
         let (certificate, administrator_certificate) = match (&joining.node, node_id(&identity)) {
             (Some(node), Some(id)) => {
                 let administrator = administrator(name.as_str(), id);

@@ -64,8 +64,13 @@ impl Apis {
             .build_v1alpha()?
             .max_decoding_message_size(limits::SMALL_REQUEST_BYTES_MAX);
         let membership = Arc::clone(&self.peer.membership);
+        let seen = Arc::clone(&self.certificates.seen);
         let still_valid = InterceptorLayer::new(move |call: Request<()>| {
             auth::refuse_revoked(&call, |node| membership.has_removed(node, 0))?;
+            let connection = auth::connection(&call)?;
+            if let Some(end) = connection.issued_until {
+                seen.note(connection.caller.actor(), end);
+            }
             Ok::<_, Status>(call)
         });
         let peer = PeerServiceServer::new(self.peer)

@@ -7,7 +7,7 @@ use crate::api::cluster::ClusterApi;
 use crate::api::hosts::{HostsApi, HostsParts};
 use crate::api::join::JoinApi;
 use crate::api::peer::PeerApi;
-use crate::certificates::{AuthorityKeys, Certificates};
+use crate::certificates::{AuthorityKeys, Certificates, SeenCertificates};
 use crate::config::{Config, Stage};
 use crate::formation::{
     Formation, read_lineage, refuse_lost_data, refuse_missing_log, refuse_removed,
@@ -275,8 +275,10 @@ impl Node {
         });
         let membership = Arc::new(membership);
         let voter_keys = Arc::clone(&authorities);
+        let seen = Arc::new(SeenCertificates::open(&config.data_dir));
         let enrolment = Arc::new(Enrolment {
             own,
+            seen: Arc::clone(&seen),
             router: Arc::clone(&router),
             reads: reads.clone(),
             cluster: Arc::clone(&cluster),
@@ -311,6 +313,8 @@ impl Node {
                 hosts: hosts.clone(),
                 cluster: Arc::clone(&cluster),
                 keys: keys.clone(),
+                seen: Arc::clone(&seen),
+                was_set_up: config.stage.is_some(),
                 tls: tls.clone(),
             },
             cluster: ClusterApi {
@@ -372,6 +376,7 @@ impl Node {
         tasks.spawn("own-files", |stop| own_files.run(followed, stop));
         tasks.spawn("removed-nodes", |stop| removing.complete_removals(stop));
         tasks.spawn("authority-keys", |stop| voter_keys.complete(stop));
+        tasks.spawn("seen-certificates", |stop| seen.save(work, stop));
         tasks.spawn("passes", |stop| passes.follow(state, stop));
         tasks.spawn("publish", |stop| async move {
             match is_witness {

@@ -1,4 +1,4 @@
-//! `CertificateService` of the fake server.
+//! `CertificateService` of the fake server, with the calls of version 0.1.
 
 use super::Service;
 use hosts::Command;
@@ -9,6 +9,34 @@ use tonic::{Request, Response, Status};
 
 #[tonic::async_trait]
 impl CertificateService for Service {
+    async fn list(
+        &self,
+        _: Request<pb::ListRequest>,
+    ) -> Result<Response<pb::ListResponse>, Status> {
+        Err(Status::unimplemented(""))
+    }
+
+    async fn cancel_invitation(
+        &self,
+        _: Request<pb::CancelInvitationRequest>,
+    ) -> Result<Response<pb::CancelInvitationResponse>, Status> {
+        Err(Status::unimplemented(""))
+    }
+
+    async fn discover(
+        &self,
+        _: Request<pb::DiscoverRequest>,
+    ) -> Result<Response<pb::DiscoverResponse>, Status> {
+        Err(Status::unimplemented(""))
+    }
+
+    async fn list_seen(
+        &self,
+        _: Request<pb::ListSeenRequest>,
+    ) -> Result<Response<pb::ListSeenResponse>, Status> {
+        Err(Status::unimplemented(""))
+    }
+
     async fn revoke(
         &self,
         request: Request<pb::RevokeRequest>,

@@ -34,6 +34,21 @@ pub(crate) const PERMISSION_DENIED: FailureReason = row(
 pub(crate) const NO_LEADER: FailureReason = row("NO_LEADER", Exit::Unavailable, SEE_STATUS);
 /// The cluster has no such node.
 pub const NODE_NOT_FOUND: FailureReason = row("NODE_NOT_FOUND", Exit::NotFound, SEE_STATUS);
+/// The cluster has no such client.
+pub const CLIENT_NOT_FOUND: FailureReason = row(
+    "CLIENT_NOT_FOUND",
+    Exit::NotFound,
+    "see `router-hosts cert list`",
+);
+/// The cluster has no such invitation.
+pub const INVITATION_UNKNOWN: FailureReason =
+    row("INVITATION_UNKNOWN", Exit::NotFound, INVITE_AGAIN);
+/// The node does not know the call.
+pub const UNIMPLEMENTED: FailureReason = row(
+    "UNIMPLEMENTED",
+    Exit::Failed,
+    "upgrade all nodes: `router-hosts cluster status` shows their versions",
+);
 /// Without a node, no further voter may fail, and this was not confirmed.
 pub const NO_SPARE_VOTER: FailureReason = row(
     "NO_SPARE_VOTER",
@@ -151,7 +166,7 @@ pub(in crate::failure) const ANSWERED: &[FailureReason] = &[
     row("OLD_VERSION", Exit::Failed, ""),
     row("ADDRESS_TAKEN", Exit::Conflict, ""),
     row("ADDRESS_UNREACHABLE", Exit::Unavailable, ""),
-    row("INVITATION_UNKNOWN", Exit::NotFound, INVITE_AGAIN).settled(),
+    INVITATION_UNKNOWN.settled(),
     row("INVITATION_ENDED", Exit::Conflict, INVITE_AGAIN).settled(),
     row("INVITATION_USED", Exit::Conflict, INVITE_AGAIN).settled(),
     row("INVITATION_PURPOSE", Exit::Usage, "").settled(),
@@ -204,6 +219,7 @@ pub(in crate::failure) const ANSWERED: &[FailureReason] = &[
     // The message names the nodes and the next step.
     row("OLD_MEMBER", Exit::Failed, "").settled(),
     NODE_NOT_FOUND,
+    CLIENT_NOT_FOUND,
     row("CANNOT_LEAD", Exit::Conflict, SEE_STATUS),
     row("NOT_TRANSFERRED", Exit::Failed, SEE_STATUS),
     row(
@@ -274,11 +290,7 @@ fn of_code(code: Code) -> FailureReason {
         C::Cancelled => row("CANCELLED", Exit::Unavailable, SEE_STATUS),
         C::PermissionDenied => row("PERMISSION_DENIED", Exit::NotPermitted, CERTIFICATE),
         C::Unauthenticated => row("UNAUTHENTICATED", Exit::NotPermitted, CERTIFICATE),
-        C::Unimplemented => row(
-            "UNIMPLEMENTED",
-            Exit::Failed,
-            "upgrade all nodes: `router-hosts cluster status` shows their versions",
-        ),
+        C::Unimplemented => UNIMPLEMENTED,
         C::Ok | C::Unknown | C::Internal | C::DataLoss => row("INTERNAL", Exit::Failed, SEE_LOG),
     }
 }

@@ -1,0 +1,241 @@
+//! Who has access to the cluster: nodes, clients and open invitations.
+//!
+//! The fields of these types are the keys of the JSON output.
+
+use super::certificates::service;
+use super::{CHANGE, Client, READ, RequestKey, request};
+use crate::failure::{Exit, Failure, escaped, reasons};
+use hosts::{Actor, Sha256};
+use identity::join_token::JoinToken;
+use proto::certificates as pb;
+use proto::certificates::holder::State;
+use proto::convert::timestamp_from_wire;
+use serde::Serialize;
+
+/// The nodes and clients that the cluster knows, and the open invitations.
+#[derive(Serialize, Clone, PartialEq, Eq, Debug)]
+pub struct Access {
+    /// Nodes, then clients.
+    pub certificates: Vec<Holder>,
+    /// The oldest first.
+    pub invitations: Vec<OpenInvitation>,
+    /// Whether the cluster also accepts certificates made by hand, whose clients it does not know.
+    pub has_unknown_clients: bool,
+}
+
+/// A node or client that has or had a certificate.
+#[derive(Serialize, Clone, PartialEq, Eq, Debug)]
+pub struct Holder {
+    /// `editor:alice` or `node:41`.
+    pub identity: String,
+    /// Its name; the id of a node that was removed.
+    pub name: String,
+    /// `node`, `admin`, `editor` or `viewer`.
+    pub role: String,
+    /// The end of its certificate, if it is known and not revoked.
+    pub valid_until: Option<String>,
+    /// `valid`, `expired`, `revoked` or `unknown`.
+    pub state: &'static str,
+}
+
+/// An invitation that was not used and has not ended.
+#[derive(Serialize, Clone, PartialEq, Eq, Debug)]
+pub struct OpenInvitation {
+    /// Its id. It is no secret.
+    pub id: String,
+    /// The name of the new node or client; `None`: it chooses its own.
+    pub name: Option<String>,
+    /// `voter`, `witness`, `learner`, or the role of a client.
+    pub role: String,
+    /// The identity that has created it.
+    pub created_by: String,
+    /// When it ends.
+    pub ends_at: Option<String>,
+    #[serde(skip)]
+    secret_sha256: Vec<u8>,
+}
+
+impl Client {
+    /// Lists who has access. Needs the role admin.
+    ///
+    /// # Errors
+    /// A node refuses it, or none answers.
+    pub async fn access(&mut self) -> Result<Access, Failure> {
+        let call = async |channel, attempt| {
+            let request = request(pb::ListRequest {}, None, attempt)?;
+            service(channel).list(request).await
+        };
+        let limit = self.limit(READ);
+        let pb::ListResponse {
+            holders,
+            invitations,
+            has_unknown_clients,
+        } = self
+            .read("list who has access", limit, call)
+            .await?
+            .into_inner();
+        Ok(Access {
+            certificates: holders.into_iter().map(holder).collect(),
+            invitations: invitations.into_iter().map(invitation).collect(),
+            has_unknown_clients,
+        })
+    }
+
+    /// Cancels an invitation. Needs the role admin.
+    ///
+    /// # Errors
+    /// It is not open any more, a node refuses it, or none answers.
+    pub async fn cancel_invitation(
+        &mut self,
+        OpenInvitation { id, .. }: &OpenInvitation,
+        key: &RequestKey,
+    ) -> Result<(), Failure> {
+        let call = async |channel, attempt| {
+            let message = pb::CancelInvitationRequest { id: id.clone() };
+            let request = request(message, Some(&key.id), attempt)?;
+            service(channel).cancel_invitation(request).await
+        };
+        let (what, limit) = (format!("cancel invitation {id}"), Some(self.limit(CHANGE)));
+        let answer = self.change(&what, key, limit, call).await;
+        answer.map(drop).map_err(|failure| match failure.exit {
+            Exit::OutcomeUnknown | Exit::NotFound | Exit::Conflict => {
+                failure.hint(reasons::CLIENT_NOT_FOUND.hint())
+            }
+            _ => failure,
+        })
+    }
+}
+
+impl Access {
+    /// Whether this identity has or had a certificate, or is invited.
+    #[must_use]
+    pub fn knows(&self, identity: &Actor) -> bool {
+        let identity = identity.to_string();
+        let mut holders = self.certificates.iter();
+        let mut invited = self.invitations.iter();
+        holders.any(|holder| holder.identity == identity)
+            || invited.any(|one| one.identity().as_ref() == Some(&identity))
+    }
+
+    /// Whether this identity is revoked, and not invited again.
+    #[must_use]
+    pub fn is_revoked(&self, identity: &Actor) -> bool {
+        let identity = identity.to_string();
+        let mut holders = self.certificates.iter();
+        let mut invited = self.invitations.iter();
+        holders.any(|holder| holder.identity == identity && holder.state == "revoked")
+            && invited.all(|one| one.identity().as_ref() != Some(&identity))
+    }
+
+    /// The failure for an identity that the cluster does not know. It names the clients, the most similar first.
+    #[must_use]
+    pub fn not_found(&self, wanted: &str, name: &str) -> Failure {
+        let active = self.certificates.iter();
+        let active = active.filter(|holder| holder.state != "revoked");
+        let (nodes, mut clients): (Vec<_>, Vec<_>) = active.partition(|one| one.role == "node");
+        let lower = name.to_lowercase();
+        clients.sort_by_key(|one| strsim::levenshtein(&lower, &one.name.to_lowercase()));
+        let shown = clients.iter().take(SUGGESTIONS_MAX);
+        let mut known: Vec<_> = shown.map(|one| one.identity.as_str()).collect();
+        known.extend((clients.len() > SUGGESTIONS_MAX).then_some("…"));
+        let known = known.join(", ");
+        let message = format!(
+            "nothing is revoked: the cluster has no client {wanted}; its clients are {known}"
+        );
+        let failure = Failure::of(reasons::CLIENT_NOT_FOUND, message);
+        match nodes.iter().any(|node| node.name == name) {
+            true => failure.hint(format!(
+                "{name} is a node: remove it with `router-hosts cluster remove`"
+            )),
+            false => failure,
+        }
+    }
+
+    /// Finds an open invitation by its id, its token, or the name of its node or client.
+    ///
+    /// # Errors
+    /// There is none, or there are several.
+    pub fn invitation(&self, wanted: &str) -> Result<&OpenInvitation, Failure> {
+        let token = wanted.parse::<JoinToken>().ok();
+        let secret = token.map(|token| Sha256::of(token.secret()));
+        let fits = |one: &&OpenInvitation| match &secret {
+            Some(secret) => one.secret_sha256 == secret.as_bytes(),
+            None => one.id.eq_ignore_ascii_case(wanted) || one.name.as_deref() == Some(wanted),
+        };
+        match self.invitations.iter().filter(fits).collect::<Vec<_>>()[..] {
+            [only] => Ok(only),
+            // The text is not repeated: it may be a secret with a typing mistake.
+            [] => Err(Failure::of(
+                reasons::INVITATION_UNKNOWN,
+                "no open invitation has this id, name or token: it may have been used",
+            )
+            .hint(reasons::CLIENT_NOT_FOUND.hint())),
+            ref several => {
+                let ids: Vec<_> = several.iter().map(|one| one.id.as_str()).collect();
+                let (wanted, ids) = (escaped(wanted), ids.join(", "));
+                let message = format!("several invitations are for {wanted}: {ids}");
+                Err(Failure::of(reasons::AMBIGUOUS, message))
+            }
+        }
+    }
+}
+
+/// The number of clients that an error names.
+const SUGGESTIONS_MAX: usize = 10;
+
+impl OpenInvitation {
+    /// Whether the revocation of `identity` cancels it: it is for that client, or that caller has created it.
+    #[must_use]
+    pub fn ends_with(&self, identity: &Actor) -> bool {
+        let identity = identity.to_string();
+        self.created_by == identity || self.identity() == Some(identity)
+    }
+
+    /// `ROLE:NAME`, if it has a name.
+    fn identity(&self) -> Option<String> {
+        Some(format!("{}:{}", self.role, self.name.as_ref()?))
+    }
+}
+
+fn holder(wire: pb::Holder) -> Holder {
+    let state = match wire.state() {
+        State::Valid => "valid",
+        State::Expired => "expired",
+        State::Revoked => "revoked",
+        State::Unspecified => "unknown",
+    };
+    let pb::Holder {
+        identity,
+        name,
+        state: _,
+        valid_until,
+    } = wire;
+    let end = timestamp_from_wire("valid_until", valid_until).ok();
+    Holder {
+        role: escaped(identity.split(':').next().unwrap_or_default()),
+        identity: escaped(&identity),
+        name: escaped(&name),
+        valid_until: end.map(|end| end.to_string()),
+        state,
+    }
+}
+
+fn invitation(wire: pb::Invitation) -> OpenInvitation {
+    let pb::Invitation {
+        id,
+        role,
+        name,
+        created_by,
+        ends_at,
+        secret_sha256,
+    } = wire;
+    let end = timestamp_from_wire("ends_at", ends_at).ok();
+    OpenInvitation {
+        id: escaped(&id),
+        name: (!name.is_empty()).then(|| escaped(&name)),
+        role: escaped(&role),
+        created_by: escaped(&created_by),
+        ends_at: end.map(|end| end.to_string()),
+        secret_sha256: secret_sha256.into(),
+    }
+}

@@ -1,0 +1,76 @@
+//! Learns the nodes and the authority of the cluster from the node that has answered last (ADR 31).
+
+use super::certificates::service;
+use super::{Client, load_tls};
+use crate::endpoint::Endpoint;
+use proto::certificates::{DiscoverRequest, DiscoverResponse, Node};
+use rustls_pki_types::CertificateDer;
+use std::path::PathBuf;
+use std::time::Duration;
+use tokio::time::timeout;
+use tonic::Code;
+
+/// Timeout of the request, which must not delay a command noticeably: the next one tries again.
+pub(super) const DISCOVERY_TIME: Duration = Duration::from_secs(3);
+
+/// The cluster has an authority that is missing in the user's CA file.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum AddedAuthority {
+    /// This file has the user's CAs and the added one.
+    Stored(PathBuf),
+    /// It cannot be stored, for this reason.
+    NotStored(String),
+}
+
+impl Client {
+    /// Stores what later commands need to reach all nodes. It uses only a connection that is open, and so a node that
+    /// the client trusts. A failure is only logged: the next command tries again.
+    pub async fn discover(&mut self) -> Option<AddedAuthority> {
+        let mut node = service(self.connected.as_ref()?.channel.clone());
+        let limit = self.limit(DISCOVERY_TIME).min(DISCOVERY_TIME);
+        let answer = timeout(limit, node.discover(DiscoverRequest {})).await;
+        let DiscoverResponse { authorities, nodes } = match answer {
+            Ok(Ok(answer)) => answer.into_inner(),
+            Ok(Err(status)) if status.code() == Code::Unimplemented => {
+                self.save_nodes(None).await;
+                return None;
+            }
+            failed => {
+                tracing::info!(?failed, "the list of nodes is not checked yet");
+                return None;
+            }
+        };
+        let address = |node: &Node| node.address.parse().ok();
+        self.save_nodes(Some(nodes.iter().filter_map(address).collect()))
+            .await;
+        let invited = nodes.iter().filter(|node| node.was_invited);
+        let invited: Vec<_> = invited.filter_map(address).collect();
+        let authorities = authorities.iter().map(|der| der.to_vec().into());
+        self.save_authority(&authorities.collect::<Vec<_>>(), &invited)
+    }
+
+    fn save_authority(
+        &mut self,
+        authorities: &[CertificateDer<'static>],
+        invited: &[Endpoint],
+    ) -> Option<AddedAuthority> {
+        let learned = self.tls.learned()?;
+        let (added, before) = (learned.missing(authorities)?, learned.authority());
+        if let Err(error) = learned.store(added, invited) {
+            tracing::warn!(%error, "cannot store the new authority of the cluster");
+            return Some(AddedAuthority::NotStored(error.to_string()));
+        }
+        let stored = learned.authority();
+        if stored != before {
+            tracing::info!("the new authority of the cluster is trusted from now on");
+            match load_tls(&self.settings) {
+                Ok(tls) => self.tls = tls,
+                // A pipe can be read only once.
+                Err(failure) => {
+                    tracing::info!(failure = failure.message, "only later commands use it")
+                }
+            }
+        }
+        stored.map(|(path, _)| AddedAuthority::Stored(path))
+    }
+}
