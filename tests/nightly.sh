@@ -49,6 +49,8 @@ run failpoints env ROUTER_HOSTS_FAILPOINTS=$((share * 8)) \
 run kills env ROUTER_HOSTS_KILLS=$((share * 10)) cargo test --profile campaign -p router-hosts --test cluster -- --nocapture kill::a_node_alone
 run "kills of one of two nodes" env ROUTER_HOSTS_TWO_BOXES=$((share * 10)) \
     cargo test --profile campaign -p router-hosts --test cluster -- --nocapture two_boxes::
+run "copies and restored folders" env ROUTER_HOSTS_COPIES=20 ROUTER_HOSTS_RESTORES=16 \
+    cargo test --profile campaign -p router-hosts --test cluster -- --nocapture copies:: restored_folder::
 run "third vote on NFS and SMB" tests/nas/run.sh
 run "third vote on sshfs" tests/nas/sshfs.sh
 # Some minutes and up to 2 GB of memory each.

@@ -15,6 +15,7 @@
 mod assertion;
 mod certificates;
 mod chaos;
+mod copies;
 mod damage;
 mod degraded;
 mod dev;
@@ -37,6 +38,7 @@ mod power_cut;
 mod python;
 mod quorum;
 mod resolver;
+mod restored_folder;
 mod session;
 mod small_node;
 mod snapshot;

@@ -15,15 +15,15 @@ use crate::joining::{Machine, directory, join};
 use crate::support::{Cli, Cluster, Load, Writers, process_of, wait_for};
 
 /// Two nodes, n1 and n2, and the folder of their third vote.
-struct TwoNodes {
-    cluster: Cluster,
-    folder: PathBuf,
+pub(crate) struct TwoNodes {
+    pub(crate) cluster: Cluster,
+    pub(crate) folder: PathBuf,
 }
 
 impl TwoNodes {
     /// Adds a third vote to this cluster.
     #[track_caller]
-    fn new(cluster: Cluster) -> Self {
+    pub(crate) fn new(cluster: Cluster) -> Self {
         let folder = cluster.scratch("nas");
         fs::create_dir(&folder).unwrap();
         let two = Self { cluster, folder };
@@ -39,7 +39,7 @@ impl TwoNodes {
     }
 
     /// The names in the folder.
-    fn files(&self) -> Vec<String> {
+    pub(crate) fn files(&self) -> Vec<String> {
         let entries = fs::read_dir(&self.folder).unwrap();
         let names = entries.map(|entry| entry.unwrap().file_name().into_string().unwrap());
         names.collect()
@@ -47,7 +47,7 @@ impl TwoNodes {
 
     /// The node that holds the third vote. The name of the file is `router-hosts-FILE_ID.PAIR.NUMBER.node-ID.SINCE`
     /// then.
-    fn holder(&self) -> Option<String> {
+    pub(crate) fn holder(&self) -> Option<String> {
         let files = self.files();
         let (_, rest) = files.first()?.split_once(".node-")?;
         let (id, _) = rest.split_once('.')?;
@@ -56,7 +56,7 @@ impl TwoNodes {
 
     /// Waits until both nodes have all changes, and neither holds the third vote.
     #[track_caller]
-    fn until_free(&self) {
+    pub(crate) fn until_free(&self) {
         wait_for("the third vote is free", || {
             let status = self.cluster.via_any().status()?;
             let state = status.third_vote.as_ref().map(|vote| vote.state.as_str());
@@ -92,7 +92,7 @@ impl TwoNodes {
 
 /// Adds a host as soon as the node of this client accepts changes. Returns the time that this took.
 #[track_caller]
-fn add_soon(client: &Cli, name: &str) -> Duration {
+pub(crate) fn add_soon(client: &Cli, name: &str) -> Duration {
     let begun = Instant::now();
     wait_for(&format!("{name} is added"), || {
         // With the same request id, a repetition after a lost answer has no further effect.

@@ -176,13 +176,15 @@ async fn every_metric_changes_with_what_it_measures() {
 
     // It returns with another host name, and fails again, as does another node.
     rename_last_host(&cluster, leader, "other.lan").await;
+    // It cannot save its hosts, so it keeps them.
+    fs::create_dir(cluster.data(leader).join("saved-hosts.tmp")).unwrap();
     cluster.start(leader);
     cluster.until_ready(leader).await;
     let differ = "router_hosts_states_differ";
     seen.until(&cluster, own, differ, |value| value == 1.0)
         .await;
-    let status = cluster.status(own).await;
-    assert!(status.explanation.contains("differ at"), "{status:?}");
+    // It stops for a moment at each attempt.
+    until(async || cluster.status(own).await.explanation.contains("differ at")).await;
     cluster.stop(leader).await.unwrap();
     cluster.stop(followers[1]).await.unwrap();
     let quorum = "router_hosts_has_quorum";

@@ -250,13 +250,43 @@ async fn an_idle_leader_exchanges_few_messages() {
     cluster.end().await;
 }
 
+/// Its messages name no instance.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_copy_of_an_earlier_version_is_refused_while_the_original_answers() {
+    let mut cluster = Cluster::with_lasting_leader(3).await;
+    let (leader, follower) = (cluster.leader().await, cluster.followers().await[0]);
+    let route = Some(route(&cluster, follower, leader));
+    let mut copy = cluster.peer(leader, follower);
+    let moved = StatusPeer {
+        route: route.clone(),
+        address: "copy.attic:50051".into(),
+        ..Default::default()
+    };
+    let vote = Envelope {
+        route,
+        body: Bytes::new(),
+    };
+    let refusals = [
+        copy.status(moved.clone()).await.unwrap_err(),
+        copy.pre_vote(vote.clone()).await.unwrap_err(),
+        copy.vote(vote.clone()).await.unwrap_err(),
+        appended(&mut copy, [vote]).await.unwrap_err(),
+    ];
+    for status in refusals {
+        assert_eq!(reason(&status), "COPY", "{status:?}");
+    }
+    cluster.stop(follower).await.unwrap();
+    copy.status(moved).await.unwrap();
+    cluster.end().await;
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_empty_message_repeats_the_last_heartbeat() {
     let cluster = Cluster::with_lasting_leader(3).await;
     let (leader, follower) = (cluster.leader().await, cluster.followers().await[0]);
     let mut client = cluster.peer(follower, leader);
     let heartbeat = Envelope {
-        route: Some(route(&cluster, leader, follower)),
+        route: Some(route_of_running(&cluster, leader, follower).await),
         body: encode_append_entries_request(&AppendEntriesRequest {
             vote: RaftVote::new_committed(cluster.node(leader).await.term, leader),
             prev_log_id: None,
@@ -279,7 +309,7 @@ async fn each_message_of_a_stream_is_checked_and_the_first_error_ends_it() {
     let (leader, follower) = (cluster.leader().await, cluster.followers().await[0]);
     let mut client = cluster.peer(follower, leader);
     let good = Envelope {
-        route: Some(route(&cluster, leader, follower)),
+        route: Some(route_of_running(&cluster, leader, follower).await),
         body: encode_append_entries_request(&AppendEntriesRequest {
             vote: RaftVote::new(0, leader),
             prev_log_id: None,
@@ -419,6 +449,20 @@ pub(crate) fn route(cluster: &Cluster, from: u64, to: u64) -> Route {
         from,
         to,
         member_since: None,
+        instance: 0,
+    }
+}
+
+/// A route that names the process in which node `from` runs.
+async fn route_of_running(cluster: &Cluster, from: u64, to: u64) -> Route {
+    let request = StatusPeer {
+        route: Some(route(cluster, to, from)),
+        ..Default::default()
+    };
+    let status = cluster.peer(from, to).status(request).await.unwrap();
+    Route {
+        instance: status.into_inner().instance,
+        ..route(cluster, from, to)
     }
 }
 

@@ -30,6 +30,7 @@ async fn send(
             from,
             to: leader,
             member_since: None,
+            instance: 0,
         }),
         actor: actor.into(),
         from: "192.0.2.9".into(),

@@ -288,6 +288,8 @@ fn node(message: pb::NodeStatus) -> NodeStatus {
         unreached: _,
         flush_ms: _,
         vote_obstacle: _,
+        // The explanation and the alarms name them.
+        saved_hosts: _,
         memory,
         // Its other fields are in the third vote of the cluster.
         vote_folder,

@@ -38,6 +38,7 @@ mod certificates;
 pub mod hooks;
 mod leader;
 mod learners;
+mod saved_hosts;
 mod sinks;
 mod slow_disks;
 mod third_vote;
@@ -89,6 +90,8 @@ pub struct StatusCollector {
     pub view: watch::Sender<ClusterView>,
     /// Why the port for health checks and metrics is not open; empty if it is, or if there is none.
     pub health_port_problem: watch::Sender<String>,
+    /// The files with hosts that this node had before it took the leader's state.
+    pub saved_hosts: watch::Receiver<Vec<String>>,
     /// The third vote of two nodes, as this node uses it.
     pub third_vote: Arc<ThirdVote>,
     /// Where the hash of the hosts file is calculated.
@@ -207,6 +210,7 @@ impl StatusCollector {
             vote_obstacle: self.vote_obstacle().unwrap_or_default().into(),
             vote_folder: Some(third_vote::to_wire(self.third_vote.report())),
             health_port_problem: self.health_port_problem.borrow().clone(),
+            saved_hosts: self.saved_hosts.borrow().clone(),
         }
     }
 
@@ -492,6 +496,7 @@ impl StatusCollector {
             problems.push(format!("{}: {}", node.name, node.problem));
         }
         problems.extend(differences);
+        problems.extend(nodes.iter().filter_map(saved_hosts::problem));
         let verdict = match problems.is_empty() {
             true => {
                 problems.push(all_answer(nodes.len()));

@@ -8,6 +8,7 @@ pub mod accept;
 pub mod cluster_status;
 pub mod cluster_view;
 pub mod connect;
+pub mod divergence;
 pub mod forward;
 pub mod heartbeats;
 pub mod leader;

@@ -1,9 +1,10 @@
 //! Detects divergence, clock skew, dead peers and slow links of the leader.
 //!
 //! A node cannot detect these alone, so it requests the status of all others every two seconds, or every eight while
-//! nothing happens. Nodes with different states at one log index are an alarm in the log and in every status. A node
-//! whose clock is far from the median of all does not stamp changes: every later stamp would have to follow the wrong
-//! time. If it leads, it transfers leadership. So does a leader when another node has much faster links.
+//! nothing happens. Nodes with different states at one log index are an alarm in the log and in every status, and a
+//! node that differs from its leader takes the leader's state. A node whose clock is far from the median of all does
+//! not stamp changes: every later stamp would have to follow the wrong time. If it leads, it transfers leadership. So
+//! does a leader when another node has much faster links.
 
 mod clock_skew;
 mod idle_polls;
@@ -18,6 +19,7 @@ pub use stale_files::StaleFiles;
 pub use unreachable::UnreachablePeers;
 
 use crate::cluster_status::StatusCollector;
+use crate::divergence::{Diverged, Divergence};
 use crate::leader::EditSessions;
 use crate::leadership_transfer;
 use crate::peers::Peers;
@@ -26,7 +28,7 @@ use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
 use identity::clock::Clock;
 use openraft::async_runtime::WatchReceiver as _;
-use proto::cluster::NodeStatus;
+use proto::cluster::{NodeStatus, Role};
 use proto::peer::PeerStatus;
 use publish::hooks::alarms::Alarm;
 use slow_links::{Comparisons, LeaderLinks, Successor, is_witness};
@@ -51,6 +53,8 @@ pub struct PeerMonitor {
     pub clocks: watch::Sender<Clocks>,
     /// The edit sessions of this node while it leads.
     pub edits: EditSessions,
+    /// Is told if the state of this node differs from the leader's.
+    pub divergence: Arc<Divergence>,
     /// Receives the present alarms after each poll; `None` before the first.
     pub alarms: watch::Sender<Option<Vec<Alarm>>>,
 }
@@ -112,10 +116,25 @@ impl PeerMonitor {
                 view.states_differ = !seen.is_empty();
             });
             alarms = seen;
+            self.compare_with_leader(&own, &nodes);
             self.note_alarms(&own, &nodes, &alarms);
             let ahead = answers.iter().map(|(&id, (_, ahead))| (id, *ahead));
             self.judge_clocks(&ahead.collect(), reading).await;
             self.compare_links(&mut comparisons, &own, &answers).await;
+        }
+    }
+
+    /// Two leaders of one term leave different entries with equal ids. Only the states show that.
+    fn compare_with_leader(&self, own: &NodeStatus, others: &[NodeStatus]) {
+        let leads = |node: &&NodeStatus| node.role() == Role::Leader && node.term == own.term;
+        if let Some(leader) = others.iter().find(leads)
+            && own.role() != Role::Leader
+            && !diverging(own, std::slice::from_ref(leader)).is_empty()
+        {
+            self.divergence.note(Diverged {
+                leader: leader.id,
+                term: leader.term,
+            });
         }
     }
 

@@ -5,6 +5,7 @@
 
 mod appends;
 mod calls;
+mod instances;
 mod last_heard;
 mod lineage;
 mod member_memory;
@@ -17,6 +18,8 @@ mod round_trips;
 pub(crate) mod test_peers;
 
 pub use calls::{ANSWER_GRACE, CallError};
+pub use instances::COPY;
+use instances::Instances;
 pub use lineage::{lineage_bytes, lineage_from};
 use member_memory::ReportedMemory;
 pub use network::{Connection, Transport};
@@ -60,6 +63,8 @@ pub struct InitialMember {
 pub struct Peers {
     own: PeerIdentity,
     own_name: String,
+    /// A random number for this process.
+    instance: u64,
     /// The memory limit of this node in bytes, if it has one.
     memory: Option<u64>,
     dialer: Dialer,
@@ -67,7 +72,7 @@ pub struct Peers {
     /// The address of this node, if the log has another one; otherwise empty.
     announced: Mutex<String>,
     pre_votes: PreVotes,
-    removal: Removal,
+    removal: Arc<Removal>,
     lineage: Mutex<Option<ClusterId>>,
 }
 
@@ -82,6 +87,9 @@ pub struct Peer {
     memory: ReportedMemory,
     round_trips: RoundTrips,
     heard: LastHeard,
+    instances: Instances,
+    /// That of this node, which the peer may refuse.
+    removal: Arc<Removal>,
     calls: PeerServiceClient<Channel>,
     heartbeats: PeerServiceClient<Channel>,
     bulk: PeerServiceClient<Channel>,
@@ -118,12 +126,13 @@ impl Peers {
         let peers = Self {
             own,
             own_name: own_member.map_or_else(String::new, |member| member.name.clone()),
+            instance: 0,
             memory,
             dialer,
             known: DashMap::new(),
             announced: Mutex::default(),
             pre_votes: PreVotes::default(),
-            removal: Removal::default(),
+            removal: Arc::default(),
             lineage: Mutex::default(),
         };
         for InitialMember { id, name, address } in initial {
@@ -203,6 +212,8 @@ impl Peers {
             memory: ReportedMemory::default(),
             round_trips: RoundTrips::default(),
             heard: LastHeard::default(),
+            instances: Instances::default(),
+            removal: Arc::clone(&self.removal),
             calls: client(Pings::Always),
             // Status requests detect a dead connection before a vote needs it.
             heartbeats: client(Pings::WhileUsed),
@@ -242,6 +253,7 @@ impl Peers {
             from: self.own.node,
             to,
             member_since: self.removal.member_since(),
+            instance: self.instance,
         }
     }
 }

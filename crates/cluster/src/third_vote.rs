@@ -51,6 +51,8 @@ pub struct ThirdVote {
     is_held: watch::Sender<bool>,
     /// Wakes the keeper.
     wake: Notify,
+    /// Notified when the name of the file was read.
+    name_read: Notify,
 }
 
 /// What a [`ThirdVote`] uses.
@@ -94,6 +96,9 @@ struct Inner {
     busy_since: Option<Instant>,
     /// Whether this node is about to end. It takes the file no more: it would leave with it.
     is_leaving: bool,
+    /// Whether this process has looked for another one of the same node, and has found none. Until then it only reads the
+    /// name of the file.
+    is_only_instance: bool,
 }
 
 /// A file that is a voter.
@@ -115,6 +120,8 @@ struct FileState {
     /// When to read the name again, unless this node holds the file. A node that ends gives the file back then instead.
     poll_at: Instant,
     attempts: Attempts,
+    /// Whether the name is to be checked at once, because another node acts as if it held the file.
+    is_doubted: bool,
 }
 
 /// After this time, a job that has not ended is reported. A sleeping disk needs up to 10 s.
@@ -157,6 +164,7 @@ impl ThirdVote {
             open: Mutex::default(),
             is_held: watch::Sender::new(false),
             wake: Notify::new(),
+            name_read: Notify::new(),
         })
     }
 
@@ -181,6 +189,14 @@ impl ThirdVote {
     #[must_use]
     pub fn is_held(&self) -> bool {
         *self.is_held.borrow()
+    }
+
+    /// Has the name of the file checked soon, if this node has taken it. Returns whether it has: unlike [`Self::is_held`],
+    /// also while it tries to give it back.
+    pub(crate) fn doubt(&self) -> bool {
+        let mut inner = self.inner();
+        let file = inner.file.as_mut().filter(|file| file.name.is_some());
+        file.map(|file| file.is_doubted = true).is_some()
     }
 
     /// Why this node could not continue alone now; `None` if it could, or if there is no third vote.
@@ -347,6 +363,7 @@ impl FileState {
             problem: None,
             poll_at: Instant::now(),
             attempts: Attempts::default(),
+            is_doubted: false,
         }
     }
 

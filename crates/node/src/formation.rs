@@ -117,13 +117,24 @@ pub enum FormationError {
          use its newest certificate and key; its hosts file stays as it is"
     )]
     Revoked,
+    /// Another process runs under the id of this node.
+    #[error(
+        "this node runs twice: a machine or its data was copied, and the other one takes part in the cluster. To make this \
+         machine a new node, delete {directory} and the configuration, run `router-hosts cluster invite` on another node, \
+         and its command here. If this is the original, stop the copy for good, and start this node again"
+    )]
+    Copy {
+        /// The data directory.
+        directory: PathBuf,
+    },
     /// Raft rejected the initial membership.
     #[error("cannot initialize the cluster")]
     Initialize(#[source] Box<dyn std::error::Error + Send + Sync>),
 }
 
 impl FormationError {
-    /// Whether the node never takes part again, so that a restart cannot help: it has lost its data, or was removed.
+    /// Whether the node never takes part again, so that a restart cannot help: it has lost its data, was removed, or
+    /// is a copy.
     #[must_use]
     pub const fn is_final(&self) -> bool {
         matches!(
@@ -134,6 +145,7 @@ impl FormationError {
                 | Self::Emptied { .. }
                 | Self::Removed { .. }
                 | Self::Revoked
+                | Self::Copy { .. }
         )
     }
 }
@@ -174,8 +186,14 @@ pub fn refuse_removed(disk: &dyn Disk, directory: &Path) -> Result<(), Formation
 
 /// Returns the error with which an excluded node ends. A removal is recorded durably.
 pub(crate) fn leave(disk: &dyn Disk, directory: &Path, why: Exclusion) -> FormationError {
-    if why == Exclusion::Revoked {
-        return FormationError::Revoked;
+    match why {
+        Exclusion::Revoked => return FormationError::Revoked,
+        // Not recorded: it may start when the other process is gone.
+        Exclusion::Copy => {
+            let directory = directory.to_owned();
+            return FormationError::Copy { directory };
+        }
+        Exclusion::Removed => {}
     }
     if let Err(cause) = write_marker(disk, directory, REMOVED) {
         // After the next start, the members say it again.

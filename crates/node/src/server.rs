@@ -5,11 +5,15 @@
 //! store is flushed. If a part ends early, the node stops in the same way, and the error names the part.
 //!
 //! If the hosts do not fit into the node's memory, or its last start has run out of memory ([`start_mark`]), it is
-//! suspended instead of ended: see [`suspended`].
+//! suspended instead of ended: see [`suspended`]. If they contradict the leader's log, it stops, takes the leader's
+//! state and starts again: see [`repair`].
 
 mod error;
+mod fetch;
 mod hosts_file;
 mod port;
+mod repair;
+mod saved_hosts;
 mod seams;
 mod shutdown;
 mod start;
@@ -20,6 +24,7 @@ use crate::certificates::AuthorityKeys;
 use crate::config::Config;
 use crate::formation::{self, FormationError};
 use crate::membership::Membership;
+use cluster::divergence::Divergence;
 use cluster::peer_monitor::Clocks;
 use cluster::peers::Peers;
 use cluster::raft::Raft;
@@ -33,12 +38,14 @@ use raft_store::blocking::run_blocking;
 use raft_store::disk::{Disk, Work};
 use raft_store::log::Log;
 use raft_store::{Applied, MemoryLimit};
+use repair::{Repair, RepairPause};
 pub use seams::Seams;
 use start_mark::StartMark;
 use std::future::Future;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::time::Duration;
 use suspended::{Shortage, Suspension};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
@@ -95,7 +102,7 @@ type OnServing<'a> = Box<dyn FnOnce(&Serving) + Send + 'a>;
 
 /// Boxes the future of the whole node, so that it is compiled here and not again in every crate that runs a node.
 fn run<'a>(
-    config: Config,
+    mut config: Config,
     seams: Seams,
     stop: BoxFuture<'a, ()>,
     serving: OnServing<'a>,
@@ -107,29 +114,50 @@ fn run<'a>(
         let failed = StartMark::failed_starts(&config, &seams);
         let limit = seams.memory(&config).filter(|_| failed > 0);
         let mut shortage = limit.map(|limit| Shortage::Killed { limit, failed });
+        // Random bits. It stays the same if the node starts again in this process.
+        #[expect(clippy::cast_possible_truncation, reason = "any 64 bits will do")]
+        let instance = seams.clock.seed() as u64;
+        let mut pause = RepairPause::default();
         loop {
             let mark = StartMark::set(&config, &seams, failed);
             if let Some(why) = shortage.take() {
                 tracing::error!(%why, "this node does not take part until its hosts fit into its memory");
-                match suspended::run(&config, &seams, why, &mut serving, stop.clone()).await? {
+                match suspended::run(&config, &seams, instance, why, &mut serving, stop.clone())
+                    .await?
+                {
                     Suspension::Stopped => return Ok(()),
                     Suspension::Over => tracing::info!("the hosts fit into the memory again"),
                 }
                 continue;
             }
             let memory = MemoryLimit::new(seams.memory(&config));
-            let ended = match Node::start(config.clone(), seams.clone(), memory.clone()).await {
+            let started = Node::start(config.clone(), seams.clone(), memory.clone(), instance);
+            let ended = match started.await {
                 Ok(node) => {
                     if let Some(serving) = serving.take() {
                         serving(&node.serving);
                     }
-                    tokio::select! {
+                    let third_vote = Arc::clone(&node.third_vote);
+                    let ended = tokio::select! {
                         biased;
-                        ended = node.run(stop.clone()) => ended,
+                        ended = node.run(stop.clone(), pause.time) => ended,
                         never = mark.expire() => match never {},
-                    }
+                    };
+                    // `cluster vote add` may have set it since the configuration was read.
+                    config.vote_folder = third_vote.folder();
+                    ended
                 }
                 Err(error) => Err(error),
+            };
+            let ended = match ended {
+                Ok(Some(repair)) => {
+                    tokio::select! {
+                        () = stop.clone() => return Ok(()),
+                        () = repair.run(&config, &seams) => pause.note(),
+                    }
+                    continue;
+                }
+                ended => ended.map(drop),
             };
             // Whatever ended the node then: it cannot run with its hosts.
             let over = memory.exceeded().filter(|_| stop.peek().is_none());
@@ -168,6 +196,8 @@ async fn delete_authority_keys(keys: AuthorityKeys, work: Work) {
 /// A running node.
 struct Node {
     serving: Serving,
+    internals: NodeInternals,
+    divergence: Arc<Divergence>,
     tasks: Tasks,
     /// Closes the port, before the other parts stop.
     port: CancellationToken,
@@ -184,12 +214,28 @@ struct Node {
 }
 
 impl Node {
-    /// Runs until `stop`, until a part ends early, or until the cluster does not accept this node any more.
-    async fn run(mut self, stop: StopSignal<'_>) -> Result<(), NodeError> {
+    /// Runs until `stop`, until a part ends early, or until the cluster does not accept this node any more. After
+    /// `pause`, it also stops if its data contradicts the leader's, and returns what the repair needs.
+    async fn run(
+        mut self,
+        stop: StopSignal<'_>,
+        pause: Duration,
+    ) -> Result<Option<Repair>, NodeError> {
+        let diverged = async {
+            tokio::time::sleep(pause).await;
+            self.divergence.next().await
+        };
         tokio::select! {
             () = stop => {
                 tracing::info!("stopping");
-                self.stop().await
+                self.stop().await.map(|()| None)
+            }
+            diverged = diverged => {
+                tracing::error!(%diverged, "stopping to take the state of the leader");
+                let (peers, internals) = (Arc::clone(&self.peers), self.internals.clone());
+                self.stop_for_repair().await?;
+                let applied = Arc::clone(&internals.applied.borrow());
+                Ok(Some(Repair { diverged, peers, applied, log: internals.log.state() }))
             }
             why = self.peers.until_excluded() => {
                 tracing::error!(?why, "the cluster does not accept this node any more; stopping");

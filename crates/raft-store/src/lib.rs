@@ -19,6 +19,7 @@ mod log_store;
 mod memory_limit;
 pub mod raft;
 pub mod record;
+mod replacement;
 mod row_codec;
 pub mod snapshot;
 pub mod state;
@@ -39,7 +40,7 @@ pub const REMEDY: &str = "Restore the data directory as it was when the node las
 pub use applied::Applied;
 pub use data_dir::{Identity, IdentityError};
 pub use load_projection::AssembleError;
-pub use log_store::LogStore;
+pub use log_store::{LogStore, log_id_of};
 pub use memory_limit::MemoryLimit;
 pub use row_codec::InvalidRow;
 pub use state_machine::{SnapshotBuilder, StateMachine};

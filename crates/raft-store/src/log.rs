@@ -26,6 +26,7 @@ use crate::histogram::Histogram;
 use crate::log_id::{LogId, Vote};
 
 mod append_rules;
+mod committed;
 mod disk_wait;
 mod failure;
 mod fetch;
@@ -42,6 +43,7 @@ mod writer;
 
 pub use append_rules::InvalidAppend;
 pub use failure::{Indexes, LogFailure};
+pub(crate) use open::remove;
 pub use open::{Damage, OpenLogError};
 
 use disk_wait::DiskWait;

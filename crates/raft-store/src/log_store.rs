@@ -154,9 +154,15 @@ impl RaftLogStorage<TypeConfig> for LogStore {
     }
 
     async fn truncate_after(&mut self, last: Option<RaftLogId>) -> io::Result<()> {
-        let end = self.log.state().last.map(|end| end.index);
-        if end <= last.map(|last| last.index) {
+        let (state, kept) = (self.log.state(), last.map(|last| last.index));
+        if state.last.map(|end| end.index) <= kept {
             return Ok(()); // no entry follows
+        }
+        // Messages that would do this are refused before openraft gets them, unless the entry is
+        // committed at the same moment. After the restart they are.
+        if let Some(committed) = state.committed.filter(|id| Some(id.index) > kept) {
+            let text = format!("the leader's log contradicts the committed entry {committed}");
+            return Err(io::Error::new(io::ErrorKind::InvalidInput, text));
         }
         self.log.truncate_after(last.map(log_id_of)).await
     }
@@ -170,7 +176,7 @@ impl RaftLogStorage<TypeConfig> for LogStore {
 }
 
 /// Converts openraft's log id to that of the disk format.
-pub(crate) fn log_id_of(id: RaftLogId) -> LogId {
+pub fn log_id_of(id: RaftLogId) -> LogId {
     LogId {
         term: id.leader_id.term,
         index: id.index,

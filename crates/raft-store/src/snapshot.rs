@@ -18,7 +18,7 @@ mod incoming;
 mod reader;
 mod writer;
 
-pub(crate) use self::directory::{Current, Origin};
+pub(crate) use self::directory::{Current, Origin, file_name, open_file};
 pub use self::directory::{OpenSnapshotsError, Snapshots};
 pub use self::error::SnapshotError;
 pub use self::file::SnapshotFile;

@@ -26,6 +26,7 @@ use crate::limits::STORED_AFTER_ROWS;
 use crate::log::{Log, LogOptions, OpenLogError};
 use crate::log_store::LogStore;
 use crate::memory_limit::MemoryLimit;
+use crate::replacement;
 use crate::snapshot::{OpenSnapshotsError, SnapshotError, Snapshots, load};
 use crate::state::{
     Generations, OpenStateError, SledStates, StateError, StateFault, StateStore, StateStores,
@@ -114,6 +115,7 @@ impl Store {
         } = options;
         let mut lock = DataDirLock::take(Arc::clone(&disk), dir, identity)?;
         let raft_dir = lock.raft_dir().to_owned();
+        replacement::finish(&disk, &raft_dir, identity)?;
         let log = Log::open(
             Arc::clone(&disk),
             &raft_dir.join("wal"),
@@ -290,6 +292,9 @@ pub enum OpenError {
     /// The rebuilt state cannot be stored.
     #[error("the rebuilt state cannot be stored")]
     Store(#[source] StateError),
+    /// The data cannot be replaced by a snapshot of the leader.
+    #[error("the log and the state cannot be replaced by those of the leader")]
+    Replacement(#[source] io::Error),
     /// The operating system cannot start a thread.
     #[error("cannot start the thread that stores the state")]
     Thread(#[source] io::Error),
@@ -306,6 +311,7 @@ impl OpenError {
             Self::Identity(IdentityError::Locked { .. })
             | Self::State(_)
             | Self::Store(_)
+            | Self::Replacement(_)
             | Self::Thread(_) => true,
             Self::Identity(_)
             | Self::Log(_)

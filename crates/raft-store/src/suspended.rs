@@ -1,11 +1,12 @@
 //! The data directory of a node that does not take part in Raft, because its hosts do not fit into
-//! its memory.
+//! its memory, or contradict the leader's log.
 //!
 //! Log and votes stay as they are. The node continues from a snapshot of a peer that includes its
 //! last log entry: then no entry is lost that it has acknowledged, and the next start finds the
 //! same files as after a crash between the installation of a leader's snapshot and the purge of the
 //! log before it.
 
+use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -15,7 +16,8 @@ use crate::log::{Log, LogOptions};
 use crate::log_store::raft_log_id;
 use crate::memory_limit::MemoryLimit;
 use crate::raft::{RaftLogId, RaftSnapshot};
-use crate::snapshot::{SnapshotError, Snapshots};
+use crate::replacement;
+use crate::snapshot::{SnapshotError, SnapshotFile, Snapshots};
 use crate::state::Generations;
 use crate::state_machine::install;
 use crate::store::{OpenError, Seams};
@@ -45,6 +47,7 @@ impl SuspendedStore {
         let Seams { disk, work, .. } = seams;
         let lock = DataDirLock::take(Arc::clone(&disk), dir, identity)?;
         let raft_dir = lock.raft_dir().to_owned();
+        replacement::finish(&disk, &raft_dir, identity)?;
         let log = Log::open(
             Arc::clone(&disk),
             &raft_dir.join("wal"),
@@ -116,6 +119,12 @@ impl SuspendedStore {
                 cause,
             }
         })
+    }
+
+    /// Gives up log, votes and state for a received and verified snapshot of `leader`, which leads
+    /// in `term`. The next start continues from it. Blocks.
+    pub fn replace(self, snapshot: &SnapshotFile, term: u64, leader: u64) -> io::Result<()> {
+        replacement::decide(self.disk.as_ref(), snapshot, term, leader)
     }
 
     /// Whether a state at `reached` includes every entry of the log. An entry at the same index is

@@ -17,6 +17,8 @@ pub struct VoteFolder {
     own: u64,
     /// The highest number seen.
     known: u64,
+    /// The highest number that this process has tried to take the file with.
+    tried: u64,
 }
 
 impl VoteFolder {
@@ -34,6 +36,7 @@ impl VoteFolder {
             file_id,
             own,
             known: 0,
+            tried: 0,
         }
     }
 
@@ -128,6 +131,9 @@ impl VoteFolder {
         if self.is_of_other(&found) {
             return Ok(Confirmed::Lost(found));
         }
+        if found.state != State::Free && found.number > self.tried.max(held.number) {
+            return Ok(Confirmed::Copy(found));
+        }
         match self.take_from(&found, held.state) {
             // The other node may have found the older name, too.
             Err(FolderError::NotRenamed) => {
@@ -168,6 +174,7 @@ impl VoteFolder {
             state,
             ..*from
         };
+        self.tried = self.tried.max(taken.number);
         self.rename(from, &taken)?;
         match self.read() {
             Ok(found) if found == taken => {
@@ -230,6 +237,9 @@ pub enum Confirmed {
     Again(VoteFile),
     /// The other node has it: both may have gone on alone. The caller stops answering at once.
     Lost(VoteFile),
+    /// It has this node's id and a newer number, which this process has not given: a copy of the node has taken it. The
+    /// caller stops answering at once, and for good.
+    Copy(VoteFile),
 }
 
 /// Why a node does not have the third vote.

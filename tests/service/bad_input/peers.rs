@@ -344,5 +344,6 @@ pub(super) fn route(test_node: &TestNode) -> Route {
         from: 2,
         to: 1,
         member_since: None,
+        instance: 0,
     }
 }

@@ -34,6 +34,7 @@ async fn forwarded_change(cluster: &Cluster, key: &OwnKey) -> Result<(), Status>
             from: LATER_NODE,
             to: 1,
             member_since: None,
+            instance: 0,
         }),
         actor: "editor:alice".into(),
         request: "a".into(),

@@ -128,6 +128,30 @@ impl Client {
         })
     }
 
+    /// Adds a host with a new `name` through node `id`, and repeats the request until it is acknowledged.
+    ///
+    /// # Errors
+    /// An unexpected answer.
+    pub(crate) async fn add_through(&mut self, id: Site, name: &str) -> Result<(), String> {
+        let call = self.new_host(id, name);
+        let newest = self.shared.newest.get();
+        let mut since = None;
+        loop {
+            let result = self.send_recorded(&call, id - 1, 3000, since).await;
+            since = since.or(result.since.map(|since| since.max(newest)));
+            match result.response {
+                Response::Acknowledged { .. } => return Ok(()),
+                Response::Unknown | Response::Refused => {}
+                result => {
+                    return Err(format!(
+                        "n{id} answers the addition of a new host with {result:?}"
+                    ));
+                }
+            }
+            sleep(Duration::from_millis(100)).await;
+        }
+    }
+
     /// Makes random requests until the run stops.
     pub(crate) async fn run(mut self) {
         while !self.shared.stopping.get() {
@@ -317,24 +341,8 @@ impl Client {
             let nodes = nodes.filter(|node| !self.shared.is_forgotten(node + 1));
             let nodes: Vec<u64> = nodes.collect();
             for &node in &nodes {
-                let call = self.recovery_host(node);
-                let newest = self.shared.newest.get();
-                let mut since = None;
-                loop {
-                    let result = self.send_recorded(&call, node, 3000, since).await;
-                    since = since.or(result.since.map(|since| since.max(newest)));
-                    match result.response {
-                        Response::Acknowledged { .. } => break,
-                        Response::Unknown | Response::Refused => {}
-                        result => {
-                            return Err(format!(
-                                "n{} answers the addition of a new host with {result:?}",
-                                node + 1
-                            ));
-                        }
-                    }
-                    sleep(Duration::from_millis(100)).await;
-                }
+                self.add_through(node + 1, &format!("last{node}.sim.lan"))
+                    .await?;
             }
             let mut first: Option<Vec<HostView>> = None;
             for node in nodes {

@@ -6,7 +6,7 @@
 use crate::clock::SimClock;
 use crate::files::SimFiles;
 use crate::mount::Mount;
-use crate::net::{Net, Site};
+use crate::net::{Net, Site, address};
 use crate::panics;
 use crate::pki::Pki;
 use crate::seeded_rng::SeededRng;
@@ -19,7 +19,7 @@ use openraft::async_runtime::WatchReceiver as _;
 use publish::hooks::{Facts, Running, Shell};
 use raft_store::Applied;
 use raft_store::disk::memory::{InjectedError, MemoryDisk, Operation};
-use raft_store::disk::{Disk as _, Work};
+use raft_store::disk::{Disk as _, Work, read_to_end};
 use raft_store::log_id::Vote;
 use raft_store::record::FORMAT;
 use raft_store::state::MemoryStates;
@@ -138,6 +138,52 @@ impl Machine {
         self.mount = Mount::new(folder);
         self.config.vote_folder = Some("/nas".into());
         self
+    }
+
+    /// A machine at `site` with a copy of this one's disk, without a running node. If it `has_moved`, the node tells the
+    /// others its address.
+    pub(crate) fn copy(
+        &self,
+        seed: u64,
+        site: Site,
+        has_moved: bool,
+        folder: Option<&MemoryFolder>,
+    ) -> Self {
+        let mut config = self.config.clone();
+        config.listen = address(site);
+        let own = config
+            .initial
+            .iter_mut()
+            .find(|member| member.id == self.id);
+        if let Some(own) = own.filter(|_| has_moved) {
+            own.address = address(site);
+        }
+        let disk = self.disk.fork();
+        disk.kill();
+        Self {
+            id: site,
+            disk,
+            states: self.states.fork(),
+            files: SimFiles::default(),
+            clock: SimClock::new(seed, "clock of the copy"),
+            mount: Mount::new(folder.unwrap_or(&MemoryFolder::new())),
+            config,
+            net: self.net.clone(),
+            rng: SeededRng::new(seed, "copy"),
+            running: None,
+            incarnations: 0,
+            ..*self
+        }
+    }
+
+    /// The content of the files in which the node has saved its hosts.
+    pub(crate) fn saved_hosts(&self) -> String {
+        let data = &self.config.data_dir;
+        let names = self.disk.list(data).unwrap_or_default();
+        let saved = names.iter().filter(|name| name.starts_with("saved-hosts-"));
+        let read = saved.flat_map(|name| read_to_end(&self.disk, &data.join(name), usize::MAX));
+        read.map(|bytes| String::from_utf8_lossy(&bytes).into_owned())
+            .collect()
     }
 
     /// Runs a task in the process of the node, if one runs.

@@ -333,14 +333,14 @@ impl Nas {
     }
 
     /// Whether no node has the third vote, as the server has it.
-    fn is_free(&self) -> bool {
+    pub(crate) fn is_free(&self) -> bool {
         let names = self.folder.names();
         let mut files = names.iter().filter_map(|name| VoteFile::parse(name));
         files.any(|file| file.state == State::Free)
     }
 }
 
-fn set_both_ways(faults: &Faults, [one, other]: [Site; 2], link: Link) {
+pub(crate) fn set_both_ways(faults: &Faults, [one, other]: [Site; 2], link: Link) {
     faults.set_link(one, other, link);
     faults.set_link(other, one, link);
 }

@@ -1,6 +1,7 @@
 //! One run: a cluster, clients and faults until 48 s have passed, then recovery without faults, which must succeed.
 
 mod members;
+mod mistakes;
 
 use crate::client::{self, Client, Follower, Shared, Watcher};
 use crate::faults::Faults;
@@ -113,6 +114,8 @@ struct Run {
     invariants: Vec<Box<dyn Invariant>>,
     committed: invariants::CommittedStays,
     recovered: u64,
+    /// Two nodes have continued alone, so the invariants no longer hold.
+    is_split: bool,
 }
 
 struct ClientRuntime {
@@ -166,6 +169,7 @@ impl Run {
             invariants,
             committed,
             recovered: 0,
+            is_split: false,
         })
     }
 
@@ -250,6 +254,7 @@ impl Run {
         self.until("no node holds the third vote", RETURN_MAX, |run| {
             !run.machines.iter().any(Machine::holds_third_vote)
         })?;
+        self.run_copy()?;
         while self.now < RUN_MIN {
             self.step()?;
         }
@@ -259,6 +264,7 @@ impl Run {
             CONVERGENCE_MAX,
             Self::are_equal,
         )?;
+        self.restore_folder()?;
         self.check_history()
     }
 
@@ -312,7 +318,10 @@ impl Run {
         let ClientRuntime { runtime, set } = &self.client_runtime;
         set.block_on(runtime, async { time::sleep(MILLISECOND).await });
         panics::check().map_err(|panic| format!("a client failed: {panic}"))?;
-        self.check_step()
+        match self.is_split {
+            true => Ok(()),
+            false => self.check_step(),
+        }
     }
 
     fn check_step(&mut self) -> Result<(), String> {

@@ -4,7 +4,7 @@
 //! the peer monitor. The hooks of the leader report what another node cannot report itself. All else is reported by the
 //! node that has it, and a missing majority by every node that sees none. [`publish::hooks::alarms`] decides when.
 
-use super::{StatusCollector, certificates, hooks, is_suspended, slow_disks};
+use super::{StatusCollector, certificates, hooks, is_suspended, saved_hosts, slow_disks};
 use ::third_vote::is_third_vote;
 use hosts::Timestamp;
 use identity::uri_name::ClusterId;
@@ -222,6 +222,11 @@ impl Poll<'_> {
             let text = format!("{certificate}.").replacen("the", "The", 1);
             let over = format!("The certificate of {name} was renewed.");
             alarms.push(self.alarm(AlarmKind::CertificateEnds, name, is_own, text, over));
+        }
+        if let Some(problem) = saved_hosts::problem(node) {
+            let text = format!("{problem}.");
+            let over = format!("The saved hosts of {name} were deleted.");
+            alarms.push(self.alarm(AlarmKind::HostsSaved, name, is_own, text, over));
         }
         if let Some(flush_ms) = slow_disks::alarming(node) {
             let text = format!(

@@ -221,6 +221,7 @@ fn heartbeat(request: &AppendEntriesRequest, envelope: &Envelope) -> Bytes {
 }
 
 fn broken(peer: &Peer, status: &Status) -> openraft::errors::RPCError<TypeConfig> {
+    peer.removal.note(status);
     peer.record_answer(is_from_peer(status));
     failed(status)
 }

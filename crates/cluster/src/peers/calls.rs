@@ -173,6 +173,7 @@ impl Peers {
             )
             .await?;
         if let Some(peer) = self.get(id) {
+            peer.instances.note(status.instance);
             peer.format.note(&status);
             peer.memory.note(&status);
             if without_file_hash {

@@ -1,10 +1,10 @@
-//! Notices that this node was removed from the cluster.
+//! Notices that this node was removed from the cluster, or is a copy of a node that runs.
 //!
 //! The leader stops sending entries to a node that it removes, so the node does not learn of it from the log. Every
 //! message of a node says since when it is a member, and a member that knows of its removal refuses the message. If the
 //! cluster has revoked the certificate of the node as well, members refuse the connection instead.
 
-use super::Peers;
+use super::{COPY, Peers};
 use crate::connect::is_revoked;
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -22,6 +22,8 @@ pub enum Exclusion {
     Removed,
     /// Its certificate is revoked: it was removed, or another key has replaced its own.
     Revoked,
+    /// Another process runs under its id.
+    Copy,
 }
 
 /// What this node knows of its removal.
@@ -35,6 +37,8 @@ pub(super) struct Removal {
     is_removed: CancellationToken,
     /// Cancelled when a member refuses the certificate of this node as revoked.
     is_revoked: CancellationToken,
+    /// Cancelled when another process of this node is found.
+    is_copy: CancellationToken,
 }
 
 impl Removal {
@@ -49,14 +53,21 @@ impl Removal {
 
     /// Reads the error of a call to a member.
     pub(super) fn note(&self, status: &Status) {
-        let is_removal = status
-            .get_details_error_info()
-            .is_some_and(|info| info.reason == REMOVED);
-        if is_removal {
-            self.is_removed.cancel();
-        } else if is_revoked(status) {
-            self.is_revoked.cancel();
+        let info = status.get_details_error_info();
+        match info.as_ref().map(|info| info.reason.as_str()) {
+            Some(REMOVED) => self.is_removed.cancel(),
+            Some(COPY) => self.note_copy(),
+            _ if is_revoked(status) => self.is_revoked.cancel(),
+            _ => {}
         }
+    }
+
+    pub(super) fn note_copy(&self) {
+        self.is_copy.cancel();
+    }
+
+    pub(super) fn is_copy(&self) -> bool {
+        self.is_copy.is_cancelled()
     }
 }
 
@@ -72,12 +83,18 @@ impl Peers {
         self.removal.was_added.store(true, Ordering::Relaxed);
     }
 
+    /// Records that another process runs under the id of this node, which must stop.
+    pub(crate) fn note_copy(&self) {
+        self.removal.note_copy();
+    }
+
     /// Returns when a member has answered that this node cannot take part any more.
     pub async fn until_excluded(&self) -> Exclusion {
         tokio::select! {
             biased;
             () = self.removal.is_removed.cancelled() => Exclusion::Removed,
             () = self.removal.is_revoked.cancelled() => Exclusion::Revoked,
+            () = self.removal.is_copy.cancelled() => Exclusion::Copy,
         }
     }
 }

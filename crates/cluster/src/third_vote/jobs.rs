@@ -57,6 +57,9 @@ pub(super) const POLL_AGAIN: Duration = Duration::from_secs(60);
 /// When to poll after a rename without success: it may have been carried out, and then the other node needs the file.
 const POLL_AFTER_RENAME: Duration = Duration::from_secs(10);
 
+/// When to poll a file with this node's name again, while the node looks for another process of itself.
+const POLL_AFTER_SEARCH: Duration = Duration::from_millis(200);
+
 /// When a node that ends tries again to give the file back.
 const RETURN_AGAIN: Duration = Duration::from_millis(100);
 
@@ -81,6 +84,9 @@ impl ThirdVote {
 
     /// Takes the file, if it is free or has this node's name.
     pub(super) fn take(&self) {
+        if !self.inner().is_only_instance {
+            return self.poll();
+        }
         let now = self.unix_time();
         if let Some((file_id, taken)) = self.with_file(|file| take(file, now)) {
             self.note(file_id, taken, POLL_AFTER_RENAME);
@@ -91,7 +97,12 @@ impl ThirdVote {
     /// after a new rename can no earlier one give the file away.
     pub(super) fn poll(&self) {
         let now = self.unix_time();
+        let is_only_instance = self.inner().is_only_instance;
         let polled = self.with_file(|file| match file.poll() {
+            // The original may hold it.
+            Ok(name) if self.is_own(&name) && !is_only_instance => {
+                (Ok(Found::Seen(name)), POLL_AFTER_SEARCH)
+            }
             Ok(name) if self.is_own(&name) => (take(file, now), POLL_AFTER_RENAME),
             found => (found.map(Found::Seen), POLL_AGAIN),
         });
@@ -127,6 +138,15 @@ impl ThirdVote {
                     );
                     file.lose();
                     file.see(name, at);
+                }
+                Ok(Confirmed::Copy(name)) => {
+                    tracing::error!(
+                        file = %name,
+                        "another process of this node has taken the third vote: both may have accepted changes"
+                    );
+                    file.lose();
+                    inner.is_only_instance = false;
+                    self.peers.note_copy();
                 }
                 // The server may be off. No other node can have taken the file, so this one continues.
                 Err(error) => file.note_problem(&error),
@@ -173,6 +193,7 @@ impl ThirdVote {
                 }
                 Ok(Found::Seen(name)) => {
                     file.see(name, at);
+                    self.name_read.notify_one();
                     match name.state {
                         State::Free => POLL_INTERVAL,
                         State::Held { .. } => again,

@@ -4,6 +4,7 @@
 //! file back. That has two steps. First this node stops to answer for the file, which otherwise would always be a moment
 //! ahead of the other node. Then it waits until that node has everything that the file has answered for.
 
+use super::attempts::Attempts;
 use super::jobs::POLL_AGAIN;
 use super::{FileState, Inner, ThirdVote};
 use crate::raft::Raft;
@@ -79,12 +80,35 @@ impl ThirdVote {
             stop.cancelled().await;
             self.leave().await;
         };
+        let searching = async {
+            self.rule_out_copy(&raft).await;
+            std::future::pending().await
+        };
         tokio::select! {
+            () = searching => {}
             // Another part reports the end of Raft.
             () = self.follow(&raft) => stop.cancelled().await,
             () = leaving => {}
         }
         Ok(())
+    }
+
+    /// Permits this process to take the file, unless it is a copy of a node that runs. It looks after the folder has
+    /// answered: a machine that starts without its network would find nothing.
+    async fn rule_out_copy(&self, raft: &Raft) {
+        self.name_read.notified().await;
+        let members = Arc::clone(&raft.server_metrics().borrow_watched().membership_config);
+        let own = members.membership().get_node(&self.own);
+        let address = own.map_or("", |own| own.address.as_str());
+        let other = self.inner().voter().and_then(|file| file.other);
+        if !self.peers.find_original(other, address).await {
+            self.change(|inner| {
+                inner.is_only_instance = true;
+                if let Some(file) = &mut inner.file {
+                    file.attempts = Attempts::default();
+                }
+            });
+        }
     }
 
     /// Keeps the file of the newest membership. Returns when Raft ends.
@@ -178,6 +202,9 @@ impl ThirdVote {
             file.poll_at = Instant::now() + POLL_AGAIN;
             return due;
         };
+        if !is_busy && std::mem::take(&mut file.is_doubted) {
+            return Due::Confirm(held);
+        }
         let is_heard = file
             .other
             .is_some_and(|other| !self.peers.is_silent(other, self.ask_after));

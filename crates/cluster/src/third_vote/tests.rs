@@ -85,6 +85,7 @@ fn node_with(own: u64, access: Arc<dyn FolderAccess>, log: Log, work: Work) -> A
         folder: Some("/nas".into()),
     });
     node.set_voter(Some((FILE_ID, Some(3 - own))));
+    node.inner().is_only_instance = true;
     node
 }
 
@@ -193,6 +194,34 @@ const LEVEL: Level = Level::Leads {
     term: 5,
     other_has: Some(Position { term: 5, index: 9 }),
 };
+
+#[tokio::test(start_paused = true)]
+async fn a_process_that_may_be_a_copy_takes_neither_a_free_file_nor_its_own() {
+    let folder = folder().await;
+    let [original, copy] = [(); 2].map(|()| node(1, &folder, Work::Inline));
+    copy.inner().is_only_instance = false;
+    advance(START_TIME).await;
+    assert!(!votes(&copy).await && votes(&original).await);
+    alone(&copy, &mut ReleaseSteps::default(), Duration::from_secs(90)).await;
+    assert!(!votes(&copy).await && is_held(&folder, 1));
+}
+
+#[tokio::test(start_paused = true)]
+async fn two_processes_of_one_node_do_not_take_the_file_in_turns() {
+    let folder = folder().await;
+    let [first, second] = [(); 2].map(|()| node(1, &folder, Work::Inline));
+    advance(START_TIME).await;
+    assert!(votes(&first).await && votes(&second).await);
+    alone(
+        &first,
+        &mut ReleaseSteps::default(),
+        Duration::from_secs(90),
+    )
+    .await;
+    assert!(!votes(&first).await && is_held(&folder, 2));
+    let excluded = first.peers.until_excluded().now_or_never();
+    assert_eq!(excluded, Some(crate::peers::Exclusion::Copy));
+}
 
 #[tokio::test(start_paused = true)]
 async fn the_file_is_taken_only_if_the_other_node_is_silent() {

@@ -14,6 +14,7 @@ use crate::limits;
 use crate::membership::Membership;
 use bytes::{Bytes, BytesMut};
 use cluster::cluster_status::StatusCollector;
+use cluster::divergence::{Diverged, Divergence};
 use cluster::forward::Router;
 use cluster::leader::{Submission, WriteOperation, is_long};
 use cluster::raft::{Raft, ReadIndexError, known_leader, read_index};
@@ -38,6 +39,7 @@ use raft_store::raft::AppendEntriesRequest;
 use raft_store::record;
 use raft_store::snapshot::Snapshots;
 use rustls_pki_types::CertificateDer;
+use sender::instance_of;
 pub(super) use sender::{check_route, is_newcomer};
 use std::error::Error;
 use std::future::Future;
@@ -71,6 +73,8 @@ pub struct PeerApi {
     pub formation: Arc<Formation>,
     /// The Raft log.
     pub log: Log,
+    /// Compares the leader's messages with what this node has applied.
+    pub divergence: Arc<Divergence>,
     /// Stores received snapshots.
     pub snapshots: Snapshots,
     /// Number of snapshots that could not be stored since the last success.
@@ -102,8 +106,9 @@ impl PeerService for PeerApi {
             move |(api, mut messages, reject, heartbeat)| async move {
                 match api.append_request(from, &mut messages, heartbeat).await {
                     Ok(request) => {
-                        let request = request?;
-                        let heartbeat = request.entries.is_empty().then(|| request.clone());
+                        let (instance, request) = request?;
+                        let is_heartbeat = request.entries.is_empty();
+                        let heartbeat = is_heartbeat.then(|| (instance, request.clone()));
                         Some((request, (api, messages, reject, heartbeat)))
                     }
                     Err(status) => {
@@ -130,14 +135,14 @@ impl PeerService for PeerApi {
     }
 
     async fn vote(&self, request: Request<Envelope>) -> Result<Response<Reply>, Status> {
-        let body = self.raft_message(request)?;
+        let body = self.raft_message(request).await?;
         let request = readable(record::decode_vote_request(&body))?;
         let response = answered(self.raft.vote(request)).await?;
         reply(record::encode_vote_response(&response))
     }
 
     async fn pre_vote(&self, request: Request<Envelope>) -> Result<Response<Reply>, Status> {
-        let body = self.raft_message(request)?;
+        let body = self.raft_message(request).await?;
         let request = readable(record::decode_vote_request(&body))?;
         let (candidate, log) = (request.vote.leader_id.voted_for, request.last_log_id);
         let mut response = answered(self.raft.pre_vote(request)).await?;
@@ -149,7 +154,7 @@ impl PeerService for PeerApi {
     }
 
     async fn transfer_leader(&self, request: Request<Envelope>) -> Result<Response<Reply>, Status> {
-        let body = self.raft_message(request)?;
+        let body = self.raft_message(request).await?;
         let request = readable(record::decode_transfer_leader_request(&body))?;
         let response = self.raft.handle_transfer_leader(request).await;
         let response =
@@ -252,10 +257,15 @@ impl PeerService for PeerApi {
             address,
             joins,
             with_passes,
+            checks_instance,
         } = request.into_inner();
         self.check_newcomer(from, route.as_ref())?;
         if joins && self.membership.surely_lacks(from).await {
             return Err(grpc_status::removed(from));
+        }
+        if checks_instance || !address.is_empty() {
+            self.check_instance(from, instance_of(route.as_ref()))
+                .await?;
         }
         if !address.is_empty() {
             self.membership.note_address(from, &address);
@@ -394,39 +404,51 @@ impl PeerApi {
                 .collect(),
             passes: Vec::new(),
             accepts_lineage: true,
+            instance: self.cluster.peers.instance(),
         }
     }
 
-    /// Reads the next message of a stream of appends. An empty one repeats `heartbeat`, if that was the last one.
+    /// Reads the next message of a stream of appends, with the instance of its sender. An empty one repeats `heartbeat`, if
+    /// that was the last one.
     async fn append_request(
         &self,
         from: u64,
         messages: &mut Streaming<Envelope>,
-        heartbeat: Option<AppendEntriesRequest>,
-    ) -> Result<Option<AppendEntriesRequest>, Status> {
+        heartbeat: Option<(u64, AppendEntriesRequest)>,
+    ) -> Result<Option<(u64, AppendEntriesRequest)>, Status> {
         let Some(envelope) = messages.message().await? else {
             return Ok(None);
         };
-        if heartbeat.is_some() && envelope == Envelope::default() {
+        if let Some((instance, _)) = &heartbeat
+            && envelope == Envelope::default()
+        {
+            self.check_instance(from, *instance).await?;
             self.cluster.peers.note_raft_message(from);
             return Ok(heartbeat);
         }
-        let body = self.body(from, envelope)?;
-        self.must_be_formed()?;
-        self.cluster.peers.note_raft_message(from);
+        let instance = instance_of(envelope.route.as_ref());
+        let body = self.raft_body(from, envelope).await?;
         let request = readable(record::decode_append_entries_request(&body));
         // The leader only knows that this node does not accept the entries.
         let request = request.inspect_err(|status| {
             tracing::warn!(leader = from, reason = status.message(), "entries refused");
-        });
-        request.map(Some)
+        })?;
+        self.divergence.check_append(&request).map_err(diverged)?;
+        Ok(Some((instance, request)))
     }
 
     /// Checks a Raft message, and returns its body.
-    fn raft_message(&self, request: Request<Envelope>) -> Result<Bytes, Status> {
+    async fn raft_message(&self, request: Request<Envelope>) -> Result<Bytes, Status> {
         let from = auth::peer(&request)?;
-        let body = self.envelope(request)?;
+        self.raft_body(from, request.into_inner()).await
+    }
+
+    /// Checks a Raft message from node `from`, and returns its body.
+    async fn raft_body(&self, from: u64, envelope: Envelope) -> Result<Bytes, Status> {
+        let instance = instance_of(envelope.route.as_ref());
+        let body = self.body(from, envelope)?;
         self.must_be_formed()?;
+        self.check_instance(from, instance).await?;
         self.cluster.peers.note_raft_message(from);
         Ok(body)
     }
@@ -497,6 +519,10 @@ fn readable<T>(result: Result<T, record::DecodeError>) -> Result<T, Status> {
 
 fn reply(body: Bytes) -> Result<Response<Reply>, Status> {
     Ok(Response::new(Reply { body }))
+}
+
+fn diverged(error: Diverged) -> Status {
+    grpc_status::refused(Code::FailedPrecondition, "DIVERGED", error)
 }
 
 fn truncated() -> Status {

@@ -305,6 +305,7 @@ impl PeerService for SuspendedApi {
             round_trips: Vec::new(),
             passes: Vec::new(),
             accepts_lineage: true,
+            instance: self.0.peers.instance(),
         }))
     }
 

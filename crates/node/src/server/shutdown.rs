@@ -17,11 +17,21 @@ use tokio::time::{Instant, timeout};
 
 impl Node {
     /// Stops the node and returns the first error.
-    pub(super) async fn stop(mut self) -> Result<(), NodeError> {
+    pub(super) async fn stop(self) -> Result<(), NodeError> {
         let deadline = Instant::now() + limits::STOP_TIME;
         let off = self.clocks.borrow().others_off.clone();
         leadership_transfer::transfer_leadership(&self.raft, &self.peers, self.serving.id, &off)
             .await;
+        self.stop_by(deadline).await
+    }
+
+    /// Stops a node that is about to take the leader's state. It starts no election and causes none: the leader must stay.
+    pub(super) async fn stop_for_repair(self) -> Result<(), NodeError> {
+        self.raft.runtime_config().elect(false);
+        self.stop_by(Instant::now() + limits::STOP_TIME).await
+    }
+
+    async fn stop_by(mut self, deadline: Instant) -> Result<(), NodeError> {
         // While the port is open: this node must know that the other one leads.
         self.third_vote.leave().await;
         self.port.cancel();

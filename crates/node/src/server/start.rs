@@ -1,6 +1,7 @@
 //! Starts the parts of a node, in this order: certificates, store, Raft, port, tasks.
 
 use super::port::Apis;
+use super::saved_hosts::SavedHosts;
 use super::{Node, NodeError, NodeInternals, Seams, Serving, hosts_file};
 use crate::api::certificates::CertificateApi;
 use crate::api::cluster::ClusterApi;
@@ -17,6 +18,7 @@ use crate::join::{Authorities, Enrolment, OwnFiles};
 use crate::membership::{Membership, MembershipParts};
 use cluster::cluster_status::StatusCollector;
 use cluster::connect::{Dialer, Timing};
+use cluster::divergence::Divergence;
 use cluster::forward::Router;
 use cluster::leader::{Leader, LeaderSettings};
 use cluster::peer_monitor::{Clocks, PeerMonitor, StaleFiles, UnreachablePeers};
@@ -45,6 +47,7 @@ impl Node {
         config: Config,
         seams: Seams,
         memory: MemoryLimit,
+        instance: u64,
     ) -> Result<Self, NodeError> {
         refuse_removed(&*seams.store.disk, &config.data_dir)?;
         if let Some(limit) = memory.bytes().filter(|limit| *limit < LIMIT_WITH_TABLES) {
@@ -81,7 +84,8 @@ impl Node {
             tls: tls.clone(),
             timing: Timing::default(),
         };
-        let peers = Peers::new(own, memory.bytes(), dialer, &config.initial);
+        let peers =
+            Peers::new(own, memory.bytes(), dialer, &config.initial).with_instance(instance);
         if config.stage == Some(Stage::Belongs) {
             refuse_missing_log(&*disk, &config.data_dir)?;
         }
@@ -208,6 +212,14 @@ impl Node {
         let (sinks, store_stats) = (Watchers::default(), stats.clone());
         // A simulated disk is never in memory.
         let is_data_in_memory = seams.kernel_files.is_some() && config.data_is_in_memory();
+        let divergence = Divergence::new(
+            raft.clone(),
+            read_log.clone(),
+            applied.clone(),
+            Arc::clone(&third_vote),
+        );
+        let divergence = Arc::new(divergence);
+        let (listing, saved_hosts) = watch::channel(Vec::new());
         let cluster = Arc::new(StatusCollector {
             cluster: config.cluster,
             id: config.id,
@@ -230,6 +242,7 @@ impl Node {
             stale_files: StaleFiles::default(),
             view: watch::Sender::default(),
             health_port_problem: watch::Sender::default(),
+            saved_hosts,
             third_vote: Arc::clone(&third_vote),
             work: seams.store.work,
         });
@@ -239,6 +252,7 @@ impl Node {
             clock: Arc::clone(&seams.clock),
             clocks: judging,
             edits: edits.clone(),
+            divergence: Arc::clone(&divergence),
             alarms: alarming,
         };
         let calls = Arc::new(Calls::new());
@@ -333,6 +347,7 @@ impl Node {
                 membership: Arc::clone(&membership),
                 formation: Arc::clone(&formation),
                 log: read_log.clone(),
+                divergence: Arc::clone(&divergence),
                 snapshots: snapshots.clone(),
                 refused_snapshots: Arc::default(),
                 work: seams.store.work,
@@ -407,6 +422,11 @@ impl Node {
             .await;
             Ok(())
         });
+        let saved = SavedHosts {
+            disk: Arc::clone(&disk),
+            directory: data_dir.clone(),
+        };
+        tasks.spawn("saved-hosts", |stop| saved.watch(listing, work, stop));
         tasks.spawn("reads", |stop| rounds.run(stop));
         tasks.spawn("leader", |stop| leader.run(stop));
         tasks.spawn("peer-monitor", |stop| monitor.run(stop));
@@ -472,10 +492,12 @@ impl Node {
             name: config.name,
             id: config.id,
             address,
-            internals: Some(internals),
+            internals: Some(internals.clone()),
         };
         Ok(Self {
             serving,
+            internals,
+            divergence,
             tasks,
             port,
             port_closed,

@@ -8,6 +8,7 @@
 //! If the system has ended the last start, the estimate was wrong, or other programs have taken the memory. The node then
 //! waits for a larger limit or fewer hosts, and otherwise tries again at growing intervals.
 
+use super::fetch::fetch_snapshot;
 use super::port::limited_server;
 use super::{NodeError, OnServing, Seams, Serving, StopSignal, hosts_file};
 use crate::api::auth;
@@ -36,15 +37,15 @@ use proto::peer::peer_service_server::PeerServiceServer;
 use proto::session::session_service_server::SessionServiceServer;
 use proto::v1::hosts_service_server::HostsServiceServer;
 use raft_store::blocking::run_blocking;
-use raft_store::raft::{Member, RaftSnapshot};
-use raft_store::{Identity, MemoryLimit, SuspendedStore, record};
+use raft_store::raft::Member;
+use raft_store::{Identity, MemoryLimit, SuspendedStore};
 use std::error::Error;
 use std::io;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 use std::time::Duration;
 use tokio::sync::watch;
-use tokio::time::{Instant, MissedTickBehavior, interval, timeout};
+use tokio::time::{Instant, MissedTickBehavior, interval};
 use tokio_util::sync::CancellationToken;
 use tonic::service::interceptor::{InterceptedService, InterceptorLayer};
 use tonic::{Request, Status};
@@ -83,9 +84,6 @@ const ANSWER_TIME: Duration = Duration::from_secs(1);
 /// Pause after a snapshot that could not be used: the next attempt transfers it again.
 const FETCH_PAUSE: Duration = Duration::from_secs(60);
 
-/// How long a peer may send nothing before the transfer of its snapshot is abandoned.
-const FETCH_SILENCE: Duration = Duration::from_secs(30);
-
 /// Pause after the first start that has run out of memory. It doubles with each further one, up to an hour.
 const RETRY_PAUSE: Duration = Duration::from_secs(60);
 
@@ -96,6 +94,7 @@ const FREED_BYTES_MIN: u64 = 256 * 1024;
 pub(super) async fn run(
     config: &Config,
     seams: &Seams,
+    instance: u64,
     why: Shortage,
     serving: &mut Option<OnServing<'_>>,
     stop: StopSignal<'_>,
@@ -145,7 +144,7 @@ pub(super) async fn run(
     let listener = seams.network.listen(&config.listen).await.map_err(listen)?;
     let address = listener.local_addr().map_err(listen)?;
     let port = CancellationToken::new();
-    let peers = Peers::new(own, limit, dialer, &config.initial);
+    let peers = Peers::new(own, limit, dialer, &config.initial).with_instance(instance);
     let disk = &*seams.store.disk;
     // Only a member of a cluster has hosts.
     let lineage = formation::read_lineage(disk, &config.data_dir, config.cluster, true)?;
@@ -366,26 +365,8 @@ impl Suspended<'_> {
     /// Gets a snapshot with everything that `from` has applied, and makes it durable.
     async fn fetch(&self, from: &NodeStatus) -> Result<(), Box<dyn Error + Send + Sync>> {
         let work = self.seams.store.work;
-        let deadline = Instant::now() + limits::SNAPSHOT_BUILD_TIME;
-        let peers = &self.node.peers;
-        let mut pieces = peers
-            .fetch_snapshot(from.id, from.applied, deadline)
-            .await?;
-        let head = timeout(FETCH_SILENCE, pieces.message()).await??;
-        let head = head.ok_or("the snapshot has no header")?;
-        let offer = record::decode_snapshot_offer(&head.body)?;
-        let (snapshots, len) = (self.store.snapshots().clone(), offer.len);
-        let mut file = run_blocking(work, move || snapshots.receive(len)).await??;
-        while let Some(piece) = timeout(FETCH_SILENCE, pieces.message()).await?? {
-            let write = move || file.write(&piece.body).map(|()| file);
-            file = run_blocking(work, write).await??;
-        }
-        // This flushes the file and reads it again for verification.
-        let file = run_blocking(work, move || file.finish()).await??;
-        let snapshot = RaftSnapshot {
-            meta: offer.meta,
-            snapshot: file,
-        };
+        let snapshot = fetch_snapshot(&self.node.peers, from, self.store.snapshots(), work).await?;
+        let len = snapshot.snapshot.len();
         let store = Arc::clone(&self.store);
         run_blocking(work, move || store.adopt(snapshot)).await??;
         tracing::info!(from = %from.name, bytes = len, "continuing from a snapshot");

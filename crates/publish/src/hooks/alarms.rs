@@ -63,6 +63,8 @@ pub enum AlarmKind {
     StatesDiffer,
     /// The flushes of a disk are so slow that changes wait.
     SlowDisk,
+    /// A node has saved hosts that contradicted the leader's log.
+    HostsSaved,
 }
 
 impl AlarmKind {
@@ -77,6 +79,7 @@ impl AlarmKind {
             Self::CertificateEnds => "CERTIFICATE_ENDS",
             Self::StatesDiffer => "STATES_DIFFER",
             Self::SlowDisk => "SLOW_DISK",
+            Self::HostsSaved => "HOSTS_SAVED",
         }
     }
 }

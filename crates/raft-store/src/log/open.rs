@@ -252,6 +252,19 @@ pub(super) fn open(
     })
 }
 
+/// Removes the log in `dir` with its votes, durably. It must not be open.
+pub(crate) fn remove(disk: &dyn Disk, dir: &Path) -> io::Result<()> {
+    let backup = vote_backup::path(dir);
+    if disk.len(&backup)?.is_some() {
+        disk.remove(&backup)?;
+        disk.sync_dir(dir.parent().unwrap_or(dir))?;
+    }
+    for name in disk.list(dir)? {
+        disk.remove(&dir.join(name))?;
+    }
+    disk.sync_dir(dir)
+}
+
 /// The newest vote of a log, as the end of an error message.
 struct NewestVote<'a>(&'a Option<Vote>);
 

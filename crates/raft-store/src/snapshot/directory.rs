@@ -315,7 +315,7 @@ impl Snapshots {
     }
 }
 
-fn open_file(
+pub(crate) fn open_file(
     disk: &dyn Disk,
     path: &Path,
     cluster: u128,
@@ -359,7 +359,7 @@ const BUILT: &str = "built";
 const RECEIVED: &str = "received";
 const NOTHING: &str = "empty";
 
-fn file_name(last: Option<RaftLogId>, origin: Origin) -> String {
+pub(crate) fn file_name(last: Option<RaftLogId>, origin: Origin) -> String {
     let origin = match origin {
         Origin::Built => BUILT,
         Origin::Received => RECEIVED,

@@ -61,7 +61,8 @@ impl SnapshotFile {
         }
     }
 
-    pub(crate) fn loaded(&self) -> Option<&Arc<Applied>> {
+    /// The state in a received file, until it is installed.
+    pub fn loaded(&self) -> Option<&Arc<Applied>> {
         self.loaded.as_ref()
     }
 

@@ -30,6 +30,8 @@ mod race;
 #[cfg(test)]
 mod rebuild;
 #[cfg(test)]
+mod replacement;
+#[cfg(test)]
 mod replay;
 #[cfg(test)]
 mod rewrite;

@@ -226,7 +226,10 @@ fn a_suspended_node_continues_from_a_later_snapshot() {
     assert_eq!(node.saved_vote().unwrap().leader_id.term, 7);
 }
 
-fn receive(snapshots: &Snapshots, from: &RaftSnapshot) -> Result<RaftSnapshot, SnapshotError> {
+pub(crate) fn receive(
+    snapshots: &Snapshots,
+    from: &RaftSnapshot,
+) -> Result<RaftSnapshot, SnapshotError> {
     let file = &from.snapshot;
     let mut incoming = snapshots.receive(file.len())?;
     loop {

@@ -187,6 +187,15 @@ fn a_restored_file_is_taken_again_by_its_holder() {
 }
 
 #[test]
+fn a_holder_learns_that_a_copy_of_it_took_the_file() {
+    let (server, mut one, _) = two_nodes();
+    let taken = one.take(100).unwrap();
+    let by_copy = node(1, &server).take(101).unwrap();
+    assert_eq!(one.confirm(&taken).unwrap(), Confirmed::Copy(by_copy));
+    assert_eq!(server.names(), names(&[by_copy]));
+}
+
+#[test]
 fn a_holder_learns_that_the_other_node_took_a_restored_file() {
     let (server, mut one, mut two) = two_nodes();
     let taken = one.take(100).unwrap();

@@ -5,7 +5,8 @@
 //! the file, and that each node could continue without the other one if the file permits it.
 //!
 //! `rules` has the protocol, with the name of the function in this crate that enforces each rule. Changes of the members
-//! are not part of the model, and neither are disks that lose flushed data.
+//! are not part of the model, and neither are disks that lose flushed data. `splits` has a coarser model for a copied node and a
+//! restored folder.
 //!
 //! `ROUTER_HOSTS_MODEL=3,4,4` sets larger bounds: terms, log entries and renames. These need some minutes, and up to 2 GB
 //! of memory.
@@ -19,6 +20,7 @@
 mod raft;
 mod rules;
 mod search;
+mod splits;
 mod state;
 
 use rules::{Mistake, Rules};

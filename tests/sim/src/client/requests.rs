@@ -98,10 +98,10 @@ impl Client {
         }
     }
 
-    /// Adds a host with a name and an address that no other request uses.
-    pub(super) fn recovery_host(&mut self, node: u64) -> CallKind {
-        let name = hostname(&format!("last{node}.sim.lan"));
-        let address = ip_address(&format!("10.9.1.{}", node + 1));
+    /// Adds a host with a name that no other request uses, and an address that only such requests to this node use.
+    pub(super) fn new_host(&mut self, node: u64, name: &str) -> CallKind {
+        let name = hostname(name);
+        let address = ip_address(&format!("10.9.1.{node}"));
         CallKind::Add {
             request: self.request(),
             host: NewHost::new(address, name),

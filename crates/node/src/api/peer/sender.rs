@@ -1,9 +1,9 @@
 //! Checks the sender of a message: it is the node in the certificate, means this node, and has a log of the same
-//! formation of the cluster.
+//! formation of the cluster. For Raft's messages and new addresses, it is no copy of that node either.
 
 use super::PeerApi;
 use crate::api::grpc_status;
-use cluster::peers::{lineage_bytes, lineage_from};
+use cluster::peers::{COPY, lineage_bytes, lineage_from};
 use identity::uri_name::{ClusterId, Peer};
 use proto::peer::Route;
 use tonic::{Code, Status};
@@ -49,6 +49,20 @@ impl PeerApi {
         }
     }
 
+    /// Checks that this node reaches no other process of node `from` than this `instance`.
+    pub(super) async fn check_instance(&self, from: u64, instance: u64) -> Result<(), Status> {
+        if !self.cluster.peers.is_copy(from, instance).await {
+            return Ok(());
+        }
+        tracing::warn!(node = from, "a copy of a running node is refused");
+        let message = format!("node {from} runs twice, and the other process takes part");
+        Err(grpc_status::refused(
+            Code::FailedPrecondition,
+            COPY,
+            message,
+        ))
+    }
+
     /// Checks that this node may take part in Raft.
     pub(super) fn must_be_formed(&self) -> Result<(), Status> {
         if self.formation.is_formed() {
@@ -59,6 +73,11 @@ impl PeerApi {
             self.own.node
         )))
     }
+}
+
+/// The process that has sent a message.
+pub(super) fn instance_of(route: Option<&Route>) -> u64 {
+    route.map_or(0, |route| route.instance)
 }
 
 /// Whether the sender has no log yet.
@@ -81,6 +100,7 @@ pub(in crate::api) fn check_route(
         from,
         to,
         member_since: _,
+        instance: _,
     }) = route
     else {
         return Err(reject("the message has no route".into()));

@@ -3,7 +3,7 @@
 //! The leader sends one to a node whose log ends too early. A node whose memory was too small for earlier hosts requests
 //! one itself.
 
-use super::{PeerApi, readable, reply, truncated};
+use super::{PeerApi, diverged, readable, reply, truncated};
 use crate::api::{auth, grpc_status, metadata};
 use crate::limits;
 use bytes::Bytes;
@@ -34,7 +34,6 @@ impl PeerApi {
         let Some(offer) = offer else {
             return Err(truncated());
         };
-        self.must_be_formed()?;
         let offer = readable(record::decode_snapshot_offer(&offer))?;
         let (snapshots, len) = (self.snapshots.clone(), offer.len);
         let mut file = self.blocking(move || snapshots.receive(len)).await?;
@@ -47,6 +46,10 @@ impl PeerApi {
         self.refused_snapshots.store(0, Ordering::Relaxed);
         tracing::info!(leader = from, bytes = offer.len, "snapshot received");
         let file = snapshot.clone();
+        if let Err(error) = self.divergence.check_snapshot(&offer.vote, &file) {
+            drop_on_thread(self.work, (snapshot, file));
+            return Err(diverged(error));
+        }
         let snapshot = RaftSnapshot {
             meta: offer.meta,
             snapshot,
@@ -169,11 +172,7 @@ impl PeerApi {
         pieces: &mut Streaming<Envelope>,
     ) -> Result<Option<Bytes>, Status> {
         match pieces.message().await? {
-            Some(envelope) => {
-                let body = self.body(from, envelope)?;
-                self.cluster.peers.note_raft_message(from);
-                Ok(Some(body))
-            }
+            Some(envelope) => self.raft_body(from, envelope).await.map(Some),
             None => Ok(None),
         }
     }

@@ -1,0 +1,108 @@
+//! The files in the data directory in which a node saves its hosts before it takes the leader's state.
+//!
+//! Each is an export as JSON. The status names it until the operator deletes it.
+
+use cluster::tasks::PartResult;
+use hosts::Projection;
+use hosts::format::{Export, FileFormat};
+use raft_store::blocking::run_blocking;
+use raft_store::disk::{Disk, Work};
+use std::io;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::watch;
+use tokio::time::sleep;
+use tokio_util::sync::CancellationToken;
+
+/// The saved hosts of one node.
+#[derive(Clone, Debug)]
+pub(super) struct SavedHosts {
+    pub(super) disk: Arc<dyn Disk>,
+    pub(super) directory: PathBuf,
+}
+
+const PREFIX: &str = "saved-hosts-";
+
+/// The file until it is certain that the node gives up its hosts.
+const DRAFT: &str = "saved-hosts.tmp";
+
+/// With this many files, the node keeps its state: it neither fills the disk nor deletes one.
+const FILES_MAX: usize = 10;
+
+/// How often the node looks whether the files are still there.
+const LIST_INTERVAL: Duration = Duration::from_secs(2);
+
+impl SavedHosts {
+    /// Writes and flushes `hosts`, and returns the path that they get with [`Self::keep`]. Blocks.
+    pub(super) fn draft(&self, hosts: Projection) -> io::Result<PathBuf> {
+        if self.list()?.len() >= FILES_MAX {
+            let directory = self.directory.display();
+            let text = format!("{directory} has {FILES_MAX} files {PREFIX}*: delete some");
+            return Err(io::Error::other(text));
+        }
+        // Two histories can reach the same revision.
+        let name = format!(
+            "{PREFIX}{}-{:.8}.json",
+            hosts.revision(),
+            hosts.digest().to_string()
+        );
+        self.discard()?;
+        let mut file = self.disk.create(&self.directory.join(DRAFT))?;
+        Export::new(hosts, FileFormat::Json).try_for_each(|piece| file.append(&piece))?;
+        file.sync()?;
+        Ok(self.directory.join(name))
+    }
+
+    /// Gives the draft its name, durably. Blocks.
+    pub(super) fn keep(&self, path: &Path) -> io::Result<()> {
+        self.disk.rename(&self.directory.join(DRAFT), path)?;
+        self.disk.sync_dir(&self.directory)
+    }
+
+    /// Removes the draft, if there is one. Blocks.
+    pub(super) fn discard(&self) -> io::Result<()> {
+        let draft = self.directory.join(DRAFT);
+        match self.disk.len(&draft)? {
+            Some(_) => self.disk.remove(&draft),
+            None => Ok(()),
+        }
+    }
+
+    /// The paths of the files. Blocks.
+    pub(super) fn list(&self) -> io::Result<Vec<String>> {
+        let names = self.disk.list(&self.directory)?.into_iter();
+        let paths = names.filter(|name| name.starts_with(PREFIX));
+        let paths = paths.map(|name| self.directory.join(name).display().to_string());
+        Ok(paths.take(FILES_MAX).collect())
+    }
+
+    /// Keeps `paths` equal to the files until `stop`. New ones appear only between two starts, so the disk is left alone
+    /// once there is none.
+    pub(super) async fn watch(
+        self,
+        paths: watch::Sender<Vec<String>>,
+        work: Work,
+        stop: CancellationToken,
+    ) -> PartResult {
+        let listing = async {
+            loop {
+                let files = self.clone();
+                let listed = run_blocking(work, move || files.list()).await;
+                match listed.map_err(io::Error::from).flatten() {
+                    Ok(found) => {
+                        paths.send_replace(found);
+                        if paths.borrow().is_empty() {
+                            return;
+                        }
+                    }
+                    Err(cause) => tracing::warn!(%cause, "cannot look for saved hosts"),
+                }
+                sleep(LIST_INTERVAL).await;
+            }
+        };
+        stop.run_until_cancelled(listing).await;
+        stop.cancelled().await;
+        Ok(())
+    }
+}
