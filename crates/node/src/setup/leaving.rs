@@ -24,13 +24,14 @@ pub struct LeavingNode {
 }
 
 /// What a node keeps in its data directory, which may have files of others, too.
-const ENTRIES: [&str; 8] = [
+const ENTRIES: [&str; 9] = [
     "MEMBER",
     "raft",
     PKI,
     "VOTE_FOLDER",
     "TOLD",
     "ALARMS",
+    "STARTING",
     FORMED,
     REMOVED,
 ];
