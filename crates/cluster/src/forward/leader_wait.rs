@@ -28,8 +28,9 @@ pub(super) struct LeaderWait {
 const ELECTION_TIME: Duration = Duration::from_secs(3);
 
 /// The timeout of the single attempt that a call makes while there is no leader. Without these attempts, no call would
-/// notice the next leader.
-const ASK_TIME: Duration = Duration::from_millis(500);
+/// notice the next leader. It is longer than three round trips of 250 ms: the request, a heartbeat that is under way, and
+/// the one that confirms the leader.
+const ASK_TIME: Duration = Duration::from_millis(800);
 
 /// The time between two attempts while the known leader does not change.
 const ATTEMPT_PAUSE: Duration = Duration::from_millis(25);
