@@ -144,7 +144,9 @@ fn the_commands_of_the_guide_create_valid_certificates() {
     }
 
     // The example configuration of a client names the files of the guide.
-    let settings = root().join("deploy/client.toml");
+    // A copy, because the check includes a node.toml beside the file.
+    let settings = folder.join("client.toml");
+    fs::copy(root().join("deploy/client.toml"), &settings).unwrap();
     let client = check(folder, &["-c", settings.to_str().unwrap()]);
     let errors = String::from_utf8_lossy(&client.stderr);
     assert!(client.status.success(), "{errors}");
