@@ -8,6 +8,7 @@ use crate::third_vote::ThirdVote;
 use hosts::{Projection, Revision};
 use raft_store::log::Log;
 use raft_store::raft::{AppendEntriesRequest, RaftLogId, RaftVote};
+use raft_store::record::SnapshotOffer;
 use raft_store::snapshot::SnapshotFile;
 use raft_store::{Applied, log_id_of};
 use std::sync::Arc;
@@ -67,11 +68,17 @@ impl Divergence {
     ///
     /// # Errors
     /// openraft must not install it.
-    pub fn check_snapshot(&self, vote: &RaftVote, file: &SnapshotFile) -> Result<(), Diverged> {
+    pub fn check_snapshot(
+        &self,
+        offer: &SnapshotOffer,
+        file: &SnapshotFile,
+    ) -> Result<(), Diverged> {
+        let vote = &offer.vote;
+        self.check(vote, offer.meta.last_log_id)?;
+        // One that is not newer than this node's snapshot is not loaded, but openraft would still store its vote.
         let Some(theirs) = file.loaded() else {
             return Ok(());
         };
-        self.check(vote, theirs.applied)?;
         let own = Arc::clone(&self.applied.borrow());
         let is_present = (self.log.state().vote).is_none_or(|own| own.term <= vote.leader_id.term);
         let is_later = theirs.index() >= own.index();

@@ -37,11 +37,12 @@ use publish::Published;
 use raft_store::blocking::run_blocking;
 use raft_store::disk::{Disk, Work};
 use raft_store::log::Log;
-use raft_store::{Applied, MemoryLimit};
+use raft_store::{Applied, LogTail, MemoryLimit};
 use repair::{Repair, RepairPause};
 pub use seams::Seams;
 use start_mark::StartMark;
 use std::future::Future;
+use std::io;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -233,9 +234,12 @@ impl Node {
             diverged = diverged => {
                 tracing::error!(%diverged, "stopping to take the state of the leader");
                 let (peers, internals) = (Arc::clone(&self.peers), self.internals.clone());
+                let (log, state) = (internals.log.clone(), Arc::clone(&internals.applied.borrow()));
+                let tail = run_blocking(self.work, move || LogTail::read(&log, &state.projection)).await;
+                let tail = tail.unwrap_or_else(|panicked| Err(io::Error::other(panicked)));
                 self.stop_for_repair().await?;
                 let applied = Arc::clone(&internals.applied.borrow());
-                Ok(Some(Repair { diverged, peers, applied, log: internals.log.state() }))
+                Ok(Some(Repair { diverged, peers, applied, tail, log: internals.log.state() }))
             }
             why = self.peers.until_excluded() => {
                 tracing::error!(?why, "the cluster does not accept this node any more; stopping");

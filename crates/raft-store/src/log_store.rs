@@ -216,7 +216,7 @@ fn vote_from(vote: Vote) -> io::Result<RaftVote> {
     })
 }
 
-fn entry_from(Entry { id, payload }: Entry) -> io::Result<RaftEntry> {
+pub(crate) fn entry_from(Entry { id, payload }: Entry) -> io::Result<RaftEntry> {
     let payload = decode_payload(&payload).map_err(|cause| {
         io::Error::new(io::ErrorKind::InvalidData, UnreadableEntry { id, cause })
     })?;

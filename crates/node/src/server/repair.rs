@@ -14,8 +14,9 @@ use cluster::peers::Peers;
 use proto::cluster::{NodeStatus, Role};
 use raft_store::blocking::run_blocking;
 use raft_store::log::LogState;
-use raft_store::{Applied, Identity, MemoryLimit, SuspendedStore};
+use raft_store::{Applied, Identity, LogTail, MemoryLimit, SuspendedStore};
 use std::error::Error;
+use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
@@ -27,6 +28,8 @@ pub(super) struct Repair {
     pub(super) peers: Arc<Peers>,
     /// Its last state.
     pub(super) applied: Arc<Applied>,
+    /// The entries after that state, which it may have acknowledged before a crash.
+    pub(super) tail: io::Result<LogTail>,
     /// The end of its log.
     pub(super) log: LogState,
 }
@@ -100,7 +103,10 @@ impl Repair {
         let Diverged { leader, term } = self.diverged;
         let (work, files, applied) = (seams.store.work, saved.clone(), self.applied);
         // First, so that the hosts are not in memory twice.
-        let path = run_blocking(work, move || files.draft((*applied.projection).clone())).await??;
+        let tail = self.tail?;
+        let hosts =
+            run_blocking(work, move || tail.apply_to((*applied.projection).clone())).await??;
+        let path = run_blocking(work, move || files.draft(hosts)).await??;
         let snapshot = fetch_snapshot(&self.peers, &from, store.snapshots(), work).await?;
         let files = saved.clone();
         let replace = move || {

@@ -46,7 +46,7 @@ impl PeerApi {
         self.refused_snapshots.store(0, Ordering::Relaxed);
         tracing::info!(leader = from, bytes = offer.len, "snapshot received");
         let file = snapshot.clone();
-        if let Err(error) = self.divergence.check_snapshot(&offer.vote, &file) {
+        if let Err(error) = self.divergence.check_snapshot(&offer, &file) {
             drop_on_thread(self.work, (snapshot, file));
             return Err(diverged(error));
         }
