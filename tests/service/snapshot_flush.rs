@@ -7,7 +7,7 @@ use crate::peers::route;
 use crate::support::{Cluster, added, all, in_time, until};
 use node::Seams;
 use proto::cluster::TransferLeaderRequest;
-use proto::peer::{Envelope, FetchSnapshotRequest, Route};
+use proto::peer::{Envelope, FetchSnapshotRequest, Route, StatusPeer};
 use raft_store::disk::{DiskFile, Work};
 use raft_store::raft::RaftVote;
 use raft_store::record::{decode_snapshot_offer, encode_snapshot_offer};
@@ -68,10 +68,17 @@ async fn snapshot_for_node_3(cluster: &Cluster) -> Vec<Envelope> {
     let mut offer = decode_snapshot_offer(&pieces[0].body).unwrap();
     offer.vote = RaftVote::new_committed(leader.term, 1);
     pieces[0].body = encode_snapshot_offer(&offer);
+    let question = StatusPeer {
+        route: Some(route(cluster, 3, 1)),
+        ..StatusPeer::default()
+    };
+    let status = cluster.peer(1, 3).status(question).await.unwrap();
+    let instance = status.into_inner().instance;
     let envelopes = pieces.into_iter().map(|piece| Envelope {
         // The lineage of node 3 is not on a real disk.
         route: Some(Route {
             to: 3,
+            instance,
             ..route(cluster, 1, 1)
         }),
         body: piece.body,

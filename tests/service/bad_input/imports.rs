@@ -70,7 +70,7 @@ async fn an_invalid_file_is_refused_completely() {
         (&b"ip_address\n10.0.0.20\n"[..], "hostname"),
         (b"hostname\na.lan\n", "ip_address"),
         (b"ip_address,hostname,hostname\n", "hostname"),
-        (b"ip_address,hostname\n10.0.0.20\n", "line 2"),
+        (b"ip_address,hostname,aliases\n10.0.0.20,,a.lan\n", "line 2"),
         (b"ip_address,hostname\n10.0.0.20,a.lan,more\n", "line 2"),
         (b"ip_address,hostname\n10.0.0.300,a.lan\n", "line 2"),
         (
