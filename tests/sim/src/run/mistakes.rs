@@ -24,6 +24,9 @@ const COPY_MAX: u64 = 10_000;
 /// compare their states every 8 s.
 const STEP_MAX: u64 = 30_000;
 
+/// Time limit for the file to become free, in milliseconds. A node that could not read the folder tries again after 60 s.
+const FREE_MAX: u64 = 60_000 + STEP_MAX;
+
 impl Run {
     /// Starts a copy of a voter, which lacks the last changes. It must stop without any effect on the others; all invariants
     /// are checked meanwhile.
@@ -105,7 +108,7 @@ impl Run {
         let mut rng = SeededRng::new(self.seed, "split");
         let [first, second] = rng.pick(&[pair, [pair[1], pair[0]]]);
         // A new file, or a late message, may have made a node take it.
-        self.until("the third vote is free", STEP_MAX, |run| {
+        self.until("the third vote is free", FREE_MAX, |run| {
             run.nas.as_ref().is_some_and(|nas| nas.is_free())
         })?;
         set_source("mistakes");
