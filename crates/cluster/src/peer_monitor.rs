@@ -53,7 +53,7 @@ pub struct PeerMonitor {
     pub clocks: watch::Sender<Clocks>,
     /// The edit sessions of this node while it leads.
     pub edits: EditSessions,
-    /// Is told if the state of this node differs from the leader's.
+    /// Receives a difference between the state of this node and the leader's.
     pub divergence: Arc<Divergence>,
     /// Receives the present alarms after each poll; `None` before the first.
     pub alarms: watch::Sender<Option<Vec<Alarm>>>,

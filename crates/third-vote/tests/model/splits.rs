@@ -244,7 +244,7 @@ impl World {
     fn commit(&mut self, p: usize) -> Result<(), &'static str> {
         let process = &mut self.processes[p];
         process.applied.clone_from(&process.log);
-        // Entries of other leaders were acknowledged by those, or by nobody.
+        // Entries of other leaders were acknowledged by those, or not at all.
         let own = process
             .log
             .iter()
