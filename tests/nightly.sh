@@ -1,14 +1,24 @@
 #!/bin/sh
 # Runs all campaigns with random faults, as root:
 #
-#   tests/nightly.sh MINUTES
+#   tests/nightly.sh MINUTES [--without-cgroups]
 #
 # Simulated seeds and trials of real clusters take two fifths of the time each; power cuts, failpoints, kills, the third vote
 # of two nodes, fuzzing and a soak share the rest. Planted bugs run first, three of them. Every campaign starts from a new
 # seed, which it prints. A failure does not stop the others: the end lists the commands that failed.
+#
+# The trials and the tests of a small node need control groups of version 1: `--without-cgroups` leaves them out.
 set -u
 
 minutes=${1:?how many minutes}
+case ${2:-} in
+'') trial_minutes=$((minutes * 2 / 5)) skip= ;;
+--without-cgroups) trial_minutes=0 skip=--skip=small_node:: ;;
+*)
+    echo "$2 is not --without-cgroups" >&2
+    exit 2
+    ;;
+esac
 cd "$(dirname "$0")/.."
 export ROUTER_HOSTS_REQUIRE_ROOT_TESTS=1
 failed=
@@ -32,7 +42,7 @@ run "planted bugs" tests/sim/planted.sh --rotate 3 120
 run seeds cargo run --profile campaign -p sim -- --seeds 1000000 --from "$(date +%s)" --minutes $((minutes / 5))
 run "seeds of two nodes" cargo run --profile campaign -p sim -- --two-boxes --seeds 1000000 --from "$(date +%s)" --minutes $((minutes / 5))
 
-end=$(($(date +%s) + minutes * 2 / 5 * 60))
+end=$(($(date +%s) + trial_minutes * 60))
 while [ "$(date +%s)" -lt "$end" ]; do
     begun=$(date +%s)
     run trials env ROUTER_HOSTS_TRIALS=84 cargo test --profile campaign -p router-hosts --test trials -- --nocapture
@@ -58,7 +68,7 @@ for bounds in 3,4,4 3,3,6; do
     run "interleavings of two nodes" env ROUTER_HOSTS_MODEL=$bounds cargo test --profile campaign -p third-vote --test model -- --nocapture
 done
 # The tests that CI leaves out.
-run "slow tests" cargo test --profile campaign --workspace --all-features -- $(cat tests/slow.txt)
+run "slow tests" cargo test --profile campaign --workspace --all-features -- ${skip:+"$skip"} $(cat tests/slow.txt)
 # As many lines as a common block list.
 run "readers of a large hosts file" env ROUTER_HOSTS_LINES=42531 cargo test --profile campaign -p publish --test outputs -- --nocapture readers::
 run "one seed in two processes" cargo test --profile campaign -p sim --test same_seed

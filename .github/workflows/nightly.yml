@@ -1,0 +1,34 @@
+# Runs the slow checks of `just nightly` every night. docs/testing.md describes them.
+name: nightly
+on:
+  schedule:
+    - cron: "17 1 * * *"
+  workflow_dispatch:
+permissions:
+  contents: read
+jobs:
+  lints:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v4
+      - run: cargo install --locked just cargo-deny
+      - run: just lint-all
+  campaigns:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 360
+    # The campaigns need root, loop devices and namespaces, and those for ARM the Rust compiler of Debian 12.
+    container:
+      image: rust:1-bookworm
+      options: --privileged --init
+      volumes: ["/dev:/dev"]
+    steps:
+      - uses: actions/checkout@v4
+      - run: |
+          git config --global --add safe.directory '*'
+          apt-get update -q
+          apt-get install -qy --no-install-recommends busybox-static debootstrap dnsmasq-base dnsutils e2fsprogs \
+            gcc-aarch64-linux-gnu gcc-arm-linux-gnueabihf libc6-dev-arm64-cross libc6-dev-armhf-cross iproute2 \
+            musl-tools openssh-sftp-server qemu-system-x86 qemu-user-static sshfs
+      # These runners have only control groups of version 2.
+      - run: tests/nightly.sh 120 --without-cgroups
