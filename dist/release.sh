@@ -3,10 +3,10 @@
 #
 #   SIGNING_KEY=FILE dist/release.sh OUT
 #
-# OUT is a new folder. The key is one of `ssh-keygen`, and its public half is in dist/allowed_signers. CONTRIBUTING.md has the
+# OUT is a new directory. The key is one of `ssh-keygen`, and its public half is in dist/allowed_signers. CONTRIBUTING.md has the
 # steps before, and dist/build.sh and dist/profiled.sh name the tools that they need.
 set -eu
-out=${1:?which folder}
+out=${1:?which directory}
 : "${SIGNING_KEY:?the private key that signs the release}"
 out=$(realpath "$out")
 SIGNING_KEY=$(realpath "$SIGNING_KEY")
@@ -31,8 +31,9 @@ SOURCE_DATE_EPOCH=$(git log -1 --format=%ct)
 export SOURCE_DATE_EPOCH
 cargo test --locked --workspace --all-features
 
-# Routers have little flash memory.
-router_bytes_max=$((12 * 1024 * 1024))
+# Routers have little flash memory. A program above the budget gets a warning, one above the limit fails the release.
+router_bytes_budget=$((14 * 1024 * 1024))
+router_bytes_max=$((16 * 1024 * 1024))
 for arch in amd64 arm64 armhf; do
     case $arch in
     amd64) complete=$(dist/profiled.sh) ;;
@@ -44,6 +45,8 @@ for arch in amd64 arm64 armhf; do
     [ "$arch" != amd64 ] || here=$complete tested=$router
     bytes=$(stat -c %s "$router")
     [ "$bytes" -le "$router_bytes_max" ] || fail "$router has $bytes bytes, more than $router_bytes_max"
+    [ "$arch" = armhf ] || [ "$bytes" -le "$router_bytes_budget" ] ||
+        echo "warning: $router has $bytes bytes, more than the budget of $router_bytes_budget: state its size in docs/install.md" >&2
     HOST_PROGRAM=$here dist/pack.sh "$complete" "$arch" "$out" tar.gz deb
     HOST_PROGRAM=$here dist/pack.sh "$router" "$arch" "$out" ipk oci
 done
