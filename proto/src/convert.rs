@@ -1,4 +1,4 @@
-//! Conversions between gRPC messages and types of `hosts`. No other module uses both.
+//! Conversions between gRPC messages and types of `hosts`, for `node::api` and the clients.
 //!
 //! Messages are destructured, so that a new field does not compile until it is handled here. Input is parsed into a
 //! `hosts` type or rejected with an [`InvalidMessage`] that names the field; output conversions cannot fail.

@@ -14,10 +14,12 @@ fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../..")
 }
 
-/// All shell commands of the guide, in order.
+/// The blocks of the guide that create certificates, in order. The others need the machines of the nodes.
 fn guide() -> String {
     let text = fs::read_to_string(root().join("docs/certificates.md")).unwrap();
-    let blocks = text.split("```sh\n").skip(1);
+    let start = "runs this block and checks its certificates -->\n```sh\n";
+    assert_eq!(text.matches(start).count(), 5);
+    let blocks = text.split(start).skip(1);
     blocks
         .map(|block| block.split("```").next().unwrap())
         .collect()
