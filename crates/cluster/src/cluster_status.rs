@@ -1,6 +1,7 @@
 //! Collects node states and derives a verdict.
 
 use crate::cluster_view::ClusterView;
+use crate::members::{Members, is_suspended};
 use crate::peer_monitor::{Clocks, StaleFiles, UnreachablePeers, diverging};
 use crate::peers::Peers;
 use crate::raft::{Raft, known_leader, read_index};
@@ -43,8 +44,6 @@ mod sinks;
 mod slow_disks;
 mod third_vote;
 
-pub use learners::is_due;
-
 /// The sources of this node's status and the connections to its peers.
 #[derive(Debug)]
 pub struct StatusCollector {
@@ -52,8 +51,8 @@ pub struct StatusCollector {
     pub cluster: ClusterId,
     /// This node's id.
     pub id: u64,
-    /// This node's name and address.
-    pub member: Member,
+    /// This node and the other members.
+    pub members: Members,
     /// The Raft instance.
     pub raft: Raft,
     /// The other nodes.
@@ -147,8 +146,8 @@ impl StatusCollector {
         let memory_problem = self.memory_problem(memory_needed);
         NodeStatus {
             id: self.id,
-            name: self.member.name.clone(),
-            address: self.member.address.clone(),
+            name: self.members.own.name.clone(),
+            address: self.members.own.address.clone(),
             role: role(metrics.state).into(),
             reachable: true,
             problem: self
@@ -261,7 +260,7 @@ impl StatusCollector {
     /// Requests the state of every member, has the leader confirmed by a majority, and derives the verdict. The hashes of
     /// the hosts files are left out unless `with_hashes`.
     pub async fn status(&self, with_hashes: bool) -> StatusResponse {
-        let members = self.members();
+        let members = self.members.nodes();
         let mut answers: FuturesUnordered<_> = members
             .iter()
             .map(|(&id, member)| async move {
@@ -283,7 +282,7 @@ impl StatusCollector {
             nodes.push(node);
         }
         nodes.sort_by_key(|node| node.id);
-        let voters = self.voters();
+        let voters = self.members.voters();
         let has_third_vote = voters.iter().any(|id| is_third_vote(*id));
         let third_vote = has_third_vote.then(|| self.collect_third_vote(&nodes, &voters));
         let (verdict, explanation) = self.verdict(&nodes, &voters, &confirmed, third_vote.as_ref());
@@ -300,7 +299,7 @@ impl StatusCollector {
 
     /// Waits until every node has published `revision`, or until `deadline`.
     pub async fn wait_published(&self, revision: u64, deadline: Instant) -> Vec<PublishOutcome> {
-        let members = self.members();
+        let members = self.members.nodes();
         let mut answers: FuturesUnordered<_> = members
             .iter()
             .map(|(&id, member)| async move {
@@ -339,42 +338,11 @@ impl StatusCollector {
         };
         PublishOutcome {
             id: self.id,
-            name: self.member.name.clone(),
+            name: self.members.own.name.clone(),
             result: result.into(),
             revision: self.published.borrow().revision.get(),
             problem,
         }
-    }
-
-    /// The nodes among the members in the log, each with its current address. Before the log has any, those of the
-    /// configuration.
-    pub fn members(&self) -> BTreeMap<u64, Member> {
-        let newest = {
-            let metrics = self.raft.metrics();
-            Arc::clone(&metrics.borrow_watched().membership_config)
-        };
-        let nodes = newest.membership().nodes();
-        let mut members: BTreeMap<_, _> = nodes
-            .filter(|(id, _)| !is_third_vote(**id))
-            .map(|(&id, member)| match self.peers.get(id) {
-                Some(peer) => (id, peer.member()),
-                None => (id, member.clone()),
-            })
-            .collect();
-        if members.is_empty() {
-            members = self.peers.members();
-        }
-        members
-            .entry(self.id)
-            .or_insert_with(|| self.member.clone());
-        members
-    }
-
-    /// The ids of all voters in the log, with that of the third vote.
-    pub(crate) fn voters(&self) -> Vec<u64> {
-        let metrics = self.raft.metrics();
-        let metrics = metrics.borrow_watched();
-        metrics.membership_config.membership().voter_ids().collect()
     }
 
     /// The third vote, as the nodes report it. If this node holds it, also the changes that only this node has.
@@ -459,7 +427,7 @@ impl StatusCollector {
         problems.extend(third_vote.and_then(|vote| third_vote::problem(vote, nodes, voters)));
         // This node forwards changes to the leader that it follows. The loop below reports a lasting cause.
         if known_leader(&self.raft) != Some(leader.id) && !leader.unreached.contains(&self.id) {
-            let (own, leader) = (&self.member.name, &leader.name);
+            let (own, leader) = (&self.members.own.name, &leader.name);
             problems.push(format!("{own} does not follow leader {leader} yet"));
         }
         // A node that the leader cannot reach may still answer others, but it receives no changes.
@@ -513,7 +481,7 @@ impl StatusCollector {
         {
             problems.push(format!(
                 "no clock is set ({} shows {shown}), so changes get wrong times",
-                self.member.name
+                self.members.own.name
             ));
         }
         // Changes succeed on slow disks, and some machines have no other.
@@ -557,11 +525,6 @@ pub async fn peer_status(peers: &Peers, id: u64, member: &Member, with_hash: boo
         problem,
         ..Default::default()
     }
-}
-
-/// Whether the node does not take part in Raft, because its hosts do not fit into its memory.
-pub fn is_suspended(node: &NodeStatus) -> bool {
-    node.memory.as_ref().is_some_and(|memory| memory.suspended)
 }
 
 fn role(state: ServerState) -> Role {

@@ -2,7 +2,8 @@
 //!
 //! Metrics and health checks are requested as often as their callers like, so they must not make nodes call each other.
 
-use crate::cluster_status::{StatusCollector, is_suspended};
+use crate::cluster_status::StatusCollector;
+use crate::members::is_suspended;
 use hosts::{Projection, Revision};
 use proto::cluster::NodeStatus;
 use proto::peer::PeerStatus;
@@ -70,7 +71,7 @@ impl StatusCollector {
     /// How many more voters may fail before changes stop, as far as this node knows. 0 if they have stopped.
     #[must_use]
     pub fn spare_voters(&self) -> usize {
-        let voters = self.voters();
+        let voters = self.members.voters();
         let has_third_vote = self.third_vote.unavailable_reason().is_none();
         let view = self.view.borrow();
         let takes_part = |id: &u64| match view.others.get(id) {

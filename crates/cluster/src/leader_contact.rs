@@ -100,7 +100,7 @@ impl LeaderContact {
     /// Whether changes can be committed, as far as this node knows: it hears a leader, and that one reaches a majority.
     #[must_use]
     pub fn has_quorum(&self, cluster: &StatusCollector) -> bool {
-        let (voters, leader) = (cluster.voters(), known_leader(&cluster.raft));
+        let (voters, leader) = (cluster.members.voters(), known_leader(&cluster.raft));
         let is_heard = self.silence(cluster) == Duration::ZERO;
         let view = cluster.view.borrow();
         let leader = leader.and_then(|leader| view.others.get(&leader));

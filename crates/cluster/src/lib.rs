@@ -15,6 +15,7 @@ pub mod leader;
 pub mod leader_contact;
 pub mod leadership_transfer;
 pub mod limits;
+pub mod members;
 pub mod network;
 pub mod peer_monitor;
 pub mod peers;

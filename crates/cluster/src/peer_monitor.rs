@@ -93,7 +93,7 @@ impl PeerMonitor {
             // Read the clock before the requests: a jump during them is detected at the next poll.
             let reading = self.clock_reading();
             let answers = self.ask().await;
-            let members = self.cluster.members().into_keys();
+            let members = self.cluster.members.nodes().into_keys();
             let silent = members.filter(|id| *id != self.cluster.id && !answers.contains_key(id));
             self.cluster
                 .unreachable
@@ -105,12 +105,12 @@ impl PeerMonitor {
                 .collect();
             let all = nodes.iter().chain([&own]);
             self.cluster.stale_files.note(all, self.clock.now());
-            idle_polls.note(&own, &nodes, self.cluster.members().len());
+            idle_polls.note(&own, &nodes, self.cluster.members.nodes().len());
             let seen = diverging(&own, &nodes);
             for alarm in seen.iter().filter(|alarm| !alarms.contains(*alarm)) {
                 tracing::error!(%alarm, "nodes hold different states");
             }
-            let members = self.cluster.members();
+            let members = self.cluster.members.nodes();
             self.cluster.view.send_modify(|view| {
                 view.note(self.cluster.id, members, &answers);
                 view.states_differ = !seen.is_empty();
@@ -169,7 +169,7 @@ impl PeerMonitor {
     /// Whether this node's clock has not jumped, no call to another node has failed since the last poll, and the links
     /// are as fast as before.
     fn is_steady(&self) -> bool {
-        let members = self.cluster.members().into_keys();
+        let members = self.cluster.members.nodes().into_keys();
         let mut others = members.filter(|id| *id != self.cluster.id);
         self.clocks.borrow().may_stamp(self.clock.now())
             && others.all(|id| self.peers.has_reported(id) && self.peers.has_steady_link(id))
@@ -181,7 +181,8 @@ impl PeerMonitor {
         let deadline = Instant::now() + ANSWER_TIME;
         let requests: FuturesUnordered<_> = self
             .cluster
-            .members()
+            .members
+            .nodes()
             .into_iter()
             .filter(|(id, _)| *id != self.cluster.id)
             .map(|(id, _)| async move {
@@ -206,7 +207,7 @@ impl PeerMonitor {
         let members = match self.cluster.third_vote.is_held() && ahead.is_empty() {
             // This node continues alone: like that of a cluster of one, its clock needs no confirmation.
             true => 1,
-            false => self.cluster.members().len(),
+            false => self.cluster.members.nodes().len(),
         };
         let now = before.judged(ahead, members, [reading, self.clock_reading()]);
         match (before.own_off_ms, now.own_off_ms) {

@@ -19,8 +19,8 @@ pub(crate) use own_files::OwnFiles;
 
 use crate::config::{FormedCluster, InitialMember};
 use crate::membership::{Membership, MembershipError};
-use cluster::cluster_status::StatusCollector;
 use cluster::forward::{FirstAttempt, Router, WriteRequest};
+use cluster::members::Members;
 use cluster::network::Network;
 use cluster::reads::Reads;
 use hosts::limits::INVITATION_TIME;
@@ -57,8 +57,8 @@ pub struct Enrolment {
     pub router: Arc<Router>,
     /// Provides the trust table.
     pub reads: Reads,
-    /// Knows the current addresses of all members.
-    pub cluster: Arc<StatusCollector>,
+    /// The members of the cluster.
+    pub members: Members,
     /// Adds and removes nodes.
     pub membership: Arc<Membership>,
     /// The authorities that sign certificates.
@@ -201,7 +201,7 @@ impl Enrolment {
         let Some(path) = self.record.clone() else {
             return Ok(());
         };
-        let members = self.cluster.members().into_iter();
+        let members = self.members.nodes().into_iter();
         let members =
             members.map(|(id, Member { name, address })| InitialMember { id, name, address });
         let formed = FormedCluster {
@@ -313,7 +313,7 @@ impl Enrolment {
         let authority = self.authorities.signing(&view.projection, deadline).await?;
         let subject = match node_id(&identity) {
             Some(id) => {
-                let members = self.cluster.members();
+                let members = self.members.nodes();
                 let member = members.get(&id).ok_or(EnrolError::NotAMember)?;
                 self.node_subject(id, &member.address)
             }
@@ -353,10 +353,10 @@ impl Enrolment {
             return Err(TrustRejection::Revoked { identity }.into());
         }
         // A node that was removed before the trust table was in use has no pass, and its certificate is still valid.
-        let members = self.cluster.members();
+        let members = self.members.nodes();
         let member = members.get(&id).ok_or(EnrolError::NotAMember)?;
         // The first invitation of a cluster needs records that every member reads, and this one cannot answer.
-        self.cluster.peers.note_lost(id, node.newest_format);
+        self.members.peers.note_lost(id, node.newest_format);
         self.found(deadline).await?;
         let invite = TrustCommand::Invite(NewInvitation {
             purpose: Purpose::Voter,
@@ -381,7 +381,7 @@ impl Enrolment {
             return Err(EnrolError::OldVersion);
         }
         let address = &node.address;
-        let members = self.cluster.members();
+        let members = self.members.nodes();
         let mut others = members.iter().filter(|(id, _)| !leaving.contains(id));
         if let Some((_, other)) = others.find(|(_, other)| other.address == *address) {
             return Err(EnrolError::AddressTaken {
@@ -391,7 +391,7 @@ impl Enrolment {
         }
         let unreachable = |cause: String| EnrolError::AddressUnreachable {
             address: address.clone(),
-            from: self.cluster.member.name.clone(),
+            from: self.members.own.name.clone(),
             cause,
         };
         match timeout(CONNECT_TIME, self.network.connect(address)).await {
@@ -440,9 +440,9 @@ impl Enrolment {
 
     /// The addresses in an invitation: that of this node, then those of others that answer.
     fn addresses(&self) -> Vec<String> {
-        let mut members = self.cluster.members();
+        let mut members = self.members.nodes();
         let own = members.remove(&self.own.node);
-        members.retain(|id, _| self.cluster.peers.answers(*id));
+        members.retain(|id, _| self.members.peers.answers(*id));
         let all = own.into_iter().chain(members.into_values());
         all.map(|member| member.address).collect()
     }

@@ -1,5 +1,6 @@
 //! Nodes that get all changes and do not vote.
 
+use crate::members::is_due;
 use proto::cluster::{NodeStatus, Role};
 
 /// Returns a remark for each learner that answers, with the reason why it does not vote. `voters` is the number of nodes
@@ -20,17 +21,6 @@ pub(super) fn remarks(nodes: &[NodeStatus], voters: usize) -> Vec<String> {
     let all = free.chain(prevented);
     all.map(|(node, why)| format!("{} does not vote: {why}", node.name))
         .collect()
-}
-
-/// Whether one of this many reliable learners gets a vote next to this many voting nodes. The third vote of two nodes
-/// does not count: it leaves when a third node votes.
-pub const fn is_due(voters: usize, learners: usize) -> bool {
-    match voters {
-        // The first of two: then there is an even number for a moment.
-        3 | 5 => learners >= 2,
-        1 | 2 | 4 | 6 => learners >= 1,
-        _ => false,
-    }
 }
 
 #[cfg(test)]

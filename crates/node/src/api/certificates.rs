@@ -70,7 +70,7 @@ impl CertificateService for CertificateApi {
         caller(&request, Permission::Read)?;
         let hosts = &self.hosts.reads.local().projection;
         let authorities = certificates(hosts).into_iter();
-        let nodes = self.cluster.members().into_iter();
+        let nodes = self.cluster.members.nodes().into_iter();
         let nodes = nodes.map(|(id, member)| Node {
             address: member.address,
             was_invited: hosts.pass(&node_identity(id)).is_some(),
@@ -121,7 +121,7 @@ impl CertificateService for CertificateApi {
         }
         let names: Vec<String> = match node {
             Some(id) => {
-                let members = self.cluster.members();
+                let members = self.cluster.members.nodes();
                 let member = members.get(&id).ok_or_else(|| grpc_status::removed(id))?;
                 certified_names(&member.address).into()
             }
@@ -167,7 +167,8 @@ impl CertificateApi {
             format!("{by} cannot revoke itself: use the certificate of another admin")
         } else if self
             .cluster
-            .members()
+            .members
+            .nodes()
             .keys()
             .any(|id| node_identity(*id) == *identity)
         {

@@ -267,7 +267,7 @@ impl ClusterApi {
         let why = self.cluster.own_status().vote_obstacle;
         let is_obstacle = !why.is_empty() && !self.membership.is_on_one_machine();
         is_obstacle.then(|| MembershipError::VoteFolder {
-            node: self.cluster.member.name.clone(),
+            node: self.cluster.members.own.name.clone(),
             folder: "a folder".to_owned(),
             why,
         })

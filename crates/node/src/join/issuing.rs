@@ -45,7 +45,7 @@ impl Enrolment {
             certificate,
             administrator_certificate,
             authorities: to_pem(&certificates(&view.projection)),
-            members: self.cluster.members(),
+            members: self.members.nodes(),
         })
     }
 

@@ -55,7 +55,7 @@ impl Enrolment {
     /// The name of a node. If an earlier request has removed it already, this node has seen it, or the invitation that it
     /// used still has the name.
     fn name(&self, id: u64) -> Option<String> {
-        if let Some(member) = self.cluster.members().remove(&id) {
+        if let Some(member) = self.members.nodes().remove(&id) {
             return Some(member.name);
         }
         if let Some(name) = self.membership.seen_name(id) {

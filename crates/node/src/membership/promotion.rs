@@ -6,7 +6,7 @@
 //! that is the third vote of two nodes does not count, and leaves before a third node gets its vote.
 
 use super::{ANSWER_TIME, Basis, Membership, MembershipError};
-use cluster::cluster_status::{is_due, is_suspended};
+use cluster::members::{is_due, is_suspended};
 use futures::future::join_all;
 use openraft::async_runtime::WatchReceiver as _;
 use openraft::metrics::RaftServerMetrics;

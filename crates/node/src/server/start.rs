@@ -21,6 +21,7 @@ use cluster::connect::{Dialer, Timing};
 use cluster::divergence::Divergence;
 use cluster::forward::Router;
 use cluster::leader::{Leader, LeaderSettings};
+use cluster::members::Members;
 use cluster::peer_monitor::{Clocks, PeerMonitor, StaleFiles, UnreachablePeers};
 use cluster::peers::{Peers, Transport};
 use cluster::raft::Raft;
@@ -205,9 +206,14 @@ impl Node {
         let publish = hosts_file::publish_options(&config, &seams);
         let (hooks_source, watched_file) = (published.clone(), published.clone());
         let (present_file, file_reads) = (published.clone(), reads.clone());
-        let member = Member {
-            name: config.name.clone(),
-            address: config.advertise.clone(),
+        let members = Members {
+            id: config.id,
+            own: Member {
+                name: config.name.clone(),
+                address: config.advertise.clone(),
+            },
+            raft: raft.clone(),
+            peers: Arc::clone(&peers),
         };
         let (sinks, store_stats) = (Watchers::default(), stats.clone());
         // A simulated disk is never in memory.
@@ -223,7 +229,7 @@ impl Node {
         let cluster = Arc::new(StatusCollector {
             cluster: config.cluster,
             id: config.id,
-            member,
+            members: members.clone(),
             raft: raft.clone(),
             peers: Arc::clone(&peers),
             applied: applied.clone(),
@@ -295,7 +301,7 @@ impl Node {
             seen: Arc::clone(&seen),
             router: Arc::clone(&router),
             reads: reads.clone(),
-            cluster: Arc::clone(&cluster),
+            members,
             membership: Arc::clone(&membership),
             authorities,
             ca: config.tls.ca.clone(),

@@ -58,7 +58,7 @@ impl CertificateApi {
 
     /// The ends that this node has seen, and the others that answer.
     async fn seen_by_all(&self) -> Ends {
-        let members = self.cluster.members().into_keys();
+        let members = self.cluster.members.nodes().into_keys();
         let others = members.filter_map(|id| self.cluster.peers.get(id));
         let answers = others.map(|peer| async move {
             let mut service = CertificateServiceClient::new(peer.forwarded_calls());

@@ -3,7 +3,7 @@
 use crate::api::grpc_status::chain;
 use crate::config::{is_loopback, vote_folder};
 use crate::membership::{ANSWER_TIME, Membership, MembershipError};
-use cluster::cluster_status::is_suspended;
+use cluster::members::is_suspended;
 use cluster::third_vote::RaceError;
 use proto::cluster::VoteFolderStatus;
 use proto::peer::use_vote_folder_request::Action;
