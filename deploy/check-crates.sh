@@ -21,7 +21,7 @@ for other in identity proto publish cluster node client testbed router-hosts ton
 for other in identity raft-store node client testbed router-hosts openraft sled; do uses_not proto "$other"; done
 for other in hosts identity raft-store proto publish cluster node client openraft tokio; do uses_not third-vote "$other"; done
 for other in proto cluster node client testbed router-hosts tonic; do uses_not publish "$other"; done
-for other in migrate monitoring node client testbed router-hosts; do uses_not cluster "$other"; done
+for other in migrate publish monitoring node client testbed router-hosts; do uses_not cluster "$other"; done
 for other in migrate node client testbed router-hosts; do uses_not monitoring "$other"; done
 for other in migrate client testbed router-hosts; do uses_not node "$other"; done
 for other in raft-store monitoring node testbed router-hosts openraft sled; do uses_not client "$other"; done
@@ -32,7 +32,7 @@ for provider in aws-lc-rs openssl-sys; do uses_not router-hosts "$provider"; don
 
 # only FILE CODE: fails unless CODE is in FILE, and in no other file of the server.
 only() {
-    found=$(grep -rlF --include='*.rs' "$2" crates/cluster/src crates/node/src crates/publish/src crates/raft-store/src || true)
+    found=$(grep -rlF --include='*.rs' "$2" crates/cluster/src crates/monitoring/src crates/node/src crates/publish/src crates/raft-store/src || true)
     if [ "$found" != "$1" ]; then
         echo "only $1 may have \`$2\`; found in: $found" >&2
         exit 1

@@ -272,7 +272,7 @@ fn silent_connections_and_random_bytes_block_no_other_client() {
 
 #[test]
 fn a_thousand_connections_for_health_checks_are_limited() {
-    const CONNECTIONS: usize = 64; // as in `crates/monitoring/src/port.rs`
+    const CONNECTIONS: usize = 64; // as in `crates/monitoring/src/http/port.rs`
     if !may_open(2_000) {
         return;
     }

@@ -263,7 +263,7 @@ async fn streams_above_the_limit_of_a_caller_are_refused() {
     let cluster = Cluster::of(1).await;
     let mut open = Vec::new();
     let mut clients: Vec<_> = (0..3).map(|_| cluster.editor(1)).collect();
-    for n in 0..cluster::limits::WATCHERS_PER_CALLER {
+    for n in 0..::monitoring::limits::WATCHERS_PER_CALLER {
         open.push(follow(&mut clients[n % 3]).await.unwrap());
     }
     let more = follow(&mut clients[0]).await.map(drop);

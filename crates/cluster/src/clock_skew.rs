@@ -33,9 +33,11 @@ pub struct Clocks {
 
 /// A time of this node's clock, with the monotonic time of its reading.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct ClockReading {
-    pub(super) shown: Timestamp,
-    pub(super) at: Instant,
+pub struct ClockReading {
+    /// What the clock showed.
+    pub shown: Timestamp,
+    /// When it was read.
+    pub at: Instant,
 }
 
 /// How far a clock may be from the median, 5 minutes; beyond that it does not stamp.
@@ -57,14 +59,15 @@ impl Clocks {
     /// Whether this node may stamp changes while its clock shows `now`: it has polled the others, its clock was not
     /// found wrong, and it has not jumped since.
     #[must_use]
-    pub(crate) fn may_stamp(&self, now: Timestamp) -> bool {
+    pub fn may_stamp(&self, now: Timestamp) -> bool {
         let steady = |reading: ClockReading| !reading.has_jumped(now, Instant::now());
         self.own_off_ms.is_none() && self.last_reading.is_some_and(steady)
     }
 
     /// The verdict after a poll that began and ended at these readings. If the clock jumped during the poll, the
     /// answers say nothing: the old verdict stands, and this node does not stamp until the next poll.
-    pub(super) fn judged(
+    #[must_use]
+    pub fn judged(
         &self,
         ahead: &BTreeMap<u64, i64>,
         members: usize,

@@ -89,7 +89,7 @@ impl Divergence {
     }
 
     /// Records a contradiction, and returns it.
-    pub(crate) fn note(&self, diverged: Diverged) -> Diverged {
+    pub fn note(&self, diverged: Diverged) -> Diverged {
         self.found.send_replace(Some(diverged));
         diverged
     }

@@ -18,7 +18,7 @@ pub use edit_sessions::EditSessions;
 pub use subject::is_long;
 pub use submission::{CommitOutcome, ProposeError, Proposer, Submission, WriteOperation};
 
-use crate::peer_monitor::Clocks;
+use crate::clock_skew::Clocks;
 use crate::peers::Peers;
 use crate::raft::{Raft, ReadIndexError, led_term, read_index, term_over};
 use crate::tasks::PartResult;

@@ -1,23 +1,20 @@
-//! What the nodes of a cluster do together: connections over mutual TLS, replication, leadership, forwarding and status.
+//! What the nodes of a cluster do together: connections over mutual TLS, replication, leadership and forwarding.
 //!
 //! A write passes through [`forward`] → [`leader`] → Raft, whose messages [`peers`] sends. The crate `node` adds the API,
-//! the members and the certificates; `raft-store` has the log and the state.
+//! the members and the certificates; `raft-store` has the log and the state, `monitoring` the status.
 #![forbid(unsafe_code)]
 
 pub mod accept;
-pub mod cluster_status;
-pub mod cluster_view;
+pub mod clock_skew;
 pub mod connect;
 pub mod divergence;
 pub mod forward;
 pub mod heartbeats;
 pub mod leader;
-pub mod leader_contact;
 pub mod leadership_transfer;
 pub mod limits;
 pub mod members;
 pub mod network;
-pub mod peer_monitor;
 pub mod peers;
 pub mod purge;
 pub mod raft;
@@ -26,4 +23,3 @@ pub mod stalled_disk;
 pub mod tasks;
 pub mod third_vote;
 pub mod tls_errors;
-pub mod watchers;

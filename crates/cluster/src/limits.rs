@@ -8,19 +8,6 @@ pub const CHUNK_BYTES: usize = 64 * 1024;
 /// Largest message between nodes, 4 MiB: gRPC's default, and far more than one append carries.
 pub const PEER_MESSAGE_BYTES_MAX: usize = 4 * 1024 * 1024;
 
-/// Streams that watch a node. Each holds one view while a set is sent to it. While the client does not read, the node
-/// also keeps what has changed since that view.
-pub(crate) const WATCHERS_MAX: usize = 1024;
-
-/// The same for one certificate, which many sinks may share.
-pub const WATCHERS_PER_CALLER: usize = 256;
-
-/// Sinks whose reports are kept, some 400 bytes each: as many as can watch.
-pub(crate) const SINKS_MAX: usize = WATCHERS_MAX;
-
-/// Sinks that a status lists; it counts the rest. Nodes request the status of each other every few seconds.
-pub(crate) const SINKS_LISTED: usize = 50;
-
 /// Rows of an import that the leader task decides itself, in some 5 ms; a larger import gets a thread of its own.
 pub(crate) const ROWS_DECIDED_INLINE: usize = 500;
 
@@ -66,6 +53,3 @@ pub(crate) const TRANSFER_POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// How long a leadership transfer may take when a leader stops. It takes some 5 ms; if it fails, the others elect a
 /// leader.
 pub(crate) const TRANSFER_TIME: Duration = Duration::from_secs(2);
-
-/// How long before its expiry a certificate appears in every status, 14 days: two weekends for the renewal.
-pub(crate) const CERTIFICATE_ENDS_SOON: Duration = Duration::from_secs(14 * 24 * 60 * 60);

@@ -146,7 +146,7 @@ impl Peers {
     }
 
     /// Adds a member from the log, or records its address there.
-    pub(crate) fn add_member(&self, id: u64, Member { name, address }: &Member) {
+    pub fn add_member(&self, id: u64, Member { name, address }: &Member) {
         if id != self.own.node && !is_third_vote(id) {
             let peer = self.known.entry(id);
             let peer = peer.or_insert_with(|| Arc::new(self.peer(id, name, Addresses::default())));

@@ -126,7 +126,7 @@ pub async fn leadership_lost(raft: &Raft, term: u64) {
 }
 
 /// The duration of a leader's lease, which is also the longest election timeout.
-pub(crate) fn lease(raft: &Raft) -> Duration {
+pub fn lease(raft: &Raft) -> Duration {
     Duration::from_millis(raft.config().election_timeout_max)
 }
 
@@ -139,7 +139,7 @@ const LEADERSHIP_CHECK_INTERVAL: Duration = Duration::from_millis(100);
 /// How long ago the newest message was sent that a majority has answered. `None`: no message yet, or this node does not
 /// lead.
 #[must_use]
-pub(crate) fn quorum_silence(raft: &Raft) -> Option<Duration> {
+pub fn quorum_silence(raft: &Raft) -> Option<Duration> {
     let metrics = raft.metrics();
     let metrics = metrics.borrow_watched();
     let at = metrics.last_quorum_acked.as_deref()?;

@@ -4,8 +4,8 @@
 //! others elect no other one. But it cannot count itself for a majority, and two nodes accept no changes without it. So it
 //! lets another node lead, as before a stop. That node needs no answer of this one, which cannot flush a vote.
 
+use crate::clock_skew::Clocks;
 use crate::leadership_transfer::{successor, transfer_to};
-use crate::peer_monitor::Clocks;
 use crate::peers::Peers;
 use crate::raft::Raft;
 use crate::tasks::PartResult;
@@ -21,13 +21,13 @@ use tokio_util::sync::CancellationToken;
 
 /// After this time without an answer, a disk has stalled. Slow flash needs some 200 ms for the flush of a change, and longer
 /// for a full segment of the log, which has 4 MiB.
-pub(crate) const STALLED_AFTER: Duration = Duration::from_secs(5);
+pub const STALLED_AFTER: Duration = Duration::from_secs(5);
 
 /// How often a leader checks its disk.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Returns how long the disk of this node has not answered, if it has stalled.
-pub(crate) fn stall(store: &StoreStats) -> Option<Duration> {
+pub fn stall(store: &StoreStats) -> Option<Duration> {
     Some(store.disk_wait()).filter(|wait| *wait >= STALLED_AFTER)
 }
 

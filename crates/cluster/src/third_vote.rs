@@ -78,13 +78,13 @@ pub struct ThirdVoteParts {
 
 /// What a node knows of the third vote, for the status.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct VoteReport {
+pub struct VoteReport {
     /// The folder of this node.
-    pub(crate) folder: Option<PathBuf>,
+    pub folder: Option<PathBuf>,
     /// The last name read, and when.
-    pub(crate) seen: Option<(VoteFile, Timestamp)>,
+    pub seen: Option<(VoteFile, Timestamp)>,
     /// Why this node cannot use the file.
-    pub(crate) problem: Option<String>,
+    pub problem: Option<String>,
 }
 
 #[derive(Debug, Default)]
@@ -217,7 +217,7 @@ impl ThirdVote {
 
     /// What this node knows of the third vote.
     #[must_use]
-    pub(crate) fn report(&self) -> VoteReport {
+    pub fn report(&self) -> VoteReport {
         let inner = self.inner();
         let file = inner.voter();
         VoteReport {

@@ -1,14 +1,15 @@
 //! Collects node states and derives a verdict.
 
 use crate::cluster_view::ClusterView;
-use crate::members::{Members, is_suspended};
-use crate::peer_monitor::{Clocks, StaleFiles, UnreachablePeers, diverging};
-use crate::peers::Peers;
-use crate::raft::{Raft, known_leader, read_index};
-use crate::stalled_disk::stall;
-use crate::third_vote::ThirdVote;
+use crate::peer_monitor::{StaleFiles, UnreachablePeers, diverging};
 use crate::watchers::Watchers;
 use ::third_vote::is_third_vote;
+use cluster::clock_skew::Clocks;
+use cluster::members::{Members, is_suspended};
+use cluster::peers::Peers;
+use cluster::raft::{Raft, known_leader, read_index};
+use cluster::stalled_disk::stall;
+use cluster::third_vote::ThirdVote;
 use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
 use hosts::{Revision, Timestamp, memory};
@@ -18,7 +19,7 @@ use identity::uri_name::ClusterId;
 use openraft::ServerState;
 use openraft::async_runtime::WatchReceiver as _;
 use proto::cluster::{
-    self, NodeMemory, NodeStatus, PublishOutcome, Role, StatusResponse, StoreSize, Verdict,
+    self as wire, NodeMemory, NodeStatus, PublishOutcome, Role, StatusResponse, StoreSize, Verdict,
     publish_outcome,
 };
 use proto::convert::{timestamp_from_wire, timestamp_to_wire};
@@ -28,7 +29,6 @@ use publish::{self, Published};
 use raft_store::disk::Work;
 use raft_store::raft::Member;
 use raft_store::{Applied, StoreStats};
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
@@ -161,7 +161,7 @@ impl StatusCollector {
             applied: applied.index().unwrap_or(0),
             revision: applied.projection.revision().get(),
             digest: applied.digest().to_string(),
-            published: Some(cluster::Published {
+            published: Some(wire::Published {
                 path: path.display().to_string(),
                 revision: revision.get(),
                 sha256: sha256.map(|hash| hosts::hex(&hash)).unwrap_or_default(),
@@ -346,7 +346,7 @@ impl StatusCollector {
     }
 
     /// The third vote, as the nodes report it. If this node holds it, also the changes that only this node has.
-    fn collect_third_vote(&self, nodes: &[NodeStatus], voters: &[u64]) -> cluster::ThirdVote {
+    fn collect_third_vote(&self, nodes: &[NodeStatus], voters: &[u64]) -> wire::ThirdVote {
         let mut third_vote = third_vote::combined(nodes, voters);
         let mut others = voters.iter();
         let other = others.find(|id| **id != self.id && !is_third_vote(**id));
@@ -399,7 +399,7 @@ impl StatusCollector {
         nodes: &[NodeStatus],
         voters: &[u64],
         confirmed: &[u64],
-        third_vote: Option<&cluster::ThirdVote>,
+        third_vote: Option<&wire::ThirdVote>,
     ) -> (Verdict, String) {
         let differences = match nodes {
             [first, others @ ..] => diverging(first, others),

@@ -3,7 +3,7 @@
 //! Metrics and health checks are requested as often as their callers like, so they must not make nodes call each other.
 
 use crate::cluster_status::StatusCollector;
-use crate::members::is_suspended;
+use cluster::members::is_suspended;
 use hosts::{Projection, Revision};
 use proto::cluster::NodeStatus;
 use proto::peer::PeerStatus;

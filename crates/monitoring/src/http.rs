@@ -10,7 +10,6 @@
 //!                 ├─► status        /status, /version
 //!                 └─► metrics       /metrics, written by exposition
 //! ```
-#![forbid(unsafe_code)]
 
 mod answer;
 mod calls;
@@ -26,10 +25,10 @@ mod status;
 
 pub use calls::{Calls, CountCalls, CountedService};
 
-use cluster::cluster_status::StatusCollector;
+use crate::cluster_status::StatusCollector;
+use crate::leader_contact::LeaderContact;
 use cluster::forward::Router;
 use cluster::leader::EditSessions;
-use cluster::leader_contact::LeaderContact;
 use cluster::network::Network;
 use cluster::reads::Reads;
 use cluster::tasks::PartResult;

@@ -1,7 +1,7 @@
 //! How long this node has had no leader that works, and how often the leader has changed.
 
 use crate::cluster_status::StatusCollector;
-use crate::raft::{known_leader, lease, led_term, quorum_silence};
+use cluster::raft::{known_leader, lease, led_term, quorum_silence};
 use openraft::async_runtime::WatchReceiver as _;
 use proto::cluster::NodeStatus;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -10,7 +10,7 @@ use tokio::time::Instant;
 
 /// The leaders that this node has followed since its start.
 #[derive(Debug)]
-pub struct LeaderContact(Mutex<Leaders>);
+pub(crate) struct LeaderContact(Mutex<Leaders>);
 
 #[derive(Debug)]
 struct Leaders {
@@ -37,7 +37,7 @@ impl Default for LeaderContact {
 
 impl LeaderContact {
     /// Records the leaders that this node follows. Never returns.
-    pub async fn follow(&self, cluster: &StatusCollector) {
+    pub(crate) async fn follow(&self, cluster: &StatusCollector) {
         let mut metrics = cluster.raft.server_metrics();
         loop {
             let leader = metrics.borrow_watched().current_leader;
@@ -70,14 +70,14 @@ impl LeaderContact {
 
     /// How often the leader has changed since the start of this node.
     #[must_use]
-    pub fn changes(&self) -> u64 {
+    pub(crate) fn changes(&self) -> u64 {
         self.leaders().changes
     }
 
     /// For how long this node has heard no leader; zero while one works. A leader itself counts the time since a
     /// majority last answered it.
     #[must_use]
-    pub fn silence(&self, cluster: &StatusCollector) -> Duration {
+    pub(crate) fn silence(&self, cluster: &StatusCollector) -> Duration {
         let StatusCollector {
             raft, peers, id, ..
         } = cluster;
@@ -99,7 +99,7 @@ impl LeaderContact {
 
     /// Whether changes can be committed, as far as this node knows: it hears a leader, and that one reaches a majority.
     #[must_use]
-    pub fn has_quorum(&self, cluster: &StatusCollector) -> bool {
+    pub(crate) fn has_quorum(&self, cluster: &StatusCollector) -> bool {
         let (voters, leader) = (cluster.members.voters(), known_leader(&cluster.raft));
         let is_heard = self.silence(cluster) == Duration::ZERO;
         let view = cluster.view.borrow();

@@ -6,24 +6,22 @@
 //! not stamp changes: every later stamp would have to follow the wrong time. If it leads, it transfers leadership. So
 //! does a leader when another node has much faster links.
 
-mod clock_skew;
 mod idle_polls;
 mod slow_links;
 mod stale_files;
 mod unreachable;
 
-use clock_skew::ClockReading;
-pub use clock_skew::Clocks;
 use idle_polls::IdlePolls;
 pub use stale_files::StaleFiles;
 pub use unreachable::UnreachablePeers;
 
 use crate::cluster_status::StatusCollector;
-use crate::divergence::{Diverged, Divergence};
-use crate::leader::EditSessions;
-use crate::leadership_transfer;
-use crate::peers::Peers;
-use crate::tasks::PartResult;
+use cluster::clock_skew::{ClockReading, Clocks};
+use cluster::divergence::{Diverged, Divergence};
+use cluster::leader::EditSessions;
+use cluster::leadership_transfer;
+use cluster::peers::Peers;
+use cluster::tasks::PartResult;
 use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
 use identity::clock::Clock;

@@ -105,11 +105,11 @@ pub(crate) fn filter(level: &str) -> Result<Targets, InvalidLevel> {
     Ok(targets)
 }
 
-/// The crates that log for a component. `node` includes `cluster` and `publish`, so that existing filters keep their
-/// meaning.
+/// The crates that log for a component. `node` includes `cluster`, `monitoring` and `publish`, so that existing
+/// filters keep their meaning.
 fn crates_of(part: &str) -> impl Iterator<Item = &str> {
     let below: &[&str] = if part == "node" {
-        &["cluster", "publish"]
+        &["cluster", "monitoring", "publish"]
     } else {
         &[]
     };
@@ -191,6 +191,7 @@ mod tests {
             for (target, most) in [
                 ("node", node),
                 ("cluster::leader", node),
+                ("monitoring::peer_monitor", node),
                 ("publish", node),
                 ("openraft", openraft),
             ] {

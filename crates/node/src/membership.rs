@@ -25,9 +25,9 @@ use test_pauses::TestPauses;
 
 use crate::join::Authorities;
 use crate::limits::MEMBERS_MAX;
+use cluster::clock_skew::Clocks;
 use cluster::leadership_transfer::{successor, transfer_to};
 use cluster::members::is_suspended;
-use cluster::peer_monitor::Clocks;
 use cluster::peers::Peers;
 use cluster::raft::{LEASE_CHECK_INTERVAL, Raft, leadership_lost, led_term_soon, read_index};
 use cluster::tasks::PartResult;

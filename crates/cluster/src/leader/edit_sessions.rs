@@ -188,7 +188,7 @@ impl EditSessions {
     ///
     /// # Errors
     /// This node does not lead, or is too busy.
-    pub(crate) async fn permit_transfer(&self, deadline: Instant) -> Result<bool, ProposeError> {
+    pub async fn permit_transfer(&self, deadline: Instant) -> Result<bool, ProposeError> {
         let permit = |led: &mut Leadership| {
             led.expire();
             let has_session = led.sessions.open(led.now()).is_some();

@@ -139,7 +139,7 @@ impl Peers {
     ///
     /// # Errors
     /// The node does not answer.
-    pub(crate) async fn status_with_hash(
+    pub async fn status_with_hash(
         &self,
         id: u64,
         deadline: Instant,
@@ -204,7 +204,7 @@ impl Peers {
     ///
     /// # Errors
     /// The node does not answer.
-    pub(crate) async fn wait_published(
+    pub async fn wait_published(
         &self,
         id: u64,
         revision: u64,

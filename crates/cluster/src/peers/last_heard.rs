@@ -34,7 +34,7 @@ impl Peers {
     }
 
     /// When node `id` last took part in Raft.
-    pub(crate) fn last_heard(&self, id: u64) -> Option<Instant> {
+    pub fn last_heard(&self, id: u64) -> Option<Instant> {
         *self.get(id)?.heard.get()
     }
 

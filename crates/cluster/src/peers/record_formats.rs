@@ -60,7 +60,7 @@ impl ReportedFormat {
 
 impl Peers {
     /// Whether node `id` has reported its format and no call to it has failed since.
-    pub(crate) fn has_reported(&self, id: u64) -> bool {
+    pub fn has_reported(&self, id: u64) -> bool {
         self.get(id)
             .is_some_and(|peer| peer.format.recent().is_some())
     }

@@ -48,7 +48,7 @@ impl RoundTrips {
 
 impl Peers {
     /// Whether the last round trip to node `id` gives no reason to measure the next one soon.
-    pub(crate) fn has_steady_link(&self, id: u64) -> bool {
+    pub fn has_steady_link(&self, id: u64) -> bool {
         self.get(id).is_none_or(|peer| peer.round_trips.is_steady())
     }
 

@@ -1,6 +1,6 @@
 //! Nodes that get all changes and do not vote.
 
-use crate::members::is_due;
+use cluster::members::is_due;
 use proto::cluster::{NodeStatus, Role};
 
 /// Returns a remark for each learner that answers, with the reason why it does not vote. `voters` is the number of nodes

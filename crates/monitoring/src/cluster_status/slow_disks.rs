@@ -1,6 +1,6 @@
 //! Disks with slow flushes. A change is answered only after a majority has flushed it.
 
-use crate::stalled_disk::STALLED_AFTER;
+use cluster::stalled_disk::STALLED_AFTER;
 use proto::cluster::NodeStatus;
 use std::time::Duration;
 

@@ -1,8 +1,8 @@
 //! The third vote of two nodes in the status: who holds it, and whether either node could continue alone.
 
 use super::leader::{EFFECT, takes_part};
-use crate::third_vote::VoteReport;
 use ::third_vote::State;
+use cluster::third_vote::VoteReport;
 use hosts::Timestamp;
 use proto::cluster::{NodeStatus, ThirdVote, VoteFolderStatus};
 use proto::convert::{timestamp_from_wire, timestamp_to_wire};

@@ -1,9 +1,9 @@
 //! Answers one request.
 
-use crate::checks::{self, Check};
-use crate::host_header::OwnNames;
-use crate::query::Query;
-use crate::{Node, metrics, status};
+use crate::http::checks::{self, Check};
+use crate::http::host_header::OwnNames;
+use crate::http::query::Query;
+use crate::http::{Node, metrics, status};
 use bytes::Bytes;
 use http_body_util::Full;
 use hyper::header::{ALLOW, CONTENT_TYPE, HOST, HeaderValue};
@@ -11,7 +11,7 @@ use hyper::http::request::Parts;
 use hyper::{Method, Response, StatusCode};
 use std::sync::Arc;
 
-pub(crate) type Answer = Response<Full<Bytes>>;
+pub(super) type Answer = Response<Full<Bytes>>;
 
 const TEXT: &str = "text/plain; charset=utf-8";
 const JSON: &str = "application/json";
@@ -21,7 +21,7 @@ const EXPOSITION: &str = "text/plain; version=0.0.4; charset=utf-8";
 const PATHS: &str = "the paths are /livez, /readyz, /healthz, /status, /version and /metrics\n";
 
 /// Answers the request with this head.
-pub(crate) async fn answer(node: &Node, head: Parts) -> Answer {
+pub(super) async fn answer(node: &Node, head: Parts) -> Answer {
     if !is_for(node, &head) {
         let why = "the Host header is no name of this node\n";
         return answer_with(StatusCode::MISDIRECTED_REQUEST, TEXT, why);
@@ -52,7 +52,7 @@ fn is_for(node: &Node, head: &Parts) -> bool {
     let Some(host) = head.headers.get(HOST) else {
         return true;
     };
-    let member = &node.sources.cluster.member;
+    let member = &node.sources.cluster.members.own;
     let own = OwnNames::new([&*member.name, &*member.address, &*node.listen]);
     let applied = Arc::clone(&node.sources.cluster.applied.borrow());
     host.to_str().is_ok_and(|host| {

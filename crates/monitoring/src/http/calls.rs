@@ -1,6 +1,6 @@
 //! Counts the calls of clients by method and result.
 
-use crate::exposition::Page;
+use crate::http::exposition::Page;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use hyper::header::HeaderMap;
@@ -71,7 +71,7 @@ impl Calls {
     }
 
     /// Writes the metrics of all methods that were called.
-    pub(crate) fn write(&self, page: &mut Page) {
+    pub(super) fn write(&self, page: &mut Page) {
         let called = self.0.iter().map(|(path, method)| {
             // Without the package: the names of services are unique.
             let name = path.rsplit_once('.').map_or(&**path, |(_, name)| name);

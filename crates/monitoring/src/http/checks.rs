@@ -1,7 +1,7 @@
 //! The health checks: whether this node runs, whether it can serve changes and reads, and whether its names are right.
 
-use crate::Node;
-use crate::query::Query;
+use crate::http::Node;
+use crate::http::query::Query;
 use publish::Published;
 use publish::hooks::Event;
 use std::fmt;
@@ -10,10 +10,10 @@ use tokio::time::{Instant, timeout};
 
 /// The result of one check.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Check {
-    pub(crate) name: &'static str,
+pub(super) struct Check {
+    pub(super) name: &'static str,
     /// Why it failed; `None` if it succeeded.
-    pub(crate) problem: Option<String>,
+    pub(super) problem: Option<String>,
 }
 
 /// After this time without an answer, a part of the node hangs. A flush of a slow memory card may take seconds.
@@ -44,7 +44,7 @@ impl fmt::Display for Check {
 
 /// Whether the node's own parts work. It depends on no other node: a service manager would otherwise restart all nodes
 /// when the majority is lost.
-pub(crate) async fn live(node: &Node) -> Vec<Check> {
+pub(super) async fn live(node: &Node) -> Vec<Check> {
     let cluster = &node.sources.cluster;
     let raft = match timeout(LIVE_TIME, cluster.raft.with_raft_state(|_| ())).await {
         Ok(Ok(())) => None,
@@ -59,7 +59,7 @@ pub(crate) async fn live(node: &Node) -> Vec<Check> {
 }
 
 /// Whether the node answers linearizable reads, for which a majority is needed.
-pub(crate) async fn ready(node: &Node) -> Vec<Check> {
+pub(super) async fn ready(node: &Node) -> Vec<Check> {
     let deadline = Instant::now() + READY_TIME;
     let read = node.sources.reads.linearizable(deadline).await;
     vec![Check::new(
@@ -70,7 +70,7 @@ pub(crate) async fn ready(node: &Node) -> Vec<Check> {
 
 /// Whether devices that ask this machine get the right names. It does not depend on a majority, unless the request
 /// limits the time without a leader.
-pub(crate) fn names(node: &Node, query: &Query) -> Vec<Check> {
+pub(super) fn names(node: &Node, query: &Query) -> Vec<Check> {
     let cluster = &node.sources.cluster;
     let revision = cluster.applied.borrow().projection.revision().get();
     let file = file_problem(&cluster.published.borrow(), revision);

@@ -4,11 +4,11 @@ use raft_store::histogram::{BOUNDS_MS, Histogram};
 use std::fmt::Display;
 
 /// The names and values of labels.
-pub(crate) type Labels<'a> = &'a [(&'a str, &'a str)];
+pub(super) type Labels<'a> = &'a [(&'a str, &'a str)];
 
 /// A page with metrics. Samples belong to the metric that was begun last.
 #[derive(Debug, Default)]
-pub(crate) struct Page {
+pub(super) struct Page {
     text: String,
     /// The full name of that metric.
     name: String,
@@ -16,22 +16,22 @@ pub(crate) struct Page {
 
 impl Page {
     /// Begins a metric whose samples only grow.
-    pub(crate) fn counter(&mut self, name: &str, help: &str) -> &mut Self {
+    pub(super) fn counter(&mut self, name: &str, help: &str) -> &mut Self {
         self.begin("counter", format!("router_hosts_{name}"), help)
     }
 
     /// Begins a metric whose samples go up and down.
-    pub(crate) fn gauge(&mut self, name: &str, help: &str) -> &mut Self {
+    pub(super) fn gauge(&mut self, name: &str, help: &str) -> &mut Self {
         self.begin("gauge", format!("router_hosts_{name}"), help)
     }
 
     /// Begins a histogram of durations.
-    pub(crate) fn histogram(&mut self, name: &str, help: &str) -> &mut Self {
+    pub(super) fn histogram(&mut self, name: &str, help: &str) -> &mut Self {
         self.begin("histogram", format!("router_hosts_{name}"), help)
     }
 
     /// Begins a metric about the process, which has the name that all programs use.
-    pub(crate) fn process_gauge(&mut self, name: &str, help: &str) -> &mut Self {
+    pub(super) fn process_gauge(&mut self, name: &str, help: &str) -> &mut Self {
         self.begin("gauge", format!("process_{name}"), help)
     }
 
@@ -43,22 +43,22 @@ impl Page {
     }
 
     /// Adds a sample.
-    pub(crate) fn sample(&mut self, labels: Labels<'_>, value: impl Display) -> &mut Self {
+    pub(super) fn sample(&mut self, labels: Labels<'_>, value: impl Display) -> &mut Self {
         self.line("", labels, value)
     }
 
     /// Adds a sample without labels.
-    pub(crate) fn value(&mut self, value: impl Display) -> &mut Self {
+    pub(super) fn value(&mut self, value: impl Display) -> &mut Self {
         self.sample(&[], value)
     }
 
     /// Adds a sample without labels: 1 or 0.
-    pub(crate) fn is(&mut self, holds: bool) -> &mut Self {
+    pub(super) fn is(&mut self, holds: bool) -> &mut Self {
         self.value(u8::from(holds))
     }
 
     /// Adds the buckets, the sum and the number of durations.
-    pub(crate) fn durations(&mut self, labels: Labels<'_>, durations: &Histogram) -> &mut Self {
+    pub(super) fn durations(&mut self, labels: Labels<'_>, durations: &Histogram) -> &mut Self {
         let counts = durations.cumulative();
         let bounds = BOUNDS_MS.iter().map(|ms| seconds(*ms)).map(Some);
         for (bound, count) in bounds.chain([None]).zip(counts) {
@@ -87,13 +87,13 @@ impl Page {
     }
 
     /// The complete text.
-    pub(crate) fn into_text(self) -> String {
+    pub(super) fn into_text(self) -> String {
         self.text
     }
 }
 
 /// Milliseconds as seconds.
-pub(crate) fn seconds(ms: u64) -> f64 {
+pub(super) fn seconds(ms: u64) -> f64 {
     std::time::Duration::from_millis(ms).as_secs_f64()
 }
 

@@ -1,6 +1,6 @@
 //! How long the hosts file has lacked a change that this node knows of.
 
-use cluster::cluster_status::StatusCollector;
+use crate::cluster_status::StatusCollector;
 use hosts::Revision;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -8,7 +8,7 @@ use tokio::time::Instant;
 
 /// The revision that the hosts file should have, and since when.
 #[derive(Debug, Default)]
-pub(crate) struct FileLateness(Mutex<Option<Goal>>);
+pub(super) struct FileLateness(Mutex<Option<Goal>>);
 
 #[derive(Clone, Copy, Debug)]
 struct Goal {
@@ -19,7 +19,7 @@ struct Goal {
 impl FileLateness {
     /// Compares the hosts file with the changes that this node has applied, or that others have reported. Never
     /// returns.
-    pub(crate) async fn follow(&self, cluster: &StatusCollector) {
+    pub(super) async fn follow(&self, cluster: &StatusCollector) {
         let mut applied = cluster.applied.clone();
         let mut published = cluster.published.clone();
         let mut view = cluster.view.subscribe();
@@ -57,7 +57,7 @@ impl FileLateness {
     }
 
     /// How long the file has lacked a change; zero if it has all that this node knows of.
-    pub(crate) fn get(&self) -> Duration {
+    pub(super) fn get(&self) -> Duration {
         let goal = *self.goal();
         goal.map_or(Duration::ZERO, |goal| goal.since.elapsed())
     }

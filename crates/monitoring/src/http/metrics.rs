@@ -3,11 +3,11 @@
 //! The values are read where they are kept anyway; counters are where the events happen. Labels are names of nodes,
 //! hooks and methods, never of hosts or callers.
 
-use crate::Node;
-use crate::exposition::{Page, seconds};
-use crate::process::{open_files, resident_bytes};
-use crate::status::VERSION;
-use cluster::cluster_view::changes_between;
+use crate::cluster_view::changes_between;
+use crate::http::Node;
+use crate::http::exposition::{Page, seconds};
+use crate::http::process::{open_files, resident_bytes};
+use crate::http::status::VERSION;
 use hosts::{Revision, Timestamp};
 use proto::cluster::{NodeStatus, Role};
 use publish::hooks::HookReport;
@@ -18,7 +18,7 @@ use tokio::time::Instant;
 const SESSION_TIME: Duration = Duration::from_millis(500);
 
 /// The answer to `/metrics`.
-pub(crate) async fn page(node: &Node) -> String {
+pub(super) async fn page(node: &Node) -> String {
     let deadline = Instant::now() + SESSION_TIME;
     // Only the leader has sessions.
     let session = node.sources.edits.open(deadline).await;

@@ -1,7 +1,7 @@
 //! Opens the port for health checks and metrics, and limits its connections and their memory.
 
-use crate::Node;
-use crate::answer::answer;
+use crate::http::Node;
+use crate::http::answer::answer;
 use cluster::network::{Io, Listener, Network};
 use hyper::body::Incoming;
 use hyper::server::conn::http1;
@@ -33,7 +33,7 @@ const RETRY_INTERVAL: Duration = Duration::from_secs(5);
 const ACCEPT_PAUSE: Duration = Duration::from_secs(1);
 
 /// Answers requests. Never returns.
-pub(crate) async fn serve(node: &Arc<Node>, network: &dyn Network) {
+pub(super) async fn serve(node: &Arc<Node>, network: &dyn Network) {
     let mut listener = open(node, network).await;
     let mut connections = JoinSet::new();
     loop {

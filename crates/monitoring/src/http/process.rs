@@ -3,12 +3,12 @@
 use std::fs;
 
 /// The memory of the process that is not swapped out, in bytes.
-pub(crate) fn resident_bytes() -> Option<u64> {
+pub(super) fn resident_bytes() -> Option<u64> {
     resident(&fs::read_to_string("/proc/self/status").ok()?)
 }
 
 /// The number of open files and connections.
-pub(crate) fn open_files() -> Option<usize> {
+pub(super) fn open_files() -> Option<usize> {
     // The directory itself is open while it is read.
     let files = fs::read_dir("/proc/self/fd").ok()?;
     Some(files.count().saturating_sub(1))

@@ -4,21 +4,21 @@ use std::time::Duration;
 
 /// The parameters of a request.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Query {
+pub(super) struct Query {
     /// Whether the answer lists all checks.
-    pub(crate) verbose: bool,
+    pub(super) verbose: bool,
     /// Checks that are left out.
-    pub(crate) exclude: Vec<String>,
+    pub(super) exclude: Vec<String>,
     /// How long the hosts file may lack a change.
-    pub(crate) behind: Option<Duration>,
+    pub(super) behind: Option<Duration>,
     /// How long the node may be without a leader.
-    pub(crate) contact: Option<Duration>,
+    pub(super) contact: Option<Duration>,
 }
 
 impl Query {
     /// Reads the part of a URL after `?`. A misspelt parameter is an error: without it, the check would mean something
     /// else.
-    pub(crate) fn parse(text: &str) -> Result<Self, String> {
+    pub(super) fn parse(text: &str) -> Result<Self, String> {
         let mut query = Self::default();
         for parameter in text.split('&').filter(|text| !text.is_empty()) {
             let (name, value) = parameter.split_once('=').unwrap_or((parameter, ""));

@@ -1,6 +1,6 @@
 //! The state of this node as JSON, for scripts. Fields are only added.
 
-use crate::Node;
+use crate::http::Node;
 use proto::cluster::Role;
 use serde::Serialize;
 
@@ -49,10 +49,10 @@ struct Version {
 }
 
 /// The version of all crates.
-pub(crate) const VERSION: &str = env!("CARGO_PKG_VERSION");
+pub(super) const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 /// The answer to `/status`.
-pub(crate) fn status(node: &Node) -> String {
+pub(super) fn status(node: &Node) -> String {
     let cluster = &node.sources.cluster;
     let own = cluster.own_status();
     let published = cluster.published.borrow().clone();
@@ -92,7 +92,7 @@ pub(crate) fn status(node: &Node) -> String {
 }
 
 /// The answer to `/version`.
-pub(crate) fn version() -> String {
+pub(super) fn version() -> String {
     json(&Version { version: VERSION })
 }
 

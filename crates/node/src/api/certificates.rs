@@ -8,10 +8,10 @@ use super::{grpc_status, leader_proxy, metadata};
 use crate::certificates::{AuthorityKeys, SeenCertificates};
 use crate::join::{certificates, certified_names};
 use crate::limits;
-use cluster::cluster_status::StatusCollector;
 use hosts::trust::{TrustCommand, node_identity};
 use hosts::{Actor, Command};
 use identity::tls::Tls;
+use monitoring::cluster_status::StatusCollector;
 use proto::certificates::certificate_service_server::CertificateService;
 use proto::certificates::{
     CancelInvitationRequest, CancelInvitationResponse, DiscoverRequest, DiscoverResponse,

@@ -11,11 +11,11 @@ use super::read_view::check_reached;
 use super::stream_limits::with_permit;
 use super::streaming::AnswerStream;
 use crate::limits;
-use cluster::watchers::WatchStream;
 use futures::{StreamExt as _, stream};
 use hosts::{
     Actor, HistoryEntry, HostId, HostLookupError, HostRef, Projection, RequestRow, Revision,
 };
+use monitoring::watchers::WatchStream;
 use proto::convert::{Consistency, FindRevision, ListChanges, WatchChanges, change_to_wire};
 use proto::history::{Change, FindRevisionResponse, ListChangesResponse, WatchChangesResponse};
 use raft_store::{Applied, failpoint};

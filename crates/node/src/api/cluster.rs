@@ -7,7 +7,6 @@ use super::{auth, grpc_status, metadata};
 use crate::join::Enrolment;
 use crate::limits;
 use crate::membership::{FolderTest, Membership, MembershipError};
-use cluster::cluster_status::StatusCollector;
 use cluster::peers::ANSWER_GRACE;
 use futures::FutureExt as _;
 use hosts::limits::INVITATION_TIME;
@@ -15,6 +14,7 @@ use hosts::trust::{NewInvitation, Purpose};
 use hosts::{ActorName, Revision, Role, Sha256};
 use identity::join_token::SECRET_BYTES;
 use identity::uri_name::Caller;
+use monitoring::cluster_status::StatusCollector;
 use proto::cluster::cluster_service_server::ClusterService;
 use proto::cluster::{
     ChangeThirdVoteRequest, ChangeThirdVoteResponse, InviteRequest, InviteResponse,

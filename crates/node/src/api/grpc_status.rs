@@ -9,12 +9,12 @@ use crate::limits::INSTANCE_CHARS_MAX;
 use crate::membership::MembershipError;
 use cluster::forward::{ReadError, WriteError};
 use cluster::peers::REMOVED;
-use cluster::watchers::TooManyWatchers;
 use hosts::error_chain::Chain;
 use hosts::trust::TrustRejection;
 use hosts::{
     Actor, HistoryUnavailable, HostLookupError, Rejection, Revision, SessionError, Timestamp,
 };
+use monitoring::watchers::TooManyWatchers;
 use proto::metadata::{INSTANCE, REQUEST_SINCE};
 use std::collections::HashMap;
 use std::error::Error;

@@ -1,10 +1,10 @@
 //! Health checks: `grpc.health.v1`, and the calls of the earlier server.
 
 use super::hosts::HostsApi;
-use cluster::cluster_status::hooks::to_wire;
-use cluster::watchers::Watchers;
 use futures::StreamExt as _;
 use futures::stream::{self, BoxStream};
+use monitoring::cluster_status::hooks::to_wire;
+use monitoring::watchers::Watchers;
 use proto::v1;
 use proto::v1::hosts_service_server::HostsServiceServer;
 use publish::hooks::HookReport;

@@ -10,7 +10,6 @@ use crate::limits;
 use cluster::forward::Router;
 use cluster::leader::EditSessions;
 use cluster::reads::Reads;
-use cluster::watchers::Watchers;
 use futures::{StreamExt as _, stream};
 use hosts::format::Export;
 use hosts::{
@@ -18,6 +17,7 @@ use hosts::{
     SnapshotId,
 };
 use identity::clock::Clock;
+use monitoring::watchers::Watchers;
 use proto::convert::{
     Consistency, CreateSnapshot, Get, InvalidMessage, List, ListSnapshots, RollBack, Search,
     edit_token, file_format,

@@ -58,7 +58,7 @@ impl JoinService for JoinApi {
         let authorities = certificates(&view.projection);
         Ok(Response::new(GreetResponse {
             authorities: authorities.iter().map(|der| der.to_vec().into()).collect(),
-            node: self.0.cluster.members.own.name.clone(),
+            node: self.0.members.own.name.clone(),
             clock_ms: self.0.clock.now().as_millis(),
             format: format_in_use(&view.projection),
         }))

@@ -12,7 +12,6 @@ use super::health::{HOSTS_SERVICE, response};
 use super::peer::{check_route, is_newcomer};
 use super::{grpc_status, metadata};
 use crate::limits;
-use cluster::cluster_status::{CONFIRMATION_TIME, peer_status};
 use cluster::peers::Peers;
 use futures::future::{join_all, ready};
 use futures::stream::{self, BoxStream, StreamExt as _};
@@ -20,6 +19,7 @@ use hosts::memory::OverMemory;
 use identity::clock::Clock;
 use identity::tls::Tls;
 use identity::uri_name::Peer;
+use monitoring::cluster_status::{CONFIRMATION_TIME, peer_status};
 use proto::cluster::cluster_service_client::ClusterServiceClient;
 use proto::cluster::cluster_service_server::ClusterService;
 use proto::cluster::{

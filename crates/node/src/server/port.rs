@@ -18,7 +18,7 @@ use cluster::connect::Timing;
 use cluster::network::Listener;
 use cluster::tasks::PartResult;
 use identity::tls::Tls;
-use monitoring::{Calls, CountCalls};
+use monitoring::http::{Calls, CountCalls};
 use proto::certificates::certificate_service_server::CertificateServiceServer;
 use proto::cluster::cluster_service_server::ClusterServiceServer;
 use proto::history::history_service_server::HistoryServiceServer;

@@ -16,24 +16,25 @@ use crate::formation::{
 };
 use crate::join::{Authorities, Enrolment, OwnFiles};
 use crate::membership::{Membership, MembershipParts};
-use cluster::cluster_status::StatusCollector;
+use cluster::clock_skew::Clocks;
 use cluster::connect::{Dialer, Timing};
 use cluster::divergence::Divergence;
 use cluster::forward::Router;
 use cluster::leader::{Leader, LeaderSettings};
 use cluster::members::Members;
-use cluster::peer_monitor::{Clocks, PeerMonitor, StaleFiles, UnreachablePeers};
 use cluster::peers::{Peers, Transport};
 use cluster::raft::Raft;
 use cluster::reads::Reads;
 use cluster::stalled_disk::DiskWatch;
 use cluster::tasks::{PartResult, Tasks};
 use cluster::third_vote::{ThirdVote, ThirdVoteParts};
-use cluster::watchers::Watchers;
 use cluster::{heartbeats, purge};
 use hosts::memory::LIMIT_WITH_TABLES;
 use identity::uri_name::{ClusterId, Peer};
-use monitoring::Calls;
+use monitoring::cluster_status::StatusCollector;
+use monitoring::http::Calls;
+use monitoring::peer_monitor::{PeerMonitor, StaleFiles, UnreachablePeers};
+use monitoring::watchers::Watchers;
 use openraft::async_runtime::WatchReceiver as _;
 use publish::{Published, hooks};
 use raft_store::raft::{Member, openraft_config};
@@ -262,7 +263,7 @@ impl Node {
             alarms: alarming,
         };
         let calls = Arc::new(Calls::new());
-        let monitored = monitoring::Sources {
+        let monitored = monitoring::http::Sources {
             cluster: Arc::clone(&cluster),
             reads: reads.clone(),
             edits: edits.clone(),
@@ -471,7 +472,7 @@ impl Node {
         if let Some(listen) = config.health {
             let network = Arc::clone(&seams.network);
             tasks.spawn("monitoring", |stop| {
-                monitoring::run(monitored, network, listen, stop)
+                monitoring::http::run(monitored, network, listen, stop)
             });
         }
         let (initial, forms) = (config.initial, config.forms);
