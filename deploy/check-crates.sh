@@ -30,16 +30,20 @@ for other in node raft-store openraft sled; do uses_not router-hosts "$other" --
 uses_not router-hosts testbed --no-default-features --features node
 for provider in aws-lc-rs openssl-sys; do uses_not router-hosts "$provider"; done
 
-# only FILE CODE: fails unless CODE is in FILE, and in no other file of the server.
+# only CODE FILE...: fails unless CODE is in these files, given in sorted order, and in no other file of the server.
 only() {
-    found=$(grep -rlF --include='*.rs' "$2" crates/cluster/src crates/monitoring/src crates/node/src crates/publish/src crates/raft-store/src || true)
-    if [ "$found" != "$1" ]; then
-        echo "only $1 may have \`$2\`; found in: $found" >&2
+    code=$1
+    shift
+    found=$(grep -rlF --include='*.rs' "$code" crates/cluster/src crates/monitoring/src crates/node/src crates/publish/src \
+        crates/raft-store/src | LC_ALL=C sort | xargs)
+    if [ "$found" != "$*" ]; then
+        echo "only $* may have \`$code\`; found in: $found" >&2
         exit 1
     fi
 }
 
-only crates/cluster/src/leader.rs 'EncodedProposal::of_change('
-only crates/raft-store/src/state_machine/applier.rs 'projection.apply('
-only crates/node/src/membership.rs 'append_membership('
+only 'EncodedProposal::of_change(' crates/cluster/src/leader.rs
+# The second file changes a copy, which a node saves before it gives up its log.
+only 'projection.apply(' crates/raft-store/src/state_machine/applier.rs crates/raft-store/src/state_machine/log_tail.rs
+only 'append_membership(' crates/node/src/membership.rs
 echo "the dependencies of all crates are as ARCHITECTURE.md draws them"

@@ -16,7 +16,6 @@ mod load_projection;
 pub mod log;
 pub mod log_id;
 mod log_store;
-mod log_tail;
 mod memory_limit;
 pub mod raft;
 pub mod record;
@@ -42,9 +41,9 @@ pub use applied::Applied;
 pub use data_dir::{Identity, IdentityError};
 pub use load_projection::AssembleError;
 pub use log_store::{LogStore, log_id_of};
-pub use log_tail::LogTail;
 pub use memory_limit::MemoryLimit;
 pub use row_codec::InvalidRow;
+pub use state_machine::LogTail;
 pub use state_machine::{SnapshotBuilder, StateMachine};
 pub use store::{
     Inconsistency, OpenError, Seams, Store, StoreCloser, StoreOptions, StoreSizes, StoreStats,

@@ -9,6 +9,9 @@
 mod applier;
 mod batch;
 mod last_snapshot;
+mod log_tail;
+
+pub use log_tail::LogTail;
 
 use std::io;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
