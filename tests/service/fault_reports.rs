@@ -3,7 +3,7 @@
 use crate::alarms::{AFTER, note_alarms, until_noted};
 use crate::monitoring::{get, scrape};
 use crate::support::{Cluster, added, health_address, until};
-use node::api::grpc_status::chain;
+use hosts::error_chain::chain;
 use node::{Seams, chaos};
 use std::fs;
 use std::path::{Path, PathBuf};

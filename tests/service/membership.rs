@@ -3,8 +3,8 @@
 use crate::support::{
     Cluster, added, address, chunks, import, in_time, reason, refused, text, until,
 };
+use hosts::error_chain::chain;
 use node::Seams;
-use node::api::grpc_status::chain;
 use node::membership::MembershipError;
 use proto::cluster::{RemoveNodeRequest, Role, Verdict};
 use raft_store::disk::Work;

@@ -3,9 +3,9 @@
 use crate::support::{Cluster, added, in_time, issue_node, text, until};
 use cluster::network::Tcp;
 use hosts::Timestamp;
+use hosts::error_chain::chain;
 use identity::issue::Authority;
 use identity::uri_name::ClusterId;
-use node::api::grpc_status::chain;
 use node::{NodeError, Seams};
 use proto::cluster::{StatusRequest, Verdict, WaitPublishedRequest, publish_outcome};
 use std::fs;

@@ -4,9 +4,9 @@ mod file_lines;
 pub mod reasons;
 
 pub use file_lines::{FileLine, FileLines};
+pub use hosts::error_chain::chain;
 
 use crate::output::is_invisible;
-use hosts::error_chain::Chain;
 use reasons::FailureReason;
 use std::borrow::Cow;
 use std::fmt;
@@ -128,11 +128,6 @@ pub fn escaped(text: &str) -> String {
 
 /// Maximum length of escaped text: enough for a host name, and at most two lines on a terminal.
 const SHOWN_CHARS_MAX: usize = 160;
-
-/// An error and its causes as one line: `error: cause: cause`.
-pub fn chain(error: &dyn std::error::Error) -> String {
-    Chain(error).to_string()
-}
 
 #[cfg(test)]
 mod tests;

@@ -7,26 +7,30 @@
 //! Certificates that the cluster has issued are renewed. Connections of revoked ones are refused, and open ones are
 //! closed.
 
+mod authorities;
 mod authority_keys;
 mod corrected_clock;
 mod file_marks;
+mod names;
 mod passes;
 mod renewal;
 mod seen;
 
+pub use authorities::{Authorities, AuthorityError, certificates};
 pub use authority_keys::{AuthorityKeyError, AuthorityKeys};
+pub use names::certified_names;
+pub(crate) use names::node_id;
 pub(crate) use passes::{Passes, passes_to_wire};
 pub use seen::SeenCertificates;
 pub(crate) use seen::{Ends, keep_later};
 
-use crate::api::grpc_status::chain;
 use crate::config::Config;
-use crate::join::certified_names;
-use crate::server::Seams;
+use crate::seams::Seams;
 use cluster::peers::Peers;
 use cluster::tasks::PartResult;
 use corrected_clock::{CorrectedClock, OtherNodes};
 use file_marks::FileMarks;
+use hosts::error_chain::chain;
 use identity::TlsFiles;
 use identity::clock::Clock;
 use identity::tls::{Tls, TlsError};

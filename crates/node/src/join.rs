@@ -4,7 +4,6 @@
 //! one joins. A repeated request with the same key continues where the first one ended, so a lost answer or a killed
 //! client wastes no invitation.
 
-mod authorities;
 mod error;
 mod founding;
 mod issuing;
@@ -12,11 +11,14 @@ mod own_files;
 mod removal;
 mod removed_nodes;
 
-pub use crate::certificates::{AuthorityKeyError, AuthorityKeys, SeenCertificates};
-pub use authorities::{Authorities, certificates};
+pub use crate::certificates::{
+    Authorities, AuthorityError, AuthorityKeyError, AuthorityKeys, SeenCertificates, certificates,
+    certified_names,
+};
 pub use error::EnrolError;
 pub(crate) use own_files::OwnFiles;
 
+use crate::certificates::node_id;
 use crate::config::{FormedCluster, InitialMember};
 use crate::membership::{Membership, MembershipError};
 use cluster::forward::{FirstAttempt, Router, WriteRequest};
@@ -41,7 +43,7 @@ use raft_store::disk::Work;
 use raft_store::raft::Member;
 use raft_store::record;
 use std::collections::BTreeMap;
-use std::net::{IpAddr, SocketAddr};
+use std::net::IpAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
@@ -136,9 +138,6 @@ const CONNECT_TIME: Duration = Duration::from_secs(3);
 /// How long a machine without a certificate can repeat its request: the answer may have been lost, or the command
 /// killed.
 const REPETITION_TIME: Duration = Duration::from_secs(60 * 60);
-
-/// A DNS name of all nodes: one gRPC channel can use several nodes.
-const SHARED_NAME: &str = "router-hosts";
 
 impl Enrolment {
     /// Creates an invitation with this secret, or returns the existing one. The first invitation of a cluster also adds
@@ -505,25 +504,6 @@ pub fn is_administrator(client: &Actor) -> bool {
 /// How the names of administrators of nodes begin.
 const ROOT: &str = "root@";
 
-/// The names in the certificate of a node at `address`, `HOST:PORT`. Clients compare them with the host that they call.
-#[must_use]
-pub fn certified_names(address: &str) -> [String; 2] {
-    let host = match address.parse::<SocketAddr>() {
-        Ok(address) => address.ip().to_string(),
-        Err(_) => {
-            let host = address.rsplit_once(':').map(|(host, _)| host);
-            host.unwrap_or(address).to_owned()
-        }
-    };
-    [host, SHARED_NAME.to_owned()]
-}
-
-/// The id of a node, from its identity.
-pub(crate) fn node_id(identity: &Actor) -> Option<u64> {
-    let is_node = identity.role == Role::Node;
-    identity.name.as_str().parse().ok().filter(|_| is_node)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -574,22 +554,5 @@ mod tests {
             let found = has_invitation(&state, Timestamp::from_millis(now));
             assert_eq!(found, expected, "{now}");
         }
-    }
-
-    #[test]
-    fn a_certificate_has_the_host_without_port_and_brackets() {
-        for (address, host) in [
-            ("192.168.1.11:50051", "192.168.1.11"),
-            ("[fd00::1]:50051", "fd00::1"),
-            ("attic.lan:50051", "attic.lan"),
-        ] {
-            assert_eq!(certified_names(address), [host, SHARED_NAME]);
-        }
-    }
-
-    #[test]
-    fn only_a_node_has_an_id() {
-        assert_eq!(node_id(&"node:41".parse().unwrap()), Some(41));
-        assert_eq!(node_id(&"admin:41".parse().unwrap()), None);
     }
 }

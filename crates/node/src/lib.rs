@@ -15,10 +15,12 @@ pub mod limits;
 pub mod logging;
 pub mod membership;
 pub mod memory_limit;
+mod seams;
 mod server;
 pub mod setup;
 
 /// Named places where test builds can inject failures.
 pub use raft_store::failpoint;
 
-pub use server::{NodeError, NodeInternals, Seams, Serving, serve};
+pub use seams::Seams;
+pub use server::{NodeError, NodeInternals, Serving, serve};

@@ -23,7 +23,7 @@ pub use guards::{Voter, Voters};
 use seen_names::SeenNames;
 use test_pauses::TestPauses;
 
-use crate::join::Authorities;
+use crate::certificates::Authorities;
 use crate::limits::MEMBERS_MAX;
 use cluster::clock_skew::Clocks;
 use cluster::leadership_transfer::{successor, transfer_to};

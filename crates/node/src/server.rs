@@ -14,7 +14,6 @@ mod hosts_file;
 mod port;
 mod repair;
 mod saved_hosts;
-mod seams;
 mod shutdown;
 mod start;
 mod start_mark;
@@ -24,6 +23,7 @@ use crate::certificates::AuthorityKeys;
 use crate::config::Config;
 use crate::formation::{self, FormationError};
 use crate::membership::Membership;
+use crate::seams::Seams;
 use cluster::clock_skew::Clocks;
 use cluster::divergence::Divergence;
 use cluster::peers::Peers;
@@ -33,13 +33,13 @@ use cluster::third_vote::ThirdVote;
 pub use error::NodeError;
 use futures::FutureExt as _;
 use futures::future::{BoxFuture, Shared};
+use hosts::error_chain::chain;
 use publish::Published;
 use raft_store::blocking::run_blocking;
 use raft_store::disk::{Disk, Work};
 use raft_store::log::Log;
 use raft_store::{Applied, LogTail, MemoryLimit};
 use repair::{Repair, RepairPause};
-pub use seams::Seams;
 use start_mark::StartMark;
 use std::future::Future;
 use std::io;
@@ -185,7 +185,7 @@ async fn delete_authority_keys(keys: AuthorityKeys, work: Work) {
     let error = match deleted {
         Ok(Ok(0)) => return,
         Ok(Ok(_)) => return tracing::info!("the key of the cluster's authority is deleted"),
-        Ok(Err(error)) => crate::api::grpc_status::chain(&error),
+        Ok(Err(error)) => chain(&error),
         Err(error) => error.to_string(),
     };
     tracing::error!(
@@ -245,7 +245,7 @@ impl Node {
                 tracing::error!(?why, "the cluster does not accept this node any more; stopping");
                 let excluded = formation::leave(&*self.disk, &self.data_dir, why);
                 if let Err(error) = self.stop().await {
-                    tracing::warn!(error = crate::api::grpc_status::chain(&error), "a failure while stopping");
+                    tracing::warn!(error = chain(&error), "a failure while stopping");
                 }
                 Err(excluded.into())
             }
@@ -253,7 +253,7 @@ impl Node {
                 tracing::error!(part = ended.part, "a part ended early; stopping");
                 // The caller gets the first failure; later ones are logged.
                 if let Err(error) = self.stop().await {
-                    tracing::warn!(error = crate::api::grpc_status::chain(&error), "another failure while stopping");
+                    tracing::warn!(error = chain(&error), "another failure while stopping");
                 }
                 Err(ended.into())
             }

@@ -3,7 +3,7 @@
 use super::{Machine, NEW, authority_keys, invitation, invite, join_service, listening};
 use crate::support::{CallerIdentity, Cluster, refused, until};
 use hosts::Role;
-use node::api::grpc_status::chain;
+use hosts::error_chain::chain;
 use proto::cluster::cluster_service_client::ClusterServiceClient;
 use proto::cluster::invite_request::Purpose;
 use proto::cluster::{RemoveNodeRequest, StatusRequest};

@@ -12,7 +12,7 @@ use super::new_node;
 use client::command::in_one_thread;
 use client::failure::{Exit, Failure};
 use client::output::{Output, harmless};
-use node::api::grpc_status::chain;
+use hosts::error_chain::chain;
 use node::config::Config;
 use node::setup::ticket;
 use node::{NodeError, Seams, logging};

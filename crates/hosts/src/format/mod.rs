@@ -15,12 +15,12 @@ mod local_lines;
 mod merge_lines;
 mod parsed;
 pub mod render;
-mod render_options;
 mod rendered_lines;
 mod rendering;
 pub(crate) mod text;
 mod toml_text;
 
+pub use crate::render_options::RenderOptions;
 pub use csv::escape_formula;
 pub use export::Export;
 pub use file_format::{FileFormat, UnknownFormat};
@@ -28,7 +28,6 @@ pub(crate) use host_fields::aliases_beside;
 pub use parsed::{
     Invalid, ParseError, ParseErrors, ParseFault, Parsed, Place, Row, Warning, WarningKind,
 };
-pub use render_options::RenderOptions;
 pub use rendering::{RenderedText, Rendering};
 pub use text::plain_text;
 pub use toml_text::{TomlCharacter, toml_text};

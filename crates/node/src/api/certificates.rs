@@ -8,6 +8,7 @@ use super::{grpc_status, leader_proxy, metadata};
 use crate::certificates::{AuthorityKeys, SeenCertificates};
 use crate::join::{certificates, certified_names};
 use crate::limits;
+use hosts::error_chain::chain;
 use hosts::trust::{TrustCommand, node_identity};
 use hosts::{Actor, Command};
 use identity::tls::Tls;
@@ -131,7 +132,7 @@ impl CertificateService for CertificateApi {
         let renew = move || keys.renew(&certificate, &names, now);
         let renewed = run_blocking(self.hosts.work, renew).await;
         let renewed = renewed.map_err(grpc_status::internal)?;
-        match renewed.map_err(|error| grpc_status::internal(grpc_status::chain(&error)))? {
+        match renewed.map_err(|error| grpc_status::internal(chain(&error)))? {
             Some(certificate) => {
                 self.seen.note_signed(&certificate);
                 Ok(Response::new(RenewResponse { certificate }))

@@ -4,12 +4,13 @@
 //! act on the reason; the message is for people.
 
 use super::auth::Permission;
+use crate::certificates::AuthorityError;
 use crate::join::EnrolError;
 use crate::limits::INSTANCE_CHARS_MAX;
 use crate::membership::MembershipError;
 use cluster::forward::{ReadError, WriteError};
 use cluster::peers::REMOVED;
-use hosts::error_chain::Chain;
+use hosts::error_chain::chain;
 use hosts::trust::TrustRejection;
 use hosts::{
     Actor, HistoryUnavailable, HostLookupError, Rejection, Revision, SessionError, Timestamp,
@@ -194,10 +195,10 @@ pub fn enrolment_failed(error: &EnrolError) -> Status {
         EnrolError::AddressUnreachable { .. } => {
             refused(Code::FailedPrecondition, "ADDRESS_UNREACHABLE", error)
         }
-        EnrolError::NoKey | EnrolError::KeyNotShared { .. } => {
+        EnrolError::Authority(AuthorityError::NoKey | AuthorityError::KeyNotShared { .. }) => {
             refused(Code::Unavailable, "NO_AUTHORITY_KEY", error)
         }
-        EnrolError::Keys(_)
+        EnrolError::Authority(_)
         | EnrolError::AuthorityFile(_)
         | EnrolError::NotRecorded(_)
         | EnrolError::Length(_)
@@ -435,12 +436,6 @@ pub fn read_failed(error: &ReadError) -> Status {
         ReadError::Stopped => "SHUTTING_DOWN",
     };
     refused(Code::Unavailable, reason, error)
-}
-
-/// The error and its causes on one line, without repetitions.
-#[must_use]
-pub fn chain(error: &dyn Error) -> String {
-    Chain(error).to_string()
 }
 
 #[cfg(test)]

@@ -8,6 +8,7 @@ use super::{grpc_status, metadata};
 use crate::limits;
 use cluster::forward::WriteError;
 use futures::{StreamExt as _, stream};
+use hosts::error_chain::chain;
 use hosts::format::{self, ParseError, ParseErrors, ParseFault, Parsed, Place};
 use hosts::limits::LISTED_MAX;
 use hosts::{
@@ -459,7 +460,7 @@ fn unreadable(errors: &ParseErrors) -> ImportFailure {
 }
 
 fn invalid_line(ParseError { place, fault }: &ParseError) -> v1::ImportLine {
-    import_line(*place, fault.reason(), grpc_status::chain(fault))
+    import_line(*place, fault.reason(), chain(fault))
 }
 
 /// The response for a rejected file. Earlier clients read only the texts.

@@ -19,6 +19,7 @@ use cluster::leader::{Submission, WriteOperation, is_long};
 use cluster::raft::{Raft, ReadIndexError, known_leader, read_index};
 use cluster::third_vote::ThirdVote;
 use futures::stream::{self, BoxStream, StreamExt as _};
+use hosts::error_chain::chain;
 use hosts::{Actor, Fingerprint, RequestId, Revision, Sha256};
 use identity::clock::Clock;
 use identity::issue::Authority;
@@ -122,8 +123,7 @@ impl PeerService for PeerApi {
         // The stream has no end of its own and would block the shutdown of this node.
         let requests = requests.take_until(self.closing.clone().cancelled_owned());
         let answers = self.raft.stream_append(requests).map(|answer| {
-            let result =
-                answer.map_err(|fatal| grpc_status::internal(grpc_status::chain(&fatal)))?;
+            let result = answer.map_err(|fatal| grpc_status::internal(chain(&fatal)))?;
             let body = record::encode_append_entries_response(&result.into());
             Ok(Reply { body })
         });
@@ -157,8 +157,7 @@ impl PeerService for PeerApi {
         let body = self.raft_message(request).await?;
         let request = readable(record::decode_transfer_leader_request(&body))?;
         let response = self.raft.handle_transfer_leader(request).await;
-        let response =
-            response.map_err(|fatal| grpc_status::internal(grpc_status::chain(&fatal)))?;
+        let response = response.map_err(|fatal| grpc_status::internal(chain(&fatal)))?;
         reply(record::encode_transfer_leader_response(&response))
     }
 
@@ -335,7 +334,7 @@ impl PeerService for PeerApi {
         let keys = self.keys.clone();
         let written = run_blocking(self.work, move || keys.write(&authority)).await;
         let written = written.map_err(grpc_status::internal)?;
-        written.map_err(|error| grpc_status::internal(grpc_status::chain(&error)))?;
+        written.map_err(|error| grpc_status::internal(chain(&error)))?;
         tracing::info!(from, "the key of an authority is stored");
         Ok(Response::new(KeepAuthorityResponse {}))
     }
@@ -359,7 +358,7 @@ impl PeerService for PeerApi {
         );
         let read = run_blocking(self.work, move || keys.read(&wanted)).await;
         let read = read.map_err(grpc_status::internal)?;
-        let read = read.map_err(|error| grpc_status::internal(grpc_status::chain(&error)))?;
+        let read = read.map_err(|error| grpc_status::internal(chain(&error)))?;
         let authority = read.ok_or_else(|| {
             let message = "this node lacks the key of the authority";
             grpc_status::refused(Code::Unavailable, "NO_AUTHORITY_KEY", message)

@@ -6,7 +6,7 @@
 //! A node that was removed before the cluster issued certificates has no pass. It is recognised by its id: every node
 //! that was admitted since has the revision of its admission as its id, and a pass from then on.
 
-use crate::join::node_id;
+use super::node_id;
 use bytes::Bytes;
 use cluster::tasks::PartResult;
 use hosts::{Actor, Projection, Sha256};

@@ -5,8 +5,8 @@
 //! the certificate authority signs for itself; others ask one that has it.
 
 use super::{Certificates, load};
-use crate::api::grpc_status::chain;
 use cluster::tasks::PartResult;
+use hosts::error_chain::chain;
 use identity::TlsFiles;
 use identity::issue::write_private;
 use identity::renewal::is_due;

@@ -1,6 +1,6 @@
 //! Why a machine cannot be invited or admitted, or a certificate cannot be renewed.
 
-use crate::certificates::AuthorityKeyError;
+use crate::certificates::AuthorityError;
 use crate::membership::MembershipError;
 use cluster::forward::{ReadError, WriteError};
 use hosts::Rejection;
@@ -54,17 +54,9 @@ pub enum EnrolError {
         /// The error of the network.
         cause: String,
     },
-    /// No voter that answers has the key that signs.
-    #[error("no node that answers has the key of the cluster's authority: start the other nodes")]
-    NoKey,
-    /// Another node did not store a key.
-    #[error("{node} did not store the key of the cluster's authority: {cause}")]
-    KeyNotShared {
-        /// The name of the node.
-        node: String,
-        /// The error of the call.
-        cause: String,
-    },
+    /// The key of an authority cannot be used.
+    #[error(transparent)]
+    Authority(AuthorityError),
     /// The invitation of a client lacks a name.
     #[error(
         "name the client in its invitation, as in `router-hosts cluster invite --role editor alice`: this cluster has \
@@ -77,9 +69,6 @@ pub enum EnrolError {
          its user write to the directory of its configuration"
     )]
     NotRecorded(#[source] identity::issue::WriteError),
-    /// This node's keys cannot be used.
-    #[error(transparent)]
-    Keys(#[from] AuthorityKeyError),
     /// The CA file of this node cannot be read.
     #[error("cannot read the CA file of this node")]
     AuthorityFile(#[source] PemFileError),
@@ -107,5 +96,14 @@ impl EnrolError {
 impl From<TrustRejection> for EnrolError {
     fn from(rejection: TrustRejection) -> Self {
         Self::Write(WriteError::Rejected(Rejection::Trust(rejection)))
+    }
+}
+
+impl From<AuthorityError> for EnrolError {
+    fn from(error: AuthorityError) -> Self {
+        match error {
+            AuthorityError::Write(error) => Self::Write(error),
+            error => Self::Authority(error),
+        }
     }
 }

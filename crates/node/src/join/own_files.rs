@@ -4,9 +4,9 @@
 //! that has lost its data must find them.
 
 use super::certificates;
-use crate::api::grpc_status::chain;
 use crate::config::{Config, FormedCluster, InitialMember, MemberFile, Stage, more_cas};
 use cluster::tasks::PartResult;
+use hosts::error_chain::chain;
 use identity::issue::write_private;
 use identity::pem_files::{read_certificates, to_pem};
 use identity::uri_name::ClusterId;

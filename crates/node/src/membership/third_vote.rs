@@ -10,9 +10,9 @@ pub use folders::FolderTest;
 pub(crate) use folders::{folder_problem, race_problem};
 
 use super::{ANSWER_TIME, Basis, Membership, MembershipError, Voter};
-use crate::api::grpc_status::chain;
 use folders::Folders;
 use futures::future::join_all;
+use hosts::error_chain::chain;
 use openraft::async_runtime::WatchReceiver as _;
 use openraft::metrics::RaftServerMetrics;
 use proto::peer::use_vote_folder_request::Action;

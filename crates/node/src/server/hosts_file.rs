@@ -4,13 +4,13 @@
 //! reboot, or its hosts do not fit into its memory. A hosts file in memory is lost in a reboot, and names must resolve
 //! all the same. It is written once, from the data directory, and the hooks run.
 
-use crate::api::grpc_status::chain;
 use crate::config::Config;
 use crate::limits;
 use crate::server::Seams;
 use crate::server::shutdown::close;
 use cluster::reads::Reads;
 use futures::FutureExt as _;
+use hosts::error_chain::chain;
 use openraft::StorageHelper;
 use publish::hooks::alarms::{AlarmFile, AlarmOptions};
 use publish::hooks::{self, Event, HookOptions, HookReport, LastNotified};

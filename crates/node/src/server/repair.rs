@@ -6,11 +6,11 @@
 use super::Seams;
 use super::fetch::fetch_snapshot;
 use super::saved_hosts::SavedHosts;
-use crate::api::grpc_status::chain;
 use crate::config::Config;
 use crate::limits;
 use cluster::divergence::Diverged;
 use cluster::peers::Peers;
+use hosts::error_chain::chain;
 use proto::cluster::{NodeStatus, Role};
 use raft_store::blocking::run_blocking;
 use raft_store::log::LogState;

@@ -5,9 +5,9 @@
 //! a power cut. The limits are [`limits::STOP_TIME`], [`limits::RAFT_STOP_TIME`] and [`limits::STORE_CLOSE_TIME`].
 
 use super::{Node, NodeError};
-use crate::api::grpc_status::chain;
 use crate::limits;
 use cluster::leadership_transfer;
+use hosts::error_chain::chain;
 use raft_store::blocking::run_on_thread;
 use raft_store::disk::Work;
 use std::error::Error;

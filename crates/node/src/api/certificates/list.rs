@@ -1,8 +1,9 @@
 //! Collects who has access: from the members, the trust table, and the certificates that the nodes have seen.
 
 use super::CertificateApi;
+use crate::certificates::node_id;
 use crate::certificates::{Ends, keep_later};
-use crate::join::{administrator, node_id};
+use crate::join::administrator;
 use futures::future::{join, join_all};
 use hosts::trust::{Invitation, node_identity};
 use hosts::{Actor, Projection, Role, Timestamp};

@@ -4,6 +4,7 @@
 use super::PeerApi;
 use crate::api::grpc_status;
 use cluster::peers::{COPY, lineage_bytes, lineage_from};
+use hosts::error_chain::chain;
 use identity::uri_name::{ClusterId, Peer};
 use proto::peer::Route;
 use tonic::{Code, Status};
@@ -37,7 +38,7 @@ impl PeerApi {
     pub(super) fn take_lineage(&self, route: Option<&Route>) -> Result<(), Status> {
         let lineage = route.and_then(|route| lineage_from(&route.cluster));
         let prepared = self.formation.prepare(lineage);
-        prepared.map_err(|error| grpc_status::internal(grpc_status::chain(&error)))
+        prepared.map_err(|error| grpc_status::internal(chain(&error)))
     }
 
     /// Checks that this node does not know of a removal of the sender.

@@ -9,6 +9,7 @@ use crate::limits;
 use bytes::Bytes;
 use futures::future::ready;
 use futures::stream::{self, BoxStream, StreamExt as _};
+use hosts::error_chain::chain;
 use proto::peer::{Envelope, FetchSnapshotRequest, Reply};
 use raft_store::blocking::{drop_on_thread, run_blocking};
 use raft_store::raft::{RaftSnapshot, RaftVote};
@@ -57,8 +58,7 @@ impl PeerApi {
         let installed = self.raft.install_full_snapshot(offer.vote, snapshot).await;
         // If Raft did not need it, its hosts and its file are removed now.
         drop_on_thread(self.work, file);
-        let response =
-            installed.map_err(|fatal| grpc_status::internal(grpc_status::chain(&fatal)))?;
+        let response = installed.map_err(|fatal| grpc_status::internal(chain(&fatal)))?;
         // openraft answers at once if it knows the entries as committed, although they may not be flushed here (ADR 8).
         let log = self.log.clone();
         let flushed = run_blocking(self.work, move || log.until_appends_are_durable()).await;
@@ -131,7 +131,7 @@ impl PeerApi {
             }
             // Without effect while one is being built.
             let begun = self.raft.trigger().snapshot().await;
-            begun.map_err(|fatal| grpc_status::internal(grpc_status::chain(&fatal)))?;
+            begun.map_err(|fatal| grpc_status::internal(chain(&fatal)))?;
             sleep(POLL_INTERVAL).await;
         }
     }
@@ -148,11 +148,11 @@ impl PeerApi {
         let error = match done {
             Ok(done) => return Ok(done),
             Err(error) if !error.is_permanent() => {
-                let error = grpc_status::chain(&error);
+                let error = chain(&error);
                 tracing::warn!(error, "a received snapshot is damaged");
                 return Err(grpc_status::internal(error));
             }
-            Err(error) => grpc_status::chain(&error),
+            Err(error) => chain(&error),
         };
         let before = self.refused_snapshots.fetch_add(1, Ordering::Relaxed);
         let delay = Duration::from_secs(1 << before.min(10)).min(limits::SNAPSHOT_REST_MAX);

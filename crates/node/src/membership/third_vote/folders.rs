@@ -1,10 +1,10 @@
 //! The folders in which two nodes find the file of their third vote: tests them, and sets them on both nodes.
 
-use crate::api::grpc_status::chain;
 use crate::config::{is_loopback, vote_folder};
 use crate::membership::{ANSWER_TIME, Membership, MembershipError};
 use cluster::members::is_suspended;
 use cluster::third_vote::RaceError;
+use hosts::error_chain::chain;
 use proto::cluster::VoteFolderStatus;
 use proto::peer::use_vote_folder_request::Action;
 use proto::peer::{UseVoteFolderResponse, VoteRace};

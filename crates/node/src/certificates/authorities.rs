@@ -7,15 +7,14 @@
 //! the file counts like one more copy here. The other node gets the key when it is back: each voter looks for a key that it
 //! lacks.
 
-use super::EnrolError;
-use crate::certificates::AuthorityKeys;
+use super::{AuthorityKeyError, AuthorityKeys};
 use cluster::forward::WriteError;
 use cluster::peers::Peers;
 use cluster::tasks::PartResult;
 use cluster::third_vote::ThirdVote;
-use hosts::Projection;
 use hosts::trust::{Accepts, AuthorityCertificate, TrustRejection};
-use identity::issue::Authority;
+use hosts::{Projection, Rejection};
+use identity::issue::{Authority, PkiError};
 use identity::uri_name::Peer;
 use raft_store::Applied;
 use raft_store::blocking::run_blocking;
@@ -26,6 +25,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use third_vote::is_third_vote;
 use tokio::sync::watch;
+use tokio::task::JoinError;
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 
@@ -44,6 +44,34 @@ pub struct Authorities {
     pub applied: watch::Receiver<Arc<Applied>>,
     /// Where files are read and written.
     pub work: Work,
+}
+
+/// Why the key of an authority cannot be read or shared.
+#[derive(Debug, thiserror::Error)]
+pub enum AuthorityError {
+    /// The trust table has no authority, or members are too old for one.
+    #[error(transparent)]
+    Write(#[from] WriteError),
+    /// No voter that answers has the key that signs.
+    #[error("no node that answers has the key of the cluster's authority: start the other nodes")]
+    NoKey,
+    /// Another node did not store a key.
+    #[error("{node} did not store the key of the cluster's authority: {cause}")]
+    KeyNotShared {
+        /// The name of the node.
+        node: String,
+        /// The error of the call.
+        cause: String,
+    },
+    /// This node's keys cannot be used.
+    #[error(transparent)]
+    Keys(#[from] AuthorityKeyError),
+    /// The key from another node does not belong to the certificate.
+    #[error(transparent)]
+    InvalidKey(#[from] PkiError),
+    /// A thread panicked.
+    #[error("a thread has panicked")]
+    Panicked(#[from] JoinError),
 }
 
 /// How long the other voters may take to send a key.
@@ -115,7 +143,7 @@ impl Authorities {
     ///
     /// # Errors
     /// This node lacks the key that signs, or the other one does not confirm a key.
-    pub async fn share(&self, id: u64, deadline: Instant) -> Result<(), EnrolError> {
+    pub async fn share(&self, id: u64, deadline: Instant) -> Result<(), AuthorityError> {
         let applied = Arc::clone(&self.applied.borrow());
         let hosts = &applied.projection;
         if hosts.authorities().next().is_none() {
@@ -131,14 +159,15 @@ impl Authorities {
     }
 
     /// The newest authority that accepts anyone. A voter that lacks its key gets it from another one.
-    pub(super) async fn signing(
+    pub(crate) async fn signing(
         &self,
         hosts: &Projection,
         deadline: Instant,
-    ) -> Result<Arc<Authority>, EnrolError> {
+    ) -> Result<Arc<Authority>, AuthorityError> {
         let mut newest = hosts.authorities().rev();
         let signing = newest.find(|authority| authority.accepts == Accepts::Anyone);
-        let certificate = der(&signing.ok_or(TrustRejection::NoAuthority)?.certificate);
+        let missing = WriteError::Rejected(Rejection::Trust(TrustRejection::NoAuthority));
+        let certificate = der(&signing.ok_or(missing)?.certificate);
         if let Some(authority) = self.here(&certificate).await? {
             return Ok(authority);
         }
@@ -151,15 +180,15 @@ impl Authorities {
                 return Ok(authority);
             }
         }
-        Err(EnrolError::NoKey)
+        Err(AuthorityError::NoKey)
     }
 
     /// Stores the key of a new authority on a majority of the voters.
-    pub(super) async fn spread(
+    pub(crate) async fn spread(
         &self,
         authority: &Arc<Authority>,
         deadline: Instant,
-    ) -> Result<(), EnrolError> {
+    ) -> Result<(), AuthorityError> {
         let voters = self.voters();
         let (mut stored, mut failed) = (0, None);
         for id in &voters {
@@ -183,7 +212,7 @@ impl Authorities {
     }
 
     /// The error for voters that answer, and are of a version that stores no keys.
-    fn outdated(&self, voters: &[u64]) -> Option<EnrolError> {
+    fn outdated(&self, voters: &[u64]) -> Option<AuthorityError> {
         let is_old = |id: &&u64| self.peers.reads_less_than(**id, TRUST);
         let old = voters.iter().filter(is_old);
         let names = old.filter_map(|id| Some(self.peers.get(*id)?.name().to_owned()));
@@ -192,10 +221,10 @@ impl Authorities {
     }
 
     /// The authority with this certificate, if this node has its key.
-    pub(super) async fn here(
+    pub(crate) async fn here(
         &self,
         certificate: &CertificateDer<'static>,
-    ) -> Result<Option<Arc<Authority>>, EnrolError> {
+    ) -> Result<Option<Arc<Authority>>, AuthorityError> {
         let (keys, certificate) = (self.keys.clone(), certificate.clone());
         let read = run_blocking(self.work, move || keys.read(&certificate)).await??;
         Ok(read.map(Arc::new))
@@ -207,13 +236,13 @@ impl Authorities {
         authority: &Arc<Authority>,
         id: u64,
         deadline: Instant,
-    ) -> Result<(), EnrolError> {
+    ) -> Result<(), AuthorityError> {
         if id == self.own.node {
             let (keys, authority) = (self.keys.clone(), Arc::clone(authority));
             return Ok(run_blocking(self.work, move || keys.write(&authority)).await??);
         }
         let given = self.peers.keep_authority(id, authority, deadline);
-        given.await.map_err(|cause| EnrolError::KeyNotShared {
+        given.await.map_err(|cause| AuthorityError::KeyNotShared {
             node: match self.peers.get(id) {
                 Some(peer) => peer.name().to_owned(),
                 None => format!("node {id}"),
