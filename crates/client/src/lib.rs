@@ -17,7 +17,6 @@ mod connect;
 mod discovery;
 mod dns;
 pub mod endpoint;
-pub mod failure;
 pub mod flags;
 mod host_calls;
 mod import;
@@ -37,15 +36,16 @@ mod vote_folders;
 
 pub use access::{Access, Holder, OpenInvitation};
 pub use changes::Changes;
-pub use cluster::{
-    Alarm, Hook, HookState, Memory, NodeStatus, Publication, PublicationState, Published, Sink,
-    Sinks, Status, StoreSize, ThirdVote,
-};
 pub use discovery::AddedAuthority;
 pub use host_calls::{ChangedHost, Listing, View, required};
 pub use import::{Import, ImportFile, Send};
 pub use members::{ClusterNode, Invitation, Invitee};
 pub use node_client::{AttemptError, NodeClient};
+pub use reports::failure;
+pub use reports::status::{
+    Alarm, Hook, HookState, Memory, NodeStatus, Publication, PublicationState, Published, Sink,
+    Sinks, Status, StoreSize, ThirdVote,
+};
 pub use vote_folders::{FolderTest, InvalidVoteFolder, NodeFolder, VoteFolder};
 
 use crate::failure::{Failure, chain, reasons};

@@ -2,19 +2,13 @@
 //!
 //! JSON is complete and stable across versions. A table fits the terminal; in a pipe it is never shortened.
 
-mod file_lines;
 mod progress;
-mod status;
-pub mod table;
-mod visible;
 
-pub use file_lines::lines_table;
-pub(crate) use visible::is_invisible;
-pub use visible::visible;
+pub use reports::{Page, Report, harmless, json, json_line, lines_table, table, visible};
 
-use crate::failure::{Failure, FileLine, FileLines, reasons};
+use crate::failure::{Failure, reasons};
 use clap::ValueEnum;
-use serde::Serialize;
+use reports::{failure_as_json, is_invisible, write_json};
 use std::ffi::OsString;
 use std::io::{self, IsTerminal as _, Write as _};
 use std::os::fd::AsFd as _;
@@ -41,30 +35,6 @@ impl Format {
             Self::Csv => "csv",
         }
     }
-}
-
-/// The result of a command, for standard output. Its JSON is the serialized value.
-pub trait Report: Serialize {
-    /// The report for people, with lines of at most `page.width` characters.
-    fn table(&self, page: Page) -> String;
-
-    /// The report as CSV: a header, then rows.
-    fn csv(&self) -> Vec<Vec<String>>;
-
-    /// A change that is committed already, such as `revision 41 is committed`. If the report cannot be written, the
-    /// error message names it.
-    fn done(&self) -> Option<String> {
-        None
-    }
-}
-
-/// The layout of a table.
-#[derive(Copy, Clone, PartialEq, Eq, Debug)]
-pub struct Page {
-    /// Width of the terminal in characters; `None` in a pipe: unlimited.
-    pub width: Option<u16>,
-    /// Whether to use colours.
-    pub color: bool,
 }
 
 /// Options for the output on standard error.
@@ -234,32 +204,6 @@ fn terminal_width() -> Option<u16> {
     terminal_size::terminal_size().map(|(width, _)| width.0)
 }
 
-/// A report as indented JSON, with a line end.
-pub fn json(report: &impl Report) -> String {
-    as_json(serde_json::to_string_pretty(report))
-}
-
-/// Writes a report as indented JSON, with a line end.
-fn write_json(report: &impl Report, out: impl io::Write) -> io::Result<()> {
-    let mut out = io::BufWriter::with_capacity(WRITE_BYTES, out);
-    serde_json::to_writer_pretty(&mut out, report)?;
-    out.write_all(b"\n")?;
-    out.flush()
-}
-
-/// Size of one write: the capacity of a pipe on Linux.
-const WRITE_BYTES: usize = 64 * 1024;
-
-/// A value as one line of JSON, with a line end.
-pub fn json_line(value: &impl Serialize) -> String {
-    as_json(serde_json::to_string(value))
-}
-
-/// Serialization of reports cannot fail: their keys are strings.
-fn as_json(text: serde_json::Result<String>) -> String {
-    text.unwrap_or_else(|_| "null".to_owned()) + "\n"
-}
-
 /// Converts the result of a write to standard output.
 ///
 /// # Errors
@@ -277,45 +221,6 @@ pub fn written(result: io::Result<()>) -> Result<(), Failure> {
 /// Writes to standard error. Errors are ignored: they cannot be reported.
 pub fn to_stderr(text: &str) {
     io::stderr().lock().write_all(text.as_bytes()).ok();
-}
-
-fn failure_as_json(failure: &Failure) -> String {
-    #[derive(Serialize)]
-    struct Whole<'a> {
-        error: Parts<'a>,
-    }
-    #[derive(Serialize)]
-    struct Parts<'a> {
-        code: u8,
-        reason: &'a str,
-        message: &'a str,
-        hint: Option<&'a str>,
-        #[serde(flatten, skip_serializing_if = "Option::is_none")]
-        lines: Option<Lines<'a>>,
-    }
-    #[derive(Serialize)]
-    struct Lines<'a> {
-        lines: &'a [FileLine],
-        lines_total: usize,
-    }
-    let Failure {
-        exit,
-        reason,
-        message,
-        hint,
-        lines: FileLines { shown, total },
-    } = failure;
-    let error = Parts {
-        code: *exit as u8,
-        reason,
-        message,
-        hint: hint.as_deref(),
-        lines: (*total > 0).then_some(Lines {
-            lines: shown,
-            lines_total: *total,
-        }),
-    };
-    as_json(serde_json::to_string(&Whole { error }))
 }
 
 fn failure_as_text(failure: &Failure, color: bool) -> String {
@@ -337,19 +242,6 @@ fn failure_as_text(failure: &Failure, color: bool) -> String {
         text.push_str(&format!("{} {}\n", label("1;36", "hint:"), harmless(hint)));
     }
     text
-}
-
-/// Escapes all control characters but line ends and tabs, and those of [`visible`]: text from a file or a node must not
-/// control the terminal.
-pub fn harmless(text: &str) -> String {
-    let mut out = String::with_capacity(text.len());
-    for c in text.chars() {
-        match c.is_control() && c != '\n' && c != '\t' || is_invisible(c) {
-            true => out.extend(c.escape_default()),
-            false => out.push(c),
-        }
-    }
-    out
 }
 
 /// The text as one word of a shell command, in quotes if it needs them. `printf` supplies control characters, which could

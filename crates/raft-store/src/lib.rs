@@ -43,8 +43,7 @@ pub use load_projection::AssembleError;
 pub use log_store::{LogStore, log_id_of};
 pub use memory_limit::MemoryLimit;
 pub use row_codec::InvalidRow;
-pub use state_machine::LogTail;
-pub use state_machine::{SnapshotBuilder, StateMachine};
+pub use state_machine::{LogTail, SnapshotBuilder, StateMachine};
 pub use store::{
     Inconsistency, OpenError, Seams, Store, StoreCloser, StoreOptions, StoreSizes, StoreStats,
 };

@@ -1,10 +1,10 @@
 //! The changes of `edit`: before the confirmation, and after the commit.
 
-use super::change::{CommitInfo, commit_records};
-use super::difference_lines::difference_lines;
 use super::{Page, Report};
 use client::output::{Output, to_stderr};
 use hosts::edit::Edit;
+use reports::change::{CommitInfo, commit_records};
+use reports::difference_lines::difference_lines;
 use serde::Serialize;
 
 /// Prints the difference to standard error. A user who has to confirm it sees it with `--quiet`, too.

@@ -1,4 +1,5 @@
 use super::*;
+use crate::failure::{FileLine, FileLines};
 use hosts::format::Place;
 
 #[test]

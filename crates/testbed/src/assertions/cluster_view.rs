@@ -279,7 +279,7 @@ const LIMIT: Duration = Duration::from_secs(3);
 #[cfg(test)]
 mod tests {
     use super::*;
-    use client::{Published, Sinks};
+    use client::Published;
 
     fn node(id: u64) -> NodeStatus {
         NodeStatus {
@@ -288,7 +288,6 @@ mod tests {
             address: format!("127.0.0.1:{id}"),
             role: if id == 1 { "leader" } else { "voter" },
             reachable: true,
-            problem: None,
             term: 3,
             last_log_index: 9,
             applied: 9,
@@ -303,15 +302,8 @@ mod tests {
                 error: None,
                 warnings: Vec::new(),
             }),
-            certificate_expires_at: None,
-            version: String::new(),
             hosts: 1,
-            store: None,
-            memory: None,
-            hooks: Vec::new(),
-            sinks: Sinks::default(),
-            vote_folder: None,
-            health_port_problem: None,
+            ..NodeStatus::default()
         }
     }
 
@@ -324,13 +316,10 @@ mod tests {
                 id,
                 name: format!("n{id}"),
                 status: Ok(Status {
-                    cluster_id: String::new(),
                     verdict: "healthy",
-                    explanation: String::new(),
                     answered_by: id,
-                    third_vote: None,
-                    alarms: Vec::new(),
                     nodes,
+                    ..Status::default()
                 }),
             }
         });

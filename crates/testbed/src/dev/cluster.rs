@@ -228,7 +228,6 @@ const INTERVAL: Duration = Duration::from_millis(50);
 #[cfg(test)]
 mod tests {
     use super::*;
-    use client::Sinks;
 
     fn node(id: u64, role: &'static str, term: u64, reachable: bool) -> NodeStatus {
         NodeStatus {
@@ -237,34 +236,17 @@ mod tests {
             address: format!("127.0.0.1:{id}"),
             role,
             reachable,
-            problem: None,
             term,
-            last_log_index: 0,
-            applied: 0,
-            revision: 0,
-            digest: String::new(),
-            published: None,
-            certificate_expires_at: None,
-            version: String::new(),
-            hosts: 0,
-            store: None,
-            memory: None,
-            hooks: Vec::new(),
-            sinks: Sinks::default(),
-            vote_folder: None,
-            health_port_problem: None,
+            ..NodeStatus::default()
         }
     }
 
     fn status(nodes: Vec<NodeStatus>) -> Status {
         Status {
-            cluster_id: String::new(),
             verdict: "healthy",
-            explanation: String::new(),
             answered_by: 1,
-            third_vote: None,
-            alarms: Vec::new(),
             nodes,
+            ..Status::default()
         }
     }
 

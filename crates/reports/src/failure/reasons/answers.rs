@@ -24,14 +24,14 @@ pub const SNAPSHOT_NOT_FOUND: FailureReason = row(
 /// Several hosts or snapshots have this name.
 pub const AMBIGUOUS: FailureReason = row("AMBIGUOUS", Exit::Usage, "name one of them by its id");
 /// The caller's role does not permit the call.
-pub(crate) const PERMISSION_DENIED: FailureReason = row(
+pub const PERMISSION_DENIED: FailureReason = row(
     "PERMISSION_DENIED",
     Exit::NotPermitted,
     "changes of hosts need the role editor or admin, and those of the cluster and its certificates need admin: see \
      --cert and --key",
 );
 /// The cluster has no leader now.
-pub(crate) const NO_LEADER: FailureReason = row("NO_LEADER", Exit::Unavailable, SEE_STATUS);
+pub const NO_LEADER: FailureReason = row("NO_LEADER", Exit::Unavailable, SEE_STATUS);
 /// The cluster has no such node.
 pub const NODE_NOT_FOUND: FailureReason = row("NODE_NOT_FOUND", Exit::NotFound, SEE_STATUS);
 /// The cluster has no such client.
@@ -56,8 +56,7 @@ pub const NO_SPARE_VOTER: FailureReason = row(
     "nothing was changed; use --yes to remove the node all the same",
 );
 /// A change was sent and not answered: it may have been applied.
-pub(crate) const OUTCOME_UNKNOWN: FailureReason =
-    row("OUTCOME_UNKNOWN", Exit::OutcomeUnknown, SEE_STATUS);
+pub const OUTCOME_UNKNOWN: FailureReason = row("OUTCOME_UNKNOWN", Exit::OutcomeUnknown, SEE_STATUS);
 /// An argument is not valid; nothing was sent.
 pub const INVALID_ARGUMENT: FailureReason = row("INVALID_ARGUMENT", Exit::Usage, "");
 
@@ -258,7 +257,7 @@ pub(in crate::failure) const ANSWERED: &[FailureReason] = &[
 ];
 
 /// Whether a node's reason proves that no attempt at the request was applied; false for unknown reasons.
-pub(crate) fn is_settled(reason: &str) -> bool {
+pub fn is_settled(reason: &str) -> bool {
     ANSWERED
         .iter()
         .any(|row| row.reason == reason && row.is_settled)

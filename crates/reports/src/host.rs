@@ -1,23 +1,33 @@
 //! Reports of hosts. JSON and CSV use the field names of the API and always have all fields.
 
-use super::{Page, Report};
-use client::output::table::{Columns, columns, pairs, records};
+use crate::table::{Columns, columns, pairs, records};
+use crate::{Page, Report};
 use hosts::Host;
 use serde::{Serialize, Serializer};
 
 /// A host, with the field names of the API.
 #[derive(Serialize, Clone, PartialEq, Eq, Debug)]
-pub(crate) struct HostView {
-    pub(crate) id: String,
-    pub(crate) ip_address: String,
-    pub(crate) hostname: String,
-    pub(crate) aliases: Vec<String>,
-    pub(crate) tags: Vec<String>,
-    pub(crate) comment: Option<String>,
-    pub(crate) disabled: bool,
-    pub(crate) version: String,
-    pub(crate) created_at: String,
-    pub(crate) updated_at: String,
+pub struct HostView {
+    /// The id, a ULID.
+    pub id: String,
+    /// The IPv4 or IPv6 address.
+    pub ip_address: String,
+    /// The first name on the line of the host.
+    pub hostname: String,
+    /// Its further names.
+    pub aliases: Vec<String>,
+    /// Its tags.
+    pub tags: Vec<String>,
+    /// Its comment.
+    pub comment: Option<String>,
+    /// Whether hosts files leave it out.
+    pub disabled: bool,
+    /// The revision of its last change.
+    pub version: String,
+    /// The time of its creation, RFC 3339.
+    pub created_at: String,
+    /// The time of its last change, RFC 3339.
+    pub updated_at: String,
 }
 
 impl From<&Host> for HostView {
@@ -51,7 +61,7 @@ impl From<&Host> for HostView {
 
 impl HostView {
     /// The names of all fields, in the order of CSV.
-    pub(super) const FIELDS: [&'static str; 10] = [
+    pub const FIELDS: [&'static str; 10] = [
         "id",
         "ip_address",
         "hostname",
@@ -65,7 +75,7 @@ impl HostView {
     ];
 
     /// Names and values for a table.
-    pub(super) fn pairs(&self) -> Vec<(&'static str, String)> {
+    pub fn pairs(&self) -> Vec<(&'static str, String)> {
         let Self {
             id,
             ip_address,
@@ -94,7 +104,8 @@ impl HostView {
 }
 
 impl HostView {
-    pub(super) fn state(&self) -> &'static str {
+    /// Whether the host is enabled, as one word.
+    pub fn state(&self) -> &'static str {
         state(self.disabled)
     }
 }
@@ -106,7 +117,7 @@ fn state(disabled: bool) -> &'static str {
 /// Report of `host get`: all fields of one host.
 #[derive(Serialize, Clone, PartialEq, Eq, Debug)]
 #[serde(transparent)]
-pub(crate) struct OneHost(pub(crate) HostView);
+pub struct OneHost(pub HostView);
 
 impl Report for OneHost {
     fn table(&self, page: Page) -> String {
@@ -121,7 +132,7 @@ impl Report for OneHost {
 /// Report of `host list` and `host search`. On a narrow terminal the table has no ids. Hosts are converted one by one,
 /// because there may be 100,000.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct Hosts(pub(crate) Vec<Host>);
+pub struct Hosts(pub Vec<Host>);
 
 impl Hosts {
     fn views(&self) -> impl Iterator<Item = HostView> {

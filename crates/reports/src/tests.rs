@@ -1,6 +1,8 @@
 use super::*;
-use client::output::{json, table};
-use client::{
+use crate::change::{Changed, CommitInfo, Deleted, Outcome};
+use crate::host::{HostView, Hosts, OneHost};
+use crate::import::{Changes as ImportChanges, Exported, FileContent, Imported, Imports};
+use crate::status::{
     Hook, HookState, NodeStatus, Publication, PublicationState, Published, Sink, Sinks, Status,
 };
 use hosts::{Aliases, Comment, Host, Revision, Tag, Tags, Timestamp};
@@ -79,12 +81,7 @@ fn status() -> Status {
         certificate_expires_at: Some(Timestamp::from_millis(1_795_197_600_000)),
         version: "0.1.0".into(),
         hosts: 2,
-        store: None,
-        memory: None,
-        hooks: Vec::new(),
-        sinks: Sinks::default(),
-        vote_folder: None,
-        health_port_problem: None,
+        ..NodeStatus::default()
     };
     let hook = |name: &str, event, result| Hook {
         name: name.into(),
@@ -146,9 +143,8 @@ fn status() -> Status {
         verdict: "degraded",
         explanation: "shed is unreachable".into(),
         answered_by: 1,
-        third_vote: None,
-        alarms: Vec::new(),
         nodes: vec![first, full, down],
+        ..Status::default()
     }
 }
 

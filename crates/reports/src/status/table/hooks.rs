@@ -1,8 +1,8 @@
 //! The table of hooks of all nodes.
 
-use super::super::Page;
-use crate::output::table::{Columns, columns};
-use crate::{Hook, HookState, NodeStatus};
+use crate::Page;
+use crate::status::{Hook, HookState, NodeStatus};
+use crate::table::{Columns, columns};
 
 /// A row for every hook; empty without hooks.
 pub(super) fn table(nodes: &[NodeStatus], page: Page) -> String {

@@ -1,8 +1,8 @@
 //! The report of `cluster status`: a row for every node, and a verdict.
 
-use super::{Page, Report};
-use crate::output::table::{Columns, Tint, columns, fits, header, pairs, tinted};
-use crate::{NodeStatus, Status, ThirdVote};
+use crate::status::{NodeStatus, Status, ThirdVote};
+use crate::table::{Columns, Tint, columns, fits, header, pairs, tinted};
+use crate::{Page, Report};
 
 mod hooks;
 mod sinks;

@@ -1,79 +1,90 @@
 //! Reports of imported and written files.
 
-use super::change::{CommitInfo, commit_records};
-use super::difference_lines::difference_lines;
-use super::snapshot::DifferenceView;
-use super::{Page, Report, harmless};
-use client::failure::{FileLine, FileLines};
-use client::output::lines_table;
-use client::output::table::{record, records};
+use crate::change::{CommitInfo, commit_records};
+use crate::difference_lines::difference_lines;
+use crate::failure::{FileLine, FileLines};
+use crate::lines_table;
+use crate::snapshot::DifferenceView;
+use crate::table::{record, records};
+use crate::{Page, Report, harmless};
 use hosts::{Difference, Host, edit};
 use serde::{Serialize, Serializer};
 use std::sync::Arc;
 
 /// Report of `host import`.
 #[derive(Serialize, Clone, PartialEq, Debug)]
-pub(crate) struct Imported {
+pub struct Imported {
     /// Whether nothing was changed, and the numbers are what an import would do.
-    pub(crate) dry_run: bool,
-    pub(crate) processed: i32,
-    pub(crate) created: i32,
-    pub(crate) updated: i32,
-    pub(crate) skipped: i32,
+    pub dry_run: bool,
+    /// Number of rows.
+    pub processed: i32,
+    /// Number of new hosts.
+    pub created: i32,
+    /// Number of changed hosts.
+    pub updated: i32,
+    /// Number of rows without an effect.
+    pub skipped: i32,
     /// The first skipped lines whose content differs from the existing host.
-    pub(crate) left_out: Vec<FileLine>,
+    pub left_out: Vec<FileLine>,
     /// Number of all such lines.
-    pub(crate) left_out_total: usize,
+    pub left_out_total: usize,
+    /// The commit, or the revision of a dry run.
     #[serde(flatten)]
-    pub(crate) at: Imports,
+    pub at: Imports,
     /// Hosts that `--exact` deleted.
-    pub(crate) deleted: i32,
+    pub deleted: i32,
     /// The first warnings about the file, and those of the node, such as a name with two IPv4 addresses.
-    pub(crate) warnings: Vec<FileLine>,
+    pub warnings: Vec<FileLine>,
     /// Number of all warnings.
-    pub(crate) warnings_total: usize,
+    pub warnings_total: usize,
+    /// What the file contained.
     #[serde(flatten)]
-    pub(crate) content: FileContent,
+    pub content: FileContent,
     /// The hosts that would change; only after a dry run, and if the node can list them.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) changes: Option<Changes>,
+    pub changes: Option<Changes>,
 }
 
 /// The content of an imported file that does not become hosts, and the format.
 #[derive(Serialize, Clone, PartialEq, Debug, Default)]
-pub(crate) struct FileContent {
+pub struct FileContent {
     /// The value of `--from` for this file.
-    pub(crate) format: &'static str,
+    pub format: &'static str,
     /// The format in words, if neither the user nor the suffix names it, or if it is that of another program.
     #[serde(skip)]
-    pub(crate) detected: Option<&'static str>,
+    pub detected: Option<&'static str>,
     /// Hosts in the file.
     #[serde(skip)]
-    pub(crate) hosts: usize,
+    pub hosts: usize,
     /// The first invalid lines that `--invalid skip` left out.
-    pub(crate) invalid: Vec<FileLine>,
+    pub invalid: Vec<FileLine>,
     /// Number of all such lines.
-    pub(crate) invalid_total: usize,
+    pub invalid_total: usize,
     /// The first records of another program that cannot be imported, or only in part.
-    pub(crate) omitted: Vec<FileLine>,
+    pub omitted: Vec<FileLine>,
     /// Number of all such records.
-    pub(crate) omitted_total: usize,
+    pub omitted_total: usize,
     /// Lines that only concern the machine of the file, such as `127.0.0.1 localhost`.
-    pub(crate) skipped_local: usize,
+    pub skipped_local: usize,
 }
 
 /// The commit of an import, or the revision on which a dry run is based.
 #[derive(Serialize, Clone, PartialEq, Debug)]
 #[serde(untagged)]
-pub(crate) enum Imports {
+pub enum Imports {
+    /// The import was committed.
     Done(CommitInfo),
-    DryRun { revision: u64 },
+    /// Nothing was changed.
+    DryRun {
+        /// The revision that the file was compared with.
+        revision: u64,
+    },
 }
 
 /// Hosts before and after an import, by address and then by name. They are converted while they are written, because
 /// their JSON needs several times the memory.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct Changes(pub(crate) Vec<Difference>);
+pub struct Changes(pub Vec<Difference>);
 
 impl Serialize for Changes {
     fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
@@ -83,7 +94,7 @@ impl Serialize for Changes {
 
 impl Changes {
     /// The hosts as lines; `total` is the number of all changed hosts.
-    pub(crate) fn lines(&self, total: usize, color: bool) -> String {
+    pub fn lines(&self, total: usize, color: bool) -> String {
         let line = |host: &Option<Arc<Host>>| host.as_ref().map(|host| edit::line(&host.facts()));
         let hosts = self
             .0
@@ -95,7 +106,7 @@ impl Changes {
 
 impl FileContent {
     /// The invalid lines that were left out.
-    pub(crate) fn invalid(&self) -> FileLines {
+    pub fn invalid(&self) -> FileLines {
         FileLines {
             shown: self.invalid.clone(),
             total: self.invalid_total,
@@ -138,7 +149,7 @@ fn count(number: usize, noun: &str) -> String {
 
 impl Imported {
     /// The warnings of the node.
-    pub(crate) fn warnings(&self) -> FileLines {
+    pub fn warnings(&self) -> FileLines {
         FileLines {
             shown: self.warnings.clone(),
             total: self.warnings_total,
@@ -146,14 +157,14 @@ impl Imported {
     }
 
     /// Adds the warnings of the file, in front of those of the node.
-    pub(crate) fn with_warnings(mut self, file: &FileLines) -> Self {
+    pub fn with_warnings(mut self, file: &FileLines) -> Self {
         self.warnings.splice(..0, file.shown.iter().cloned());
         self.warnings_total += file.total;
         self
     }
 
     /// Number of all changed hosts.
-    pub(crate) fn changed(&self) -> usize {
+    pub fn changed(&self) -> usize {
         let counts = [self.created, self.updated, self.deleted];
         let counts = counts.map(|count| usize::try_from(count).unwrap_or(0));
         counts.iter().sum()
@@ -250,11 +261,13 @@ impl Report for Imported {
 
 /// Report of `host export` to a file.
 #[derive(Serialize, Clone, PartialEq, Eq, Debug)]
-pub(crate) struct Exported {
-    pub(crate) path: String,
-    pub(crate) bytes: usize,
+pub struct Exported {
+    /// The file that was written.
+    pub path: String,
+    /// Its size.
+    pub bytes: usize,
     /// The revision in the file, if the node reports it.
-    pub(crate) revision: Option<u64>,
+    pub revision: Option<u64>,
 }
 
 impl Report for Exported {
@@ -272,8 +285,9 @@ impl Report for Exported {
 
 /// Report of `man`: the written files.
 #[derive(Serialize, Clone, PartialEq, Eq, Debug)]
-pub(crate) struct Written {
-    pub(crate) files: Vec<String>,
+pub struct Written {
+    /// The paths of the files.
+    pub files: Vec<String>,
 }
 
 impl Report for Written {

@@ -63,13 +63,13 @@ pub const NO_SERVER: FailureReason = row(
      `router-hosts config show` shows the settings",
 );
 /// No CA is configured.
-pub(crate) const NO_CA: FailureReason = row(
+pub const NO_CA: FailureReason = row(
     "NO_CA",
     Exit::Usage,
     "name it with --ca FILE, in ROUTER_HOSTS_CA or in client.toml",
 );
 /// The command needs an edit session, and none is named.
-pub(crate) const NO_SESSION: FailureReason = row(
+pub const NO_SESSION: FailureReason = row(
     "NO_SESSION",
     Exit::Usage,
     "open one with `router-hosts session start`, and name it with --session or in ROUTER_HOSTS_SESSION",
@@ -99,7 +99,7 @@ pub const CONFIG: FailureReason = row(
     "fix the setting named above; `router-hosts config show` shows the settings",
 );
 /// The certificate, key or CA file cannot be used.
-pub(crate) const TLS_FILES: FailureReason = row(
+pub const TLS_FILES: FailureReason = row(
     "TLS_FILES",
     Exit::Usage,
     "`router-hosts config show` shows where each file is named",
@@ -206,93 +206,93 @@ pub const RUNTIME: FailureReason = row(
 // TLS. The first group is about the node's certificate, the second (`OWN`) about the client's.
 
 /// The node's certificate is signed by another CA.
-pub(crate) const TLS_UNKNOWN_CA: FailureReason = row(
+pub const TLS_UNKNOWN_CA: FailureReason = row(
     "TLS_UNKNOWN_CA",
     Exit::NotPermitted,
     "use the CA of this cluster: see --ca and `router-hosts config show`; a node that has joined with an invitation \
      has it in /etc/router-hosts/client/ca.pem",
 );
 /// The node's certificate has expired.
-pub(crate) const TLS_EXPIRED: FailureReason = row(
+pub const TLS_EXPIRED: FailureReason = row(
     "TLS_EXPIRED",
     Exit::NotPermitted,
     "renew the node's certificate, or set this machine's clock if it is wrong",
 );
 /// The node's certificate is not valid yet.
-pub(crate) const TLS_NOT_YET_VALID: FailureReason = row(
+pub const TLS_NOT_YET_VALID: FailureReason = row(
     "TLS_NOT_YET_VALID",
     Exit::NotPermitted,
     "set this machine's clock if it is behind; else the node's certificate was issued with a clock ahead",
 );
 /// The node's certificate is for other names.
-pub(crate) const TLS_WRONG_NAME: FailureReason = row(
+pub const TLS_WRONG_NAME: FailureReason = row(
     "TLS_WRONG_NAME",
     Exit::NotPermitted,
     "use a name of the certificate with --server, or issue a certificate for this name",
 );
 /// The node's certificate cannot be used for another reason.
-pub(crate) const TLS_UNUSABLE: FailureReason = row(
+pub const TLS_UNUSABLE: FailureReason = row(
     "TLS_FAILED",
     Exit::NotPermitted,
     "issue the node's certificate again",
 );
 /// The server does not speak HTTP/2 over TLS 1.3.
-pub(crate) const TLS_NOT_A_NODE: FailureReason = row(
+pub const TLS_NOT_A_NODE: FailureReason = row(
     "TLS_FAILED",
     Exit::NotPermitted,
     "check that --server has the port of a node",
 );
 /// The node requires a client certificate, and none is configured.
-pub(crate) const TLS_OWN_MISSING: FailureReason = row(
+pub const TLS_OWN_MISSING: FailureReason = row(
     "TLS_NO_CLIENT_CERTIFICATE",
     Exit::NotPermitted,
     "name one with --cert and --key",
 );
 /// The client certificate is signed by another CA.
-pub(crate) const TLS_OWN_UNKNOWN_CA: FailureReason = row(
+pub const TLS_OWN_UNKNOWN_CA: FailureReason = row(
     "TLS_UNKNOWN_CA",
     Exit::NotPermitted,
     "use a certificate signed by this cluster's CA: see `router-hosts config show`",
 );
 /// The client certificate has expired.
-pub(crate) const TLS_OWN_EXPIRED: FailureReason = row(
+pub const TLS_OWN_EXPIRED: FailureReason = row(
     "TLS_EXPIRED",
     Exit::NotPermitted,
     "get a new client certificate, or set this machine's clock if it is wrong",
 );
 /// The client certificate has expired so long ago that the cluster, which has issued it, does not renew it.
-pub(crate) const TLS_OWN_ENDED: FailureReason = row(
+pub const TLS_OWN_ENDED: FailureReason = row(
     "TLS_EXPIRED",
     Exit::NotPermitted,
     "get a new invitation: root on a node can create it with `router-hosts cluster invite --role ROLE NAME`; or set \
      this machine's clock if it is wrong",
 );
 /// The client certificate is not valid yet.
-pub(crate) const TLS_OWN_NOT_YET_VALID: FailureReason = row(
+pub const TLS_OWN_NOT_YET_VALID: FailureReason = row(
     "TLS_NOT_YET_VALID",
     Exit::NotPermitted,
     "set this machine's clock if it is behind; compare it with the node's",
 );
 /// The client certificate is valid by this machine's clock, but not by the node's.
-pub(crate) const TLS_OWN_DATES: FailureReason = row(
+pub const TLS_OWN_DATES: FailureReason = row(
     "TLS_EXPIRED",
     Exit::NotPermitted,
     "compare this machine's clock with the node's",
 );
 /// The node rejected the client certificate for another reason.
-pub(crate) const TLS_OWN_REFUSED: FailureReason = row(
+pub const TLS_OWN_REFUSED: FailureReason = row(
     "TLS_CERTIFICATE_REFUSED",
     Exit::NotPermitted,
     "use a client certificate of this cluster; the log of the node has the cause",
 );
 /// The client certificate is revoked.
-pub(crate) const TLS_OWN_REVOKED: FailureReason = row(
+pub const TLS_OWN_REVOKED: FailureReason = row(
     "TLS_CERTIFICATE_REFUSED",
     Exit::NotPermitted,
     "ask an admin of the cluster for an invitation: `router-hosts cluster invite` prints it",
 );
 /// The client certificate has no identity of a client.
-pub(crate) const TLS_OWN_ROLE: FailureReason = row(
+pub const TLS_OWN_ROLE: FailureReason = row(
     "TLS_CERTIFICATE_REFUSED",
     Exit::NotPermitted,
     "use a client certificate, with a name like router-hosts://CLUSTER/admin/NAME (or editor, or viewer)",
@@ -325,7 +325,7 @@ pub const NOT_PUBLISHED: FailureReason = row(
     "the change itself is committed; `router-hosts cluster status` shows what each node has published",
 );
 /// A node reports that rows of an import failed.
-pub(crate) const IMPORT_FAILED: FailureReason = row(
+pub const IMPORT_FAILED: FailureReason = row(
     "IMPORT_FAILED",
     Exit::Failed,
     "fix the file, or see the log of the node that answered; `-v` names it",

@@ -70,7 +70,7 @@ impl From<&EditErrors> for FileLines {
 
 impl FileLines {
     /// Converts the lines in an answer of a node.
-    pub(crate) fn from_wire(lines: Vec<v1::ImportLine>, total: i32) -> Self {
+    pub fn from_wire(lines: Vec<v1::ImportLine>, total: i32) -> Self {
         let shown: Vec<FileLine> = lines
             .into_iter()
             .map(|line| {

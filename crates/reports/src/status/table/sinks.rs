@@ -1,8 +1,8 @@
 //! The table of sinks that watch the nodes.
 
-use super::super::Page;
-use crate::output::table::{Columns, columns};
-use crate::{NodeStatus, Sink};
+use crate::Page;
+use crate::status::{NodeStatus, Sink};
+use crate::table::{Columns, columns};
 
 /// A row for every sink; empty without sinks.
 pub(super) fn table(nodes: &[NodeStatus], page: Page) -> String {

@@ -1,21 +1,27 @@
 //! Reports of edit sessions.
 
-use super::change::{CommitInfo, commit_records};
-use super::{Page, Report};
-use client::output::table::{Columns, columns, pairs, record, records};
+use crate::change::{CommitInfo, commit_records};
+use crate::table::{Columns, columns, pairs, record, records};
+use crate::{Page, Report};
 use hosts::{EditCounts, EditToken, SessionId, SessionState};
 use serde::Serialize;
 use std::time::Duration;
 
 /// A session, with the field names of the API. Report of `session status`.
 #[derive(Serialize, Clone, PartialEq, Eq, Debug)]
-pub(crate) struct SessionView {
-    pub(crate) session_id: String,
-    pub(crate) owner: String,
-    pub(crate) began_at: String,
-    pub(crate) revision: u64,
-    pub(crate) staged: u32,
-    pub(crate) expires_in_seconds: u64,
+pub struct SessionView {
+    /// The id of the session.
+    pub session_id: String,
+    /// The identity that started it.
+    pub owner: String,
+    /// The time of its start, RFC 3339.
+    pub began_at: String,
+    /// The revision at its start.
+    pub revision: u64,
+    /// Number of staged changes.
+    pub staged: u32,
+    /// The time until it ends, if it is not used.
+    pub expires_in_seconds: u64,
 }
 
 impl From<&SessionState> for SessionView {
@@ -73,7 +79,7 @@ impl Report for SessionView {
 /// Report of `session list`.
 #[derive(Serialize, Clone, PartialEq, Eq, Debug)]
 #[serde(transparent)]
-pub(crate) struct Sessions(pub(crate) Vec<SessionView>);
+pub struct Sessions(pub Vec<SessionView>);
 
 impl Report for Sessions {
     fn table(&self, page: Page) -> String {
@@ -98,14 +104,17 @@ impl Report for Sessions {
 
 /// Report of `session start`. Contains the secret token.
 #[derive(Serialize, Clone, PartialEq, Eq, Debug)]
-pub(crate) struct SessionStarted {
-    pub(crate) edit_token: String,
+pub struct SessionStarted {
+    /// The token that commands in the session send.
+    pub edit_token: String,
+    /// The new session.
     #[serde(flatten)]
-    pub(crate) session: SessionView,
+    pub session: SessionView,
 }
 
 impl SessionStarted {
-    pub(crate) fn new(token: EditToken, state: &SessionState) -> Self {
+    /// The report of this answer.
+    pub fn new(token: EditToken, state: &SessionState) -> Self {
         Self {
             edit_token: token.to_string(),
             session: state.into(),
@@ -134,18 +143,23 @@ impl Report for SessionStarted {
 
 /// Report of `session finish`.
 #[derive(Serialize, Clone, PartialEq, Debug)]
-pub(crate) struct SessionFinished {
-    pub(crate) created: u32,
-    pub(crate) updated: u32,
-    pub(crate) deleted: u32,
+pub struct SessionFinished {
+    /// Number of new hosts.
+    pub created: u32,
+    /// Number of changed hosts.
+    pub updated: u32,
+    /// Number of deleted hosts.
+    pub deleted: u32,
     /// Hosts that `--rebase` did not change, because others had changed them.
-    pub(crate) left_out: u32,
+    pub left_out: u32,
+    /// The commit of the change.
     #[serde(flatten)]
-    pub(crate) done: CommitInfo,
+    pub done: CommitInfo,
 }
 
 impl SessionFinished {
-    pub(crate) fn new(counts: EditCounts, done: CommitInfo) -> Self {
+    /// The report of this answer.
+    pub fn new(counts: EditCounts, done: CommitInfo) -> Self {
         let EditCounts {
             created,
             updated,
@@ -195,13 +209,16 @@ impl Report for SessionFinished {
 
 /// Report of `session cancel` and `session break`.
 #[derive(Serialize, Clone, PartialEq, Eq, Debug)]
-pub(crate) struct SessionEnded {
-    pub(crate) session_id: String,
-    pub(crate) ended: bool,
+pub struct SessionEnded {
+    /// The id of the session.
+    pub session_id: String,
+    /// Always true.
+    pub ended: bool,
 }
 
 impl SessionEnded {
-    pub(crate) fn new(id: SessionId) -> Self {
+    /// The report of this answer.
+    pub fn new(id: SessionId) -> Self {
         Self {
             session_id: id.to_string(),
             ended: true,

@@ -6,7 +6,7 @@ pub mod reasons;
 pub use file_lines::{FileLine, FileLines};
 pub use hosts::error_chain::chain;
 
-use crate::output::is_invisible;
+use crate::is_invisible;
 use reasons::FailureReason;
 use std::borrow::Cow;
 use std::fmt;
@@ -89,7 +89,7 @@ impl Failure {
 
     /// The failure for an error status of a node. A known reason selects the exit status and the hint, else the gRPC
     /// code.
-    pub(crate) fn answered(code: Code, reason: Option<&str>, message: &str) -> Self {
+    pub fn answered(code: Code, reason: Option<&str>, message: &str) -> Self {
         let row = reasons::answered(code, reason);
         let failure = match message {
             "" if code == Code::Unimplemented => Self::of(

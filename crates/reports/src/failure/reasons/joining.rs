@@ -57,13 +57,13 @@ pub const SERVICE: FailureReason = row(
     "the node is set up: correct that, then start its service, or run the node with `router-hosts serve`",
 );
 /// Only root can read the settings of this machine.
-pub(crate) const NEEDS_ROOT: FailureReason = row(
+pub const NEEDS_ROOT: FailureReason = row(
     "NO_SERVER",
     Exit::Usage,
     "run the command with sudo; for access of your own, run `sudo router-hosts cluster invite --role editor NAME`",
 );
 /// Nothing is set up on this machine.
-pub(crate) const NO_CLUSTER: FailureReason = row(
+pub const NO_CLUSTER: FailureReason = row(
     "NO_SERVER",
     Exit::Usage,
     "create one with `router-hosts cluster init`, or join one with `router-hosts cluster join`; or name a node with \
@@ -82,28 +82,27 @@ pub const HOOK_FAILED: FailureReason = row(
     "correct the hook, then run the command again",
 );
 /// The node at an address of the invitation is not one of its cluster.
-pub(crate) const INVITATION_FOREIGN: FailureReason = row(
+pub const INVITATION_FOREIGN: FailureReason = row(
     "INVITATION_FOREIGN",
     Exit::NotPermitted,
     "nothing was sent to it; get a new invitation with `router-hosts cluster invite`",
 );
 /// The cluster has no open invitation.
-pub(crate) const INVITATION_CLOSED: FailureReason =
-    row("INVITATION_ENDED", Exit::Conflict, INVITE_AGAIN);
+pub const INVITATION_CLOSED: FailureReason = row("INVITATION_ENDED", Exit::Conflict, INVITE_AGAIN);
 /// The node has a version without invitations.
-pub(crate) const JOIN_OLD_NODE: FailureReason = row(
+pub const JOIN_OLD_NODE: FailureReason = row(
     "OLD_NODE",
     Exit::Failed,
     "upgrade that node, then run the command again",
 );
 /// No address of the invitation answers.
-pub(crate) const JOIN_UNREACHABLE: FailureReason = row(
+pub const JOIN_UNREACHABLE: FailureReason = row(
     "UNAVAILABLE",
     Exit::Unavailable,
     "check that this machine reaches one of these addresses, then run the same command again",
 );
 /// The cluster did not answer in time.
-pub(crate) const JOIN_UNANSWERED: FailureReason = row(
+pub const JOIN_UNANSWERED: FailureReason = row(
     "UNAVAILABLE",
     Exit::Unavailable,
     "run the same command again: it continues where it ended",

@@ -1,22 +1,30 @@
 //! Reports of named snapshots, and of differences between states.
 
-use super::change::{CommitInfo, commit_records};
-use super::host::HostView;
-use super::{Hosts, Page, Report};
-use client::output::table::{Columns, columns, pairs, record, records};
+use crate::change::{CommitInfo, commit_records};
+use crate::host::HostView;
+use crate::host::Hosts;
+use crate::table::{Columns, columns, pairs, record, records};
+use crate::{Page, Report};
 use hosts::{Difference, RollbackCounts, Snapshot, SnapshotId, SnapshotMade};
 use serde::Serialize;
 
 /// A snapshot, with the field names of the API.
 #[derive(Serialize, Clone, PartialEq, Eq, Debug)]
-pub(crate) struct SnapshotView {
-    pub(crate) snapshot_id: String,
-    pub(crate) name: Option<String>,
-    pub(crate) trigger: String,
-    pub(crate) created_at: String,
-    pub(crate) created_by: String,
-    pub(crate) revision: u64,
-    pub(crate) entry_count: u32,
+pub struct SnapshotView {
+    /// The id, a ULID.
+    pub snapshot_id: String,
+    /// The name, if it was given one.
+    pub name: Option<String>,
+    /// Why it was created.
+    pub trigger: String,
+    /// The time of its creation, RFC 3339.
+    pub created_at: String,
+    /// The identity that created it.
+    pub created_by: String,
+    /// The revision of its hosts.
+    pub revision: u64,
+    /// Number of its hosts.
+    pub entry_count: u32,
 }
 
 impl From<&Snapshot> for SnapshotView {
@@ -57,7 +65,7 @@ impl SnapshotView {
 /// Report of `snapshot list`.
 #[derive(Serialize, Clone, PartialEq, Eq, Debug)]
 #[serde(transparent)]
-pub(crate) struct Snapshots(pub(crate) Vec<SnapshotView>);
+pub struct Snapshots(pub Vec<SnapshotView>);
 
 impl Report for Snapshots {
     fn table(&self, page: Page) -> String {
@@ -84,10 +92,12 @@ impl Report for Snapshots {
 
 /// Report of `snapshot show`: the snapshot and its hosts; CSV has only the hosts.
 #[derive(Serialize, Clone, PartialEq, Eq, Debug)]
-pub(crate) struct ShownSnapshot {
+pub struct ShownSnapshot {
+    /// Its description.
     #[serde(flatten)]
-    pub(crate) snapshot: SnapshotView,
-    pub(crate) hosts: Hosts,
+    pub snapshot: SnapshotView,
+    /// Its hosts.
+    pub hosts: Hosts,
 }
 
 impl Report for ShownSnapshot {
@@ -108,19 +118,21 @@ impl Report for ShownSnapshot {
 
 /// Report of `snapshot create`.
 #[derive(Serialize, Clone, PartialEq, Debug)]
-pub(crate) struct SnapshotCreated {
-    pub(crate) snapshot_id: String,
-    pub(crate) created_at: String,
-    pub(crate) entry_count: u32,
+pub struct SnapshotCreated {
+    /// The id of the new snapshot.
+    pub snapshot_id: String,
+    /// The time of its creation, RFC 3339.
+    pub created_at: String,
+    /// Number of its hosts.
+    pub entry_count: u32,
+    /// The commit of the change.
     #[serde(flatten)]
-    pub(crate) done: CommitInfo,
+    pub done: CommitInfo,
 }
 
 impl SnapshotCreated {
-    pub(crate) fn new(
-        SnapshotMade { id, created, hosts }: &SnapshotMade,
-        done: CommitInfo,
-    ) -> Self {
+    /// The report of this answer.
+    pub fn new(SnapshotMade { id, created, hosts }: &SnapshotMade, done: CommitInfo) -> Self {
         Self {
             snapshot_id: id.to_string(),
             created_at: created.to_string(),
@@ -153,15 +165,19 @@ impl Report for SnapshotCreated {
 
 /// Report of `snapshot delete`.
 #[derive(Serialize, Clone, PartialEq, Debug)]
-pub(crate) struct SnapshotDeleted {
-    pub(crate) snapshot_id: String,
-    pub(crate) deleted: bool,
+pub struct SnapshotDeleted {
+    /// The id of the snapshot.
+    pub snapshot_id: String,
+    /// Always true.
+    pub deleted: bool,
+    /// The commit of the change.
     #[serde(flatten)]
-    pub(crate) done: CommitInfo,
+    pub done: CommitInfo,
 }
 
 impl SnapshotDeleted {
-    pub(crate) fn new(id: SnapshotId, done: CommitInfo) -> Self {
+    /// The report of this answer.
+    pub fn new(id: SnapshotId, done: CommitInfo) -> Self {
         Self {
             snapshot_id: id.to_string(),
             deleted: true,
@@ -186,11 +202,15 @@ impl Report for SnapshotDeleted {
 
 /// Number of hosts that a rollback changes.
 #[derive(Serialize, Copy, Clone, PartialEq, Eq, Debug)]
-pub(crate) struct Counts {
-    pub(crate) restored_entry_count: u32,
-    pub(crate) created: u32,
-    pub(crate) updated: u32,
-    pub(crate) deleted: u32,
+pub struct Counts {
+    /// Number of hosts in the snapshot.
+    pub restored_entry_count: u32,
+    /// Number of hosts that come back.
+    pub created: u32,
+    /// Number of hosts that change.
+    pub updated: u32,
+    /// Number of hosts that are deleted.
+    pub deleted: u32,
 }
 
 impl From<&RollbackCounts> for Counts {
@@ -227,19 +247,22 @@ impl Counts {
 
 /// Report of `snapshot rollback`.
 #[derive(Serialize, Clone, PartialEq, Debug)]
-pub(crate) struct RolledBack {
+pub struct RolledBack {
+    /// What has changed.
     #[serde(flatten)]
-    pub(crate) counts: Counts,
+    pub counts: Counts,
     /// The snapshot of the previous state; `None` if nothing changed.
-    pub(crate) new_snapshot_id: Option<String>,
+    pub new_snapshot_id: Option<String>,
     /// Whether this command changed anything.
-    pub(crate) changed: bool,
+    pub changed: bool,
+    /// The commit of the change.
     #[serde(flatten)]
-    pub(crate) done: CommitInfo,
+    pub done: CommitInfo,
 }
 
 impl RolledBack {
-    pub(crate) fn new(counts: &RollbackCounts, done: CommitInfo) -> Self {
+    /// The report of this answer.
+    pub fn new(counts: &RollbackCounts, done: CommitInfo) -> Self {
         Self {
             counts: counts.into(),
             new_snapshot_id: counts.backup.map(|id| id.to_string()),
@@ -280,15 +303,19 @@ impl Report for RolledBack {
 
 /// Report of `snapshot rollback --dry-run`.
 #[derive(Serialize, Clone, PartialEq, Eq, Debug)]
-pub(crate) struct TriedRollback {
-    pub(crate) dry_run: bool,
+pub struct TriedRollback {
+    /// Always true.
+    pub dry_run: bool,
+    /// What would change.
     #[serde(flatten)]
-    pub(crate) counts: Counts,
-    pub(crate) differences: Differences,
+    pub counts: Counts,
+    /// Each host before and after the rollback.
+    pub differences: Differences,
 }
 
 impl TriedRollback {
-    pub(crate) fn new(counts: &RollbackCounts, differences: Differences) -> Self {
+    /// The report of this answer.
+    pub fn new(counts: &RollbackCounts, differences: Differences) -> Self {
         Self {
             dry_run: true,
             counts: counts.into(),
@@ -314,22 +341,28 @@ impl Report for TriedRollback {
 /// Hosts that differ between two states, by address and then by name. Report of `snapshot diff` and `session diff`.
 #[derive(Serialize, Clone, PartialEq, Eq, Debug)]
 #[serde(transparent)]
-pub(crate) struct Differences(pub(crate) Vec<DifferenceView>);
+pub struct Differences(pub Vec<DifferenceView>);
 
 /// A host that differs between two states.
 #[derive(Serialize, Clone, PartialEq, Eq, Debug)]
-pub(crate) struct DifferenceView {
-    pub(crate) change: Kind,
-    pub(crate) before: Option<HostView>,
-    pub(crate) after: Option<HostView>,
+pub struct DifferenceView {
+    /// The kind of difference.
+    pub change: Kind,
+    /// The old host, unless it was added.
+    pub before: Option<HostView>,
+    /// The new host, unless it was deleted.
+    pub after: Option<HostView>,
 }
 
 /// The kind of a difference.
 #[derive(Serialize, Copy, Clone, PartialEq, Eq, Debug)]
 #[serde(rename_all = "lowercase")]
-pub(crate) enum Kind {
+pub enum Kind {
+    /// The host exists only afterwards.
     Added,
+    /// Fields of the host differ.
     Changed,
+    /// The host exists only before.
     Deleted,
 }
 
@@ -356,12 +389,13 @@ impl From<&Difference> for DifferenceView {
 }
 
 impl Differences {
-    pub(crate) fn of(found: &[Difference]) -> Self {
+    /// The report of these differences.
+    pub fn of(found: &[Difference]) -> Self {
         Self(found.iter().map(DifferenceView::from).collect())
     }
 
     /// The differences in the opposite direction.
-    pub(crate) fn reversed(self) -> Self {
+    pub fn reversed(self) -> Self {
         let turned = |DifferenceView { before, after, .. }| DifferenceView::new(after, before);
         Self(self.0.into_iter().map(turned).collect())
     }

@@ -1,6 +1,6 @@
 //! Lays out tables, and writes comma-separated values (RFC 4180).
 
-use crate::output::{Page, visible};
+use crate::{Page, visible};
 use comfy_table::{ColumnConstraint, ContentArrangement, Table, presets};
 use hosts::format::escape_formula;
 use serde::Serialize;

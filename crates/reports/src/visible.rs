@@ -17,7 +17,7 @@ pub fn visible(text: String) -> String {
 
 /// Whether the character has no shape, or controls the direction of text. Joiners and variation selectors are not among
 /// them: Persian, Indic scripts and emoji need those.
-pub(crate) const fn is_invisible(c: char) -> bool {
+pub const fn is_invisible(c: char) -> bool {
     matches!(
         c,
         // Soft hyphen, Arabic letter mark, Mongolian vowel separator, zero width space, and direction marks.
@@ -29,4 +29,17 @@ pub(crate) const fn is_invisible(c: char) -> bool {
         // Byte order mark, annotations, and tag characters.
         | '\u{feff}' | '\u{fff9}'..='\u{fffb}' | '\u{e0000}'..='\u{e007f}'
     )
+}
+
+/// Escapes all control characters but line ends and tabs, and those of [`visible`]: text from a file or a node must not
+/// control the terminal.
+pub fn harmless(text: &str) -> String {
+    let mut out = String::with_capacity(text.len());
+    for c in text.chars() {
+        match c.is_control() && c != '\n' && c != '\t' || is_invisible(c) {
+            true => out.extend(c.escape_default()),
+            false => out.push(c),
+        }
+    }
+    out
 }

@@ -1,28 +1,29 @@
 //! Reports of a committed change: the host, the revision, the request id, and with `--wait` the nodes.
 
-use super::host::HostView;
-use super::{Page, Report};
-use client::output::table::records;
-use client::{Publication, PublicationState};
+use crate::host::HostView;
+use crate::status::{Publication, PublicationState};
+use crate::table::records;
+use crate::{Page, Report};
 use serde::Serialize;
 
 /// The fields that all reports of a change share.
 #[derive(Serialize, Clone, PartialEq, Debug)]
-pub(crate) struct CommitInfo {
+pub struct CommitInfo {
     /// The revision of the change; for a staged change, the revision on which its session is based.
-    pub(crate) revision: u64,
-    pub(crate) request_id: String,
+    pub revision: u64,
+    /// The id with which the change can be repeated safely.
+    pub request_id: String,
     /// The edit session, if the change is only staged.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) staged_in: Option<String>,
+    pub staged_in: Option<String>,
     /// The state of every node, with `--wait`.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) published: Option<Vec<Publication>>,
+    pub published: Option<Vec<Publication>>,
 }
 
 impl CommitInfo {
     /// The effect of the change, for the error message if the report cannot be written.
-    pub(super) fn fact(&self) -> String {
+    pub fn fact(&self) -> String {
         match &self.staged_in {
             Some(session) => format!("it is staged in edit session {session}"),
             None => format!("revision {} is committed", self.revision),
@@ -30,7 +31,7 @@ impl CommitInfo {
     }
 
     /// The end of the report's table: ` at revision 41`, and a line for every node.
-    pub(super) fn tail(&self) -> String {
+    pub fn tail(&self) -> String {
         if let Some(session) = &self.staged_in {
             return format!(" in edit session {session}, for its owner only\n");
         }
@@ -61,15 +62,17 @@ impl CommitInfo {
 }
 
 /// The CSV of a change: its own fields, then those of [`CommitInfo`].
-pub(super) fn commit_records(fields: &[&str], report: &impl Serialize) -> Vec<Vec<String>> {
+pub fn commit_records(fields: &[&str], report: &impl Serialize) -> Vec<Vec<String>> {
     let commit = ["revision", "request_id", "published", "staged_in"];
     records(&[fields, &commit].concat(), [report])
 }
 
 /// The effect of a command on a host.
 #[derive(Copy, Clone, PartialEq, Eq, Debug)]
-pub(crate) enum Outcome {
+pub enum Outcome {
+    /// The host is new.
     Added,
+    /// An existing host was addressed.
     Updated,
     /// The host had these values before.
     Unchanged,
@@ -77,22 +80,26 @@ pub(crate) enum Outcome {
 
 /// Report of `host add` and `host update`. In JSON, the fields of the host and the commit are on one level.
 #[derive(Serialize, Clone, PartialEq, Debug)]
-pub(crate) struct Changed {
+pub struct Changed {
+    /// The kind of change.
     #[serde(skip)]
-    pub(crate) outcome: Outcome,
+    pub outcome: Outcome,
+    /// The host after the change.
     #[serde(flatten)]
-    pub(crate) host: HostView,
+    pub host: HostView,
     /// Whether this command changed anything.
-    pub(crate) changed: bool,
+    pub changed: bool,
+    /// The commit of the change.
     #[serde(flatten)]
-    pub(crate) done: CommitInfo,
+    pub done: CommitInfo,
     /// Why the change may not be what was meant.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub(crate) warnings: Vec<String>,
+    pub warnings: Vec<String>,
 }
 
 impl Changed {
-    pub(crate) fn new(outcome: Outcome, host: HostView, done: CommitInfo) -> Self {
+    /// The report of this answer.
+    pub fn new(outcome: Outcome, host: HostView, done: CommitInfo) -> Self {
         Self {
             outcome,
             host,
@@ -130,15 +137,17 @@ impl Report for Changed {
 
 /// Report of `host delete`.
 #[derive(Serialize, Clone, PartialEq, Debug)]
-pub(crate) struct Deleted {
+pub struct Deleted {
     /// The id of the host; `None` if there was no such host.
-    pub(crate) id: Option<String>,
+    pub id: Option<String>,
     /// The name or id on the command line.
     #[serde(skip)]
-    pub(crate) named: String,
-    pub(crate) deleted: bool,
+    pub named: String,
+    /// Whether a host was deleted.
+    pub deleted: bool,
+    /// The commit, if a host was deleted.
     #[serde(flatten)]
-    pub(crate) done: Option<CommitInfo>,
+    pub done: Option<CommitInfo>,
 }
 
 impl Report for Deleted {

@@ -1,13 +1,13 @@
 //! Changed hosts as lines: each host before (`-`) and after (`+`).
 
-use super::harmless;
+use crate::harmless;
 
 /// Maximum number of hosts in the text; the others are counted. More lines would only scroll by.
-pub(crate) const SHOWN_MAX: usize = 200;
+pub const SHOWN_MAX: usize = 200;
 
 /// The lines of the first hosts, which are given as lines before and after the change. `total` is the number of all
 /// changed hosts.
-pub(super) fn difference_lines(
+pub fn difference_lines(
     hosts: impl Iterator<Item = (Option<String>, Option<String>)>,
     total: usize,
     color: bool,

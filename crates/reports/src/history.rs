@@ -1,26 +1,33 @@
 //! Reports of changes: a table for `log`, or a line for each change for `watch`.
 
-use super::snapshot::{DifferenceView, Differences, Kind};
-use super::{Page, Report};
-use client::failure::escaped;
-use client::output::table::{Columns, columns, header};
+use crate::failure::escaped;
+use crate::snapshot::{DifferenceView, Differences, Kind};
+use crate::table::{Columns, columns, header};
+use crate::{Page, Report};
 use proto::convert::ReceivedChange;
 use serde::Serialize;
 
 /// A change, with the field names of the API.
 #[derive(Serialize, Clone, PartialEq, Eq, Debug)]
-pub(crate) struct ChangeView {
-    pub(crate) revision: u64,
-    pub(crate) previous: u64,
-    pub(crate) changed_at: String,
-    pub(crate) changed_by: String,
+pub struct ChangeView {
+    /// The revision of the change.
+    pub revision: u64,
+    /// The revision of the change before it.
+    pub previous: u64,
+    /// Its time, RFC 3339.
+    pub changed_at: String,
+    /// The identity of the caller.
+    pub changed_by: String,
     /// The IP address of the client.
-    pub(crate) changed_from: Option<String>,
-    pub(crate) request_id: String,
-    pub(crate) action: String,
+    pub changed_from: Option<String>,
+    /// The id of the request.
+    pub request_id: String,
+    /// The kind of change, one word.
+    pub action: String,
     /// Number of changed hosts. For thousands of them, the cluster does not keep the differences.
-    pub(crate) hosts: u32,
-    pub(crate) differences: Differences,
+    pub hosts: u32,
+    /// Each host before and after the change.
+    pub differences: Differences,
 }
 
 impl From<&ReceivedChange> for ChangeView {
@@ -55,7 +62,8 @@ impl From<&ReceivedChange> for ChangeView {
 const NAMED_MAX: usize = 3;
 
 impl ChangeView {
-    pub(crate) const CSV_HEADER: [&'static str; 9] = [
+    /// The columns of [`Self::csv_row`].
+    pub const CSV_HEADER: [&'static str; 9] = [
         "revision",
         "previous",
         "changed_at",
@@ -67,7 +75,8 @@ impl ChangeView {
         "changed_from",
     ];
 
-    pub(crate) fn csv_row(&self) -> Vec<String> {
+    /// The change as a row of CSV.
+    pub fn csv_row(&self) -> Vec<String> {
         vec![
             self.revision.to_string(),
             self.previous.to_string(),
@@ -82,7 +91,7 @@ impl ChangeView {
     }
 
     /// The change as a line for `--follow` and `watch`.
-    pub(crate) fn line(&self) -> String {
+    pub fn line(&self) -> String {
         let Self {
             revision,
             changed_at,
@@ -154,7 +163,7 @@ fn describe(difference: &DifferenceView) -> String {
 /// Report of `log` and `host history`, the oldest change first.
 #[derive(Serialize, Clone, PartialEq, Eq, Debug)]
 #[serde(transparent)]
-pub(crate) struct Changes(pub(crate) Vec<ChangeView>);
+pub struct Changes(pub Vec<ChangeView>);
 
 impl Report for Changes {
     fn table(&self, page: Page) -> String {

@@ -1,0 +1,348 @@
+//! The status of a cluster and its nodes, converted from the messages of `ClusterService`.
+//!
+//! The fields of these types are the keys of the JSON output.
+
+use hosts::Timestamp;
+use proto::cluster as pb;
+use proto::convert::timestamp_from_wire;
+use serde::{Serialize, Serializer};
+
+mod alarm;
+mod hook;
+mod sink;
+mod table;
+mod third_vote;
+
+pub use alarm::Alarm;
+pub use hook::{Hook, HookState};
+pub use sink::{Sink, Sinks};
+pub use third_vote::ThirdVote;
+
+/// The state of all nodes, as seen by the node that answered.
+#[derive(Serialize, Clone, PartialEq, Debug, Default)]
+pub struct Status {
+    /// The cluster's id, a ULID.
+    pub cluster_id: String,
+    /// `healthy`, `degraded`, `no quorum` or `unknown`.
+    pub verdict: &'static str,
+    /// The reason for the verdict, one line; may be empty.
+    pub explanation: String,
+    /// The id of the node that answered.
+    pub answered_by: u64,
+    /// The third vote, if the cluster has two nodes and one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub third_vote: Option<ThirdVote>,
+    /// Problems that have lasted for two minutes.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub alarms: Vec<Alarm>,
+    /// All nodes of the cluster.
+    pub nodes: Vec<NodeStatus>,
+}
+
+/// The state of one node. If it is unreachable, only id, name and address are current.
+#[derive(Serialize, Clone, PartialEq, Debug, Default)]
+pub struct NodeStatus {
+    /// The node's id.
+    pub id: u64,
+    /// The node's name.
+    pub name: String,
+    /// The address for clients and other nodes, `HOST:PORT`.
+    pub address: String,
+    /// `leader`, `voter`, `learner` or `unknown`.
+    pub role: &'static str,
+    /// Whether the node answered.
+    pub reachable: bool,
+    /// Why the node is unreachable.
+    pub problem: Option<String>,
+    /// The current Raft term.
+    pub term: u64,
+    /// Index of the last entry in the node's log.
+    pub last_log_index: u64,
+    /// Index of the last applied log entry.
+    pub applied: u64,
+    /// The last applied change of hosts.
+    pub revision: u64,
+    /// SHA-256 of the state at `applied`; equal on all nodes with the same index.
+    pub digest: String,
+    /// The node's hosts file, if it has written one.
+    pub published: Option<Published>,
+    /// End of the validity of the node's certificate.
+    #[serde(serialize_with = "serialize_time")]
+    pub certificate_expires_at: Option<Timestamp>,
+    /// The version of router-hosts.
+    pub version: String,
+    /// Number of hosts.
+    pub hosts: u64,
+    /// Size of the data directory's log and snapshot.
+    pub store: Option<StoreSize>,
+    /// The estimated memory that the node needs; absent in versions that do not report it.
+    pub memory: Option<Memory>,
+    /// The hooks, in the order of the node's configuration.
+    pub hooks: Vec<Hook>,
+    /// The clients that watch the node.
+    pub sinks: Sinks,
+    /// The folder of the third vote on the node, if it has one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub vote_folder: Option<String>,
+    /// Why the node's port for health checks and metrics is not open.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub health_port_problem: Option<String>,
+}
+
+/// The hosts file of a node.
+#[derive(Serialize, Clone, PartialEq, Debug)]
+pub struct Published {
+    /// The path of the file.
+    pub path: String,
+    /// The revision in the file.
+    pub revision: u64,
+    /// SHA-256 of the whole file, or of the content of the managed block, in hexadecimal digits.
+    pub sha256: String,
+    /// Number of writes since the node started.
+    pub writes: u64,
+    /// Number of writes after another process had changed the file, since the node started.
+    pub repairs: u64,
+    /// Why the newest revision could not be written.
+    pub error: Option<String>,
+    /// Problems that do not prevent writes.
+    pub warnings: Vec<String>,
+}
+
+/// The size of a node's log and snapshot.
+#[derive(Serialize, Clone, PartialEq, Debug)]
+pub struct StoreSize {
+    /// Size of the log.
+    pub log_bytes: u64,
+    /// Number of log files.
+    pub log_segments: u64,
+    /// Index of the last log entry in the snapshot.
+    pub snapshot_index: u64,
+    /// Size of the snapshot.
+    pub snapshot_bytes: u64,
+    /// Index of the last entry that was removed from the log. A node whose log ends before it needs a snapshot.
+    pub purged_index: u64,
+}
+
+/// The memory that a node needs for its hosts and snapshots.
+#[derive(Serialize, Clone, PartialEq, Eq, Debug)]
+pub struct Memory {
+    /// The limit of the node, if one is known.
+    pub limit_bytes: Option<u64>,
+    /// The estimated need.
+    pub needed_bytes: u64,
+    /// The hosts do not fit, so the node does not take part in the cluster.
+    pub suspended: bool,
+}
+
+/// Whether a node has published a revision in its hosts file.
+#[derive(Serialize, Clone, PartialEq, Debug)]
+pub struct Publication {
+    /// The node's id.
+    pub id: u64,
+    /// The node's name.
+    pub name: String,
+    /// The state of the publication.
+    pub result: PublicationState,
+    /// The revision in the node's file.
+    pub revision: u64,
+    /// Why the revision is not published.
+    pub problem: Option<String>,
+}
+
+/// The state of a [`Publication`].
+#[derive(Serialize, Copy, Clone, PartialEq, Eq, Debug)]
+#[serde(rename_all = "lowercase")]
+pub enum PublicationState {
+    /// The file has the revision.
+    Published,
+    /// The node did not answer.
+    Unreachable,
+    /// The node could not write its file.
+    Failed,
+    /// The node had not written its file when the time was over.
+    Pending,
+    /// A state that this version does not know.
+    Unknown,
+}
+
+impl From<pb::StatusResponse> for Status {
+    fn from(message: pb::StatusResponse) -> Self {
+        let pb::StatusResponse {
+            cluster_id,
+            verdict,
+            explanation,
+            nodes,
+            answered_by,
+            third_vote,
+            alarms,
+        } = message;
+        let verdict = match pb::Verdict::try_from(verdict) {
+            Ok(pb::Verdict::Healthy) => "healthy",
+            Ok(pb::Verdict::Degraded) => "degraded",
+            Ok(pb::Verdict::NoQuorum) => "no quorum",
+            Ok(pb::Verdict::Unspecified) | Err(_) => "unknown",
+        };
+        Self {
+            cluster_id,
+            verdict,
+            explanation,
+            answered_by,
+            third_vote: third_vote.map(|vote| ThirdVote::new(vote, &nodes)),
+            alarms: alarms.into_iter().map(Alarm::from).collect(),
+            nodes: nodes.into_iter().map(node).collect(),
+        }
+    }
+}
+
+fn node(message: pb::NodeStatus) -> NodeStatus {
+    let pb::NodeStatus {
+        id,
+        name,
+        address,
+        role,
+        reachable,
+        problem,
+        term,
+        last_log_index,
+        applied,
+        revision,
+        digest,
+        published,
+        certificate_expires_at,
+        version,
+        hosts,
+        store,
+        hooks,
+        watchers,
+        sinks,
+        sinks_total,
+        sinks_failing,
+        // Parts of the explanation.
+        unreached: _,
+        flush_ms: _,
+        vote_obstacle: _,
+        // The explanation and the alarms name them.
+        saved_hosts: _,
+        memory,
+        // Its other fields are in the third vote of the cluster.
+        vote_folder,
+        health_port_problem,
+    } = message;
+    NodeStatus {
+        id,
+        name,
+        address,
+        role: match pb::Role::try_from(role) {
+            Ok(pb::Role::Leader) => "leader",
+            Ok(pb::Role::Voter) => "voter",
+            Ok(pb::Role::Learner) => "learner",
+            Ok(pb::Role::Unspecified) | Err(_) => "unknown",
+        },
+        reachable,
+        problem: some(problem),
+        term,
+        last_log_index,
+        applied,
+        revision,
+        digest,
+        published: published.map(
+            |pb::Published {
+                 path,
+                 revision,
+                 sha256,
+                 writes,
+                 error,
+                 repairs,
+                 warnings,
+             }| Published {
+                path,
+                revision,
+                sha256,
+                writes,
+                repairs,
+                error: some(error),
+                warnings,
+            },
+        ),
+        // An invalid date is shown as unknown, not as an error.
+        certificate_expires_at: timestamp_from_wire(
+            "certificate_expires_at",
+            certificate_expires_at,
+        )
+        .ok(),
+        version,
+        hosts,
+        store: store.map(
+            |pb::StoreSize {
+                 log_bytes,
+                 log_segments,
+                 snapshot_index,
+                 snapshot_bytes,
+                 purged_index,
+             }| StoreSize {
+                log_bytes,
+                log_segments,
+                snapshot_index,
+                snapshot_bytes,
+                purged_index,
+            },
+        ),
+        memory: memory.map(
+            |pb::NodeMemory {
+                 limit_bytes,
+                 needed_bytes,
+                 suspended,
+             }| Memory {
+                limit_bytes: (limit_bytes > 0).then_some(limit_bytes),
+                needed_bytes,
+                suspended,
+            },
+        ),
+        hooks: hooks.into_iter().map(Hook::from).collect(),
+        sinks: Sinks {
+            watchers,
+            known: sinks_total,
+            failing: sinks_failing,
+            listed: sinks.into_iter().map(Sink::from).collect(),
+        },
+        vote_folder: vote_folder.and_then(|folder| some(folder.path)),
+        health_port_problem: some(health_port_problem),
+    }
+}
+
+impl From<pb::PublishOutcome> for Publication {
+    fn from(message: pb::PublishOutcome) -> Self {
+        use pb::publish_outcome::Result as Outcome;
+        let pb::PublishOutcome {
+            id,
+            name,
+            result,
+            revision,
+            problem,
+        } = message;
+        Self {
+            id,
+            name,
+            result: match Outcome::try_from(result) {
+                Ok(Outcome::Published) => PublicationState::Published,
+                Ok(Outcome::Unreachable) => PublicationState::Unreachable,
+                Ok(Outcome::Failed) => PublicationState::Failed,
+                Ok(Outcome::Pending) => PublicationState::Pending,
+                Ok(Outcome::Unspecified) | Err(_) => PublicationState::Unknown,
+            },
+            revision,
+            problem: some(problem),
+        }
+    }
+}
+
+fn some(text: String) -> Option<String> {
+    (!text.is_empty()).then_some(text)
+}
+
+fn serialize_time<S: Serializer>(time: &Option<Timestamp>, into: S) -> Result<S::Ok, S::Error> {
+    match time {
+        Some(time) => into.collect_str(time),
+        None => into.serialize_none(),
+    }
+}
