@@ -17,7 +17,7 @@ use raft_store::raft::RaftTimings;
 use rustix::fs::{major, minor};
 use serde::Deserialize;
 
-use crate::setup::ticket;
+use crate::data_dir::ticket_directory;
 pub use cluster::peers::InitialMember;
 use identity::TlsFiles;
 use identity::uri_name::ClusterId;
@@ -39,7 +39,7 @@ use check::Check;
 pub(crate) use check::{is_loopback, is_peer_address};
 pub use formed_cluster::FormedCluster;
 pub(crate) use member_file::more_cas;
-pub use member_file::{MemberFile, MemberFileError, PKI, Stage, member_tls};
+pub use member_file::{MemberFile, MemberFileError, Stage, member_tls};
 
 /// A validated configuration.
 #[derive(Clone, Debug)]
@@ -186,7 +186,7 @@ impl Config {
                 data_dir: config.data_dir.clone(),
                 cause,
             })?;
-        config.has_ticket = ticket::directory(path).exists();
+        config.has_ticket = ticket_directory(path).exists();
         Ok(config)
     }
 

@@ -11,18 +11,21 @@
 //! A node that has formed its cluster alone has no other one in its configuration to ask. It records those that join
 //! beside that ([`FormedCluster`](crate::config::FormedCluster)).
 
-use crate::config::{Config, InitialMember, MemberFileError};
-use cluster::peers::{Exclusion, Peers};
+mod error;
+
+pub use error::FormationError;
+
+use crate::config::InitialMember;
+use crate::data_dir::{FORMED, has_marker};
+use cluster::peers::Peers;
 use cluster::raft::Raft;
 use futures::future::join_all;
 use identity::uri_name::{ClusterId, Peer};
 use openraft::async_runtime::WatchReceiver as _;
-use raft_store::disk::{Disk, read_to_end, replace};
+use raft_store::disk::{Disk, replace};
 use raft_store::raft::Member;
-use raft_store::{Identity, REMEDY};
 use std::collections::BTreeMap;
-use std::io;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
@@ -51,114 +54,6 @@ struct Others {
     accept_lineage: bool,
 }
 
-/// A node cannot become a member.
-#[derive(Debug, thiserror::Error)]
-pub enum FormationError {
-    /// A marker cannot be read or written.
-    #[error("cannot read or write the file {file} in {directory}")]
-    Marker {
-        /// The name of the marker.
-        file: &'static str,
-        /// The data directory.
-        directory: PathBuf,
-        /// The operating system's error.
-        #[source]
-        cause: io::Error,
-    },
-    /// The directory is empty, but the cluster exists.
-    #[error(
-        "{directory} is empty, but the cluster exists ({member} is a member): this node has lost \
-         its data, or was added to `[cluster] initial` after the cluster was formed, which does not \
-         make it a member. {REMEDY}"
-    )]
-    LostItsData {
-        /// The data directory.
-        directory: PathBuf,
-        /// The name of a node that is a member.
-        member: String,
-    },
-    /// The directory is empty, but other nodes have joined the cluster that this one has formed.
-    #[error(
-        "{directory} is empty, but {members} joined the cluster of this node, which has lost its data. {REMEDY}; also delete \
-         {record} then"
-    )]
-    FormedBefore {
-        /// The data directory.
-        directory: PathBuf,
-        /// The names of the other members.
-        members: String,
-        /// The file with the members.
-        record: PathBuf,
-    },
-    /// The file with the members that have joined cannot be used.
-    #[error(transparent)]
-    Record(#[from] MemberFileError),
-    /// The marker exists, but Raft's files are missing.
-    #[error(
-        "{directory} belongs to a member of a cluster, but its Raft files are missing: this node has lost its data. \
-         {REMEDY}"
-    )]
-    Emptied {
-        /// The data directory.
-        directory: PathBuf,
-    },
-    /// The cluster has removed this node.
-    #[error(
-        "this node was removed from the cluster: disable its service; its hosts file stays as it is. Delete \
-         {directory} before this machine joins a cluster again"
-    )]
-    Removed {
-        /// The data directory.
-        directory: PathBuf,
-    },
-    /// The cluster has revoked the certificate of this node.
-    #[error(
-        "the other nodes refuse the certificate of this node as revoked: disable its service if it was removed, else \
-         use its newest certificate and key; its hosts file stays as it is"
-    )]
-    Revoked,
-    /// Another process runs under the id of this node.
-    #[error(
-        "this node runs twice: a machine or its data was copied, and the other one takes part in the cluster. To make this \
-         machine a new node, delete {directory} and the configuration, run `router-hosts cluster invite` on another node, \
-         and its command here. If this is the original, stop the copy for good, and start this node again"
-    )]
-    Copy {
-        /// The data directory.
-        directory: PathBuf,
-    },
-    /// Raft rejected the initial membership.
-    #[error("cannot initialize the cluster")]
-    Initialize(#[source] Box<dyn std::error::Error + Send + Sync>),
-}
-
-impl FormationError {
-    /// Whether the node never takes part again, so that a restart cannot help: it has lost its data, was removed, or
-    /// is a copy.
-    #[must_use]
-    pub const fn is_final(&self) -> bool {
-        matches!(
-            self,
-            Self::LostItsData { .. }
-                | Self::FormedBefore { .. }
-                | Self::Record(_)
-                | Self::Emptied { .. }
-                | Self::Removed { .. }
-                | Self::Revoked
-                | Self::Copy { .. }
-        )
-    }
-}
-
-/// Name of the marker of a node that belongs to a formed cluster, in the data directory.
-pub(crate) const FORMED: &str = "FORMED";
-
-/// The maximum size of this marker in bytes. A lineage has 26.
-const FORMED_BYTES_MAX: usize = 64;
-
-/// Name of the marker of a node that its cluster has removed, in the data directory.
-pub const REMOVED: &str = "REMOVED";
-
 /// Pause between two rounds of requests to the other nodes.
 const ROUND: Duration = Duration::from_millis(100);
 
@@ -166,173 +61,10 @@ const ROUND: Duration = Duration::from_millis(100);
 const JOIN_ROUND: Duration = Duration::from_secs(2);
 
 /// Timeout of a request to another node.
-const ANSWER_TIME: Duration = Duration::from_secs(1);
+pub(crate) const ANSWER_TIME: Duration = Duration::from_secs(1);
 
 /// How often the log repeats that this node waits for another one.
 const LOG_INTERVAL: Duration = Duration::from_secs(30);
-
-/// Checks that the cluster has not removed this node.
-///
-/// # Errors
-/// [`FormationError::Removed`], or [`FormationError::Marker`] if the directory cannot be read.
-pub fn refuse_removed(disk: &dyn Disk, directory: &Path) -> Result<(), FormationError> {
-    match has_marker(disk, directory, REMOVED)? {
-        true => Err(FormationError::Removed {
-            directory: directory.to_owned(),
-        }),
-        false => Ok(()),
-    }
-}
-
-/// Returns the error with which an excluded node ends. A removal is recorded durably.
-pub(crate) fn leave(disk: &dyn Disk, directory: &Path, why: Exclusion) -> FormationError {
-    match why {
-        Exclusion::Revoked => return FormationError::Revoked,
-        // Not recorded: it may start when the other process is gone.
-        Exclusion::Copy => {
-            let directory = directory.to_owned();
-            return FormationError::Copy { directory };
-        }
-        Exclusion::Removed => {}
-    }
-    if let Err(cause) = write_marker(disk, directory, REMOVED) {
-        // After the next start, the members say it again.
-        tracing::warn!(%cause, directory = %directory.display(), "cannot save that this node was removed");
-    }
-    FormationError::Removed {
-        directory: directory.to_owned(),
-    }
-}
-
-pub(crate) fn has_marker(
-    disk: &dyn Disk,
-    directory: &Path,
-    file: &'static str,
-) -> Result<bool, FormationError> {
-    let found = disk.len(&directory.join(file));
-    let found = found.map_err(|cause| FormationError::Marker {
-        file,
-        directory: directory.to_owned(),
-        cause,
-    })?;
-    Ok(found.is_some())
-}
-
-fn write_marker(disk: &dyn Disk, directory: &Path, file: &str) -> io::Result<()> {
-    let path = directory.join(file);
-    if disk.len(&path)?.is_none() {
-        disk.create(&path)?.sync()?;
-        disk.sync_dir(directory)?;
-    }
-    Ok(())
-}
-
-/// Reads the lineage of the node in `directory`; `None` if it belongs to none yet. That of a log without one is the id of
-/// the `cluster`.
-///
-/// # Errors
-/// [`FormationError::Marker`] if the marker cannot be read, or is damaged.
-pub(crate) fn read_lineage(
-    disk: &dyn Disk,
-    directory: &Path,
-    cluster: ClusterId,
-    has_log: bool,
-) -> Result<Option<ClusterId>, FormationError> {
-    let failed = |cause| FormationError::Marker {
-        file: FORMED,
-        directory: directory.to_owned(),
-        cause,
-    };
-    let path = directory.join(FORMED);
-    match disk.len(&path).map_err(failed)? {
-        None | Some(0) => Ok(has_log.then_some(cluster)),
-        Some(_) => {
-            let text = read_to_end(disk, &path, FORMED_BYTES_MAX).map_err(failed)?;
-            let lineage = String::from_utf8_lossy(&text).trim().parse::<ClusterId>();
-            let damaged = |cause| failed(io::Error::new(io::ErrorKind::InvalidData, cause));
-            lineage.map(Some).map_err(damaged)
-        }
-    }
-}
-
-/// Checks that the log of a node exists that had one before.
-///
-/// # Errors
-/// [`FormationError::Emptied`].
-pub fn refuse_missing_log(disk: &dyn Disk, directory: &Path) -> Result<(), FormationError> {
-    // If the identity file cannot be read, opening the store reports the reason.
-    match Identity::read(disk, directory) {
-        Ok(None) => Err(FormationError::Emptied {
-            directory: directory.to_owned(),
-        }),
-        Ok(Some(_)) | Err(_) => Ok(()),
-    }
-}
-
-/// Checks that an empty node does not form a second cluster: no other node may have joined the one that it has formed
-/// before, if its configuration names none to ask. Blocks on the disk.
-///
-/// # Errors
-/// [`FormationError::FormedBefore`], or [`FormationError::Record`] if the file with the members cannot be used.
-pub fn refuse_second_cluster(disk: &dyn Disk, config: &Config) -> Result<(), FormationError> {
-    // If the identity file cannot be read, opening the store reports the reason.
-    if !matches!(Identity::read(disk, &config.data_dir), Ok(None)) {
-        return Ok(());
-    }
-    let (Some(record), Some(formed)) = (&config.record, config.formed_cluster()?) else {
-        return Ok(());
-    };
-    let others = formed.members.iter().filter(|other| other.id != config.id);
-    let others: Vec<_> = others.map(|other| other.name.as_str()).collect();
-    match others.is_empty() {
-        true => Ok(()),
-        false => Err(FormationError::FormedBefore {
-            directory: config.data_dir.clone(),
-            members: others.join(", "),
-            record: record.clone(),
-        }),
-    }
-}
-
-/// Checks that this node has not lost its data: a directory without a log must have no marker, and no other node in
-/// `initial` may be a member of the cluster yet. The log is created before the marker, so a marker alone proves a loss.
-/// Nothing is written, so repeated starts of such a node do not wear out flash memory.
-///
-/// # Errors
-/// [`FormationError::Emptied`], [`FormationError::LostItsData`], or [`FormationError::Marker`] if the directory cannot
-/// be read.
-pub async fn refuse_lost_data(
-    disk: &dyn Disk,
-    directory: &Path,
-    own: u64,
-    initial: &[InitialMember],
-    peers: &Peers,
-) -> Result<(), FormationError> {
-    let is_formed = has_marker(disk, directory, FORMED)?;
-    // If the identity file cannot be read, opening the store reports the reason.
-    if !matches!(Identity::read(disk, directory), Ok(None)) {
-        return Ok(());
-    }
-    let directory = directory.to_owned();
-    if is_formed {
-        return Err(FormationError::Emptied { directory });
-    }
-    let deadline = Instant::now() + ANSWER_TIME;
-    let others = initial.iter().filter(|member| member.id != own);
-    let answers = others.map(|InitialMember { id, name, .. }| async move {
-        let status = peers.status(*id, deadline).await;
-        status
-            .is_ok_and(|status| status.initialized)
-            .then_some(name)
-    });
-    match join_all(answers).await.into_iter().flatten().next() {
-        Some(member) => Err(FormationError::LostItsData {
-            directory,
-            member: member.clone(),
-        }),
-        None => Ok(()),
-    }
-}
 
 impl Formation {
     /// Reads the marker in `directory`. `has_log` is whether the store has a log or a vote.

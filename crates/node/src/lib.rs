@@ -9,6 +9,7 @@ pub mod api;
 mod certificates;
 pub mod chaos;
 pub mod config;
+pub mod data_dir;
 pub mod formation;
 pub mod join;
 pub mod limits;

@@ -21,7 +21,8 @@ mod suspended;
 
 use crate::certificates::AuthorityKeys;
 use crate::config::Config;
-use crate::formation::{self, FormationError};
+use crate::data_dir;
+use crate::formation::FormationError;
 use crate::membership::Membership;
 use crate::seams::Seams;
 use cluster::clock_skew::Clocks;
@@ -243,7 +244,7 @@ impl Node {
             }
             why = self.peers.until_excluded() => {
                 tracing::error!(?why, "the cluster does not accept this node any more; stopping");
-                let excluded = formation::leave(&*self.disk, &self.data_dir, why);
+                let excluded = data_dir::leave(&*self.disk, &self.data_dir, why);
                 if let Err(error) = self.stop().await {
                     tracing::warn!(error = chain(&error), "a failure while stopping");
                 }

@@ -5,10 +5,11 @@
 
 use crate::certificates::{AuthorityKeyError, AuthorityKeys};
 use crate::config::{
-    self, Config, ConfigError, InitialMember, MemberFile, MemberFileError, PKI, Stage, is_loopback,
+    self, Config, ConfigError, InitialMember, MemberFile, MemberFileError, Stage, is_loopback,
     member_tls,
 };
-use crate::formation::{self, FormationError, refuse_removed};
+use crate::data_dir::{FORMED, PKI, has_marker, refuse_removed};
+use crate::formation::FormationError;
 use crate::join::{administrator, certified_names};
 use hosts::format::render;
 use identity::clock::Clock;
@@ -227,7 +228,7 @@ impl NewNode {
                 found,
             });
         }
-        if formation::has_marker(&RealDisk, &config.data_dir, formation::FORMED)? {
+        if has_marker(&RealDisk, &config.data_dir, FORMED)? {
             return Err(SetupError::Lost {
                 directory: config.data_dir,
             });
@@ -385,7 +386,7 @@ impl NewNode {
             fs::rename(&self.key, &key)
                 .and_then(|()| fs::File::open(data_dir.join(PKI))?.sync_all())
                 .map_err(disk(&key))?;
-            let marker = data_dir.join(formation::FORMED);
+            let marker = data_dir.join(FORMED);
             match fs::remove_file(&marker) {
                 Err(cause) if cause.kind() != io::ErrorKind::NotFound => {
                     return Err(disk(&marker)(cause));
@@ -468,7 +469,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let (config, data) = (dir.path().join("node.toml"), dir.path().join("data"));
         fs::create_dir(&data).unwrap();
-        fs::write(data.join(formation::FORMED), "").unwrap();
+        fs::write(data.join(FORMED), "").unwrap();
         let options = SetupOptions {
             config: &config,
             data_dir: &data,

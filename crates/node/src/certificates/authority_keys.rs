@@ -4,7 +4,7 @@
 //! has the key and the certificate of one authority. Its name is derived from the certificate, so a key never replaces
 //! another one.
 
-use crate::config::PKI;
+use crate::data_dir::PKI;
 use hosts::Timestamp;
 use hosts::limits::AUTHORITIES_MAX;
 use identity::issue::{Authority, PkiError, WriteError, write_private};

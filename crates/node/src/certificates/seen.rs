@@ -3,7 +3,7 @@
 //! The trust table has no dates: a renewal keeps the key, and needs no majority. So each node keeps its own notes, and
 //! `cert list` combines them. They decide nothing, and losing them does no harm.
 
-use crate::config::PKI;
+use crate::data_dir::PKI;
 use cluster::tasks::PartResult;
 use hosts::error_chain::chain;
 use hosts::limits::PASSES_MAX;

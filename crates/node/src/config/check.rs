@@ -1,5 +1,6 @@
 //! Validates a parsed configuration file. Each error names its key.
 
+use crate::data_dir;
 use std::collections::BTreeSet;
 use std::fs;
 use std::net::{Ipv6Addr, SocketAddr};
@@ -118,7 +119,7 @@ impl Check<'_> {
             initial: members,
             forms,
             stage,
-            record: is_alone.then(|| self.path.with_extension("members")),
+            record: is_alone.then(|| data_dir::members_file(self.path)),
             vote_folder: None,
             has_ticket: false,
             tls,

@@ -3,6 +3,7 @@
 //! `cluster init` and `cluster join` create it, as the last step. With it, the configuration needs neither `[cluster]`
 //! nor `[tls]`. Certificate, key and authorities are in the directory `pki` beside it.
 
+use crate::data_dir::{MEMBER, PKI};
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -89,8 +90,6 @@ struct Content {
     members: Vec<InitialMember>,
 }
 
-const NAME: &str = "MEMBER";
-
 const HEAD: &str =
     "# The place of this node in its cluster, written by router-hosts. Do not change it.\n";
 
@@ -100,7 +99,7 @@ impl MemberFile {
     /// # Errors
     /// The file cannot be read, or is damaged.
     pub fn read(data_dir: &Path) -> Result<Option<Self>, MemberFileError> {
-        let path = data_dir.join(NAME);
+        let path = data_dir.join(MEMBER);
         let text = match read_if_exists(&path) {
             Ok(Some(text)) => text,
             Ok(None) => return Ok(None),
@@ -140,7 +139,7 @@ impl MemberFile {
     /// # Errors
     /// The directory is missing or not writable, or the disk fails. An older file is then unchanged.
     pub fn write(&self, data_dir: &Path) -> Result<(), WriteError> {
-        let path = data_dir.join(NAME);
+        let path = data_dir.join(MEMBER);
         let content = Content {
             cluster: self.cluster.to_string(),
             id: self.id,
@@ -171,9 +170,6 @@ pub fn member_tls(data_dir: &Path) -> TlsFiles {
 pub(crate) fn more_cas(data_dir: &Path) -> PathBuf {
     data_dir.join(PKI).join("authorities.pem")
 }
-
-/// The directory of certificates and keys in the data directory.
-pub const PKI: &str = "pki";
 
 #[cfg(test)]
 mod tests {
@@ -225,7 +221,7 @@ mod tests {
     fn a_damaged_file_is_an_error() {
         let dir = tempfile::tempdir().unwrap();
         file().write(dir.path()).unwrap();
-        let path = dir.path().join(NAME);
+        let path = dir.path().join(MEMBER);
         let good = fs::read_to_string(&path).unwrap();
         for (from, to, expected) in [
             ("id = 41", "id = 42", "not in its list"),

@@ -4,12 +4,11 @@
 //! the folder can be set and removed while the node runs.
 
 use super::read_if_exists;
+use crate::data_dir::VOTE_FOLDER;
 use identity::issue::{WriteError, write_private};
 use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
-
-const NAME: &str = "VOTE_FOLDER";
 
 /// Maximum length of the path, in bytes: `PATH_MAX` of Linux.
 pub(crate) const PATH_BYTES_MAX: usize = 4096;
@@ -19,7 +18,7 @@ pub(crate) const PATH_BYTES_MAX: usize = 4096;
 /// # Errors
 /// The file cannot be read.
 pub fn read(data_dir: &Path) -> io::Result<Option<PathBuf>> {
-    let Some(text) = read_if_exists(&data_dir.join(NAME))? else {
+    let Some(text) = read_if_exists(&data_dir.join(VOTE_FOLDER))? else {
         return Ok(None);
     };
     let path = text.strip_suffix('\n').unwrap_or(&text);
@@ -31,7 +30,7 @@ pub fn read(data_dir: &Path) -> io::Result<Option<PathBuf>> {
 /// # Errors
 /// The path is not UTF-8, or the disk fails. An older file is then unchanged.
 pub fn write(data_dir: &Path, folder: Option<&Path>) -> Result<(), WriteError> {
-    let path = data_dir.join(NAME);
+    let path = data_dir.join(VOTE_FOLDER);
     let failed = |cause| WriteError {
         path: path.clone(),
         cause,

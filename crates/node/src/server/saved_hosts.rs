@@ -2,6 +2,7 @@
 //!
 //! Each is an export as JSON. The status names it until the operator deletes it.
 
+use crate::data_dir::SAVED_HOSTS;
 use cluster::tasks::PartResult;
 use hosts::Projection;
 use hosts::format::{Export, FileFormat};
@@ -22,8 +23,6 @@ pub(super) struct SavedHosts {
     pub(super) directory: PathBuf,
 }
 
-const PREFIX: &str = "saved-hosts-";
-
 /// The file until it is certain that the node gives up its hosts.
 const DRAFT: &str = "saved-hosts.tmp";
 
@@ -38,12 +37,12 @@ impl SavedHosts {
     pub(super) fn draft(&self, hosts: Projection) -> io::Result<PathBuf> {
         if self.list()?.len() >= FILES_MAX {
             let directory = self.directory.display();
-            let text = format!("{directory} has {FILES_MAX} files {PREFIX}*: delete some");
+            let text = format!("{directory} has {FILES_MAX} files {SAVED_HOSTS}*: delete some");
             return Err(io::Error::other(text));
         }
         // Two histories can reach the same revision.
         let name = format!(
-            "{PREFIX}{}-{:.8}.json",
+            "{SAVED_HOSTS}{}-{:.8}.json",
             hosts.revision(),
             hosts.digest().to_string()
         );
@@ -72,7 +71,7 @@ impl SavedHosts {
     /// The paths of the files. Blocks.
     pub(super) fn list(&self) -> io::Result<Vec<String>> {
         let names = self.disk.list(&self.directory)?.into_iter();
-        let paths = names.filter(|name| name.starts_with(PREFIX));
+        let paths = names.filter(|name| name.starts_with(SAVED_HOSTS));
         let paths = paths.map(|name| self.directory.join(name).display().to_string());
         Ok(paths.take(FILES_MAX).collect())
     }

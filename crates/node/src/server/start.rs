@@ -10,10 +10,10 @@ use crate::api::join::JoinApi;
 use crate::api::peer::PeerApi;
 use crate::certificates::{AuthorityKeys, Certificates, SeenCertificates};
 use crate::config::{Config, Stage};
-use crate::formation::{
-    Formation, read_lineage, refuse_lost_data, refuse_missing_log, refuse_removed,
-    refuse_second_cluster,
+use crate::data_dir::{
+    read_lineage, refuse_lost_data, refuse_missing_log, refuse_removed, refuse_second_cluster,
 };
+use crate::formation::Formation;
 use crate::join::{Authorities, Enrolment, OwnFiles};
 use crate::membership::{Membership, MembershipParts};
 use cluster::clock_skew::Clocks;

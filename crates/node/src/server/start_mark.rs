@@ -6,6 +6,7 @@
 
 use super::Seams;
 use crate::config::Config;
+use crate::data_dir::STARTING;
 use raft_store::disk::{self, Disk};
 use std::convert::Infallible;
 use std::future::pending;
@@ -38,7 +39,7 @@ struct Start {
 impl StartMark {
     /// The number of starts in a row that have run out of memory, with the present limit or a larger one.
     pub(super) fn failed_starts(config: &Config, seams: &Seams) -> u32 {
-        let path = config.data_dir.join(FILE);
+        let path = config.data_dir.join(STARTING);
         // A missing or damaged file tells nothing, and the node starts.
         let last = disk::read_to_end(&*seams.store.disk, &path, FILE_BYTES_MAX).ok();
         let last = last.and_then(|bytes| Start::parse(&bytes));
@@ -54,7 +55,7 @@ impl StartMark {
         let has_data = || config.data_dir.join("raft").is_dir();
         let start = Start::now(config, seams, failed).filter(|_| has_data());
         let path = start.and_then(|start| {
-            let path = config.data_dir.join(FILE);
+            let path = config.data_dir.join(STARTING);
             let written = disk::replace(&*disk, &path, start.text().as_bytes());
             let warn = |error: &io::Error| {
                 tracing::warn!(path = %path.display(), %error, "cannot mark the start of this node");
@@ -136,7 +137,6 @@ fn oom_kills(root: &Path) -> Option<u64> {
     count.parse().ok()
 }
 
-const FILE: &str = "STARTING";
 const FILE_BYTES_MAX: usize = 256;
 
 /// How long a start lasts: the node also gets the changes that it has missed, and writes its hosts file.

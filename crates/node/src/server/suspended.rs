@@ -16,7 +16,7 @@ use crate::api::grpc_status::with_bound;
 use crate::api::suspended::{Forwarded, SuspendedApi, SuspendedNode};
 use crate::certificates::{Certificates, Passes};
 use crate::config::Config;
-use crate::formation;
+use crate::data_dir;
 use crate::limits;
 use cluster::accept;
 use cluster::connect::{Dialer, Timing};
@@ -148,7 +148,7 @@ pub(super) async fn run(
     let peers = Peers::new(own, limit, dialer, &config.initial).with_instance(instance);
     let disk = &*seams.store.disk;
     // Only a member of a cluster has hosts.
-    let lineage = formation::read_lineage(disk, &config.data_dir, config.cluster, true)?;
+    let lineage = data_dir::read_lineage(disk, &config.data_dir, config.cluster, true)?;
     peers.set_lineage(lineage.unwrap_or(config.cluster));
     let node = Arc::new(SuspendedNode {
         own,
@@ -195,7 +195,7 @@ pub(super) async fn run(
     let ended = tokio::select! {
         () = stop => Suspension::Stopped,
         why = peers.until_excluded() => {
-            return Err(formation::leave(&*seams.store.disk, &config.data_dir, why).into());
+            return Err(data_dir::leave(&*seams.store.disk, &config.data_dir, why).into());
         }
         () = suspended.until_hosts_fit(why) => Suspension::Over,
         ended = tasks.ended_early() => return Err(ended.into()),

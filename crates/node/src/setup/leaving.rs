@@ -2,9 +2,9 @@
 //!
 //! Only the configuration is needed, so a deletion that was interrupted can be repeated.
 
-use super::{SetupError, ticket};
-use crate::config::{self, Config, InitialMember, MemberFile, PKI};
-use crate::formation::{self, FORMED, REMOVED};
+use super::SetupError;
+use crate::config::{self, Config, InitialMember, MemberFile};
+use crate::data_dir::{ENTRIES, REMOVED, has_marker, ticket_directory};
 use raft_store::Identity;
 use raft_store::disk::RealDisk;
 use std::io::ErrorKind;
@@ -23,19 +23,6 @@ pub struct LeavingNode {
     pub is_removed: bool,
 }
 
-/// What a node keeps in its data directory, which may have files of others, too.
-const ENTRIES: [&str; 9] = [
-    "MEMBER",
-    "raft",
-    PKI,
-    "VOTE_FOLDER",
-    "TOLD",
-    "ALARMS",
-    "STARTING",
-    FORMED,
-    REMOVED,
-];
-
 impl LeavingNode {
     /// The node with the configuration at `path`.
     ///
@@ -52,11 +39,11 @@ impl LeavingNode {
         }
         let config = Config::parse_new(&text, &path, "node", "127.0.0.1:1")?;
         let member = match MemberFile::read(&config.data_dir)? {
-            None => MemberFile::read(&ticket::directory(&path))?,
+            None => MemberFile::read(&ticket_directory(&path))?,
             member => member,
         };
         Ok(Self {
-            is_removed: formation::has_marker(&RealDisk, &config.data_dir, REMOVED)?,
+            is_removed: has_marker(&RealDisk, &config.data_dir, REMOVED)?,
             path,
             config,
             member,
@@ -85,7 +72,7 @@ impl LeavingNode {
     pub fn delete_data(&self) -> Result<(), SetupError> {
         let data_dir = &self.config.data_dir;
         let entries = ENTRIES.iter().map(|name| data_dir.join(name));
-        for path in [ticket::directory(&self.path)].into_iter().chain(entries) {
+        for path in [ticket_directory(&self.path)].into_iter().chain(entries) {
             let removed = match path.is_dir() {
                 true => fs::remove_dir_all(&path),
                 false => fs::remove_file(&path),

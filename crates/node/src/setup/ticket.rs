@@ -4,7 +4,8 @@
 //! never votes, because it would lose its votes with its data.
 
 use super::{NewNode, SetupError};
-use crate::config::{self, Config, MemberFile, PKI, Stage};
+use crate::config::{self, Config, MemberFile, Stage};
+use crate::data_dir::{PKI, ticket_directory};
 use identity::issue::write_private;
 use std::fs::{self, DirBuilder};
 use std::io;
@@ -21,18 +22,12 @@ const FILES: [&str; 5] = [
     "rejoin.key",
 ];
 
-/// The ticket of the node with the configuration at `config`. If it exists, the node keeps its data in memory.
-#[must_use]
-pub fn directory(config: &Path) -> PathBuf {
-    config.with_extension("ticket")
-}
-
 /// Saves the ticket of the node with the configuration at `config`.
 ///
 /// # Errors
 /// The disk fails, or the place of the node in its cluster cannot be read.
 pub fn save(config: &Path, data_dir: &Path) -> Result<(), SetupError> {
-    let ticket = directory(config);
+    let ticket = ticket_directory(config);
     copy(data_dir, &ticket)?;
     if let Some(member) = MemberFile::read(data_dir)? {
         member.write(&ticket)?;
@@ -46,7 +41,7 @@ pub fn save(config: &Path, data_dir: &Path) -> Result<(), SetupError> {
 /// # Errors
 /// The disk fails, or the configuration or the ticket cannot be used.
 pub fn restore(path: &Path) -> Result<bool, SetupError> {
-    let ticket = directory(path);
+    let ticket = ticket_directory(path);
     if !ticket.exists() {
         return Ok(false);
     }

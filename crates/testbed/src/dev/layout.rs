@@ -504,7 +504,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let layout = made(dir.path(), 3);
         let data = layout.node(&layout.members()[0]).join("data");
-        fs::write(data.join(node::formation::REMOVED), "").unwrap();
+        fs::write(data.join(node::data_dir::REMOVED), "").unwrap();
         let options = ClusterOptions {
             nodes: Some(3),
             base_port: None,

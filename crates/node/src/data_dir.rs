@@ -1,0 +1,241 @@
+//! The files of a node, and the checks of their state at a start.
+//!
+//! | In the data directory | Content | Writer |
+//! |---|---|---|
+//! | `FORMED` | the node belongs to a formed cluster; the lineage of its log | `formation` |
+//! | `REMOVED` | the cluster has removed the node, so it does not start | this module |
+//! | `STARTING` | a start is in its first minute | `server::start_mark` |
+//! | `MEMBER` | the place in the cluster, after `cluster init` or `cluster join` | `config::member_file` |
+//! | `VOTE_FOLDER` | the folder with the third vote | `config::vote_folder` |
+//! | `pki/` | certificate, key, authorities; on voters also their keys | `setup`, `certificates`, `join::own_files` |
+//! | `saved-hosts-*` | the hosts before the node took the leader's state | `server::saved_hosts` |
+//! | `TOLD` | hashes of the file that the hooks last ran for, and of the hooks | `publish::hooks` |
+//! | `ALARMS` | the alarms that hooks have reported as begun | `publish::hooks::alarms` |
+//! | `raft/` | identity, log, snapshots and state store | `raft_store` |
+//!
+//! | Beside `node.toml` | Content | Writer |
+//! |---|---|---|
+//! | `node.members` | the nodes that have joined, if the configuration names no other one | `config::formed_cluster` |
+//! | `node.ticket/` | the credentials with which a node joins again that has its data in memory | `setup::ticket` |
+
+use crate::config::{Config, InitialMember};
+use crate::formation::{ANSWER_TIME, FormationError};
+use cluster::peers::{Exclusion, Peers};
+use futures::future::join_all;
+use identity::uri_name::ClusterId;
+use raft_store::Identity;
+use raft_store::disk::{Disk, read_to_end};
+use std::io;
+use std::path::{Path, PathBuf};
+use tokio::time::Instant;
+
+/// Name of the marker of a node that belongs to a formed cluster, in the data directory.
+pub(crate) const FORMED: &str = "FORMED";
+
+/// The maximum size of this marker in bytes. A lineage has 26.
+const FORMED_BYTES_MAX: usize = 64;
+
+/// Name of the marker of a node that its cluster has removed, in the data directory.
+pub const REMOVED: &str = "REMOVED";
+
+/// Name of the marker of a start that is in its first minute.
+pub(crate) const STARTING: &str = "STARTING";
+
+/// Name of the file with the place of the node in its cluster.
+pub(crate) const MEMBER: &str = "MEMBER";
+
+/// Name of the file that names the folder of the third vote.
+pub(crate) const VOTE_FOLDER: &str = "VOTE_FOLDER";
+
+/// Name of the directory with certificates and keys.
+pub const PKI: &str = "pki";
+
+/// How the names of the files with saved hosts begin.
+pub(crate) const SAVED_HOSTS: &str = "saved-hosts-";
+
+/// What a node deletes when it leaves its cluster. Saved hosts stay, and the directory may have files of others, too.
+pub(crate) const ENTRIES: [&str; 9] = [
+    MEMBER,
+    "raft",
+    PKI,
+    VOTE_FOLDER,
+    "TOLD",
+    "ALARMS",
+    STARTING,
+    FORMED,
+    REMOVED,
+];
+
+/// The file `node.members` of the node with the configuration at `config`.
+pub(crate) fn members_file(config: &Path) -> PathBuf {
+    config.with_extension("members")
+}
+
+/// The ticket of the node with the configuration at `config`. If it exists, the node keeps its data in memory.
+#[must_use]
+pub fn ticket_directory(config: &Path) -> PathBuf {
+    config.with_extension("ticket")
+}
+
+/// Checks that the cluster has not removed this node.
+///
+/// # Errors
+/// [`FormationError::Removed`], or [`FormationError::Marker`] if the directory cannot be read.
+pub fn refuse_removed(disk: &dyn Disk, directory: &Path) -> Result<(), FormationError> {
+    match has_marker(disk, directory, REMOVED)? {
+        true => Err(FormationError::Removed {
+            directory: directory.to_owned(),
+        }),
+        false => Ok(()),
+    }
+}
+
+/// Returns the error with which an excluded node ends. A removal is recorded durably.
+pub(crate) fn leave(disk: &dyn Disk, directory: &Path, why: Exclusion) -> FormationError {
+    match why {
+        Exclusion::Revoked => return FormationError::Revoked,
+        // Not recorded: it may start when the other process is gone.
+        Exclusion::Copy => {
+            let directory = directory.to_owned();
+            return FormationError::Copy { directory };
+        }
+        Exclusion::Removed => {}
+    }
+    if let Err(cause) = write_marker(disk, directory, REMOVED) {
+        // After the next start, the members say it again.
+        tracing::warn!(%cause, directory = %directory.display(), "cannot save that this node was removed");
+    }
+    FormationError::Removed {
+        directory: directory.to_owned(),
+    }
+}
+
+pub(crate) fn has_marker(
+    disk: &dyn Disk,
+    directory: &Path,
+    file: &'static str,
+) -> Result<bool, FormationError> {
+    let found = disk.len(&directory.join(file));
+    let found = found.map_err(|cause| FormationError::Marker {
+        file,
+        directory: directory.to_owned(),
+        cause,
+    })?;
+    Ok(found.is_some())
+}
+
+fn write_marker(disk: &dyn Disk, directory: &Path, file: &str) -> io::Result<()> {
+    let path = directory.join(file);
+    if disk.len(&path)?.is_none() {
+        disk.create(&path)?.sync()?;
+        disk.sync_dir(directory)?;
+    }
+    Ok(())
+}
+
+/// Reads the lineage of the node in `directory`; `None` if it belongs to none yet. That of a log without one is the id of
+/// the `cluster`.
+///
+/// # Errors
+/// [`FormationError::Marker`] if the marker cannot be read, or is damaged.
+pub(crate) fn read_lineage(
+    disk: &dyn Disk,
+    directory: &Path,
+    cluster: ClusterId,
+    has_log: bool,
+) -> Result<Option<ClusterId>, FormationError> {
+    let failed = |cause| FormationError::Marker {
+        file: FORMED,
+        directory: directory.to_owned(),
+        cause,
+    };
+    let path = directory.join(FORMED);
+    match disk.len(&path).map_err(failed)? {
+        None | Some(0) => Ok(has_log.then_some(cluster)),
+        Some(_) => {
+            let text = read_to_end(disk, &path, FORMED_BYTES_MAX).map_err(failed)?;
+            let lineage = String::from_utf8_lossy(&text).trim().parse::<ClusterId>();
+            let damaged = |cause| failed(io::Error::new(io::ErrorKind::InvalidData, cause));
+            lineage.map(Some).map_err(damaged)
+        }
+    }
+}
+
+/// Checks that the log of a node exists that had one before.
+///
+/// # Errors
+/// [`FormationError::Emptied`].
+pub fn refuse_missing_log(disk: &dyn Disk, directory: &Path) -> Result<(), FormationError> {
+    // If the identity file cannot be read, opening the store reports the reason.
+    match Identity::read(disk, directory) {
+        Ok(None) => Err(FormationError::Emptied {
+            directory: directory.to_owned(),
+        }),
+        Ok(Some(_)) | Err(_) => Ok(()),
+    }
+}
+
+/// Checks that an empty node does not form a second cluster: no other node may have joined the one that it has formed
+/// before, if its configuration names none to ask. Blocks on the disk.
+///
+/// # Errors
+/// [`FormationError::FormedBefore`], or [`FormationError::Record`] if the file with the members cannot be used.
+pub fn refuse_second_cluster(disk: &dyn Disk, config: &Config) -> Result<(), FormationError> {
+    // If the identity file cannot be read, opening the store reports the reason.
+    if !matches!(Identity::read(disk, &config.data_dir), Ok(None)) {
+        return Ok(());
+    }
+    let (Some(record), Some(formed)) = (&config.record, config.formed_cluster()?) else {
+        return Ok(());
+    };
+    let others = formed.members.iter().filter(|other| other.id != config.id);
+    let others: Vec<_> = others.map(|other| other.name.as_str()).collect();
+    match others.is_empty() {
+        true => Ok(()),
+        false => Err(FormationError::FormedBefore {
+            directory: config.data_dir.clone(),
+            members: others.join(", "),
+            record: record.clone(),
+        }),
+    }
+}
+
+/// Checks that this node has not lost its data: a directory without a log must have no marker, and no other node in
+/// `initial` may be a member of the cluster yet. The log is created before the marker, so a marker alone proves a loss.
+/// Nothing is written, so repeated starts of such a node do not wear out flash memory.
+///
+/// # Errors
+/// [`FormationError::Emptied`], [`FormationError::LostItsData`], or [`FormationError::Marker`] if the directory cannot
+/// be read.
+pub async fn refuse_lost_data(
+    disk: &dyn Disk,
+    directory: &Path,
+    own: u64,
+    initial: &[InitialMember],
+    peers: &Peers,
+) -> Result<(), FormationError> {
+    let is_formed = has_marker(disk, directory, FORMED)?;
+    // If the identity file cannot be read, opening the store reports the reason.
+    if !matches!(Identity::read(disk, directory), Ok(None)) {
+        return Ok(());
+    }
+    let directory = directory.to_owned();
+    if is_formed {
+        return Err(FormationError::Emptied { directory });
+    }
+    let deadline = Instant::now() + ANSWER_TIME;
+    let others = initial.iter().filter(|member| member.id != own);
+    let answers = others.map(|InitialMember { id, name, .. }| async move {
+        let status = peers.status(*id, deadline).await;
+        status
+            .is_ok_and(|status| status.initialized)
+            .then_some(name)
+    });
+    match join_all(answers).await.into_iter().flatten().next() {
+        Some(member) => Err(FormationError::LostItsData {
+            directory,
+            member: member.clone(),
+        }),
+        None => Ok(()),
+    }
+}

@@ -1,0 +1,105 @@
+//! Why a node cannot become a member, or is none any more.
+
+use crate::config::MemberFileError;
+use raft_store::REMEDY;
+use std::io;
+use std::path::PathBuf;
+
+/// A node cannot become a member.
+#[derive(Debug, thiserror::Error)]
+pub enum FormationError {
+    /// A marker cannot be read or written.
+    #[error("cannot read or write the file {file} in {directory}")]
+    Marker {
+        /// The name of the marker.
+        file: &'static str,
+        /// The data directory.
+        directory: PathBuf,
+        /// The operating system's error.
+        #[source]
+        cause: io::Error,
+    },
+    /// The directory is empty, but the cluster exists.
+    #[error(
+        "{directory} is empty, but the cluster exists ({member} is a member): this node has lost \
+         its data, or was added to `[cluster] initial` after the cluster was formed, which does not \
+         make it a member. {REMEDY}"
+    )]
+    LostItsData {
+        /// The data directory.
+        directory: PathBuf,
+        /// The name of a node that is a member.
+        member: String,
+    },
+    /// The directory is empty, but other nodes have joined the cluster that this one has formed.
+    #[error(
+        "{directory} is empty, but {members} joined the cluster of this node, which has lost its data. {REMEDY}; also delete \
+         {record} then"
+    )]
+    FormedBefore {
+        /// The data directory.
+        directory: PathBuf,
+        /// The names of the other members.
+        members: String,
+        /// The file with the members.
+        record: PathBuf,
+    },
+    /// The file with the members that have joined cannot be used.
+    #[error(transparent)]
+    Record(#[from] MemberFileError),
+    /// The marker exists, but Raft's files are missing.
+    #[error(
+        "{directory} belongs to a member of a cluster, but its Raft files are missing: this node has lost its data. \
+         {REMEDY}"
+    )]
+    Emptied {
+        /// The data directory.
+        directory: PathBuf,
+    },
+    /// The cluster has removed this node.
+    #[error(
+        "this node was removed from the cluster: disable its service; its hosts file stays as it is. Delete \
+         {directory} before this machine joins a cluster again"
+    )]
+    Removed {
+        /// The data directory.
+        directory: PathBuf,
+    },
+    /// The cluster has revoked the certificate of this node.
+    #[error(
+        "the other nodes refuse the certificate of this node as revoked: disable its service if it was removed, else \
+         use its newest certificate and key; its hosts file stays as it is"
+    )]
+    Revoked,
+    /// Another process runs under the id of this node.
+    #[error(
+        "this node runs twice: a machine or its data was copied, and the other one takes part in the cluster. To make this \
+         machine a new node, delete {directory} and the configuration, run `router-hosts cluster invite` on another node, \
+         and its command here. If this is the original, stop the copy for good, and start this node again"
+    )]
+    Copy {
+        /// The data directory.
+        directory: PathBuf,
+    },
+    /// Raft rejected the initial membership.
+    #[error("cannot initialize the cluster")]
+    Initialize(#[source] Box<dyn std::error::Error + Send + Sync>),
+}
+
+impl FormationError {
+    /// Whether the node never takes part again, so that a restart cannot help: it has lost its data, was removed, or
+    /// is a copy.
+    #[must_use]
+    pub const fn is_final(&self) -> bool {
+        matches!(
+            self,
+            Self::LostItsData { .. }
+                | Self::FormedBefore { .. }
+                | Self::Record(_)
+                | Self::Emptied { .. }
+                | Self::Removed { .. }
+                | Self::Revoked
+                | Self::Copy { .. }
+        )
+    }
+}
