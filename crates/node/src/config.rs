@@ -81,7 +81,7 @@ pub struct Config {
     pub record: Option<PathBuf>,
     /// The folder in which the node finds the third vote of two nodes, from the file `VOTE_FOLDER` ([`vote_folder`]).
     pub vote_folder: Option<PathBuf>,
-    /// Whether the node keeps its data in memory on purpose, and joins again after a reboot ([`ticket`]).
+    /// Whether the node keeps its data in memory on purpose, and joins again after a reboot ([`ticket`](crate::setup::ticket)).
     pub has_ticket: bool,
     /// Certificate, key and CA.
     pub tls: TlsFiles,

@@ -8,11 +8,15 @@
 //! suspended instead of ended: see [`suspended`]. If they contradict the leader's log, it stops, takes the leader's
 //! state and starts again: see [`repair`].
 
+mod core;
 mod error;
 mod fetch;
 mod hosts_file;
+mod members;
+mod monitoring;
 mod port;
 mod repair;
+mod replication;
 mod saved_hosts;
 mod shutdown;
 mod start;

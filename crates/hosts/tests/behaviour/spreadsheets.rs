@@ -461,7 +461,7 @@ fn lists_are_the_same_in_csv_and_json() {
 /// `host list -f csv` separates lists by blanks, and has another order of columns.
 #[test]
 fn the_csv_of_host_list_is_accepted() {
-    let text = include_str!("../../../cli/src/output/golden/hosts.csv");
+    let text = include_str!("../../../reports/src/golden/hosts.csv");
     let parsed = read(FileFormat::Csv, text);
     assert_eq!(parsed.warnings_total, 0);
     let expected = NewHost {

@@ -1,18 +1,21 @@
-//! Configures hosts file and hooks.
+//! The tasks that write the hosts file and run the hooks.
 //!
 //! Also writes the hosts file of a node that may not run, because its certificate has expired, its clock is wrong after a
 //! reboot, or its hosts do not fit into its memory. A hosts file in memory is lost in a reboot, and names must resolve
 //! all the same. It is written once, from the data directory, and the hooks run.
 
+use super::core::Core;
+use super::saved_hosts::SavedHosts;
 use crate::config::Config;
 use crate::limits;
 use crate::server::Seams;
 use crate::server::shutdown::close;
 use cluster::reads::Reads;
+use cluster::tasks::Tasks;
 use futures::FutureExt as _;
 use hosts::error_chain::chain;
 use openraft::StorageHelper;
-use publish::hooks::alarms::{AlarmFile, AlarmOptions};
+use publish::hooks::alarms::{Alarm, AlarmFile, AlarmOptions};
 use publish::hooks::{self, Event, HookOptions, HookReport, LastNotified};
 use publish::{PublishOptions, Published};
 use raft_store::blocking::run_blocking;
@@ -27,8 +30,74 @@ use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
+/// The channels of the tasks, to which other parts subscribe before the tasks are spawned.
+pub(super) struct HostsFile {
+    pub(super) options: PublishOptions,
+    pub(super) published: watch::Sender<Published>,
+    pub(super) hook_reports: watch::Sender<Vec<HookReport>>,
+    /// Set by the peer monitor.
+    pub(super) alarms: watch::Sender<Option<Vec<Alarm>>>,
+    pub(super) alarm_hook_reports: watch::Sender<Vec<HookReport>>,
+    pub(super) saved_hosts: watch::Sender<Vec<String>>,
+}
+
+impl HostsFile {
+    pub(super) fn new(config: &Config, seams: &Seams) -> Self {
+        Self {
+            options: publish_options(config, seams),
+            published: watch::Sender::new(Published::nothing(config.hosts_path.clone())),
+            hook_reports: watch::Sender::default(),
+            alarms: watch::Sender::default(),
+            alarm_hook_reports: watch::Sender::default(),
+            saved_hosts: watch::Sender::default(),
+        }
+    }
+
+    pub(super) fn spawn(self, tasks: &mut Tasks, core: &Core, config: &Config, seams: &Seams) {
+        let Self {
+            options,
+            published,
+            hook_reports,
+            alarms,
+            alarm_hook_reports,
+            saved_hosts,
+        } = self;
+        let (present, written) = (published.subscribe(), published.subscribe());
+        let (applied, reads) = (core.applied.clone(), core.reads.clone());
+        let (is_witness, files) = (config.is_witness, Arc::clone(&seams.files));
+        tasks.spawn("publish", |stop| async move {
+            match is_witness {
+                true => publish::without_file(stop, applied, published).await?,
+                false => {
+                    let outdated = Arc::clone(&options.outdated);
+                    tokio::select! {
+                        ended = publish::run(stop, applied, published, files, options) => ended?,
+                        () = find_outdated(present, reads, outdated) => {}
+                    }
+                }
+            }
+            Ok(())
+        });
+        let (shell, options) = (Arc::clone(&seams.shell), alarm_options(config, seams));
+        tasks.spawn("alarm-hooks", |stop| {
+            hooks::alarms::run(stop, alarms.subscribe(), alarm_hook_reports, shell, options).map(Ok)
+        });
+        let (shell, options) = (Arc::clone(&seams.shell), hook_options(config, seams));
+        tasks.spawn("hooks", |stop| {
+            hooks::run(stop, written, hook_reports, shell, options).map(Ok)
+        });
+        let saved = SavedHosts {
+            disk: Arc::clone(&seams.store.disk),
+            directory: config.data_dir.clone(),
+        };
+        tasks.spawn("saved-hosts", |stop| {
+            saved.watch(saved_hosts, core.work, stop)
+        });
+    }
+}
+
 /// The options of the publisher.
-pub(super) fn publish_options(config: &Config, seams: &Seams) -> PublishOptions {
+fn publish_options(config: &Config, seams: &Seams) -> PublishOptions {
     PublishOptions {
         mode: config.hosts_mode,
         comments: config.comments,
@@ -38,7 +107,7 @@ pub(super) fn publish_options(config: &Config, seams: &Seams) -> PublishOptions 
 }
 
 /// The options of the hook runner.
-pub(super) fn hook_options(config: &Config, seams: &Seams) -> HookOptions {
+fn hook_options(config: &Config, seams: &Seams) -> HookOptions {
     HookOptions {
         hooks: config.hooks.clone(),
         node: config.name.clone(),
@@ -53,7 +122,7 @@ pub(super) fn hook_options(config: &Config, seams: &Seams) -> HookOptions {
 }
 
 /// The options of the runner of alarm hooks.
-pub(super) fn alarm_options(config: &Config, seams: &Seams) -> AlarmOptions {
+fn alarm_options(config: &Config, seams: &Seams) -> AlarmOptions {
     AlarmOptions {
         hooks: config.alarm_hooks.clone(),
         node: config.name.clone(),
@@ -69,7 +138,7 @@ pub(super) fn alarm_options(config: &Config, seams: &Seams) -> AlarmOptions {
 ///
 /// A file that is ahead of this node usually has changes that the node is about to get. But nodes write only committed
 /// changes. So if the cluster lacks the revision in the file, it never had it.
-pub(super) async fn find_outdated(
+async fn find_outdated(
     mut published: watch::Receiver<Published>,
     reads: Reads,
     outdated: Arc<Notify>,

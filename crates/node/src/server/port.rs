@@ -1,24 +1,28 @@
 //! The port: all gRPC services of a node, and the connections of machines that join.
 
+use super::core::Core;
+use super::hosts_file::HostsFile;
 use crate::api::auth;
 use crate::api::certificates::CertificateApi;
 use crate::api::cluster::ClusterApi;
 use crate::api::grpc_status::with_bound;
 use crate::api::health::HealthProbes;
 use crate::api::history::HistoryApi;
-use crate::api::hosts::HostsApi;
+use crate::api::hosts::{HostsApi, HostsParts};
 use crate::api::join::JoinApi;
 use crate::api::leader_proxy::LeaderProxy;
 use crate::api::peer::PeerApi;
 use crate::api::sessions::SessionApi;
-use crate::join::has_invitation;
+use crate::config::Config;
+use crate::join::{Enrolment, has_invitation};
 use crate::limits;
+use crate::seams::Seams;
 use cluster::accept::{self, JoinEndpoint};
 use cluster::connect::Timing;
 use cluster::network::Listener;
-use cluster::tasks::PartResult;
+use cluster::tasks::{PartResult, Tasks};
 use identity::tls::Tls;
-use monitoring::http::{Calls, CountCalls};
+use monitoring::http::{Calls, CountCalls, Sources};
 use proto::certificates::certificate_service_server::CertificateServiceServer;
 use proto::cluster::cluster_service_server::ClusterServiceServer;
 use proto::history::history_service_server::HistoryServiceServer;
@@ -37,26 +41,120 @@ use tower::util::MapResponseLayer;
 
 /// The gRPC services of the port.
 pub(super) struct Apis {
-    pub(super) hosts: HostsApi,
-    pub(super) certificates: CertificateApi,
-    pub(super) cluster: ClusterApi,
-    pub(super) peer: PeerApi,
-    pub(super) join: JoinApi,
+    hosts: HostsApi,
+    certificates: CertificateApi,
+    cluster: ClusterApi,
+    peer: PeerApi,
+    join: JoinApi,
     /// Counts the calls of clients.
-    pub(super) calls: Arc<Calls>,
+    calls: Arc<Calls>,
+    /// Closes the port, before the other parts stop.
+    closing: CancellationToken,
 }
 
 impl Apis {
-    /// Serves until `stop`, and then lets open calls end.
+    pub(super) fn new(
+        core: &Core,
+        config: &Config,
+        seams: &Seams,
+        file: &HostsFile,
+        sources: &Sources,
+        enrolment: &Arc<Enrolment>,
+    ) -> Self {
+        let closing = CancellationToken::new();
+        let (cluster, membership, keys) = (
+            &sources.cluster,
+            &enrolment.membership,
+            &enrolment.authorities.keys,
+        );
+        let hosts = HostsApi::new(HostsParts {
+            name: &config.name,
+            router: Arc::clone(&core.router),
+            reads: core.reads.clone(),
+            edits: core.edits.clone(),
+            clock: Arc::clone(&seams.clock),
+            published: file.published.subscribe(),
+            hooks: file.hook_reports.subscribe(),
+            work: core.work,
+            closing: closing.clone(),
+            sinks: cluster.sinks.clone(),
+            memory: core.memory.bytes(),
+        });
+        Self {
+            hosts: hosts.clone(),
+            certificates: CertificateApi {
+                hosts: hosts.clone(),
+                cluster: Arc::clone(cluster),
+                keys: keys.clone(),
+                seen: Arc::clone(&enrolment.seen),
+                was_set_up: config.stage.is_some(),
+                tls: core.tls.clone(),
+            },
+            cluster: ClusterApi {
+                cluster: Arc::clone(cluster),
+                hosts,
+                membership: Arc::clone(membership),
+                enrolment: Arc::clone(enrolment),
+            },
+            join: JoinApi(Arc::clone(enrolment)),
+            calls: Arc::clone(&sources.calls),
+            peer: PeerApi {
+                own: core.own,
+                raft: core.raft.clone(),
+                router: Arc::clone(&core.router),
+                cluster: Arc::clone(cluster),
+                membership: Arc::clone(membership),
+                formation: Arc::clone(&core.formation),
+                log: core.log.clone(),
+                divergence: Arc::clone(&core.divergence),
+                snapshots: core.snapshots.clone(),
+                refused_snapshots: Arc::default(),
+                work: core.work,
+                newest_format: seams.newest_format,
+                clock: Arc::clone(&seams.clock),
+                third_vote: Arc::clone(&core.third_vote),
+                keys: keys.clone(),
+                closing: closing.clone(),
+            },
+            closing,
+        }
+    }
+
+    /// Spawns the port. Returns the token that closes it, and whether it is closed.
+    pub(super) fn spawn(
+        self,
+        tasks: &mut Tasks,
+        core: &Core,
+        listener: Box<dyn Listener>,
+    ) -> (CancellationToken, watch::Receiver<bool>) {
+        let (closing, tls) = (self.closing.clone(), core.tls.clone());
+        let (closed, is_closed) = watch::channel(false);
+        tasks.spawn("port", |stop| async move {
+            tokio::select! {
+                served = self.serve(listener, tls) => {
+                    closed.send_replace(true);
+                    served?;
+                    // The port was closed by its own token; a part ends only with the others.
+                    stop.cancelled().await;
+                }
+                // Open calls had their time and are aborted.
+                () = stop.cancelled() => {}
+            }
+            Ok(())
+        });
+        (closing, is_closed)
+    }
+
+    /// Serves until the port is closed, and then lets open calls end.
     ///
     /// # Errors
     /// The port fails.
-    pub(super) async fn serve(
+    async fn serve(
         self,
         listener: Box<dyn Listener>,
         tls: watch::Receiver<Arc<Tls>>,
-        stop: CancellationToken,
     ) -> PartResult {
+        let stop = self.closing;
         let reflection = described_services()
             .build_v1()?
             .max_decoding_message_size(limits::SMALL_REQUEST_BYTES_MAX);

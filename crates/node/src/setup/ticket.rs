@@ -10,7 +10,7 @@ use identity::issue::write_private;
 use std::fs::{self, DirBuilder};
 use std::io;
 use std::os::unix::fs::DirBuilderExt as _;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 /// The files of a ticket, in the directory [`PKI`]. The new key is there under both names until the certificate for it is,
 /// too.

@@ -1,0 +1,258 @@
+//! Opens the store and starts Raft, and holds the handles that most parts of a node need.
+
+use super::NodeError;
+use crate::certificates::Certificates;
+use crate::config::{Config, Stage};
+use crate::data_dir::{read_lineage, refuse_lost_data, refuse_missing_log, refuse_second_cluster};
+use crate::formation::Formation;
+use crate::seams::Seams;
+use cluster::clock_skew::Clocks;
+use cluster::connect::{Dialer, Timing};
+use cluster::divergence::Divergence;
+use cluster::forward::Router;
+use cluster::leader::{EditSessions, Leader, LeaderSettings};
+use cluster::members::Members;
+use cluster::peers::{Peers, Transport};
+use cluster::raft::Raft;
+use cluster::reads::{Reads, Rounds};
+use cluster::third_vote::{ThirdVote, ThirdVoteParts};
+use identity::tls::Tls;
+use identity::uri_name::{ClusterId, Peer};
+use raft_store::disk::Work;
+use raft_store::log::Log;
+use raft_store::raft::{Member, openraft_config};
+use raft_store::snapshot::Snapshots;
+use raft_store::state::StateFault;
+use raft_store::{Applied, Identity, MemoryLimit, Store, StoreCloser, StoreOptions, StoreStats};
+use std::sync::Arc;
+use tokio::sync::watch;
+
+/// The shared handles. A part takes those that it needs, and never the whole.
+pub(super) struct Core {
+    pub(super) own: Peer,
+    pub(super) tls: watch::Receiver<Arc<Tls>>,
+    pub(super) raft: Raft,
+    pub(super) peers: Arc<Peers>,
+    pub(super) members: Members,
+    pub(super) formation: Arc<Formation>,
+    pub(super) applied: watch::Receiver<Arc<Applied>>,
+    pub(super) log: Log,
+    pub(super) snapshots: Snapshots,
+    pub(super) stats: StoreStats,
+    pub(super) memory: MemoryLimit,
+    pub(super) router: Arc<Router>,
+    pub(super) reads: Reads,
+    pub(super) edits: EditSessions,
+    pub(super) clocks: watch::Receiver<Clocks>,
+    pub(super) third_vote: Arc<ThirdVote>,
+    pub(super) divergence: Arc<Divergence>,
+    pub(super) work: Work,
+}
+
+/// What is created with the [`Core`], and then belongs to one part each.
+pub(super) struct Owned {
+    pub(super) leader: Leader,
+    pub(super) rounds: Rounds,
+    /// Sets [`Core::clocks`].
+    pub(super) clocks: watch::Sender<Clocks>,
+    pub(super) fault: watch::Receiver<Option<StateFault>>,
+    pub(super) closer: StoreCloser,
+    /// The lineage of the cluster, if this node forms it.
+    pub(super) new_lineage: ClusterId,
+}
+
+impl Core {
+    /// Opens the store and starts Raft. The passes of `certificates` are current afterwards.
+    pub(super) async fn open(
+        config: &Config,
+        seams: &Seams,
+        certificates: &Certificates,
+        memory: MemoryLimit,
+        instance: u64,
+    ) -> Result<(Self, Owned), NodeError> {
+        let own = Peer {
+            cluster: config.cluster,
+            node: config.id,
+        };
+        let (tls, disk, work) = (certificates.current(), &seams.store.disk, seams.store.work);
+        let dialer = Dialer {
+            network: Arc::clone(&seams.network),
+            tls: tls.clone(),
+            timing: Timing::default(),
+        };
+        let peers =
+            Peers::new(own, memory.bytes(), dialer, &config.initial).with_instance(instance);
+        let peers = Arc::new(peers);
+        let store = open_store(config, seams, &peers, memory.clone()).await?;
+        let Store {
+            log,
+            machine,
+            applied,
+            snapshots,
+            stats,
+            fault,
+            closer,
+        } = store;
+        let passes = certificates.passes();
+        passes.update(&applied.borrow());
+
+        let read_log = log.log().clone();
+        // Before the first message of Raft, which names it.
+        let logged = read_log.state();
+        let has_log = logged.last.is_some() || logged.vote.is_some();
+        let lineage = read_lineage(&**disk, &config.data_dir, config.cluster, has_log)?;
+        if let Some(lineage) = lineage {
+            peers.set_lineage(lineage);
+        }
+        let third_vote = ThirdVote::new(ThirdVoteParts {
+            own: config.id,
+            log: read_log.clone(),
+            peers: Arc::clone(&peers),
+            access: Arc::clone(&seams.vote_folders),
+            clock: Arc::clone(&seams.clock),
+            work,
+            // Just before a leader's lease ends, and before an election begins.
+            ask_after: config
+                .raft
+                .election_max
+                .saturating_sub(config.raft.heartbeat / 2),
+            folder: config.vote_folder.clone(),
+        });
+        let transport = Transport {
+            peers: Arc::clone(&peers),
+            third_vote: Arc::clone(&third_vote),
+            work,
+            lease: config.raft.election_max,
+        };
+        let raft = start_raft(config, transport, log, machine).await?;
+        // Before the port opens: a certificate must not be accepted if the changes that Raft has just applied revoke it.
+        passes.update(&applied.borrow());
+        let began = raft.is_initialized().await;
+        let began = began.map_err(|cause| NodeError::Raft(Box::new(cause)))?;
+        let formation = Formation::open(
+            raft.clone(),
+            Arc::clone(&peers),
+            Arc::clone(disk),
+            config.data_dir.clone(),
+            began,
+        );
+        let formation = Arc::new(formation?);
+        let new_lineage = match config.stage {
+            // The id in a configuration may have been in use before.
+            None if !has_log => ClusterId::new(seams.clock.now(), seams.clock.seed()),
+            _ => config.cluster,
+        };
+
+        let (judging, clocks) = watch::channel(Clocks::new(seams.clock.earliest()));
+        let (leader, proposer, edits) = Leader::new(
+            raft.clone(),
+            Arc::clone(&peers),
+            applied.clone(),
+            Arc::clone(&seams.clock),
+            clocks.clone(),
+            work,
+            LeaderSettings {
+                retention: config.retention,
+                session_idle: config.session_idle,
+                newest_format: seams.newest_format,
+            },
+        );
+        let router = Arc::new(Router::new(
+            config.id,
+            raft.clone(),
+            proposer,
+            Arc::clone(&peers),
+            work,
+            Arc::clone(&third_vote),
+        ));
+        let (reads, rounds) = Reads::new(Arc::clone(&router), applied.clone());
+        let members = Members {
+            id: config.id,
+            own: Member {
+                name: config.name.clone(),
+                address: config.advertise.clone(),
+            },
+            raft: raft.clone(),
+            peers: Arc::clone(&peers),
+        };
+        let divergence = Divergence::new(
+            raft.clone(),
+            read_log.clone(),
+            applied.clone(),
+            Arc::clone(&third_vote),
+        );
+        let divergence = Arc::new(divergence);
+        let core = Self {
+            own,
+            tls,
+            raft,
+            peers,
+            members,
+            formation,
+            applied,
+            log: read_log,
+            snapshots,
+            stats,
+            memory,
+            router,
+            reads,
+            edits,
+            clocks,
+            third_vote,
+            divergence,
+            work,
+        };
+        Ok((
+            core,
+            Owned {
+                leader,
+                rounds,
+                clocks: judging,
+                fault,
+                closer,
+                new_lineage,
+            },
+        ))
+    }
+}
+
+/// Opens the store, unless the node has lost its data.
+async fn open_store(
+    config: &Config,
+    seams: &Seams,
+    peers: &Peers,
+    memory: MemoryLimit,
+) -> Result<Store, NodeError> {
+    let (disk, directory) = (&*seams.store.disk, &config.data_dir);
+    if config.stage == Some(Stage::Belongs) {
+        refuse_missing_log(disk, directory)?;
+    }
+    // A node that joins an existing cluster is empty at first.
+    let others = if config.forms { &*config.initial } else { &[] };
+    refuse_lost_data(disk, directory, config.id, others, peers).await?;
+    refuse_second_cluster(disk, config)?;
+    let identity = Identity {
+        cluster: config.cluster.as_u128(),
+        node: config.id,
+    };
+    let options = StoreOptions {
+        memory,
+        ..StoreOptions::default()
+    };
+    let opened = Store::open(seams.store.clone(), directory, identity, options);
+    opened.map_err(|cause| NodeError::Store {
+        directory: directory.clone(),
+        cause,
+    })
+}
+
+async fn start_raft(
+    config: &Config,
+    transport: Transport,
+    log: raft_store::LogStore,
+    machine: raft_store::StateMachine,
+) -> Result<Raft, NodeError> {
+    let options = openraft_config(&config.raft).map_err(|cause| NodeError::Raft(cause.into()))?;
+    let raft = cluster::raft::start(config.id, options, transport, log, machine).await;
+    raft.map_err(|cause| NodeError::Raft(Box::new(cause)))
+}

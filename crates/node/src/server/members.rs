@@ -1,0 +1,111 @@
+//! The parts that decide who belongs to the cluster: formation, membership, joining and certificates.
+
+use super::core::Core;
+use crate::certificates::{Authorities, AuthorityKeys, Certificates, SeenCertificates};
+use crate::config::Config;
+use crate::join::{Enrolment, OwnFiles};
+use crate::membership::{Membership, MembershipParts};
+use crate::seams::Seams;
+use cluster::tasks::Tasks;
+use identity::uri_name::ClusterId;
+use std::sync::Arc;
+use tokio::sync::Mutex;
+
+/// Builds the part that admits members. It holds the others: membership, authorities and seen certificates.
+pub(super) fn build(core: &Core, config: &Config, seams: &Seams) -> Arc<Enrolment> {
+    let authorities = Arc::new(Authorities {
+        own: core.own,
+        keys: AuthorityKeys::new(&config.data_dir, config.cluster),
+        peers: Arc::clone(&core.peers),
+        applied: core.applied.clone(),
+        third_vote: Arc::clone(&core.third_vote),
+        work: core.work,
+    });
+    let membership = Membership::new(MembershipParts {
+        own: config.id,
+        address: config.peer_address().to_owned(),
+        data_dir: config.data_dir.clone(),
+        raft: core.raft.clone(),
+        peers: Arc::clone(&core.peers),
+        clocks: core.clocks.clone(),
+        applied: core.applied.clone(),
+        authorities: Arc::clone(&authorities),
+        third_vote: Arc::clone(&core.third_vote),
+        clock: Arc::clone(&seams.clock),
+        work: core.work,
+    });
+    Arc::new(Enrolment {
+        own: core.own,
+        seen: Arc::new(SeenCertificates::open(&config.data_dir)),
+        router: Arc::clone(&core.router),
+        reads: core.reads.clone(),
+        members: core.members.clone(),
+        membership: Arc::new(membership),
+        authorities,
+        ca: config.tls.ca.clone(),
+        record: config.record.clone(),
+        network: Arc::clone(&seams.network),
+        clock: Arc::clone(&seams.clock),
+        work: core.work,
+        founding: Mutex::new(None),
+    })
+}
+
+/// Spawns the tasks that keep certificates, keys and the node's own files current.
+pub(super) fn spawn_certificates(
+    tasks: &mut Tasks,
+    core: &Core,
+    config: &Config,
+    seams: &Seams,
+    certificates: Certificates,
+    enrolment: &Arc<Enrolment>,
+) {
+    let passes = certificates.passes();
+    let own_files = OwnFiles::new(config, Arc::clone(&seams.reload), core.work);
+    tasks.spawn("certificates", |stop| {
+        certificates.run(Arc::clone(&core.peers), stop)
+    });
+    tasks.spawn("own-files", |stop| {
+        own_files.run(core.applied.clone(), stop)
+    });
+    tasks.spawn("removed-nodes", |stop| {
+        Arc::clone(enrolment).complete_removals(stop)
+    });
+    tasks.spawn("authority-keys", |stop| {
+        Arc::clone(&enrolment.authorities).complete(stop)
+    });
+    tasks.spawn("seen-certificates", |stop| {
+        Arc::clone(&enrolment.seen).save(core.work, stop)
+    });
+    tasks.spawn("passes", |stop| passes.follow(core.applied.clone(), stop));
+}
+
+/// Spawns the task that forms the cluster with the lineage `new_lineage`, or joins it.
+pub(super) fn spawn_formation(
+    tasks: &mut Tasks,
+    core: &Core,
+    config: &Config,
+    new_lineage: ClusterId,
+) {
+    let (formation, peers) = (Arc::clone(&core.formation), Arc::clone(&core.peers));
+    let (own, initial, forms) = (core.own, config.initial.clone(), config.forms);
+    tasks.spawn("formation", |stop| async move {
+        let formed = async {
+            match forms {
+                true => formation.form(own, &initial, new_lineage).await,
+                false => formation.join(own.node, &initial).await,
+            }
+        };
+        tokio::select! {
+            formed = formed => formed?,
+            () = stop.cancelled() => return Ok(()),
+        }
+        if forms {
+            // The initial members are in the first entry.
+            peers.set_member_since(0);
+        }
+        tracing::info!(node = own.node, "member of a formed cluster");
+        stop.cancelled().await;
+        Ok(())
+    });
+}

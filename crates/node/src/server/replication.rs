@@ -1,0 +1,82 @@
+//! The tasks that keep the log going, and those that stop the node when its log, state or memory fails.
+
+use super::core::Core;
+use crate::config::Config;
+use cluster::raft::Raft;
+use cluster::stalled_disk::DiskWatch;
+use cluster::tasks::{PartResult, Tasks};
+use cluster::{heartbeats, purge};
+use openraft::async_runtime::WatchReceiver as _;
+use raft_store::state::StateFault;
+use std::sync::Arc;
+use tokio::sync::watch;
+use tokio_util::sync::CancellationToken;
+
+/// Spawns the tasks. `fault` is that of the state store.
+pub(super) fn spawn(
+    tasks: &mut Tasks,
+    core: &Core,
+    config: &Config,
+    fault: watch::Receiver<Option<StateFault>>,
+) {
+    let raft = || core.raft.clone();
+    tasks.spawn("third-vote", |stop| {
+        Arc::clone(&core.third_vote).run(raft(), stop)
+    });
+    tasks.spawn("heartbeats", |stop| {
+        heartbeats::run(raft(), config.raft.heartbeat, stop)
+    });
+    let disk_watch = DiskWatch {
+        own: config.id,
+        raft: raft(),
+        peers: Arc::clone(&core.peers),
+        clocks: core.clocks.clone(),
+        third_vote: Arc::clone(&core.third_vote),
+        store: core.stats.clone(),
+    };
+    tasks.spawn("disk-watch", |stop| disk_watch.run(stop));
+    let (snapshots, stats) = (core.snapshots.clone(), core.stats.clone());
+    tasks.spawn("purge", |stop| {
+        purge::run(raft(), snapshots, stats, config.raft.clone(), stop)
+    });
+    tasks.spawn("raft", |stop| alive(raft(), stop));
+    tasks.spawn("state", |stop| sound(fault, stop));
+    let memory = core.memory.clone();
+    if memory.bytes().is_some() {
+        tasks.spawn("memory", |stop| async move {
+            tokio::select! {
+                over = memory.until_exceeded() => Err(over.into()),
+                () = stop.cancelled() => Ok(()),
+            }
+        });
+    }
+}
+
+/// Ends with an error when Raft does: its log has failed, and nothing may be acknowledged.
+async fn alive(raft: Raft, stop: CancellationToken) -> PartResult {
+    // Closed when Raft ends. Unlike `metrics`, they do not change at each of Raft's ticks.
+    let mut metrics = raft.server_metrics();
+    let ended = async { while metrics.changed().await.is_ok() {} };
+    tokio::select! {
+        () = ended => {}
+        () = stop.cancelled() => return Ok(()),
+    }
+    match &raft.metrics().borrow_watched().running_state {
+        Err(fatal) => Err(fatal.clone().into()),
+        Ok(()) => Err("Raft has ended".into()),
+    }
+}
+
+/// Ends with an error when the state can no longer be stored.
+async fn sound(
+    mut fault: watch::Receiver<Option<StateFault>>,
+    stop: CancellationToken,
+) -> PartResult {
+    tokio::select! {
+        fault = fault.wait_for(Option::is_some) => match fault.ok().and_then(|fault| fault.clone()) {
+            Some(fault) => Err(fault.into()),
+            None => Err("the thread of the state store has ended".into()),
+        },
+        () = stop.cancelled() => Ok(()),
+    }
+}
