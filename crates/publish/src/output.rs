@@ -2,6 +2,10 @@
 //!
 //! A step reads the file, or renders and replaces it, off the async threads; the rest is bookkeeping. Decisions about
 //! hosts are made elsewhere.
+//!
+//! An idle node accesses the file only with one `stat` every 30 seconds, which detects changes by other programs. These
+//! are overwritten and counted, except for lines outside the node's block. If a shared file changes between reading and
+//! renaming, the node reads it again. The hash of the whole file is calculated only when it is asked for.
 
 use std::sync::Arc;
 

@@ -1,4 +1,8 @@
 //! Runs blocking work off the async threads: a leader whose tasks are blocked for a second loses its followers.
+//!
+//! An idle second thread of the async runtime would not help: tokio runs the task that a thread
+//! woke last on the same thread, and the state machine wakes openraft's core after each batch of
+//! entries.
 
 use std::any::Any;
 use std::{io, thread};

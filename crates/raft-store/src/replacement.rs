@@ -1,9 +1,9 @@
 //! Replaces log, snapshot and state by a snapshot of the leader whose log they contradict (ADR 30).
 //!
-//! One rename decides it: the received snapshot gets the name `replacement-TERM-LEADER`. Whoever
-//! opens the data directory next removes the rest, begins a log after the snapshot with a vote for
-//! that leader, and gives the snapshot its usual name. A crash at any point repeats these steps, so
-//! the node never starts with a part of its data.
+//! One rename decides it: the received snapshot gets the name `replacement-TERM-LEADER`. The next
+//! opening of the data directory removes the rest, begins a log after the snapshot with a vote for
+//! that leader, and gives the snapshot its usual name. These steps are repeated after a crash at
+//! any point, so the node never starts with a part of its data.
 
 use std::io;
 use std::path::Path;

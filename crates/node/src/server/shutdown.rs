@@ -3,6 +3,9 @@
 //! Leadership is transferred while calls still finish, a third vote is given back, the port closes, the parts stop,
 //! then Raft, and the store is flushed. A step that exceeds its time is abandoned, and the next start recovers as after
 //! a power cut. The limits are [`limits::STOP_TIME`], [`limits::RAFT_STOP_TIME`] and [`limits::STORE_CLOSE_TIME`].
+//!
+//! A write of the hosts file that is in progress is completed, and a change without a majority is answered "outcome
+//! unknown". If the disk hangs, the node exits with status 1.
 
 use super::{Node, NodeError};
 use crate::limits;

@@ -1,4 +1,8 @@
 //! Starts the parts of a node, in this order: certificates, store, Raft, port, tasks.
+//!
+//! An invalid configuration or certificate is rejected before the port opens. If a restart would not help
+//! (`NodeError::requires_intervention`), the exit status is 64, which tells the service manager so. An expired or not
+//! yet valid certificate gives status 1, because the clock may be set later.
 
 use super::core::Core;
 use super::hosts_file::{self, HostsFile};

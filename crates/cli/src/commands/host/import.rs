@@ -1,6 +1,9 @@
 //! Runs `host import`: checks a file locally, then imports it as one change.
 //!
 //! If lines are invalid and not skipped, the command lists them and sends nothing.
+//!
+//! The command recognises the format, converts the files of other programs with the crate `migrate`, and checks the
+//! result with the parser that the nodes use.
 
 mod content;
 mod input;
