@@ -127,6 +127,18 @@ impl Output {
         if keeps_present_content(state.foreign, revision) {
             return None;
         }
+        // Setting up a cluster makes changes, too. The names of an earlier cluster must resolve until the import.
+        if state.others && projection.position().rendered_with_comments == Revision::default() {
+            self.published.send_if_modified(|now| {
+                let newer = revision > now.revision;
+                if newer {
+                    (now.revision, now.attempted) = (revision, revision);
+                    (now.error, now.warnings) = (None, vec![KEPT.to_owned()]);
+                }
+                newer
+            });
+            return None;
+        }
         Some(next)
     }
 
@@ -439,6 +451,9 @@ impl Output {
         });
     }
 }
+
+/// The warning about a file whose content is not yet that of this cluster.
+const KEPT: &str = "the hosts file keeps the names that it had before this cluster, until the first change of hosts";
 
 /// Whether the present content stays: before the first change, an empty rendering must not replace it.
 fn keeps_present_content(foreign: bool, revision: Revision) -> bool {

@@ -73,3 +73,32 @@ fn a_revoked_client_joins_again_with_a_new_key() {
     laptop.client().add("nas.lan", "10.0.0.7");
     assert!(key() != stolen);
 }
+
+#[test]
+fn a_new_cluster_keeps_the_names_of_the_old_one_until_its_first_change_of_hosts() {
+    let _permit = ClusterPermit::take();
+    let home = directory();
+    let mut attic = Machine::new(&home, "attic");
+    attic.start(&["init"]);
+    attic.invitation(&[]);
+    attic.client().add("old.lan", "10.0.0.7");
+    until_in_all_files(&[&attic], "old.lan");
+    attic.kill();
+    fs::remove_dir_all(attic.dir.join("data")).unwrap();
+
+    attic.start(&["init"]);
+    attic.invitation(&[]);
+    wait_for("the node has seen the change of the trust table", || {
+        let status = attic.client().run(&["status"]).json();
+        let (node, file) = (&status["nodes"][0], &status["nodes"][0]["published"]);
+        match node["revision"] != 0 && file["revision"] == node["revision"] {
+            true => Ok(()),
+            false => Err(status.to_string()),
+        }
+    });
+    until_in_all_files(&[&attic], "old.lan");
+    attic.client().add("new.lan", "10.0.0.8");
+    until_in_all_files(&[&attic], "new.lan");
+    let file = attic.hosts_file();
+    assert!(!file.contains("old.lan"), "{file}");
+}

@@ -131,6 +131,15 @@ async fn a_file_of_others_stays_until_there_is_a_change_to_write() {
     let mut publisher = Publisher::start(files.clone(), Path::new(PATH), &history);
     pass(Duration::from_secs(120)).await;
     assert_eq!(files.bytes(Path::new(PATH)).unwrap(), foreign);
+
+    let revision = history.add_disabled();
+    publisher.feed(&history);
+    publisher
+        .until(|now| now.revision == revision && now.warnings.len() == 1)
+        .await;
+    pass(Duration::from_secs(120)).await;
+    assert_eq!(files.bytes(Path::new(PATH)).unwrap(), foreign);
+
     let revision = history.add();
     publisher.feed(&history);
     publisher.until_at(revision).await;

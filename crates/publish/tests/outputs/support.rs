@@ -55,6 +55,15 @@ impl History {
         self.accept(Command::AddHost(NewHost::new(address, name)))
     }
 
+    /// Adds a host that no rendering shows, and returns the revision.
+    pub(crate) fn add_disabled(&mut self) -> Revision {
+        let (address, name) = ("192.0.2.9".parse().unwrap(), "off.lan".parse().unwrap());
+        self.accept(Command::AddHost(NewHost {
+            enabled: false,
+            ..NewHost::new(address, name)
+        }))
+    }
+
     /// Makes a change that no rendering shows, and returns the revision.
     pub(crate) fn tag(&mut self) -> Revision {
         let id = self.projection.hosts().next().unwrap().id;
