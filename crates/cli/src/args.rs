@@ -114,6 +114,10 @@ pub(crate) enum Command {
     ShortForm(short_form::ShortForm),
     /// Check the node on this machine, by exit status
     Health(health::Health),
+    /// Test the alarm hooks of the node on this machine
+    #[cfg(feature = "node")]
+    #[command(subcommand, after_help = "Example:\n  router-hosts alarm test")]
+    Alarm(Alarm),
     /// Show and revoke certificates
     #[command(subcommand, after_help = "Example:\n  router-hosts cert show")]
     Cert(cert::Cert),
@@ -194,10 +198,15 @@ pub(crate) enum Config {
         #[arg(long, value_name = "FILE")]
         node: Option<PathBuf>,
     },
-    /// Run the alarm hooks of this node for a test alarm
-    #[cfg(feature = "node")]
-    #[command(after_help = "Example:\n  router-hosts config test-alarm")]
-    TestAlarm {
+}
+
+/// Subcommands of `router-hosts alarm`.
+#[cfg(feature = "node")]
+#[derive(Subcommand, Debug)]
+pub(crate) enum Alarm {
+    /// Run the alarm hooks of this node with a test alarm
+    #[command(after_help = "Example:\n  router-hosts alarm test")]
+    Test {
         /// Configuration of the node [default: that of this machine]
         #[arg(long, value_name = "FILE")]
         node: Option<PathBuf>,

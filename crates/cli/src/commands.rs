@@ -1,5 +1,7 @@
 //! Runs the commands: makes calls from arguments, and reports from answers.
 
+#[cfg(feature = "node")]
+mod alarm;
 mod cert;
 mod cluster;
 mod completion;
@@ -63,6 +65,15 @@ pub(crate) fn run(Cli { global, command }: Cli) -> ExitCode {
         Command::Man { directory } => {
             let output = Output::new(global.format, global.notes());
             ended(&output, man::run(&directory, &output))
+        }
+        #[cfg(feature = "node")]
+        Command::Alarm(command) => {
+            let settings = settings(&global);
+            let output = output(&global, &settings);
+            ended(
+                &output,
+                settings.and_then(|settings| alarm::run(command, &settings, &output)),
+            )
         }
         Command::Config(command) => {
             let settings = settings(&global);

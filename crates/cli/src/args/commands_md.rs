@@ -38,8 +38,9 @@ const NOT_RUN: &[(&str, &str)] = &[
     ("router-hosts cluster join", SETS_UP),
     ("router-hosts cluster rejoin", SETS_UP),
     ("router-hosts cluster leave", SETS_UP),
+    ("router-hosts alarm", "it needs a node with an alarm hook"),
     (
-        "router-hosts config test-alarm",
+        "router-hosts alarm test",
         "it needs a node with an alarm hook",
     ),
     ("router-hosts cluster vote", NEEDS_TWO),

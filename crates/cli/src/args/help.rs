@@ -9,7 +9,7 @@ use clap::{Arg, Command};
 pub(super) const GROUPS: &[Group] = &[
     Group::described("Everyday", &["host", "edit", "status", "log", "snapshot"]),
     Group::described("Setup", &["init", "join", "cluster"]),
-    Group::named("Operation", &["health", "cert", "config", "serve"]),
+    Group::named("Operation", &["health", "alarm", "cert", "config", "serve"]),
     Group::named("Scripts", &["session", "watch", "completion", "man"]),
     Group::named("Tests", &["dev", "chaos", "bench", "assert"]),
 ];

@@ -1,7 +1,7 @@
 //! Runs `router-hosts config`: shows and checks settings.
 
 #[cfg(feature = "node")]
-mod node_file;
+pub(super) mod node_file;
 
 use crate::args::Config;
 use crate::output::{Checked, Shown};
@@ -16,8 +16,6 @@ pub(super) fn run(command: &Config, settings: &Settings, output: &Output) -> Res
         Config::Show => output.report(&shown(settings)),
         #[cfg(feature = "node")]
         Config::Check { node: Some(path) } => output.report(&node_file::check(path, output)?),
-        #[cfg(feature = "node")]
-        Config::TestAlarm { node } => node_file::test_alarm(node.as_deref(), settings, output),
         Config::Check { .. } => check(settings, output),
     }
 }

@@ -99,7 +99,7 @@ impl Report for Checked {
     }
 }
 
-/// Report of `config test-alarm`: the hooks that have succeeded.
+/// Report of `alarm test`: the hooks that have succeeded.
 #[cfg(feature = "node")]
 #[derive(Serialize, Clone, PartialEq, Eq, Debug)]
 pub(crate) struct AlarmTested {

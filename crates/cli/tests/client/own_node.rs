@@ -259,7 +259,7 @@ fn a_test_alarm_runs_the_hooks_for_its_beginning_and_end() {
     let test = || {
         run_in(
             home.path(),
-            "config test-alarm --config DIR/n1/client.toml -f json",
+            "alarm test --config DIR/n1/client.toml -f json",
         )
     };
     test().refused(2, "INVALID_ARGUMENT");

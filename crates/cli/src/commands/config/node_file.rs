@@ -1,17 +1,14 @@
-//! Checks the configuration of a node, and tests its alarm hooks.
+//! Checks the configuration of a node.
 
 use super::text;
-use crate::commands::own_node::{config_path, foreign_address};
+use crate::commands::own_node::foreign_address;
 use crate::commands::serve::IN_MEMORY;
-use crate::output::{AlarmTested, Checked};
-use client::command::in_one_thread;
+use crate::output::Checked;
 use client::failure::{Failure, chain, reasons};
 use client::output::{Output, harmless};
-use client::settings::Settings;
 use identity::tls::{Tls, TlsError};
 use identity::x509::Certificate;
 use node::config::Config;
-use publish::hooks::by_hand;
 use std::path::Path;
 
 /// Checks what `serve` would check at its start.
@@ -91,39 +88,6 @@ fn check_address(config: &Config, tls: &Tls) -> Result<Option<String>, Failure> 
     }
 }
 
-/// Runs all alarm hooks of the node with the configuration at `path`, else of the one on this machine.
-pub(super) fn test_alarm(
-    path: Option<&Path>,
-    settings: &Settings,
-    output: &Output,
-) -> Result<(), Failure> {
-    let path = path.map(Path::to_owned).or_else(|| config_path(settings));
-    let path = path.ok_or_else(|| {
-        Failure::usage("this user has no node: run the command with sudo on a node, or name its configuration with --node")
-    })?;
-    let config = load(&path)?;
-    if config.alarm_hooks.is_empty() {
-        let path = path.display();
-        return Err(Failure::usage(format!(
-            "{path} has no alarm hook: add a table [[hooks.on_alarm]]"
-        )));
-    }
-    let (mut hooks, mut failed) = (Vec::new(), Vec::new());
-    in_one_thread(async {
-        for hook in config.alarm_hooks.iter().map(|alarm| &alarm.hook) {
-            match by_hand::test_alarm(hook, &config.name).await {
-                Ok(()) => hooks.push(hook.name.clone()),
-                Err(why) => failed.push(format!("the hook `{}` failed: {why}", hook.name)),
-            }
-        }
-        Ok(())
-    })?;
-    match failed.is_empty() {
-        true => output.report(&AlarmTested { hooks }),
-        false => Err(Failure::of(reasons::HOOK_FAILED, failed.join("; "))),
-    }
-}
-
-fn load(path: &Path) -> Result<Config, Failure> {
+pub(crate) fn load(path: &Path) -> Result<Config, Failure> {
     Config::load(path).map_err(|error| Failure::of(reasons::NODE_CONFIG, chain(&error)))
 }
