@@ -144,3 +144,26 @@ fn a_leader_that_loses_its_followers_rejects_writes() {
         "{name} was refused but exists:\n{file}"
     );
 }
+
+#[test]
+fn a_terminal_shows_how_many_nodes_may_still_fail() {
+    let cluster = Cluster::of(3);
+    let revision = cluster.via_any().add("nas.lan", "10.0.0.7");
+    cluster.until_all_at(revision);
+    let shown = cluster.via_any().on_terminal("status");
+    assert_eq!(shown.matches("in sync  current").count(), 3, "{shown}");
+    assert!(shown.ends_with("\n1 host; 1 node may fail\n"), "{shown}");
+    let wide = cluster.via_any().on_terminal("status --wide");
+    assert!(wide.contains("FILE SHA-256"), "{wide}");
+
+    cluster.kill(&cluster.others(&cluster.leader())[..1]);
+    let shown = wait_for("a poll finds the node silent", || {
+        let shown = cluster.via_any().on_terminal("status");
+        match shown.contains("silent since ") {
+            true => Ok(shown),
+            false => Err(shown),
+        }
+    });
+    assert!(shown.contains("\n1 host; 0 nodes may fail"), "{shown}");
+    assert!(shown.lines().all(|line| line.len() <= 100), "{shown}");
+}

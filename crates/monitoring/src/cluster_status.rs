@@ -39,6 +39,7 @@ mod certificates;
 pub mod hooks;
 mod leader;
 mod learners;
+mod overview;
 mod saved_hosts;
 mod sinks;
 mod slow_disks;
@@ -287,6 +288,7 @@ impl StatusCollector {
         let third_vote = has_third_vote.then(|| self.collect_third_vote(&nodes, &voters));
         let (verdict, explanation) = self.verdict(&nodes, &voters, &confirmed, third_vote.as_ref());
         StatusResponse {
+            overview: Some(self.overview(verdict, &nodes, &voters, third_vote.as_ref())),
             cluster_id: self.cluster.to_string(),
             verdict: verdict.into(),
             explanation,

@@ -8,12 +8,14 @@ use proto::convert::timestamp_from_wire;
 use serde::{Serialize, Serializer};
 
 mod alarm;
+mod brief;
 mod hook;
 mod sink;
 mod table;
 mod third_vote;
 
 pub use alarm::Alarm;
+pub use brief::{Brief, Overview};
 pub use hook::{Hook, HookState};
 pub use sink::{Sink, Sinks};
 pub use third_vote::ThirdVote;
@@ -35,6 +37,9 @@ pub struct Status {
     /// Problems that have lasted for two minutes.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub alarms: Vec<Alarm>,
+    /// The numbers of the short table; absent if the answering node does not know them.
+    #[serde(skip)]
+    pub overview: Option<Overview>,
     /// All nodes of the cluster.
     pub nodes: Vec<NodeStatus>,
 }
@@ -175,6 +180,7 @@ impl From<pb::StatusResponse> for Status {
             answered_by,
             third_vote,
             alarms,
+            overview,
         } = message;
         let verdict = match pb::Verdict::try_from(verdict) {
             Ok(pb::Verdict::Healthy) => "healthy",
@@ -187,6 +193,7 @@ impl From<pb::StatusResponse> for Status {
             verdict,
             explanation,
             answered_by,
+            overview: overview.map(Overview::from),
             third_vote: third_vote.map(|vote| ThirdVote::new(vote, &nodes)),
             alarms: alarms.into_iter().map(Alarm::from).collect(),
             nodes: nodes.into_iter().map(node).collect(),

@@ -149,6 +149,50 @@ fn status() -> Status {
 }
 
 #[test]
+fn the_short_status_has_states_in_words_and_fits_into_100_columns() {
+    let now = Timestamp::from_millis(1_795_197_600_000);
+    let mut status = status();
+    status.nodes[1].revision = 30;
+    status.nodes[1].hooks.clear();
+    status.nodes[1].sinks = Sinks::default();
+    status.explanation = "shed is unreachable; ".repeat(5) + "start it";
+    status.overview = Some(status::Overview {
+        spare_voters: 0,
+        silent_since: [(3, now)].into(),
+        changes_behind: [(1, 0), (2, 3)].into(),
+    });
+    let brief = |status: &Status, now, width| {
+        status::Brief { status, now }.table(Page {
+            width,
+            color: false,
+        })
+    };
+    assert_eq!(
+        brief(&status, now, Some(200)),
+        include_str!("golden/status-brief.txt")
+    );
+    let narrow = brief(&status, now, Some(50));
+    assert!(narrow.lines().all(|line| line.len() <= 50), "{narrow}");
+    let later = Timestamp::from_millis(now.as_millis() + 86_400_000);
+    assert!(brief(&status, later, None).contains("silent since 2026-11-20 "));
+    assert_eq!(
+        json(&status::Brief {
+            status: &status,
+            now
+        }),
+        json(&status)
+    );
+
+    // An earlier version has answered.
+    status.overview = None;
+    let text = brief(&status, now, None);
+    assert!(
+        text.contains("  behind  ") && text.contains("  silent  ") && text.ends_with("\n2 hosts\n"),
+        "{text}"
+    );
+}
+
+#[test]
 fn a_table_distinguishes_an_election_from_a_lost_quorum() {
     let mut status = Status {
         verdict: "no quorum",

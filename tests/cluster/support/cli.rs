@@ -84,6 +84,15 @@ impl Cli {
         CommandOutput::of(output_within(command.args(args), LIMIT))
     }
 
+    /// Runs a command on a terminal, which the program `script` provides, and returns what that shows.
+    pub(crate) fn on_terminal(&self, line: &str) -> String {
+        let program = binary([""]).get_program().display().to_string();
+        let mut script = std::process::Command::new("script");
+        script.args(["-qec", &format!("{program} --no-color {line}"), "/dev/null"]);
+        let output = output_within(script.env("ROUTER_HOSTS_CONFIG", &self.config), LIMIT);
+        String::from_utf8_lossy(&output.stdout).replace('\r', "")
+    }
+
     /// Adds a host, which must succeed. Returns the revision.
     #[track_caller]
     pub(crate) fn add(&self, name: &str, ip: &str) -> u64 {

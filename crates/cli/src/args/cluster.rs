@@ -71,7 +71,11 @@ pub(crate) struct Leave {
 pub(crate) enum Manage {
     /// Show the state of every node, and a verdict
     #[command(after_help = STATUS_HELP)]
-    Status,
+    Status {
+        /// Show all columns, hooks and sinks, as in a pipe
+        #[arg(long)]
+        wide: bool,
+    },
     /// Invite a new node, or a client with a role (role admin)
     #[command(after_help = INVITE_HELP)]
     Invite(Invite),
@@ -242,7 +246,8 @@ The exit status is 0 if a node answers, whatever the verdict. The JSON field
 `verdict` is healthy, degraded, no quorum or unknown. During an election it is
 `no quorum`, although all nodes answer; the table then shows `no leader yet`.
 
-Example:
+Examples:
+  router-hosts cluster status --wide
   router-hosts cluster status -f json | jq -r .verdict";
 
 const TRANSFER_HELP: &str = "\

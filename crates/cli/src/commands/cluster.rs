@@ -10,6 +10,9 @@ use client::output::Output;
 use client::signals::Interrupt;
 use client::{Client, ClusterNode, Invitee, NodeStatus};
 use hosts::Role;
+use identity::clock::{Clock as _, SystemClock};
+use reports::status::Brief;
+use std::io::{self, IsTerminal as _};
 
 mod vote;
 
@@ -24,11 +27,17 @@ pub(super) async fn run(
     output: &Output,
 ) -> Result<(), Failure> {
     match command {
-        Manage::Status => {
+        Manage::Status { wide } => {
             let status = client.status().await?;
             #[cfg(feature = "node")]
             super::own_node::explain_status(&status, global, output);
-            output.report(&status)
+            match *wide || !io::stdout().is_terminal() {
+                true => output.report(&status),
+                false => output.report(&Brief {
+                    status: &status,
+                    now: SystemClock.now(),
+                }),
+            }
         }
         Manage::Invite(Invite {
             cancel: Some(wanted),

@@ -145,6 +145,7 @@ impl SuspendedNode {
         let troubled = nodes.iter().filter(|node| !node.problem.is_empty());
         let problems = troubled.map(|node| format!("{}: {}", node.name, node.problem));
         StatusResponse {
+            overview: None,
             cluster_id: self.own.cluster.to_string(),
             verdict: verdict.into(),
             explanation: problems.collect::<Vec<_>>().join("; "),

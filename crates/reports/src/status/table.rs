@@ -29,19 +29,7 @@ impl Report for Status {
         }
         text.push_str(&hooks::table(&self.nodes, page));
         text.push_str(&sinks::table(&self.nodes, page));
-        if let Some(third_vote) = &self.third_vote {
-            text.push_str(&format!("\nthird vote: {}\n", holder(third_vote)));
-        }
-        let problems: String = self
-            .nodes
-            .iter()
-            .flat_map(problems)
-            .map(|(name, problem)| format!("{name}: {problem}\n"))
-            .collect();
-        if !problems.is_empty() {
-            text.push('\n');
-            text.push_str(&problems);
-        }
+        text.push_str(&self.remarks());
         text.push_str(&self.verdict_line(page));
         text
     }
@@ -89,7 +77,26 @@ const COLUMNS: [&str; 11] = [
 ];
 
 impl Status {
-    fn verdict_line(&self, page: Page) -> String {
+    /// The third vote and the problems of the nodes, each after an empty line.
+    pub(super) fn remarks(&self) -> String {
+        let mut text = String::new();
+        if let Some(third_vote) = &self.third_vote {
+            text.push_str(&format!("\nthird vote: {}\n", holder(third_vote)));
+        }
+        let problems: String = self
+            .nodes
+            .iter()
+            .flat_map(problems)
+            .map(|(name, problem)| format!("{name}: {problem}\n"))
+            .collect();
+        if !problems.is_empty() {
+            text.push('\n');
+            text.push_str(&problems);
+        }
+        text
+    }
+
+    pub(super) fn verdict_line(&self, page: Page) -> String {
         let word = match self.is_leaderless() {
             true => "no leader yet",
             false => self.verdict,

@@ -1,0 +1,94 @@
+//! The numbers of the short status: spare voters, and how far each node is behind.
+
+use super::StatusCollector;
+use crate::cluster_view::changes_between;
+use cluster::members::is_suspended;
+use hosts::Revision;
+use proto::cluster::{NodeStatus, Overview, ThirdVote, Verdict};
+use proto::convert::timestamp_to_wire;
+use std::sync::Arc;
+
+impl StatusCollector {
+    pub(super) fn overview(
+        &self,
+        verdict: Verdict,
+        nodes: &[NodeStatus],
+        voters: &[u64],
+        third_vote: Option<&ThirdVote>,
+    ) -> Overview {
+        let applied = Arc::clone(&self.applied.borrow());
+        let (answering, silent): (Vec<_>, Vec<_>) = nodes.iter().partition(|node| node.reachable);
+        let newest = answering.iter().map(|node| node.revision).max();
+        let newest = Revision::new(newest.unwrap_or(0));
+        let behind = |node: &&NodeStatus| {
+            let from = Revision::new(node.revision);
+            (node.id, changes_between(&applied.projection, from, newest))
+        };
+        let since = |node: &&NodeStatus| {
+            let since = self.unreachable.since(node.id)?;
+            Some((node.id, timestamp_to_wire(since)))
+        };
+        Overview {
+            spare_voters: match verdict {
+                Verdict::NoQuorum => 0,
+                _ => spare_voters(nodes, voters, third_vote),
+            },
+            silent_since: silent.iter().filter_map(since).collect(),
+            changes_behind: answering.iter().map(behind).collect(),
+        }
+    }
+}
+
+/// The voters beyond a majority. One that reports a problem does not count: it may be unable to store or to lead.
+fn spare_voters(nodes: &[NodeStatus], voters: &[u64], third_vote: Option<&ThirdVote>) -> u32 {
+    let works = |node: &&NodeStatus| {
+        voters.contains(&node.id)
+            && node.reachable
+            && node.problem.is_empty()
+            && !is_suspended(node)
+    };
+    let is_free = third_vote.is_some_and(|vote| vote.held_by == 0 && vote.problem.is_empty());
+    let working = nodes.iter().filter(works).count() + usize::from(is_free);
+    u32::try_from(working.saturating_sub(voters.len() / 2 + 1)).unwrap_or(u32::MAX)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_voters_that_work_are_spare() {
+        let node = |id| NodeStatus {
+            id,
+            reachable: true,
+            ..NodeStatus::default()
+        };
+        let voters = [1, 2, 3];
+        assert_eq!(spare_voters(&[1, 2, 3, 4].map(node), &voters, None), 1);
+        let silent = NodeStatus {
+            reachable: false,
+            ..node(3)
+        };
+        let stalled = NodeStatus {
+            problem: "its disk has stalled".into(),
+            ..node(3)
+        };
+        for third in [silent, stalled] {
+            assert_eq!(
+                spare_voters(&[node(1), node(2), third, node(4)], &voters, None),
+                0
+            );
+        }
+        let held = ThirdVote {
+            held_by: 1,
+            ..ThirdVote::default()
+        };
+        let gone = ThirdVote {
+            problem: "no such folder".into(),
+            ..ThirdVote::default()
+        };
+        for (vote, spare) in [(ThirdVote::default(), 1), (held, 0), (gone, 0)] {
+            assert_eq!(spare_voters(&[1, 2].map(node), &voters, Some(&vote)), spare);
+        }
+    }
+}

@@ -1,0 +1,198 @@
+//! The status for people at a terminal: few columns, states in words, and at most 100 characters in a line.
+
+use super::{NodeStatus, Status};
+use crate::table::{Columns, columns};
+use crate::{Page, Report};
+use hosts::Timestamp;
+use proto::cluster as pb;
+use proto::convert::timestamp_from_wire;
+use serde::Serialize;
+use std::collections::BTreeMap;
+
+/// The short table of a status. Its JSON and CSV are those of the status.
+#[derive(Serialize, Debug)]
+#[serde(transparent)]
+pub struct Brief<'a> {
+    /// The status.
+    pub status: &'a Status,
+    /// The present time: times of the last hours are shown without a date.
+    #[serde(skip)]
+    pub now: Timestamp,
+}
+
+/// What the answering node derives from the answers of all nodes.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct Overview {
+    /// How many more voters may fail before changes stop.
+    pub spare_voters: u32,
+    /// By node id: since when a node has not answered.
+    pub silent_since: BTreeMap<u64, Timestamp>,
+    /// By node id: how many changes a node has not applied.
+    pub changes_behind: BTreeMap<u64, u64>,
+}
+
+impl From<pb::Overview> for Overview {
+    fn from(
+        pb::Overview {
+            spare_voters,
+            silent_since,
+            changes_behind,
+        }: pb::Overview,
+    ) -> Self {
+        // An invalid time is shown as unknown, not as an error.
+        let valid = |(id, time)| Some((id, timestamp_from_wire("silent_since", Some(time)).ok()?));
+        Self {
+            spare_voters,
+            silent_since: silent_since.into_iter().filter_map(valid).collect(),
+            changes_behind: changes_behind.into_iter().collect(),
+        }
+    }
+}
+
+impl Report for Brief<'_> {
+    fn table(&self, page: Page) -> String {
+        let width = page.width.map_or(WIDTH, |width| width.min(WIDTH));
+        let page = Page {
+            width: Some(width),
+            ..page
+        };
+        let layout = Columns {
+            header: &["NODE", "ADDRESS", "ROLE", "STATE", "HOSTS FILE"],
+            flowing: &["STATE", "HOSTS FILE"],
+            spare: &["ADDRESS"],
+        };
+        let status = self.status;
+        let rows = status.nodes.iter().map(|node| self.row(node));
+        let below = status.remarks() + &status.verdict_line(page) + &self.numbers();
+        columns(page, layout, rows) + &wrapped(&below, width.into())
+    }
+
+    fn csv(&self) -> Vec<Vec<String>> {
+        self.status.csv()
+    }
+}
+
+impl Brief<'_> {
+    fn row(&self, node: &NodeStatus) -> Vec<String> {
+        let role = match node.role {
+            _ if !node.reachable => "-",
+            "learner" => "no vote",
+            role => role,
+        };
+        let file = match node.published.as_ref().filter(|_| node.reachable) {
+            None => "-",
+            Some(file) if file.path.is_empty() => "none (witness)",
+            Some(file) if file.error.is_some() => "not written",
+            Some(file) if file.revision < self.newest().map_or(0, |node| node.revision) => {
+                "outdated"
+            }
+            // The node has not written it: there is nothing to write yet.
+            Some(file) if file.sha256.is_empty() => "not yet written",
+            Some(_) => "current",
+        };
+        vec![
+            node.name.clone(),
+            node.address.clone(),
+            role.to_owned(),
+            self.state(node),
+            file.to_owned(),
+        ]
+    }
+
+    fn state(&self, node: &NodeStatus) -> String {
+        let overview = self.status.overview.as_ref();
+        if !node.reachable {
+            let since = overview.and_then(|overview| overview.silent_since.get(&node.id));
+            return since.map_or_else(
+                || "silent".to_owned(),
+                |since| format!("silent since {}", self.time(*since)),
+            );
+        }
+        if node.memory.as_ref().is_some_and(|memory| memory.suspended) {
+            return "suspended".to_owned();
+        }
+        let behind = overview.and_then(|overview| overview.changes_behind.get(&node.id));
+        let is_behind = self
+            .newest()
+            .is_some_and(|newest| node.revision < newest.revision);
+        let differs = |other: &NodeStatus| {
+            other.reachable && other.applied == node.applied && other.digest != node.digest
+        };
+        match behind {
+            Some(changes @ 1..) => format!("{} behind", counted(*changes, "change")),
+            _ if is_behind => "behind".to_owned(),
+            _ if self.status.nodes.iter().any(differs) => "differs".to_owned(),
+            // A node that does not answer may have newer changes.
+            _ if self.status.verdict == "no quorum" => "answers".to_owned(),
+            _ => "in sync".to_owned(),
+        }
+    }
+
+    /// The node with the newest changes.
+    fn newest(&self) -> Option<&NodeStatus> {
+        let answering = self.status.nodes.iter().filter(|node| node.reachable);
+        answering.max_by_key(|node| node.revision)
+    }
+
+    /// The time of day, or the date if it is longer ago than [`RECENT_MS`].
+    fn time(&self, time: Timestamp) -> String {
+        let text = time.to_string();
+        let (date, clock) = text.split_once('T').unwrap_or((&text, ""));
+        match (
+            self.now.as_millis().abs_diff(time.as_millis()),
+            clock.get(..5),
+        ) {
+            (..RECENT_MS, Some(clock)) => format!("{clock} UTC"),
+            _ => date.to_owned(),
+        }
+    }
+
+    /// The number of hosts, and of the nodes that may still fail.
+    fn numbers(&self) -> String {
+        let hosts = counted(self.newest().map_or(0, |node| node.hosts), "host");
+        match self
+            .status
+            .overview
+            .as_ref()
+            .map(|overview| overview.spare_voters)
+        {
+            _ if self.status.verdict == "no quorum" => format!("{hosts}\n"),
+            None => format!("{hosts}\n"),
+            Some(0) => format!("{hosts}; 0 nodes may fail: another failure can stop changes\n"),
+            Some(spare) => format!("{hosts}; {} may fail\n", counted(spare.into(), "node")),
+        }
+    }
+}
+
+fn counted(number: u64, thing: &str) -> String {
+    format!("{number} {thing}{}", if number == 1 { "" } else { "s" })
+}
+
+/// Breaks lines between words, and indents their continuations. A longer word stays whole: it may be a path to copy.
+fn wrapped(text: &str, width: usize) -> String {
+    let mut out = String::new();
+    for line in text.lines() {
+        let mut used = 0;
+        for word in line.split(' ') {
+            let length = word.chars().count();
+            if used > 0 && used + 1 + length > width {
+                out.push_str("\n ");
+                used = 1;
+            }
+            if used > 0 {
+                out.push(' ');
+                used += 1;
+            }
+            out.push_str(word);
+            used += length;
+        }
+        out.push('\n');
+    }
+    out
+}
+
+/// The longest line, also on a wider terminal.
+const WIDTH: u16 = 100;
+
+/// How long a time of day is unambiguous.
+const RECENT_MS: u64 = 20 * 60 * 60 * 1000;
