@@ -4,8 +4,10 @@
 //! `hosts` type or rejected with an [`InvalidMessage`] that names the field; output conversions cannot fail.
 
 mod change;
+mod failover;
 mod host;
 mod import;
+mod policy;
 mod read;
 mod session;
 mod sink;
@@ -15,6 +17,7 @@ mod time;
 use thiserror::Error;
 
 pub use change::{FindRevision, ListChanges, ReceivedChange, WatchChanges, change_to_wire};
+pub use failover::{Explain, FailoverFilter, ShowFailover, names_to_wire};
 pub use import::{ImportOptions, change_messages, conflict_mode_name, file_format, import_line};
 pub use read::{Consistency, Get, List, Search};
 pub use session::{SessionUse, edit_token, has_token};
@@ -89,6 +92,21 @@ pub enum InvalidMessage {
     /// `ip_address` is not an address.
     #[error("ip_address is not valid")]
     Address(#[source] hosts::InvalidAddress),
+    /// An address in a message about failover is not an address.
+    #[error("address is not valid")]
+    FailoverAddress(#[source] hosts::InvalidAddress),
+    /// A policy or a part of it is invalid.
+    #[error("{field} is not valid")]
+    Policy {
+        /// Its name on the wire.
+        field: &'static str,
+        /// The error.
+        #[source]
+        cause: hosts::failover::InvalidPolicy,
+    },
+    /// `failover` is set together with `id` or `name`.
+    #[error("failover cannot be given together with id or name")]
+    FailoverAndHost,
     /// `hostname` is not a host name.
     #[error("hostname is not valid")]
     Hostname(#[source] hosts::InvalidHostname),

@@ -2,8 +2,10 @@
 //!
 //! Messages and services are generated from the `.proto` files beside this crate. [`v1`] is compatible with clients of
 //! the earlier single server; [`history`], [`session`], [`cluster`] and [`certificates`] add snapshots and changes,
-//! edit sessions, the status and members of the cluster, and revocation. [`peer`] has the calls between nodes, and
-//! [`join`] those of new members. Only [`convert`] uses both these types and those of `hosts`. [`happy_eyeballs`]
+//! edit sessions, the status and members of the cluster, and revocation. [`failover`] has the failover names, [`peer`]
+//! the calls between nodes, and [`join`] those of new members.
+//!
+//! Only [`convert`] uses both these types and those of `hosts`. [`happy_eyeballs`]
 //! connects to a node that has several addresses.
 
 pub mod convert;
@@ -11,6 +13,7 @@ pub mod happy_eyeballs;
 
 pub use generated::certificates::v1 as certificates;
 pub use generated::cluster::v1 as cluster;
+pub use generated::failover::v1 as failover;
 pub use generated::history::v1 as history;
 pub use generated::join::v1 as join;
 pub use generated::peer::v1 as peer;
@@ -39,6 +42,11 @@ mod generated {
             tonic::include_proto!("router_hosts.cluster.v1");
         }
     }
+    pub mod failover {
+        pub mod v1 {
+            tonic::include_proto!("router_hosts.failover.v1");
+        }
+    }
     pub mod history {
         pub mod v1 {
             tonic::include_proto!("router_hosts.history.v1");
@@ -61,7 +69,7 @@ mod generated {
     }
 }
 
-/// The descriptors of all six packages, for gRPC reflection.
+/// The descriptors of all packages, for gRPC reflection.
 pub const DESCRIPTORS: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/descriptors.bin"));
 
 /// Names of the gRPC metadata.
@@ -81,6 +89,9 @@ pub mod metadata {
     /// The SHA-256 of the public key in the certificate of the original caller, in hexadecimal digits. The leader
     /// refuses a key that was replaced. Like [`CALLER`], ignored from other clients.
     pub const KEY: &str = "router-hosts-key";
+    /// The site whose selection `WatchHosts` and exports as a hosts file return; empty for none. Without it, that of the
+    /// answering node. A node that forwards a call adds its own.
+    pub const SITE: &str = "router-hosts-site";
     /// The revision of an answer: the last accepted change that it includes.
     pub const REVISION: &str = "router-hosts-revision";
     /// The log index the answering node had applied.

@@ -217,6 +217,7 @@ async fn a_stream_from_a_newer_node_waits_until_this_node_has_caught_up() {
     let request = WatchChangesRequest {
         after: Some(host.version.parse().unwrap()),
         consistency: v1::Consistency::Local.into(),
+        failover: None,
     };
     let mut histories = histories(&cluster, behind);
     let (watched, ()) = tokio::join!(histories.watch_changes(request), async {

@@ -204,14 +204,15 @@ async fn a_thousand_readers() {
         }
         let (channel, unread) = silent.last_mut().unwrap();
         let mut client = HistoryServiceClient::new(channel.clone());
-        let answers = client.watch_changes(after).await.unwrap();
+        let answers = client.watch_changes(after.clone()).await.unwrap();
+        let known = after.after.unwrap();
         let mut answers = answers.into_inner();
         if n % 10 == 0 {
             unread.push(answers);
             continue;
         }
         readers.spawn(async move {
-            let (mut last, mut received, mut messages) = (after.after.unwrap(), 0, 0);
+            let (mut last, mut received, mut messages) = (known, 0, 0);
             while received < STREAMED_CHANGES {
                 messages += 1;
                 for change in answers.message().await.unwrap().unwrap().changes {

@@ -149,6 +149,7 @@ impl Changes<'_> {
             let message = history::WatchChangesRequest {
                 after: after.map(Revision::get),
                 consistency: consistency.to_wire(),
+                failover: None,
             };
             let request = request(message, None, attempt)?;
             history_service(channel).watch_changes(request).await

@@ -178,6 +178,7 @@ fn core(c: &mut Criterion) {
         tags: Default::default(),
         comment: None,
         enabled: true,
+        policy: None,
     });
     for (name, hosts) in [("add to none", &empty), ("add to 100,000", &full)] {
         c.bench_function(name, |b| {

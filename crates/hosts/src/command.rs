@@ -1,10 +1,11 @@
-//! Commands that change hosts or the trust table, and their outcomes.
+//! Commands that change hosts, verdicts or the trust table, and their outcomes.
 
 use std::sync::Arc;
 
 use crate::address::Address;
 use crate::digest::{Canon, Fingerprint};
 use crate::event::{Change, Event};
+use crate::failover::{FailoverCommand, Judgement, Policy, Site, policy_bytes, with_site};
 use crate::host::{Host, HostId};
 use crate::name::{Aliases, Hostname};
 use crate::snapshot::SnapshotId;
@@ -66,6 +67,10 @@ pub enum Command {
     Withdraw,
     /// Change who belongs to the cluster.
     Trust(TrustCommand),
+    /// Change the hosts of failover names.
+    Failover(FailoverCommand),
+    /// Change verdicts. Only the leader itself sends it.
+    Judge(Vec<Judgement>),
 }
 
 /// A host of an imported file.
@@ -75,11 +80,51 @@ pub struct ImportRow {
     pub id: Option<HostId>,
     /// Its fields.
     pub host: NewHost,
+    /// The parts of a policy that the row has as empty fields. An existing host keeps the other parts that `host` lacks.
+    pub cleared: PolicyParts,
+}
+
+/// A set of the parts of a policy.
+#[derive(Copy, Clone, PartialEq, Eq, Debug, Default)]
+pub struct PolicyParts {
+    /// The site.
+    pub site: bool,
+    /// The place in a failover name.
+    pub failover: bool,
+}
+
+impl PolicyParts {
+    /// The set as a number: 1 for the site plus 2 for the place.
+    #[must_use]
+    pub fn bits(self) -> u8 {
+        u8::from(self.site) | u8::from(self.failover) << 1
+    }
+
+    /// The reverse of [`PolicyParts::bits`].
+    #[must_use]
+    pub const fn from_bits(bits: u8) -> Self {
+        Self {
+            site: bits & 1 != 0,
+            failover: bits & 2 != 0,
+        }
+    }
+}
+
+impl ImportRow {
+    /// Whether it sets or clears a part of a policy, which earlier versions would ignore.
+    #[must_use]
+    pub fn has_policy(&self) -> bool {
+        self.host.policy.is_some() || self.cleared != PolicyParts::default()
+    }
 }
 
 impl From<NewHost> for ImportRow {
     fn from(host: NewHost) -> Self {
-        Self { id: None, host }
+        Self {
+            id: None,
+            host,
+            cleared: PolicyParts::default(),
+        }
     }
 }
 
@@ -98,10 +143,12 @@ pub struct NewHost {
     pub comment: Option<Comment>,
     /// Whether it is written to the hosts file.
     pub enabled: bool,
+    /// Its site and its place in a failover name.
+    pub policy: Option<Arc<Policy>>,
 }
 
 impl NewHost {
-    /// An enabled host without aliases, tags and comment.
+    /// An enabled host without aliases, tags, comment and policy.
     #[must_use]
     pub fn new(address: Address, hostname: Hostname) -> Self {
         Self {
@@ -111,6 +158,7 @@ impl NewHost {
             tags: Tags::default(),
             comment: None,
             enabled: true,
+            policy: None,
         }
     }
 
@@ -123,7 +171,8 @@ impl NewHost {
         let names = self.names().map(|name| name.as_str().len());
         let tags = self.tags.iter().map(|tag| tag.as_str().len());
         let comment = self.comment.iter().map(|text| text.as_str().len());
-        size_of::<Self>() + names.chain(tags).chain(comment).sum::<usize>()
+        let texts = names.chain(tags).chain(comment).sum::<usize>();
+        size_of::<Self>() + texts + policy_bytes(self.policy.as_deref())
     }
 
     /// The same fields, without the hostname among the aliases.
@@ -142,6 +191,7 @@ impl NewHost {
             tags,
             comment,
             enabled,
+            policy,
         } = self.clone();
         Event::HostCreated {
             id,
@@ -151,6 +201,7 @@ impl NewHost {
             tags,
             comment,
             enabled,
+            policy,
         }
     }
 }
@@ -170,6 +221,8 @@ pub struct HostPatch {
     pub comment: Option<Option<Comment>>,
     /// Whether it is written to the hosts file.
     pub enabled: Option<bool>,
+    /// A new site; `Some(None)` clears it. The rest of a policy is changed with [`Command::Failover`].
+    pub site: Option<Option<Site>>,
 }
 
 impl HostPatch {
@@ -183,6 +236,7 @@ impl HostPatch {
             tags,
             comment,
             enabled,
+            site,
         } = self.clone();
         let old = host.facts();
         NewHost {
@@ -192,6 +246,10 @@ impl HostPatch {
             tags: tags.unwrap_or(old.tags),
             comment: comment.unwrap_or(old.comment),
             enabled: enabled.unwrap_or(old.enabled),
+            policy: match site {
+                Some(site) => with_site(old.policy.as_deref(), site),
+                None => old.policy,
+            },
         }
     }
 }
@@ -204,13 +262,15 @@ pub enum ConflictMode {
     Skip,
     /// Replace all fields of the host with those of the row.
     Replace,
-    /// Replace only what a line of a hosts file has: tags, the enabled state and the truncated end of a comment stay.
+    /// Replace only what a line of a hosts file has: tags, the enabled state, the policy and the truncated end of a
+    /// comment stay.
     ReplaceLine,
     /// Reject the whole import.
     Strict,
     /// As `Replace`, and delete all other hosts: afterwards the hosts equal the file.
     Exact,
-    /// As `ReplaceLine`, and delete all other enabled hosts: a hosts file cannot contain disabled ones.
+    /// As `ReplaceLine`, and delete all other enabled hosts, except those of names with a policy: a hosts file has no
+    /// disabled hosts, and only the selected ones of such names.
     ExactLine,
 }
 
@@ -259,15 +319,17 @@ pub enum Outcome {
     SnapshotDeleted(SnapshotId),
     /// The hosts that a rollback changed.
     RolledBack(RollbackCounts),
-    /// The hosts that an edit session changed.
+    /// The hosts that an edit session or a failover command changed.
     Edited(EditCounts),
     /// The request was withdrawn: it changed nothing and never will.
     Withdrawn,
     /// The changed row of the trust table.
     Trust(TrustOutcome),
+    /// The number of changed verdicts.
+    Judged(u32),
 }
 
-/// The hosts that an edit session changed.
+/// The hosts that an edit session or a failover command changed.
 #[derive(Copy, Clone, PartialEq, Eq, Debug, Default)]
 pub struct EditCounts {
     /// Created hosts.
@@ -295,6 +357,7 @@ impl Outcome {
             Self::Edited(_) => "edit",
             Self::Withdrawn => "withdraw",
             Self::Trust(outcome) => outcome.action(),
+            Self::Judged(_) => "judge",
         }
     }
 
@@ -310,7 +373,8 @@ impl Outcome {
             | Self::RolledBack(_)
             | Self::Edited(_)
             | Self::Withdrawn
-            | Self::Trust(_) => None,
+            | Self::Trust(_)
+            | Self::Judged(_) => None,
         }
     }
 }
@@ -393,6 +457,7 @@ impl Command {
                     tags,
                     comment,
                     enabled: _,
+                    site: _,
                 } = patch;
                 let aliases = aliases.iter().flatten().map(|name| name.as_str().len());
                 let tags = tags.iter().flatten().map(|tag| tag.as_str().len());
@@ -403,8 +468,10 @@ impl Command {
             | Self::CreateSnapshot { .. }
             | Self::DeleteSnapshot { .. }
             | Self::RollBack { .. }
+            | Self::Failover(_)
             | Self::Withdraw => size_of::<Self>(),
             Self::Trust(command) => command.bytes(),
+            Self::Judge(judgements) => judgements.iter().map(Judgement::bytes).sum(),
         }
     }
 
@@ -451,7 +518,11 @@ impl Command {
                     ConflictMode::Strict => 3,
                     ConflictMode::Exact | ConflictMode::ExactLine => 4,
                 });
-                canon.list(rows, |canon, row| canon.facts(&row.host))
+                canon.list(rows, |canon, row| canon.facts(&row.host));
+                match rows.iter().any(ImportRow::has_policy) {
+                    true => canon.list(rows, |canon, row| canon.byte(row.cleared.bits())),
+                    false => &mut canon,
+                }
             }
             Self::CreateSnapshot { name, trigger } => canon
                 .byte(5)
@@ -463,6 +534,8 @@ impl Command {
             Self::RollBack { to } => canon.byte(7).bytes(&to.as_u128().to_le_bytes()),
             Self::Withdraw => canon.byte(8),
             Self::Trust(command) => command.add_to(canon.byte(9)),
+            Self::Failover(command) => command.add_to(canon.byte(10)),
+            Self::Judge(judgements) => canon.byte(11).list(judgements, Canon::judgement),
         };
         canon.fingerprint()
     }

@@ -5,11 +5,13 @@
 
 use std::sync::Arc;
 
+use crate::actor::Role;
 use crate::command::{Answer, Command, Decision, HostPatch, NewHost, Outcome};
 use crate::event::{Change, DeleteReason, DropReason, Event, Expected, Reply};
+use crate::failover::{self, FailoverRejection};
 use crate::host::{Host, HostId};
 use crate::import::import;
-use crate::plan::check_version;
+use crate::plan::{check_version, plan};
 use crate::projection::Projection;
 use crate::rejection::Rejection;
 use crate::retention::Retention;
@@ -48,7 +50,8 @@ pub fn decide_within(
 }
 
 /// Decides a request with the result of `draft`, unless the request was answered before. Adds the events of the
-/// retention and checks that `hosts` accepts the change.
+/// retention and checks that `hosts` accepts the change. Only an admin may add a target, by whichever command: every
+/// node sends probes to it.
 pub(crate) fn decide_with<E: From<Rejection>>(
     hosts: &Projection,
     mut stamp: Stamp,
@@ -83,7 +86,13 @@ pub(crate) fn decide_with<E: From<Rejection>>(
         expected,
         stamp,
     };
-    hosts.check(&change)?;
+    let planned = plan(hosts, hosts.next_revision(), &change)?;
+    if let Some(target) = planned.failover.new_target
+        && change.stamp.by.role != Role::Admin
+    {
+        let address = target.address;
+        return Err(Rejection::from(FailoverRejection::NeedsAdmin { address }).into());
+    }
     Ok(Decision::Commit(change))
 }
 
@@ -128,6 +137,8 @@ fn draft(
         Command::RollBack { to } => roll_back(hosts, *to, stamp, retention)?,
         Command::Withdraw => unconditional(Vec::new(), Reply::Withdrawn),
         Command::Trust(command) => trust::draft(hosts, command, &MemberNames::new(), stamp)?,
+        Command::Failover(command) => failover::draft(hosts, command, stamp)?,
+        Command::Judge(judgements) => failover::judge(hosts, judgements, stamp)?,
     })
 }
 
@@ -254,6 +265,7 @@ pub(crate) fn update_events(host: &Host, wanted: &NewHost) -> Vec<Event> {
         tags,
         comment,
         enabled,
+        policy,
     } = wanted.clone();
     let mut events = Vec::new();
     if host.address != address {
@@ -289,6 +301,13 @@ pub(crate) fn update_events(host: &Host, wanted: &NewHost) -> Vec<Event> {
             id,
             old: host.tags.clone(),
             new: tags,
+        });
+    }
+    if host.policy != policy {
+        events.push(Event::PolicyChanged {
+            id,
+            old: host.policy.clone(),
+            new: policy,
         });
     }
     match (host.enabled, enabled) {

@@ -10,6 +10,7 @@ use ring::digest::{Context, SHA256};
 
 use crate::address::Address;
 use crate::command::{HostPatch, NewHost};
+use crate::failover::Policy;
 use crate::host::{Host, HostId};
 use crate::name::Aliases;
 use crate::tags::{Comment, Tags};
@@ -243,13 +244,22 @@ impl Canon {
             tags,
             comment,
             enabled,
+            policy,
         } = facts;
         self.address(*address)
             .text(hostname.as_str())
             .aliases(aliases)
             .tags(tags)
             .comment(comment)
-            .byte(u8::from(*enabled))
+            .state(*enabled, policy.as_deref())
+    }
+
+    /// Whether a host is enabled, and its policy. Without one, the encoding is that of earlier versions.
+    fn state(&mut self, enabled: bool, policy: Option<&Policy>) -> &mut Self {
+        match policy {
+            None => self.byte(u8::from(enabled)),
+            Some(policy) => self.byte(2 + u8::from(enabled)).policy(policy),
+        }
     }
 
     pub(crate) fn patch(&mut self, patch: &HostPatch) -> &mut Self {
@@ -260,7 +270,12 @@ impl Canon {
             tags,
             comment,
             enabled,
+            site,
         } = patch;
+        // Without a site, the encoding is that of earlier versions, which begins with 0 or 1.
+        if let Some(site) = site {
+            self.byte(2).site(site.as_ref());
+        }
         self.option(address.as_ref(), |canon, address| canon.address(*address))
             .option(hostname.as_ref(), |canon, name| canon.text(name.as_str()))
             .option(aliases.as_ref(), Self::aliases)
@@ -278,6 +293,7 @@ impl Canon {
             tags,
             comment,
             enabled,
+            policy,
             version,
             created,
             updated,
@@ -288,7 +304,7 @@ impl Canon {
             .aliases(aliases)
             .tags(tags)
             .comment(comment)
-            .byte(u8::from(*enabled))
+            .state(*enabled, policy.as_deref())
             .number(version.get())
             .number(created.as_millis())
             .number(updated.as_millis())

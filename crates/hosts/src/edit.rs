@@ -2,7 +2,8 @@
 //!
 //! Each host is a line of a hosts file, with its tags after its names, and with a `#` in front if it is disabled. Lines
 //! have no ids: an edited line is matched to the host that it has most in common with. Nothing is dropped silently: a
-//! line that cannot be kept is an error, which is marked in the text.
+//! line that cannot be kept is an error, which is marked in the text. Lines do not show policies, and a changed host
+//! keeps its own.
 
 mod commands;
 mod line;
@@ -127,9 +128,10 @@ impl EditableText {
     /// [`EditErrors`] with all lines that cannot be read.
     pub fn read(&self, text: &[u8]) -> Result<Vec<Edit>, EditErrors> {
         let new = read_lines(text)?;
-        // As their lines are read: another form of a stored tag is no edit.
+        // As their lines are read: another form of a stored tag is no edit, and a line has no policy.
         let old = self.hosts.iter().map(|host| NewHost {
             tags: host.tags.composed(),
+            policy: None,
             ..host.facts()
         });
         let old: Vec<_> = old.collect();
@@ -146,7 +148,8 @@ impl EditableText {
                 *gone = false;
             }
             if *facts != new {
-                let old = host.clone();
+                let (old, policy) = (host.clone(), host.policy.clone());
+                let new = NewHost { policy, ..new };
                 edits.push(Edit::Update { old, new });
             }
         }

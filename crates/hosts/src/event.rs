@@ -1,13 +1,14 @@
 //! Events, and the changes that consist of them.
 //!
 //! An event describes a change of one host with the old value and the new one. So `apply` can reject an event that no
-//! longer fits, and earlier states can be rebuilt. Other events concern snapshots, the history, the record format and the
-//! trust table.
+//! longer fits, and earlier states can be rebuilt. Other events concern snapshots, the history, the record format, the
+//! trust table and verdicts.
 
 use std::sync::Arc;
 
 use crate::address::Address;
 use crate::command::{EditCounts, ImportCounts, RollbackCounts};
+use crate::failover::{Judgement, Policy, Verdict};
 use crate::host::{Host, HostId};
 use crate::name::{Aliases, Hostname};
 use crate::snapshot::SnapshotId;
@@ -39,7 +40,8 @@ pub struct Expected {
     pub version: Revision,
 }
 
-/// A change of one host, of a named snapshot, of the history, of the record format in use, or of the trust table.
+/// A change of one host, of a named snapshot, of the history, of the record format in use, of the trust table, or of a
+/// verdict.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Event {
     /// A new host.
@@ -58,6 +60,8 @@ pub enum Event {
         comment: Option<Comment>,
         /// Whether it is written to the hosts file.
         enabled: bool,
+        /// The policy.
+        policy: Option<Arc<Policy>>,
     },
     /// A new address.
     IpAddressChanged {
@@ -103,6 +107,15 @@ pub enum Event {
         old: Tags,
         /// After.
         new: Tags,
+    },
+    /// The policy was set, changed or removed.
+    PolicyChanged {
+        /// The host.
+        id: HostId,
+        /// Before.
+        old: Option<Arc<Policy>>,
+        /// After.
+        new: Option<Arc<Policy>>,
     },
     /// The host is written to the hosts file again.
     HostEnabled {
@@ -164,6 +177,13 @@ pub enum Event {
     },
     /// A row of the trust table changed.
     Trust(TrustEvent),
+    /// A target went down, or has recovered.
+    Judged {
+        /// The target, its new state, and the opinions.
+        judgement: Box<Judgement>,
+        /// The verdict before. The change is rejected if the target has another one, or no longer exists.
+        old: Option<Arc<Verdict>>,
+    },
 }
 
 impl Event {
@@ -177,6 +197,7 @@ impl Event {
             | Self::AliasesModified { id, .. }
             | Self::CommentUpdated { id, .. }
             | Self::TagsModified { id, .. }
+            | Self::PolicyChanged { id, .. }
             | Self::HostEnabled { id }
             | Self::HostDisabled { id }
             | Self::HostDeleted { id, .. } => *id,
@@ -186,6 +207,7 @@ impl Event {
             | Self::RolledBack { .. }
             | Self::HistoryKept { .. }
             | Self::FormatRaised { .. }
+            | Self::Judged { .. }
             | Self::Trust(_) => return None,
         })
     }
@@ -225,10 +247,12 @@ pub enum Reply {
     SnapshotDeleted(SnapshotId),
     /// The hosts that a rollback changed.
     RolledBack(RollbackCounts),
-    /// The hosts that an edit session changed.
+    /// The hosts that an edit session or a failover command changed.
     Edited(EditCounts),
     /// The request was withdrawn: it changed nothing and never will.
     Withdrawn,
     /// The changed row of the trust table, as it is after the change.
     Trust(TrustReply),
+    /// The number of changed verdicts.
+    Judged(u32),
 }

@@ -21,6 +21,9 @@ impl FormatLevel {
     /// The first format in which passes of revoked identities can have an end.
     pub const PASS_ENDS: u32 = 9;
 
+    /// The first format with policies and verdicts.
+    pub const FAILOVER: u32 = 10;
+
     /// The level after a change at `now` has raised it to `format`. It never decreases.
     pub(crate) fn raised(before: Option<Self>, format: u32, now: Timestamp) -> Self {
         let Self { format: old, since } = before.unwrap_or(Self { format, since: now });

@@ -12,6 +12,7 @@ use imbl::OrdMap;
 use thiserror::Error;
 
 use crate::digest::{Canon, Sum};
+use crate::failover::{Judgement, Move, policy_bytes};
 use crate::host::{Host, HostId};
 use crate::limits::{
     HISTORY_BYTES_MAX, HISTORY_CHANGE_BYTES_MAX, HISTORY_FIRST_ROW_BYTES, HISTORY_ROW_BYTES,
@@ -42,6 +43,10 @@ pub struct HistoryEntry {
     pub hosts: u32,
     /// Each of these hosts before and after the change, by id; `None` if the change was too large to keep them.
     pub differences: Option<Arc<[Difference]>>,
+    /// The verdicts that it changed.
+    pub verdicts: Vec<Judgement>,
+    /// The answers of names with a policy that it changed, by name, then by site.
+    pub moves: Vec<Move>,
 }
 
 /// Why an earlier state is not available.
@@ -155,7 +160,7 @@ impl History {
         self.sum.add(change.sum());
         let bytes = change.bytes();
         self.bytes += bytes;
-        self.rows += change.pieces().len();
+        self.rows += change.stored_pieces().len();
         let change = Arc::new(change);
         self.kept.insert(change.revision, Kept { change, bytes });
     }
@@ -178,6 +183,8 @@ impl HistoryEntry {
             at,
             hosts,
             differences: kept.then(|| differences.into()),
+            verdicts: Vec::new(),
+            moves: Vec::new(),
         }
     }
 
@@ -192,7 +199,9 @@ impl HistoryEntry {
     /// Its approximate size in memory, without sharing of records; at least its size in a message.
     #[must_use]
     pub fn bytes(&self) -> usize {
-        CHANGE_BYTES + self.differences.as_deref().map_or(0, differences_bytes)
+        let verdicts = self.verdicts.iter().map(Judgement::bytes);
+        let timeline: usize = verdicts.chain(self.moves.iter().map(Move::bytes)).sum();
+        CHANGE_BYTES + self.differences.as_deref().map_or(0, differences_bytes) + timeline
     }
 
     fn sum(&self) -> Sum {
@@ -203,6 +212,8 @@ impl HistoryEntry {
             at,
             hosts,
             differences,
+            verdicts,
+            moves,
         } = self;
         let mut canon = Canon::new(b"past change");
         canon
@@ -218,6 +229,12 @@ impl HistoryEntry {
                         .option(after.as_ref(), |canon, host| canon.host(host))
                 })
             });
+        // Without them the digest is that of earlier versions, with which nodes compare theirs.
+        if !verdicts.is_empty() || !moves.is_empty() {
+            canon
+                .list(verdicts, Canon::judgement)
+                .list(moves, Canon::moved);
+        }
         canon.sum()
     }
 
@@ -225,26 +242,26 @@ impl HistoryEntry {
     #[must_use]
     pub fn pieces(&self) -> Vec<&[Difference]> {
         let differences = self.differences.as_deref().unwrap_or_default();
-        let mut pieces = Vec::new();
-        let (mut start, mut bytes) = (0, 0);
-        for (at, difference) in differences.iter().enumerate() {
-            let more = difference_bytes(difference);
-            let most = match start {
-                0 => HISTORY_FIRST_ROW_BYTES,
-                _ => HISTORY_ROW_BYTES,
-            };
-            if at > start && bytes + more > most {
-                pieces.extend(differences.get(start..at));
-                (start, bytes) = (at, 0);
-            }
-            bytes += more;
+        split(differences, difference_bytes, HISTORY_FIRST_ROW_BYTES)
+    }
+
+    /// The content of its rows: the pieces of its differences, then those of its verdicts and of its moves.
+    fn stored_pieces(&self) -> Vec<Piece<'_>> {
+        let mut pieces: Vec<Piece<'_>> = Vec::new();
+        pieces.extend(self.pieces().into_iter().map(|it| (it, &[][..], &[][..])));
+        if !self.verdicts.is_empty() {
+            let verdicts = split(&self.verdicts, Judgement::bytes, HISTORY_ROW_BYTES);
+            pieces.extend(verdicts.into_iter().map(|it| (&[][..], it, &[][..])));
         }
-        pieces.extend(differences.get(start..));
+        if !self.moves.is_empty() {
+            let moves = split(&self.moves, Move::bytes, HISTORY_ROW_BYTES);
+            pieces.extend(moves.into_iter().map(|it| (&[][..], &[][..], it)));
+        }
         pieces
     }
 
     fn keys(&self) -> Vec<RowKey> {
-        let pieces = (0u32..).zip(self.pieces());
+        let pieces = (0u32..).zip(self.stored_pieces());
         let keys = pieces.map(|(piece, _)| RowKey::Past(self.revision, piece));
         keys.collect()
     }
@@ -255,8 +272,8 @@ impl HistoryEntry {
         request: Option<&'a RequestRow>,
     ) -> impl Iterator<Item = PastRow> + 'a {
         let answered = request.and_then(|request| request.answer.outcome.host());
-        let pieces = (0u32..).zip(self.pieces());
-        pieces.map(move |(piece, differences)| {
+        let pieces = (0u32..).zip(self.stored_pieces());
+        pieces.map(move |(piece, (differences, verdicts, moves))| {
             let brief = differences
                 .iter()
                 .map(|Difference { before, after }| Difference {
@@ -271,9 +288,34 @@ impl HistoryEntry {
                 at: self.at,
                 hosts: self.hosts,
                 differences: brief.collect(),
+                verdicts: verdicts.to_vec(),
+                moves: moves.to_vec(),
             }
         })
     }
+}
+
+/// The content of a row.
+type Piece<'a> = (&'a [Difference], &'a [Judgement], &'a [Move]);
+
+/// Splits `items` into pieces: the first of about `first_bytes`, possibly empty, the others of about 7 KiB.
+fn split<T>(items: &[T], size: impl Fn(&T) -> usize, first_bytes: usize) -> Vec<&[T]> {
+    let mut pieces = Vec::new();
+    let (mut start, mut bytes) = (0, 0);
+    for (at, item) in items.iter().enumerate() {
+        let more = size(item);
+        let most = match start {
+            0 => first_bytes,
+            _ => HISTORY_ROW_BYTES,
+        };
+        if at > start && bytes + more > most {
+            pieces.extend(items.get(start..at));
+            (start, bytes) = (at, 0);
+        }
+        bytes += more;
+    }
+    pieces.extend(items.get(start..));
+    pieces
 }
 
 /// Bytes of a change without its differences: the map entry and what surrounds it.
@@ -298,7 +340,8 @@ pub(crate) fn host_bytes(host: &Host) -> usize {
     let tags = host.tags.iter().map(|tag| tag.as_str());
     let comment = host.comment.iter().map(|comment| comment.as_str());
     let texts = names.chain(tags).chain(comment);
-    HOST_BYTES + texts.map(|text| TEXT_BYTES + text.len()).sum::<usize>()
+    let texts: usize = texts.map(|text| TEXT_BYTES + text.len()).sum();
+    HOST_BYTES + texts + policy_bytes(host.policy.as_deref())
 }
 
 impl Projection {
@@ -413,7 +456,7 @@ impl Projection {
             let wrong = || RestoreError::Past { revision };
             let request = self.request_at(revision).cloned().ok_or_else(wrong)?;
             let answered = request.answer.outcome.host();
-            let mut differences = Vec::new();
+            let (mut differences, mut verdicts, mut moves) = (Vec::new(), Vec::new(), Vec::new());
             let mut next = Some(first.clone());
             for piece in 0.. {
                 let Some(row) = next else { break };
@@ -430,6 +473,8 @@ impl Projection {
                     let after = after.map(|host| shared.take(self, host));
                     differences.push(Difference { before, after });
                 }
+                verdicts.extend(row.verdicts);
+                moves.extend(row.moves);
                 next = rows.next_if(|row| row.revision == revision);
             }
             let kept = differences.len() == first.hosts as usize;
@@ -440,6 +485,8 @@ impl Projection {
                 at: first.at,
                 hosts: first.hosts,
                 differences: kept.then(|| differences.as_slice().into()),
+                verdicts,
+                moves,
             };
             let whole = kept || differences.is_empty();
             if !whole || !self.continues(&change) {

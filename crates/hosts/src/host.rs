@@ -1,7 +1,10 @@
 //! A host record and its id.
 
+use std::sync::Arc;
+
 use crate::address::Address;
 use crate::command::NewHost;
+use crate::failover::Policy;
 use crate::name::{Aliases, Hostname};
 use crate::stamp::Revision;
 use crate::tags::{Comment, Tags};
@@ -25,6 +28,8 @@ pub struct Host {
     pub comment: Option<Comment>,
     /// Whether it is written to the hosts file.
     pub enabled: bool,
+    /// Its site and its place in a failover name.
+    pub policy: Option<Arc<Policy>>,
     /// The revision that last changed it.
     pub version: Revision,
     /// When it was created.
@@ -48,6 +53,7 @@ impl Host {
             tags,
             comment,
             enabled,
+            policy,
         } = facts.clone();
         Self {
             address,
@@ -56,6 +62,7 @@ impl Host {
             tags,
             comment,
             enabled,
+            policy,
             ..*self
         }
     }
@@ -70,6 +77,7 @@ impl Host {
             tags: self.tags.clone(),
             comment: self.comment.clone(),
             enabled: self.enabled,
+            policy: self.policy.clone(),
         }
     }
 }

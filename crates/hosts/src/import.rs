@@ -5,6 +5,7 @@
 
 mod conflicts;
 mod known_ids;
+mod policies;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -21,9 +22,9 @@ use crate::plan::count;
 use crate::projection::Projection;
 use crate::rejection::{Holder, ImportConflict, Rejection};
 use crate::stamp::Stamp;
-use crate::tags::{Comment, Tags};
 use conflicts::Conflicts;
 use known_ids::KnownIds;
+use policies::{merged_policy, sets_other_policy};
 
 /// Decides the import of `rows`.
 ///
@@ -40,7 +41,10 @@ use known_ids::KnownIds;
 /// - `Exact` and `ExactLine` do the same, and delete the hosts that no row replaces. A row that matches several hosts
 ///   replaces the first of them. `ExactLine` keeps disabled hosts, except those that have a name of the file: a hosts
 ///   file cannot contain disabled hosts, so their absence means nothing. Unless `delete_all`, the import is rejected if
-///   no enabled host would remain; only a single host can be replaced by others.
+///   no enabled host would remain; only a single host can be replaced by others. `ExactLine` also keeps the hosts of
+///   names with a policy, because a hosts file has only the selected ones.
+///
+/// In every mode, a host keeps the parts of its policy for which its row has no fields.
 ///
 /// The caller ensures that no other change takes effect between the decision on an exact import and its commit: the
 /// import would not delete hosts that it does not know.
@@ -59,6 +63,7 @@ pub(crate) fn import(
         hosts,
         mode,
         rows: &facts,
+        given: rows,
         entries: Vec::with_capacity(rows.len()),
         claims: BTreeMap::new(),
         replaced: BTreeSet::new(),
@@ -103,7 +108,9 @@ fn merge_line(host: &Host, line: &NewHost) -> NewHost {
 struct Import<'a> {
     hosts: &'a Projection,
     mode: ConflictMode,
+    /// The fields of the rows, normalised.
     rows: &'a [NewHost],
+    given: &'a [ImportRow],
     /// The hosts that result from the rows so far.
     entries: Vec<Entry<'a>>,
     /// The index of the entry that has an address and name.
@@ -307,19 +314,18 @@ impl<'a> Import<'a> {
 
     /// Whether a name of the row has no owner, or `owner` lacks other fields of the row.
     fn is_lost(&self, row: &NewHost, owner: Owner) -> bool {
-        let differs = |comment: &Option<Comment>, tags: &Tags, enabled: bool| {
-            (row.comment.is_some() && row.comment != *comment)
-                || row.tags.iter().any(|tag| !tags.as_slice().contains(tag))
-                || row.enabled != enabled
+        let differs = |other: &NewHost| {
+            (row.comment.is_some() && row.comment != other.comment)
+                || row
+                    .tags
+                    .iter()
+                    .any(|tag| !other.tags.as_slice().contains(tag))
+                || row.enabled != other.enabled
+                || sets_other_policy(row, other)
         };
         let other = match owner {
-            Owner::Entry(entry) => self
-                .facts(entry)
-                .is_some_and(|facts| differs(&facts.comment, &facts.tags, facts.enabled)),
-            Owner::Host(id) => self
-                .hosts
-                .host(id)
-                .is_some_and(|host| differs(&host.comment, &host.tags, host.enabled)),
+            Owner::Entry(entry) => self.facts(entry).is_some_and(differs),
+            Owner::Host(id) => self.hosts.host(id).is_some_and(|it| differs(&it.facts())),
         };
         let gone = |name| match self.owner(row.address, name) {
             Some(Owner::Entry(_)) => false,
@@ -336,7 +342,8 @@ impl<'a> Import<'a> {
                 let mut names = host.names();
                 names.any(|name| self.claims.contains_key(&(host.address, name)))
             };
-            let listed = self.mode == ConflictMode::Exact || host.enabled || named();
+            let has_line = || host.enabled && !self.hosts.has_policy(&host.hostname);
+            let listed = self.mode == ConflictMode::Exact || has_line() || named();
             listed && !self.replaced.contains(&host.id)
         };
         match self.mode.is_exact() {
@@ -364,23 +371,27 @@ impl<'a> Import<'a> {
         }));
         let (mut created, mut updated) = (0, 0);
         for entry in &self.entries {
+            let cleared = self.given.get(entry.row).map(|row| row.cleared);
+            let old = entry.replaces.and_then(|host| host.policy.as_deref());
+            let facts = &NewHost {
+                policy: merged_policy(entry.facts, cleared.unwrap_or_default(), old, stamp.at),
+                ..entry.facts.clone()
+            };
             match entry.replaces {
                 None => {
                     created += 1;
-                    events.push(entry.facts.created_as(ids.next_id()));
+                    events.push(facts.created_as(ids.next_id()));
                 }
                 Some(host) => {
                     let changes = match self.mode {
-                        ConflictMode::ReplaceLine => {
-                            update_events(host, &merge_line(host, entry.facts))
-                        }
+                        ConflictMode::ReplaceLine => update_events(host, &merge_line(host, facts)),
                         ConflictMode::ExactLine => {
                             // The file lists the host, so it is published afterwards.
-                            let enabled = entry.facts.enabled;
-                            let merged = merge_line(host, entry.facts);
+                            let enabled = facts.enabled;
+                            let merged = merge_line(host, facts);
                             update_events(host, &NewHost { enabled, ..merged })
                         }
-                        _ => update_events(host, entry.facts),
+                        _ => update_events(host, facts),
                     };
                     updated += u32::from(!changes.is_empty());
                     events.extend(changes);

@@ -18,6 +18,7 @@ mod digest;
 pub mod edit;
 pub mod error_chain;
 mod event;
+pub mod failover;
 pub mod format;
 mod format_level;
 mod history;
@@ -57,7 +58,7 @@ pub use actor::{Actor, ActorName, InvalidActor, InvalidRole, Role};
 pub use address::{Address, InvalidAddress};
 pub use command::{
     Answer, Command, ConflictMode, Decision, EditCounts, HostPatch, ImportCounts, ImportRow,
-    LeftOut, NewHost, Outcome, RollbackCounts, SnapshotMade,
+    LeftOut, NewHost, Outcome, PolicyParts, RollbackCounts, SnapshotMade,
 };
 pub use decide::{decide, decide_within};
 pub use digest::{Digest, Fingerprint, Sha256, hex, sha256};

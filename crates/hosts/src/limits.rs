@@ -199,3 +199,36 @@ pub const REVOCATION_KEPT: Duration = Duration::from_secs(1200 * 24 * 60 * 60);
 
 /// Characters of the name of a node.
 pub const NODE_NAME_CHARS_MAX: usize = 64;
+
+/// Hosts with a site or a place in a failover name. Each write of a hosts file selects among all of them.
+pub const POLICY_HOSTS_MAX: usize = 1000;
+
+/// Hosts that have one name with a policy, and so also the highest priority. Each selection reads all of them.
+pub const POLICY_NAME_HOSTS_MAX: usize = 64;
+
+/// Targets of checks. Every node probes them, and has a connection to each while it does.
+pub const TARGETS_MAX: usize = 100;
+
+/// Probes that all checks together need in a second: all targets twice, which a router sends beside its other work.
+pub const PROBES_PER_SECOND_MAX: u32 = 200;
+
+/// Characters of the path of an HTTP check: enough for a query.
+pub const CHECK_PATH_CHARS_MAX: usize = 256;
+
+/// Default interval of a check.
+pub const CHECK_INTERVAL: Duration = Duration::from_secs(1);
+
+/// Lower limit of the interval of a check: a hosts file is not written more often.
+pub const CHECK_INTERVAL_MIN: Duration = Duration::from_millis(100);
+
+/// Lower limit of the timeout of a check: a shorter one would measure the load of the node.
+pub const CHECK_TIMEOUT_MIN: Duration = Duration::from_millis(10);
+
+/// Upper limit of the interval and of the timeout of a check.
+pub const CHECK_TIME_MAX: Duration = Duration::from_secs(60);
+
+/// How long a target must be up until its earlier falls no longer count.
+pub const FALLS_FORGOTTEN_AFTER: Duration = Duration::from_secs(60 * 60);
+
+/// Characters of a site: those of a label in a host name.
+pub const SITE_CHARS_MAX: usize = LABEL_BYTES_MAX;

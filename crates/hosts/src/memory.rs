@@ -159,8 +159,8 @@ impl RecordCounts {
             Row::Host(host) => self.count_host(Texts::of(host)),
             Row::Old(old) => self.old_bytes += old_bytes(old.host.as_deref()) as u64,
             Row::Request(request) => self.long_bytes += long_request_bytes(request),
-            // The limits of the trust table keep it below half a MiB.
-            Row::Snapshot(_) | Row::Past(_) | Row::Trust(_) => {}
+            // The limits of the trust table and of targets keep each below half a MiB.
+            Row::Snapshot(_) | Row::Past(_) | Row::Trust(_) | Row::Verdict(_) => {}
         }
     }
 

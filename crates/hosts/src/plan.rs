@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use crate::address::Address;
 use crate::event::{Change, DropReason, Event, Reply};
+use crate::failover::FailoverPlan;
 use crate::host::{Host, HostId};
 use crate::limits::{CHANGE_EVENTS_MAX, HOSTS_MAX, SNAPSHOTS_MAX};
 use crate::name::Hostname;
@@ -34,12 +35,21 @@ pub(crate) struct Plan {
     pub(crate) format: Option<u32>,
     /// The trust table after the change, if it changes that.
     pub(crate) trust: Option<TrustPlan>,
+    /// Its effect on verdicts and on the answers of names with a policy.
+    pub(crate) failover: FailoverPlan,
 }
 
 /// One host before and after a change; `None` where it does not exist.
 pub(crate) struct Touched {
     pub(crate) before: Option<Arc<Host>>,
     pub(crate) after: Option<Host>,
+}
+
+impl Touched {
+    /// The records before and after the change.
+    pub(crate) fn records(&self) -> impl Iterator<Item = &Host> {
+        self.before.as_deref().into_iter().chain(&self.after)
+    }
 }
 
 /// Validates `change` as the log entry at `at`, and returns its effect.
@@ -62,6 +72,7 @@ pub(crate) fn plan(hosts: &Projection, at: Revision, change: &Change) -> Result<
         forgotten: None,
         format: None,
         trust: None,
+        failover: FailoverPlan::default(),
     };
     for event in &change.events {
         match event.host() {
@@ -71,20 +82,24 @@ pub(crate) fn plan(hosts: &Projection, at: Revision, change: &Change) -> Result<
     }
     plan.check_count(hosts)?;
     plan.check_claims(hosts)?;
+    plan.failover = FailoverPlan::new(hosts, &change.events, &plan.touched, plan.now)?;
     plan.check_reply(hosts, &change.reply)?;
     Ok(plan)
 }
 
 /// The earliest time of a change: that of the last one. The first change with a record format is later, because the time
-/// tells the hosts before it from those after it.
+/// tells the hosts before it from those after it. So is a change with verdicts: the selection compares their times, also
+/// while the leader's clock is behind.
 fn earliest(hosts: &Projection, change: &Change) -> Timestamp {
     let last = hosts.last_stamp();
-    let raises = |event: &Event| matches!(event, Event::FormatRaised { .. });
-    match hosts.position().level {
-        None if change.events.iter().any(raises) => {
-            Timestamp::from_millis(last.as_millis().saturating_add(1))
-        }
-        _ => last,
+    let is_later = |event: &Event| match event {
+        Event::FormatRaised { .. } => hosts.position().level.is_none(),
+        Event::Judged { .. } => true,
+        _ => false,
+    };
+    match change.events.iter().any(is_later) {
+        true => Timestamp::from_millis(last.as_millis().saturating_add(1)),
+        false => last,
     }
 }
 
@@ -157,7 +172,7 @@ impl Plan {
                     .get_or_insert_with(|| TrustPlan::new(hosts.trust()));
                 trust.apply(event, at, self.now, stamp.from)?;
             }
-            // The other events are about hosts.
+            // The other events are about hosts, or part of the `FailoverPlan`.
             _ => {}
         }
         Ok(())
@@ -197,12 +212,14 @@ impl Plan {
             | Event::RolledBack { .. }
             | Event::HistoryKept { .. }
             | Event::FormatRaised { .. }
+            | Event::Judged { .. }
             | Event::Trust(_) => false,
             Event::IpAddressChanged { old, new, .. } => replace(&mut host.address, old, new),
             Event::HostnameChanged { old, new, .. } => replace(&mut host.hostname, old, new),
             Event::AliasesModified { old, new, .. } => replace(&mut host.aliases, old, new),
             Event::CommentUpdated { old, new, .. } => replace(&mut host.comment, old, new),
             Event::TagsModified { old, new, .. } => replace(&mut host.tags, old, new),
+            Event::PolicyChanged { old, new, .. } => replace(&mut host.policy, old, new),
             Event::HostEnabled { .. } => replace(&mut host.enabled, &false, &true),
             Event::HostDisabled { .. } => replace(&mut host.enabled, &true, &false),
             Event::HostDeleted { old, .. } => is_unchanged(host, old, at),
@@ -291,6 +308,7 @@ fn created(event: &Event, at: Revision, now: Timestamp) -> Option<Host> {
         tags,
         comment,
         enabled,
+        policy,
     } = event
     else {
         return None;
@@ -303,6 +321,7 @@ fn created(event: &Event, at: Revision, now: Timestamp) -> Option<Host> {
         tags: tags.clone(),
         comment: comment.clone(),
         enabled: *enabled,
+        policy: policy.clone(),
         version: at,
         created: now,
         updated: now,

@@ -1,4 +1,4 @@
-//! The replicated state: live hosts, answered requests, named snapshots, history, trust table and positions.
+//! The replicated state: live hosts, answered requests, named snapshots, history, trust table, verdicts and positions.
 //!
 //! It is stored in persistent ordered maps, so a consistent copy is a clone of a few pointers. `apply` is atomic and
 //! deterministic: equal changes at equal revisions give equal projections on every node.
@@ -15,6 +15,7 @@ use crate::address::Address;
 use crate::command::{Answer, Outcome, SnapshotMade};
 use crate::digest::{Canon, Digest, Fingerprint, Sum};
 use crate::event::{Change, Reply};
+use crate::failover::{self, FailoverTable};
 use crate::format_level::FormatLevel;
 use crate::history::{History, HistoryEntry};
 use crate::host::{Host, HostId};
@@ -42,6 +43,7 @@ pub struct Projection {
     snapshots: Snapshots,
     history: History,
     trust: Trust,
+    failover: FailoverTable,
     position: Position,
     hosts_sum: Sum,
     /// The sum of the enabled hosts. It is derived from the hosts, so it is not part of the digest.
@@ -87,8 +89,12 @@ impl Projection {
     /// # Errors
     /// The [`Rejection`] that `apply` would give.
     pub fn check(&self, change: &Change) -> Result<(), Rejection> {
-        let next = Revision::new(self.position.revision.get().saturating_add(1));
-        plan(self, next, change).map(drop)
+        plan(self, self.next_revision(), change).map(drop)
+    }
+
+    /// The earliest revision of the next change.
+    pub(crate) const fn next_revision(&self) -> Revision {
+        Revision::new(self.position.revision.get().saturating_add(1))
     }
 
     /// Applies `change` as the log entry at `at`, atomically, and stores its answer for retries.
@@ -232,7 +238,8 @@ impl Projection {
     #[must_use]
     pub fn rows_len(&self) -> usize {
         let snapshots = self.snapshots.len() + self.snapshots.rows();
-        self.hosts.len() + self.requests.len() + snapshots + self.history.rows()
+        let others = self.history.rows() + self.failover.verdicts_len();
+        self.hosts.len() + self.requests.len() + snapshots + others
     }
 
     /// How many rows the request table has. O(1).
@@ -247,7 +254,8 @@ impl Projection {
         self.requests.at(revision)
     }
 
-    /// The hash of hosts, requests, snapshots, history, trust table and positions. O(1): `apply` keeps it up to date.
+    /// The hash of hosts, requests, snapshots, history, trust table, verdicts and positions. O(1): `apply` keeps it up
+    /// to date.
     #[must_use]
     pub fn digest(&self) -> Digest {
         let mut sum = self.hosts_sum;
@@ -255,6 +263,7 @@ impl Projection {
         sum.add(self.snapshots.sum());
         sum.add(self.history.sum());
         sum.add(self.trust.sum());
+        sum.add(self.failover.sum());
         sum.add(self.position.sum());
         sum.digest()
     }
@@ -271,6 +280,7 @@ impl Projection {
         let keeps = self.history.len() > 0 || plan.forgotten.is_some();
         let previous = self.position;
         let mut differences = Vec::new();
+        let before_moves = (keeps && !plan.failover.names.is_empty()).then(|| self.clone());
         if let Some(last) = plan.forgotten {
             rows.extend(self.history.forget(last));
         }
@@ -323,16 +333,28 @@ impl Projection {
                 }
             }
         }
+        for (target, verdict) in plan.failover.verdicts {
+            rows.insert(RowKey::Verdict(target.key()));
+            self.failover.set_verdict(target, verdict);
+            (self.position.rendered, self.position.rendered_with_comments) = (at, at);
+        }
         if keeps {
-            let change = HistoryEntry::new(at, previous, plan.now, differences);
+            let names = &plan.failover.names;
+            let moves = before_moves.map(|before| failover::moves(&before, self, names));
+            let change = HistoryEntry {
+                verdicts: plan.failover.judgements,
+                moves: moves.unwrap_or_default(),
+                ..HistoryEntry::new(at, previous, plan.now, differences)
+            };
             rows.extend(self.history.record(change));
         }
         rows
     }
 
-    /// A copy in which these old records replace the live ones.
+    /// A copy in which these old records replace the live ones. It has no verdicts: they are about the present hosts.
     pub(crate) fn overlaid(&self, old: &OldHosts) -> Self {
         let mut projection = self.clone();
+        projection.failover.clear_verdicts();
         for id in old.keys() {
             if let Some(live) = self.host(*id) {
                 projection.remove(live);
@@ -400,6 +422,14 @@ impl Projection {
         &mut self.trust
     }
 
+    pub(crate) const fn failover(&self) -> &FailoverTable {
+        &self.failover
+    }
+
+    pub(crate) const fn failover_mut(&mut self) -> &mut FailoverTable {
+        &mut self.failover
+    }
+
     pub(crate) const fn kept_history(&self) -> &History {
         &self.history
     }
@@ -417,11 +447,13 @@ impl Projection {
     }
 
     fn update_rendered(&mut self, at: Revision, before: Option<&Host>, after: Option<&Host>) {
+        let policy = |host: Option<&Host>| host.and_then(|h| h.policy.clone());
+        let selects = policy(before) != policy(after);
         let [before, after] = [before, after].map(|host| host.filter(|host| host.enabled));
         let lines =
             |host: Option<&Host>| host.map(|h| (h.address, h.hostname.clone(), h.aliases.clone()));
         let comment = |host: Option<&Host>| host.and_then(|h| h.comment.clone());
-        if lines(before) != lines(after) {
+        if selects || lines(before) != lines(after) {
             self.position.rendered = at;
             self.position.rendered_with_comments = at;
         } else if comment(before) != comment(after) {
@@ -452,6 +484,7 @@ impl Projection {
             Reply::Edited(counts) => Outcome::Edited(*counts),
             Reply::Withdrawn => Outcome::Withdrawn,
             Reply::Trust(reply) => Outcome::Trust(self.trust.outcome(reply)),
+            Reply::Judged(verdicts) => Outcome::Judged(*verdicts),
         }
     }
 
@@ -473,6 +506,7 @@ impl Projection {
             self.enabled_sum.add(sum);
             self.enabled += 1;
         }
+        self.failover.insert(&host);
         let mut taken = None;
         for name in host.names() {
             let at_name = (host.address, name.clone());
@@ -501,8 +535,9 @@ impl Projection {
         self.hosts.remove(&host.id);
     }
 
-    /// Removes a host from the sums and counts.
+    /// Removes a host from the sums, the counts and the index of policies.
     fn subtract(&mut self, host: &Host) {
+        self.failover.remove(host);
         let sum = host_sum(host);
         self.hosts_sum.remove(sum);
         self.long_bytes -= Texts::of(host).long_host_bytes();

@@ -5,6 +5,7 @@ use std::fmt;
 use thiserror::Error;
 
 use crate::address::Address;
+use crate::failover::FailoverRejection;
 use crate::host::HostId;
 use crate::limits::REQUESTS_MAX;
 use crate::name::Hostname;
@@ -157,6 +158,9 @@ pub enum Rejection {
     /// The rules of the trust table do not allow it.
     #[error(transparent)]
     Trust(#[from] TrustRejection),
+    /// The rules for policies and verdicts do not allow it.
+    #[error(transparent)]
+    Failover(#[from] FailoverRejection),
 }
 
 impl Rejection {
@@ -195,6 +199,7 @@ impl Rejection {
             Self::ChangeTooLarge { .. } => "CHANGE_TOO_LARGE",
             Self::RevisionBehind { .. } => "REVISION_BEHIND",
             Self::Trust(rejection) => rejection.reason(),
+            Self::Failover(rejection) => rejection.reason(),
         }
     }
 }

@@ -241,6 +241,7 @@ fn row_sum(row: &RequestRow) -> Sum {
             .number(u64::from(*left_out)),
         Outcome::Withdrawn => canon.byte(10),
         Outcome::Trust(outcome) => outcome.add_to(canon.byte(11)),
+        Outcome::Judged(verdicts) => canon.byte(12).number((*verdicts).into()),
     };
     // Only added if present, so that rows of earlier versions keep their sum.
     if let Some(from) = from {

@@ -9,6 +9,7 @@ use thiserror::Error;
 use crate::actor::Actor;
 use crate::address::Address;
 use crate::command::Outcome;
+use crate::failover::Target;
 use crate::host::{Host, HostId};
 use crate::limits::{HOSTS_MAX, REQUESTS_MAX, SNAPSHOTS_MAX};
 use crate::name::Hostname;
@@ -116,6 +117,12 @@ pub enum RestoreError {
         /// Its key.
         row: TrustKey,
     },
+    /// A verdict occurs twice, is newer than the last change, or no host has its target.
+    #[error("the verdict on {target} does not fit the hosts")]
+    Verdict {
+        /// Its target.
+        target: Target,
+    },
 }
 
 impl Projection {
@@ -177,6 +184,14 @@ impl Projection {
                     share_with_requests(&projection, &mut row);
                     past.push(row);
                 }
+                Row::Verdict(verdict) => {
+                    let target = verdict.target.clone();
+                    let is_ahead = verdict.since.max(verdict.up_since) > position.last_stamp;
+                    let table = projection.failover_mut();
+                    if is_ahead || table.set_verdict(target.clone(), Some(verdict)) {
+                        return Err(RestoreError::Verdict { target });
+                    }
+                }
                 Row::Trust(row) => {
                     let key = row.key();
                     let fits = !is_ahead(&row, position) && projection.trust().row(key).is_none();
@@ -188,6 +203,12 @@ impl Projection {
                 }
             }
         }
+        let targets = projection.targets();
+        let mut judged = projection.verdicts().map(|verdict| &verdict.target);
+        if let Some(target) = judged.find(|it| !targets.contains_key(it)).cloned() {
+            return Err(RestoreError::Verdict { target });
+        }
+        drop(judged);
         projection.restore_history(past)?;
         Ok(projection)
     }
@@ -209,6 +230,7 @@ fn share_with_host(projection: &Projection, row: &mut Arc<RequestRow>) {
         share(&mut answered.aliases, &live.aliases);
         share(&mut answered.tags, &live.tags);
         share(&mut answered.comment, &live.comment);
+        share(&mut answered.policy, &live.policy);
     }
 }
 

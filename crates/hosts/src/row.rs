@@ -3,6 +3,8 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use crate::digest::Fingerprint;
+use crate::failover::{Judgement, Move, Verdict};
 use crate::host::{Host, HostId};
 use crate::projection::{AppliedChange, Projection};
 use crate::requests::RequestRow;
@@ -26,6 +28,8 @@ pub enum RowKey {
     Past(Revision, u32),
     /// A row of the trust table.
     Trust(TrustKey),
+    /// The verdict on the target with this [`key`](crate::failover::Target::key).
+    Verdict(Fingerprint),
 }
 
 /// One row.
@@ -43,6 +47,8 @@ pub enum Row {
     Past(PastRow),
     /// A row of the trust table.
     Trust(TrustRow),
+    /// The verdict on a target.
+    Verdict(Arc<Verdict>),
 }
 
 /// An old record in a snapshot: the host was changed or deleted later.
@@ -73,6 +79,10 @@ pub struct PastRow {
     pub hosts: u32,
     /// The differences in this piece. The record in the request's answer is omitted.
     pub differences: Vec<Difference>,
+    /// The verdicts in this piece.
+    pub verdicts: Vec<Judgement>,
+    /// The moves in this piece.
+    pub moves: Vec<Move>,
 }
 
 impl Row {
@@ -86,6 +96,7 @@ impl Row {
             Self::Old(old) => RowKey::Old(old.snapshot, old.id),
             Self::Past(past) => RowKey::Past(past.revision, past.piece),
             Self::Trust(row) => RowKey::Trust(row.key()),
+            Self::Verdict(verdict) => RowKey::Verdict(verdict.target.key()),
         }
     }
 }
@@ -112,6 +123,10 @@ impl Projection {
                 rows.find(|row| row.piece == piece).map(Row::Past)
             }
             RowKey::Trust(key) => self.trust().row(key).map(Row::Trust),
+            RowKey::Verdict(key) => {
+                let verdict = self.failover().verdict_with_key(key);
+                verdict.cloned().map(Row::Verdict)
+            }
         }
     }
 
@@ -144,6 +159,7 @@ impl Projection {
             .chain(old)
             .chain(past)
             .chain(self.trust().rows().map(Row::Trust))
+            .chain(self.verdicts().cloned().map(Row::Verdict))
     }
 }
 
@@ -156,7 +172,8 @@ impl AppliedChange {
             | RowKey::Snapshot(_)
             | RowKey::Old(..)
             | RowKey::Past(..)
-            | RowKey::Trust(_) => None,
+            | RowKey::Trust(_)
+            | RowKey::Verdict(_) => None,
         })
     }
 }

@@ -1,7 +1,8 @@
 //! Finds names that a change has given a second address of the same family.
 //!
 //! Resolvers then answer with both, or with either one. That is intended for failover, and a mistake if a device has
-//! moved to another address, so it is a warning and no error. Disabled hosts do not count: they are not published.
+//! moved to another address, so it is a warning and no error. Disabled hosts do not count: they are not published. Nor
+//! do the hosts of a name with a policy, among which the nodes select.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -66,9 +67,16 @@ impl SecondAddress {
         new: Address,
         own: Option<HostId>,
     ) -> Option<Self> {
+        if hosts.has_policy(name) {
+            return None;
+        }
         let same_family = |address: Address| address.ip().is_ipv4() == new.ip().is_ipv4();
         let others = hosts.named(name).into_iter().filter(|host| {
-            host.enabled && host.address != new && same_family(host.address) && Some(host.id) != own
+            host.enabled
+                && host.policy.is_none()
+                && host.address != new
+                && same_family(host.address)
+                && Some(host.id) != own
         });
         let mut others = others.map(|host| host.address);
         let other = others.next()?;

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeSet;
 
+use hosts::PolicyParts;
 use hosts::format::{Place, Row};
 use hosts::limits::ALIASES_MAX;
 use hosts::{Aliases, Host, Hostname, NewHost};
@@ -64,6 +65,7 @@ impl Existing<'_> {
                         aliases,
                         ..host.facts()
                     },
+                    cleared: PolicyParts::default(),
                 });
             }
         }

@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap, btree_map, hash_map};
 use std::mem::{Discriminant, discriminant};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
+use hosts::PolicyParts;
 use hosts::format::{ParseFault, Place, Row};
 use hosts::limits::{ALIASES_MAX, COMMENT_BYTES_MAX, IMPORT_ROWS_MAX};
 use hosts::{Address, Aliases, Comment, Hostname, HostnameFault, InvalidHostname, NewHost};
@@ -377,7 +378,12 @@ impl Records {
                         ..NewHost::new(host.address, hostname.clone())
                     };
                     let id = None;
-                    hosts.push(Row { place, id, host });
+                    hosts.push(Row {
+                        place,
+                        id,
+                        host,
+                        cleared: PolicyParts::default(),
+                    });
                 }
             }
         }

@@ -12,6 +12,7 @@ use cluster::stalled_disk::stall;
 use cluster::third_vote::ThirdVote;
 use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
+use hosts::failover::Site;
 use hosts::{Revision, Timestamp, memory};
 use identity::clock::Clock;
 use identity::tls::Tls;
@@ -52,6 +53,10 @@ pub struct StatusCollector {
     pub cluster: ClusterId,
     /// This node's id.
     pub id: u64,
+    /// This node's site.
+    pub site: Option<Site>,
+    /// The newest record format that this node reads.
+    pub newest_format: u32,
     /// This node and the other members.
     pub members: Members,
     /// The Raft instance.
@@ -141,7 +146,10 @@ impl StatusCollector {
         let size = self.stats.sizes();
         let reports = self.sinks.reports();
         let failing = reports.iter().filter(|sink| sink.state.is_failing());
-        let current_set = applied.projection.enabled_digest().to_string();
+        let current_set = (!reports.is_empty()).then(|| {
+            let published = applied.projection.visible(self.site.as_ref());
+            published.enabled_digest().to_string()
+        });
         let count = |number| u32::try_from(number).unwrap_or(u32::MAX);
         let memory_needed = applied.projection.memory_bytes();
         let memory_problem = self.memory_problem(memory_needed);
@@ -189,7 +197,7 @@ impl StatusCollector {
             watchers: count(self.sinks.watchers()),
             sinks_total: count(reports.len()),
             sinks_failing: count(failing.count()),
-            sinks: sinks::to_wire(reports, &current_set),
+            sinks: sinks::to_wire(reports, &current_set.unwrap_or_default()),
             unreached: match metrics.state {
                 // A peer that is back answers before the next poll of the monitor.
                 ServerState::Leader => {
@@ -211,6 +219,8 @@ impl StatusCollector {
             vote_folder: Some(third_vote::to_wire(self.third_vote.report())),
             health_port_problem: self.health_port_problem.borrow().clone(),
             saved_hosts: self.saved_hosts.borrow().clone(),
+            site: Site::text_of(self.site.as_ref()),
+            newest_format: self.newest_format,
         }
     }
 
@@ -287,7 +297,9 @@ impl StatusCollector {
         let has_third_vote = voters.iter().any(|id| is_third_vote(*id));
         let third_vote = has_third_vote.then(|| self.collect_third_vote(&nodes, &voters));
         let (verdict, explanation) = self.verdict(&nodes, &voters, &confirmed, third_vote.as_ref());
+        let level = self.applied.borrow().projection.position().level;
         StatusResponse {
+            usable_format: usable_format(&nodes).max(level.map_or(0, |level| level.format)),
             overview: Some(self.overview(verdict, &nodes, &voters, third_vote.as_ref())),
             cluster_id: self.cluster.to_string(),
             verdict: verdict.into(),
@@ -504,6 +516,13 @@ fn all_answer(nodes: usize) -> String {
         2 => "both nodes answer".to_owned(),
         _ => format!("all {nodes} nodes answer"),
     }
+}
+
+/// The newest record format that all these nodes report; 0 if one does not answer or is of an earlier version.
+#[must_use]
+pub fn usable_format(nodes: &[NodeStatus]) -> u32 {
+    let formats = nodes.iter().map(|node| node.newest_format);
+    formats.min().unwrap_or(0)
 }
 
 /// The status that node `id` reports, or why it reports none.

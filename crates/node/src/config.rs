@@ -62,6 +62,8 @@ pub struct Config {
     pub hosts_path: PathBuf,
     /// Whether the node owns the whole file or a block in it.
     pub hosts_mode: Mode,
+    /// The site of the node: it publishes the hosts of this site, and those without one.
+    pub site: Option<hosts::failover::Site>,
     /// Whether the hosts file shows comments.
     pub comments: bool,
     /// The commands that run after a publication, in the order of the file.

@@ -19,6 +19,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use hosts::Revision;
+use hosts::failover::Site;
 use raft_store::Applied;
 use raft_store::histogram::Histogram;
 use tokio::sync::{Notify, watch};
@@ -71,7 +72,7 @@ pub struct Published {
     pub repairs: u64,
     /// How many attempts of this process to write the file have failed.
     pub failures: u64,
-    /// Hosts in the newest rendering, without disabled ones; `None` before the first.
+    /// Hosts in the newest rendering, without disabled and unselected ones; `None` before the first.
     pub entries: Option<usize>,
     /// Why the last attempt failed and what to do, in one line; `None` after a success.
     pub error: Option<String>,
@@ -123,6 +124,8 @@ pub struct PublishOptions {
     pub mode: Mode,
     /// Whether the file contains the comments of hosts.
     pub comments: bool,
+    /// The site of the node, which selects among the hosts of names with a policy.
+    pub site: Option<Site>,
     /// Named in the file's header: the revision of another cluster's file does not count.
     pub cluster: ClusterId,
     /// The least time between two writes, 100 ms by default; the first change after a quiet time is written at once.
@@ -142,14 +145,15 @@ pub struct PublishOptions {
 }
 
 impl PublishOptions {
-    /// Options for a node of `cluster` with its hosts file at `path`: whole file, no comments, at most one write in 100
-    /// ms, a check every 30 s, work on a thread.
+    /// Options for a node of `cluster` with its hosts file at `path`: whole file, no comments, no site, at most one write
+    /// in 100 ms, a check every 30 s, work on a thread.
     #[must_use]
     pub fn new(path: PathBuf, cluster: ClusterId) -> Self {
         Self {
             path,
             mode: Mode::Whole,
             comments: false,
+            site: None,
             cluster,
             debounce: Duration::from_millis(100),
             check_every: Duration::from_secs(30),

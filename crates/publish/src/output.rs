@@ -300,7 +300,7 @@ impl Output {
     ) -> Result<Option<bool>, PublishError> {
         let revision = projection.revision();
         let rendering = projection.rendered(&self.render_options);
-        let attempt = Attempt {
+        let mut attempt = Attempt {
             files: self.files.clone(),
             path: self.options.path.clone(),
             mode: self.options.mode,
@@ -313,7 +313,11 @@ impl Output {
             had_block: self.had_block,
         };
         let mut last = self.rendering.take();
+        let site = self.options.site.clone();
         let job = move || {
+            if attempt.projection.has_policies() {
+                attempt.projection = Arc::new(attempt.projection.visible(site.as_ref()));
+            }
             let result = attempt.run(&mut last);
             (attempt.entries(), last, result)
         };
@@ -434,7 +438,7 @@ impl Output {
         } else if written.repaired {
             warn!(%path, "the block was changed by another process: it is written again");
         } else if state.header.is_some() && rendering <= known {
-            // Only at the start: damage that kept its hash, other options or another version.
+            // Only at the start: damage that kept its hash, other options, another site or another version.
             warn!(%path, %rendering, "repaired the hosts file: it differed from the rendering of its revision");
         }
     }

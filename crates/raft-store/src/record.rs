@@ -10,6 +10,7 @@ mod change;
 mod command;
 mod entry;
 mod event;
+mod failover;
 mod forward;
 mod history;
 mod host;
@@ -25,8 +26,9 @@ use hosts::FormatLevel;
 
 pub use self::answer::{decode_answer, decode_rejection, encode_answer, encode_rejection};
 pub use self::change::change_format;
-pub use self::command::{decode_command, encode_command};
+pub use self::command::{command_format, decode_command, encode_command};
 pub use self::entry::{decode_payload, encode_payload};
+pub use self::failover::{decode_verdict_row, encode_verdict_row};
 pub use self::forward::{
     ForwardOutcome, MemberTooSmall, OutdatedMembers, decode_forward_outcome, encode_forward_outcome,
 };
@@ -59,7 +61,7 @@ pub(crate) use self::wire::is_newer;
 /// The newest record format that this version reads; newer records are rejected. A record is
 /// written in the oldest format that supports its content, so that older versions can still read
 /// it.
-pub const FORMAT: u32 = 9;
+pub const FORMAT: u32 = 10;
 
 /// The first format.
 const FIRST: u32 = 1;
@@ -91,6 +93,9 @@ pub const TRUST: u32 = 8;
 
 /// Adds the end of passes.
 const PASS_ENDS: u32 = FormatLevel::PASS_ENDS;
+
+/// Adds policies of hosts, and verdicts.
+pub const FAILOVER: u32 = FormatLevel::FAILOVER;
 
 /// What a node reads that does not say it: versions before the level.
 pub const UNREPORTED: u32 = LINES;

@@ -7,8 +7,8 @@ use hosts::Row;
 
 use crate::record::{
     DecodeError, decode_host_row, decode_old_row, decode_past_row, decode_request_row,
-    decode_snapshot_row, decode_trust_row, encode_host_row, encode_old_row, encode_past_row,
-    encode_request_row, encode_snapshot_row, encode_trust_row,
+    decode_snapshot_row, decode_trust_row, decode_verdict_row, encode_host_row, encode_old_row,
+    encode_past_row, encode_request_row, encode_snapshot_row, encode_trust_row, encode_verdict_row,
 };
 
 const HOST: u8 = b'h';
@@ -17,6 +17,7 @@ const PAST: u8 = b'p';
 const SNAPSHOT: u8 = b's';
 const TRUST: u8 = b't';
 const OLD: u8 = b'u';
+const VERDICT: u8 = b'v';
 
 /// Appends an encoded row to `bytes`.
 pub(crate) fn put(bytes: &mut Vec<u8>, row: &Row) {
@@ -27,6 +28,7 @@ pub(crate) fn put(bytes: &mut Vec<u8>, row: &Row) {
         Row::Old(old) => (OLD, encode_old_row(old)),
         Row::Past(past) => (PAST, encode_past_row(past)),
         Row::Trust(row) => (TRUST, encode_trust_row(row)),
+        Row::Verdict(verdict) => (VERDICT, encode_verdict_row(verdict)),
     };
     let len = u32::try_from(content.len()).expect("a row is bounded far below 32 bits");
     bytes.push(kind);
@@ -66,6 +68,7 @@ impl EncodedRow {
             OLD => Row::Old(decode_old_row(content)?),
             PAST => Row::Past(decode_past_row(content)?),
             TRUST => Row::Trust(decode_trust_row(content)?),
+            VERDICT => Row::Verdict(decode_verdict_row(content)?.into()),
             unknown => return Err(InvalidRow::Kind(unknown)),
         })
     }

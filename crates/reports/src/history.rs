@@ -43,6 +43,8 @@ impl From<&ReceivedChange> for ChangeView {
             hosts,
             differences,
             more: _,
+            verdicts: _,
+            moves: _,
         } = change;
         Self {
             revision: revision.get(),

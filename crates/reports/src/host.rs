@@ -43,6 +43,7 @@ impl From<&Host> for HostView {
             version,
             created,
             updated,
+            policy: _,
         } = host;
         Self {
             id: id.to_string(),

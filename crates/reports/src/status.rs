@@ -40,6 +40,9 @@ pub struct Status {
     /// The numbers of the short table; absent if the answering node does not know them.
     #[serde(skip)]
     pub overview: Option<Overview>,
+    /// The newest record format that every member is known to read; 0 from earlier versions.
+    #[serde(skip)]
+    pub usable_format: u32,
     /// All nodes of the cluster.
     pub nodes: Vec<NodeStatus>,
 }
@@ -53,6 +56,12 @@ pub struct NodeStatus {
     pub name: String,
     /// The address for clients and other nodes, `HOST:PORT`.
     pub address: String,
+    /// The site of the node. Nodes of one site have equal hosts files.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub site: Option<String>,
+    /// The newest record format that the node reads; 0 from earlier versions.
+    #[serde(skip)]
+    pub newest_format: u32,
     /// `leader`, `voter`, `learner` or `unknown`.
     pub role: &'static str,
     /// Whether the node answered.
@@ -181,6 +190,7 @@ impl From<pb::StatusResponse> for Status {
             third_vote,
             alarms,
             overview,
+            usable_format,
         } = message;
         let verdict = match pb::Verdict::try_from(verdict) {
             Ok(pb::Verdict::Healthy) => "healthy",
@@ -193,6 +203,7 @@ impl From<pb::StatusResponse> for Status {
             verdict,
             explanation,
             answered_by,
+            usable_format,
             overview: overview.map(Overview::from),
             third_vote: third_vote.map(|vote| ThirdVote::new(vote, &nodes)),
             alarms: alarms.into_iter().map(Alarm::from).collect(),
@@ -234,8 +245,12 @@ fn node(message: pb::NodeStatus) -> NodeStatus {
         // Its other fields are in the third vote of the cluster.
         vote_folder,
         health_port_problem,
+        site,
+        newest_format,
     } = message;
     NodeStatus {
+        site: some(site),
+        newest_format,
         id,
         name,
         address,

@@ -26,6 +26,7 @@ fn nas() -> Host {
         version: Revision::new(41),
         created,
         updated: Timestamp::from_millis(created.as_millis() + 123),
+        policy: None,
     }
 }
 

@@ -1,7 +1,8 @@
 //! Changes of the history: requests for them and their messages.
 
-use super::{Consistency, InvalidMessage, timestamp_from_wire, timestamp_to_wire};
+use super::{Consistency, FailoverFilter, InvalidMessage, timestamp_from_wire, timestamp_to_wire};
 use crate::{history, v1};
+use hosts::failover::{Judgement, Move};
 use hosts::{
     Actor, Difference, HistoryEntry, Host, HostRef, RequestId, RequestRow, Revision, Timestamp,
 };
@@ -17,6 +18,8 @@ pub struct ListChanges {
     pub limit: Option<usize>,
     /// Only changes of this host.
     pub host: Option<HostRef>,
+    /// Only changes with verdicts or moves; not together with `host`.
+    pub failover: Option<FailoverFilter>,
     /// The consistency of the read.
     pub consistency: Consistency,
 }
@@ -31,6 +34,7 @@ impl TryFrom<history::ListChangesRequest> for ListChanges {
             id,
             name,
             consistency,
+            failover,
         }: history::ListChangesRequest,
     ) -> Result<Self, InvalidMessage> {
         let host = match (id.as_str(), name.as_str()) {
@@ -39,10 +43,14 @@ impl TryFrom<history::ListChangesRequest> for ListChanges {
             ("", name) => Some(HostRef::Name(name.parse().map_err(InvalidMessage::Name)?)),
             _ => return Err(InvalidMessage::IdAndName),
         };
+        if host.is_some() && failover.is_some() {
+            return Err(InvalidMessage::FailoverAndHost);
+        }
         Ok(Self {
             after: after.map(Revision::new),
             limit: usize::try_from(limit).ok().filter(|&limit| limit > 0),
             host,
+            failover: FailoverFilter::from_wire(failover.as_deref())?,
             consistency: Consistency::from_wire(consistency)?,
         })
     }
@@ -54,6 +62,7 @@ impl From<&ListChanges> for history::ListChangesRequest {
             after,
             limit,
             host,
+            failover,
             consistency,
         } = request;
         let (id, name) = match host {
@@ -67,15 +76,18 @@ impl From<&ListChanges> for history::ListChangesRequest {
             id,
             name,
             consistency: consistency.to_wire(),
+            failover: failover.as_ref().map(FailoverFilter::to_wire),
         }
     }
 }
 
 /// The start of a stream of changes.
-#[derive(Copy, Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug)]
 pub struct WatchChanges {
     /// After this revision; `None` for the current one.
     pub after: Option<Revision>,
+    /// Only changes with verdicts or moves.
+    pub failover: Option<FailoverFilter>,
     /// The consistency of the start.
     pub consistency: Consistency,
 }
@@ -84,10 +96,15 @@ impl TryFrom<history::WatchChangesRequest> for WatchChanges {
     type Error = InvalidMessage;
 
     fn try_from(
-        history::WatchChangesRequest { after, consistency }: history::WatchChangesRequest,
+        history::WatchChangesRequest {
+            after,
+            consistency,
+            failover,
+        }: history::WatchChangesRequest,
     ) -> Result<Self, InvalidMessage> {
         Ok(Self {
             after: after.map(Revision::new),
+            failover: FailoverFilter::from_wire(failover.as_deref())?,
             consistency: Consistency::from_wire(consistency)?,
         })
     }
@@ -115,7 +132,8 @@ impl TryFrom<history::FindRevisionRequest> for FindRevision {
     }
 }
 
-/// Creates the message of a change with these differences. `more` announces another message with further ones.
+/// Creates the message of a change with these differences. `more` announces another message with further ones; the
+/// last message has the verdicts and moves.
 #[must_use]
 pub fn change_to_wire(
     change: &HistoryEntry,
@@ -130,7 +148,13 @@ pub fn change_to_wire(
         at,
         hosts,
         differences: _,
+        verdicts,
+        moves,
     } = change;
+    let (verdicts, moves): (&[_], &[_]) = match more {
+        true => (&[], &[]),
+        false => (verdicts, moves),
+    };
     history::Change {
         revision: revision.get(),
         previous: previous.get(),
@@ -142,6 +166,8 @@ pub fn change_to_wire(
         hosts: *hosts,
         differences: differences.iter().map(Into::into).collect(),
         more,
+        verdicts: verdicts.iter().map(Into::into).collect(),
+        moves: moves.iter().map(Into::into).collect(),
     }
 }
 
@@ -168,6 +194,10 @@ pub struct ReceivedChange {
     pub differences: Vec<Difference>,
     /// Whether the next message has more differences.
     pub more: bool,
+    /// The verdicts that it changed; only in the last message, like the moves.
+    pub verdicts: Vec<Judgement>,
+    /// The answers of names with a policy that it changed.
+    pub moves: Vec<Move>,
 }
 
 impl TryFrom<history::Change> for ReceivedChange {
@@ -185,9 +215,13 @@ impl TryFrom<history::Change> for ReceivedChange {
             differences,
             more,
             changed_from,
+            verdicts,
+            moves,
         }: history::Change,
     ) -> Result<Self, InvalidMessage> {
         let differences = differences.into_iter().map(Difference::try_from);
+        let verdicts = verdicts.into_iter().map(Judgement::try_from);
+        let moves = moves.into_iter().map(Move::try_from);
         Ok(Self {
             revision: Revision::new(revision),
             previous: Revision::new(previous),
@@ -202,6 +236,8 @@ impl TryFrom<history::Change> for ReceivedChange {
             hosts,
             differences: differences.collect::<Result<_, _>>()?,
             more,
+            verdicts: verdicts.collect::<Result<_, _>>()?,
+            moves: moves.collect::<Result<_, _>>()?,
         })
     }
 }
@@ -276,6 +312,7 @@ mod tests {
             version: Revision::new(40),
             created: at,
             updated: at,
+            policy: None,
         })
     }
 
@@ -294,6 +331,8 @@ mod tests {
             at: Timestamp::from_millis(1_795_197_600_123),
             hosts: 3,
             differences: Some(Arc::new(differences)),
+            verdicts: Vec::new(),
+            moves: Vec::new(),
         };
         let id = hosts::HostId::from_u128(3);
         let request = RequestRow {
@@ -335,6 +374,8 @@ mod tests {
                     hosts: 3,
                     differences: piece.to_vec(),
                     more: left > 0,
+                    verdicts: Vec::new(),
+                    moves: Vec::new(),
                 };
                 assert_eq!(received, expected);
                 differences.extend(received.differences);
@@ -384,6 +425,7 @@ mod tests {
                 limit,
                 host,
                 consistency: Consistency::Local,
+                failover: None,
             };
             let message = history::ListChangesRequest::from(&request);
             assert_eq!(ListChanges::try_from(message), Ok(request));

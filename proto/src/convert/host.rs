@@ -1,7 +1,9 @@
 //! Hosts and the commands that change them.
 
+use super::policy::site_from_wire;
 use super::{InvalidMessage, timestamp_from_wire, timestamp_to_wire};
 use crate::v1;
+use hosts::failover::{Policy, Site};
 use hosts::{
     Address, Aliases, Comment, Host, HostId, HostPatch, HostRef, Hostname, NewHost, Revision, Tag,
     Tags,
@@ -17,6 +19,7 @@ impl From<&Host> for v1::HostEntry {
             tags,
             comment,
             enabled,
+            policy,
             version,
             created,
             updated,
@@ -32,6 +35,7 @@ impl From<&Host> for v1::HostEntry {
             version: version.to_string(),
             aliases: texts(aliases),
             disabled: !enabled,
+            policy: policy.as_deref().map(Into::into),
         }
     }
 }
@@ -51,8 +55,10 @@ impl TryFrom<v1::HostEntry> for Host {
             version,
             aliases,
             disabled,
+            policy,
         }: v1::HostEntry,
     ) -> Result<Self, InvalidMessage> {
+        let policy = policy.map(Policy::try_from).transpose()?;
         Ok(Self {
             id: host_id(&id)?,
             address: address(&ip_address)?,
@@ -61,6 +67,7 @@ impl TryFrom<v1::HostEntry> for Host {
             tags: tag_list(&tags)?,
             comment: comment.as_deref().map_or(Ok(None), remark)?,
             enabled: !disabled,
+            policy: policy.and_then(|Policy { site, failover }| Policy::new(site, failover)),
             version: version.parse().map_err(InvalidMessage::Version)?,
             created: timestamp_from_wire("created_at", created_at)?,
             updated: timestamp_from_wire("updated_at", updated_at)?,
@@ -79,6 +86,7 @@ impl TryFrom<v1::AddHostRequest> for NewHost {
             tags,
             aliases,
             edit_token: _,
+            site,
         }: v1::AddHostRequest,
     ) -> Result<Self, InvalidMessage> {
         Ok(Self {
@@ -88,6 +96,7 @@ impl TryFrom<v1::AddHostRequest> for NewHost {
             tags: tag_list(&tags)?,
             comment: comment.as_deref().map_or(Ok(None), remark)?,
             enabled: true,
+            policy: Policy::new(site_from_wire(&site)?, None),
         })
     }
 }
@@ -102,6 +111,7 @@ impl From<v1::BulkAddHostsRequest> for v1::AddHostRequest {
             comment,
             tags,
             aliases,
+            site,
         }: v1::BulkAddHostsRequest,
     ) -> Self {
         Self {
@@ -111,12 +121,13 @@ impl From<v1::BulkAddHostsRequest> for v1::AddHostRequest {
             tags,
             aliases,
             edit_token,
+            site,
         }
     }
 }
 
 impl From<&NewHost> for v1::AddHostRequest {
-    /// The message has no field for the enabled state: new hosts are always enabled.
+    /// The message has no field for the enabled state: new hosts are always enabled. Of a policy it has only the site.
     fn from(host: &NewHost) -> Self {
         let NewHost {
             address,
@@ -125,6 +136,7 @@ impl From<&NewHost> for v1::AddHostRequest {
             tags,
             comment,
             enabled: _,
+            policy,
         } = host;
         Self {
             ip_address: address.to_string(),
@@ -133,6 +145,7 @@ impl From<&NewHost> for v1::AddHostRequest {
             tags: texts(tags),
             aliases: texts(aliases),
             edit_token: None,
+            site: Site::text_of(policy.as_ref().and_then(|policy| policy.site.as_ref())),
         }
     }
 }
@@ -153,6 +166,7 @@ impl TryFrom<v1::UpdateHostRequest> for (HostRef, HostPatch, Option<Revision>) {
             disabled,
             name: by_name,
             edit_token: _,
+            site,
         }: v1::UpdateHostRequest,
     ) -> Result<Self, InvalidMessage> {
         let patch = HostPatch {
@@ -166,6 +180,7 @@ impl TryFrom<v1::UpdateHostRequest> for (HostRef, HostPatch, Option<Revision>) {
                 .transpose()?,
             comment: comment.as_deref().map(remark).transpose()?,
             enabled: disabled.map(|disabled| !disabled),
+            site: site.as_deref().map(site_from_wire).transpose()?,
         };
         let host = host_ref(&id, by_name.as_deref())?;
         Ok((host, patch, expected_version.map(expected)))
@@ -182,6 +197,7 @@ impl From<(&HostRef, &HostPatch)> for v1::UpdateHostRequest {
             tags,
             comment,
             enabled,
+            site,
         } = patch;
         let (id, name) = host_texts(host);
         Self {
@@ -200,6 +216,7 @@ impl From<(&HostRef, &HostPatch)> for v1::UpdateHostRequest {
                 values: texts(tags),
             }),
             disabled: enabled.map(|enabled| !enabled),
+            site: site.as_ref().map(|site| Site::text_of(site.as_ref())),
             edit_token: None,
         }
     }

@@ -188,6 +188,7 @@ mod tests {
             version: Revision::new(1),
             created: Timestamp::default(),
             updated: Timestamp::default(),
+            policy: None,
         };
         let differences: Vec<_> = (0..200)
             .map(|n| Difference {

@@ -3,15 +3,16 @@
 use std::collections::BTreeSet;
 
 use arbitrary::{Arbitrary as _, Result, Unstructured};
+use hosts::PolicyParts;
 use hosts::{
     Actor, Answer, Change, Command, Decision, HostId, ImportRow, Label, Projection, Rejection,
     RequestId, Revision, Row, SnapshotId, Stamp, Timestamp, decide,
 };
 use raft_store::record::{
     Proposal, decode_host_row, decode_old_row, decode_past_row, decode_proposal,
-    decode_request_row, decode_snapshot_row, decode_trust_row, encode_host_row, encode_old_row,
-    encode_past_row, encode_proposal, encode_request_row, encode_snapshot_row, encode_trust_row,
-    join_parts, split_change,
+    decode_request_row, decode_snapshot_row, decode_trust_row, decode_verdict_row, encode_host_row,
+    encode_old_row, encode_past_row, encode_proposal, encode_request_row, encode_snapshot_row,
+    encode_trust_row, encode_verdict_row, join_parts, split_change,
 };
 
 use crate::generators;
@@ -113,7 +114,11 @@ impl Cluster {
                 true => Some(self.id(input)?),
                 false => None,
             };
-            Ok(ImportRow { id, host })
+            Ok(ImportRow {
+                id,
+                host,
+                cleared: PolicyParts::default(),
+            })
         });
         Ok(Command::ImportHosts {
             rows: rows.collect::<Result<_>>()?,
@@ -287,6 +292,11 @@ impl Cluster {
                 Row::Old(old) => Row::Old(decode_old_row(&encode_old_row(old)).unwrap()),
                 Row::Past(past) => Row::Past(decode_past_row(&encode_past_row(past)).unwrap()),
                 Row::Trust(row) => Row::Trust(decode_trust_row(&encode_trust_row(row)).unwrap()),
+                Row::Verdict(verdict) => Row::Verdict(
+                    decode_verdict_row(&encode_verdict_row(verdict))
+                        .unwrap()
+                        .into(),
+                ),
             };
             assert_eq!(read, row);
             read

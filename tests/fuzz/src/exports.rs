@@ -1,6 +1,7 @@
 //! Exports of arbitrary hosts in every format, read again, and hosts files rendered from them.
 
 use arbitrary::Unstructured;
+use hosts::PolicyParts;
 use hosts::format::{FileFormat, Place, Row};
 
 use crate::generators;
@@ -18,6 +19,7 @@ pub fn run(bytes: &[u8]) {
             place: Place { line, record: None },
             id: None,
             host,
+            cleared: PolicyParts::default(),
         })
         .collect();
     let hosts = imported(&rows);

@@ -18,6 +18,7 @@ pub(crate) fn host(input: &mut Unstructured<'_>) -> Result<NewHost> {
         tags: tags(input)?,
         comment: comment(input)?,
         enabled: input.ratio(7u8, 8u8)?,
+        policy: None,
     })
 }
 

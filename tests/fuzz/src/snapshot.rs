@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use arbitrary::{Arbitrary as _, Result, Unstructured};
 use bytes::Bytes;
+use hosts::PolicyParts;
 use hosts::format::{Place, Row};
 use raft_store::disk::Work;
 use raft_store::disk::memory::MemoryDisk;
@@ -82,6 +83,7 @@ fn forge(input: &mut Unstructured<'_>) -> Result<Forged> {
             place: Place { line, record: None },
             id: None,
             host,
+            cleared: PolicyParts::default(),
         });
     let hosts = imported(&rows.collect::<Vec<_>>());
     let mut kept: Vec<(u8, Bytes)> = hosts

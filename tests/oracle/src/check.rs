@@ -85,7 +85,7 @@ impl<'a> Check<'a> {
             match entry.2.outcome {
                 Outcome::Withdrawn => drop(withdrawn.insert(request, entry.0)),
                 // Nodes join without a recorded call, and that changes no host.
-                Outcome::Trust(_) => {}
+                Outcome::Trust(_) | Outcome::Judged(_) => {}
                 _ => accepted.entry(request).or_default().push(entry),
             }
         }

@@ -352,6 +352,7 @@ impl HostView {
             tags,
             comment,
             enabled,
+            policy: _,
         } = facts;
         Self {
             id: String::new(),

@@ -388,6 +388,7 @@ fn patched(host: &HostView, patch: &HostPatch) -> HostView {
         tags,
         comment,
         enabled,
+        site: _,
     } = patch;
     if let Some(address) = address {
         host.address = address.to_string();

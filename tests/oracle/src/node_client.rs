@@ -298,6 +298,7 @@ impl NodeClient {
         let message = WatchChangesRequest {
             after,
             consistency: v1::Consistency::Linearizable.into(),
+            failover: None,
         };
         let mut answers = self.history.watch_changes(message).await?.into_inner();
         while let Some(one) = answers.message().await? {
@@ -417,6 +418,7 @@ fn row(host: &NewHost) -> v1::BulkAddHostsRequest {
         tags,
         aliases,
         edit_token,
+        site: _,
     } = host.into();
     v1::BulkAddHostsRequest {
         edit_token,
@@ -425,6 +427,7 @@ fn row(host: &NewHost) -> v1::BulkAddHostsRequest {
         comment,
         tags,
         aliases,
+        site: String::new(),
     }
 }
 
@@ -442,7 +445,7 @@ fn without_repeated(counts: ImportCounts, rows: &[ImportRow]) -> Result<ImportCo
 /// The rows as a hosts file, in the messages of an import. The file has no ids, and its last line repeats the first.
 fn chunks(rows: &[ImportRow], mode: ConflictMode) -> Vec<v1::ImportHostsRequest> {
     let mut text = String::new();
-    for ImportRow { id: _, host: row } in rows {
+    for ImportRow { host: row, .. } in rows {
         text.push_str(&row.address.to_string());
         for name in row.names() {
             text.push(' ');

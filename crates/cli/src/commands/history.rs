@@ -29,6 +29,7 @@ pub(super) async fn log(log: Log, client: &mut Client, output: &Output) -> Resul
         limit: limit.or(since.is_none().then_some(LISTED)),
         host: None,
         consistency,
+        failover: None,
     };
     let found = client.list_changes(&page).await?;
     if !follow {
@@ -93,6 +94,7 @@ pub(super) async fn of_host(
         limit: None,
         host: None,
         consistency,
+        failover: None,
     };
     let (id, name) = match host.clone() {
         HostRef::Id(id) => (Some(id), None),

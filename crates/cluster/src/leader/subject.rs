@@ -89,6 +89,8 @@ pub fn is_long(command: &Command) -> bool {
         | Command::CreateSnapshot { .. }
         | Command::DeleteSnapshot { .. }
         | Command::Withdraw
-        | Command::Trust(_) => false,
+        | Command::Trust(_)
+        | Command::Failover(_)
+        | Command::Judge(_) => false,
     }
 }

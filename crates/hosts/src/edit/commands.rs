@@ -107,6 +107,7 @@ pub(super) fn patch(old: &NewHost, new: &NewHost) -> HostPatch {
         tags: changed(&old.tags, &new.tags),
         comment: changed(&old.comment, &new.comment),
         enabled: changed(&old.enabled, &new.enabled),
+        site: None,
     }
 }
 

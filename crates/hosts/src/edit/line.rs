@@ -12,7 +12,7 @@ use crate::tags::{Comment, Tag, Tags};
 /// The prefix of a tag, as in a query. No host name contains a colon.
 const TAG: &str = "tag:";
 
-/// Formats a host as a line, without the line end. It has all fields that a user can set.
+/// Formats a host as a line, without the line end. It has all fields that a user can set, except for the policy.
 #[must_use]
 pub fn line(host: &NewHost) -> String {
     let NewHost {
@@ -22,6 +22,7 @@ pub fn line(host: &NewHost) -> String {
         tags,
         comment,
         enabled,
+        policy: _,
     } = host;
     let off = if *enabled { "" } else { "#" };
     // The width of the longest IPv4 address, so that names are aligned.
@@ -104,5 +105,6 @@ fn parse_host<'a>(
         tags: Tags::new(tags)?,
         comment: Comment::parse_optional(comment)?,
         enabled,
+        policy: None,
     })
 }

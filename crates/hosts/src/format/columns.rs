@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 
 use super::host_fields::{ADDRESS, HOSTNAME, on_one_line};
+use super::policy_fields::PolicyColumn;
 use super::text;
 use crate::composed::composed;
 use crate::tags::shorten;
@@ -22,6 +23,7 @@ pub(super) enum Column {
     Disabled,
     /// The opposite of `Disabled`.
     Enabled,
+    Policy(PolicyColumn),
     /// Known, but without a meaning for the import: the cluster assigns its own versions and times.
     Ignored,
     /// It has no name; often a column at the end that is empty.
@@ -205,6 +207,13 @@ const NAMES: &[(&str, Column)] = &[
     ("aktiviert", Column::Enabled),
     ("activé", Column::Enabled),
     ("activado", Column::Enabled),
+    ("policysite", Column::Policy(PolicyColumn::Site)),
+    ("policypriority", Column::Policy(PolicyColumn::Priority)),
+    ("policycheck", Column::Policy(PolicyColumn::Check)),
+    ("policyintervalms", Column::Policy(PolicyColumn::Interval)),
+    ("policytimeoutms", Column::Policy(PolicyColumn::Timeout)),
+    ("policymode", Column::Policy(PolicyColumn::Mode)),
+    ("policydrained", Column::Policy(PolicyColumn::Drained)),
     ("version", Column::Ignored),
     ("createdat", Column::Ignored),
     ("updatedat", Column::Ignored),

@@ -13,6 +13,7 @@ use super::host_fields::{ENABLED, HostFields, parse_bool};
 use super::parsed::{
     Collector, Invalid, ParseErrors, ParseFault, Parsed, ParsedRecord, WarningKind,
 };
+use super::policy_fields::PolicyColumn;
 use super::text::is_blank;
 
 mod first_column;
@@ -132,6 +133,7 @@ impl Fields {
             return Err(ParseFault::Incomplete { found, expected });
         }
         let (mut comment, mut tags) = (Cow::default(), Cow::default());
+        let mut check = None;
         let mut host = HostFields::default();
         let mut has_unnamed = false;
         self.is_unmarked = false;
@@ -153,11 +155,16 @@ impl Fields {
                     host.enabled = field;
                     self.is_unmarked = field.is_empty();
                 }
+                Some(Column::Policy(PolicyColumn::Check)) => check = Some(unescape_formula(field)),
+                Some(Column::Policy(column)) => host.policy.set(*column, field),
                 Some(Column::Unnamed) => has_unnamed |= !field.is_empty(),
                 Some(Column::Ignored) | None => {}
             }
         }
         host.comment = &comment;
+        if let Some(check) = &check {
+            host.policy.set(PolicyColumn::Check, check);
+        }
         if !tags.is_empty() {
             host.tags = vec![&tags];
         }

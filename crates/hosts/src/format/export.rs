@@ -14,7 +14,8 @@ use crate::projection::Projection;
 /// The pieces of an exported file, with the hosts in the order of the lines of a hosts file: an import of it into another
 /// cluster keeps this order.
 ///
-/// JSON and CSV contain all fields of all hosts. A hosts file contains the enabled hosts and their comments, under a
+/// JSON and CSV contain all fields of all hosts; those of policies only if a host has one. A hosts file contains the
+/// enabled hosts and their comments, so it should be made of [`Projection::visible`]. They are under a
 /// header with the revision and the digest; without hosts it is empty. Unlike in a published file, a line `#` follows a
 /// host that fills its last line: an import could take the next host for a part of it. Every piece has 64 KiB except the
 /// last. An empty file is one empty piece.
@@ -93,9 +94,9 @@ impl Export {
                 if *state == State::Inside {
                     text.extend_from_slice(json::BETWEEN);
                 }
-                json::write(text, &host);
+                json::write(text, &host, hosts.has_policies());
             }
-            FileFormat::Csv => csv::write(text, &host),
+            FileFormat::Csv => csv::write(text, &host, hosts.has_policies()),
         }
         *state = State::Inside;
     }
@@ -144,7 +145,7 @@ fn write_head(text: &mut Vec<u8>, format: FileFormat, hosts: &Projection, rest: 
         }
         FileFormat::Json if hosts.is_empty() => text.extend_from_slice(json::NOTHING),
         FileFormat::Json => text.extend_from_slice(json::HEAD),
-        FileFormat::Csv => csv::write_header(text),
+        FileFormat::Csv => csv::write_header(text, hosts.has_policies()),
     }
 }
 

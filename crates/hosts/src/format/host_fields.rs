@@ -6,6 +6,7 @@ use std::net::IpAddr;
 use serde::Serialize;
 
 use super::parsed::{ParseFault, ParsedRecord, WarningKind};
+use super::policy_fields::{PolicyFields, PolicyRecord};
 use super::text::{self, is_legacy};
 use crate::address::Address;
 use crate::command::NewHost;
@@ -40,6 +41,7 @@ pub(super) struct HostFields<'a> {
     pub(super) disabled: &'a str,
     /// The opposite of `disabled`. A host is enabled if both say so.
     pub(super) enabled: &'a str,
+    pub(super) policy: PolicyFields<'a>,
 }
 
 impl HostFields<'_> {
@@ -58,6 +60,7 @@ impl HostFields<'_> {
             other_comments,
             disabled,
             enabled,
+            policy,
         } = self;
         let mut warnings = Vec::new();
         let address = parse_address(required(ADDRESS, address)?).map_err(in_field(ADDRESS))?;
@@ -87,6 +90,7 @@ impl HostFields<'_> {
         let (comment, legacy) = text::comment(comment);
         warnings.extend(legacy);
         let comment = Comment::parse_optional(&on_one_line(&comment));
+        let (policy, cleared) = policy.parse()?;
         let host = NewHost {
             address,
             aliases: aliases.map_err(in_field(ALIASES))?,
@@ -95,6 +99,7 @@ impl HostFields<'_> {
             comment: comment.map_err(|fault| in_field(COMMENT)(fault.into()))?,
             enabled: !parse_bool(DISABLED, disabled)?.unwrap_or(false)
                 && parse_bool(ENABLED, enabled)?.unwrap_or(true),
+            policy,
         };
         let id = parse_id(id).unwrap_or_else(|_| {
             skipped.push(ID);
@@ -103,6 +108,7 @@ impl HostFields<'_> {
         Ok(ParsedRecord {
             id,
             host,
+            cleared,
             warnings,
             skipped,
         })
@@ -112,7 +118,7 @@ impl HostFields<'_> {
 /// What device lists have in place of an unknown name.
 const NO_NAME: [&str; 6] = ["", "-", "--", "–", "—", "*"];
 
-fn in_field(field: &'static str) -> impl Fn(ParseFault) -> ParseFault {
+pub(super) fn in_field(field: &'static str) -> impl Fn(ParseFault) -> ParseFault {
     move |fault| ParseFault::Field {
         field,
         fault: Box::new(fault),
@@ -127,7 +133,7 @@ fn required<'a>(field: &'static str, text: &'a str) -> Result<&'a str, ParseFaul
     }
 }
 
-fn trim(text: &str) -> &str {
+pub(super) fn trim(text: &str) -> &str {
     text.trim_matches(|c: char| c.is_whitespace() || is_invisible(c))
 }
 
@@ -297,7 +303,7 @@ pub(crate) fn aliases_beside(
     Aliases::new(names)
 }
 
-/// A host with the field names of the gRPC API. Earlier clients know all fields but the last four.
+/// A host with the field names of the gRPC API. Earlier clients know the first six fields.
 #[derive(Serialize)]
 pub(super) struct Record<'a> {
     pub(super) id: String,
@@ -310,10 +316,13 @@ pub(super) struct Record<'a> {
     pub(super) version: String,
     pub(super) created_at: String,
     pub(super) updated_at: String,
+    /// Present in all records of a file in which any host has a policy.
+    #[serde(flatten)]
+    pub(super) policy: Option<PolicyRecord>,
 }
 
-impl<'a> From<&'a Host> for Record<'a> {
-    fn from(host: &'a Host) -> Self {
+impl<'a> Record<'a> {
+    pub(super) fn new(host: &'a Host, with_policy: bool) -> Self {
         let Host {
             id,
             address,
@@ -322,6 +331,7 @@ impl<'a> From<&'a Host> for Record<'a> {
             tags,
             comment,
             enabled,
+            policy: _,
             version,
             created,
             updated,
@@ -337,6 +347,7 @@ impl<'a> From<&'a Host> for Record<'a> {
             version: version.to_string(),
             created_at: created.to_string(),
             updated_at: updated.to_string(),
+            policy: with_policy.then(|| host.into()),
         }
     }
 }

@@ -172,6 +172,7 @@ impl Parser {
             tags: Tags::default(),
             comment,
             enabled: true,
+            policy: None,
         };
         if !self.collector.is_full(place) {
             self.names.add(&host);

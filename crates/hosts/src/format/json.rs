@@ -7,6 +7,7 @@
 //! | `aliases`, `tags` | list of texts, or one text with the items |
 //! | `comment` | text |
 //! | `disabled` | Boolean, also as text |
+//! | `policy_site`, `policy_priority` and others | the policy, as in `policy_fields`; without these keys, a host keeps its own |
 //! | `id` | the id of an exported host; those of other programs are ignored |
 //! | `version`, `created_at`, `updated_at` | ignored: the cluster assigns its own |
 //!
@@ -114,8 +115,8 @@ pub(super) const TAIL: &[u8] = b"\n]\n";
 pub(super) const NOTHING: &[u8] = b"[]\n";
 
 /// Appends a record on one line, without the line end.
-pub(super) fn write(out: &mut Vec<u8>, host: &Host) {
-    serde_json::to_writer(out, &Record::from(host))
+pub(super) fn write(out: &mut Vec<u8>, host: &Host, with_policy: bool) {
+    serde_json::to_writer(out, &Record::new(host, with_policy))
         .expect("a record has text keys, and writing to a vector does not fail");
 }
 
@@ -245,6 +246,7 @@ impl<'a> Records<'a> {
                 Some(Column::Aliases) => host.aliases = list()?,
                 Some(Column::Disabled) => host.disabled = text()?,
                 Some(Column::Enabled) => host.enabled = text()?,
+                Some(Column::Policy(column)) => host.policy.set(*column, text()?),
                 Some(Column::Ignored | Column::Unnamed) | None => {}
             }
         }

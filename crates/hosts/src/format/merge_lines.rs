@@ -104,7 +104,12 @@ struct Merger {
 
 impl Merger {
     fn add(&mut self, row: Row) {
-        let Row { place, id, host } = row;
+        let Row {
+            place,
+            id,
+            host,
+            cleared,
+        } = row;
         let address = host.address;
         let owner = |name: &Hostname| self.owners.get(&(address, name.clone())).copied();
         let first = owner(&host.hostname);
@@ -141,7 +146,12 @@ impl Merger {
         };
         let owned = host.names().map(|name| ((address, name.clone()), index));
         self.owners.extend(owned);
-        self.merged.rows.push(Row { place, id, host });
+        self.merged.rows.push(Row {
+            place,
+            id,
+            host,
+            cleared,
+        });
     }
 
     fn hostname(&self, index: usize) -> Option<&Hostname> {

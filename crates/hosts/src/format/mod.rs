@@ -14,6 +14,7 @@ mod line_order;
 mod local_lines;
 mod merge_lines;
 mod parsed;
+mod policy_fields;
 pub mod render;
 mod rendered_lines;
 mod rendering;
@@ -28,6 +29,7 @@ pub(crate) use host_fields::aliases_beside;
 pub use parsed::{
     Invalid, ParseError, ParseErrors, ParseFault, Parsed, Place, Row, Warning, WarningKind,
 };
+pub use policy_fields::PolicyRecord;
 pub use rendering::{RenderedText, Rendering};
 pub use text::plain_text;
 pub use toml_text::{TomlCharacter, toml_text};

@@ -8,7 +8,8 @@ use thiserror::Error;
 use super::merge_lines::{MergedLines, NameHashes, merge_lines};
 use super::text::{LineCounter, decode};
 use crate::address::{Address, InvalidAddress};
-use crate::command::NewHost;
+use crate::command::{ImportRow, NewHost, PolicyParts};
+use crate::failover::InvalidPolicy;
 use crate::host::HostId;
 use crate::limits::{
     FILE_BYTES_MAX, FILE_COLUMNS_MAX, FILE_ERRORS_MAX, FILE_LINE_BYTES_MAX, FILE_RECORD_BYTES_MAX,
@@ -56,6 +57,20 @@ pub struct Row {
     pub id: Option<HostId>,
     /// Its fields.
     pub host: NewHost,
+    /// The parts of a policy that it has as empty fields.
+    pub cleared: PolicyParts,
+}
+
+impl From<Row> for ImportRow {
+    fn from(row: Row) -> Self {
+        let Row {
+            place: _,
+            id,
+            host,
+            cleared,
+        } = row;
+        Self { id, host, cleared }
+    }
 }
 
 /// A position in a file. Displayed as `line 4`, or `line 4 (record 3)`.
@@ -198,6 +213,9 @@ pub enum ParseFault {
     /// A tag or comment is invalid.
     #[error(transparent)]
     Text(#[from] InvalidText),
+    /// A part of a policy is invalid.
+    #[error(transparent)]
+    Policy(#[from] InvalidPolicy),
     /// The address has no name.
     #[error("{0} has no name")]
     NoName(Address),
@@ -298,6 +316,7 @@ impl ParseFault {
             Self::Address(_) => "INVALID_ADDRESS",
             Self::Hostname(_) => "INVALID_HOSTNAME",
             Self::Text(_) => "INVALID_TEXT",
+            Self::Policy(_) => "INVALID_POLICY",
             Self::NoName(_) => "NO_NAME",
             Self::TooMany(_) => "TOO_MANY",
             Self::Field { fault, .. } => fault.reason(),
@@ -322,6 +341,7 @@ pub(super) struct ParsedRecord {
     /// The host that it was exported from.
     pub(super) id: Option<HostId>,
     pub(super) host: NewHost,
+    pub(super) cleared: PolicyParts,
     pub(super) warnings: Vec<WarningKind>,
     /// Known fields whose content is that of another program.
     pub(super) skipped: Vec<&'static str>,
@@ -396,10 +416,16 @@ impl Collector {
         let ParsedRecord {
             id,
             host,
+            cleared,
             warnings,
             skipped,
         } = record;
-        self.accept(place, id, (host, None));
+        self.push(Row {
+            place,
+            id,
+            host,
+            cleared,
+        });
         for warning in warnings {
             self.warn(place, warning);
         }
@@ -412,11 +438,21 @@ impl Collector {
 
     /// Adds a host, and the warning about its comment.
     pub(super) fn accept(&mut self, place: Place, id: Option<HostId>, (host, comment): ParsedHost) {
-        self.check_names(place, &host);
-        self.parsed.rows.push(Row { place, id, host });
+        let cleared = PolicyParts::default();
+        self.push(Row {
+            place,
+            id,
+            host,
+            cleared,
+        });
         if let Some(warning) = comment {
             self.warn(place, warning);
         }
+    }
+
+    fn push(&mut self, row: Row) {
+        self.check_names(row.place, &row.host);
+        self.parsed.rows.push(row);
     }
 
     /// The hosts so far.

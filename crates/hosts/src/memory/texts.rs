@@ -1,4 +1,4 @@
-//! The memory of names, tags and comments.
+//! The memory of names, tags, comments and policies.
 //!
 //! The estimates of a host and of a request include ordinary texts. Longer ones are counted by their length: a record can
 //! have 26 KiB, and each of the last 16,384 requests can have a record of its own.
@@ -6,6 +6,7 @@
 use crate::actor::Actor;
 use crate::command::Outcome;
 use crate::event::Event;
+use crate::failover::{Policy, policy_bytes};
 use crate::host::Host;
 use crate::name::{Aliases, Hostname};
 use crate::requests::RequestRow;
@@ -20,6 +21,7 @@ pub(crate) struct Texts {
     alias_count: u64,
     tags: u64,
     comment: u64,
+    policy: u64,
 }
 
 impl Texts {
@@ -30,6 +32,7 @@ impl Texts {
             &host.tags,
             host.comment.as_ref(),
         )
+        .with_policy(host.policy.as_deref())
     }
 
     fn new(hostname: &Hostname, aliases: &Aliases, tags: &Tags, comment: Option<&Comment>) -> Self {
@@ -39,7 +42,13 @@ impl Texts {
             alias_count: aliases.len() as u64,
             tags: tags_bytes(tags),
             comment: comment_bytes(comment),
+            policy: 0,
         }
+    }
+
+    fn with_policy(self, policy: Option<&Policy>) -> Self {
+        let policy = policy_bytes(policy) as u64;
+        Self { policy, ..self }
     }
 
     /// The texts of a host after `event`; `None` if it does not exist.
@@ -50,8 +59,11 @@ impl Texts {
                 aliases,
                 tags,
                 comment,
+                policy,
                 ..
-            } => Self::new(hostname, aliases, tags, comment.as_ref()),
+            } => {
+                Self::new(hostname, aliases, tags, comment.as_ref()).with_policy(policy.as_deref())
+            }
             Event::HostRestored { host } => Self::of(host),
             Event::HostDeleted { .. } => return None,
             _ => before?,
@@ -63,6 +75,7 @@ impl Texts {
             }
             Event::TagsModified { new, .. } => texts.tags = tags_bytes(new),
             Event::CommentUpdated { new, .. } => texts.comment = comment_bytes(new.as_ref()),
+            Event::PolicyChanged { new, .. } => texts = texts.with_policy(new.as_deref()),
             _ => {}
         }
         Some(texts)
@@ -87,7 +100,7 @@ impl Texts {
     }
 
     const fn bytes(self) -> u64 {
-        self.hostname + self.aliases + self.tags + self.comment
+        self.hostname + self.aliases + self.tags + self.comment + self.policy
     }
 }
 

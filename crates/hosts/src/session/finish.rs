@@ -11,6 +11,7 @@ use crate::address::Address;
 use crate::command::{Decision, EditCounts, NewHost, Outcome};
 use crate::decide::{Draft, Drafted, decide_with, difference_events};
 use crate::event::{Event, Expected, Reply};
+use crate::failover::Policy;
 use crate::host::{Host, HostId};
 use crate::limits::LISTED_MAX;
 use crate::name::Hostname;
@@ -251,6 +252,8 @@ fn merged(old: &NewHost, new: &NewHost, now: &NewHost) -> Option<NewHost> {
             (false, false) => None,
         }
     }
+    let site = |host: &NewHost| host.policy.as_ref()?.site.clone();
+    let failover = |host: &NewHost| host.policy.as_ref()?.failover.clone();
     let merged = NewHost {
         address: field(&old.address, &new.address, &now.address)?,
         hostname: field(&old.hostname, &new.hostname, &now.hostname)?,
@@ -258,6 +261,10 @@ fn merged(old: &NewHost, new: &NewHost, now: &NewHost) -> Option<NewHost> {
         tags: field(&old.tags, &new.tags, &now.tags)?,
         comment: field(&old.comment, &new.comment, &now.comment)?,
         enabled: field(&old.enabled, &new.enabled, &now.enabled)?,
+        policy: Policy::new(
+            field(&site(old), &site(new), &site(now))?,
+            field(&failover(old), &failover(new), &failover(now))?,
+        ),
     };
     Some(merged.normalised())
 }

@@ -1,6 +1,7 @@
 //! Exact imports: afterwards the hosts equal the file.
 
 use hosts::ConflictMode::{Exact, ExactLine};
+use hosts::PolicyParts;
 use hosts::{
     Command, ConflictMode, HostId, ImportCounts, ImportRow, NewHost, Outcome, Rejection, Tag, Tags,
     preview,
@@ -190,7 +191,7 @@ proptest! {
             if names.iter().all(|name| !taken.contains(name)) {
                 taken.extend(names);
                 let id = ids.get(id).copied().filter(|id| known.insert(*id));
-                file.push(ImportRow { id, host });
+                file.push(ImportRow { id, host, cleared: PolicyParts::default() });
             }
         }
         let before = world.hosts.len();
@@ -201,7 +202,7 @@ proptest! {
         expected.sort_by_key(|host| (host.address, host.hostname.clone()));
         let found: Vec<NewHost> = world.hosts.hosts().map(|host| host.facts()).collect();
         prop_assert_eq!(found, expected);
-        for ImportRow { id, host } in &file {
+        for ImportRow { id, host, .. } in &file {
             if let Some(id) = id {
                 prop_assert_eq!(world.hosts.owner(host.address, &host.hostname), Some(*id));
             }

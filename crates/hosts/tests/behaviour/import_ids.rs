@@ -1,6 +1,7 @@
 //! Imports of rows that have the id of an existing host.
 
 use hosts::ConflictMode::{Exact, Replace, Skip, Strict};
+use hosts::PolicyParts;
 use hosts::{
     Command, ConflictMode, Holder, Host, HostId, ImportCounts, ImportRow, Outcome, Rejection,
 };
@@ -11,6 +12,7 @@ fn with_id(host: &Host, line: &str) -> ImportRow {
     ImportRow {
         id: Some(host.id),
         host: row(line),
+        cleared: PolicyParts::default(),
     }
 }
 
@@ -81,7 +83,16 @@ fn an_unknown_id_is_ignored() {
         let mut world = World::new();
         let id = Some(HostId::from_u128(7));
         let host = row("10.0.0.5 nas.lan");
-        let counts = import(&mut world, vec![ImportRow { id, host }], mode).unwrap();
+        let counts = import(
+            &mut world,
+            vec![ImportRow {
+                id,
+                host,
+                cleared: PolicyParts::default(),
+            }],
+            mode,
+        )
+        .unwrap();
         assert_eq!(counts.created, 1);
         assert!(world.hosts.host(HostId::from_u128(7)).is_none());
     }

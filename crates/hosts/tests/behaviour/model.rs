@@ -77,7 +77,9 @@ impl Model {
             | Command::DeleteSnapshot { .. }
             | Command::RollBack { .. }
             | Command::Withdraw
-            | Command::Trust(_) => unreachable!("they have a model of their own"),
+            | Command::Trust(_)
+            | Command::Failover(_)
+            | Command::Judge(_) => unreachable!("they have a model of their own"),
         }
     }
 
@@ -248,7 +250,8 @@ fn model_outcome(outcome: &Outcome) -> ModelOutcome {
         | Outcome::RolledBack(_)
         | Outcome::Edited(_)
         | Outcome::Withdrawn
-        | Outcome::Trust(_) => unreachable!("they have models of their own"),
+        | Outcome::Trust(_)
+        | Outcome::Judged(_) => unreachable!("they have models of their own"),
     }
 }
 
@@ -270,6 +273,7 @@ fn record(id: HostId, new: &NewHost) -> Host {
         version: Revision::default(),
         created: hosts::Timestamp::default(),
         updated: hosts::Timestamp::default(),
+        policy: None,
     }
 }
 

@@ -1,5 +1,6 @@
 //! Warnings about reverse names that are not those of an imported file.
 
+use hosts::PolicyParts;
 use hosts::format::{Export, FileFormat, Invalid, parse};
 use hosts::{Command, ConflictMode, ImportRow, ReverseName, ReverseNames};
 
@@ -138,6 +139,7 @@ fn a_list_that_changes_the_order_is_reported_and_an_export_keeps_it() {
         .map(|host| ImportRow {
             id: Some(host.id),
             host: host.facts(),
+            cleared: PolicyParts::default(),
         })
         .collect();
     let other = || {
@@ -173,6 +175,7 @@ fn a_list_that_changes_the_order_is_reported_and_an_export_keeps_it() {
             .map(|row| ImportRow {
                 id: row.id,
                 host: row.host,
+                cleared: PolicyParts::default(),
             })
             .collect();
         let mut restored = other();

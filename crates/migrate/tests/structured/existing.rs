@@ -21,6 +21,7 @@ fn host(line: &str) -> Host {
         version: Revision::default(),
         created: Timestamp::default(),
         updated: Timestamp::default(),
+        policy: None,
     }
 }
 

@@ -72,7 +72,7 @@ impl HostsApi {
         warnings.collect()
     }
 
-    /// Waits until this node has applied an import, so that its effect is known: at most a quarter of the time until
+    /// Waits until this node has applied a change, so that its effect is known: at most a quarter of the time until
     /// `deadline`.
     pub(super) async fn until_applied(&self, revision: Revision, deadline: Instant) {
         let left = deadline.saturating_duration_since(Instant::now());

@@ -16,7 +16,9 @@ use hosts::{
     Actor, HistoryEntry, HostId, HostLookupError, HostRef, Projection, RequestRow, Revision,
 };
 use monitoring::watchers::WatchStream;
-use proto::convert::{Consistency, FindRevision, ListChanges, WatchChanges, change_to_wire};
+use proto::convert::{
+    Consistency, FailoverFilter, FindRevision, ListChanges, WatchChanges, change_to_wire,
+};
 use proto::history::{Change, FindRevisionResponse, ListChangesResponse, WatchChangesResponse};
 use raft_store::{Applied, failpoint};
 use std::slice;
@@ -38,6 +40,7 @@ impl HostsApi {
             after,
             limit,
             host,
+            failover,
             consistency,
         } = query;
         let permit = self.stream_permit(metadata, by).await?;
@@ -54,7 +57,7 @@ impl HostsApi {
             None => later.collect(),
             Some(id) => hosts.changes_of(id),
         };
-        page.retain(|change| change.revision > after);
+        page.retain(|change| change.revision > after && passes(failover.as_ref(), change, hosts));
         let passed = page.len() - limit.unwrap_or(page.len()).min(page.len());
         // These are some thousand pointers; the messages are created as the client reads them.
         let page: Vec<_> = page.into_iter().skip(passed).cloned().collect();
@@ -100,7 +103,11 @@ impl HostsApi {
         &self,
         metadata: &MetadataMap,
         by: Actor,
-        WatchChanges { after, consistency }: WatchChanges,
+        WatchChanges {
+            after,
+            failover,
+            consistency,
+        }: WatchChanges,
     ) -> Result<Response<AnswerStream<WatchChangesResponse>>, Status> {
         let watch_stream = self.sinks.add_change_reader(by.clone());
         let watch_stream = watch_stream.map_err(|error| grpc_status::too_many_watchers(&error))?;
@@ -114,6 +121,7 @@ impl HostsApi {
             by,
             applied: self.reads.follow(),
             consistency,
+            failover,
             first: Some(Arc::clone(&view)),
             through,
             pieces: 0,
@@ -134,6 +142,7 @@ struct ChangeReader {
     by: Actor,
     applied: watch::Receiver<Arc<Applied>>,
     consistency: Consistency,
+    failover: Option<FailoverFilter>,
     /// The view for the first message, which is sent immediately.
     first: Option<Arc<Applied>>,
     /// All changes up to this revision have been sent.
@@ -193,6 +202,10 @@ impl ChangeReader {
         let later = view.projection.changes_after(self.through);
         let (mut messages, mut bytes) = (Vec::new(), 0);
         for change in later.map_err(|error| grpc_status::history_unavailable(&error))? {
+            if self.pieces == 0 && !passes(self.failover.as_ref(), change, &view.projection) {
+                self.through = change.revision;
+                continue;
+            }
             let request = request(view, change)?;
             for piece in pieces(change, request, self.pieces) {
                 let more = piece.more;
@@ -212,6 +225,11 @@ impl ChangeReader {
         self.through = self.through.max(Revision::new(view.index().unwrap_or(0)));
         Ok(messages)
     }
+}
+
+/// Whether a change passes the filter of a request, if there is one.
+fn passes(filter: Option<&FailoverFilter>, change: &HistoryEntry, hosts: &Projection) -> bool {
+    filter.is_none_or(|filter| change.is_about_failover(filter.name(), hosts))
 }
 
 /// The pieces of a change, without the first `sent` ones.

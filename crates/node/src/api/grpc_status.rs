@@ -11,6 +11,7 @@ use crate::membership::MembershipError;
 use cluster::forward::{ReadError, WriteError};
 use cluster::peers::REMOVED;
 use hosts::error_chain::chain;
+use hosts::failover::FailoverRejection;
 use hosts::trust::TrustRejection;
 use hosts::{
     Actor, HistoryUnavailable, HostLookupError, Rejection, Revision, SessionError, Timestamp,
@@ -338,8 +339,25 @@ pub fn rejected(rejection: &Rejection) -> Status {
         // The request may have been applied before, so clients must not treat this as a rejection.
         Rejection::RequestForgotten { .. } => Code::DeadlineExceeded,
         Rejection::Trust(rejection) => trust_code(rejection),
+        Rejection::Failover(rejection) => failover_code(rejection),
     };
     refused(code, rejection.reason(), rejection)
+}
+
+const fn failover_code(rejection: &FailoverRejection) -> Code {
+    use FailoverRejection as Is;
+    match rejection {
+        Is::UnknownName { .. } | Is::UnknownAddress { .. } => Code::NotFound,
+        Is::OtherAddress { .. }
+        | Is::OtherSite { .. }
+        | Is::Alias { .. }
+        | Is::DifferentAliases { .. }
+        | Is::LastAddress { .. } => Code::FailedPrecondition,
+        Is::InvalidTarget { .. } => Code::InvalidArgument,
+        Is::NeedsAdmin { .. } | Is::NeedsNode => Code::PermissionDenied,
+        Is::Outdated { .. } => Code::Aborted,
+        Is::TooManyAddresses { .. } | Is::Limit(_) => Code::ResourceExhausted,
+    }
 }
 
 const fn trust_code(rejection: &TrustRejection) -> Code {

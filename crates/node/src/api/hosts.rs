@@ -11,7 +11,8 @@ use cluster::forward::Router;
 use cluster::leader::EditSessions;
 use cluster::reads::Reads;
 use futures::{StreamExt as _, stream};
-use hosts::format::Export;
+use hosts::failover::Site;
+use hosts::format::{Export, FileFormat};
 use hosts::{
     Actor, Command, EditToken, HostPatch, HostRef, NewHost, Outcome, Projection, Revision,
     SnapshotId,
@@ -40,6 +41,7 @@ use tonic::{Request, Response, Status, Streaming};
 pub struct HostsApi {
     pub(super) router: Arc<Router>,
     pub(super) reads: Reads,
+    pub(super) site: Option<Site>,
     pub(super) edits: EditSessions,
     pub(super) clock: Arc<dyn Clock>,
     pub(super) published: watch::Receiver<Published>,
@@ -60,6 +62,8 @@ pub struct HostsApi {
 pub struct HostsParts<'a> {
     /// The node's name.
     pub name: &'a str,
+    /// The node's site.
+    pub site: Option<Site>,
     /// Sends writes to the leader.
     pub router: Arc<Router>,
     /// Provides views of the hosts.
@@ -88,6 +92,7 @@ impl HostsApi {
     pub fn new(
         HostsParts {
             name,
+            site,
             router,
             reads,
             edits,
@@ -105,6 +110,7 @@ impl HostsApi {
         Self {
             router,
             reads,
+            site,
             edits,
             clock,
             published,
@@ -143,6 +149,15 @@ impl HostsApi {
             self.session_state(metadata, by, token).await?;
         }
         self.stream_permit(metadata, by.clone()).await
+    }
+
+    /// The site whose selection a call gets: that of the node that the caller has connected to.
+    pub(super) fn site_for(&self, metadata: &MetadataMap) -> Result<Option<Site>, Status> {
+        match metadata.get(proto::metadata::SITE) {
+            None => Ok(self.site.clone()),
+            Some(text) => Site::parse_optional(&String::from_utf8_lossy(text.as_bytes()))
+                .map_err(|error| grpc_status::invalid(&error)),
+        }
     }
 
     pub(super) fn respond_at<T>(&self, message: T, revision: Revision) -> Response<T> {
@@ -365,7 +380,11 @@ impl HostsService for HostsApi {
         let view = self
             .select_view(&metadata, &by, token, consistency, at)
             .await?;
-        let export = Export::new(Projection::clone(&view.projection), format);
+        let hosts = match format {
+            FileFormat::Hosts => view.projection.visible(self.site_for(&metadata)?.as_ref()),
+            FileFormat::Json | FileFormat::Csv => Projection::clone(&view.projection),
+        };
+        let export = Export::new(hosts, format);
         let answers = with_permit(self.streams.pieces(export, Arc::clone(&view)), permit);
         Ok(self.respond(answers, &view))
     }

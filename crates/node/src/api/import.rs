@@ -267,10 +267,8 @@ async fn receive(
 
 /// Splits a parsed file into the positions of its rows, the rows, and all else.
 fn places_and_rows(mut parsed: Parsed) -> (Vec<Place>, Vec<ImportRow>, Parsed) {
-    let rows = std::mem::take(&mut parsed.rows).into_iter().map(|row| {
-        let (id, host) = (row.id, row.host);
-        (row.place, ImportRow { id, host })
-    });
+    let rows = std::mem::take(&mut parsed.rows).into_iter();
+    let rows = rows.map(|row| (row.place, ImportRow::from(row)));
     let (places, rows) = rows.unzip();
     (places, rows, parsed)
 }

@@ -16,10 +16,11 @@ use cluster::reads::Reads;
 use futures::future::{self, BoxFuture};
 use futures::{FutureExt as _, StreamExt as _, stream};
 use hosts::Revision;
+use hosts::failover::Site;
 use http_body_util::{BodyExt as _, BodyStream, Limited, StreamBody};
 use identity::uri_name::{Caller, Principal};
 use proto::convert::{SessionUse, has_token};
-use proto::metadata::{CALLER, FROM, KEY};
+use proto::metadata::{CALLER, FROM, KEY, SITE};
 use std::convert::Infallible;
 use std::sync::Arc;
 use std::task::{Context, Poll};
@@ -41,6 +42,7 @@ pub struct LeaderProxy<S> {
     service: S,
     router: Arc<Router>,
     reads: Reads,
+    site: Option<Site>,
 }
 
 impl<S> LeaderProxy<S> {
@@ -51,6 +53,7 @@ impl<S> LeaderProxy<S> {
             service,
             router: Arc::clone(&api.router),
             reads: api.reads.clone(),
+            site: api.site.clone(),
         }
     }
 }
@@ -136,6 +139,7 @@ where
                 };
                 let since = metadata::request_since(&metadata)?
                     .unwrap_or_else(|| Revision::new(self.reads.local().index().unwrap_or(0)));
+                add_site(&mut head.headers, self.site.as_ref());
                 forward_call(leader, &caller, since, deadline, head, body).await
             }
             LeaderLocation::Here => {
@@ -218,6 +222,12 @@ pub(super) fn add_caller(request: &mut Request<Body>) {
     if let Some(connection) = connection {
         describe(&connection, request.headers_mut());
     }
+}
+
+/// Adds the site of this node to the metadata of a call that it forwards, unless the caller has named one.
+pub(super) fn add_site(headers: &mut HeaderMap, site: Option<&Site>) {
+    let site = HeaderValue::try_from(Site::text_of(site)).expect("a site is visible ASCII");
+    headers.entry(SITE).or_insert(site);
 }
 
 /// Adds the address and the hash of the key at the other end of `connection` to the metadata of a call. For a forwarded

@@ -15,11 +15,12 @@ use crate::limits;
 use cluster::peers::Peers;
 use futures::future::{join_all, ready};
 use futures::stream::{self, BoxStream, StreamExt as _};
+use hosts::failover::Site;
 use hosts::memory::OverMemory;
 use identity::clock::Clock;
 use identity::tls::Tls;
 use identity::uri_name::Peer;
-use monitoring::cluster_status::{CONFIRMATION_TIME, peer_status};
+use monitoring::cluster_status::{CONFIRMATION_TIME, peer_status, usable_format};
 use proto::cluster::cluster_service_client::ClusterServiceClient;
 use proto::cluster::cluster_service_server::ClusterService;
 use proto::cluster::{
@@ -71,6 +72,8 @@ pub struct SuspendedNode {
     pub last_index: u64,
     /// The newest record format that it reads.
     pub newest_format: u32,
+    /// Its site.
+    pub site: Option<Site>,
     /// Its clock.
     pub clock: Arc<dyn Clock>,
     /// The other nodes.
@@ -104,6 +107,8 @@ impl SuspendedNode {
                 needed_bytes: self.over.needed,
                 suspended: true,
             }),
+            site: Site::text_of(self.site.as_ref()),
+            newest_format: self.newest_format,
             ..Default::default()
         }
     }
@@ -146,6 +151,7 @@ impl SuspendedNode {
         let problems = troubled.map(|node| format!("{}: {}", node.name, node.problem));
         StatusResponse {
             overview: None,
+            usable_format: usable_format(&nodes),
             cluster_id: self.own.cluster.to_string(),
             verdict: verdict.into(),
             explanation: problems.collect::<Vec<_>>().join("; "),

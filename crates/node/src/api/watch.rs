@@ -1,8 +1,8 @@
-//! Streams the set of enabled hosts to file sinks of the earlier server, and again after each change.
+//! Streams the set of published hosts to file sinks of the earlier server, and again after each change.
 //!
-//! A set is one frozen view, identified by a hash that is equal on all nodes. A watcher that is slower than the changes
-//! receives the newest set next and skips those between. It holds a view only while a set is being sent. After each set
-//! there is a pause, which grows with the size of the set and the number of watchers.
+//! A set is one frozen view, identified by a hash that is equal on all nodes of a site. A watcher that is slower than the
+//! changes receives the newest set next and skips those between. It holds a view only while a set is being sent. After
+//! each set there is a pause, which grows with the size of the set and the number of watchers.
 
 use super::hosts::HostsApi;
 use super::streaming::{AnswerStream, Selection};
@@ -10,7 +10,8 @@ use super::{grpc_status, metadata};
 use crate::limits;
 use futures::future::BoxFuture;
 use futures::{FutureExt as _, Stream, StreamExt as _, stream};
-use hosts::{Actor, Digest, Query};
+use hosts::failover::Site;
+use hosts::{Actor, Digest, Query, Revision};
 use monitoring::watchers::{WatchStream, Watchers};
 use proto::convert::{Consistency, timestamp_to_wire};
 use proto::v1;
@@ -61,6 +62,8 @@ impl HostsApi {
         let view = self.view(metadata, Consistency::Linearizable).await?;
         let sets = SetCursor {
             by,
+            site: self.site_for(metadata)?,
+            seen: inputs(&view),
             next: Some(Arc::clone(&view)),
             applied: follow.then(|| self.reads.follow()),
             sent: None,
@@ -126,6 +129,10 @@ impl HostsApi {
 struct SetCursor {
     /// The watcher.
     by: Actor,
+    /// The site whose selection it receives.
+    site: Option<Site>,
+    /// The [`inputs`] of the last view that was examined.
+    seen: (Digest, Revision),
     /// The first view.
     next: Option<Arc<Applied>>,
     /// The source of later views; `None` for a watcher that does not follow.
@@ -140,19 +147,24 @@ impl SetCursor {
     /// Waits for the next view: the newest one with another set than the last.
     async fn next(&mut self) -> Option<Result<Arc<Applied>, Status>> {
         if let Some(first) = self.next.take() {
-            return Some(Ok(first));
+            return Some(Ok(selected(first, self.site.as_ref())));
         }
         let applied = self.applied.as_mut()?;
         sleep_until(self.not_before).await;
-        // Its own connection ends soon after the revocation, but that of a node that forwards the call does not.
-        let is_revoked = |view: &Arc<Applied>| view.projection.is_revoked(&self.by);
-        let other = |view: &Arc<Applied>| {
-            Some(view.projection.enabled_digest()) != self.sent || is_revoked(view)
-        };
-        match applied.wait_for(other).await {
-            Ok(view) if is_revoked(&view) => Some(Err(grpc_status::revoked(&self.by))),
-            Ok(view) => Some(Ok(Arc::clone(&view))),
-            Err(_) => Some(Err(grpc_status::stopping())),
+        loop {
+            // Its own connection ends soon after the revocation, but that of a node that forwards the call does not.
+            let is_revoked = |view: &Arc<Applied>| view.projection.is_revoked(&self.by);
+            let other = |view: &Arc<Applied>| inputs(view) != self.seen || is_revoked(view);
+            let view = match applied.wait_for(other).await {
+                Ok(view) if is_revoked(&view) => return Some(Err(grpc_status::revoked(&self.by))),
+                Ok(view) => Arc::clone(&view),
+                Err(_) => return Some(Err(grpc_status::stopping())),
+            };
+            self.seen = inputs(&view);
+            let set = selected(view, self.site.as_ref());
+            if Some(set.projection.enabled_digest()) != self.sent {
+                return Some(Ok(set));
+            }
         }
     }
 
@@ -161,6 +173,20 @@ impl SetCursor {
         self.sent = Some(view.projection.enabled_digest());
         self.not_before =
             Instant::now() + pause_after_set(view.projection.enabled_len(), sinks.sink_count());
+    }
+}
+
+/// What the set of a view depends on: its hosts, and the last change of verdicts. O(1), unlike the selection.
+fn inputs(view: &Applied) -> (Digest, Revision) {
+    let hosts = &view.projection;
+    (hosts.enabled_digest(), hosts.position().rendered)
+}
+
+/// The view with the hosts that the nodes of `site` publish.
+fn selected(view: Arc<Applied>, site: Option<&Site>) -> Arc<Applied> {
+    match view.projection.has_policies() {
+        true => view.with_projection(view.projection.visible(site)),
+        false => view,
     }
 }
 

@@ -97,6 +97,7 @@ impl Check<'_> {
         };
         let listen = node.listen.unwrap_or_else(|| DEFAULT_LISTEN.into());
         let advertise = node.advertise.unwrap_or(own.address);
+        let site = hosts::failover::Site::parse_optional(&node.site);
         let is_alone = stage.is_none() && members.len() == 1;
         let (hooks, alarm_hooks) = self.hooks(hook_tables)?;
         Ok(Config {
@@ -105,6 +106,7 @@ impl Check<'_> {
             advertise: self.peer_address("node.advertise", advertise)?,
             max_memory: self.max_memory(node.max_memory_bytes)?,
             name: own.name,
+            site: site.map_err(|error| self.invalid("node.site", error.to_string()))?,
             data_dir,
             is_witness,
             hosts_path: match is_witness {

@@ -42,6 +42,9 @@ pub(super) struct NodeTable {
     pub(super) data_dir: PathBuf,
     pub(super) listen: Option<String>,
     pub(super) advertise: Option<String>,
+    /// Empty: none.
+    #[serde(default)]
+    pub(super) site: String,
     /// 0: not configured.
     #[serde(default)]
     pub(super) max_memory_bytes: u64,

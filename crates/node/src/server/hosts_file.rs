@@ -101,6 +101,7 @@ fn publish_options(config: &Config, seams: &Seams) -> PublishOptions {
     PublishOptions {
         mode: config.hosts_mode,
         comments: config.comments,
+        site: config.site.clone(),
         work: seams.store.work,
         ..PublishOptions::new(config.hosts_path.clone(), config.cluster)
     }

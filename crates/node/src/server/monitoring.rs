@@ -26,6 +26,8 @@ pub(super) fn build(
     let cluster = Arc::new(StatusCollector {
         cluster: config.cluster,
         id: config.id,
+        site: config.site.clone(),
+        newest_format: seams.newest_format,
         members: core.members.clone(),
         raft: core.raft.clone(),
         peers: Arc::clone(&core.peers),

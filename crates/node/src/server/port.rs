@@ -5,6 +5,7 @@ use super::hosts_file::HostsFile;
 use crate::api::auth;
 use crate::api::certificates::CertificateApi;
 use crate::api::cluster::ClusterApi;
+use crate::api::failover::FailoverApi;
 use crate::api::grpc_status::with_bound;
 use crate::api::health::HealthProbes;
 use crate::api::history::HistoryApi;
@@ -25,6 +26,7 @@ use identity::tls::Tls;
 use monitoring::http::{Calls, CountCalls, Sources};
 use proto::certificates::certificate_service_server::CertificateServiceServer;
 use proto::cluster::cluster_service_server::ClusterServiceServer;
+use proto::failover::failover_service_server::FailoverServiceServer;
 use proto::history::history_service_server::HistoryServiceServer;
 use proto::join::join_service_server::JoinServiceServer;
 use proto::peer::peer_service_server::PeerServiceServer;
@@ -44,6 +46,7 @@ pub(super) struct Apis {
     hosts: HostsApi,
     certificates: CertificateApi,
     cluster: ClusterApi,
+    failover: FailoverApi,
     peer: PeerApi,
     join: JoinApi,
     /// Counts the calls of clients.
@@ -69,6 +72,7 @@ impl Apis {
         );
         let hosts = HostsApi::new(HostsParts {
             name: &config.name,
+            site: config.site.clone(),
             router: Arc::clone(&core.router),
             reads: core.reads.clone(),
             edits: core.edits.clone(),
@@ -89,6 +93,10 @@ impl Apis {
                 seen: Arc::clone(&enrolment.seen),
                 was_set_up: config.stage.is_some(),
                 tls: core.tls.clone(),
+            },
+            failover: FailoverApi {
+                hosts: hosts.clone(),
+                cluster: Arc::clone(cluster),
             },
             cluster: ClusterApi {
                 cluster: Arc::clone(cluster),
@@ -212,6 +220,8 @@ impl Apis {
             .max_decoding_message_size(limits::SMALL_REQUEST_BYTES_MAX);
         let certificates = CertificateServiceServer::new(self.certificates)
             .max_decoding_message_size(limits::SMALL_REQUEST_BYTES_MAX);
+        let failover = FailoverServiceServer::new(self.failover)
+            .max_decoding_message_size(limits::CLIENT_MESSAGE_BYTES_MAX);
         let members = limited_server()
             .layer(CountCalls(self.calls))
             .layer(still_valid)
@@ -224,6 +234,7 @@ impl Apis {
             .add_service(sessions)
             .add_service(cluster)
             .add_service(certificates)
+            .add_service(failover)
             .add_service(peer)
             .add_service(forwarded_join)
             .serve_with_incoming_shutdown(

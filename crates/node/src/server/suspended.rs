@@ -32,6 +32,7 @@ use identity::uri_name::Peer;
 use proto::certificates::certificate_service_server::CertificateServiceServer;
 use proto::cluster::NodeStatus;
 use proto::cluster::cluster_service_server::ClusterServiceServer;
+use proto::failover::failover_service_server::FailoverServiceServer;
 use proto::history::history_service_server::HistoryServiceServer;
 use proto::peer::PeerStatus;
 use proto::peer::peer_service_server::PeerServiceServer;
@@ -161,6 +162,7 @@ pub(super) async fn run(
         tls: tls.clone(),
         term: store.term(),
         last_index: store.last_index(),
+        site: config.site.clone(),
         newest_format: seams.newest_format,
         clock: Arc::clone(&seams.clock),
         peers: Arc::new(peers),
@@ -259,6 +261,9 @@ async fn serve(
             &node,
         )))
         .add_service(Forwarded::<HistoryServiceServer<()>>::new(Arc::clone(
+            &node,
+        )))
+        .add_service(Forwarded::<FailoverServiceServer<()>>::new(Arc::clone(
             &node,
         )))
         .add_service(Forwarded::<SessionServiceServer<()>>::new(node))

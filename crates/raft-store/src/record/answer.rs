@@ -7,6 +7,9 @@ use hosts::trust::TrustOutcome;
 use hosts::{Answer, Holder, ImportConflict, Outcome, Rejection, Revision};
 
 use super::change::request_from;
+use super::failover::{
+    FailoverRejectionShape, failover_rejection_from, failover_rejection_shape, policy_format,
+};
 use super::host::{
     HostShape, address_bytes, address_from, host_from, host_id_bytes, host_id_from, host_shape,
     hostname_from,
@@ -23,17 +26,15 @@ use super::trust::{
     trust_rejection_from, trust_rejection_shape,
 };
 use super::wire::{DecodeError, FieldError, Nothing, encoded, required, versioned};
-use super::{EDITS, EXACT, FIRST, SNAPSHOTS, TRUST, WITHDRAWN};
+use super::{EDITS, EXACT, FAILOVER, FIRST, SNAPSHOTS, TRUST, WITHDRAWN};
 use crate::limits::COMMAND_BYTES_MAX;
 
 /// Encodes an answer for a peer.
 pub fn encode_answer(answer: &Answer) -> Bytes {
     encoded(&AnswerRecord {
         format: match answer.outcome {
-            Outcome::Added(_)
-            | Outcome::Updated(_)
-            | Outcome::Deleted(_)
-            | Outcome::Imported(_) => FIRST,
+            Outcome::Added(ref host) | Outcome::Updated(ref host) => policy_format(host),
+            Outcome::Deleted(_) | Outcome::Imported(_) => FIRST,
             Outcome::SnapshotCreated(_) | Outcome::SnapshotDeleted(_) | Outcome::RolledBack(_) => {
                 SNAPSHOTS
             }
@@ -41,6 +42,7 @@ pub fn encode_answer(answer: &Answer) -> Bytes {
             Outcome::Withdrawn => WITHDRAWN,
             Outcome::Trust(TrustOutcome::Revoked(ref pass)) => pass_format(pass),
             Outcome::Trust(_) => TRUST,
+            Outcome::Judged(_) => FAILOVER,
         },
         answer: Some(answer_shape(answer)),
     })
@@ -65,6 +67,7 @@ pub fn encode_rejection(rejection: &Rejection) -> Bytes {
             | Rejection::Overtaken { .. } => SNAPSHOTS,
             Rejection::RequestWithdrawn { .. } => WITHDRAWN,
             Rejection::Trust(_) => TRUST,
+            Rejection::Failover(_) => FAILOVER,
             Rejection::DeletesAll { .. } => EXACT,
             Rejection::ImportConflicts { shown, .. } if shown.iter().any(is_about_id) => EXACT,
             _ => FIRST,
@@ -98,7 +101,10 @@ struct AnswerRecord {
 pub(crate) struct AnswerShape {
     #[prost(uint64, tag = "1")]
     revision: u64,
-    #[prost(oneof = "OutcomeShape", tags = "2, 3, 4, 5, 16, 17, 18, 19, 20, 21")]
+    #[prost(
+        oneof = "OutcomeShape",
+        tags = "2, 3, 4, 5, 16, 17, 18, 19, 20, 21, 22"
+    )]
     outcome: Option<OutcomeShape>,
 }
 
@@ -124,6 +130,8 @@ enum OutcomeShape {
     Withdrawn(Nothing),
     #[prost(message, tag = "21")]
     Trust(TrustOutcomeShape),
+    #[prost(uint32, tag = "22")]
+    Judged(u32),
 }
 
 pub(crate) fn answer_shape(Answer { revision, outcome }: &Answer) -> AnswerShape {
@@ -140,6 +148,7 @@ pub(crate) fn answer_shape(Answer { revision, outcome }: &Answer) -> AnswerShape
             Outcome::Edited(counts) => OutcomeShape::Edited(edited_shape(*counts)),
             Outcome::Withdrawn => OutcomeShape::Withdrawn(Nothing {}),
             Outcome::Trust(outcome) => OutcomeShape::Trust(trust_outcome_shape(outcome)),
+            Outcome::Judged(verdicts) => OutcomeShape::Judged(*verdicts),
         }),
     }
 }
@@ -170,6 +179,7 @@ pub(crate) fn answer_from(
             ),
             OutcomeShape::Edited(counts) => Outcome::Edited(edited_from(counts)),
             OutcomeShape::Withdrawn(Nothing {}) => Outcome::Withdrawn,
+            OutcomeShape::Judged(verdicts) => Outcome::Judged(verdicts),
             OutcomeShape::Trust(shape) => {
                 Outcome::Trust(trust_outcome_from(shape).map_err(|error| error.within("trust"))?)
             }
@@ -183,7 +193,7 @@ struct RejectionRecord {
     format: u32,
     #[prost(
         oneof = "RejectionShape",
-        tags = "2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 24, 25, 26, 27, 28, 29"
+        tags = "2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 24, 25, 26, 27, 28, 29, 30"
     )]
     rejection: Option<RejectionShape>,
 }
@@ -230,6 +240,8 @@ enum RejectionShape {
     DeletesAll(u64),
     #[prost(message, tag = "29")]
     Trust(TrustRejectionShape),
+    #[prost(message, tag = "30")]
+    Failover(FailoverRejectionShape),
 }
 
 #[derive(Clone, PartialEq, prost::Message)]
@@ -374,6 +386,9 @@ fn rejection_shape(rejection: &Rejection) -> RejectionShape {
             current: current.get(),
         }),
         Rejection::Trust(rejection) => RejectionShape::Trust(trust_rejection_shape(rejection)),
+        Rejection::Failover(rejection) => {
+            RejectionShape::Failover(failover_rejection_shape(rejection))
+        }
     }
 }
 
@@ -459,6 +474,9 @@ fn rejection_from(shape: RejectionShape) -> Result<Rejection, FieldError> {
             base: Revision::new(base),
             current: Revision::new(current),
         },
+        RejectionShape::Failover(shape) => Rejection::Failover(
+            failover_rejection_from(&shape).map_err(|error| error.within("failover"))?,
+        ),
         RejectionShape::Trust(shape) => {
             Rejection::Trust(trust_rejection_from(shape).map_err(|error| error.within("trust"))?)
         }

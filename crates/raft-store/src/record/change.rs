@@ -9,11 +9,12 @@ use hosts::{
 };
 
 use super::event::{EventShape, event_from, event_shape};
+use super::failover::policy_format;
 use super::host::{host_id_bytes, host_id_from};
 use super::reply::{ReplyShape, reply_from, reply_shape};
 use super::trust::pass_format;
 use super::wire::{FieldError, array, id, id_bytes, required};
-use super::{EDITS, FIRST, HISTORY, LEVEL, LINES, SNAPSHOTS, TRUST, WITHDRAWN};
+use super::{EDITS, FAILOVER, FIRST, HISTORY, LEVEL, LINES, SNAPSHOTS, TRUST, WITHDRAWN};
 
 /// A change: events that take effect together.
 #[derive(Clone, PartialEq, prost::Message)]
@@ -51,10 +52,17 @@ pub fn change_format(change: &Change) -> u32 {
         Reply::Edited(_) => EDITS,
         Reply::Withdrawn => WITHDRAWN,
         Reply::Trust(_) => TRUST,
+        Reply::Judged(_) => FAILOVER,
     };
     let of_event = |event: &Event| match event {
-        Event::HostRestored { .. }
-        | Event::SnapshotCreated { .. }
+        Event::HostCreated {
+            policy: Some(_), ..
+        }
+        | Event::PolicyChanged { .. }
+        | Event::Judged { .. } => FAILOVER,
+        Event::HostDeleted { old, .. } => policy_format(old),
+        Event::HostRestored { host } => policy_format(host).max(SNAPSHOTS),
+        Event::SnapshotCreated { .. }
         | Event::SnapshotDeleted { .. }
         | Event::RolledBack { .. } => SNAPSHOTS,
         Event::HistoryKept { .. } => HISTORY,

@@ -1,21 +1,29 @@
 //! Commands that a follower forwards to the leader.
 
 use bytes::Bytes;
-use hosts::{Command, ConflictMode, HostId, ImportRow, Revision};
+use hosts::{Command, ConflictMode, HostId, ImportRow, PolicyParts, Revision};
 
+use super::failover::{
+    FailoverCommandShape, JudgementShape, failover_command_from, failover_command_shape,
+    judgement_from, judgement_shape,
+};
 use super::host::{
     FactsShape, PatchShape, facts_from, facts_shape, host_id_bytes, host_id_from, patch_from,
     patch_shape,
 };
 use super::snapshot::{label_from, label_text, snapshot_id_bytes, snapshot_id_from};
 use super::trust::{TrustCommandShape, trust_command_from, trust_command_shape};
-use super::wire::{DecodeError, FieldError, Nothing, encoded, required, versioned};
-use super::{EXACT, FIRST, LINES, SNAPSHOTS, TRUST, WITHDRAWN};
+use super::wire::{DecodeError, FieldError, Nothing, encoded, list, required, versioned};
+use super::{EXACT, FAILOVER, FIRST, LINES, SNAPSHOTS, TRUST, WITHDRAWN};
 use crate::limits::COMMAND_BYTES_MAX;
 
-/// Encodes a command for a peer.
-pub fn encode_command(command: &Command) -> Bytes {
-    let format = match command {
+/// The oldest format that supports a command. A leader that does not read it rejects the command.
+pub fn command_format(command: &Command) -> u32 {
+    match command {
+        Command::Failover(_) | Command::Judge(_) => FAILOVER,
+        Command::AddHost(host) if host.policy.is_some() => FAILOVER,
+        Command::UpdateHost { patch, .. } if patch.site.is_some() => FAILOVER,
+        Command::ImportHosts { rows, .. } if rows.iter().any(ImportRow::has_policy) => FAILOVER,
         Command::ImportHosts {
             mode: ConflictMode::ReplaceLine,
             ..
@@ -33,7 +41,11 @@ pub fn encode_command(command: &Command) -> Bytes {
         | Command::RollBack { .. } => SNAPSHOTS,
         Command::Withdraw => WITHDRAWN,
         Command::Trust(_) => TRUST,
-    };
+    }
+}
+
+/// Encodes a command for a peer.
+pub fn encode_command(command: &Command) -> Bytes {
     let kind = match command {
         Command::AddHost(host) => Kind::Add(facts_shape(host)),
         Command::UpdateHost {
@@ -68,6 +80,10 @@ pub fn encode_command(command: &Command) -> Bytes {
                 false => Vec::new(),
             },
             delete_all: *delete_all,
+            cleared: match rows.iter().any(ImportRow::has_policy) {
+                true => rows.iter().map(|row| row.cleared.bits()).collect(),
+                false => Bytes::new(),
+            },
         }),
         Command::CreateSnapshot { name, trigger } => Kind::CreateSnapshot(LabelsShape {
             name: label_text(name.as_ref()),
@@ -77,9 +93,13 @@ pub fn encode_command(command: &Command) -> Bytes {
         Command::RollBack { to } => Kind::RollBack(snapshot_id_bytes(*to)),
         Command::Withdraw => Kind::Withdraw(Nothing {}),
         Command::Trust(command) => Kind::Trust(trust_command_shape(command)),
+        Command::Failover(command) => Kind::Failover(failover_command_shape(command)),
+        Command::Judge(judgements) => Kind::Judge(JudgeShape {
+            judgements: judgements.iter().map(judgement_shape).collect(),
+        }),
     };
     encoded(&CommandShape {
-        format,
+        format: command_format(command),
         kind: Some(kind),
     })
 }
@@ -118,10 +138,12 @@ fn command_from(kind: Kind) -> Result<Command, FieldError> {
             rows,
             ids,
             delete_all,
+            cleared,
         }) => Command::ImportHosts {
             rows: rows
                 .into_iter()
                 .zip(ids.into_iter().chain(std::iter::repeat(Bytes::new())))
+                .zip(cleared.into_iter().chain(std::iter::repeat(0)))
                 .enumerate()
                 .map(|(at, row)| import_row_from(row).map_err(|error| error.at("rows", at)))
                 .collect::<Result<_, _>>()?,
@@ -154,6 +176,13 @@ fn command_from(kind: Kind) -> Result<Command, FieldError> {
             let command = trust_command_from(shape).map_err(|error| error.within("trust"));
             Command::Trust(command?)
         }
+        Kind::Failover(shape) => {
+            let command = failover_command_from(shape).map_err(|error| error.within("failover"));
+            Command::Failover(command?)
+        }
+        Kind::Judge(JudgeShape { judgements }) => {
+            Command::Judge(list("judgements", judgements, judgement_from)?)
+        }
     })
 }
 
@@ -162,13 +191,16 @@ fn optional_id(id: Option<HostId>) -> Bytes {
     id.map(host_id_bytes).unwrap_or_default()
 }
 
-fn import_row_from((host, id): (FactsShape, Bytes)) -> Result<ImportRow, FieldError> {
+fn import_row_from(
+    ((host, id), cleared): ((FactsShape, Bytes), u8),
+) -> Result<ImportRow, FieldError> {
     let id = match id.is_empty() {
         true => None,
         false => Some(host_id_from("id", &id)?),
     };
     let host = facts_from(host)?;
-    Ok(ImportRow { id, host })
+    let cleared = PolicyParts::from_bits(cleared);
+    Ok(ImportRow { id, host, cleared })
 }
 
 const SKIP: u32 = 1;
@@ -182,7 +214,7 @@ const REPLACE_ALL_LINES: u32 = 6;
 struct CommandShape {
     #[prost(uint32, tag = "1")]
     format: u32,
-    #[prost(oneof = "Kind", tags = "2, 3, 4, 5, 16, 17, 18, 19, 20")]
+    #[prost(oneof = "Kind", tags = "2, 3, 4, 5, 16, 17, 18, 19, 20, 21, 22")]
     kind: Option<Kind>,
 }
 
@@ -206,6 +238,16 @@ enum Kind {
     Withdraw(Nothing),
     #[prost(message, tag = "20")]
     Trust(TrustCommandShape),
+    #[prost(message, tag = "21")]
+    Failover(FailoverCommandShape),
+    #[prost(message, tag = "22")]
+    Judge(JudgeShape),
+}
+
+#[derive(Clone, PartialEq, prost::Message)]
+struct JudgeShape {
+    #[prost(message, repeated, tag = "1")]
+    judgements: Vec<JudgementShape>,
 }
 
 #[derive(Clone, PartialEq, prost::Message)]
@@ -245,4 +287,7 @@ struct ImportShape {
     ids: Vec<Bytes>,
     #[prost(bool, tag = "4")]
     delete_all: bool,
+    /// One byte for each row, with the parts of a policy that it clears; empty if no row is about a policy.
+    #[prost(bytes = "bytes", tag = "5")]
+    cleared: Bytes,
 }

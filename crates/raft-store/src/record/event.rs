@@ -5,6 +5,9 @@ use std::sync::Arc;
 use bytes::Bytes;
 use hosts::{DeleteReason, Event, NewHost, Revision};
 
+use super::failover::{
+    JudgedShape, PolicyShape, judged_from, judged_shape, policy_from, policy_shape,
+};
 use super::host::{
     FactsShape, HostShape, address_bytes, address_from, alias_texts, aliases_from, comment_from,
     comment_text, facts_from, facts_shape, host_from, host_id_bytes, host_id_from, host_shape,
@@ -25,7 +28,7 @@ pub(crate) struct EventShape {
     id: Bytes,
     #[prost(
         oneof = "EventKind",
-        tags = "2, 3, 4, 5, 6, 7, 8, 9, 10, 16, 17, 18, 19, 20, 21, 22"
+        tags = "2, 3, 4, 5, 6, 7, 8, 9, 10, 16, 17, 18, 19, 20, 21, 22, 23, 24"
     )]
     kind: Option<EventKind>,
 }
@@ -66,6 +69,18 @@ enum EventKind {
     FormatRaised(u32),
     #[prost(message, tag = "22")]
     Trust(TrustEventShape),
+    #[prost(message, tag = "23")]
+    Policy(PolicyMove),
+    #[prost(message, boxed, tag = "24")]
+    Judged(Box<JudgedShape>),
+}
+
+#[derive(Clone, PartialEq, prost::Message)]
+struct PolicyMove {
+    #[prost(message, optional, boxed, tag = "1")]
+    old: Option<Box<PolicyShape>>,
+    #[prost(message, optional, boxed, tag = "2")]
+    new: Option<Box<PolicyShape>>,
 }
 
 #[derive(Clone, PartialEq, prost::Message)]
@@ -114,6 +129,7 @@ pub(crate) fn event_shape(event: &Event) -> EventShape {
             tags,
             comment,
             enabled,
+            policy,
         } => EventKind::Created(facts_shape(&NewHost {
             address: *address,
             hostname: hostname.clone(),
@@ -121,6 +137,7 @@ pub(crate) fn event_shape(event: &Event) -> EventShape {
             tags: tags.clone(),
             comment: comment.clone(),
             enabled: *enabled,
+            policy: policy.clone(),
         })),
         Event::IpAddressChanged { id: _, old, new } => EventKind::Address(AddressMove {
             old: address_bytes(*old),
@@ -142,6 +159,10 @@ pub(crate) fn event_shape(event: &Event) -> EventShape {
             old: tag_texts(old),
             new: tag_texts(new),
         }),
+        Event::PolicyChanged { id: _, old, new } => EventKind::Policy(PolicyMove {
+            old: policy_shape(old.as_deref()),
+            new: policy_shape(new.as_deref()),
+        }),
         Event::HostEnabled { id: _ } => EventKind::Enabled(Nothing {}),
         Event::HostDisabled { id: _ } => EventKind::Disabled(Nothing {}),
         Event::HostDeleted { id: _, reason, old } => EventKind::Deleted(Deletion {
@@ -161,6 +182,9 @@ pub(crate) fn event_shape(event: &Event) -> EventShape {
         Event::HistoryKept { after } => EventKind::HistoryKept(after.get()),
         Event::FormatRaised { format } => EventKind::FormatRaised(*format),
         Event::Trust(event) => EventKind::Trust(trust_event_shape(event)),
+        Event::Judged { judgement, old } => {
+            EventKind::Judged(Box::new(judged_shape(judgement, old.as_deref())))
+        }
     };
     EventShape {
         id: event.host().map(host_id_bytes).unwrap_or_default(),
@@ -208,6 +232,9 @@ pub(crate) fn event_from(EventShape { id, kind }: EventShape) -> Result<Event, F
             let event = trust_event_from(shape).map_err(|error| error.within("trust"));
             return Ok(Event::Trust(event?));
         }
+        EventKind::Judged(shape) => {
+            return judged_from(*shape).map_err(|error| error.within("judged"));
+        }
         EventKind::Restored(shape) => {
             let host = host_from(shape).map_err(|error| error.within("restored"))?;
             let host = Arc::new(host);
@@ -223,6 +250,7 @@ pub(crate) fn event_from(EventShape { id, kind }: EventShape) -> Result<Event, F
         | EventKind::HistoryKept(_)
         | EventKind::FormatRaised(_)
         | EventKind::Trust(_)
+        | EventKind::Judged(_)
         | EventKind::Restored(_) => return Err(FieldError::missing("kind")), // decoded above
         EventKind::Created(facts) => {
             let NewHost {
@@ -232,6 +260,7 @@ pub(crate) fn event_from(EventShape { id, kind }: EventShape) -> Result<Event, F
                 tags,
                 comment,
                 enabled,
+                policy,
             } = facts_from(facts).map_err(|error| error.within("created"))?;
             Event::HostCreated {
                 id,
@@ -241,6 +270,7 @@ pub(crate) fn event_from(EventShape { id, kind }: EventShape) -> Result<Event, F
                 tags,
                 comment,
                 enabled,
+                policy,
             }
         }
         EventKind::Address(AddressMove { old, new }) => Event::IpAddressChanged {
@@ -267,6 +297,11 @@ pub(crate) fn event_from(EventShape { id, kind }: EventShape) -> Result<Event, F
             id,
             old: tags_from("tags.old", &old)?,
             new: tags_from("tags.new", &new)?,
+        },
+        EventKind::Policy(PolicyMove { old, new }) => Event::PolicyChanged {
+            id,
+            old: policy_from("policy.old", old)?,
+            new: policy_from("policy.new", new)?,
         },
         EventKind::Enabled(Nothing {}) => Event::HostEnabled { id },
         EventKind::Disabled(Nothing {}) => Event::HostDisabled { id },

@@ -1,12 +1,15 @@
-//! Rows of the history: the hosts before and after a change.
+//! Rows of the history: the hosts before and after a change, and its verdicts and moves.
 
 use std::sync::Arc;
 
 use bytes::Bytes;
 use hosts::{Difference, PastRow, Revision, Timestamp};
 
+use super::failover::{
+    JudgementShape, MoveShape, judgement_from, judgement_shape, move_from, move_shape,
+};
 use super::host::{HostShape, host_from, host_shape};
-use super::wire::{DecodeError, FieldError, encoded, message};
+use super::wire::{DecodeError, FieldError, encoded, list, message};
 use crate::limits::ROW_BYTES_MAX;
 
 /// Encodes a row of the history.
@@ -19,6 +22,8 @@ pub fn encode_past_row(row: &PastRow) -> Bytes {
         at,
         hosts,
         differences,
+        verdicts,
+        moves,
     } = row;
     encoded(&PastShape {
         revision: revision.get(),
@@ -34,6 +39,8 @@ pub fn encode_past_row(row: &PastRow) -> Bytes {
                 after: after.as_deref().map(host_shape),
             })
             .collect(),
+        verdicts: verdicts.iter().map(judgement_shape).collect(),
+        moves: moves.iter().map(move_shape).collect(),
     })
 }
 
@@ -48,11 +55,10 @@ pub fn decode_past_row(bytes: &Bytes) -> Result<PastRow, DecodeError> {
         at,
         hosts,
         differences,
+        verdicts,
+        moves,
     } = message(WHAT, bytes, ROW_BYTES_MAX)?;
-    let differences = differences.into_iter().enumerate();
-    let read = differences
-        .map(|(at, shape)| difference_from(shape).map_err(|error| error.at("differences", at)))
-        .collect::<Result<_, _>>();
+    let invalid = |error: FieldError| error.in_record(WHAT);
     Ok(PastRow {
         revision: Revision::new(revision),
         piece,
@@ -60,7 +66,9 @@ pub fn decode_past_row(bytes: &Bytes) -> Result<PastRow, DecodeError> {
         previous_at: Timestamp::from_millis(previous_at),
         at: Timestamp::from_millis(at),
         hosts,
-        differences: read.map_err(|error: FieldError| error.in_record(WHAT))?,
+        differences: list("differences", differences, difference_from).map_err(invalid)?,
+        verdicts: list("verdicts", verdicts, judgement_from).map_err(invalid)?,
+        moves: list("moves", moves, move_from).map_err(invalid)?,
     })
 }
 
@@ -80,6 +88,10 @@ struct PastShape {
     differences: Vec<DifferenceShape>,
     #[prost(uint64, tag = "7")]
     previous_at: u64,
+    #[prost(message, repeated, tag = "8")]
+    verdicts: Vec<JudgementShape>,
+    #[prost(message, repeated, tag = "9")]
+    moves: Vec<MoveShape>,
 }
 
 /// A host before and after the change. Both are absent if the row of the request has the new host.

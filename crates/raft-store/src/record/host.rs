@@ -6,11 +6,13 @@
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 use bytes::Bytes;
+use hosts::failover::Site;
 use hosts::{
     Address, Aliases, Comment, Host, HostId, HostPatch, Hostname, NewHost, Revision, Tag, Tags,
     Timestamp,
 };
 
+use super::failover::{PolicyShape, policy_from, policy_shape, site_from};
 use super::wire::{FieldError, array, id, id_bytes, required};
 
 /// The fields of a host that users set.
@@ -28,6 +30,8 @@ pub(crate) struct FactsShape {
     comment: Option<String>,
     #[prost(bool, tag = "6")]
     enabled: bool,
+    #[prost(message, optional, boxed, tag = "7")]
+    policy: Option<Box<PolicyShape>>,
 }
 
 pub(crate) fn facts_shape(facts: &NewHost) -> FactsShape {
@@ -38,6 +42,7 @@ pub(crate) fn facts_shape(facts: &NewHost) -> FactsShape {
         tags,
         comment,
         enabled,
+        policy,
     } = facts;
     FactsShape {
         address: address_bytes(*address),
@@ -46,6 +51,7 @@ pub(crate) fn facts_shape(facts: &NewHost) -> FactsShape {
         tags: tag_texts(tags),
         comment: comment_text(comment.as_ref()),
         enabled: *enabled,
+        policy: policy_shape(policy.as_deref()),
     }
 }
 
@@ -57,6 +63,7 @@ pub(crate) fn facts_from(
         tags,
         comment,
         enabled,
+        policy,
     }: FactsShape,
 ) -> Result<NewHost, FieldError> {
     Ok(NewHost {
@@ -66,6 +73,7 @@ pub(crate) fn facts_from(
         tags: tags_from("tags", &tags)?,
         comment: comment_from("comment", comment.as_deref())?,
         enabled,
+        policy: policy_from("policy", policy)?,
     })
 }
 
@@ -110,6 +118,7 @@ pub(crate) fn host_from(
         tags,
         comment,
         enabled,
+        policy,
     } = facts_from(required("facts", facts)?)?;
     Ok(Host {
         id: host_id_from("id", &id)?,
@@ -119,6 +128,7 @@ pub(crate) fn host_from(
         tags,
         comment,
         enabled,
+        policy,
         version: Revision::new(version),
         created: Timestamp::from_millis(created),
         updated: Timestamp::from_millis(updated),
@@ -141,6 +151,9 @@ pub(crate) struct PatchShape {
     comment: Option<String>,
     #[prost(bool, optional, tag = "6")]
     enabled: Option<bool>,
+    /// An empty text removes the site.
+    #[prost(string, optional, tag = "7")]
+    site: Option<String>,
 }
 
 /// A list that may be absent.
@@ -158,6 +171,7 @@ pub(crate) fn patch_shape(patch: &HostPatch) -> PatchShape {
         tags,
         comment,
         enabled,
+        site,
     } = patch;
     PatchShape {
         address: address.map(address_bytes),
@@ -172,6 +186,7 @@ pub(crate) fn patch_shape(patch: &HostPatch) -> PatchShape {
             .as_ref()
             .map(|comment| comment_text(comment.as_ref()).unwrap_or_default()),
         enabled: *enabled,
+        site: site.as_ref().map(|site| Site::text_of(site.as_ref())),
     }
 }
 
@@ -183,6 +198,7 @@ pub(crate) fn patch_from(
         tags,
         comment,
         enabled,
+        site,
     }: PatchShape,
 ) -> Result<HostPatch, FieldError> {
     Ok(HostPatch {
@@ -205,6 +221,7 @@ pub(crate) fn patch_from(
             })
             .transpose()?,
         enabled,
+        site: site.as_deref().map(site_from).transpose()?,
     })
 }
 

@@ -12,7 +12,7 @@ use super::wire::{FieldError, Nothing, required};
 
 #[derive(Clone, PartialEq, prost::Message)]
 pub(crate) struct ReplyShape {
-    #[prost(oneof = "ReplyKind", tags = "1, 2, 3, 4, 16, 17, 18, 19, 20, 21")]
+    #[prost(oneof = "ReplyKind", tags = "1, 2, 3, 4, 16, 17, 18, 19, 20, 21, 22")]
     kind: Option<ReplyKind>,
 }
 
@@ -38,6 +38,8 @@ enum ReplyKind {
     Withdrawn(Nothing),
     #[prost(message, tag = "21")]
     Trust(TrustReplyShape),
+    #[prost(uint32, tag = "22")]
+    Judged(u32),
 }
 
 pub(crate) fn reply_shape(reply: &Reply) -> ReplyShape {
@@ -52,6 +54,7 @@ pub(crate) fn reply_shape(reply: &Reply) -> ReplyShape {
         Reply::Edited(counts) => ReplyKind::Edited(edited_shape(*counts)),
         Reply::Withdrawn => ReplyKind::Withdrawn(Nothing {}),
         Reply::Trust(reply) => ReplyKind::Trust(trust_reply_shape(reply)),
+        Reply::Judged(verdicts) => ReplyKind::Judged(*verdicts),
     };
     ReplyShape { kind: Some(kind) }
 }
@@ -73,6 +76,7 @@ pub(crate) fn reply_from(ReplyShape { kind }: ReplyShape) -> Result<Reply, Field
         ),
         ReplyKind::Edited(counts) => Reply::Edited(edited_from(counts)),
         ReplyKind::Withdrawn(Nothing {}) => Reply::Withdrawn,
+        ReplyKind::Judged(verdicts) => Reply::Judged(verdicts),
         ReplyKind::Trust(shape) => {
             Reply::Trust(trust_reply_from(shape).map_err(|error| error.within("trust"))?)
         }

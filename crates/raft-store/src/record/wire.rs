@@ -169,6 +169,17 @@ pub(crate) fn required<T>(field: &str, value: Option<T>) -> Result<T, FieldError
     value.ok_or_else(|| FieldError::missing(field))
 }
 
+/// Decodes the items of a list.
+pub(crate) fn list<S, T>(
+    field: &str,
+    shapes: Vec<S>,
+    item_from: impl Fn(S) -> Result<T, FieldError>,
+) -> Result<Vec<T>, FieldError> {
+    let shapes = shapes.into_iter().enumerate();
+    let items = shapes.map(|(at, shape)| item_from(shape).map_err(|error| error.at(field, at)));
+    items.collect()
+}
+
 /// Decodes a field of exactly `N` bytes.
 pub(crate) fn array<const N: usize>(field: &str, bytes: &[u8]) -> Result<[u8; N], FieldError> {
     bytes

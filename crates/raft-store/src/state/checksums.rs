@@ -47,6 +47,7 @@ pub(super) fn write_for(projection: &Projection, key: StateKey) -> Write {
         StateKey::Snapshot(at) => row(&mut content, RowKey::Snapshot(at)),
         StateKey::Old(at, id) => row(&mut content, RowKey::Old(at, id)),
         StateKey::Trust(key) => row(&mut content, RowKey::Trust(key)),
+        StateKey::Verdict(key) => row(&mut content, RowKey::Verdict(key)),
     }
     Write {
         key: key.to_bytes(),

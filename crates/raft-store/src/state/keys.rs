@@ -12,12 +12,13 @@
 //! | `t/i` + invitation id, 16 bytes | an invitation |
 //! | `t/p` + hash of the identity, 16 bytes | the key that counts for an identity |
 //! | `u/` + revision, 8 bytes + host id, 16 bytes | the old record of a host in that snapshot |
+//! | `v/` + hash of the target, 16 bytes | a verdict |
 //!
 //! Numbers are big-endian, so rows are ordered by id and revision, and a snapshot precedes its old
 //! records.
 
 use hosts::trust::TrustKey;
-use hosts::{HostId, Revision, RowKey};
+use hosts::{Fingerprint, HostId, Revision, RowKey};
 
 use crate::limits::REVISIONS_TOGETHER;
 
@@ -38,6 +39,7 @@ pub(crate) enum StateKey {
     Snapshot(Revision),
     Old(Revision, HostId),
     Trust(TrustKey),
+    Verdict(Fingerprint),
 }
 
 impl StateKey {
@@ -51,6 +53,7 @@ impl StateKey {
             RowKey::Snapshot(at) => Self::Snapshot(at),
             RowKey::Old(at, id) => Self::Old(at, id),
             RowKey::Trust(key) => Self::Trust(key),
+            RowKey::Verdict(key) => Self::Verdict(key),
         }
     }
 
@@ -73,6 +76,7 @@ impl StateKey {
                 [b"t/i", &id.as_u128().to_be_bytes()[..]].concat()
             }
             Self::Trust(TrustKey::Pass(id)) => [b"t/p", &id.as_bytes()[..]].concat(),
+            Self::Verdict(key) => [b"v/", &key.as_bytes()[..]].concat(),
         }
     }
 }

@@ -168,10 +168,11 @@ impl ClusterView {
         problems
     }
 
-    /// Nodes whose hosts file is missing, outdated, or different from that of another node at the same revision.
+    /// Nodes whose hosts file is missing, outdated, or different from that of another node of the site at the same
+    /// revision.
     fn published(&self) -> Vec<String> {
         let mut problems = Vec::new();
-        let mut first: Option<(&NodeStatus, &str)> = None;
+        let mut first: BTreeMap<&Option<String>, (&NodeStatus, &str)> = BTreeMap::new();
         for node in self.own_status().filter(|node| node.revision > 0) {
             let (name, revision) = (&node.name, node.revision);
             let Some(file) = &node.published else {
@@ -186,8 +187,10 @@ impl ClusterView {
                     "the hosts file of {name} is at revision {at}, and its records are at {revision}"
                 ));
             } else {
-                match first {
-                    None => first = Some((node, &file.sha256)),
+                match first.get(&node.site).copied() {
+                    None => {
+                        first.insert(&node.site, (node, &file.sha256));
+                    }
                     Some((other, sha256))
                         if other.revision == revision && sha256 != file.sha256 =>
                     {

@@ -185,6 +185,7 @@ mod tests {
             version: Revision::new(1),
             created: Timestamp::from_millis(0),
             updated: Timestamp::from_millis(0),
+            policy: None,
         }
     }
 

@@ -86,6 +86,7 @@ mod tests {
             version: acked.revision,
             created: Timestamp::from_millis(0),
             updated: Timestamp::from_millis(0),
+            policy: None,
         }
     }
 

@@ -140,6 +140,7 @@ impl ClusterClient {
                 let path = layout.hosts(member);
                 Ok(NodeFile {
                     node: member.name.clone(),
+                    site: seen.and_then(|seen| seen.site.clone()),
                     revision: published.map_or(0, |published| published.revision),
                     sha256: sha256(&path)?,
                     path,

@@ -214,6 +214,7 @@ mod tests {
     fn copies(hashes: &[Option<&str>]) -> FileComparison {
         let copy = |hash: &Option<&str>| NodeFile {
             node: "n".to_owned(),
+            site: None,
             revision: 1,
             sha256: hash.map(str::to_owned),
             path: PathBuf::from("hosts"),

@@ -8,7 +8,7 @@ use std::path::PathBuf;
 /// A comparison of the hosts files of all nodes.
 #[derive(Serialize, Clone, PartialEq, Eq, Debug)]
 pub(crate) struct FileComparison {
-    /// All files exist and have the same bytes.
+    /// All files exist, and those of each site have the same bytes.
     pub(crate) equal: bool,
     pub(crate) files: Vec<NodeFile>,
 }
@@ -17,6 +17,8 @@ pub(crate) struct FileComparison {
 #[derive(Serialize, Clone, PartialEq, Eq, Debug)]
 pub(crate) struct NodeFile {
     pub(crate) node: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) site: Option<String>,
     /// The file contains all changes up to this revision.
     pub(crate) revision: u64,
     /// SHA-256 of the file on disk, in hex; `None` if there is no file.
@@ -26,15 +28,21 @@ pub(crate) struct NodeFile {
 
 impl FileComparison {
     pub(crate) fn of(files: Vec<NodeFile>) -> Self {
-        let first = files.first().and_then(|copy| copy.sha256.as_ref());
-        let equal = first.is_some() && files.iter().all(|copy| copy.sha256.as_ref() == first);
+        let fits = |copy: &NodeFile| {
+            let mut of_site = files.iter().filter(|other| other.site == copy.site);
+            copy.sha256.is_some() && of_site.all(|other| other.sha256 == copy.sha256)
+        };
+        let equal = !files.is_empty() && files.iter().all(fits);
         Self { equal, files }
     }
 
     /// The result in one line.
     pub(crate) fn verdict(&self) -> String {
+        let first = self.files.first().map(|copy| &copy.sha256);
+        let differ = self.files.iter().any(|copy| Some(&copy.sha256) != first);
         match self.files.len() {
             1 if self.equal => "1 file".to_owned(),
+            count if self.equal && differ => format!("{count} files, equal within each site"),
             count if self.equal => format!("{count} equal files"),
             _ if self.files.iter().any(|copy| copy.sha256.is_none()) => {
                 "not every node has a file".to_owned()
@@ -251,6 +259,7 @@ mod tests {
     fn copy(node: &str, sha256: Option<&str>) -> NodeFile {
         NodeFile {
             node: node.to_owned(),
+            site: None,
             revision: 7,
             sha256: sha256.map(str::to_owned),
             path: PathBuf::from(format!("/d/{node}/hosts")),

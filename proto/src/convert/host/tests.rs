@@ -17,6 +17,7 @@ fn nas() -> Host {
         version: Revision::new(41),
         created: Timestamp::from_millis(1_795_197_600_123),
         updated: Timestamp::from_millis(1_795_197_600_124),
+        policy: None,
     }
 }
 
@@ -49,6 +50,7 @@ fn field_numbers_are_those_of_earlier_clients() {
         version: "9".into(),
         aliases: vec!["n".into()],
         disabled: true,
+        policy: None,
     };
     assert_eq!(
         entry.encode_to_vec(),
@@ -120,6 +122,7 @@ fn a_patch_round_trips() {
             tags: Some(nas().tags),
             comment: Some(nas().comment),
             enabled: Some(false),
+            site: None,
         },
     ];
     for patch in patches {
@@ -217,6 +220,7 @@ fn too_many_names_or_tags_are_rejected() {
         tags: (0..tags).map(|n| format!("t{n}")).collect(),
         aliases: (0..aliases).map(|n| format!("n{n}.lan")).collect(),
         edit_token: None,
+        site: String::new(),
     };
     use hosts::limits::{ALIASES_MAX, TAGS_MAX};
     assert!(NewHost::try_from(message(ALIASES_MAX, TAGS_MAX)).is_ok());

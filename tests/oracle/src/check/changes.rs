@@ -148,7 +148,7 @@ impl Check<'_> {
             Outcome::SnapshotCreated(made) => Effect::Kept(*made),
             Outcome::SnapshotDeleted(_) => Effect::Dropped,
             Outcome::RolledBack(counts) => Effect::RolledBack(*counts),
-            Outcome::Withdrawn | Outcome::Trust(_) => return, // Not among the accepted requests.
+            Outcome::Withdrawn | Outcome::Trust(_) | Outcome::Judged(_) => return, // Not among the accepted requests.
         };
         if *effect != found {
             self.wrong(number, *revision, effect, &found);

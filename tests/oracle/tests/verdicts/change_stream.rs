@@ -69,6 +69,8 @@ fn reported(test: &TestHistory, before: &Projection) -> ReceivedChange {
         hosts: u32::try_from(differences.len()).unwrap(),
         differences,
         more: false,
+        verdicts: Vec::new(),
+        moves: Vec::new(),
     }
 }
 

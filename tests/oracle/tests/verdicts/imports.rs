@@ -3,6 +3,7 @@
 
 use crate::import;
 use crate::test_history::{TestHistory, acknowledged, host};
+use hosts::PolicyParts;
 use hosts::{
     Aliases, Command, Comment, ConflictMode, Decision, Hostname, ImportRow, NewHost, Rejection,
     decide_within,
@@ -41,7 +42,11 @@ impl Draw {
         host.enabled = is_line || self.below(4) > 0;
         let id = test.state.hosts().nth(self.below(12)).map(|host| host.id);
         let id = id.filter(|_| !is_line);
-        ImportRow { id, host }
+        ImportRow {
+            id,
+            host,
+            cleared: PolicyParts::default(),
+        }
     }
 }
 

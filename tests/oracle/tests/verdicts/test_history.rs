@@ -159,6 +159,7 @@ pub(crate) fn acknowledged(answer: &Answer) -> Response {
         Outcome::RolledBack(counts) => Effect::RolledBack(*counts),
         Outcome::Withdrawn => panic!("clients get no answer to a withdrawal"),
         Outcome::Trust(_) => panic!("histories have no trust commands"),
+        Outcome::Judged(_) => panic!("clients send no verdicts"),
     };
     Response::Acknowledged {
         revision: answer.revision.get(),

@@ -117,6 +117,7 @@ async fn note_fields_from_history(
         limit: None,
         host: Some(hosts::HostRef::Id(after.id)),
         consistency: Consistency::Linearizable,
+        failover: None,
     };
     match client.list_changes(&query).await {
         Ok(Answer { value: changes, .. }) => {

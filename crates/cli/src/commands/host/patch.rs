@@ -40,6 +40,7 @@ impl Patch {
                 .transpose()?,
             comment: comment.map(|Remark(comment)| comment),
             enabled: (enable || disable).then_some(enable),
+            site: None,
         };
         Ok(Self {
             fields,

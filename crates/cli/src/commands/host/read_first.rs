@@ -102,6 +102,7 @@ async fn earlier_attempt(
         limit: None,
         host: None,
         consistency: Consistency::Linearizable,
+        failover: None,
     };
     let changes = client.list_changes(&all).await?.value;
     Ok(changes.iter().rev().find_map(|change| {

@@ -43,10 +43,7 @@ impl Service {
         } = options.unwrap();
         let parsed = parse(format, &file, skipped).map_err(|e| invalid(&e))?;
         let places: Vec<Place> = parsed.rows.iter().map(|row| row.place).collect();
-        let rows = parsed.rows.into_iter().map(|row| ImportRow {
-            id: row.id,
-            host: row.host,
-        });
+        let rows = parsed.rows.into_iter().map(ImportRow::from);
         let rows: Vec<_> = rows.collect();
         let command = Command::ImportHosts {
             rows: rows.clone(),

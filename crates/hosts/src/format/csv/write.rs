@@ -7,11 +7,12 @@ use csv_core::{Terminator, WriterBuilder};
 
 use super::formula::escape_formula;
 use crate::format::host_fields::{ADDRESS, ALIASES, COMMENT, DISABLED, HOSTNAME, ID, Record, TAGS};
+use crate::format::policy_fields::PolicyRecord;
 use crate::host::Host;
 
 /// Appends the header and a line end. The first six columns are those of earlier clients, some of which rely on the
 /// order.
-pub(in crate::format) fn write_header(out: &mut Vec<u8>) {
+pub(in crate::format) fn write_header(out: &mut Vec<u8>, with_policy: bool) {
     let names = [
         ID,
         ADDRESS,
@@ -24,11 +25,13 @@ pub(in crate::format) fn write_header(out: &mut Vec<u8>) {
         "created_at",
         "updated_at",
     ];
-    write_fields(out, &names.map(Cow::Borrowed));
+    let policy = with_policy.then(PolicyRecord::names).into_iter().flatten();
+    let names: Vec<_> = names.into_iter().chain(policy).map(Cow::Borrowed).collect();
+    write_fields(out, &names);
 }
 
 /// Appends a record and a line end.
-pub(in crate::format) fn write(out: &mut Vec<u8>, host: &Host) {
+pub(in crate::format) fn write(out: &mut Vec<u8>, host: &Host, with_policy: bool) {
     let Record {
         id,
         ip_address,
@@ -40,9 +43,10 @@ pub(in crate::format) fn write(out: &mut Vec<u8>, host: &Host) {
         version,
         created_at,
         updated_at,
-    } = Record::from(host);
+        policy,
+    } = Record::new(host, with_policy);
     // The other fields never begin like a formula.
-    let fields: [Cow<'_, str>; 10] = [
+    let mut fields: Vec<Cow<'_, str>> = vec![
         id.into(),
         ip_address.into(),
         hostname.into(),
@@ -54,6 +58,7 @@ pub(in crate::format) fn write(out: &mut Vec<u8>, host: &Host) {
         created_at.into(),
         updated_at.into(),
     ];
+    fields.extend(policy.iter().flat_map(PolicyRecord::texts).map(Cow::Owned));
     write_fields(out, &fields);
 }
 

@@ -42,6 +42,7 @@ fn any_host() -> impl Strategy<Value = NewHost> {
             tags,
             comment,
             enabled,
+            policy: None,
         },
     )
 }
@@ -63,6 +64,7 @@ fn any_patch() -> impl Strategy<Value = HostPatch> {
                 tags,
                 comment,
                 enabled,
+                site: None,
             },
         )
 }

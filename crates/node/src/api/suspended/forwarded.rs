@@ -2,7 +2,7 @@
 
 use super::SuspendedNode;
 use crate::api::auth::forwarded_caller;
-use crate::api::leader_proxy::{add_caller, forward_call, unknown_if_repeated};
+use crate::api::leader_proxy::{add_caller, add_site, forward_call, unknown_if_repeated};
 use crate::api::{grpc_status, metadata};
 use crate::limits;
 use cluster::accept::Connection;
@@ -60,6 +60,7 @@ impl<S: 'static> Service<Request<Body>> for Forwarded<S> {
 
     fn call(&mut self, mut request: Request<Body>) -> Self::Future {
         add_caller(&mut request);
+        add_site(request.headers_mut(), self.node.site.as_ref());
         let node = Arc::clone(&self.node);
         async move {
             let metadata = MetadataMap::from_headers(request.headers().clone());

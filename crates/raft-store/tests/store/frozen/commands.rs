@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use hosts::PolicyParts;
 use hosts::{
     Answer, Command, ConflictMode, Holder, HostPatch, ImportConflict, ImportCounts, ImportRow,
     NewHost, Outcome, Rejection, RequestId, Revision, RollbackCounts, SnapshotMade, Timestamp,
@@ -23,6 +24,7 @@ fn commands_answers_and_rejections_keep_their_bytes() {
         tags: Some(tags(&["t"])),
         comment: Some(None),
         enabled: Some(false),
+        site: None,
     };
     let update = |patch, expected| Command::UpdateHost {
         id: id(2),
@@ -159,7 +161,11 @@ fn import(mode: ConflictMode) -> Command {
 
 /// An import with a format that versions before 7 know, and an id that they ignore.
 fn import_with_ids() -> Command {
-    let row = |id, host| ImportRow { id, host };
+    let row = |id, host| ImportRow {
+        id,
+        host,
+        cleared: PolicyParts::default(),
+    };
     Command::ImportHosts {
         rows: vec![
             row(None, facts()),

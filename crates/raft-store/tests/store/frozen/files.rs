@@ -62,7 +62,11 @@ fn files_and_keys_keep_their_bytes() {
             let (at, id) = (at.get().to_be_bytes(), id.as_u128().to_be_bytes());
             Some([&b"u/"[..], &at, &id].concat())
         }
-        RowKey::Host(_) | RowKey::Request(_) | RowKey::Past(..) | RowKey::Trust(_) => None,
+        RowKey::Host(_)
+        | RowKey::Request(_)
+        | RowKey::Past(..)
+        | RowKey::Trust(_)
+        | RowKey::Verdict(_) => None,
     });
     assert_eq!(keys, rows.collect::<Vec<_>>());
     assert!(keys.len() > 4);

@@ -132,6 +132,8 @@ fn rows_keep_their_bytes() {
                 after: after.clone(),
             })
             .into(),
+        verdicts: Vec::new(),
+        moves: Vec::new(),
     };
     frozen(
         "row_past",

@@ -44,6 +44,7 @@ pub(super) fn facts() -> NewHost {
         tags: tags(&["storage", "site/a"]),
         comment: Some(Comment::parse("under the stairs").unwrap()),
         enabled: true,
+        policy: None,
     }
 }
 
@@ -55,6 +56,7 @@ pub(super) fn a_host() -> Host {
         tags,
         comment,
         enabled,
+        policy: _,
     } = facts();
     Host {
         id: id(0x0189_0000_0000_0000_0000_0000_0000_0020),
@@ -67,6 +69,7 @@ pub(super) fn a_host() -> Host {
         version: Revision::new(41),
         created: Timestamp::from_millis(1_795_197_600_000),
         updated: Timestamp::from_millis(1_795_197_600_123),
+        policy: None,
     }
 }
 
@@ -81,6 +84,7 @@ pub(super) fn change() -> Change {
             tags: created.tags,
             comment: created.comment,
             enabled: created.enabled,
+            policy: None,
         },
         Event::IpAddressChanged {
             id: id(2),

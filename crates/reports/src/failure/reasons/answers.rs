@@ -104,6 +104,14 @@ pub(in crate::failure) const ANSWERED: &[FailureReason] = &[
     .settled(),
     // The message names the node and the next step.
     row("NODE_TOO_SMALL", Exit::Failed, "").settled(),
+    // So do the messages about failover.
+    row("NO_FAILOVER", Exit::NotFound, "").settled(),
+    row("OTHER_ADDRESS", Exit::Conflict, "").settled(),
+    row("OTHER_SITE", Exit::Conflict, "").settled(),
+    row("DIFFERENT_ALIASES", Exit::Conflict, "").settled(),
+    row("LAST_ADDRESS", Exit::Conflict, "").settled(),
+    row("INVALID_TARGET", Exit::Usage, "").settled(),
+    row("FAILOVER_LIMIT", Exit::Failed, "").settled(),
     SNAPSHOT_NOT_FOUND.settled(),
     row(
         "COMPACTED",

@@ -1,0 +1,33 @@
+//! Failover names and sites: which of the hosts of a hostname a node publishes (ADR 32).
+//!
+//! A failover name is several ordinary hosts with one hostname, each with a [`Policy`]. A policy with a [`Check`] gives
+//! its host a [`Target`], and the cluster keeps a [`Verdict`] for each target that has been down. The [`Selection`] is a
+//! pure function of hosts, verdicts and the site of a node, so all nodes of a site publish the same addresses.
+//!
+//! The work for a change and for [`Projection::visible`](crate::Projection::visible) grows with the number of hosts that
+//! have a policy, and not with the number of other hosts.
+
+mod check;
+mod command;
+mod decide;
+mod plan;
+mod policy;
+mod rejection;
+mod selection;
+mod table;
+mod timeline;
+mod verdict;
+
+pub use check::{Check, HttpPath, Probe, Timing};
+pub use command::{FailoverCommand, SetFailover};
+pub(crate) use decide::{draft, judge};
+pub(crate) use plan::FailoverPlan;
+pub use policy::{Failover, InvalidPolicy, Mode, Policy, Site};
+pub(crate) use policy::{policy_bytes, with_site};
+pub use rejection::{FailoverLimit, FailoverRejection};
+pub use selection::{Candidate, Selection, Standing, Why};
+pub(crate) use table::FailoverTable;
+pub use table::TargetState;
+pub use timeline::Move;
+pub(crate) use timeline::moves;
+pub use verdict::{Fault, Judgement, Observation, Opinion, Target, Verdict};

@@ -1,0 +1,141 @@
+//! Commands that change the hosts of failover names.
+
+use std::collections::BTreeSet;
+
+use super::check::Check;
+use super::policy::{InvalidPolicy, Mode, Site};
+use crate::address::Address;
+use crate::digest::Canon;
+use crate::limits::POLICY_NAME_HOSTS_MAX;
+use crate::name::Hostname;
+
+/// A change of the hosts of failover names.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum FailoverCommand {
+    /// Set the addresses of a name.
+    Set(SetFailover),
+    /// Keep the current answer of a name as hosts without failover, and delete its other hosts. Disabled hosts are kept.
+    Delete {
+        /// The hostname.
+        name: Hostname,
+        /// Only the hosts of this site; `None`: all.
+        site: Option<Site>,
+    },
+    /// Take an address out of the answers of all its failover names.
+    Drain {
+        /// The address.
+        address: Address,
+    },
+    /// Undo `Drain`. A name with [`Mode::Stay`] does not return to the address.
+    Resume {
+        /// The address.
+        address: Address,
+    },
+    /// Move a name with [`Mode::Stay`] to its first healthy address.
+    Return {
+        /// The hostname.
+        name: Hostname,
+    },
+}
+
+/// The addresses of a name for one site, or without a site. Missing hosts are created, and hosts with a policy at other
+/// addresses are deleted.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct SetFailover {
+    name: Hostname,
+    site: Option<Site>,
+    pools: Vec<Vec<Address>>,
+    check: Option<Check>,
+    mode: Mode,
+}
+
+impl SetFailover {
+    /// The command with these `pools`, in the order of preference. The healthy addresses of a pool are answered together.
+    /// The time in `mode` is ignored.
+    ///
+    /// # Errors
+    /// [`InvalidPolicy`] for no or too many addresses, a repeated one, or a mode that does not fit.
+    pub fn new(
+        name: Hostname,
+        site: Option<Site>,
+        pools: Vec<Vec<Address>>,
+        check: Option<Check>,
+        mode: Mode,
+    ) -> Result<Self, InvalidPolicy> {
+        let total: usize = pools.iter().map(Vec::len).sum();
+        if !(1..=POLICY_NAME_HOSTS_MAX).contains(&total) || pools.iter().any(Vec::is_empty) {
+            return Err(InvalidPolicy::Addresses);
+        }
+        let mut seen = BTreeSet::new();
+        if let Some(repeated) = pools.iter().flatten().find(|it| !seen.insert(**it)) {
+            return Err(InvalidPolicy::Repeated(*repeated));
+        }
+        let mode = match mode {
+            Mode::Stay { .. } if total > pools.len() => return Err(InvalidPolicy::StayWithPool),
+            Mode::Stay { .. } => Mode::STAY,
+            Mode::Elected if check.is_none() => return Err(InvalidPolicy::ElectedWithoutCheck),
+            Mode::Elected | Mode::Failback => mode,
+        };
+        Ok(Self {
+            name,
+            site,
+            pools,
+            check,
+            mode,
+        })
+    }
+
+    /// The hostname.
+    #[must_use]
+    pub const fn name(&self) -> &Hostname {
+        &self.name
+    }
+
+    /// The site of the hosts.
+    #[must_use]
+    pub const fn site(&self) -> Option<&Site> {
+        self.site.as_ref()
+    }
+
+    /// The addresses, in the order of preference.
+    #[must_use]
+    pub fn pools(&self) -> &[Vec<Address>] {
+        &self.pools
+    }
+
+    /// The check of all addresses.
+    #[must_use]
+    pub const fn check(&self) -> Option<&Check> {
+        self.check.as_ref()
+    }
+
+    /// The mode of all addresses.
+    #[must_use]
+    pub const fn mode(&self) -> Mode {
+        self.mode
+    }
+}
+
+impl FailoverCommand {
+    pub(crate) fn add_to<'c>(&self, canon: &'c mut Canon) -> &'c mut Canon {
+        match self {
+            Self::Set(SetFailover {
+                name,
+                site,
+                pools,
+                check,
+                mode,
+            }) => canon
+                .byte(1)
+                .text(name.as_str())
+                .site(site.as_ref())
+                .list(pools, |canon, pool| canon.addresses(pool))
+                .option(check.as_ref(), Canon::check)
+                .mode(*mode),
+            Self::Delete { name, site } => canon.byte(2).text(name.as_str()).site(site.as_ref()),
+            Self::Drain { address } => canon.byte(3).address(*address),
+            Self::Resume { address } => canon.byte(4).address(*address),
+            Self::Return { name } => canon.byte(5).text(name.as_str()),
+        }
+    }
+}

@@ -1,0 +1,369 @@
+//! Turns failover commands into events about ordinary hosts, and judgements into verdicts.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use super::command::{FailoverCommand, SetFailover};
+use super::policy::{Failover, Mode, Policy, Site, with_failover};
+use super::rejection::FailoverRejection;
+use super::selection::{Candidate, Standing, Why};
+use super::verdict::Judgement;
+use crate::actor::Role;
+use crate::address::Address;
+use crate::command::{EditCounts, NewHost, Outcome};
+use crate::decide::{Draft, Drafted, NewIds, unconditional, update_events};
+use crate::event::{DeleteReason, Event, Expected, Reply};
+use crate::host::Host;
+use crate::name::{Aliases, Hostname};
+use crate::plan::count;
+use crate::projection::Projection;
+use crate::stamp::Stamp;
+use crate::time::Timestamp;
+
+/// Decides a failover command.
+pub(crate) fn draft(
+    hosts: &Projection,
+    command: &FailoverCommand,
+    stamp: &Stamp,
+) -> Result<Drafted, FailoverRejection> {
+    let mut edit = Edit {
+        hosts,
+        stamp,
+        events: Vec::new(),
+        counts: EditCounts::default(),
+        names: BTreeSet::new(),
+    };
+    match command {
+        FailoverCommand::Set(set) => edit.set(set),
+        FailoverCommand::Delete { name, site } => edit.delete(name, site.as_ref()),
+        FailoverCommand::Drain { address } => edit.drain(*address),
+        FailoverCommand::Resume { address } => edit.resume(*address),
+        FailoverCommand::Return { name } => edit.fail_back(name),
+    }?;
+    Ok(edit.finish())
+}
+
+/// Decides on judgements. Those that change nothing are left out, so that an edited check does not delay the others.
+pub(crate) fn judge(
+    hosts: &Projection,
+    judgements: &[Judgement],
+    stamp: &Stamp,
+) -> Result<Drafted, FailoverRejection> {
+    if stamp.by.role != Role::Node {
+        return Err(FailoverRejection::NeedsNode);
+    }
+    let mut targets = hosts.targets();
+    let events = judgements.iter().filter_map(|judgement| {
+        let old = targets.remove(&judgement.target)?.verdict;
+        judgement.changes(old.as_deref()).then(|| Event::Judged {
+            judgement: Box::new(judgement.clone()),
+            old,
+        })
+    });
+    let events: Vec<Event> = events.collect();
+    Ok(match count(events.len()) {
+        0 => Drafted::Nothing(Outcome::Judged(0)),
+        verdicts => unconditional(events, Reply::Judged(verdicts)),
+    })
+}
+
+/// A change under construction.
+struct Edit<'a> {
+    hosts: &'a Projection,
+    stamp: &'a Stamp,
+    events: Vec<Event>,
+    counts: EditCounts,
+    /// The names whose hosts the decision relies on.
+    names: BTreeSet<&'a Hostname>,
+}
+
+impl<'a> Edit<'a> {
+    fn set(&mut self, set: &'a SetFailover) -> Result<(), FailoverRejection> {
+        let (hosts, name, site) = (self.hosts, set.name(), set.site());
+        self.names.insert(name);
+        let (listed, fallbacks) = self.delete_omitted(set)?;
+        let aliases = shared_aliases(hosts, name, site);
+        let mut ids = NewIds::new(hosts, self.stamp);
+        let mut result = Vec::new();
+        for (priority, pool) in (1..).zip(set.pools()) {
+            for &address in pool {
+                let old = listed.iter().find(|host| host.address == address);
+                let failover = Failover {
+                    priority,
+                    check: set.check().cloned(),
+                    drained: old.is_some_and(|host| is_drained(host)),
+                    mode: match set.mode() {
+                        Mode::Stay { .. } => Mode::Stay {
+                            since: self.stay_since(old.map(|host| &***host), set),
+                        },
+                        mode => mode,
+                    },
+                };
+                let new = || NewHost {
+                    aliases: aliases.clone(),
+                    ..NewHost::new(address, name.clone())
+                };
+                let facts = NewHost {
+                    enabled: true,
+                    policy: Policy::new(site.cloned(), Some(failover)),
+                    ..old.map_or_else(new, |host| host.facts())
+                };
+                match old {
+                    Some(host) => self.update(host, &facts),
+                    None => {
+                        self.events.push(facts.created_as(ids.next_id()));
+                        self.counts.created += 1;
+                    }
+                }
+                result.push(facts);
+            }
+        }
+        result.extend(fallbacks.iter().map(|host| host.facts()));
+        check_result(&result)
+    }
+
+    /// Deletes the hosts with a policy that `set` omits. Returns the hosts that it lists, and the enabled hosts without a
+    /// site that its site falls back to.
+    fn delete_omitted(&mut self, set: &SetFailover) -> Result<SetHosts<'a>, FailoverRejection> {
+        let (mut listed, mut fallbacks) = (Vec::new(), Vec::new());
+        for host in self.hosts.named(set.name()) {
+            let (name, address) = (set.name().clone(), host.address);
+            let is_listed = set.pools().iter().flatten().any(|it| *it == address);
+            if host.hostname != name {
+                if host.enabled {
+                    let hostname = host.hostname.clone();
+                    return Err(FailoverRejection::Alias {
+                        name,
+                        address,
+                        hostname,
+                    });
+                }
+            } else if host.site() != set.site() {
+                if is_listed {
+                    return Err(FailoverRejection::OtherSite { name, address });
+                }
+                fallbacks.extend((host.enabled && host.site().is_none()).then_some(host));
+            } else if is_listed {
+                listed.push(host);
+            } else if host.policy.is_some() {
+                self.remove(host);
+            } else if host.enabled {
+                return Err(FailoverRejection::OtherAddress { name, address });
+            }
+        }
+        Ok((listed, fallbacks))
+    }
+
+    /// The time of [`Mode::Stay`] for a host of `set`. The name must not move because the command is repeated, or because
+    /// a new check has no verdicts yet.
+    fn stay_since(&self, old: Option<&Host>, set: &SetFailover) -> Timestamp {
+        let since = old.and_then(|host| host.failover()?.mode.stay_since());
+        let Some((host, since)) = old.zip(since) else {
+            return self.stamp.at;
+        };
+        let probe = set.check().map(|check| &check.probe);
+        let replaced = host.target().filter(|it| Some(&it.probe) != probe);
+        match replaced.and_then(|target| self.hosts.verdict(&target)) {
+            None => since,
+            Some(verdict) if verdict.is_up() => since.max(verdict.up_since),
+            Some(_) => self.stamp.at,
+        }
+    }
+
+    fn delete(&mut self, name: &'a Hostname, only: Option<&Site>) -> Result<(), FailoverRejection> {
+        let members = self.members(name)?;
+        let sites = members.iter().map(|(host, _)| host.site());
+        let sites: BTreeSet<_> = sites.filter(|it| only.is_none() || *it == only).collect();
+        if sites.is_empty() {
+            let name = name.clone();
+            return Err(FailoverRejection::UnknownName { name });
+        }
+        for site in sites {
+            for Candidate { host, standing, .. } in self.hosts.select(name, site).candidates {
+                match standing {
+                    _ if host.site() != site => {}
+                    Standing::Answer | Standing::Disabled => self.place(&host, None),
+                    _ => self.remove(&host),
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn drain(&mut self, address: Address) -> Result<(), FailoverRejection> {
+        for (host, failover) in self.members_at(address)? {
+            let name = &host.hostname;
+            for site in self.hosts.sites_of(name) {
+                let site = site.as_ref();
+                let others = self.hosts.with_hostname(name);
+                let others = others.filter(|other| other.id != host.id);
+                let after = self.hosts.select_among(others, site, None);
+                let before = self.hosts.select(name, site);
+                if (before.is_healthy() && !after.is_healthy())
+                    || (before.why != Why::NoAddress && after.why == Why::NoAddress)
+                {
+                    let name = name.clone();
+                    return Err(FailoverRejection::LastAddress { name, address });
+                }
+            }
+            let drained = Failover {
+                drained: true,
+                ..failover.clone()
+            };
+            self.place(host, Some(drained));
+        }
+        Ok(())
+    }
+
+    fn resume(&mut self, address: Address) -> Result<(), FailoverRejection> {
+        for (host, failover) in self.members_at(address)? {
+            if failover.drained {
+                let resumed = Failover {
+                    drained: false,
+                    ..self.healthy_from_now(failover)
+                };
+                self.place(host, Some(resumed));
+            }
+        }
+        Ok(())
+    }
+
+    fn fail_back(&mut self, name: &'a Hostname) -> Result<(), FailoverRejection> {
+        for (host, failover) in self.members(name)? {
+            self.place(host, Some(self.healthy_from_now(failover)));
+        }
+        Ok(())
+    }
+
+    fn healthy_from_now(&self, failover: &Failover) -> Failover {
+        let since = self.stamp.at;
+        Failover {
+            mode: match failover.mode {
+                Mode::Stay { .. } => Mode::Stay { since },
+                mode => mode,
+            },
+            ..failover.clone()
+        }
+    }
+
+    /// The hosts of a failover name; at least one.
+    fn members(&mut self, name: &'a Hostname) -> Result<Members<'a>, FailoverRejection> {
+        let members = self.rely_on(self.hosts.failover().of_name(name));
+        members.ok_or_else(|| FailoverRejection::UnknownName { name: name.clone() })
+    }
+
+    /// The hosts of failover names at an address; at least one.
+    fn members_at(&mut self, address: Address) -> Result<Members<'a>, FailoverRejection> {
+        let hosts = self.hosts.policy_hosts();
+        let members = self.rely_on(hosts.filter(|host| host.address == address));
+        members.ok_or(FailoverRejection::UnknownAddress { address })
+    }
+
+    fn rely_on(&mut self, hosts: impl Iterator<Item = &'a Arc<Host>>) -> Option<Members<'a>> {
+        let members = hosts.filter_map(|host| Some((&**host, host.failover()?)));
+        let members: Members<'a> = members.collect();
+        let names = members.iter().map(|(host, _)| &host.hostname);
+        self.names.extend(names);
+        (!members.is_empty()).then_some(members)
+    }
+
+    /// Gives a host another place in its name, or none.
+    fn place(&mut self, host: &Host, failover: Option<Failover>) {
+        let facts = NewHost {
+            policy: with_failover(host.policy.as_deref(), failover),
+            ..host.facts()
+        };
+        self.update(host, &facts);
+    }
+
+    fn update(&mut self, host: &Host, facts: &NewHost) {
+        let events = update_events(host, facts);
+        self.counts.updated += u32::from(!events.is_empty());
+        self.events.extend(events);
+    }
+
+    fn remove(&mut self, host: &Arc<Host>) {
+        self.events.push(Event::HostDeleted {
+            id: host.id,
+            reason: DeleteReason::Requested,
+            old: Arc::clone(host),
+        });
+        self.counts.deleted += 1;
+    }
+
+    fn finish(self) -> Drafted {
+        if self.events.is_empty() {
+            return Drafted::Nothing(Outcome::Edited(self.counts));
+        }
+        // Of two drains that each leave the other address, the second must be decided again.
+        let names = self.names.iter();
+        let relied_on = names.flat_map(|name| self.hosts.with_hostname(name));
+        let expected = relied_on.map(|host| Expected {
+            id: host.id,
+            version: host.version,
+        });
+        Drafted::Change(Draft {
+            expected: expected.collect(),
+            events: self.events,
+            reply: Reply::Edited(self.counts),
+        })
+    }
+}
+
+/// Hosts with their places in failover names.
+type Members<'a> = Vec<(&'a Host, &'a Failover)>;
+
+/// The existing hosts that a command lists, and those that its site falls back to.
+type SetHosts<'a> = (Vec<&'a Arc<Host>>, Vec<&'a Arc<Host>>);
+
+/// The aliases for a new host of a name: those that its present hosts share. The aliases of a single host may be names of
+/// its machine, which must not move.
+fn shared_aliases(hosts: &Projection, name: &Hostname, site: Option<&Site>) -> Aliases {
+    let present = hosts.with_hostname(name);
+    let present = present.filter(|host| host.enabled && [None, site].contains(&host.site()));
+    match present.collect::<Vec<_>>().as_slice() {
+        [first, others @ ..]
+            if !others.is_empty()
+                && others.iter().all(|it| has_all(&it.aliases, &first.aliases)) =>
+        {
+            first.aliases.clone()
+        }
+        _ => Aliases::default(),
+    }
+}
+
+/// Checks the hosts among which a site selects after a command: they hide each other, and one must be published.
+fn check_result(result: &[NewHost]) -> Result<(), FailoverRejection> {
+    for host in result {
+        let is_own = |alias: &&Hostname| {
+            let mut others = result.iter();
+            others.any(|other| !other.aliases.as_slice().contains(alias))
+        };
+        if let Some(alias) = host.aliases.iter().find(is_own) {
+            return Err(FailoverRejection::DifferentAliases {
+                name: host.hostname.clone(),
+                address: host.address,
+                alias: alias.clone(),
+            });
+        }
+    }
+    let is_drained = |host: &NewHost| {
+        let failover = host.policy.as_ref().and_then(|it| it.failover.as_ref());
+        failover.is_some_and(|failover| failover.drained)
+    };
+    match result.first() {
+        Some(first) if result.iter().all(is_drained) => Err(FailoverRejection::LastAddress {
+            name: first.hostname.clone(),
+            address: first.address,
+        }),
+        _ => Ok(()),
+    }
+}
+
+fn has_all(aliases: &Aliases, wanted: &Aliases) -> bool {
+    wanted.iter().all(|it| aliases.as_slice().contains(it))
+}
+
+fn is_drained(host: &Host) -> bool {
+    host.failover().is_some_and(|failover| failover.drained)
+}

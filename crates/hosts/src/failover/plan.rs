@@ -1,0 +1,139 @@
+//! Validates what a change does to policies and verdicts, and computes that part of its effect.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use super::check::Timing;
+use super::rejection::{FailoverLimit, FailoverRejection};
+use super::verdict::{Judgement, Target, Verdict};
+use crate::event::Event;
+use crate::host::{Host, HostId};
+use crate::limits::{POLICY_HOSTS_MAX, POLICY_NAME_HOSTS_MAX, PROBES_PER_SECOND_MAX, TARGETS_MAX};
+use crate::name::Hostname;
+use crate::plan::Touched;
+use crate::projection::Projection;
+use crate::time::Timestamp;
+
+/// The effect of a change on failover; the default is none.
+#[derive(Default)]
+pub(crate) struct FailoverPlan {
+    /// The new verdicts; `None` deletes that of a target without hosts.
+    pub(crate) verdicts: BTreeMap<Target, Option<Arc<Verdict>>>,
+    /// The judgements of the change, for the history.
+    pub(crate) judgements: Vec<Judgement>,
+    /// The names with a policy, before or after, whose answers may change.
+    pub(crate) names: BTreeSet<Hostname>,
+    /// The first target that no host had before.
+    pub(crate) new_target: Option<Target>,
+}
+
+type TouchedHosts = BTreeMap<HostId, Touched>;
+
+impl FailoverPlan {
+    /// Plans a change with these events and their effect on hosts.
+    pub(crate) fn new(
+        hosts: &Projection,
+        events: &[Event],
+        touched: &TouchedHosts,
+        now: Timestamp,
+    ) -> Result<Self, FailoverRejection> {
+        let mut plan = Self::default();
+        let mut judged = events.iter().filter_map(|event| match event {
+            Event::Judged { judgement, old } => Some((&**judgement, old.as_deref())),
+            _ => None,
+        });
+        let records = || touched.values().flat_map(Touched::records);
+        let has_policy = records().any(|host| host.policy.is_some());
+        if has_policy || judged.clone().next().is_some() {
+            let (before, after) = (hosts.targets(), targets_after(hosts, touched)?);
+            plan.new_target = after.keys().find(|it| !before.contains_key(it)).cloned();
+            for Verdict { target, .. } in hosts.verdicts().map(AsRef::as_ref) {
+                if !after.contains_key(target) {
+                    plan.verdicts.insert(target.clone(), None);
+                }
+            }
+            judged.try_for_each(|(judgement, old)| {
+                let target = &judgement.target;
+                let state = before.get(target).filter(|state| {
+                    after.contains_key(target)
+                        && state.verdict.as_deref() == old
+                        && judgement.changes(old)
+                        && !plan.verdicts.contains_key(target)
+                });
+                let address = target.address;
+                let state = state.ok_or(FailoverRejection::Outdated { address })?;
+                let names = state.hosts.iter().map(|host| host.hostname.clone());
+                plan.names.extend(names);
+                let verdict = Arc::new(judgement.verdict(old, now));
+                plan.verdicts.insert(target.clone(), Some(verdict));
+                plan.judgements.push(judgement.clone());
+                Ok(())
+            })?;
+        }
+        if has_policy || hosts.has_policies() {
+            check_names(hosts, touched)?;
+            let selected =
+                records().filter(|host| host.policy.is_some() || hosts.has_policy(&host.hostname));
+            plan.names.extend(selected.map(|it| it.hostname.clone()));
+        }
+        Ok(plan)
+    }
+}
+
+/// The targets after a change, with their timing. Checks them and the limits of the cluster.
+fn targets_after(
+    hosts: &Projection,
+    touched: &TouchedHosts,
+) -> Result<BTreeMap<Target, Timing>, FailoverRejection> {
+    let kept = hosts.policy_hosts().map(AsRef::as_ref);
+    let kept = kept.filter(|host| !touched.contains_key(&host.id));
+    let written = written(touched).filter(|host| host.policy.is_some());
+    let mut targets = BTreeMap::new();
+    for (earlier, host) in kept.chain(written).enumerate() {
+        if earlier == POLICY_HOSTS_MAX {
+            return Err(FailoverRejection::Limit(FailoverLimit::Hosts));
+        }
+        let Some((target, check)) = host.target().zip(host.check()) else {
+            continue;
+        };
+        if !target.has_unicast_address() {
+            let address = target.address;
+            return Err(FailoverRejection::InvalidTarget { address });
+        }
+        let timing = targets.entry(target).or_insert(check.timing);
+        *timing = check.timing.min(*timing);
+    }
+    if targets.len() > TARGETS_MAX {
+        return Err(FailoverRejection::Limit(FailoverLimit::Targets));
+    }
+    let in_1000_seconds = targets.values().map(|it| 1_000_000 / it.interval_ms());
+    if in_1000_seconds.sum::<u32>() > 1000 * PROBES_PER_SECOND_MAX {
+        return Err(FailoverRejection::Limit(FailoverLimit::Probes));
+    }
+    Ok(targets)
+}
+
+/// Limits the hosts that have a name with a policy, as their hostname or as an alias: each selection reads all of them.
+fn check_names(hosts: &Projection, touched: &TouchedHosts) -> Result<(), FailoverRejection> {
+    let is_kept = |host: &&Arc<Host>| !touched.contains_key(&host.id);
+    let new = written(touched).filter(|host| host.policy.is_some());
+    let new: BTreeSet<&Hostname> = new.map(|host| &host.hostname).collect();
+    let mut counts = BTreeMap::<&Hostname, usize>::new();
+    for name in written(touched).flat_map(Host::names) {
+        if new.contains(name) || hosts.failover().of_name(name).any(|host| is_kept(&host)) {
+            let kept = || hosts.named(name).into_iter().filter(is_kept).count();
+            let count = counts.entry(name).or_insert_with(kept);
+            *count += 1;
+            if *count > POLICY_NAME_HOSTS_MAX {
+                let name = name.clone();
+                return Err(FailoverRejection::TooManyAddresses { name });
+            }
+        }
+    }
+    Ok(())
+}
+
+/// The hosts that a change creates or updates.
+fn written(touched: &TouchedHosts) -> impl Iterator<Item = &Host> {
+    touched.values().filter_map(|it| it.after.as_ref())
+}

@@ -1,0 +1,322 @@
+//! The policy of a host: its site, and its place among the addresses of a failover name.
+
+use std::fmt;
+use std::str::FromStr;
+use std::sync::Arc;
+use std::time::Duration;
+
+use thiserror::Error;
+
+use super::check::Check;
+use crate::address::Address;
+use crate::digest::Canon;
+use crate::host::Host;
+use crate::limits::{
+    CHECK_INTERVAL_MIN, CHECK_PATH_CHARS_MAX, CHECK_TIMEOUT_MIN, POLICY_NAME_HOSTS_MAX,
+    SITE_CHARS_MAX,
+};
+use crate::tags::shorten;
+use crate::time::Timestamp;
+
+/// Decides where and when a host is published. A host with neither part has no policy: see [`Policy::new`].
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Policy {
+    /// Only the nodes of this site publish the host; `None`: all nodes.
+    pub site: Option<Site>,
+    /// Its place in a failover name; `None` if it only has a site.
+    pub failover: Option<Failover>,
+}
+
+/// The place of a host among the addresses of a failover name.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Failover {
+    /// From 1, which is preferred, to 64. Healthy hosts with the same priority are answered together.
+    pub priority: u8,
+    /// Without a check, the host counts as up.
+    pub check: Option<Check>,
+    /// Whether the host is out of the answer for maintenance.
+    pub drained: bool,
+    /// What happens when a preferred host recovers.
+    pub mode: Mode,
+}
+
+/// What happens to a name when a preferred host recovers.
+#[derive(Copy, Clone, PartialEq, Eq, Debug, Default)]
+pub enum Mode {
+    /// The name returns to it.
+    #[default]
+    Failback,
+    /// The name stays on the host that has been healthy for longest.
+    Stay {
+        /// The host counts as healthy since this time at the earliest.
+        since: Timestamp,
+    },
+    /// As `Failback`, for a service of which only the elected instance passes the check: hosts that are down are normal.
+    Elected,
+}
+
+/// A group of nodes, and of the hosts that only they publish: 1–63 lower case letters, digits, `-` and `_`, beginning
+/// with a letter or digit.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub struct Site(Arc<str>);
+
+/// Why a policy or a part of it is invalid.
+#[derive(Clone, PartialEq, Eq, Debug, Error)]
+pub enum InvalidPolicy {
+    /// A text is not a [`Site`].
+    #[error(
+        "`{input}` is not a site: write 1–{SITE_CHARS_MAX} ASCII letters, digits, `-` and `_`, beginning with a letter \
+         or digit"
+    )]
+    Site {
+        /// The text, shortened.
+        input: String,
+    },
+    /// A text is not a [`Probe`](super::Probe).
+    #[error(
+        "`{input}` is not a check: write tcp:PORT, http:PORT/path or https:PORT/path, without an address"
+    )]
+    Check {
+        /// The text, shortened.
+        input: String,
+    },
+    /// The port of a probe is out of range.
+    #[error("the port of `{input}` must be from 1 to 65535")]
+    Port {
+        /// The probe, shortened.
+        input: String,
+    },
+    /// The path of a probe is too long, or has other characters.
+    #[error(
+        "the path of `{input}` must have at most {CHECK_PATH_CHARS_MAX} visible ASCII characters and no `#`: \
+         percent-encode others, as in %20"
+    )]
+    Path {
+        /// The probe, shortened.
+        input: String,
+    },
+    /// The interval is out of range.
+    #[error("the interval is {0:?}, and must be from {CHECK_INTERVAL_MIN:?} to 1min")]
+    Interval(Duration),
+    /// The timeout is out of range.
+    #[error("the timeout is {0:?}, and must be from {CHECK_TIMEOUT_MIN:?} to 1min")]
+    Timeout(Duration),
+    /// A text is not a number of milliseconds.
+    #[error("`{input}` is not a whole number of milliseconds")]
+    Millis {
+        /// The text, shortened.
+        input: String,
+    },
+    /// The priority is no number, or out of range.
+    #[error("`{input}` is not a priority: write a number from 1 to {POLICY_NAME_HOSTS_MAX}")]
+    Priority {
+        /// The text, shortened.
+        input: String,
+    },
+    /// A text is not a [`Mode`].
+    #[error("`{input}` is not a mode: write failback, stay or elected")]
+    Mode {
+        /// The text, shortened.
+        input: String,
+    },
+    /// A name or one of its pools has no address, or there are too many.
+    #[error(
+        "a failover name needs 1 to {POLICY_NAME_HOSTS_MAX} addresses, and at least one for each priority"
+    )]
+    Addresses,
+    /// An address is given twice.
+    #[error("{0} is given twice: give each address once")]
+    Repeated(Address),
+    /// A pool has several addresses, of which [`Mode::Stay`] would keep only the oldest.
+    #[error("a name that stays has one address at a time: give each address a priority of its own")]
+    StayWithPool,
+    /// Without a check, nothing shows which instance is elected.
+    #[error("an elected name needs a check that only the elected instance passes")]
+    ElectedWithoutCheck,
+}
+
+impl Policy {
+    /// The policy with these parts; `None` if there is neither.
+    #[must_use]
+    pub fn new(site: Option<Site>, failover: Option<Failover>) -> Option<Arc<Self>> {
+        (site.is_some() || failover.is_some()).then(|| Arc::new(Self { site, failover }))
+    }
+}
+
+/// `policy` with another site.
+pub(crate) fn with_site(policy: Option<&Policy>, site: Option<Site>) -> Option<Arc<Policy>> {
+    Policy::new(site, policy.and_then(|policy| policy.failover.clone()))
+}
+
+/// `policy` with another place in a failover name.
+pub(crate) fn with_failover(
+    policy: Option<&Policy>,
+    failover: Option<Failover>,
+) -> Option<Arc<Policy>> {
+    Policy::new(policy.and_then(|policy| policy.site.clone()), failover)
+}
+
+/// The approximate size of a policy in memory; 0 without one. Nodes must agree on it: it limits the history.
+pub(crate) fn policy_bytes(policy: Option<&Policy>) -> usize {
+    policy.map_or(0, |Policy { site, failover }| {
+        let site = site.as_ref().map_or(0, |site| site.as_str().len());
+        let check = failover.as_ref().and_then(|it| it.check.as_ref());
+        POLICY_BYTES + site + check.map_or(0, |check| check.probe.text_bytes())
+    })
+}
+
+/// Bytes of a policy without the characters of its texts.
+const POLICY_BYTES: usize = 160;
+
+impl Failover {
+    /// Checks the range of a priority.
+    ///
+    /// # Errors
+    /// [`InvalidPolicy::Priority`].
+    pub fn priority_from(number: u32) -> Result<u8, InvalidPolicy> {
+        let priority = u8::try_from(number).ok();
+        let priority = priority.filter(|it| (1..=POLICY_NAME_HOSTS_MAX).contains(&(*it).into()));
+        priority.ok_or_else(|| InvalidPolicy::Priority {
+            input: number.to_string(),
+        })
+    }
+}
+
+impl Mode {
+    /// [`Mode::Stay`] in a command or a file. The leader sets the time.
+    pub const STAY: Self = Self::Stay {
+        since: Timestamp::from_millis(0),
+    };
+
+    /// Its name, stable across versions.
+    #[must_use]
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Failback => "failback",
+            Self::Stay { .. } => "stay",
+            Self::Elected => "elected",
+        }
+    }
+
+    /// The time of [`Mode::Stay`].
+    #[must_use]
+    pub const fn stay_since(self) -> Option<Timestamp> {
+        match self {
+            Self::Stay { since } => Some(since),
+            Self::Failback | Self::Elected => None,
+        }
+    }
+}
+
+impl FromStr for Mode {
+    type Err = InvalidPolicy;
+
+    fn from_str(text: &str) -> Result<Self, InvalidPolicy> {
+        let mut modes = [Self::Failback, Self::STAY, Self::Elected].into_iter();
+        let mode = modes.find(|mode| mode.as_str().eq_ignore_ascii_case(text));
+        mode.ok_or_else(|| InvalidPolicy::Mode {
+            input: shorten(text),
+        })
+    }
+}
+
+impl Site {
+    /// Parses a site, in any case.
+    ///
+    /// # Errors
+    /// [`InvalidPolicy::Site`].
+    pub fn parse(text: &str) -> Result<Self, InvalidPolicy> {
+        let allowed = |b: u8| b.is_ascii_alphanumeric() || matches!(b, b'-' | b'_');
+        if text.len() <= SITE_CHARS_MAX
+            && text.starts_with(|c: char| c.is_ascii_alphanumeric())
+            && text.bytes().all(allowed)
+        {
+            return Ok(Self(text.to_ascii_lowercase().into()));
+        }
+        Err(InvalidPolicy::Site {
+            input: shorten(text),
+        })
+    }
+
+    /// As [`Site::parse`]; an empty text is no site.
+    ///
+    /// # Errors
+    /// [`InvalidPolicy::Site`].
+    pub fn parse_optional(text: &str) -> Result<Option<Self>, InvalidPolicy> {
+        (!text.is_empty()).then(|| Self::parse(text)).transpose()
+    }
+
+    /// The site.
+    #[must_use]
+    pub fn as_str(&self) -> &str {
+        &self.0
+    }
+
+    /// The text of an optional site; the reverse of [`Site::parse_optional`].
+    #[must_use]
+    pub fn text_of(site: Option<&Self>) -> String {
+        site.map(Self::to_string).unwrap_or_default()
+    }
+}
+
+impl FromStr for Site {
+    type Err = InvalidPolicy;
+
+    fn from_str(text: &str) -> Result<Self, InvalidPolicy> {
+        Self::parse(text)
+    }
+}
+
+impl fmt::Display for Site {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        out.write_str(&self.0)
+    }
+}
+
+impl Host {
+    /// Its site.
+    #[must_use]
+    pub fn site(&self) -> Option<&Site> {
+        self.policy.as_ref()?.site.as_ref()
+    }
+
+    /// Its place in a failover name.
+    #[must_use]
+    pub fn failover(&self) -> Option<&Failover> {
+        self.policy.as_ref()?.failover.as_ref()
+    }
+
+    /// Its check.
+    #[must_use]
+    pub fn check(&self) -> Option<&Check> {
+        self.failover()?.check.as_ref()
+    }
+}
+
+impl Canon {
+    pub(crate) fn policy(&mut self, Policy { site, failover }: &Policy) -> &mut Self {
+        self.site(site.as_ref())
+            .option(failover.as_ref(), |canon, failover| {
+                let Failover {
+                    priority,
+                    check,
+                    drained,
+                    mode,
+                } = failover;
+                canon
+                    .byte(*priority)
+                    .option(check.as_ref(), Self::check)
+                    .byte(u8::from(*drained))
+                    .mode(*mode)
+            })
+    }
+
+    pub(crate) fn site(&mut self, site: Option<&Site>) -> &mut Self {
+        self.option(site, |canon, site| canon.text(site.as_str()))
+    }
+
+    pub(super) fn mode(&mut self, mode: Mode) -> &mut Self {
+        let since = mode.stay_since().unwrap_or_default();
+        self.text(mode.as_str()).number(since.as_millis())
+    }
+}

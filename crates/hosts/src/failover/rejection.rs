@@ -1,0 +1,149 @@
+//! Why a change of policies or verdicts is rejected.
+
+use thiserror::Error;
+
+use crate::address::Address;
+use crate::limits::{POLICY_HOSTS_MAX, POLICY_NAME_HOSTS_MAX, PROBES_PER_SECOND_MAX, TARGETS_MAX};
+use crate::name::Hostname;
+
+/// Why a change of policies or verdicts is rejected.
+#[derive(Clone, PartialEq, Eq, Debug, Error)]
+pub enum FailoverRejection {
+    /// No host of the name, or of the name and the site, has a priority.
+    #[error("{name} is not a failover name, or not in this site: list them with `failover show`")]
+    UnknownName {
+        /// The hostname.
+        name: Hostname,
+    },
+    /// No host at the address has a priority.
+    #[error("no failover name has the address {address}: list them with `failover show`")]
+    UnknownAddress {
+        /// The address.
+        address: Address,
+    },
+    /// The name has an enabled host without a policy that the command omits.
+    #[error(
+        "{name} also has the address {address}: add it to the addresses of the name, or delete that host"
+    )]
+    OtherAddress {
+        /// The hostname.
+        name: Hostname,
+        /// The address of that host.
+        address: Address,
+    },
+    /// The host of an address belongs to another site, or to none. Other nodes would lose it.
+    #[error(
+        "the host {address} {name} does not have the site of this command: give its site, or change that with \
+         `host update --site`"
+    )]
+    OtherSite {
+        /// The hostname.
+        name: Hostname,
+        /// The address of the host.
+        address: Address,
+    },
+    /// The name is an alias of an enabled host, which would always be in the answer.
+    #[error("{name} is an alias of the host {address} {hostname}: remove the alias from that host")]
+    Alias {
+        /// The name.
+        name: Hostname,
+        /// The address of the host.
+        address: Address,
+        /// Its hostname.
+        hostname: Hostname,
+    },
+    /// One host of the name has an alias that another lacks. It would not resolve while its host is hidden.
+    #[error(
+        "the host {address} {name} has the alias {alias}, which would not resolve while {name} has another address: \
+         make {alias} a host of its own, or give all hosts of {name} the same aliases"
+    )]
+    DifferentAliases {
+        /// The hostname.
+        name: Hostname,
+        /// The address of the host.
+        address: Address,
+        /// The alias.
+        alias: Hostname,
+    },
+    /// A name would lose its last healthy address, or its last address.
+    #[error(
+        "{name} has no other healthy address than {address}, which would be drained: add or resume another one first"
+    )]
+    LastAddress {
+        /// The hostname.
+        name: Hostname,
+        /// The drained address.
+        address: Address,
+    },
+    /// The address of a target is unspecified, link-local, multicast or broadcast.
+    #[error(
+        "{address} cannot be checked, because it is an unspecified, link-local, multicast or broadcast address: give \
+         the address of one machine"
+    )]
+    InvalidTarget {
+        /// The address.
+        address: Address,
+    },
+    /// The change adds a target, and the caller is no admin.
+    #[error("this adds a check of {address}, which needs the role admin")]
+    NeedsAdmin {
+        /// The address of the first new target.
+        address: Address,
+    },
+    /// The caller of a verdict is no node.
+    #[error("only nodes decide on verdicts")]
+    NeedsNode,
+    /// The target of a verdict is gone, or has got another verdict, since the change was decided.
+    #[error("the check or the verdict of {address} has changed since this was decided")]
+    Outdated {
+        /// The address of the target.
+        address: Address,
+    },
+    /// A name with a policy would have too many hosts.
+    #[error(
+        "{name} has a site or failover, and would belong to more than {POLICY_NAME_HOSTS_MAX} hosts: delete some"
+    )]
+    TooManyAddresses {
+        /// The hostname.
+        name: Hostname,
+    },
+    /// A limit of the whole cluster would be exceeded.
+    #[error(transparent)]
+    Limit(FailoverLimit),
+}
+
+/// A limit of the whole cluster.
+#[derive(Copy, Clone, PartialEq, Eq, Debug, Error)]
+pub enum FailoverLimit {
+    /// The number of hosts with a policy.
+    #[error("more than {POLICY_HOSTS_MAX} hosts would have a site or failover: delete some")]
+    Hosts,
+    /// The number of targets.
+    #[error(
+        "there would be more than {TARGETS_MAX} checked targets: delete some, or let names share one TCP check"
+    )]
+    Targets,
+    /// The rate of probes.
+    #[error(
+        "a node would send more than {PROBES_PER_SECOND_MAX} probes per second: use longer intervals"
+    )]
+    Probes,
+}
+
+impl FailoverRejection {
+    /// The reason code, stable across versions.
+    #[must_use]
+    pub const fn reason(&self) -> &'static str {
+        match self {
+            Self::UnknownName { .. } | Self::UnknownAddress { .. } => "NO_FAILOVER",
+            Self::OtherAddress { .. } | Self::Alias { .. } => "OTHER_ADDRESS",
+            Self::OtherSite { .. } => "OTHER_SITE",
+            Self::DifferentAliases { .. } => "DIFFERENT_ALIASES",
+            Self::LastAddress { .. } => "LAST_ADDRESS",
+            Self::InvalidTarget { .. } => "INVALID_TARGET",
+            Self::NeedsAdmin { .. } | Self::NeedsNode => "PERMISSION_DENIED",
+            Self::Outdated { .. } => "MOVED",
+            Self::TooManyAddresses { .. } | Self::Limit(_) => "FAILOVER_LIMIT",
+        }
+    }
+}

@@ -1,0 +1,322 @@
+//! Targets of checks, the opinions of observers, and the verdicts of the cluster.
+
+use std::fmt;
+use std::net::IpAddr;
+
+use super::check::Probe;
+use super::policy::Site;
+use crate::address::Address;
+use crate::digest::{Canon, Fingerprint, Sum};
+use crate::host::Host;
+use crate::limits::FALLS_FORGOTTEN_AFTER;
+use crate::name::Hostname;
+use crate::time::Timestamp;
+
+/// What a verdict is about. Hosts with the same target share its probes and its verdict.
+///
+/// Interval and timeout are no part of it: a target that is down must stay down when they are changed.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub struct Target {
+    /// The address of the hosts.
+    pub address: Address,
+    /// What is sent to it.
+    pub probe: Probe,
+    /// The members of this site observe it; `None`: all members.
+    pub site: Option<Site>,
+    /// For HTTP and HTTPS, the name that is sent as `Host` and SNI.
+    pub hostname: Option<Hostname>,
+}
+
+/// Why a probe has failed. It has nothing of the answer's content.
+#[derive(Copy, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub enum Fault {
+    /// The connection was refused.
+    Refused,
+    /// There was no answer within the timeout.
+    Timeout,
+    /// There is no route to the address.
+    Unreachable,
+    /// The connection ended before the answer.
+    Closed,
+    /// The TLS handshake failed.
+    Tls,
+    /// The HTTP status is not from 200 to 399.
+    Status,
+    /// The answer is not HTTP.
+    NotHttp,
+    /// Another cause, or one of a later version.
+    Other,
+}
+
+/// What one observer knows about a target.
+#[derive(Copy, Clone, PartialEq, Eq, Debug)]
+pub enum Opinion {
+    /// Its probes succeed.
+    Up,
+    /// Its probes fail, and have succeeded before.
+    Down(Fault),
+    /// Its probes have never succeeded: the observer may have no route to it.
+    NeverUp(Fault),
+    /// The observer's configuration does not allow probes of the address.
+    NotAllowed,
+}
+
+/// The opinion of one observer.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Observation {
+    /// The name of the node.
+    pub observer: String,
+    /// Its opinion.
+    pub opinion: Opinion,
+}
+
+/// The decision that a target is up or down, with the opinions that led to it.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Judgement {
+    /// The target.
+    pub target: Target,
+    /// Why it is down; `None` if it is up.
+    pub fault: Option<Fault>,
+    /// The opinions, at most one for each member.
+    pub observations: Vec<Observation>,
+}
+
+/// The state of a target that has been down. A target without a verdict is up.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Verdict {
+    /// The target.
+    pub target: Target,
+    /// Why it is down; `None` if it is up.
+    pub fault: Option<Fault>,
+    /// The time of this verdict. Verdicts of different changes have different times.
+    pub since: Timestamp,
+    /// The time of its last recovery, also while it is down; 0 before the first.
+    pub up_since: Timestamp,
+    /// How often it went down without being up for an hour in between; at least 1.
+    pub falls: u32,
+}
+
+impl Host {
+    /// The target of its check. A disabled or drained host has one, too: its verdict is needed when it returns.
+    #[must_use]
+    pub fn target(&self) -> Option<Target> {
+        let probe = &self.check()?.probe;
+        Some(Target {
+            address: self.address,
+            probe: probe.clone(),
+            site: self.site().cloned(),
+            hostname: probe.path().map(|_| self.hostname.clone()),
+        })
+    }
+}
+
+impl Target {
+    /// The hash that is the key of its verdict's row.
+    #[must_use]
+    pub fn key(&self) -> Fingerprint {
+        Canon::new(b"target").target(self).fingerprint()
+    }
+
+    /// Whether its address is that of one machine, and the same machine from every network.
+    pub(super) const fn has_unicast_address(&self) -> bool {
+        match self.address.ip() {
+            IpAddr::V4(ip) => {
+                // 0.0.0.0/8 is "this network" (RFC 1122, 3.2.1.3).
+                let is_unspecified = matches!(ip.octets(), [0, ..]);
+                !(is_unspecified || ip.is_link_local() || ip.is_multicast() || ip.is_broadcast())
+            }
+            IpAddr::V6(ip) => {
+                !(ip.is_unspecified() || ip.is_unicast_link_local() || ip.is_multicast())
+            }
+        }
+    }
+
+    /// The size of its texts in memory.
+    pub(super) fn text_bytes(&self) -> usize {
+        let site = self.site.as_ref().map_or(0, |site| site.as_str().len());
+        let name = self.hostname.as_ref().map_or(0, |name| name.as_str().len());
+        self.probe.text_bytes() + site + name
+    }
+}
+
+impl Fault {
+    /// All faults.
+    pub const ALL: [Self; 8] = [
+        Self::Refused,
+        Self::Timeout,
+        Self::Unreachable,
+        Self::Closed,
+        Self::Tls,
+        Self::Status,
+        Self::NotHttp,
+        Self::Other,
+    ];
+
+    /// Its name, stable across versions.
+    #[must_use]
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Refused => "refused",
+            Self::Timeout => "timeout",
+            Self::Unreachable => "unreachable",
+            Self::Closed => "closed",
+            Self::Tls => "tls",
+            Self::Status => "status",
+            Self::NotHttp => "not_http",
+            Self::Other => "other",
+        }
+    }
+
+    /// The fault with this name; [`Fault::Other`] for that of a later version.
+    #[must_use]
+    pub fn from_name(name: &str) -> Self {
+        let known = Self::ALL.into_iter().find(|fault| fault.as_str() == name);
+        known.unwrap_or(Self::Other)
+    }
+
+    /// The name of an optional fault; empty for none.
+    #[must_use]
+    pub fn name_of(fault: Option<Self>) -> &'static str {
+        fault.map_or("", Self::as_str)
+    }
+}
+
+impl Opinion {
+    /// Its name, stable across versions.
+    #[must_use]
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Up => "up",
+            Self::Down(_) => "down",
+            Self::NeverUp(_) => "never_up",
+            Self::NotAllowed => "not_allowed",
+        }
+    }
+
+    /// The opinion with this name, and with `fault` if it has one.
+    #[must_use]
+    pub fn from_name(name: &str, fault: Fault) -> Option<Self> {
+        let all = [
+            Self::Up,
+            Self::Down(fault),
+            Self::NeverUp(fault),
+            Self::NotAllowed,
+        ];
+        all.into_iter().find(|opinion| opinion.as_str() == name)
+    }
+
+    /// Why the probes fail.
+    #[must_use]
+    pub const fn fault(self) -> Option<Fault> {
+        match self {
+            Self::Down(fault) | Self::NeverUp(fault) => Some(fault),
+            Self::Up | Self::NotAllowed => None,
+        }
+    }
+}
+
+impl Judgement {
+    /// Whether the target is up.
+    #[must_use]
+    pub const fn is_up(&self) -> bool {
+        self.fault.is_none()
+    }
+
+    /// Whether it differs from the present verdict on its target.
+    pub(super) fn changes(&self, old: Option<&Verdict>) -> bool {
+        self.is_up() != old.is_none_or(Verdict::is_up)
+    }
+
+    /// The verdict that it makes of `old` at `now`.
+    pub(super) fn verdict(&self, old: Option<&Verdict>, now: Timestamp) -> Verdict {
+        let (up_since, falls) = old.map_or_else(Default::default, |old| (old.up_since, old.falls));
+        let (up_since, falls) = match self.fault {
+            None => (now, falls),
+            Some(_) if now >= up_since.plus(FALLS_FORGOTTEN_AFTER) => (up_since, 1),
+            Some(_) => (up_since, falls.saturating_add(1)),
+        };
+        Verdict {
+            target: self.target.clone(),
+            fault: self.fault,
+            since: now,
+            up_since,
+            falls,
+        }
+    }
+}
+
+impl Verdict {
+    /// Whether the target is up.
+    #[must_use]
+    pub const fn is_up(&self) -> bool {
+        self.fault.is_none()
+    }
+
+    pub(super) fn sum(&self) -> Sum {
+        let Self {
+            target,
+            fault,
+            since,
+            up_since,
+            falls,
+        } = self;
+        Canon::new(b"verdict")
+            .target(target)
+            .text(Fault::name_of(*fault))
+            .number(since.as_millis())
+            .number(up_since.as_millis())
+            .number((*falls).into())
+            .sum()
+    }
+}
+
+impl Canon {
+    fn target(&mut self, target: &Target) -> &mut Self {
+        let Target {
+            address,
+            probe,
+            site,
+            hostname,
+        } = target;
+        self.address(*address)
+            .text(&probe.to_string())
+            .site(site.as_ref())
+            .option(hostname.as_ref(), |canon, name| canon.text(name.as_str()))
+    }
+
+    pub(crate) fn judgement(&mut self, judgement: &Judgement) -> &mut Self {
+        let Judgement {
+            target,
+            fault,
+            observations,
+        } = judgement;
+        self.target(target).text(Fault::name_of(*fault)).list(
+            observations,
+            |canon, Observation { observer, opinion }| {
+                canon
+                    .text(observer)
+                    .text(opinion.as_str())
+                    .text(Fault::name_of(opinion.fault()))
+            },
+        )
+    }
+}
+
+impl fmt::Display for Target {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(out, "{} {}", self.address, self.probe)?;
+        if let Some(name) = &self.hostname {
+            write!(out, " for {name}")?;
+        }
+        match &self.site {
+            Some(site) => write!(out, " in {site}"),
+            None => Ok(()),
+        }
+    }
+}
+
+impl fmt::Display for Fault {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        out.write_str(self.as_str())
+    }
+}

@@ -1,0 +1,390 @@
+//! Failover names: their commands, their state, and their verdicts and moves in the history.
+
+use super::policy::{invalid, mode_from_wire, mode_to_wire, site_from_wire};
+use super::{Consistency, InvalidMessage, timestamp_to_wire};
+use crate::failover as wire;
+use hosts::failover::{
+    Candidate, Check, FailoverCommand, Fault, Judgement, Move, Observation, Opinion, Probe,
+    Selection, SetFailover, Site, Target, Verdict,
+};
+use hosts::{Address, Hostname, Projection};
+
+impl From<&SetFailover> for wire::SetFailoverRequest {
+    fn from(set: &SetFailover) -> Self {
+        let pools = set.pools().iter().map(|pool| wire::Pool {
+            addresses: texts(pool),
+        });
+        Self {
+            name: set.name().to_string(),
+            site: Site::text_of(set.site()),
+            pools: pools.collect(),
+            check: set.check().map(Into::into),
+            mode: mode_to_wire(set.mode()),
+        }
+    }
+}
+
+impl TryFrom<wire::SetFailoverRequest> for FailoverCommand {
+    type Error = InvalidMessage;
+
+    fn try_from(
+        wire::SetFailoverRequest {
+            name,
+            site,
+            pools,
+            check,
+            mode,
+        }: wire::SetFailoverRequest,
+    ) -> Result<Self, InvalidMessage> {
+        let pools = pools.iter().map(|wire::Pool { addresses }| list(addresses));
+        let set = SetFailover::new(
+            hostname(&name)?,
+            site_from_wire(&site)?,
+            pools.collect::<Result<_, _>>()?,
+            check.map(Check::try_from).transpose()?,
+            mode_from_wire(mode)?,
+        );
+        set.map(Self::Set).map_err(invalid("pools"))
+    }
+}
+
+impl TryFrom<wire::DeleteFailoverRequest> for FailoverCommand {
+    type Error = InvalidMessage;
+
+    fn try_from(
+        wire::DeleteFailoverRequest { name, site }: wire::DeleteFailoverRequest,
+    ) -> Result<Self, InvalidMessage> {
+        Ok(Self::Delete {
+            name: hostname(&name)?,
+            site: site_from_wire(&site)?,
+        })
+    }
+}
+
+impl TryFrom<wire::DrainAddressRequest> for FailoverCommand {
+    type Error = InvalidMessage;
+
+    fn try_from(
+        wire::DrainAddressRequest { address }: wire::DrainAddressRequest,
+    ) -> Result<Self, InvalidMessage> {
+        ip(&address).map(|address| Self::Drain { address })
+    }
+}
+
+impl TryFrom<wire::ResumeAddressRequest> for FailoverCommand {
+    type Error = InvalidMessage;
+
+    fn try_from(
+        wire::ResumeAddressRequest { address }: wire::ResumeAddressRequest,
+    ) -> Result<Self, InvalidMessage> {
+        ip(&address).map(|address| Self::Resume { address })
+    }
+}
+
+impl TryFrom<wire::ReturnFailoverRequest> for FailoverCommand {
+    type Error = InvalidMessage;
+
+    fn try_from(
+        wire::ReturnFailoverRequest { name }: wire::ReturnFailoverRequest,
+    ) -> Result<Self, InvalidMessage> {
+        hostname(&name).map(|name| Self::Return { name })
+    }
+}
+
+/// A request for the state of names with a policy.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct ShowFailover {
+    /// Only this name; `None` for all.
+    pub name: Option<Hostname>,
+    /// The consistency of the read.
+    pub consistency: Consistency,
+}
+
+impl TryFrom<wire::ShowFailoverRequest> for ShowFailover {
+    type Error = InvalidMessage;
+
+    fn try_from(
+        wire::ShowFailoverRequest { name, consistency }: wire::ShowFailoverRequest,
+    ) -> Result<Self, InvalidMessage> {
+        Ok(Self {
+            name: optional_hostname(&name)?,
+            consistency: Consistency::from_wire(consistency)?,
+        })
+    }
+}
+
+/// A request for the answers of all nodes for one name.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Explain {
+    /// A hostname or an alias.
+    pub name: Hostname,
+    /// The consistency of the read.
+    pub consistency: Consistency,
+}
+
+impl TryFrom<wire::ExplainRequest> for Explain {
+    type Error = InvalidMessage;
+
+    fn try_from(
+        wire::ExplainRequest { name, consistency }: wire::ExplainRequest,
+    ) -> Result<Self, InvalidMessage> {
+        Ok(Self {
+            name: hostname(&name)?,
+            consistency: Consistency::from_wire(consistency)?,
+        })
+    }
+}
+
+/// Limits a list or a stream of changes to those with verdicts or moves.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum FailoverFilter {
+    /// Of any name.
+    All,
+    /// Of this hostname.
+    Name(Hostname),
+}
+
+impl FailoverFilter {
+    /// The hostname; `None` for all.
+    #[must_use]
+    pub const fn name(&self) -> Option<&Hostname> {
+        match self {
+            Self::All => None,
+            Self::Name(name) => Some(name),
+        }
+    }
+
+    /// The value of the field `failover`.
+    #[must_use]
+    pub fn to_wire(&self) -> String {
+        self.name().map(Hostname::to_string).unwrap_or_default()
+    }
+
+    pub(super) fn from_wire(text: Option<&str>) -> Result<Option<Self>, InvalidMessage> {
+        let name = text.map(optional_hostname).transpose()?;
+        Ok(name.map(|name| name.map_or(Self::All, Self::Name)))
+    }
+}
+
+/// The messages of these hostnames, one for each site of their hosts. The candidates have no observations.
+#[must_use]
+pub fn names_to_wire(hosts: &Projection, names: &[&Hostname]) -> Vec<wire::Name> {
+    let last_moves = hosts.last_moves();
+    let mut messages = Vec::new();
+    for &name in names {
+        for site in hosts.sites_of(name) {
+            let site = site.as_ref();
+            let selection = hosts.select(name, site);
+            let candidates = selection.candidates.iter();
+            let mut own: Vec<_> = candidates.filter(|it| it.host.site() == site).collect();
+            own.sort_by_key(|it| it.host.failover().map_or(u8::MAX, |place| place.priority));
+            let moved = last_moves.get(&(name, site));
+            messages.push(wire::Name {
+                name: name.to_string(),
+                site: Site::text_of(site),
+                answer: Some((&selection).into()),
+                since: moved.map(|change| timestamp_to_wire(change.at)),
+                since_revision: moved.map_or(0, |change| change.revision.get()),
+                candidates: own.into_iter().map(Into::into).collect(),
+            });
+        }
+    }
+    messages
+}
+
+impl From<&Selection> for wire::Answer {
+    fn from(selection: &Selection) -> Self {
+        Self {
+            addresses: texts(&selection.addresses()),
+            why: selection.why.as_str().to_owned(),
+            explanation: selection.why.to_string(),
+        }
+    }
+}
+
+impl From<&Candidate> for wire::Candidate {
+    fn from(candidate: &Candidate) -> Self {
+        let Candidate {
+            host,
+            verdict,
+            standing,
+        } = candidate;
+        Self {
+            host_id: host.id.to_string(),
+            address: host.address.to_string(),
+            policy: host.policy.as_deref().map(Into::into),
+            standing: standing.as_str().to_owned(),
+            target: host.target().as_ref().map(Into::into),
+            verdict: verdict.as_deref().map(Into::into),
+            observations: Vec::new(),
+        }
+    }
+}
+
+impl From<&Verdict> for wire::Verdict {
+    fn from(verdict: &Verdict) -> Self {
+        let Verdict {
+            target: _,
+            fault,
+            since,
+            up_since: _,
+            falls,
+        } = verdict;
+        Self {
+            up: fault.is_none(),
+            since: Some(timestamp_to_wire(*since)),
+            falls: *falls,
+            reason: Fault::name_of(*fault).to_owned(),
+        }
+    }
+}
+
+impl From<&Target> for wire::Target {
+    fn from(target: &Target) -> Self {
+        let Target {
+            address,
+            probe,
+            site,
+            hostname,
+        } = target;
+        Self {
+            address: address.to_string(),
+            probe: probe.to_string(),
+            site: Site::text_of(site.as_ref()),
+            hostname: hostname.as_ref().map_or(String::new(), Hostname::to_string),
+        }
+    }
+}
+
+impl TryFrom<wire::Target> for Target {
+    type Error = InvalidMessage;
+
+    fn try_from(
+        wire::Target {
+            address,
+            probe,
+            site,
+            hostname,
+        }: wire::Target,
+    ) -> Result<Self, InvalidMessage> {
+        Ok(Self {
+            address: ip(&address)?,
+            probe: Probe::parse(&probe).map_err(invalid("probe"))?,
+            site: site_from_wire(&site)?,
+            hostname: optional_hostname(&hostname)?,
+        })
+    }
+}
+
+impl From<&Observation> for wire::Observation {
+    fn from(Observation { observer, opinion }: &Observation) -> Self {
+        Self {
+            observer: observer.clone(),
+            opinion: opinion.as_str().to_owned(),
+            reason: Fault::name_of(opinion.fault()).to_owned(),
+        }
+    }
+}
+
+impl From<&Judgement> for wire::Judgement {
+    fn from(judgement: &Judgement) -> Self {
+        let Judgement {
+            target,
+            fault,
+            observations,
+        } = judgement;
+        Self {
+            target: Some(target.into()),
+            up: fault.is_none(),
+            reason: Fault::name_of(*fault).to_owned(),
+            observations: observations.iter().map(Into::into).collect(),
+        }
+    }
+}
+
+impl TryFrom<wire::Judgement> for Judgement {
+    type Error = InvalidMessage;
+
+    /// Leaves out opinions that only later versions know.
+    fn try_from(
+        wire::Judgement {
+            target,
+            up,
+            reason,
+            observations,
+        }: wire::Judgement,
+    ) -> Result<Self, InvalidMessage> {
+        let target = target.ok_or(InvalidMessage::Missing { field: "target" })?;
+        let observations = observations.into_iter().filter_map(|observation| {
+            let wire::Observation {
+                observer,
+                opinion,
+                reason,
+            } = observation;
+            let opinion = Opinion::from_name(&opinion, Fault::from_name(&reason))?;
+            Some(Observation { observer, opinion })
+        });
+        Ok(Self {
+            target: target.try_into()?,
+            fault: (!up).then(|| Fault::from_name(&reason)),
+            observations: observations.collect(),
+        })
+    }
+}
+
+impl From<&Move> for wire::Move {
+    fn from(moved: &Move) -> Self {
+        let Move {
+            name,
+            site,
+            before,
+            after,
+        } = moved;
+        Self {
+            name: name.to_string(),
+            site: Site::text_of(site.as_ref()),
+            before: texts(before),
+            after: texts(after),
+        }
+    }
+}
+
+impl TryFrom<wire::Move> for Move {
+    type Error = InvalidMessage;
+
+    fn try_from(
+        wire::Move {
+            name,
+            site,
+            before,
+            after,
+        }: wire::Move,
+    ) -> Result<Self, InvalidMessage> {
+        Ok(Self {
+            name: hostname(&name)?,
+            site: site_from_wire(&site)?,
+            before: list(&before)?,
+            after: list(&after)?,
+        })
+    }
+}
+
+fn hostname(text: &str) -> Result<Hostname, InvalidMessage> {
+    Hostname::parse(text).map_err(InvalidMessage::Name)
+}
+
+fn optional_hostname(text: &str) -> Result<Option<Hostname>, InvalidMessage> {
+    (!text.is_empty()).then(|| hostname(text)).transpose()
+}
+
+fn ip(text: &str) -> Result<Address, InvalidMessage> {
+    Address::parse(text).map_err(InvalidMessage::FailoverAddress)
+}
+
+fn list(texts: &[String]) -> Result<Vec<Address>, InvalidMessage> {
+    texts.iter().map(|text| ip(text)).collect()
+}
+
+fn texts(addresses: &[Address]) -> Vec<String> {
+    addresses.iter().map(Address::to_string).collect()
+}

@@ -1,0 +1,128 @@
+//! Policies of hosts, and their checks.
+
+use super::{InvalidMessage, timestamp_from_wire, timestamp_to_wire};
+use crate::v1;
+use crate::v1::failover::Mode as WireMode;
+use hosts::failover::{Check, Failover, InvalidPolicy, Mode, Policy, Probe, Site, Timing};
+
+impl From<&Policy> for v1::Policy {
+    fn from(Policy { site, failover }: &Policy) -> Self {
+        Self {
+            site: Site::text_of(site.as_ref()),
+            failover: failover.as_ref().map(Into::into),
+        }
+    }
+}
+
+impl TryFrom<v1::Policy> for Policy {
+    type Error = InvalidMessage;
+
+    fn try_from(v1::Policy { site, failover }: v1::Policy) -> Result<Self, InvalidMessage> {
+        Ok(Self {
+            site: site_from_wire(&site)?,
+            failover: failover.map(Failover::try_from).transpose()?,
+        })
+    }
+}
+
+impl From<&Failover> for v1::Failover {
+    fn from(failover: &Failover) -> Self {
+        let Failover {
+            priority,
+            check,
+            drained,
+            mode,
+        } = failover;
+        Self {
+            priority: (*priority).into(),
+            check: check.as_ref().map(Into::into),
+            drained: *drained,
+            mode: mode_to_wire(*mode),
+            stay_since: mode.stay_since().map(timestamp_to_wire),
+        }
+    }
+}
+
+impl TryFrom<v1::Failover> for Failover {
+    type Error = InvalidMessage;
+
+    fn try_from(
+        v1::Failover {
+            priority,
+            check,
+            drained,
+            mode,
+            stay_since,
+        }: v1::Failover,
+    ) -> Result<Self, InvalidMessage> {
+        Ok(Self {
+            priority: Self::priority_from(priority).map_err(invalid("priority"))?,
+            check: check.map(Check::try_from).transpose()?,
+            drained,
+            mode: match mode_from_wire(mode)? {
+                Mode::Stay { .. } => Mode::Stay {
+                    since: timestamp_from_wire("stay_since", stay_since)?,
+                },
+                mode => mode,
+            },
+        })
+    }
+}
+
+impl From<&Check> for v1::Check {
+    fn from(Check { probe, timing }: &Check) -> Self {
+        Self {
+            probe: probe.to_string(),
+            interval_ms: timing.interval_ms(),
+            timeout_ms: timing.timeout_ms(),
+        }
+    }
+}
+
+impl TryFrom<v1::Check> for Check {
+    type Error = InvalidMessage;
+
+    fn try_from(
+        v1::Check {
+            probe,
+            interval_ms,
+            timeout_ms,
+        }: v1::Check,
+    ) -> Result<Self, InvalidMessage> {
+        let given = |millis| Some(millis).filter(|millis| *millis > 0);
+        let timing = Timing::from_millis(given(interval_ms), given(timeout_ms));
+        Ok(Self {
+            probe: Probe::parse(&probe).map_err(invalid("check"))?,
+            timing: timing.map_err(invalid("check"))?,
+        })
+    }
+}
+
+pub(super) fn mode_to_wire(mode: Mode) -> i32 {
+    i32::from(match mode {
+        Mode::Failback => WireMode::Failback,
+        Mode::Stay { .. } => WireMode::Stay,
+        Mode::Elected => WireMode::Elected,
+    })
+}
+
+pub(super) fn mode_from_wire(mode: i32) -> Result<Mode, InvalidMessage> {
+    match WireMode::try_from(mode) {
+        Ok(WireMode::Unspecified | WireMode::Failback) => Ok(Mode::Failback),
+        Ok(WireMode::Stay) => Ok(Mode::STAY),
+        Ok(WireMode::Elected) => Ok(Mode::Elected),
+        Err(_) => Err(InvalidMessage::Unknown {
+            field: "mode",
+            known: "failback, stay, elected",
+        }),
+    }
+}
+
+/// Parses `site`; empty for none.
+pub(super) fn site_from_wire(text: &str) -> Result<Option<Site>, InvalidMessage> {
+    Site::parse_optional(text).map_err(invalid("site"))
+}
+
+pub(super) fn invalid(field: &'static str) -> impl Fn(InvalidPolicy) -> InvalidMessage {
+    move |cause| InvalidMessage::Policy { field, cause }
+}
