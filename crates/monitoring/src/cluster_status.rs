@@ -1,11 +1,12 @@
-//! Collects node states and derives a verdict.
+//! Collects the states of the nodes for the status.
 
 use crate::cluster_view::ClusterView;
-use crate::peer_monitor::{StaleFiles, UnreachablePeers, diverging};
+use crate::peer_monitor::{StaleFiles, UnreachablePeers};
+use crate::problems::{self, Survey};
 use crate::watchers::Watchers;
 use ::third_vote::is_third_vote;
 use cluster::clock_skew::Clocks;
-use cluster::members::{Members, is_suspended};
+use cluster::members::Members;
 use cluster::peers::Peers;
 use cluster::raft::{Raft, known_leader, read_index};
 use cluster::stalled_disk::stall;
@@ -20,7 +21,7 @@ use identity::uri_name::ClusterId;
 use openraft::ServerState;
 use openraft::async_runtime::WatchReceiver as _;
 use proto::cluster::{
-    self as wire, NodeMemory, NodeStatus, PublishOutcome, Role, StatusResponse, StoreSize, Verdict,
+    self as wire, NodeMemory, NodeStatus, PublishOutcome, Role, StatusResponse, StoreSize,
     publish_outcome,
 };
 use proto::convert::{timestamp_from_wire, timestamp_to_wire};
@@ -35,16 +36,10 @@ use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::{Instant, timeout_at};
 
-mod alarms;
-mod certificates;
 pub mod hooks;
-mod leader;
-mod learners;
 mod overview;
-mod saved_hosts;
 mod sinks;
-mod slow_disks;
-mod third_vote;
+pub(crate) mod third_vote;
 
 /// The sources of this node's status and the connections to its peers.
 #[derive(Debug)]
@@ -201,7 +196,7 @@ impl StatusCollector {
             unreached: match metrics.state {
                 // A peer that is back answers before the next poll of the monitor.
                 ServerState::Leader => {
-                    let unreachable = self.unreachable.all().into_iter();
+                    let unreachable = self.unreachable.since().into_keys();
                     unreachable.filter(|id| !self.peers.answers(*id)).collect()
                 }
                 _ => Vec::new(),
@@ -293,20 +288,19 @@ impl StatusCollector {
             nodes.push(node);
         }
         nodes.sort_by_key(|node| node.id);
-        let voters = self.members.voters();
-        let has_third_vote = voters.iter().any(|id| is_third_vote(*id));
-        let third_vote = has_third_vote.then(|| self.collect_third_vote(&nodes, &voters));
-        let (verdict, explanation) = self.verdict(&nodes, &voters, &confirmed, third_vote.as_ref());
+        let mut survey = self.survey(nodes);
+        survey.confirmed = confirmed;
+        let (verdict, explanation) = problems::verdict(&survey.problems(), survey.nodes.len());
         let level = self.applied.borrow().projection.position().level;
         StatusResponse {
-            usable_format: usable_format(&nodes).max(level.map_or(0, |level| level.format)),
-            overview: Some(self.overview(verdict, &nodes, &voters, third_vote.as_ref())),
+            usable_format: usable_format(&survey.nodes).max(level.map_or(0, |level| level.format)),
+            overview: Some(self.overview(verdict, &survey)),
             cluster_id: self.cluster.to_string(),
             verdict: verdict.into(),
             explanation,
-            nodes,
+            nodes: survey.nodes,
             answered_by: self.id,
-            third_vote,
+            third_vote: survey.third_vote,
             alarms: self.lasting_alarms(),
         }
     }
@@ -359,9 +353,29 @@ impl StatusCollector {
         }
     }
 
+    /// Adds what only this node knows to the states of all `nodes`. No leader is confirmed yet.
+    pub(crate) fn survey(&self, nodes: Vec<NodeStatus>) -> Survey {
+        let voters = self.members.voters();
+        let is_off = self.clocks.borrow().own_off_ms.is_some();
+        let tls_time = self.tls.borrow().now();
+        Survey {
+            own: self.id,
+            confirmed: Vec::new(),
+            followed: known_leader(&self.raft),
+            third_vote: self.collect_third_vote(&nodes, &voters),
+            silent_since: self.unreachable.since(),
+            stale_since: self.stale_files.since(),
+            now: self.clock.now(),
+            tls_time,
+            has_no_clock: !is_off && self.unset_clock().is_some(),
+            nodes,
+            voters,
+        }
+    }
+
     /// The third vote, as the nodes report it. If this node holds it, also the changes that only this node has.
-    fn collect_third_vote(&self, nodes: &[NodeStatus], voters: &[u64]) -> wire::ThirdVote {
-        let mut third_vote = third_vote::combined(nodes, voters);
+    fn collect_third_vote(&self, nodes: &[NodeStatus], voters: &[u64]) -> Option<wire::ThirdVote> {
+        let mut third_vote = third_vote::combined(nodes, voters)?;
         let mut others = voters.iter();
         let other = others.find(|id| **id != self.id && !is_third_vote(**id));
         if let (Some(other), Ok(since)) = (other, timestamp_from_wire("since", third_vote.since))
@@ -369,7 +383,7 @@ impl StatusCollector {
         {
             (third_vote.changes_alone, third_vote.first_alone) = self.changes_alone(*other, since);
         }
-        third_vote
+        Some(third_vote)
     }
 
     /// The number of changes that node `other` has not confirmed, and the revision of the first one. If it has confirmed
@@ -406,116 +420,6 @@ impl StatusCollector {
             false => self.peers.read_index(id, deadline).await.is_ok(),
         }
     }
-
-    /// `voters` are the ids of all voters, `confirmed` those of the leaders that a majority has confirmed.
-    fn verdict(
-        &self,
-        nodes: &[NodeStatus],
-        voters: &[u64],
-        confirmed: &[u64],
-        third_vote: Option<&wire::ThirdVote>,
-    ) -> (Verdict, String) {
-        let differences = match nodes {
-            [first, others @ ..] => diverging(first, others),
-            [] => Vec::new(),
-        };
-        let leader = match leader::working_leader(nodes, confirmed, voters, third_vote) {
-            Ok(leader) => leader,
-            Err(reason) => {
-                let suspended = nodes.iter().filter(|node| is_suspended(node));
-                let suspended = suspended.map(|node| format!("{}: {}", node.name, node.problem));
-                // Nodes that diverged may refuse each other as leader.
-                let reasons = std::iter::once(reason).chain(differences);
-                let reasons: Vec<_> = reasons.chain(suspended).collect();
-                return (Verdict::NoQuorum, reasons.join("; "));
-            }
-        };
-        let down = nodes.iter().filter(|node| !node.reachable);
-        let mut problems: Vec<String> = down
-            .map(|node| match self.unreachable.since(node.id) {
-                Some(since) => format!("{} has been unreachable since {since}", node.name),
-                // The monitor has not noticed it yet: this takes a few seconds.
-                None => format!("{} cannot be reached", node.name),
-            })
-            .collect();
-        problems.extend(third_vote.and_then(|vote| third_vote::problem(vote, nodes, voters)));
-        // This node forwards changes to the leader that it follows. The loop below reports a lasting cause.
-        if known_leader(&self.raft) != Some(leader.id) && !leader.unreached.contains(&self.id) {
-            let (own, leader) = (&self.members.own.name, &leader.name);
-            problems.push(format!("{own} does not follow leader {leader} yet"));
-        }
-        // A node that the leader cannot reach may still answer others, but it receives no changes.
-        for leader in nodes {
-            let cut_off =
-                |node: &&NodeStatus| node.reachable && leader.unreached.contains(&node.id);
-            let cut_off = nodes.iter().filter(cut_off);
-            problems.extend(cut_off.map(|node| {
-                let (leader, node) = (&leader.name, &node.name);
-                format!("{node} receives no changes: leader {leader} cannot reach it")
-            }));
-        }
-        for node in nodes {
-            if let Some(published) = node.published.as_ref().filter(|p| !p.error.is_empty()) {
-                problems.push(format!(
-                    "{} cannot write its file: {}",
-                    node.name, published.error
-                ));
-            }
-        }
-        let now = self.clock.now();
-        problems.extend(self.stale_files.problems(nodes, now));
-        problems.extend(nodes.iter().flat_map(hooks::problems));
-        let tls_time = self.tls.borrow().now();
-        let (expired, soon): (Vec<_>, Vec<_>) = nodes
-            .iter()
-            .filter_map(|node| certificates::expiring(node, tls_time))
-            .partition(|certificate| certificate.is_expired);
-        problems.extend(expired.iter().map(ToString::to_string));
-        for node in nodes
-            .iter()
-            .filter(|node| node.reachable && !node.problem.is_empty())
-        {
-            problems.push(format!("{}: {}", node.name, node.problem));
-        }
-        problems.extend(differences);
-        problems.extend(nodes.iter().filter_map(saved_hosts::problem));
-        let verdict = match problems.is_empty() {
-            true => {
-                problems.push(all_answer(nodes.len()));
-                Verdict::Healthy
-            }
-            false => Verdict::Degraded,
-        };
-        // These certificates are still valid, so they do not affect the verdict.
-        problems.extend(soon.iter().map(ToString::to_string));
-        // Changes succeed without a clock, and a site without Internet may have none. A problem above reports the node
-        // if another one has the time.
-        if self.clocks.borrow().own_off_ms.is_none()
-            && let Some(shown) = self.unset_clock()
-        {
-            problems.push(format!(
-                "no clock is set ({} shows {shown}), so changes get wrong times",
-                self.members.own.name
-            ));
-        }
-        // Changes succeed on slow disks, and some machines have no other.
-        problems.extend(nodes.iter().filter_map(slow_disks::remark));
-        // The file is given back some seconds after the other node has returned.
-        problems.extend(third_vote.and_then(|vote| third_vote::remark(vote, nodes, voters)));
-        // Learners get all changes.
-        let voting = voters.iter().filter(|id| !is_third_vote(**id));
-        problems.extend(learners::remarks(nodes, voting.count()));
-        (verdict, problems.join("; "))
-    }
-}
-
-/// The explanation for a healthy cluster with this many nodes.
-fn all_answer(nodes: usize) -> String {
-    match nodes {
-        1 => "the only node answers".to_owned(),
-        2 => "both nodes answer".to_owned(),
-        _ => format!("all {nodes} nodes answer"),
-    }
 }
 
 /// The newest record format that all these nodes report; 0 if one does not answer or is of an earlier version.
@@ -539,6 +443,11 @@ pub async fn peer_status(peers: &Peers, id: u64, member: &Member, with_hash: boo
         },
         Err(error) => error.to_string(),
     };
+    silent_status(id, member, problem)
+}
+
+/// The status of a node that has not answered, for this reason.
+pub(crate) fn silent_status(id: u64, member: &Member, problem: String) -> NodeStatus {
     NodeStatus {
         id,
         name: member.name.clone(),
@@ -554,22 +463,5 @@ fn role(state: ServerState) -> Role {
         ServerState::Follower | ServerState::Candidate => Role::Voter,
         ServerState::Learner => Role::Learner,
         ServerState::Shutdown => Role::Unspecified,
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::all_answer;
-
-    #[test]
-    fn small_clusters_have_words_of_their_own() {
-        assert_eq!(
-            [1, 2, 3].map(all_answer),
-            [
-                "the only node answers",
-                "both nodes answer",
-                "all 3 nodes answer"
-            ]
-        );
     }
 }

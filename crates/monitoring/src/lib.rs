@@ -1,13 +1,16 @@
 //! What a node reports about itself and its cluster: the status, alarms, health checks and metrics.
 //!
 //! [`cluster_status`] collects the states of all nodes on request. [`peer_monitor`] polls them in the background, for
-//! the alarms and for the [`cluster_view`], from which [`http`] answers without a call to another node.
+//! the alarms and for the [`cluster_view`], from which [`http`] answers without a call to another node. The verdict
+//! and the alarms are both derived from the list in `problems`.
 #![forbid(unsafe_code)]
 
+mod alarms;
 pub mod cluster_status;
 pub mod cluster_view;
 pub mod http;
 mod leader_contact;
 pub mod limits;
 pub mod peer_monitor;
+mod problems;
 pub mod watchers;

@@ -115,7 +115,7 @@ impl PeerMonitor {
             });
             alarms = seen;
             self.compare_with_leader(&own, &nodes);
-            self.note_alarms(&own, &nodes, &alarms);
+            self.note_alarms(&own, &nodes);
             let ahead = answers.iter().map(|(&id, (_, ahead))| (id, *ahead));
             self.judge_clocks(&ahead.collect(), reading).await;
             self.compare_links(&mut comparisons, &own, &answers).await;
@@ -136,10 +136,10 @@ impl PeerMonitor {
         }
     }
 
-    fn note_alarms(&self, own: &NodeStatus, others: &[NodeStatus], differences: &[String]) {
+    fn note_alarms(&self, own: &NodeStatus, others: &[NodeStatus]) {
         let before = self.alarms.borrow().clone();
         let earlier = before.as_deref().unwrap_or_default();
-        let present = Some(self.cluster.find_alarms(own, others, differences, earlier));
+        let present = Some(self.cluster.find_alarms(own, others, earlier));
         if before != present {
             self.alarms.send_replace(present);
         }

@@ -51,29 +51,15 @@ pub fn to_wire(report: &HookReport) -> Hook {
 }
 
 /// The hooks of `node` whose last run failed.
-pub(super) fn failed(node: &NodeStatus) -> impl Iterator<Item = &Hook> {
+pub(crate) fn failed(node: &NodeStatus) -> impl Iterator<Item = &Hook> {
     let has_failed =
         |hook: &&Hook| matches!(hook.result(), hook::Result::Failed | hook::Result::TimedOut);
     node.hooks.iter().filter(has_failed)
 }
 
 /// Whether the hook runs for alarms, and not for a revision of the hosts file.
-pub(super) fn is_for_alarms(hook: &Hook) -> bool {
+pub(crate) fn is_for_alarms(hook: &Hook) -> bool {
     hook.event() == hook::Event::Alarm
-}
-
-/// The problems of the hooks of `node`.
-pub(super) fn problems(node: &NodeStatus) -> impl Iterator<Item = String> + '_ {
-    failed(node).map(|hook| {
-        let at = match is_for_alarms(hook) {
-            true => String::new(),
-            false => format!(" at revision {}", hook.revision),
-        };
-        format!(
-            "{}: the hook `{}` failed{at}: {}",
-            node.name, hook.name, hook.detail
-        )
-    })
 }
 
 #[cfg(test)]
@@ -133,12 +119,9 @@ mod tests {
                 ..NodeStatus::default()
             };
             assert_eq!(node.hooks[0].result(), wire, "{result:?}");
-            let expected = problem.map(|why| {
-                format!(
-                    "attic: the hook `reload` failed at revision 41: {why}; last output: no such process"
-                )
-            });
-            assert_eq!(problems(&node).next(), expected, "{result:?}");
+            let expected = problem.map(|why| format!("{why}; last output: no such process"));
+            let detail = failed(&node).next().map(|hook| hook.detail.clone());
+            assert_eq!(detail, expected, "{result:?}");
         }
     }
 

@@ -2,6 +2,7 @@
 
 use super::StatusCollector;
 use crate::cluster_view::changes_between;
+use crate::problems::Survey;
 use cluster::members::is_suspended;
 use hosts::Revision;
 use proto::cluster::{NodeStatus, Overview, ThirdVote, Verdict};
@@ -9,13 +10,14 @@ use proto::convert::timestamp_to_wire;
 use std::sync::Arc;
 
 impl StatusCollector {
-    pub(super) fn overview(
-        &self,
-        verdict: Verdict,
-        nodes: &[NodeStatus],
-        voters: &[u64],
-        third_vote: Option<&ThirdVote>,
-    ) -> Overview {
+    pub(super) fn overview(&self, verdict: Verdict, survey: &Survey) -> Overview {
+        let Survey {
+            nodes,
+            voters,
+            third_vote,
+            silent_since,
+            ..
+        } = survey;
         let applied = Arc::clone(&self.applied.borrow());
         let (answering, silent): (Vec<_>, Vec<_>) = nodes.iter().partition(|node| node.reachable);
         let newest = answering.iter().map(|node| node.revision).max();
@@ -25,13 +27,13 @@ impl StatusCollector {
             (node.id, changes_between(&applied.projection, from, newest))
         };
         let since = |node: &&NodeStatus| {
-            let since = self.unreachable.since(node.id)?;
+            let since = *silent_since.get(&node.id)?;
             Some((node.id, timestamp_to_wire(since)))
         };
         Overview {
             spare_voters: match verdict {
                 Verdict::NoQuorum => 0,
-                _ => spare_voters(nodes, voters, third_vote),
+                _ => spare_voters(nodes, voters, third_vote.as_ref()),
             },
             silent_since: silent.iter().filter_map(since).collect(),
             changes_behind: answering.iter().map(behind).collect(),

@@ -6,10 +6,9 @@
 use super::UnreachablePeers;
 use hosts::Timestamp;
 use proto::cluster::NodeStatus;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::Relaxed;
-use std::time::Duration;
 
 /// Nodes whose hosts files lack changes that every file should have, each with the time of the first poll that found
 /// this, by this node's clock. Nodes that report a write error themselves are left out.
@@ -19,9 +18,6 @@ pub struct StaleFiles {
     /// The revision that every file should have reached by the last poll.
     goal: AtomicU64,
 }
-
-/// How long a file may be outdated before it is reported: a large import takes time to reach every node.
-const TOLERATED: Duration = Duration::from_secs(30);
 
 impl StaleFiles {
     /// Records a poll at `now` that these nodes answered.
@@ -45,20 +41,9 @@ impl StaleFiles {
         self.since.note(&stale, now);
     }
 
-    /// Returns the nodes whose files were outdated at the last poll, for however short a time.
-    pub(crate) fn all(&self) -> Vec<u64> {
-        self.since.all()
-    }
-
-    /// Returns a message for each node whose file has been outdated for longer than [`TOLERATED`].
-    pub(crate) fn problems(&self, nodes: &[NodeStatus], now: Timestamp) -> Vec<String> {
-        let tolerated = u64::try_from(TOLERATED.as_millis()).unwrap_or(u64::MAX);
-        let problem = |NodeStatus { id, name, .. }: &NodeStatus| {
-            let since = self.since.since(*id)?;
-            let is_long = since.as_millis().saturating_add(tolerated) <= now.as_millis();
-            is_long.then(|| format!("the hosts file of {name} lacks changes since {since}"))
-        };
-        nodes.iter().filter_map(problem).collect()
+    /// Returns since when the files were outdated at the last poll, for however short a time, by id.
+    pub(crate) fn since(&self) -> BTreeMap<u64, Timestamp> {
+        self.since.since()
     }
 }
 
@@ -92,21 +77,15 @@ mod tests {
                 node(2, revision, revision.saturating_sub(10)),
             ];
             stale.note(nodes.iter(), at(second));
-            assert_eq!(stale.problems(&nodes, at(second)), [""; 0]);
+            assert_eq!(stale.since(), BTreeMap::new());
         }
         let stuck = [node(1, 2000, 2000), node(2, 2000, 1000)];
         for second in 100..140 {
             stale.note(stuck.iter(), at(second));
         }
-        let reported = stale.problems(&stuck, at(140));
-        let since = at(101);
-        assert_eq!(
-            reported,
-            [format!("the hosts file of n2 lacks changes since {since}")]
-        );
-        assert_eq!(stale.problems(&stuck, at(120)), [""; 0]);
+        assert_eq!(stale.since(), BTreeMap::from([(2, at(101))]));
         let whole = [node(1, 2000, 2000), node(2, 2000, 2000)];
         stale.note(whole.iter(), at(141));
-        assert_eq!(stale.problems(&whole, at(200)), [""; 0]);
+        assert_eq!(stale.since(), BTreeMap::new());
     }
 }

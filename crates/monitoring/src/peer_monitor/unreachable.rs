@@ -19,15 +19,9 @@ impl UnreachablePeers {
         }
     }
 
-    /// Returns since when a node has not answered; `None` if it answers.
-    #[must_use]
-    pub(crate) fn since(&self, id: u64) -> Option<Timestamp> {
-        self.lock().get(&id).copied()
-    }
-
-    /// Returns all nodes that do not answer, in the order of their ids.
-    pub(crate) fn all(&self) -> Vec<u64> {
-        self.lock().keys().copied().collect()
+    /// Returns since when each of them has not answered, by id.
+    pub(crate) fn since(&self) -> BTreeMap<u64, Timestamp> {
+        self.lock().clone()
     }
 
     /// A poisoned lock is no problem: a panic cannot leave an incomplete update.
@@ -46,17 +40,9 @@ mod tests {
         let at = Timestamp::from_millis;
         unreachable.note(&[2, 3].into(), at(10));
         unreachable.note(&[2].into(), at(20));
-        assert_eq!(
-            (unreachable.since(2), unreachable.since(3)),
-            (Some(at(10)), None)
-        );
+        assert_eq!(unreachable.since(), [(2, at(10))].into());
         unreachable.note(&[].into(), at(30));
         unreachable.note(&[2, 3].into(), at(40));
-        assert_eq!(
-            (unreachable.since(2), unreachable.since(3)),
-            (Some(at(40)), Some(at(40)))
-        );
-        assert_eq!(unreachable.since(1), None);
-        assert_eq!(unreachable.all(), [2, 3]);
+        assert_eq!(unreachable.since(), [(2, at(40)), (3, at(40))].into());
     }
 }

@@ -1,7 +1,7 @@
 //! Whether a change of hosts can succeed now: it needs a leader that a majority confirms.
 
-use super::is_suspended;
 use super::third_vote::why_stopped;
+use cluster::members::is_suspended;
 use proto::cluster::{NodeStatus, Role, ThirdVote};
 
 /// Returns the leader that accepts changes, or the reason why there is none. `confirmed` are the ids of the leaders that
@@ -58,7 +58,7 @@ pub(super) fn working_leader<'a>(
 }
 
 /// Whether the node answers and can vote.
-pub(super) fn takes_part(node: &NodeStatus) -> bool {
+pub(crate) fn takes_part(node: &NodeStatus) -> bool {
     node.reachable && !is_suspended(node)
 }
 

@@ -10,7 +10,7 @@ use crate::limits;
 
 /// A certificate that has expired or expires soon. Its display includes what to do.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(super) struct ExpiringCertificate {
+pub(crate) struct ExpiringCertificate {
     name: String,
     at: Timestamp,
     left: Duration,

@@ -1,0 +1,301 @@
+//! Derives the alarms from the problems of the last poll.
+//!
+//! Every node derives all of them from what it learns anyway: its own state, and the answers to the status requests of
+//! the peer monitor. The hooks of the leader report what another node cannot report itself. All else is reported by the
+//! node that has it, and a missing majority by every node that sees none. [`publish::hooks::alarms`] decides when.
+
+use crate::cluster_status::{StatusCollector, silent_status};
+use crate::problems::{AlarmText, Reporter, Survey};
+use identity::uri_name::ClusterId;
+use proto::cluster::{NodeStatus, Role};
+use proto::convert::timestamp_to_wire;
+use publish::hooks::alarms::{Alarm, AlarmKind};
+use publish::limits::ALARM_AFTER;
+use third_vote::is_third_vote;
+use tokio::time::Instant;
+
+impl StatusCollector {
+    /// Returns the present alarms after a poll that the nodes in `others` have answered. `before` are those of the last
+    /// poll.
+    pub(crate) fn find_alarms(
+        &self,
+        own: &NodeStatus,
+        others: &[NodeStatus],
+        before: &[Alarm],
+    ) -> Vec<Alarm> {
+        let members = self.members.nodes();
+        let nodes = members.iter().map(|(&id, member)| {
+            let answer = others.iter().chain([own]).find(|node| node.id == id);
+            answer.map_or_else(|| silent_status(id, member, String::new()), Clone::clone)
+        });
+        let mut survey = self.survey(nodes.collect());
+        survey.confirmed = reaching_majority(&survey);
+        alarms(self.cluster, &survey, before)
+    }
+
+    /// The alarms of the status: those that have lasted for the default time of alarm hooks.
+    pub(crate) fn lasting_alarms(&self) -> Vec<proto::cluster::Alarm> {
+        let alarms = self.alarms.borrow();
+        let lasting = alarms.iter().flatten().filter(|alarm| has_lasted(alarm));
+        lasting.map(to_wire).collect()
+    }
+}
+
+fn has_lasted(alarm: &Alarm) -> bool {
+    alarm.began.elapsed() >= ALARM_AFTER
+}
+
+fn to_wire(alarm: &Alarm) -> proto::cluster::Alarm {
+    proto::cluster::Alarm {
+        id: alarm.id.clone(),
+        kind: alarm.kind.as_str().to_owned(),
+        node: alarm.node.clone(),
+        text: alarm.text.clone(),
+        since: Some(timestamp_to_wire(alarm.since)),
+    }
+}
+
+/// The ids of the leaders that reach a majority of the voters, by their own reports. A poll has no leader confirmed.
+fn reaching_majority(Survey { nodes, voters, .. }: &Survey) -> Vec<u64> {
+    let has_majority = |leader: &&NodeStatus| {
+        let votes = |id: &&u64| match is_third_vote(**id) {
+            true => {
+                let folder = leader.vote_folder.as_ref();
+                folder.is_some_and(|folder| folder.held_by == leader.id)
+            }
+            false => !leader.unreached.contains(id),
+        };
+        voters.iter().filter(votes).count() > voters.len() / 2
+    };
+    let leaders = nodes.iter().filter(|node| node.role() == Role::Leader);
+    leaders.filter(has_majority).map(|node| node.id).collect()
+}
+
+/// Returns the present alarms. A problem that was there `before` keeps its beginning.
+fn alarms(cluster: ClusterId, survey: &Survey, before: &[Alarm]) -> Vec<Alarm> {
+    let problems = survey.problems();
+    let texts = problems.iter().filter_map(|one| one.describe().alarm);
+    let found = texts.map(|text| alarm(cluster, survey, text));
+    let unknown = before.iter().filter(|earlier| is_unknown(survey, earlier));
+    let mut alarms: Vec<Alarm> = Vec::new();
+    for mut alarm in found.chain(unknown.cloned()) {
+        if let Some(earlier) = before.iter().find(|earlier| earlier.id == alarm.id) {
+            (alarm.since, alarm.began) = (earlier.since, earlier.began);
+        }
+        if alarms.len() < ALARMS_MAX && alarms.iter().all(|other| other.id != alarm.id) {
+            alarms.push(alarm);
+        }
+    }
+    alarms
+}
+
+/// An alarm that begins now.
+fn alarm(cluster: ClusterId, survey: &Survey, text: AlarmText<'_>) -> Alarm {
+    let AlarmText {
+        kind,
+        node,
+        object,
+        reporter,
+        begins,
+        ends,
+    } = text;
+    let own = survey.own_name();
+    let leads = survey.leader().is_ok_and(|leader| leader.id == survey.own);
+    // A hash, because names may have characters that are not valid in a URL or a file name.
+    let hash = hosts::sha256(format!("{cluster} {} {node} {object}", kind.as_str()));
+    Alarm {
+        id: hosts::hex(&hash).chars().take(ID_DIGITS).collect(),
+        kind,
+        node: if node.is_empty() { own } else { node }.to_owned(),
+        text: begins,
+        text_at_end: ends,
+        since: survey.now,
+        began: Instant::now(),
+        is_reported_here: match reporter {
+            Reporter::Everyone => true,
+            Reporter::Leader => leads,
+            Reporter::Node => node == own,
+            Reporter::NodeAndLeader => leads || node == own,
+        },
+    }
+}
+
+/// Whether this poll cannot tell if the problem is over: a silent node may still have it, and states can only be
+/// compared at the same revision.
+fn is_unknown(survey: &Survey, alarm: &Alarm) -> bool {
+    let silent = survey.silent_names();
+    match alarm.kind {
+        AlarmKind::NodeSilent | AlarmKind::NoQuorum => false,
+        AlarmKind::StatesDiffer => {
+            let own = survey.nodes.iter().find(|node| node.id == survey.own);
+            let is_compared = |node: &NodeStatus| {
+                own.is_some_and(|own| node.applied == own.applied || node.revision == own.revision)
+            };
+            !silent.is_empty() || !survey.nodes.iter().all(is_compared)
+        }
+        _ => silent.contains(&alarm.node.as_str()),
+    }
+}
+
+/// Alarms that are kept: far more than a cluster has at one time.
+const ALARMS_MAX: usize = 256;
+
+/// Hexadecimal digits of an id: none of the few hundred possible alarms of a cluster share one.
+const ID_DIGITS: usize = 16;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::problems::tests::{NOW, failed_hook, hold, node, pair, silence, survey};
+    use proto::cluster::{Published, hook};
+    use std::time::Duration;
+
+    /// The alarms of node `own` after a poll of the cluster with this fault.
+    fn poll(own: u64, fault: impl FnOnce(&mut Survey), before: &[Alarm]) -> Vec<Alarm> {
+        let mut survey = Survey {
+            own,
+            ..survey(fault)
+        };
+        survey.confirmed = reaching_majority(&survey);
+        alarms(ClusterId::from_u128(7), &survey, before)
+    }
+
+    /// Neither the leader nor this node reaches the nodes with these ids.
+    fn lose(survey: &mut Survey, ids: &[u64]) {
+        node(survey, 1).unreached = ids.to_vec();
+        for id in ids {
+            silence(survey, *id);
+        }
+    }
+
+    /// Kind and node of each alarm; those that this node reports have a `!`.
+    fn shown(alarms: &[Alarm]) -> Vec<String> {
+        let shown = alarms.iter().map(|alarm| {
+            let mark = if alarm.is_reported_here { "!" } else { "" };
+            format!("{} {}{mark}", alarm.kind.as_str(), alarm.node)
+        });
+        shown.collect()
+    }
+
+    #[test]
+    fn a_silent_node_is_known_to_all_and_reported_by_the_leader() {
+        let [on_leader, on_follower] = [1, 2].map(|own| poll(own, |s| lose(s, &[3]), &[]));
+        assert_eq!(shown(&on_leader), ["NODE_SILENT n3!"]);
+        assert_eq!(shown(&on_follower), ["NODE_SILENT n3"]);
+        assert_eq!(on_leader[0].id, on_follower[0].id);
+        assert_eq!(poll(1, |_| {}, &on_leader), []);
+    }
+
+    /// Hooks store the ids of the alarms that they have reported, and nodes of all versions must agree on them.
+    #[test]
+    fn the_id_of_an_alarm_never_changes() {
+        let fault = |s: &mut Survey| {
+            lose(s, &[3]);
+            node(s, 2).hooks = vec![failed_hook("reload", hook::Event::Success)];
+        };
+        let ids: Vec<_> = poll(1, fault, &[]).into_iter().map(|one| one.id).collect();
+        assert_eq!(ids, ["78adf8071f6cfc63", "a792468e746e1370"]);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn the_status_has_an_alarm_after_two_minutes() {
+        let silent = poll(1, |s| lose(s, &[3]), &[]);
+        assert!(!has_lasted(&silent[0]));
+        tokio::time::advance(ALARM_AFTER).await;
+        assert!(has_lasted(&silent[0]));
+        let wire = to_wire(&silent[0]);
+        assert_eq!((&*wire.kind, &*wire.node), ("NODE_SILENT", "n3"));
+        assert_eq!(wire.since, Some(timestamp_to_wire(NOW)));
+    }
+
+    #[test]
+    fn every_node_that_sees_no_majority_reports_it() {
+        let cut_off = poll(1, |s| lose(s, &[2, 3]), &[]);
+        let expected = ["NO_QUORUM n1!", "NODE_SILENT n2", "NODE_SILENT n3"];
+        assert_eq!(shown(&cut_off), expected);
+        assert!(cut_off[0].text.contains("(n2, n3)"), "{cut_off:?}");
+        let leaderless = poll(2, |s| node(s, 1).role = Role::Voter.into(), &[]);
+        assert_eq!(shown(&leaderless), ["NO_QUORUM n2!"]);
+        assert_eq!(leaderless[0].id, cut_off[0].id);
+    }
+
+    #[test]
+    fn the_third_vote_counts_only_for_the_node_that_holds_it() {
+        for (is_held, expected) in [
+            (true, &["NODE_SILENT n2!"][..]),
+            (false, &["NO_QUORUM n1!", "NODE_SILENT n2"]),
+        ] {
+            let fault = |s: &mut Survey| {
+                pair(s);
+                lose(s, &[2]);
+                if is_held {
+                    hold(s, 1);
+                }
+            };
+            assert_eq!(shown(&poll(1, fault, &[])), expected);
+        }
+    }
+
+    #[test]
+    fn each_node_reports_its_own_problems() {
+        let fault = |s: &mut Survey| {
+            let troubled = node(s, 2);
+            troubled.published = Some(Published {
+                error: "disk full".into(),
+                ..Default::default()
+            });
+            troubled.hooks = vec![failed_hook("reload", hook::Event::Success)];
+            troubled.certificate_expires_at = Some(timestamp_to_wire(NOW));
+            troubled.flush_ms = Some(700);
+        };
+        let own = poll(2, fault, &[]);
+        assert_eq!(
+            shown(&own),
+            [
+                "FILE_LATE n2!",
+                "HOOK_FAILS n2!",
+                "CERTIFICATE_ENDS n2!",
+                "SLOW_DISK n2!"
+            ]
+        );
+        for (alarm, words) in own.iter().zip([
+            "n2 cannot write its hosts file: disk full.",
+            "The hook `reload` of n2 failed: exit status 1; correct its command",
+            "The certificate of n2, or its CA, expires at ",
+            "The disk of n2 needs 700 ms per flush",
+        ]) {
+            assert!(alarm.text.starts_with(words), "{alarm:?}");
+        }
+        let on_leader = poll(1, fault, &[]);
+        assert!(
+            on_leader.iter().all(|alarm| !alarm.is_reported_here),
+            "{on_leader:?}"
+        );
+        assert_eq!(on_leader.len(), own.len());
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_problem_keeps_its_beginning_and_lasts_while_its_node_is_silent() {
+        let late = |s: &mut Survey| s.stale_since = [(2, NOW)].into();
+        let before = poll(1, late, &[]);
+        assert_eq!(shown(&before), ["FILE_LATE n2!"]);
+        assert_eq!(shown(&poll(2, late, &[])), ["FILE_LATE n2!"]);
+        assert_eq!(shown(&poll(3, late, &[])), ["FILE_LATE n2"]);
+        tokio::time::advance(Duration::from_secs(8)).await;
+        assert_eq!(poll(1, late, &before), before);
+        let during = poll(1, |s| lose(s, &[2]), &before);
+        assert_eq!(shown(&during), ["NODE_SILENT n2!", "FILE_LATE n2!"]);
+        assert_eq!(poll(1, |_| {}, &during), []);
+    }
+
+    #[test]
+    fn different_states_are_over_only_after_a_comparison() {
+        let differ =
+            |s: &mut Survey| (node(s, 1).digest, node(s, 2).digest) = ("a".into(), "b".into());
+        let before = poll(1, differ, &[]);
+        assert_eq!(shown(&before), ["STATES_DIFFER n1!"]);
+        let ahead = |s: &mut Survey| (node(s, 2).applied, node(s, 2).revision) = (6, 6);
+        assert_eq!(poll(1, ahead, &before), before);
+        assert_eq!(poll(1, |_| {}, &before), []);
+    }
+}

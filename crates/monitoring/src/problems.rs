@@ -1,0 +1,404 @@
+//! The problems of a cluster, each with its effect on the verdict, its sentence in the status and its alarm.
+//!
+//! [`Survey::problems`] finds them in the states of the nodes. The verdict and the alarms are both derived from this list,
+//! so they cannot disagree about a condition. Only their inputs differ: the status asks all nodes and has the leader
+//! confirmed, and the alarms use the last poll. Health checks do not use the list: they must not depend on other nodes.
+//!
+//! A new problem is a variant of [`Problem`] with its arm in [`Problem::describe`] and its condition in `survey.rs`. The
+//! tests then demand a row in their table, and one in `docs/monitoring.md`.
+
+mod certificates;
+mod leader;
+mod survey;
+#[cfg(test)]
+pub(crate) mod tests;
+mod third_vote;
+
+pub(crate) use leader::takes_part;
+pub(crate) use survey::Survey;
+
+use crate::cluster_status::hooks::is_for_alarms;
+use certificates::ExpiringCertificate;
+use cluster::stalled_disk::STALLED_AFTER;
+use hosts::Timestamp;
+use proto::cluster::{Hook, Verdict};
+use publish::hooks::alarms::AlarmKind;
+use std::time::Duration;
+
+/// Something that an operator should know. `node` is the name of the node that has it.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) enum Problem<'a> {
+    /// No leader has a majority. `own` is this node, and `silent` are those that do not answer it.
+    NoMajority {
+        reason: String,
+        own: &'a str,
+        silent: Vec<&'a str>,
+    },
+    /// A node does not answer. The peer monitor needs some seconds to know since when.
+    NodeSilent {
+        node: &'a str,
+        since: Option<Timestamp>,
+    },
+    /// One of two nodes continues alone. It has `changes` that the other lacks, from revision `first` on.
+    NodeAlone {
+        node: &'a str,
+        since: Timestamp,
+        changes: u64,
+        first: u64,
+    },
+    /// One of two nodes could not take the third vote, or not take it again after a restart if it `is_alone`.
+    ThirdVoteUnusable { cause: &'a str, is_alone: bool },
+    /// A node still holds the third vote, although the other one is back.
+    ThirdVoteHeld { node: &'a str },
+    /// This node forwards changes to another node than the leader, or to none.
+    NotFollowing { node: &'a str, leader: &'a str },
+    /// A node answers this one, but not the leader.
+    CutOff { node: &'a str, leader: &'a str },
+    /// A node cannot write its hosts file.
+    FileUnwritable { node: &'a str, error: &'a str },
+    /// A hosts file lacks changes that every file should have. `is_long`: for longer than an import may take.
+    FileStale {
+        node: &'a str,
+        since: Timestamp,
+        is_long: bool,
+    },
+    /// The last run of a hook has failed.
+    HookFails { node: &'a str, hook: &'a Hook },
+    /// A certificate has expired, or expires soon.
+    CertificateEnds {
+        node: &'a str,
+        certificate: ExpiringCertificate,
+    },
+    /// The hosts of a node do not fit into its memory, so it takes no part.
+    Suspended { node: &'a str, cause: &'a str },
+    /// A node reports a fault of its own, in its own words.
+    NodeFault { node: &'a str, fault: &'a str },
+    /// Nodes have different states at one log index or revision.
+    StatesDiffer { differences: String },
+    /// A node has saved its hosts in these files before it took the leader's state.
+    HostsSaved { node: &'a str, files: &'a [String] },
+    /// The clock of this node was not set since the machine started, nor was any other.
+    NoClock { node: &'a str, shown: Timestamp },
+    /// The flushes of a disk take so long that a user notices it.
+    SlowDisk { node: &'a str, flush_ms: u32 },
+    /// A node gets all changes and does not vote.
+    Learner { node: &'a str, reason: &'a str },
+}
+
+/// How a problem is reported.
+#[derive(Debug)]
+pub(crate) struct Description<'a> {
+    effect: Effect,
+    /// Its part of the explanation in the status.
+    sentence: Option<String>,
+    pub(crate) alarm: Option<AlarmText<'a>>,
+}
+
+/// What a problem does to the verdict. The explanation has the sentences in this order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Effect {
+    /// The verdict is "no quorum".
+    Stops,
+    /// The verdict is "degraded".
+    Degrades,
+    /// The verdict stays as it is.
+    Remark,
+}
+
+/// The part of an alarm that depends only on its problem.
+#[derive(Debug)]
+pub(crate) struct AlarmText<'a> {
+    pub(crate) kind: AlarmKind,
+    /// The node that has the problem; empty if the whole cluster has it.
+    pub(crate) node: &'a str,
+    /// Tells apart problems of one kind on one node, such as two hooks; otherwise empty.
+    pub(crate) object: &'a str,
+    pub(crate) reporter: Reporter,
+    /// One sentence with the problem and the next step.
+    pub(crate) begins: String,
+    /// One sentence for the time when it is over.
+    pub(crate) ends: String,
+}
+
+/// The nodes whose hooks run for an alarm.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Reporter {
+    /// Every node that sees the problem.
+    Everyone,
+    Leader,
+    /// The node that has the problem.
+    Node,
+    NodeAndLeader,
+}
+
+/// The verdict about a cluster with this many nodes, and its explanation.
+pub(crate) fn verdict(problems: &[Problem<'_>], nodes: usize) -> (Verdict, String) {
+    let worst = problems.iter().map(|one| one.describe().effect).min();
+    let verdict = match worst {
+        Some(Effect::Stops) => Verdict::NoQuorum,
+        Some(Effect::Degrades) => Verdict::Degraded,
+        Some(Effect::Remark) | None => Verdict::Healthy,
+    };
+    let is_shown = |one: &&Problem<'_>| verdict != Verdict::NoQuorum || one.may_stop_changes();
+    let shown = problems.iter().filter(is_shown);
+    let mut shown: Vec<_> = shown.map(Problem::describe).collect();
+    shown.sort_by_key(|one| one.effect);
+    let first = (verdict == Verdict::Healthy).then(|| all_answer(nodes));
+    let sentences = shown.into_iter().filter_map(|one| one.sentence);
+    let sentences: Vec<String> = first.into_iter().chain(sentences).collect();
+    (verdict, sentences.join("; "))
+}
+
+/// The explanation for a healthy cluster with this many nodes.
+fn all_answer(nodes: usize) -> String {
+    match nodes {
+        1 => "the only node answers".to_owned(),
+        2 => "both nodes answer".to_owned(),
+        _ => format!("all {nodes} nodes answer"),
+    }
+}
+
+impl<'a> Problem<'a> {
+    /// Whether the problem can be why there is no majority. Nodes that have diverged may refuse each other as leader.
+    const fn may_stop_changes(&self) -> bool {
+        matches!(
+            self,
+            Self::NoMajority { .. } | Self::Suspended { .. } | Self::StatesDiffer { .. }
+        )
+    }
+
+    /// The effect, the sentence and the alarm.
+    pub(crate) fn describe(&self) -> Description<'a> {
+        use Effect::{Degrades, Remark, Stops};
+        match *self {
+            Self::NoMajority {
+                ref reason,
+                own,
+                ref silent,
+            } => {
+                let next = match silent.is_empty() {
+                    true => "run `router-hosts cluster status` for the reason".to_owned(),
+                    false => format!(
+                        "start the nodes that do not answer ({}), or repair the network between them",
+                        silent.join(", ")
+                    ),
+                };
+                Stops.says(reason.clone()).raises(
+                    (AlarmKind::NoQuorum, "", Reporter::Everyone),
+                    format!("{own} sees no leader with a majority of the nodes, so hosts cannot be changed: {next}."),
+                    "A leader has a majority of the nodes again, and hosts can be changed.".to_owned(),
+                )
+            }
+            Self::NodeSilent { node, since } => {
+                let sentence = match since {
+                    Some(since) => format!("{node} has been unreachable since {since}"),
+                    None => format!("{node} cannot be reached"),
+                };
+                Degrades.says(sentence).raises(
+                    (AlarmKind::NodeSilent, node, Reporter::Leader),
+                    format!("{node} does not answer: check its power and its network, and whether router-hosts runs there."),
+                    format!("{node} answers again, or was removed from the cluster."),
+                )
+            }
+            // The other node has an alarm.
+            Self::NodeAlone {
+                node,
+                since,
+                changes,
+                first,
+            } => {
+                let changes = match changes {
+                    0 => String::new(),
+                    1 => format!(": 1 change, revision {first}, is on {node} only"),
+                    _ => {
+                        format!(": {changes} changes, from revision {first} on, are on {node} only")
+                    }
+                };
+                Degrades.says(format!(
+                    "{node} continues with the third vote since {since}{changes}"
+                ))
+            }
+            Self::ThirdVoteUnusable { cause, is_alone } => {
+                let event = if is_alone {
+                    "it restarts"
+                } else {
+                    "a node fails"
+                };
+                Degrades.says(format!("if {event} now, changes stop: {cause}"))
+            }
+            Self::ThirdVoteHeld { node } => Remark.says(format!(
+                "{node} has the third vote until the other node has all changes"
+            )),
+            Self::NotFollowing { node, leader } => {
+                Degrades.says(format!("{node} does not follow leader {leader} yet"))
+            }
+            Self::CutOff { node, leader } => Degrades.says(format!(
+                "{node} receives no changes: leader {leader} cannot reach it"
+            )),
+            Self::FileUnwritable { node, error } => {
+                let sentence = format!("{node} cannot write its file: {error}");
+                Degrades.says(sentence).raises(
+                    (AlarmKind::FileLate, node, Reporter::Node),
+                    format!("{node} cannot write its hosts file: {error}."),
+                    file_is_complete(node),
+                )
+            }
+            // A node whose disk hangs may not notice it.
+            Self::FileStale {
+                node,
+                since,
+                is_long,
+            } => {
+                let shown = match is_long {
+                    true => Degrades.says(format!(
+                        "the hosts file of {node} lacks changes since {since}"
+                    )),
+                    false => Description::SILENT,
+                };
+                shown.raises(
+                    (AlarmKind::FileLate, node, Reporter::NodeAndLeader),
+                    format!("The hosts file of {node} lacks changes: look at the log of {node} for the reason."),
+                    file_is_complete(node),
+                )
+            }
+            Self::HookFails { node, hook } => {
+                let Hook {
+                    name,
+                    detail,
+                    revision,
+                    ..
+                } = hook;
+                if is_for_alarms(hook) {
+                    // A hook that cannot send messages could not send this one.
+                    return Degrades.says(format!("{node}: the hook `{name}` failed: {detail}"));
+                }
+                let sentence =
+                    format!("{node}: the hook `{name}` failed at revision {revision}: {detail}");
+                let described = Degrades.says(sentence).raises(
+                    (AlarmKind::HookFails, node, Reporter::Node),
+                    format!("The hook `{name}` of {node} failed: {detail}; correct its command, or look at the log of {node}."),
+                    format!("The hook `{name}` of {node} no longer fails."),
+                );
+                described.about(name)
+            }
+            Self::CertificateEnds {
+                node,
+                ref certificate,
+            } => {
+                let effect = if certificate.is_expired {
+                    Degrades
+                } else {
+                    Remark
+                };
+                effect.says(certificate.to_string()).raises(
+                    (AlarmKind::CertificateEnds, node, Reporter::Node),
+                    format!("{certificate}.").replacen("the", "The", 1),
+                    format!("The certificate of {node} was renewed."),
+                )
+            }
+            // It runs no hooks.
+            Self::Suspended { node, cause } => Degrades.says(format!("{node}: {cause}")).raises(
+                (AlarmKind::FileLate, node, Reporter::Leader),
+                format!("{node} no longer writes its hosts file: {cause}."),
+                file_is_complete(node),
+            ),
+            Self::NodeFault { node, fault } => Degrades.says(format!("{node}: {fault}")),
+            Self::StatesDiffer { ref differences } => Degrades.says(differences.clone()).raises(
+                (AlarmKind::StatesDiffer, "", Reporter::Leader),
+                format!("Nodes have different data: {differences}."),
+                "All nodes have the same data again.".to_owned(),
+            ),
+            Self::HostsSaved { node, files } => {
+                let sentence = format!(
+                    "{node} had changes that the cluster lacks, and has saved its hosts in {}: compare them with \
+                     `router-hosts host import --dry-run FILE`, repeat what is missing, and delete the file",
+                    files.join(" and ")
+                );
+                Degrades.says(sentence.clone()).raises(
+                    (AlarmKind::HostsSaved, node, Reporter::Node),
+                    sentence + ".",
+                    format!("The saved hosts of {node} were deleted."),
+                )
+            }
+            // Changes succeed without a clock, and a site without Internet may have none.
+            Self::NoClock { node, shown } => Remark.says(format!(
+                "no clock is set ({node} shows {shown}), so changes get wrong times"
+            )),
+            // Changes succeed on slow disks, and some machines have no other.
+            Self::SlowDisk { node, flush_ms } => {
+                let shown = match Duration::from_millis(flush_ms.into()) < STALLED_AFTER {
+                    true => Remark.says(format!(
+                        "the disk of {node} needs {flush_ms} ms per flush, which can delay changes"
+                    )),
+                    // The node reports it as its fault.
+                    false => Description::SILENT,
+                };
+                if flush_ms < ALARMING_FLUSH_MS {
+                    return shown;
+                }
+                shown.raises(
+                    (AlarmKind::SlowDisk, node, Reporter::Node),
+                    format!(
+                        "The disk of {node} needs {flush_ms} ms per flush, and changes wait for it: check it for \
+                         errors, or replace it."
+                    ),
+                    format!("The disk of {node} is faster again."),
+                )
+            }
+            Self::Learner { node, reason } => {
+                Remark.says(format!("{node} does not vote: {reason}"))
+            }
+        }
+    }
+}
+
+/// From this duration on, flushes are an alarm: some machines always need more than 100 ms.
+const ALARMING_FLUSH_MS: u32 = 500;
+
+fn file_is_complete(node: &str) -> String {
+    format!("The hosts file of {node} has all changes again.")
+}
+
+impl Effect {
+    /// A problem with this effect and this sentence, and without an alarm.
+    const fn says<'a>(self, sentence: String) -> Description<'a> {
+        Description {
+            effect: self,
+            sentence: Some(sentence),
+            alarm: None,
+        }
+    }
+}
+
+impl<'a> Description<'a> {
+    /// A problem that the status does not show.
+    const SILENT: Self = Self {
+        effect: Effect::Remark,
+        sentence: None,
+        alarm: None,
+    };
+
+    /// Adds an alarm; [`AlarmText`] describes its parts.
+    fn raises(
+        self,
+        (kind, node, reporter): (AlarmKind, &'a str, Reporter),
+        begins: String,
+        ends: String,
+    ) -> Self {
+        let alarm = Some(AlarmText {
+            kind,
+            node,
+            object: "",
+            reporter,
+            begins,
+            ends,
+        });
+        Self { alarm, ..self }
+    }
+
+    /// Sets [`AlarmText::object`].
+    fn about(self, object: &'a str) -> Self {
+        let alarm = self.alarm.map(|alarm| AlarmText { object, ..alarm });
+        Self { alarm, ..self }
+    }
+}

@@ -1,0 +1,416 @@
+//! The table of all problems: each row has a state of a cluster, with the verdict, the explanation and the alarms.
+
+use super::*;
+use crate::cluster_status::third_vote::combined;
+use proto::cluster::{NodeMemory, NodeStatus, Published, Role, VoteFolderStatus, hook};
+use proto::convert::timestamp_to_wire;
+use std::collections::BTreeSet;
+
+struct Row {
+    /// The variant of [`Problem`].
+    problem: &'static str,
+    /// Turns a healthy cluster of n1, n2 and n3, in which n1 leads and answers, into one with the problem.
+    cause: fn(&mut Survey),
+    verdict: &'static str,
+    explanation: &'static str,
+    /// Kind, node and reporter of each alarm.
+    alarms: &'static [&'static str],
+}
+
+const ROWS: &[Row] = &[
+    Row {
+        problem: "NoMajority",
+        cause: |s| {
+            silence(s, 2);
+            silence(s, 3);
+            s.confirmed.clear();
+        },
+        verdict: "no quorum",
+        explanation: "only 1 of 3 voting nodes answers (not n2, n3): hosts cannot be changed, and the last hosts files \
+                      stay in use",
+        alarms: &[
+            "NO_QUORUM by Everyone",
+            "NODE_SILENT n2 by Leader",
+            "NODE_SILENT n3 by Leader",
+        ],
+    },
+    Row {
+        problem: "NodeSilent",
+        cause: |s| {
+            silence(s, 3);
+            s.silent_since.insert(3, NOW);
+        },
+        verdict: "degraded",
+        explanation: "n3 has been unreachable since 2026-11-20T18:00:00.000Z",
+        alarms: &["NODE_SILENT n3 by Leader"],
+    },
+    Row {
+        problem: "CutOff",
+        cause: |s| node(s, 1).unreached = vec![3],
+        verdict: "degraded",
+        explanation: "n3 receives no changes: leader n1 cannot reach it",
+        alarms: &[],
+    },
+    Row {
+        problem: "NotFollowing",
+        cause: |s| (s.own, s.followed) = (2, None),
+        verdict: "degraded",
+        explanation: "n2 does not follow leader n1 yet",
+        alarms: &[],
+    },
+    Row {
+        problem: "Learner",
+        cause: |s| {
+            s.voters.pop();
+            node(s, 3).role = Role::Learner.into();
+        },
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; n3 does not vote: it gets a vote after it has kept up for some seconds",
+        alarms: &[],
+    },
+    Row {
+        problem: "NodeAlone",
+        cause: |s| {
+            pair(s);
+            hold(s, 1);
+            silence(s, 2);
+        },
+        verdict: "degraded",
+        explanation: "n2 cannot be reached; n1 continues with the third vote since 2026-11-20T18:00:00.000Z",
+        alarms: &["NODE_SILENT n2 by Leader"],
+    },
+    Row {
+        problem: "ThirdVoteHeld",
+        cause: |s| {
+            pair(s);
+            hold(s, 1);
+        },
+        verdict: "healthy",
+        explanation: "both nodes answer; n1 has the third vote until the other node has all changes",
+        alarms: &[],
+    },
+    Row {
+        problem: "ThirdVoteUnusable",
+        cause: |s| {
+            pair(s);
+            folder(s, 2).problem = "it is not mounted".into();
+        },
+        verdict: "degraded",
+        explanation: "if a node fails now, changes stop: n2 cannot use the third vote (it is not mounted)",
+        alarms: &[],
+    },
+    Row {
+        problem: "FileUnwritable",
+        cause: |s| {
+            node(s, 2).published = Some(Published {
+                error: "disk full".into(),
+                ..Published::default()
+            });
+        },
+        verdict: "degraded",
+        explanation: "n2 cannot write its file: disk full",
+        alarms: &["FILE_LATE n2 by Node"],
+    },
+    Row {
+        problem: "FileStale",
+        cause: |s| s.stale_since = [(2, after(-30))].into(),
+        verdict: "degraded",
+        explanation: "the hosts file of n2 lacks changes since 2026-11-20T17:59:30.000Z",
+        alarms: &["FILE_LATE n2 by NodeAndLeader"],
+    },
+    Row {
+        problem: "Suspended",
+        cause: |s| suspend(s, 3),
+        verdict: "degraded",
+        explanation: "n3: its hosts need too much memory",
+        alarms: &["FILE_LATE n3 by Leader"],
+    },
+    Row {
+        problem: "HookFails",
+        cause: |s| node(s, 2).hooks = vec![failed_hook("reload", hook::Event::Success)],
+        verdict: "degraded",
+        explanation: "n2: the hook `reload` failed at revision 5: exit status 1",
+        alarms: &["HOOK_FAILS n2 by Node"],
+    },
+    Row {
+        problem: "HookFails",
+        cause: |s| node(s, 2).hooks = vec![failed_hook("mail", hook::Event::Alarm)],
+        verdict: "degraded",
+        explanation: "n2: the hook `mail` failed: exit status 1",
+        alarms: &[],
+    },
+    Row {
+        problem: "CertificateEnds",
+        cause: |s| node(s, 2).certificate_expires_at = Some(timestamp_to_wire(after(-1))),
+        verdict: "degraded",
+        explanation: "the certificate of n2, or its CA, expired at 2026-11-20T17:59:59.000Z, and new connections to this \
+                      node fail: renew it and copy it to the node",
+        alarms: &["CERTIFICATE_ENDS n2 by Node"],
+    },
+    Row {
+        problem: "CertificateEnds",
+        cause: |s| node(s, 2).certificate_expires_at = Some(timestamp_to_wire(after(7200))),
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; the certificate of n2, or its CA, expires at 2026-11-20T20:00:00.000Z, in 2 \
+                      hours: renew it and copy it to the node",
+        alarms: &["CERTIFICATE_ENDS n2 by Node"],
+    },
+    Row {
+        problem: "NoClock",
+        cause: |s| (s.has_no_clock, s.now) = (true, Timestamp::from_millis(0)),
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; no clock is set (n1 shows 1970-01-01T00:00:00.000Z), so changes get wrong times",
+        alarms: &[],
+    },
+    Row {
+        problem: "StatesDiffer",
+        cause: |s| (node(s, 1).digest, node(s, 2).digest) = ("a".into(), "b".into()),
+        verdict: "degraded",
+        explanation: "n1 and n2 differ at log index 5: one may have run on an older copy of its data \
+                      (docs/operating.md, Backups)",
+        alarms: &["STATES_DIFFER by Leader"],
+    },
+    Row {
+        problem: "HostsSaved",
+        cause: |s| node(s, 2).saved_hosts = vec!["/data/saved.json".into()],
+        verdict: "degraded",
+        explanation: "n2 had changes that the cluster lacks, and has saved its hosts in /data/saved.json: compare them \
+                      with `router-hosts host import --dry-run FILE`, repeat what is missing, and delete the file",
+        alarms: &["HOSTS_SAVED n2 by Node"],
+    },
+    Row {
+        problem: "SlowDisk",
+        cause: |s| node(s, 2).flush_ms = Some(100),
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; the disk of n2 needs 100 ms per flush, which can delay changes",
+        alarms: &[],
+    },
+    Row {
+        problem: "SlowDisk",
+        cause: |s| node(s, 2).flush_ms = Some(500),
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; the disk of n2 needs 500 ms per flush, which can delay changes",
+        alarms: &["SLOW_DISK n2 by Node"],
+    },
+    Row {
+        problem: "SlowDisk",
+        cause: |s| {
+            node(s, 2).flush_ms = Some(5000);
+            node(s, 2).problem = "its disk does not answer".into();
+        },
+        verdict: "degraded",
+        explanation: "n2: its disk does not answer",
+        alarms: &["SLOW_DISK n2 by Node"],
+    },
+    Row {
+        problem: "NodeFault",
+        cause: |s| node(s, 2).problem = "it will not take part after its next start".into(),
+        verdict: "degraded",
+        explanation: "n2: it will not take part after its next start",
+        alarms: &[],
+    },
+];
+
+#[test]
+fn each_problem_has_its_verdict_its_sentence_and_its_alarm() {
+    for row in ROWS {
+        let survey = survey(row.cause);
+        let problems = survey.problems();
+        let is_variant = |one| format!("{one:?}").split(' ').next() == Some(row.problem);
+        assert!(
+            problems.iter().any(is_variant),
+            "{}: {problems:?}",
+            row.problem
+        );
+        let expected = (row.verdict, row.explanation.to_owned());
+        assert_eq!(status(&survey), expected, "{}", row.problem);
+        assert_eq!(alarms(&survey), row.alarms, "{}", row.problem);
+    }
+}
+
+#[test]
+fn each_variant_has_a_row() {
+    let source = include_str!("../problems.rs");
+    let (_, variants) = source.split_once("enum Problem<'a> {").unwrap();
+    let (variants, _) = variants.split_once("\n}").unwrap();
+    let names = variants
+        .lines()
+        .filter_map(|line| line.strip_prefix("    ")?.split([' ', ',']).next());
+    let names: BTreeSet<_> = names
+        .filter(|name| name.starts_with(char::is_uppercase))
+        .collect();
+    assert_eq!(names, ROWS.iter().map(|row| row.problem).collect());
+}
+
+#[test]
+fn a_cluster_without_problems_is_healthy() {
+    for (nodes, words) in [
+        (1, "the only node answers"),
+        (2, "both nodes answer"),
+        (3, "all 3 nodes answer"),
+    ] {
+        assert_eq!(verdict(&[], nodes), (Verdict::Healthy, words.to_owned()));
+    }
+    assert_eq!(survey(|_| {}).problems(), []);
+    assert_eq!(survey(pair).problems(), []);
+    assert_eq!(survey(|s| node(s, 2).flush_ms = Some(99)).problems(), []);
+    assert_eq!(
+        alarms(&survey(|s| node(s, 2).flush_ms = Some(499))),
+        [""; 0]
+    );
+}
+
+#[test]
+fn a_file_that_is_late_for_a_moment_only_begins_its_alarm() {
+    let survey = survey(|s| s.stale_since = [(2, after(-29))].into());
+    assert_eq!(
+        status(&survey),
+        ("healthy", "all 3 nodes answer".to_owned())
+    );
+    assert_eq!(alarms(&survey), ["FILE_LATE n2 by NodeAndLeader"]);
+}
+
+#[test]
+fn remarks_come_last_and_a_lost_majority_has_only_its_causes() {
+    let mut survey = survey(|s| {
+        node(s, 1).certificate_expires_at = Some(timestamp_to_wire(after(60)));
+        suspend(s, 3);
+    });
+    let (_, explanation) = status(&survey);
+    let begin = "n3: its hosts need too much memory; the certificate of n1";
+    assert!(explanation.starts_with(begin), "{explanation}");
+    survey.confirmed.clear();
+    let causes = format!(
+        "no majority confirms leader n1: {}; n3: its hosts need too much memory",
+        leader::EFFECT
+    );
+    assert_eq!(status(&survey), ("no quorum", causes));
+}
+
+#[test]
+fn each_learner_is_named_with_the_reason() {
+    let mut survey = survey(|s| {
+        s.nodes
+            .extend([4, 5].map(|id| answering(id, Role::Learner)));
+        node(s, 4).vote_obstacle = "its data is in memory".into();
+    });
+    let expected = "all 5 nodes answer; n5 does not vote: it is in reserve until a voter is removed or another node is \
+                    added; n4 does not vote: its data is in memory";
+    assert_eq!(status(&survey), ("healthy", expected.to_owned()));
+    survey.voters.clear();
+    assert_eq!(survey.problems(), [], "a new node has no log yet");
+}
+
+/// The time of all surveys: 2026-11-20, 18:00.
+pub(crate) const NOW: Timestamp = Timestamp::from_millis(1_795_197_600_000);
+
+fn after(seconds: i64) -> Timestamp {
+    Timestamp::from_millis(NOW.as_millis().saturating_add_signed(1000 * seconds))
+}
+
+/// What n1, the leader of three nodes, knows after `cause`.
+pub(crate) fn survey(cause: impl FnOnce(&mut Survey)) -> Survey {
+    let roles = [(1, Role::Leader), (2, Role::Voter), (3, Role::Voter)];
+    let mut survey = Survey {
+        own: 1,
+        nodes: roles.map(|(id, role)| answering(id, role)).into(),
+        voters: vec![1, 2, 3],
+        confirmed: vec![1],
+        followed: Some(1),
+        now: NOW,
+        tls_time: NOW,
+        ..Survey::default()
+    };
+    cause(&mut survey);
+    survey.third_vote = combined(&survey.nodes, &survey.voters);
+    survey
+}
+
+fn answering(id: u64, role: Role) -> NodeStatus {
+    NodeStatus {
+        id,
+        name: format!("n{id}"),
+        role: role.into(),
+        reachable: true,
+        applied: 5,
+        revision: 5,
+        ..NodeStatus::default()
+    }
+}
+
+pub(crate) fn node(survey: &mut Survey, id: u64) -> &mut NodeStatus {
+    survey.nodes.iter_mut().find(|node| node.id == id).unwrap()
+}
+
+pub(crate) fn silence(survey: &mut Survey, id: u64) {
+    *node(survey, id) = NodeStatus {
+        reachable: false,
+        problem: "connection refused".into(),
+        ..answering(id, Role::Unspecified)
+    };
+}
+
+fn suspend(survey: &mut Survey, id: u64) {
+    node(survey, id).problem = "its hosts need too much memory".into();
+    node(survey, id).memory = Some(NodeMemory {
+        suspended: true,
+        ..NodeMemory::default()
+    });
+}
+
+pub(crate) fn failed_hook(name: &str, event: hook::Event) -> Hook {
+    Hook {
+        name: name.into(),
+        event: event.into(),
+        result: hook::Result::Failed.into(),
+        detail: "exit status 1".into(),
+        revision: 5,
+        ..Hook::default()
+    }
+}
+
+/// Replaces n3 with a third vote, which is free.
+pub(crate) fn pair(survey: &mut Survey) {
+    survey.nodes.pop();
+    survey.voters = vec![1, 2, 1 << 52];
+    for node in &mut survey.nodes {
+        node.vote_folder = Some(VoteFolderStatus {
+            path: "/mnt/nas".into(),
+            seen_at: Some(timestamp_to_wire(NOW)),
+            number: 2,
+            ..VoteFolderStatus::default()
+        });
+    }
+}
+
+pub(crate) fn folder(survey: &mut Survey, id: u64) -> &mut VoteFolderStatus {
+    node(survey, id).vote_folder.as_mut().unwrap()
+}
+
+/// Gives the third vote to this node.
+pub(crate) fn hold(survey: &mut Survey, id: u64) {
+    let folder = folder(survey, id);
+    (folder.held_by, folder.number) = (id, 3);
+    folder.since = Some(timestamp_to_wire(NOW));
+}
+
+pub(crate) fn status(survey: &Survey) -> (&'static str, String) {
+    let (verdict, explanation) = verdict(&survey.problems(), survey.nodes.len());
+    let verdict = match verdict {
+        Verdict::Healthy => "healthy",
+        Verdict::Degraded => "degraded",
+        Verdict::NoQuorum => "no quorum",
+        Verdict::Unspecified => "unknown",
+    };
+    (verdict, explanation)
+}
+
+fn alarms(survey: &Survey) -> Vec<String> {
+    let problems = survey.problems();
+    let alarms = problems.iter().filter_map(|one| one.describe().alarm);
+    let shown = alarms.map(|alarm| {
+        let subject = format!("{} {}", alarm.kind.as_str(), alarm.node);
+        format!("{} by {:?}", subject.trim_end(), alarm.reporter)
+    });
+    shown.collect()
+}

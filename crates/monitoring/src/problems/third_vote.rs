@@ -1,0 +1,132 @@
+//! The problems of two nodes with a third vote.
+
+use super::leader::{EFFECT, takes_part};
+use super::{Problem, Survey};
+use hosts::Timestamp;
+use proto::cluster::{NodeStatus, ThirdVote};
+use proto::convert::timestamp_from_wire;
+
+/// What needs attention although changes succeed: one node continues alone, or a node could not.
+pub(super) fn problems(survey: &Survey) -> Vec<Problem<'_>> {
+    let Some(third_vote) = &survey.third_vote else {
+        return Vec::new();
+    };
+    let mut nodes = survey.nodes.iter();
+    let is_one_away = nodes.any(|node| survey.voters.contains(&node.id) && !takes_part(node));
+    let holder = holder(third_vote, &survey.nodes);
+    let cause = third_vote.problem.as_str();
+    let mut problems = Vec::new();
+    match holder {
+        Some((node, since)) if is_one_away => problems.push(Problem::NodeAlone {
+            node,
+            since,
+            changes: third_vote.changes_alone,
+            first: third_vote.first_alone,
+        }),
+        Some((node, _)) if cause.is_empty() => problems.push(Problem::ThirdVoteHeld { node }),
+        _ => {}
+    }
+    if !cause.is_empty() {
+        let is_alone = is_one_away && holder.is_some();
+        problems.push(Problem::ThirdVoteUnusable { cause, is_alone });
+    }
+    problems
+}
+
+/// Why one of the two nodes accepts no changes. `down` are the names of those that take no part.
+pub(super) fn why_stopped(third_vote: &ThirdVote, nodes: &[NodeStatus], down: &str) -> String {
+    let mut silent = nodes.iter().filter(|node| !takes_part(node));
+    if silent.any(|node| node.id == third_vote.held_by)
+        && let Some((holder, since)) = holder(third_vote, nodes)
+    {
+        return format!(
+            "{holder} has the third vote since {since} and may have newer hosts: connect this node to {holder}, or start \
+             {holder}; hosts cannot be changed here, and the last hosts files stay in use"
+        );
+    }
+    let silent = match down {
+        "" => String::new(),
+        down => format!("no answer from {down}"),
+    };
+    match third_vote.problem.as_str() {
+        "" if silent.is_empty() => "an election is under way".to_owned(),
+        "" => format!("an election is under way ({silent})"),
+        problem if silent.is_empty() => format!("{problem}: {EFFECT}"),
+        problem => format!("{silent}, and {problem}: {EFFECT}"),
+    }
+}
+
+/// The name of the node that holds the file, and since when.
+fn holder<'a>(third_vote: &ThirdVote, nodes: &'a [NodeStatus]) -> Option<(&'a str, Timestamp)> {
+    let holder = nodes.iter().find(|node| node.id == third_vote.held_by)?;
+    let since = timestamp_from_wire("since", third_vote.since).ok()?;
+    Some((holder.name.as_str(), since))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::tests::{folder, hold, node, pair, silence, status, survey};
+    use super::*;
+
+    const SINCE: &str = "2026-11-20T18:00:00.000Z";
+
+    #[test]
+    fn a_node_that_continues_alone_is_named_with_its_changes() {
+        for (changes, problem, words) in [
+            (1, "", ": 1 change, revision 431, is on n1 only"),
+            (12, "", ": 12 changes, from revision 431 on, are on n1 only"),
+            (
+                0,
+                "it is off",
+                "; if it restarts now, changes stop: n1 cannot use the third vote (it is off)",
+            ),
+        ] {
+            let mut survey = survey(|s| {
+                pair(s);
+                hold(s, 1);
+                silence(s, 2);
+                folder(s, 1).problem = problem.into();
+            });
+            let third_vote = survey.third_vote.as_mut().unwrap();
+            (third_vote.changes_alone, third_vote.first_alone) = (changes, 431);
+            let expected = format!(
+                "n2 cannot be reached; n1 continues with the third vote since {SINCE}{words}"
+            );
+            assert_eq!(status(&survey), ("degraded", expected));
+        }
+    }
+
+    /// The reason that n1 gives without n2. `has_seen_held`: n2 had the file when n1 last read its name.
+    fn stopped(has_seen_held: bool, problem: &str) -> String {
+        let survey = survey(|s| {
+            pair(s);
+            if has_seen_held {
+                hold(s, 2);
+                node(s, 1).vote_folder = Some(folder(s, 2).clone());
+            }
+            folder(s, 1).problem = problem.into();
+            silence(s, 2);
+            s.confirmed.clear();
+        });
+        survey.leader().unwrap_err()
+    }
+
+    #[test]
+    fn a_node_without_a_majority_says_what_helps() {
+        let held = stopped(true, "");
+        let expected = format!(
+            "n2 has the third vote since {SINCE} and may have newer hosts: connect this node to n2"
+        );
+        assert!(held.starts_with(&expected), "{held}");
+        assert_eq!(
+            stopped(false, "it is not mounted"),
+            format!(
+                "no answer from n2, and n1 cannot use the third vote (it is not mounted): {EFFECT}"
+            )
+        );
+        assert_eq!(
+            stopped(false, ""),
+            "an election is under way (no answer from n2)"
+        );
+    }
+}
