@@ -70,7 +70,7 @@ pub use host_lookup::{HostLookupError, HostRef, Target};
 pub use id_seeds::IdSeeds;
 pub use name::{Aliases, Hostname, HostnameFault, InvalidHostname};
 pub use preview::{Preview, preview};
-pub use projection::{AppliedChange, Position, Projection};
+pub use projection::{AppliedChange, Names, Position, Projection};
 pub use query::{InvalidQuery, Query};
 pub use rejection::{Holder, ImportConflict, Rejection};
 pub use render_options::RenderOptions;

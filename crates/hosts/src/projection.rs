@@ -4,6 +4,9 @@
 //! deterministic: equal changes at equal revisions give equal projections on every node.
 
 mod lookup;
+mod names;
+
+pub use names::Names;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

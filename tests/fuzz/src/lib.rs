@@ -27,6 +27,7 @@ pub mod node_config;
 pub mod peer_messages;
 pub mod query;
 pub mod records;
+pub mod resolver;
 mod round_trip;
 pub mod sessions;
 pub mod snapshot;
@@ -60,6 +61,7 @@ pub const TARGETS: &[Target] = &[
     target("peer_messages", peer_messages::run),
     target("query", query::run),
     target("records", records::run),
+    target("resolver", resolver::run),
     target("sessions", sessions::run),
     target("snapshot", snapshot::run),
     target("wire_messages", wire_messages::run),

@@ -1,0 +1,301 @@
+//! The settings of a dnsmasq, from its command line, its files, or the `uci` options of OpenWrt (dnsmasq(8)).
+//!
+//! The parsers accept any text, and keep what they recognise.
+
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::path::Path;
+
+/// Options by their long names, in the order in which they were read.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct Settings(Vec<(String, String)>);
+
+/// A rule for a domain and all names below it.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Rule {
+    /// In lower case.
+    pub domain: String,
+    /// The server that gets its queries; `None`: dnsmasq forwards none.
+    pub server: Option<String>,
+}
+
+/// The file that dnsmasq reads unless it has `no-hosts`.
+pub const SYSTEM_HOSTS: &str = "/etc/hosts";
+
+/// The directory whose files the dnsmasq of OpenWrt reads unless it has `ignore_hosts_dir`.
+pub const OPENWRT_HOSTS: &str = "/tmp/hosts";
+
+impl Settings {
+    /// Parses a configuration file.
+    #[must_use]
+    pub fn of_file(text: &str) -> Self {
+        let option = |line: &str| {
+            // `#` within a word is part of a value, as in `server=10.0.0.1#53`.
+            let ends = [" #", "\t#"].iter().filter_map(|mark| line.find(mark));
+            let line = line.get(..ends.min().unwrap_or(line.len()))?.trim();
+            let (key, value) = line.split_once('=').unwrap_or((line, ""));
+            let is_option = !key.is_empty() && !key.starts_with('#');
+            is_option.then(|| (key.trim().into(), value.trim().trim_matches('"').into()))
+        };
+        Self(text.lines().filter_map(option).collect())
+    }
+
+    /// Parses the arguments of a process.
+    #[must_use]
+    pub fn of_arguments<'a>(mut words: impl Iterator<Item = &'a str>) -> Self {
+        let mut options = Vec::new();
+        while let Some(word) = words.next() {
+            let (key, value) = match word.strip_prefix("--") {
+                Some(long) => long.split_once('=').unwrap_or((long, "")),
+                None => {
+                    let mut known = VALUES.iter().chain(&SWITCHES);
+                    let found =
+                        known.find_map(|(short, long)| Some((*long, word.strip_prefix(short)?)));
+                    let Some(found) = found else { continue };
+                    found
+                }
+            };
+            let is_apart = value.is_empty() && !word.ends_with('=');
+            let value = match is_apart && VALUES.iter().any(|(_, long)| *long == key) {
+                true => words.next().unwrap_or_default(),
+                false => value,
+            };
+            options.push((key.to_owned(), value.to_owned()));
+        }
+        Self(options)
+    }
+
+    /// Parses the first instance in the output of `uci show dhcp`, with the defaults of the service script.
+    #[must_use]
+    pub fn of_uci(text: &str) -> Self {
+        let section = text.lines().find_map(|line| line.strip_suffix("=dnsmasq"));
+        let mut settings = Self::default();
+        for line in text.lines() {
+            let option = section.and_then(|section| line.strip_prefix(section)?.strip_prefix('.'));
+            let Some((key, values)) = option.and_then(|option| option.split_once('=')) else {
+                continue;
+            };
+            let mut values = values.split_whitespace().map(|one| one.trim_matches('\''));
+            let long = |names: &[(&str, &'static str)]| {
+                let found = names.iter().find(|(name, _)| *name == key);
+                found.map(|(_, long)| *long)
+            };
+            if let Some(long) = long(&UCI_VALUES) {
+                values.for_each(|value| settings.push(long, value));
+            } else if let Some(long) = long(&UCI_SWITCHES)
+                && values.any(|value| UCI_TRUE.contains(&value))
+            {
+                settings.push(long, "");
+            }
+        }
+        if !settings.has("ignore_hosts_dir") {
+            settings.push("addn-hosts", OPENWRT_HOSTS);
+        }
+        if !settings.has("resolv-file") {
+            settings.push("resolv-file", "/tmp/resolv.conf.d/resolv.conf.auto");
+        }
+        settings
+    }
+
+    fn push(&mut self, key: &str, value: &str) {
+        self.0.push((key.to_owned(), value.to_owned()));
+    }
+
+    /// Adds the options of another source.
+    pub fn extend(&mut self, other: Self) {
+        self.0.extend(other.0);
+    }
+
+    /// All values of an option.
+    pub fn values<'a>(&'a self, key: &'a str) -> impl Iterator<Item = &'a str> {
+        let options = self.0.iter().filter(move |(other, _)| other == key);
+        options.map(|(_, value)| value.as_str())
+    }
+
+    /// Whether an option is set.
+    #[must_use]
+    pub fn has(&self, key: &str) -> bool {
+        self.values(key).next().is_some()
+    }
+
+    /// Whether dnsmasq reads this hosts file.
+    #[must_use]
+    pub fn reads(&self, hosts: &Path) -> bool {
+        let mut more = self.values("addn-hosts").chain(self.values("hostsdir"));
+        (hosts == Path::new(SYSTEM_HOSTS) && !self.has("no-hosts"))
+            || more.any(|path| [Some(hosts), hosts.parent()].contains(&Some(Path::new(path))))
+    }
+
+    /// An address at which dnsmasq answers its own machine; `None` with `port=0`, as on a pure DHCP server.
+    #[must_use]
+    pub fn address(&self) -> Option<SocketAddr> {
+        let ports = self.values("port").filter_map(|port| port.parse().ok());
+        let port = ports.last().unwrap_or(53);
+        let listed = self
+            .values("listen-address")
+            .flat_map(|list| list.split(','));
+        let listed = listed.filter_map(|address| address.trim().parse::<IpAddr>().ok());
+        // `interface` adds loopback, and `listen-address` alone does not.
+        let listed = listed.filter(|ip| !ip.is_unspecified() && !self.has("interface"));
+        let best = listed.min_by_key(|ip| (!ip.is_loopback(), ip.is_ipv6()));
+        (port != 0).then(|| SocketAddr::new(best.unwrap_or(Ipv4Addr::LOCALHOST.into()), port))
+    }
+
+    /// The rules of `server`, `local` and `address` for single domains.
+    #[must_use]
+    pub fn rules(&self) -> Vec<Rule> {
+        let servers = self.values("server").chain(self.values("local"));
+        // With an address, queries of other types are still forwarded.
+        let empty = self.values("address").filter(|value| value.ends_with('/'));
+        let mut rules = Vec::new();
+        for value in servers.chain(empty) {
+            let parts = value
+                .strip_prefix('/')
+                .and_then(|rest| rest.rsplit_once('/'));
+            let Some((domains, server)) = parts else {
+                continue;
+            };
+            rules.extend(domains.split('/').map(|domain| Rule {
+                domain: domain.trim_matches(['.', '*']).to_ascii_lowercase(),
+                server: (!server.is_empty()).then(|| server.to_owned()),
+            }));
+        }
+        rules
+    }
+
+    /// The servers that get the queries without a rule, apart from those in resolver files.
+    pub fn servers(&self) -> impl Iterator<Item = SocketAddr> {
+        self.values("server").filter_map(|value| {
+            let server = value.split('@').next()?;
+            let (ip, port) = server.split_once('#').unwrap_or((server, "53"));
+            Some(SocketAddr::new(ip.parse().ok()?, port.parse().ok()?))
+        })
+    }
+
+    /// The domains of its DHCP names.
+    pub fn domains(&self) -> impl Iterator<Item = &str> {
+        self.values("domain")
+            .filter_map(|value| value.split(',').next())
+    }
+}
+
+/// Whether `conf-dir=DIRECTORY,FILTER,…` with these filters includes the file `name`.
+#[must_use]
+pub fn is_included(name: &str, filters: &[&str]) -> bool {
+    let is_backup = name.ends_with('~') || (name.starts_with('#') && name.ends_with('#'));
+    let mut wanted = filters
+        .iter()
+        .filter_map(|one| one.strip_prefix('*'))
+        .peekable();
+    let mut unwanted = filters.iter().filter(|one| !one.starts_with('*'));
+    !is_backup
+        && !name.starts_with('.')
+        && (wanted.peek().is_none() || wanted.any(|end| name.ends_with(end)))
+        && !unwanted.any(|end| name.ends_with(end))
+}
+
+/// The words after the keyword `key` in a text in the format of resolv.conf(5).
+pub fn resolv_conf<'a>(text: &'a str, key: &'a str) -> impl Iterator<Item = &'a str> {
+    let lines = text.lines().map(str::split_whitespace);
+    let lines = lines.filter_map(move |mut words| (words.next() == Some(key)).then_some(words));
+    lines.flat_map(|words| words.take_while(|word| !word.starts_with(['#', ';'])))
+}
+
+/// The short and long names of the options that this module uses, with a value.
+const VALUES: [(&str, &str); 10] = [
+    ("-7", "conf-dir"),
+    ("-A", "address"),
+    ("-C", "conf-file"),
+    ("-H", "addn-hosts"),
+    ("-S", "server"),
+    ("-a", "listen-address"),
+    ("-i", "interface"),
+    ("-p", "port"),
+    ("-r", "resolv-file"),
+    ("-s", "domain"),
+];
+
+/// Those without a value.
+const SWITCHES: [(&str, &str); 2] = [("-R", "no-resolv"), ("-h", "no-hosts")];
+
+/// Options of `uci` with values, and their long names.
+const UCI_VALUES: [(&str, &str); 9] = [
+    ("addnhosts", "addn-hosts"),
+    ("address", "address"),
+    ("domain", "domain"),
+    ("interface", "interface"),
+    ("listen_address", "listen-address"),
+    ("local", "local"),
+    ("port", "port"),
+    ("resolvfile", "resolv-file"),
+    ("server", "server"),
+];
+
+/// Those that are true or false. The first one is only known to the service script.
+const UCI_SWITCHES: [(&str, &str); 3] = [
+    ("ignore_hosts_dir", "ignore_hosts_dir"),
+    ("nohosts", "no-hosts"),
+    ("noresolv", "no-resolv"),
+];
+
+/// The words for true in the settings of OpenWrt.
+pub const UCI_TRUE: [&str; 5] = ["1", "on", "true", "yes", "enabled"];
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_file_the_arguments_and_uci_give_the_same_settings() {
+        let file = "# no-resolv\r\nport = 54 # not 53\nno-hosts\nserver=10.0.0.1#5353\nserver=/A.lan/b.lan/\n\
+                    addn-hosts=\"/tmp/hosts\"\nresolv-file=/r\n";
+        let arguments = "dnsmasq -x /run/pid -p54 -h --server 10.0.0.1#5353 -S /A.lan/b.lan/ --addn-hosts=/tmp/hosts -r /r";
+        let uci = "dhcp.@dnsmasq[0]=dnsmasq\ndhcp.@dnsmasq[0].port='54'\ndhcp.@dnsmasq[0].nohosts='1'\n\
+                   dhcp.@dnsmasq[0].noresolv='0'\ndhcp.@dnsmasq[0].server='10.0.0.1#5353' '/A.lan/b.lan/'\n\
+                   dhcp.@dnsmasq[0].resolvfile='/r'\ndhcp.guest=dnsmasq\ndhcp.guest.port='55'\n";
+        for settings in [
+            Settings::of_file(file),
+            Settings::of_arguments(arguments.split(' ')),
+            Settings::of_uci(uci),
+        ] {
+            assert_eq!(settings.address(), "127.0.0.1:54".parse().ok());
+            assert!(settings.reads(Path::new("/tmp/hosts/router-hosts")));
+            assert!(!settings.reads(Path::new("/etc/hosts")));
+            assert!(!settings.has("no-resolv"));
+            assert!(settings.values("resolv-file").eq(["/r"]));
+            assert!(settings.servers().eq("10.0.0.1:5353".parse().ok()));
+            let local = |domain: &str| Rule {
+                domain: domain.into(),
+                server: None,
+            };
+            assert_eq!(settings.rules(), [local("a.lan"), local("b.lan")]);
+        }
+    }
+
+    #[test]
+    fn the_address_is_one_at_which_dnsmasq_listens() {
+        for (text, address) in [
+            ("", "127.0.0.1:53"),
+            ("listen-address=10.0.0.2", "10.0.0.2:53"),
+            ("listen-address=10.0.0.2,::1,127.0.0.2", "127.0.0.2:53"),
+            ("listen-address=10.0.0.2\ninterface=eth1", "127.0.0.1:53"),
+            ("port=0", "none"),
+        ] {
+            let found = Settings::of_file(text).address();
+            assert_eq!(found, address.parse().ok(), "{text}");
+        }
+    }
+
+    #[test]
+    fn a_directory_includes_files_by_their_ends() {
+        for (name, filters, expected) in [
+            ("a.conf", &[][..], true),
+            ("a.conf~", &[], false),
+            (".a.conf", &[], false),
+            ("a.dpkg-old", &[".dpkg-new", ".dpkg-old"], false),
+            ("a.conf", &["*.conf"], true),
+            ("README", &["*.conf"], false),
+        ] {
+            assert_eq!(is_included(name, filters), expected, "{name} {filters:?}");
+        }
+    }
+}

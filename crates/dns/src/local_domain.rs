@@ -1,0 +1,219 @@
+//! Decides for which domains `local=/DOMAIN/` is safe.
+//!
+//! With this line, dnsmasq forwards no query for the domain. Without it, the AAAA query for a name with only an IPv4
+//! address goes upstream, and without the Internet a device waits 15 s for it. But the line also hides the names that
+//! another server has in the domain.
+
+use crate::dnsmasq::{Rule, Settings};
+use hosts::Hostname;
+use std::collections::BTreeSet;
+use std::fmt;
+use std::net::{IpAddr, SocketAddr};
+
+/// A domain that a private upstream server seems to serve.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Served {
+    /// The server.
+    pub server: SocketAddr,
+    /// The domain of its own name, or a search domain.
+    pub domain: Hostname,
+}
+
+/// The decision for a domain that is not local yet.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Safety {
+    /// The line hides nothing, as far as is known.
+    Safe,
+    /// The domain may have names on the Internet.
+    Public,
+    /// A rule forwards it to this server.
+    Forwarded(String),
+    /// This upstream server seems to have names in it.
+    Served(SocketAddr),
+}
+
+/// The most domains that are examined: each safe one is a line, and each other one a message.
+pub const DOMAINS_MAX: usize = 16;
+
+/// Domains that never exist on the Internet.
+const PRIVATE: [&str; 5] = ["lan", "home", "home.arpa", "internal", "localdomain"];
+
+/// Examines `lan`, the domains of DHCP names and those of `names`; private and short ones first. Leaves out those that
+/// are local already, or below a safe one.
+pub fn examine<'a>(
+    settings: &Settings,
+    served: &[Served],
+    names: impl Iterator<Item = &'a Hostname>,
+) -> Vec<(Hostname, Safety)> {
+    let own = ["lan"].into_iter().chain(settings.domains());
+    let own = own.filter_map(|domain| Hostname::parse(domain).ok());
+    let rank = |domain: Hostname| (!is_private(domain.as_str()), domain.as_str().len(), domain);
+    let candidates: BTreeSet<_> = own.chain(names.filter_map(domain_of)).map(rank).collect();
+    let mut rules = settings.rules();
+    let mut examined = Vec::new();
+    for (.., domain) in candidates {
+        let text = domain.as_str();
+        let safety = match rule_for(&rules, text).map(|rule| rule.server.clone()) {
+            Some(None) => continue,
+            Some(Some(server)) => Safety::Forwarded(server),
+            None if !is_private(text) => Safety::Public,
+            None => {
+                let overlaps = |one: &&Served| {
+                    is_within(text, one.domain.as_str()) || is_within(one.domain.as_str(), text)
+                };
+                let found = served.iter().find(overlaps);
+                found.map_or(Safety::Safe, |one| Safety::Served(one.server))
+            }
+        };
+        if safety == Safety::Safe {
+            rules.push(Rule {
+                domain: text.to_owned(),
+                server: None,
+            });
+        }
+        examined.push((domain, safety));
+        if examined.len() == DOMAINS_MAX {
+            break;
+        }
+    }
+    examined
+}
+
+/// Whether dnsmasq forwards no query for this domain.
+#[must_use]
+pub fn is_local(settings: &Settings, domain: &Hostname) -> bool {
+    rule_for(&settings.rules(), domain.as_str()).is_some_and(|rule| rule.server.is_none())
+}
+
+/// The domain of a name: its parent, but never a public top-level domain.
+#[must_use]
+pub fn domain_of(name: &Hostname) -> Option<Hostname> {
+    let (_, parent) = name.as_str().split_once('.')?;
+    match parent.contains('.') || is_private(parent) {
+        true => Hostname::parse(parent).ok(),
+        false => Some(name.clone()),
+    }
+}
+
+/// Whether a server at this address is part of the own network, and so may have names of its own.
+#[must_use]
+pub fn is_private_server(address: IpAddr) -> bool {
+    match address {
+        IpAddr::V4(ip) => {
+            let is_shared = matches!(ip.octets(), [100, 64..=127, ..]);
+            ip.is_private() || ip.is_loopback() || ip.is_link_local() || is_shared
+        }
+        IpAddr::V6(ip) => ip.is_unique_local() || ip.is_loopback() || ip.is_unicast_link_local(),
+    }
+}
+
+/// The rule that dnsmasq uses: that of the longest domain, and of two, the local one.
+fn rule_for<'a>(rules: &'a [Rule], domain: &str) -> Option<&'a Rule> {
+    let matching = rules.iter().filter(|rule| is_within(domain, &rule.domain));
+    matching.max_by_key(|rule| (rule.domain.len(), rule.server.is_none()))
+}
+
+fn is_private(domain: &str) -> bool {
+    PRIVATE.iter().any(|private| is_within(domain, private))
+}
+
+/// Whether `name` is `domain`, or below it.
+fn is_within(name: &str, domain: &str) -> bool {
+    let rest = name.strip_suffix(domain);
+    !domain.is_empty() && rest.is_some_and(|rest| rest.is_empty() || rest.ends_with('.'))
+}
+
+impl fmt::Display for Safety {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Safe => write!(f, "it is private"),
+            Self::Public => write!(f, "it may have names on the Internet"),
+            Self::Forwarded(server) => write!(f, "a rule forwards it to {server}"),
+            Self::Served(server) => {
+                write!(
+                    f,
+                    "the upstream server {} seems to have names in it",
+                    server.ip()
+                )
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const ROUTER: &str = "192.168.1.1:53";
+
+    fn examined(settings: &str, served: &[&str], names: &str) -> Vec<(String, Safety)> {
+        let name = |text: &str| Hostname::parse(text).unwrap();
+        let served = served.iter().map(|domain| Served {
+            server: ROUTER.parse().unwrap(),
+            domain: name(domain),
+        });
+        let served: Vec<_> = served.collect();
+        let names: Vec<_> = names.split_whitespace().map(name).collect();
+        let examined = examine(&Settings::of_file(settings), &served, names.iter());
+        let text = |(domain, safety): (Hostname, _)| (domain.as_str().to_owned(), safety);
+        examined.into_iter().map(text).collect()
+    }
+
+    #[test]
+    fn only_private_domains_are_safe() {
+        let names = "tv.lan a.b.lan nas.home.arpa db.corp.internal www.example.com example.org printer my.plan";
+        let expected = [
+            ("lan", Safety::Safe),
+            ("home", Safety::Safe),
+            ("home.arpa", Safety::Safe),
+            ("corp.internal", Safety::Safe),
+            ("my.plan", Safety::Public),
+            ("example.com", Safety::Public),
+            ("example.org", Safety::Public),
+        ];
+        let found = examined("domain=home,10.0.0.0/24", &[], names);
+        assert_eq!(
+            found,
+            expected.map(|(domain, safety)| (domain.to_owned(), safety))
+        );
+    }
+
+    #[test]
+    fn a_domain_whose_names_are_upstream_is_not_safe() {
+        let served = Safety::Served(ROUTER.parse().unwrap());
+        for (settings, upstream, expected) in [
+            ("", "lan", served.clone()),
+            ("", "dhcp.lan", served),
+            ("", "fritz.box", Safety::Safe),
+            (
+                "server=/lan/10.0.0.1",
+                "box",
+                Safety::Forwarded("10.0.0.1".into()),
+            ),
+            // dnsmasq prefers the longer rule.
+            ("server=/dhcp.lan/10.0.0.1", "box", Safety::Safe),
+        ] {
+            let found = examined(settings, &[upstream], "");
+            assert_eq!(
+                found,
+                [("lan".to_owned(), expected)],
+                "{settings} {upstream}"
+            );
+        }
+    }
+
+    #[test]
+    fn a_local_domain_needs_no_line() {
+        for settings in ["local=/lan/", "server=/home/LAN/", "address=/lan/"] {
+            assert_eq!(examined(settings, &["lan"], "a.b.lan"), [], "{settings}");
+        }
+    }
+
+    #[test]
+    fn the_number_of_domains_is_limited() {
+        let names: String = (0..100).map(|n| format!("a.d{n}.example ")).collect();
+        let found = examined("", &[], &(names + "nas.localdomain"));
+        assert_eq!(found.len(), DOMAINS_MAX);
+        assert_eq!(found[1], ("localdomain".to_owned(), Safety::Safe));
+    }
+}

@@ -1,0 +1,170 @@
+//! A DNS query with one question, and its reply (RFC 1035).
+
+use hickory_proto::op::{Message, MessageType, OpCode, Query};
+use hickory_proto::rr::{Name, RData, RecordType};
+use hosts::Hostname;
+use std::collections::BTreeSet;
+use std::net::IpAddr;
+
+/// A query, with its encoding.
+#[derive(Clone, Debug)]
+pub struct Question {
+    id: u16,
+    query: Query,
+    bytes: Vec<u8>,
+}
+
+/// The kind of addresses that a query asks for.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum Family {
+    /// Records of type A.
+    V4,
+    /// Records of type AAAA.
+    V6,
+}
+
+/// The records in a reply. A reply with an error code, such as NXDOMAIN or REFUSED, has none.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct Reply {
+    /// The addresses of the asked family.
+    pub addresses: BTreeSet<IpAddr>,
+    /// The targets of PTR records.
+    pub names: Vec<Hostname>,
+}
+
+/// A query cannot be encoded, or bytes are not its reply.
+#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
+pub enum QueryError {
+    /// The name does not fit into a query.
+    #[error("the name does not fit into a DNS query")]
+    Name,
+    /// The bytes are no DNS message.
+    #[error("the reply is no DNS message")]
+    Malformed,
+    /// The message is no reply, or has another id or question.
+    #[error("the reply belongs to another query")]
+    Foreign,
+}
+
+impl Question {
+    /// Asks for the addresses of `name`.
+    ///
+    /// # Errors
+    /// [`QueryError::Name`].
+    pub fn addresses(id: u16, name: &Hostname, family: Family) -> Result<Self, QueryError> {
+        let labels = name.as_str().split('.').map(str::as_bytes);
+        let name = Name::from_labels(labels).map_err(|_| QueryError::Name)?;
+        let kind = match family {
+            Family::V4 => RecordType::A,
+            Family::V6 => RecordType::AAAA,
+        };
+        Self::new(id, Query::query(name, kind))
+    }
+
+    /// Asks for the names of `address`.
+    ///
+    /// # Errors
+    /// [`QueryError::Name`].
+    pub fn names(id: u16, address: IpAddr) -> Result<Self, QueryError> {
+        Self::new(id, Query::query(address.into(), RecordType::PTR))
+    }
+
+    fn new(id: u16, query: Query) -> Result<Self, QueryError> {
+        let mut message = Message::new(id, MessageType::Query, OpCode::Query);
+        // As a device asks: some resolvers refuse other queries.
+        message.metadata.recursion_desired = true;
+        message.add_query(query.clone());
+        let bytes = message.to_vec().map_err(|_| QueryError::Name)?;
+        Ok(Self { id, query, bytes })
+    }
+
+    /// The message, without the length that precedes it over TCP.
+    #[must_use]
+    pub fn bytes(&self) -> &[u8] {
+        &self.bytes
+    }
+
+    /// Decodes the reply to this query.
+    ///
+    /// # Errors
+    /// The bytes are not its reply.
+    pub fn reply(&self, bytes: &[u8]) -> Result<Reply, QueryError> {
+        let message = Message::from_vec(bytes).map_err(|_| QueryError::Malformed)?;
+        let is_reply = message.metadata.message_type == MessageType::Response;
+        // A refusal may omit the question.
+        let is_same = message.queries.iter().all(|query| *query == self.query);
+        if !is_reply || message.metadata.id != self.id || !is_same {
+            return Err(QueryError::Foreign);
+        }
+        let mut reply = Reply::default();
+        for record in &message.answers {
+            match (&record.data, self.query.query_type()) {
+                (RData::A(a), RecordType::A) => reply.addresses.extend([IpAddr::V4(a.0)]),
+                (RData::AAAA(a), RecordType::AAAA) => reply.addresses.extend([IpAddr::V6(a.0)]),
+                (RData::PTR(name), RecordType::PTR) => {
+                    reply.names.extend(Hostname::parse(&name.0.to_ascii()).ok());
+                }
+                _ => {}
+            }
+        }
+        Ok(reply)
+    }
+}
+
+impl Family {
+    /// The family of an address.
+    #[must_use]
+    pub const fn of(address: IpAddr) -> Self {
+        match address {
+            IpAddr::V4(_) => Self::V4,
+            IpAddr::V6(_) => Self::V6,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The query for the IPv4 addresses of `a_b.lan`, with the id 7.
+    const QUERY: &[u8] = b"\0\x07\x01\0\0\x01\0\0\0\0\0\0\x03a_b\x03lan\0\0\x01\0\x01";
+
+    /// Its reply, in other case, with 10.0.0.7.
+    const REPLY: &[u8] = b"\0\x07\x85\x80\0\x01\0\x01\0\0\0\0\x03A_b\x03lan\0\0\x01\0\x01\
+        \xc0\x0c\0\x01\0\x01\0\0\0\0\0\x04\x0a\0\0\x07";
+
+    fn question(id: u16, name: &str, family: Family) -> Question {
+        Question::addresses(id, &Hostname::parse(name).unwrap(), family).unwrap()
+    }
+
+    #[test]
+    fn a_reply_has_the_addresses_of_the_question() {
+        let question = question(7, "a_b.lan", Family::V4);
+        assert_eq!(question.bytes(), QUERY);
+        let addresses = question.reply(REPLY).unwrap().addresses;
+        assert_eq!(addresses, [IpAddr::from([10, 0, 0, 7])].into());
+    }
+
+    #[test]
+    fn other_messages_are_no_reply() {
+        for (question, bytes) in [
+            (question(8, "a_b.lan", Family::V4), REPLY),
+            (question(7, "tv.lan", Family::V4), REPLY),
+            (question(7, "a_b.lan", Family::V6), REPLY),
+            (question(7, "a_b.lan", Family::V4), QUERY),
+        ] {
+            assert_eq!(question.reply(bytes), Err(QueryError::Foreign));
+        }
+        let question = question(7, "a_b.lan", Family::V4);
+        for end in 0..REPLY.len() {
+            assert_eq!(question.reply(&REPLY[..end]), Err(QueryError::Malformed));
+        }
+    }
+
+    #[test]
+    fn the_longest_name_fits_into_a_query() {
+        let label = "a".repeat(63);
+        let name = format!("{label}.{label}.{label}.{}", &label[..61]);
+        assert_eq!(question(1, &name, Family::V6).bytes().len(), 12 + 255 + 4);
+    }
+}
