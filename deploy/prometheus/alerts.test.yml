@@ -10,6 +10,7 @@ tests:
       - { series: 'router_hosts_spare_voters{instance="attic"}', values: "1x240" }
       - { series: 'router_hosts_file_late_seconds{instance="attic"}', values: "0x240" }
       - { series: 'router_hosts_hook_failing{instance="attic", hook="reload"}', values: "0x240" }
+      - { series: 'router_hosts_resolver_wrong_seconds{instance="attic"}', values: "0x240" }
       - { series: 'router_hosts_states_differ{instance="attic"}', values: "0x240" }
       - { series: 'router_hosts_clock_offset_seconds{instance="attic", node="cellar"}', values: "-2x240" }
       - { series: 'router_hosts_certificate_end_timestamp_seconds{instance="attic", which="node"}', values: "9000000x240" }
@@ -21,6 +22,7 @@ tests:
       - { eval_time: 2h, alertname: RouterHostsNoSpareVoter, exp_alerts: [] }
       - { eval_time: 2h, alertname: RouterHostsFileLate, exp_alerts: [] }
       - { eval_time: 2h, alertname: RouterHostsHookFailing, exp_alerts: [] }
+      - { eval_time: 2h, alertname: RouterHostsResolverWrong, exp_alerts: [] }
       - { eval_time: 2h, alertname: RouterHostsStatesDiffer, exp_alerts: [] }
       - { eval_time: 2h, alertname: RouterHostsClockWrong, exp_alerts: [] }
       - { eval_time: 2h, alertname: RouterHostsCertificateEnds, exp_alerts: [] }
@@ -34,6 +36,7 @@ tests:
       - { series: 'router_hosts_spare_voters{instance="attic"}', values: "0x240" }
       - { series: 'router_hosts_file_late_seconds{instance="attic"}', values: "0+30x240" }
       - { series: 'router_hosts_hook_failing{instance="attic", hook="reload"}', values: "1x240" }
+      - { series: 'router_hosts_resolver_wrong_seconds{instance="attic"}', values: "5+30x240" }
       - { series: 'router_hosts_states_differ{instance="attic"}', values: "1x240" }
       - { series: 'router_hosts_clock_offset_seconds{instance="attic", node="cellar"}', values: "-400x240" }
       - { series: 'router_hosts_certificate_end_timestamp_seconds{instance="attic", which="node"}', values: "1000000x240" }
@@ -70,6 +73,12 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: attic, hook: reload }
             exp_annotations: { summary: "The hook reload of attic fails" }
+      - { eval_time: 1m, alertname: RouterHostsResolverWrong, exp_alerts: [] }
+      - eval_time: 3m
+        alertname: RouterHostsResolverWrong
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: attic }
+            exp_annotations: { summary: "The resolver of attic does not answer from the hosts file" }
       - eval_time: 1m
         alertname: RouterHostsStatesDiffer
         exp_alerts:

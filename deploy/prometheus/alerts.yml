@@ -42,6 +42,12 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The hook {{ $labels.hook }} of {{ $labels.instance }} fails"
+      - alert: RouterHostsResolverWrong
+        expr: router_hosts_resolver_wrong_seconds > 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "The resolver of {{ $labels.instance }} does not answer from the hosts file"
       - alert: RouterHostsStatesDiffer
         expr: max(router_hosts_states_differ) == 1
         labels: { severity: critical }

@@ -118,6 +118,7 @@ async fn a_suspended_node_keeps_its_hosts_file_and_returns_when_the_hosts_fit() 
     let request = WaitPublishedRequest {
         revision: more.version.parse().unwrap(),
         timeout_ms: 20_000,
+        answering: false,
     };
     let answer = cluster.ops(small).wait_published(request).await.unwrap();
     for node in answer.into_inner().nodes {

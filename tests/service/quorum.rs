@@ -167,6 +167,7 @@ async fn with_one_host(cluster: &Cluster, id: u64) -> String {
     let request = WaitPublishedRequest {
         revision: revision(answer.metadata()),
         timeout_ms: 20_000,
+        answering: false,
     };
     cluster.ops(id).wait_published(request).await.unwrap();
     let file = text(&cluster.hosts_file(id));

@@ -55,6 +55,7 @@ async fn a_wait_for_publication_is_answered_before_its_deadline() {
         let mut request = Request::new(WaitPublishedRequest {
             revision,
             timeout_ms: 20_000,
+            answering: false,
         });
         request.set_timeout(Duration::from_secs(5));
         request

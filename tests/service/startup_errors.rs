@@ -275,6 +275,7 @@ async fn a_hosts_file_that_cannot_be_written_is_reported_and_written_later() {
         let request = WaitPublishedRequest {
             revision,
             timeout_ms: 20_000,
+            answering: false,
         };
         let answer = cluster.ops(1).wait_published(request).await.unwrap();
         answer.into_inner().nodes.remove(0)

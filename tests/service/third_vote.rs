@@ -325,6 +325,7 @@ async fn the_file_is_no_dead_node() {
     let request = WaitPublishedRequest {
         revision: revision(answer.unwrap().metadata()),
         timeout_ms: 20_000,
+        answering: false,
     };
     let answer = cluster.ops(1).wait_published(request).await.unwrap();
     let outcomes = answer.into_inner().nodes.into_iter();

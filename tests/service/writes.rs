@@ -210,6 +210,7 @@ async fn an_import_of_several_entries_is_one_revision_and_one_file_write() {
     let request = WaitPublishedRequest {
         revision: at,
         timeout_ms: 20_000,
+        answering: false,
     };
     let outcomes = cluster
         .ops(follower)

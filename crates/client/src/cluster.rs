@@ -61,6 +61,25 @@ impl Client {
         &mut self,
         revision: Revision,
     ) -> Result<Vec<Publication>, Failure> {
+        self.wait_for(revision, false).await
+    }
+
+    /// As [`Self::wait_published`], and also waits for the resolvers of the nodes that check one.
+    ///
+    /// # Errors
+    /// No node answers.
+    pub async fn wait_answering(
+        &mut self,
+        revision: Revision,
+    ) -> Result<Vec<Publication>, Failure> {
+        self.wait_for(revision, true).await
+    }
+
+    async fn wait_for(
+        &mut self,
+        revision: Revision,
+        answering: bool,
+    ) -> Result<Vec<Publication>, Failure> {
         let wait = self.limit(WAIT).min(WAIT_MAX);
         let what = format!("wait until revision {revision} is published");
         let answer = self
@@ -68,6 +87,7 @@ impl Client {
                 let message = pb::WaitPublishedRequest {
                     revision: revision.get(),
                     timeout_ms: u32::try_from(wait.as_millis()).unwrap_or(u32::MAX),
+                    answering,
                 };
                 Service::new(channel)
                     .wait_published(request(message, None, attempt)?)

@@ -3,6 +3,7 @@
 use crate::cluster_view::ClusterView;
 use crate::peer_monitor::{StaleFiles, UnreachablePeers};
 use crate::problems::{self, Survey};
+use crate::resolver::{ResolverState, wait_answering};
 use crate::watchers::Watchers;
 use ::third_vote::is_third_vote;
 use cluster::clock_skew::Clocks;
@@ -68,6 +69,8 @@ pub struct StatusCollector {
     pub alarm_hooks: watch::Receiver<Vec<HookReport>>,
     /// The present problems, as the peer monitor finds them; `None` before its first poll.
     pub alarms: watch::Receiver<Option<Vec<Alarm>>>,
+    /// The result of the resolver check; `None` without `[resolver]`.
+    pub resolver: Option<watch::Receiver<ResolverState>>,
     /// Clients that watch this node.
     pub sinks: Watchers,
     /// Sizes on this node's disk.
@@ -216,6 +219,7 @@ impl StatusCollector {
             saved_hosts: self.saved_hosts.borrow().clone(),
             site: Site::text_of(self.site.as_ref()),
             newest_format: self.newest_format,
+            resolver: self.resolver.as_ref().map(|state| state.borrow().to_wire()),
         }
     }
 
@@ -305,16 +309,28 @@ impl StatusCollector {
         }
     }
 
-    /// Waits until every node has published `revision`, or until `deadline`.
-    pub async fn wait_published(&self, revision: u64, deadline: Instant) -> Vec<PublishOutcome> {
+    /// Waits until every node has published `revision`, or until `deadline`. With `answering`, also until its resolver
+    /// answers that revision, if it has a check.
+    pub async fn wait_published(
+        &self,
+        revision: u64,
+        answering: bool,
+        deadline: Instant,
+    ) -> Vec<PublishOutcome> {
         let members = self.members.nodes();
         let mut answers: FuturesUnordered<_> = members
             .iter()
             .map(|(&id, member)| async move {
                 if id == self.id {
-                    return self.wait_published_here(revision, deadline).await;
+                    return self
+                        .wait_published_here(revision, answering, deadline)
+                        .await;
                 }
-                match self.peers.wait_published(id, revision, deadline).await {
+                match self
+                    .peers
+                    .wait_published(id, revision, answering, deadline)
+                    .await
+                {
                     Ok(outcome) => outcome,
                     Err(error) => PublishOutcome {
                         id,
@@ -322,6 +338,7 @@ impl StatusCollector {
                         result: publish_outcome::Result::Unreachable.into(),
                         revision: 0,
                         problem: error.to_string(),
+                        ..PublishOutcome::default()
                     },
                 }
             })
@@ -334,8 +351,14 @@ impl StatusCollector {
         outcomes
     }
 
-    /// Waits until this node has published `revision`, or until `deadline`.
-    pub async fn wait_published_here(&self, revision: u64, deadline: Instant) -> PublishOutcome {
+    /// Waits until this node has published `revision`, or until `deadline`. With `answering`, also until its resolver
+    /// answers that revision, if it has a check.
+    pub async fn wait_published_here(
+        &self,
+        revision: u64,
+        answering: bool,
+        deadline: Instant,
+    ) -> PublishOutcome {
         let mut published = self.published.clone();
         let outcome =
             publish::wait_published(&mut published, Revision::new(revision), deadline).await;
@@ -344,7 +367,14 @@ impl StatusCollector {
             publish::Waited::Failed(error) => (publish_outcome::Result::Failed, error),
             publish::Waited::Pending => (publish_outcome::Result::Pending, String::new()),
         };
+        let is_published = result == publish_outcome::Result::Published;
+        let (resolver, problem) = match self.resolver.clone().filter(|_| answering && is_published)
+        {
+            Some(state) => wait_answering(state, Revision::new(revision), deadline).await,
+            None => (publish_outcome::Resolver::Unspecified, problem),
+        };
         PublishOutcome {
+            resolver: resolver.into(),
             id: self.id,
             name: self.members.own.name.clone(),
             result: result.into(),

@@ -13,4 +13,5 @@ mod leader_contact;
 pub mod limits;
 pub mod peer_monitor;
 mod problems;
+pub mod resolver;
 pub mod watchers;

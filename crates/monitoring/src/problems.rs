@@ -21,7 +21,7 @@ use crate::cluster_status::hooks::is_for_alarms;
 use certificates::ExpiringCertificate;
 use cluster::stalled_disk::STALLED_AFTER;
 use hosts::Timestamp;
-use proto::cluster::{Hook, Verdict};
+use proto::cluster::{Hook, ResolverCheck, Verdict};
 use publish::hooks::alarms::AlarmKind;
 use std::time::Duration;
 
@@ -64,6 +64,13 @@ pub(crate) enum Problem<'a> {
     },
     /// The last run of a hook has failed.
     HookFails { node: &'a str, hook: &'a Hook },
+    /// A resolver has answered differently from its hosts file for 5 s or longer.
+    ResolverWrong {
+        node: &'a str,
+        check: &'a ResolverCheck,
+    },
+    /// These nodes write a hosts file and check no resolver, although another node does.
+    ResolverUnchecked { nodes: Vec<&'a str> },
     /// A certificate has expired, or expires soon.
     CertificateEnds {
         node: &'a str,
@@ -281,6 +288,19 @@ impl<'a> Problem<'a> {
                 );
                 described.about(name)
             }
+            Self::ResolverWrong { node, check } => {
+                let wrong = format!("resolver of {node}, {}, {}", check.address, check.problem);
+                Degrades.says(format!("the {wrong} (revision {})", check.wrong_revision)).raises(
+                    (AlarmKind::ResolverWrong, node, Reporter::Node),
+                    format!("The {wrong}: check that it runs, and run `router-hosts dns connect --apply` there."),
+                    format!("The resolver of {node} answers from its hosts file again."),
+                )
+            }
+            // A hook that the user has written may reload it.
+            Self::ResolverUnchecked { ref nodes } => Remark.says(format!(
+                "no resolver is checked on {}: run `router-hosts dns connect --apply` there",
+                nodes.join(", ")
+            )),
             Self::CertificateEnds {
                 node,
                 ref certificate,

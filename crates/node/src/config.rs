@@ -33,6 +33,7 @@ mod formed_cluster;
 mod hooks;
 mod member_file;
 mod mounts;
+mod resolver;
 pub mod vote_folder;
 
 use check::Check;
@@ -40,6 +41,7 @@ pub(crate) use check::{is_loopback, is_peer_address};
 pub use formed_cluster::FormedCluster;
 pub(crate) use member_file::more_cas;
 pub use member_file::{MemberFile, MemberFileError, Stage, member_tls};
+pub use resolver::resolver_address;
 
 /// A validated configuration.
 #[derive(Clone, Debug)]
@@ -70,6 +72,8 @@ pub struct Config {
     pub hooks: Vec<Hook>,
     /// The commands that run when an alarm begins or ends.
     pub alarm_hooks: Vec<AlarmHook>,
+    /// The resolver whose answers the node checks; `None`: there is no check.
+    pub resolver: Option<SocketAddr>,
     /// The cluster this node belongs to.
     pub cluster: ClusterId,
     /// The initial members, in the order of the file. The first one initializes the cluster. For a node with a

@@ -17,6 +17,7 @@ mod monitoring;
 mod port;
 mod repair;
 mod replication;
+mod resolver;
 mod saved_hosts;
 mod shutdown;
 mod start;

@@ -151,6 +151,7 @@ async fn a_write_through_each_node_reaches_every_hosts_file() {
     let request = WaitPublishedRequest {
         revision,
         timeout_ms: 10_000,
+        answering: false,
     };
     let outcomes = cluster_client
         .wait_published(request)

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use hosts::format::Rendering;
 use hosts::format::block::{self, Block, InvalidMarkers, Shadows};
 use hosts::format::render::Header;
-use hosts::{Projection, RenderOptions};
+use hosts::{Names, Projection, RenderOptions};
 use raft_store::failpoint;
 
 use super::current_file::{self, CurrentFileError, Inside, Surroundings, check_new_block, read};
@@ -118,6 +118,11 @@ impl Attempt {
     /// The number of hosts in the rendering.
     pub(super) fn entries(&self) -> usize {
         self.projection.enabled_len()
+    }
+
+    /// The names in the rendering.
+    pub(super) fn names(&self) -> Names {
+        Names::of(&self.projection)
     }
 
     /// Renders the projection and writes the file, unless it already has these bytes. `rendering` is the one of the

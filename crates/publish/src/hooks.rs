@@ -19,7 +19,7 @@ use std::time::Duration;
 
 use hosts::Revision;
 use raft_store::failpoint;
-use tokio::sync::watch;
+use tokio::sync::{Notify, watch};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
@@ -102,6 +102,8 @@ pub struct HookOptions {
     pub file: PathBuf,
     /// Stores which file the hooks last ran for.
     pub last_notified: LastNotified,
+    /// Notified when the resolver has old names although the hooks have run: they run again, as after a failure.
+    pub run_again: Arc<Notify>,
 }
 
 /// Runs the hooks that are due until `stop`, which kills a running one. `reports` contains a report for each hook from
@@ -163,6 +165,11 @@ pub async fn run(
                 let ended = Instant::now();
                 rest_ends = Some(ended + limits::HOOK_REST);
                 retry_at = runner.retry_delay().map(|delay| ended + delay);
+            }
+            () = runner.options.run_again.notified() => {
+                let hooks = runner.options.hooks_for(Event::Success);
+                runner.failed = hooks.map(|(place, _)| place).collect();
+                retry_at = Some(rest_ends.unwrap_or_else(Instant::now));
             }
             changed = published.changed(), if fed => fed = changed.is_ok(),
         }

@@ -18,8 +18,8 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use hosts::Revision;
 use hosts::failover::Site;
+use hosts::{Names, Revision};
 use raft_store::Applied;
 use raft_store::histogram::Histogram;
 use tokio::sync::{Notify, watch};
@@ -78,6 +78,15 @@ pub struct Published {
     pub error: Option<String>,
     /// Problems of a file that was written, one line each.
     pub warnings: Vec<String>,
+}
+
+/// The content of the hosts file, as the publisher has written it.
+#[derive(Clone, Debug)]
+pub struct Written {
+    /// As [`Published::revision`].
+    pub revision: Revision,
+    /// The names in the file.
+    pub names: Names,
 }
 
 /// Describes a file that is [`Published::ahead`], for logs and statuses.
@@ -142,6 +151,8 @@ pub struct PublishOptions {
     pub outdated: Arc<Notify>,
     /// Gets the duration of each successful attempt, with the rendering.
     pub durations: Arc<Histogram>,
+    /// Gets the content of the file after each successful attempt, and each later revision that renders the same.
+    pub written: Option<watch::Sender<Option<Written>>>,
 }
 
 impl PublishOptions {
@@ -160,6 +171,7 @@ impl PublishOptions {
             work: Work::Threads,
             outdated: Arc::default(),
             durations: Arc::default(),
+            written: None,
         }
     }
 }

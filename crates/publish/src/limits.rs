@@ -36,10 +36,10 @@ pub(crate) const HOOK_REST: Duration = Duration::from_secs(1);
 
 /// Delay before a hook that failed for a written file runs again: a resolver that was starting is ready by then. Each
 /// further delay is twice as long.
-pub(crate) const HOOK_REPEAT: Duration = Duration::from_secs(10);
+pub const HOOK_REPEAT: Duration = Duration::from_secs(10);
 
 /// Longest of these delays, 5 minutes: after so many failures an operator is needed, and each run logs a line.
-pub(crate) const HOOK_REPEAT_MAX: Duration = Duration::from_secs(300);
+pub const HOOK_REPEAT_MAX: Duration = Duration::from_secs(300);
 
 /// How long a killed hook may take to end, unless the kernel blocks it.
 pub(crate) const HOOK_KILL_TIME: Duration = Duration::from_secs(2);

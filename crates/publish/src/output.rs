@@ -122,9 +122,11 @@ impl Output {
                 now.attempted = now.attempted.max(revision);
                 newer
             });
+            self.report_unchanged(revision);
             return None;
         }
         if keeps_present_content(state.foreign, revision) {
+            self.report_unchanged(revision);
             return None;
         }
         // Setting up a cluster makes changes, too. The names of an earlier cluster must resolve until the import.
@@ -137,9 +139,25 @@ impl Output {
                 }
                 newer
             });
+            self.report_unchanged(revision);
             return None;
         }
         Some(next)
+    }
+
+    /// Reports a revision that needs no write. Before the first one, the file has no names of this cluster.
+    fn report_unchanged(&self, revision: Revision) {
+        let Some(written) = &self.options.written else {
+            return;
+        };
+        written.send_if_modified(|now| {
+            let is_new = now.as_ref().is_none_or(|now| now.revision < revision);
+            if is_new {
+                let names = now.take().map(|now| now.names).unwrap_or_default();
+                *now = Some(crate::Written { revision, names });
+            }
+            is_new
+        });
     }
 
     /// Takes the step that is due.
@@ -314,14 +332,17 @@ impl Output {
         };
         let mut last = self.rendering.take();
         let site = self.options.site.clone();
+        // Without a reader, names that a large change has replaced would be freed on this thread.
+        let has_reader = self.options.written.is_some();
         let job = move || {
             if attempt.projection.has_policies() {
                 attempt.projection = Arc::new(attempt.projection.visible(site.as_ref()));
             }
             let result = attempt.run(&mut last);
-            (attempt.entries(), last, result)
+            let names = has_reader.then(|| attempt.names());
+            (attempt.entries(), names, last, result)
         };
-        let (entries, last, result) = blocking(self.options.work, job).await?;
+        let (entries, names, last, result) = blocking(self.options.work, job).await?;
         self.rendering = last;
         // Without a notification: the result of the attempt follows at once.
         self.published.send_if_modified(|now| {
@@ -331,6 +352,9 @@ impl Output {
         match result {
             Ok(result) => {
                 self.attempt_succeeded(state, revision, rendering, result);
+                if let (Some(written), Some(names)) = (&self.options.written, names) {
+                    written.send_replace(Some(crate::Written { revision, names }));
+                }
                 Ok(Some(true))
             }
             Err(WriteFailure::BlockAppeared) => {

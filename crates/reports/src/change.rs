@@ -1,7 +1,7 @@
 //! Reports of a committed change: the host, the revision, the request id, and with `--wait` the nodes.
 
 use crate::host::HostView;
-use crate::status::{Publication, PublicationState};
+use crate::status::{Publication, PublicationState, ResolverState};
 use crate::table::records;
 use crate::{Page, Report};
 use serde::Serialize;
@@ -19,6 +19,9 @@ pub struct CommitInfo {
     /// The state of every node, with `--wait`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub published: Option<Vec<Publication>>,
+    /// Whether the command has also waited for the resolvers.
+    #[serde(skip)]
+    pub asked_resolvers: bool,
 }
 
 impl CommitInfo {
@@ -43,6 +46,7 @@ impl CommitInfo {
                 result,
                 revision,
                 problem,
+                resolver,
             } = node;
             let state = match result {
                 PublicationState::Published => format!("published, file at revision {revision}"),
@@ -52,6 +56,15 @@ impl CommitInfo {
                 PublicationState::Unknown => "in a state unknown to this version".to_owned(),
             };
             text.push_str(&format!("  {name}: {state}"));
+            text.push_str(match resolver {
+                Some(ResolverState::Right) => ", and its resolver answers",
+                Some(ResolverState::Wrong) => ", but its resolver is wrong",
+                Some(_) => ", but its resolver does not answer it yet",
+                None if self.asked_resolvers && *result == PublicationState::Published => {
+                    ", checks no resolver"
+                }
+                None => "",
+            });
             if let Some(problem) = problem {
                 text.push_str(&format!(" ({problem})"));
             }

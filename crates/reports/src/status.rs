@@ -10,6 +10,7 @@ use serde::{Serialize, Serializer};
 mod alarm;
 mod brief;
 mod hook;
+mod resolver;
 mod sink;
 mod table;
 mod third_vote;
@@ -17,6 +18,7 @@ mod third_vote;
 pub use alarm::Alarm;
 pub use brief::{Brief, Overview};
 pub use hook::{Hook, HookState};
+pub use resolver::{Resolver, ResolverState};
 pub use sink::{Sink, Sinks};
 pub use third_vote::ThirdVote;
 
@@ -101,6 +103,9 @@ pub struct NodeStatus {
     /// Why the node's port for health checks and metrics is not open.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub health_port_problem: Option<String>,
+    /// The resolver check, if the node has one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub resolver: Option<Resolver>,
 }
 
 /// The hosts file of a node.
@@ -159,8 +164,11 @@ pub struct Publication {
     pub result: PublicationState,
     /// The revision in the node's file.
     pub revision: u64,
-    /// Why the revision is not published.
+    /// Why the revision is not published, or the wrong answer of the resolver.
     pub problem: Option<String>,
+    /// The result of the resolver check, if it was requested and the node has one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub resolver: Option<ResolverState>,
 }
 
 /// The state of a [`Publication`].
@@ -247,6 +255,7 @@ fn node(message: pb::NodeStatus) -> NodeStatus {
         health_port_problem,
         site,
         newest_format,
+        resolver,
     } = message;
     NodeStatus {
         site: some(site),
@@ -329,6 +338,7 @@ fn node(message: pb::NodeStatus) -> NodeStatus {
         },
         vote_folder: vote_folder.and_then(|folder| some(folder.path)),
         health_port_problem: some(health_port_problem),
+        resolver: resolver.map(Resolver::from),
     }
 }
 
@@ -341,8 +351,10 @@ impl From<pb::PublishOutcome> for Publication {
             result,
             revision,
             problem,
+            resolver,
         } = message;
         Self {
+            resolver: ResolverState::after_wait(resolver),
             id,
             name,
             result: match Outcome::try_from(result) {

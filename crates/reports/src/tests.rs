@@ -54,6 +54,7 @@ fn done() -> CommitInfo {
         revision: 41,
         request_id: "r-1".into(),
         published: None,
+        asked_resolvers: false,
     }
 }
 
@@ -264,6 +265,7 @@ fn reports_of_a_cluster_equal_the_golden_files() {
 #[test]
 fn reports_of_a_change_equal_the_golden_files() {
     let node = |name: &str, result, problem: Option<&str>| Publication {
+        resolver: None,
         id: 1,
         name: name.into(),
         result,

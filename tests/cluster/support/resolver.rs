@@ -120,6 +120,11 @@ impl Dnsmasq {
         }
     }
 
+    /// The table with which a node checks this resolver.
+    pub(crate) fn table(&self) -> String {
+        format!("[resolver]\naddress = \"127.0.0.1:{}\"\n", self.port)
+    }
+
     /// Queries the IPv4 and IPv6 addresses of a name.
     #[track_caller]
     pub(crate) fn answer(&self, name: &str) -> Answer {

@@ -327,6 +327,7 @@ async fn a_wait_for_a_future_revision_ends_at_its_timeout() {
             route: Some(route(&test_node)),
             revision,
             timeout_ms: 10,
+            answering: false,
         };
         let outcome: Result<_, Status> = peer.wait_published(wait).await;
         let outcome = outcome.unwrap().into_inner();

@@ -399,7 +399,7 @@ pub(crate) struct Change {
     pub(crate) waits: Waits,
 }
 
-/// The flag `--wait` of changes.
+/// The flags with which a change waits.
 #[derive(Args, Copy, Clone, Debug)]
 pub(crate) struct Waits {
     /// Wait until the change is published; with =committed only for its commit, as without this flag
@@ -412,6 +412,9 @@ pub(crate) struct Waits {
         default_missing_value = "published"
     )]
     pub(crate) wait: Option<Wait>,
+    /// With --wait: fail if a node is unreachable
+    #[arg(long, requires = "wait")]
+    pub(crate) require_all: bool,
 }
 
 /// The value of `--wait`.
@@ -421,6 +424,8 @@ pub(crate) enum Wait {
     Committed,
     /// Every reachable node has written its hosts file; its hooks run afterwards (see `cluster status`)
     Published,
+    /// As published, and the resolver answers the change on every reachable node that checks one (see `dns connect`)
+    Answering,
 }
 
 /// The value of `--conflict`.

@@ -17,18 +17,21 @@ pub(crate) enum Session {
     /// Stage a new host
     #[command(
         mut_arg("wait", hidden),
+        mut_arg("require_all", hidden),
         after_help = "Example:\n  router-hosts session add nas.lan 10.0.0.7"
     )]
     Add(Add),
     /// Stage new fields of a host; the others stay
     #[command(
         mut_arg("wait", hidden),
+        mut_arg("require_all", hidden),
         after_help = "Example:\n  router-hosts session update nas.lan --ip 10.0.0.8"
     )]
     Update(Update),
     /// Stage the deletion of a host
     #[command(
         mut_arg("wait", hidden),
+        mut_arg("require_all", hidden),
         visible_aliases = ["rm", "remove"],
         after_help = "Example:\n  router-hosts session delete nas.lan"
     )]
@@ -36,6 +39,7 @@ pub(crate) enum Session {
     /// Stage all hosts of a file
     #[command(
         mut_arg("wait", hidden),
+        mut_arg("require_all", hidden),
         after_help = "Example:\n  router-hosts session import home.hosts --conflict replace"
     )]
     Import(Import),

@@ -1,4 +1,4 @@
-//! Requests of changes, and `--wait`: waits until a committed change is published.
+//! Requests of changes, and `--wait`: waits until a committed change is published, or answered by the resolvers.
 
 use super::request_id;
 use crate::args::host::{Change, Wait, Waits};
@@ -6,11 +6,12 @@ use crate::output::CommitInfo;
 use client::failure::{Failure, reasons};
 use client::{Client, Publication, PublicationState, RequestKey, required};
 use hosts::Revision;
+use reports::status::ResolverState;
 
 /// The request key of a change, and the state to wait for.
 pub(super) struct Request {
     pub(super) key: RequestKey,
-    wait: Option<Wait>,
+    waits: Waits,
 }
 
 impl Request {
@@ -19,7 +20,7 @@ impl Request {
     /// # Errors
     /// `--wait` with a staged change.
     pub(super) fn of(change: &Change, client: &Client) -> Result<Self, Failure> {
-        if client.session().is_some() && change.waits.wait == Some(Wait::Published) {
+        if client.session().is_some() && is_awaited(change.waits) {
             let message =
                 "--wait cannot be used in an edit session: staged changes are not published";
             return Err(Failure::of(reasons::STAGED_WAIT, message));
@@ -31,15 +32,15 @@ impl Request {
         } = change;
         Ok(Self {
             key: RequestKey::new(request_id(id.as_ref())?, *since),
-            wait: waits.wait,
+            waits: checked(*waits)?,
         })
     }
 
     /// A request with a random id.
-    pub(super) fn new(Waits { wait }: Waits) -> Result<Self, Failure> {
+    pub(super) fn new(waits: Waits) -> Result<Self, Failure> {
         Ok(Self {
             key: RequestKey::new(request_id(None)?, None),
-            wait,
+            waits: checked(waits)?,
         })
     }
 
@@ -56,13 +57,23 @@ impl Request {
             request_id: self.key.id.to_string(),
             staged_in: client.session().map(|token| token.session.to_string()),
             published: None,
+            asked_resolvers: false,
         };
-        if self.wait != Some(Wait::Published) {
+        if !is_awaited(self.waits) {
             return Ok((done, Ok(())));
         }
-        let waited = match client.wait_published(revision).await {
+        let is_answering = self.waits.wait == Some(Wait::Answering);
+        let nodes = match is_answering {
+            true => client.wait_answering(revision).await,
+            false => client.wait_published(revision).await,
+        };
+        let waited = match nodes {
             Ok(nodes) => {
-                let verdict = verdict(revision, &nodes);
+                let mut verdict = verdict(revision, &nodes, self.waits.require_all);
+                if is_answering {
+                    verdict = verdict.and_then(|()| answering(revision, &nodes));
+                }
+                done.asked_resolvers = is_answering;
                 done.published = Some(nodes);
                 verdict
             }
@@ -79,13 +90,61 @@ impl Request {
     }
 }
 
-/// Fails if a node answers and has not written its hosts file. Unreachable nodes publish the change later, and are no
-/// error.
-fn verdict(revision: Revision, nodes: &[Publication]) -> Result<(), Failure> {
+/// Whether the command waits for more than the commit.
+const fn is_awaited(waits: Waits) -> bool {
+    matches!(waits.wait, Some(Wait::Published | Wait::Answering))
+}
+
+fn checked(waits: Waits) -> Result<Waits, Failure> {
+    match waits.require_all && !is_awaited(waits) {
+        true => Err(Failure::usage(
+            "a commit needs only a majority: use --require-all with --wait=published or --wait=answering",
+        )),
+        false => Ok(waits),
+    }
+}
+
+/// Fails if the resolver of a node is not right, or no node has checked one.
+fn answering(revision: Revision, nodes: &[Publication]) -> Result<(), Failure> {
+    if nodes.iter().all(|node| node.resolver.is_none()) {
+        let message =
+            format!("revision {revision} is committed, but no reachable node checks its resolver");
+        let hint = "run `router-hosts dns connect --apply` on the nodes, or use --wait=published";
+        return Err(Failure::of(reasons::NOT_ANSWERING, message).hint(hint));
+    }
+    let wrong = nodes.iter().filter(|node| {
+        node.resolver
+            .is_some_and(|state| state != ResolverState::Right)
+    });
+    let wrong: Vec<_> = wrong
+        .map(|node| {
+            format!(
+                "{}: {}",
+                node.name,
+                node.problem.as_deref().unwrap_or("no right answer yet")
+            )
+        })
+        .collect();
+    match wrong.is_empty() {
+        true => Ok(()),
+        false => Err(Failure::of(
+            reasons::NOT_ANSWERING,
+            format!(
+                "revision {revision} is committed, but not all resolvers answer it: {}",
+                wrong.join("; ")
+            ),
+        )),
+    }
+}
+
+/// Fails if a node has not written its hosts file. Unreachable nodes publish the change later, and are an error only with
+/// `require_all`.
+fn verdict(revision: Revision, nodes: &[Publication], require_all: bool) -> Result<(), Failure> {
     let behind: Vec<String> = nodes
         .iter()
         .filter_map(|node| {
             let what = match node.result {
+                PublicationState::Unreachable if require_all => "is unreachable",
                 PublicationState::Published | PublicationState::Unreachable => return None,
                 PublicationState::Failed => "cannot write its file",
                 PublicationState::Pending => "has not yet written its file",
@@ -120,17 +179,20 @@ mod tests {
             name: name.to_owned(),
             result,
             revision: 41,
+            resolver: None,
             problem: Some("disk full".to_owned()),
         }
     }
 
     #[test]
-    fn an_unreachable_node_is_no_error() {
+    fn an_unreachable_node_is_an_error_only_if_all_are_required() {
         let nodes = [
             node("attic", PublicationState::Published),
             node("cellar", PublicationState::Unreachable),
         ];
-        assert_eq!(verdict(Revision::new(41), &nodes), Ok(()));
+        assert_eq!(verdict(Revision::new(41), &nodes, false), Ok(()));
+        let failure = verdict(Revision::new(41), &nodes, true).unwrap_err();
+        assert!(failure.message.contains("cellar is unreachable"));
     }
 
     #[test]
@@ -140,7 +202,7 @@ mod tests {
             PublicationState::Pending,
             PublicationState::Unknown,
         ] {
-            let failure = verdict(Revision::new(41), &[node("attic", state)]).unwrap_err();
+            let failure = verdict(Revision::new(41), &[node("attic", state)], false).unwrap_err();
             assert_eq!(failure.exit, Exit::Failed);
             assert!(failure.message.contains("attic"), "{}", failure.message);
             assert!(failure.message.contains("disk full"));

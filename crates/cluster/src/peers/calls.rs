@@ -200,7 +200,7 @@ impl Peers {
         .await
     }
 
-    /// Waits until node `id` has published `revision`.
+    /// Waits until node `id` has published `revision`, and with `answering` until its resolver answers it.
     ///
     /// # Errors
     /// The node does not answer.
@@ -208,6 +208,7 @@ impl Peers {
         &self,
         id: u64,
         revision: u64,
+        answering: bool,
         deadline: Instant,
     ) -> Result<cluster::PublishOutcome, CallError> {
         let left = deadline.saturating_duration_since(Instant::now());
@@ -215,6 +216,7 @@ impl Peers {
             route: Some(self.route(id)),
             revision,
             timeout_ms: u32::try_from(left.as_millis()).unwrap_or(u32::MAX),
+            answering,
         };
         // The peer answers at the deadline; allow time for its answer to arrive.
         let deadline = deadline + ANSWER_GRACE;

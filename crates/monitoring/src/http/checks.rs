@@ -90,6 +90,9 @@ pub(super) fn names(node: &Node, query: &Query) -> Vec<Check> {
         Check::new("late", late),
         Check::new("hooks", (!failed.is_empty()).then(|| failed.join("; "))),
     ];
+    if let Some(resolver) = &cluster.resolver {
+        checks.push(Check::new("resolver", resolver.borrow().problem()));
+    }
     if let Some(limit) = query.contact {
         let silence = node.contact.silence(cluster);
         let problem = (silence > limit).then(|| {

@@ -168,6 +168,13 @@ fn write_names(page: &mut Page, node: &Node, own: &NodeStatus) {
             "How long successful writes of the hosts file took.",
         )
         .durations(&[], &node.sources.publications);
+    let resolver = node.sources.cluster.resolver.as_ref();
+    let wrong = resolver.map(|state| state.borrow().wrong_for());
+    page.gauge(
+        "resolver_wrong_seconds",
+        "How long the resolver has answered a name differently from the hosts file.",
+    )
+    .value(wrong.unwrap_or_default().as_secs_f64());
 }
 
 fn write_hooks(page: &mut Page, reports: &[HookReport]) {

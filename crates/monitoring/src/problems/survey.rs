@@ -6,7 +6,7 @@ use crate::peer_monitor::diverging;
 use ::third_vote::is_third_vote;
 use cluster::members::{is_due, is_suspended};
 use hosts::Timestamp;
-use proto::cluster::{NodeStatus, Role, ThirdVote};
+use proto::cluster::{NodeStatus, Role, ThirdVote, resolver_check};
 use std::collections::BTreeMap;
 
 /// What one node knows of the cluster at one moment.
@@ -54,6 +54,8 @@ impl Survey {
         all.extend(each().flat_map(|leader| self.cut_off(leader)));
         all.extend(each().filter_map(|node| self.late_file(node)));
         all.extend(each().flat_map(failed_hooks));
+        all.extend(each().filter_map(wrong_resolver));
+        all.extend(self.unchecked_resolvers());
         all.extend(each().filter_map(|node| self.ending_certificate(node)));
         all.extend(each().filter_map(fault));
         all.extend(self.different_states());
@@ -135,6 +137,20 @@ impl Survey {
         })
     }
 
+    /// A witness has no path, and a silent or suspended node reports no check.
+    fn unchecked_resolvers(&self) -> Option<Problem<'_>> {
+        let has_file = |node: &&NodeStatus| {
+            node.published
+                .as_ref()
+                .is_some_and(|file| !file.path.is_empty())
+        };
+        let unchecked = self.nodes.iter().filter(has_file);
+        let unchecked = unchecked.filter(|node| node.resolver.is_none() && !is_suspended(node));
+        let nodes: Vec<_> = unchecked.map(|node| node.name.as_str()).collect();
+        let is_used = self.nodes.iter().any(|node| node.resolver.is_some());
+        (is_used && !nodes.is_empty()).then_some(Problem::ResolverUnchecked { nodes })
+    }
+
     fn ending_certificate<'a>(&self, node: &'a NodeStatus) -> Option<Problem<'a>> {
         Some(Problem::CertificateEnds {
             node: &node.name,
@@ -181,6 +197,14 @@ fn failed_hooks(node: &NodeStatus) -> impl Iterator<Item = Problem<'_>> {
     hooks::failed(node).map(|hook| Problem::HookFails {
         node: &node.name,
         hook,
+    })
+}
+
+fn wrong_resolver(node: &NodeStatus) -> Option<Problem<'_>> {
+    let check = node.resolver.as_ref()?;
+    (check.state() == resolver_check::State::Wrong).then(|| Problem::ResolverWrong {
+        node: &node.name,
+        check,
     })
 }
 

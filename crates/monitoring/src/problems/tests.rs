@@ -2,7 +2,9 @@
 
 use super::*;
 use crate::cluster_status::third_vote::combined;
-use proto::cluster::{NodeMemory, NodeStatus, Published, Role, VoteFolderStatus, hook};
+use proto::cluster::{
+    NodeMemory, NodeStatus, Published, Role, VoteFolderStatus, hook, resolver_check,
+};
 use proto::convert::timestamp_to_wire;
 use std::collections::BTreeSet;
 
@@ -137,6 +139,34 @@ const ROWS: &[Row] = &[
         cause: |s| node(s, 2).hooks = vec![failed_hook("mail", hook::Event::Alarm)],
         verdict: "degraded",
         explanation: "n2: the hook `mail` failed: exit status 1",
+        alarms: &[],
+    },
+    Row {
+        problem: "ResolverWrong",
+        cause: |s| {
+            node(s, 2).resolver = Some(ResolverCheck {
+                address: "127.0.0.1:53".into(),
+                state: resolver_check::State::Wrong.into(),
+                problem: "answers db.lan with 10.0.0.7 instead of 10.0.0.8".into(),
+                wrong_revision: 5,
+                ..ResolverCheck::default()
+            });
+        },
+        verdict: "degraded",
+        explanation: "the resolver of n2, 127.0.0.1:53, answers db.lan with 10.0.0.7 instead of 10.0.0.8 (revision 5)",
+        alarms: &["RESOLVER_WRONG n2 by Node"],
+    },
+    Row {
+        problem: "ResolverUnchecked",
+        cause: |s| {
+            node(s, 1).resolver = Some(ResolverCheck::default());
+            // n3 is a witness.
+            for (id, path) in [(1, "/etc/hosts"), (2, "/etc/hosts"), (3, "")] {
+                node(s, id).published.get_or_insert_default().path = path.into();
+            }
+        },
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; no resolver is checked on n2: run `router-hosts dns connect --apply` there",
         alarms: &[],
     },
     Row {

@@ -66,6 +66,7 @@ impl ClusterService for ClusterApi {
         let WaitPublishedRequest {
             revision,
             timeout_ms,
+            answering,
         } = message;
         let requested = Instant::now() + Duration::from_millis(timeout_ms.into());
         let deadline = requested.min(caller - ANSWER_GRACE.min(caller - Instant::now()));
@@ -75,7 +76,10 @@ impl ClusterService for ClusterApi {
         self.hosts
             .view_reaching(&metadata, now, Some(known))
             .await?;
-        let nodes = self.cluster.wait_published(revision, deadline).await;
+        let nodes = self
+            .cluster
+            .wait_published(revision, answering, deadline)
+            .await;
         Ok(Response::new(WaitPublishedResponse { nodes }))
     }
 

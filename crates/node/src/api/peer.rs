@@ -298,12 +298,13 @@ impl PeerService for PeerApi {
             route,
             revision,
             timeout_ms,
+            answering,
         } = request.into_inner();
         self.check(from, route.as_ref())?;
         let time = Duration::from_millis(timeout_ms.into()).min(limits::CALL_TIME_MAX);
         let outcome = self
             .cluster
-            .wait_published_here(revision, Instant::now() + time)
+            .wait_published_here(revision, answering, Instant::now() + time)
             .await;
         Ok(Response::new(outcome))
     }

@@ -9,6 +9,7 @@ use raft_store::raft::RaftTimings;
 use serde::Deserialize;
 
 use super::hooks::HooksTable;
+use super::resolver::ResolverTable;
 use super::{InitialMember, LogConfig};
 use publish::Mode;
 
@@ -21,6 +22,7 @@ pub(super) struct File {
     pub(super) tls: Option<TlsTable>,
     #[serde(default)]
     pub(super) hooks: HooksTable,
+    pub(super) resolver: Option<ResolverTable>,
     #[serde(default)]
     pub(super) sessions: SessionsTable,
     #[serde(default)]

@@ -14,6 +14,7 @@ use cluster::reads::Reads;
 use cluster::tasks::Tasks;
 use futures::FutureExt as _;
 use hosts::error_chain::chain;
+use monitoring::resolver::ResolverState;
 use openraft::StorageHelper;
 use publish::hooks::alarms::{Alarm, AlarmFile, AlarmOptions};
 use publish::hooks::{self, Event, HookOptions, HookReport, LastNotified};
@@ -39,6 +40,10 @@ pub(super) struct HostsFile {
     pub(super) alarms: watch::Sender<Option<Vec<Alarm>>>,
     pub(super) alarm_hook_reports: watch::Sender<Vec<HookReport>>,
     pub(super) saved_hosts: watch::Sender<Vec<String>>,
+    /// Notified by the resolver check.
+    pub(super) run_hooks: Arc<Notify>,
+    /// The result of the resolver check, if the node has one.
+    pub(super) resolver: Option<watch::Receiver<ResolverState>>,
 }
 
 impl HostsFile {
@@ -50,6 +55,8 @@ impl HostsFile {
             alarms: watch::Sender::default(),
             alarm_hook_reports: watch::Sender::default(),
             saved_hosts: watch::Sender::default(),
+            run_hooks: Arc::default(),
+            resolver: None,
         }
     }
 
@@ -61,6 +68,8 @@ impl HostsFile {
             alarms,
             alarm_hook_reports,
             saved_hosts,
+            run_hooks,
+            resolver: _,
         } = self;
         let (present, written) = (published.subscribe(), published.subscribe());
         let (applied, reads) = (core.applied.clone(), core.reads.clone());
@@ -82,7 +91,10 @@ impl HostsFile {
         tasks.spawn("alarm-hooks", |stop| {
             hooks::alarms::run(stop, alarms.subscribe(), alarm_hook_reports, shell, options).map(Ok)
         });
-        let (shell, options) = (Arc::clone(&seams.shell), hook_options(config, seams));
+        let (shell, options) = (
+            Arc::clone(&seams.shell),
+            hook_options(config, seams, run_hooks),
+        );
         tasks.spawn("hooks", |stop| {
             hooks::run(stop, written, hook_reports, shell, options).map(Ok)
         });
@@ -108,8 +120,9 @@ fn publish_options(config: &Config, seams: &Seams) -> PublishOptions {
 }
 
 /// The options of the hook runner.
-fn hook_options(config: &Config, seams: &Seams) -> HookOptions {
+fn hook_options(config: &Config, seams: &Seams, run_again: Arc<Notify>) -> HookOptions {
     HookOptions {
+        run_again,
         hooks: config.hooks.clone(),
         node: config.name.clone(),
         // Stays relative only if the process has no working directory.
@@ -226,7 +239,7 @@ async fn write_missing_file(
         published.clone(),
         reporting,
         Arc::clone(&seams.shell),
-        hook_options(config, seams),
+        hook_options(config, seams, Arc::default()),
     );
     let done = async {
         let tried = |now: &Published| now.sha256.is_some() || now.error.is_some();

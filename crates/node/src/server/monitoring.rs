@@ -36,6 +36,7 @@ pub(super) fn build(
         hooks: file.hook_reports.subscribe(),
         alarm_hooks: file.alarm_hook_reports.subscribe(),
         alarms: file.alarms.subscribe(),
+        resolver: file.resolver.clone(),
         sinks: Watchers::default(),
         stats: core.stats.clone(),
         clock: Arc::clone(&seams.clock),

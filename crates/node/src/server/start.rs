@@ -7,7 +7,7 @@
 use super::core::Core;
 use super::hosts_file::{self, HostsFile};
 use super::port::Apis;
-use super::{Node, NodeError, NodeInternals, Serving, members, monitoring, replication};
+use super::{Node, NodeError, NodeInternals, Serving, members, monitoring, replication, resolver};
 use crate::certificates::Certificates;
 use crate::config::Config;
 use crate::data_dir::refuse_removed;
@@ -47,7 +47,8 @@ impl Node {
         let listener = seams.network.listen(&config.listen).await.map_err(listen)?;
         let address = listener.local_addr().map_err(listen)?;
 
-        let file = HostsFile::new(&config, &seams);
+        let mut file = HostsFile::new(&config, &seams);
+        let resolver_check = resolver::build(&config, &seams, &mut file);
         let sources = monitoring::build(&core, &owned, &config, &seams, &file);
         let monitor = monitoring::peer_monitor(&core, &sources, &file, owned.clocks);
         let enrolment = members::build(&core, &config, &seams);
@@ -74,6 +75,7 @@ impl Node {
         replication::spawn(&mut tasks, &core, &config, owned.fault);
         monitoring::spawn_http(&mut tasks, &config, &seams, sources);
         members::spawn_formation(&mut tasks, &core, &config, owned.new_lineage);
+        resolver::spawn(&mut tasks, resolver_check);
 
         let serving = Serving {
             name: config.name,

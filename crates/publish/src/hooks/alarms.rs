@@ -57,6 +57,8 @@ pub enum AlarmKind {
     FileLate,
     /// A hook of a hosts file fails.
     HookFails,
+    /// A resolver does not answer from its hosts file.
+    ResolverWrong,
     /// A certificate has expired, or expires soon.
     CertificateEnds,
     /// Nodes have different data.
@@ -76,6 +78,7 @@ impl AlarmKind {
             Self::NoQuorum => "NO_QUORUM",
             Self::FileLate => "FILE_LATE",
             Self::HookFails => "HOOK_FAILS",
+            Self::ResolverWrong => "RESOLVER_WRONG",
             Self::CertificateEnds => "CERTIFICATE_ENDS",
             Self::StatesDiffer => "STATES_DIFFER",
             Self::SlowDisk => "SLOW_DISK",

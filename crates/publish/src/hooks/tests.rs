@@ -422,6 +422,7 @@ impl Lab {
         let (published, seen) = watch::channel(Published::nothing("/hosts".into()));
         let (sender, reports) = watch::channel(Vec::new());
         let options = HookOptions {
+            run_again: Arc::default(),
             hooks: hooks.to_vec(),
             node: "attic".into(),
             file: Path::new("/hosts").into(),

@@ -35,6 +35,7 @@ impl Lab {
         let (published, seen) = watch::channel(Published::nothing(file.clone()));
         let (sender, reports) = watch::channel(Vec::new());
         let options = HookOptions {
+            run_again: Arc::default(),
             hooks: vec![Hook {
                 name: "hook".into(),
                 event: Event::Success,

@@ -18,3 +18,4 @@ mod readers;
 mod regressions;
 mod restart;
 mod support;
+mod written;

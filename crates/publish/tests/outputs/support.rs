@@ -94,11 +94,15 @@ impl History {
         })
     }
 
-    fn accept(&mut self, command: Command) -> Revision {
+    pub(crate) fn accept(&mut self, command: Command) -> Revision {
         self.next += 1;
+        let by = match command {
+            Command::Judge(_) => "node:1",
+            _ => "admin:test",
+        };
         let stamp = Stamp {
             at: Timestamp::from_millis(self.next),
-            by: "admin:test".parse().unwrap(),
+            by: by.parse().unwrap(),
             from: None,
             request: format!("request-{}", self.next).parse().unwrap(),
             since: None,

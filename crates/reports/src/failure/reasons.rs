@@ -324,6 +324,12 @@ pub const NOT_PUBLISHED: FailureReason = row(
     Exit::Failed,
     "the change itself is committed; `router-hosts cluster status` shows what each node has published",
 );
+/// The resolver of a reachable node does not answer a committed change, or no node checks one.
+pub const NOT_ANSWERING: FailureReason = row(
+    "NOT_ANSWERING",
+    Exit::Failed,
+    "the change itself is committed; `router-hosts cluster status` shows the state of each resolver",
+);
 /// A node reports that rows of an import failed.
 pub const IMPORT_FAILED: FailureReason = row(
     "IMPORT_FAILED",
@@ -483,6 +489,7 @@ pub(super) const OWN: &[FailureReason] = &[
     NO_QUORUM_FOR_READ,
     INTERRUPTED,
     NOT_PUBLISHED,
+    NOT_ANSWERING,
     IMPORT_FAILED,
     MALFORMED_ANSWER,
     UNKNOWN_SUFFIX,

@@ -177,6 +177,7 @@ const OWN: &[(FailureReason, &str, u8, &str)] = &[
     (r::NO_QUORUM_FOR_READ, "NO_QUORUM", 5, "--consistency local"),
     (r::INTERRUPTED, "INTERRUPTED", 130, "nothing was changed"),
     (r::NOT_PUBLISHED, "NOT_PUBLISHED", 1, "cluster status"),
+    (r::NOT_ANSWERING, "NOT_ANSWERING", 1, "committed"),
     (r::IMPORT_FAILED, "IMPORT_FAILED", 1, "file"),
     (r::MALFORMED_ANSWER, "MALFORMED_ANSWER", 1, "version"),
     (r::UNKNOWN_SUFFIX, "INVALID_ARGUMENT", 2, "--to"),
@@ -214,6 +215,14 @@ const JOINING: &[(FailureReason, &str, u8, &str)] = &[
     (r::NO_CLUSTER, "NO_SERVER", 2, "cluster init"),
     (r::NODE_RUNS, "NODE_RUNS", 3, "stop the node"),
     (r::HOOK_FAILED, "HOOK_FAILED", 1, "correct the hook"),
+    (r::NO_RESOLVER, "NO_RESOLVER", 4, "install dnsmasq"),
+    (r::RESOLVER_MANUAL, "RESOLVER_MANUAL", 1, ""),
+    (
+        r::RESOLVER_SETUP,
+        "RESOLVER_SETUP",
+        1,
+        "log of the resolver",
+    ),
 ];
 
 const LOCAL: &[(FailureReason, &str, u8, &str)] = &[

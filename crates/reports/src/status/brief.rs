@@ -57,8 +57,8 @@ impl Report for Brief<'_> {
             ..page
         };
         let layout = Columns {
-            header: &["NODE", "ADDRESS", "ROLE", "STATE", "HOSTS FILE"],
-            flowing: &["STATE", "HOSTS FILE"],
+            header: &["NODE", "ADDRESS", "ROLE", "STATE", "HOSTS FILE", "DNS"],
+            flowing: &["STATE", "HOSTS FILE", "DNS"],
             spare: &["ADDRESS"],
         };
         let status = self.status;
@@ -96,6 +96,7 @@ impl Brief<'_> {
             role.to_owned(),
             self.state(node),
             file.to_owned(),
+            node.dns(),
         ]
     }
 

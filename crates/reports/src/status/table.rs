@@ -10,13 +10,21 @@ mod sinks;
 impl Report for Status {
     /// A row for every node, or several lines for each one on a narrow terminal.
     fn table(&self, page: Page) -> String {
-        let rows: Vec<_> = self.nodes.iter().map(|node| row(node, page)).collect();
+        let (mut names, has_dns) = (COLUMNS.to_vec(), self.has_resolver_check());
+        names.extend(has_dns.then_some("DNS"));
+        let row = |node: &NodeStatus| {
+            row(node, page)
+                .into_iter()
+                .chain(has_dns.then(|| node.dns()))
+                .collect()
+        };
+        let rows: Vec<Vec<_>> = self.nodes.iter().map(row).collect();
         let unbound = Page {
             width: None,
             ..page
         };
         let layout = Columns {
-            header: &COLUMNS,
+            header: &names,
             flowing: &[],
             spare: &[],
         };
@@ -24,7 +32,7 @@ impl Report for Status {
         if !fits(&text, page) {
             let blocks = rows
                 .into_iter()
-                .map(|row| pairs(page, COLUMNS.into_iter().zip(row).collect()));
+                .map(|row| pairs(page, names.iter().copied().zip(row).collect()));
             text = blocks.collect::<Vec<_>>().join("\n");
         }
         text.push_str(&hooks::table(&self.nodes, page));
@@ -35,7 +43,7 @@ impl Report for Status {
     }
 
     fn csv(&self) -> Vec<Vec<String>> {
-        let names = header(&[
+        let mut names = header(&[
             "id",
             "name",
             "address",
@@ -56,8 +64,20 @@ impl Report for Status {
             "failed_hooks",
             "failing_sinks",
         ]);
+        let has_dns = self.has_resolver_check();
+        names.extend(has_dns.then(|| "dns".to_owned()));
+        let row = |node: &NodeStatus| {
+            let state = node
+                .resolver
+                .as_ref()
+                .map_or("", |check| check.state.as_str());
+            csv_row(node)
+                .into_iter()
+                .chain(has_dns.then(|| state.to_owned()))
+                .collect()
+        };
         std::iter::once(names)
-            .chain(self.nodes.iter().map(csv_row))
+            .chain(self.nodes.iter().map(row))
             .collect()
     }
 }
@@ -77,6 +97,11 @@ const COLUMNS: [&str; 11] = [
 ];
 
 impl Status {
+    /// Whether the table and CSV have the column DNS. Scripts for clusters without a check keep their columns.
+    fn has_resolver_check(&self) -> bool {
+        self.nodes.iter().any(|node| node.resolver.is_some())
+    }
+
     /// The third vote and the problems of the nodes, each after an empty line.
     pub(super) fn remarks(&self) -> String {
         let mut text = String::new();

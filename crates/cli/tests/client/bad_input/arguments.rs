@@ -248,7 +248,13 @@ pub(super) const ARGUMENTS: &[(&str, i32, &str)] = &[
     (
         "host add --ip 10.0.0.7 --hostname nas.lan --wait=never",
         2,
-        "[possible values: committed, published]",
+        "[possible values: committed, published, answering]",
+    ),
+    ("host add nas.lan 10.0.0.7 --require-all", 2, "--wait"),
+    (
+        "host add nas.lan 10.0.0.7 --wait=committed --require-all",
+        2,
+        "a commit needs only a majority",
     ),
     (
         "host add --ip 10.0.0.7 --hostname nas.lan --ip 10.0.0.8",

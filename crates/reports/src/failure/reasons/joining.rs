@@ -20,6 +20,9 @@ pub(in crate::failure) const JOINING: &[FailureReason] = &[
     NO_CLUSTER,
     NODE_RUNS,
     HOOK_FAILED,
+    NO_RESOLVER,
+    RESOLVER_MANUAL,
+    RESOLVER_SETUP,
 ];
 
 /// The text is not an invitation. The message names the next step.
@@ -106,4 +109,18 @@ pub const JOIN_UNANSWERED: FailureReason = row(
     "UNAVAILABLE",
     Exit::Unavailable,
     "run the same command again: it continues where it ended",
+);
+/// `dns connect` finds no resolver.
+pub const NO_RESOLVER: FailureReason = row(
+    "NO_RESOLVER",
+    Exit::NotFound,
+    "install dnsmasq, or start the resolver, then run the command again",
+);
+/// `dns connect` cannot connect this resolver. The message names the next step.
+pub const RESOLVER_MANUAL: FailureReason = row("RESOLVER_MANUAL", Exit::Failed, "");
+/// A step of `dns connect` failed.
+pub const RESOLVER_SETUP: FailureReason = row(
+    "RESOLVER_SETUP",
+    Exit::Failed,
+    "correct that, then run the command again; the log of the resolver may say more",
 );

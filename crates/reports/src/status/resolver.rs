@@ -1,0 +1,103 @@
+//! The resolver check of a node.
+
+use super::{NodeStatus, some};
+use proto::cluster as pb;
+use serde::Serialize;
+
+/// Whether the resolver beside a node answers from its hosts file.
+#[derive(Serialize, Clone, PartialEq, Eq, Debug)]
+pub struct Resolver {
+    /// Its IP address and port.
+    pub address: String,
+    /// The result of the check.
+    pub state: ResolverState,
+    /// The newest revision whose check has ended.
+    pub answered_revision: u64,
+    /// What it does, if that is wrong.
+    pub problem: Option<String>,
+    /// How long that has lasted.
+    pub wrong_seconds: Option<u64>,
+}
+
+/// The result of the check.
+#[derive(Serialize, Copy, Clone, PartialEq, Eq, Debug)]
+#[serde(rename_all = "lowercase")]
+pub enum ResolverState {
+    /// The answers agree with the file.
+    Right,
+    /// The node still waits for right answers.
+    Checking,
+    /// An answer has been wrong or missing for 5 s or longer.
+    Wrong,
+    /// A state that this version does not know.
+    Unknown,
+}
+
+impl ResolverState {
+    /// The word in JSON and CSV.
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Right => "right",
+            Self::Checking => "checking",
+            Self::Wrong => "wrong",
+            Self::Unknown => "unknown",
+        }
+    }
+
+    /// The result after a wait; `None` if there was no check.
+    pub(super) fn after_wait(result: i32) -> Option<Self> {
+        use pb::publish_outcome::Resolver as Outcome;
+        match Outcome::try_from(result) {
+            Ok(Outcome::Unspecified) => None,
+            Ok(Outcome::Right) => Some(Self::Right),
+            Ok(Outcome::Wrong) => Some(Self::Wrong),
+            Ok(Outcome::Pending) => Some(Self::Checking),
+            Err(_) => Some(Self::Unknown),
+        }
+    }
+}
+
+impl NodeStatus {
+    /// The cell of the column DNS: `right`, `checking`, `wrong for 14 s`, or `-` without a check.
+    pub fn dns(&self) -> String {
+        match &self.resolver {
+            None => "-".to_owned(),
+            Some(Resolver {
+                state,
+                wrong_seconds,
+                ..
+            }) => match wrong_seconds {
+                Some(seconds) => format!("{} for {seconds} s", state.as_str()),
+                None => state.as_str().to_owned(),
+            },
+        }
+    }
+}
+
+impl From<pb::ResolverCheck> for Resolver {
+    fn from(message: pb::ResolverCheck) -> Self {
+        use pb::resolver_check::State;
+        let pb::ResolverCheck {
+            address,
+            state,
+            answered_revision,
+            problem,
+            // The explanation names it.
+            wrong_revision: _,
+            wrong_seconds,
+        } = message;
+        let state = match State::try_from(state) {
+            Ok(State::Right) => ResolverState::Right,
+            Ok(State::Checking) => ResolverState::Checking,
+            Ok(State::Wrong) => ResolverState::Wrong,
+            Ok(State::Unspecified) | Err(_) => ResolverState::Unknown,
+        };
+        Self {
+            address,
+            state,
+            answered_revision,
+            problem: some(problem),
+            wrong_seconds: (state == ResolverState::Wrong).then_some(wrong_seconds),
+        }
+    }
+}
