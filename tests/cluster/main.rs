@@ -20,6 +20,7 @@ mod damage;
 mod degraded;
 mod dev;
 mod disk;
+mod dns_connect;
 mod edit;
 mod examples;
 #[cfg(feature = "failpoints")]

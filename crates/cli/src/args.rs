@@ -5,6 +5,8 @@
 
 pub(crate) mod cert;
 pub(crate) mod cluster;
+#[cfg(feature = "node")]
+pub(crate) mod dns;
 pub(crate) mod edit;
 pub(crate) mod errors;
 pub(crate) mod health;
@@ -112,6 +114,13 @@ pub(crate) enum Command {
     Cluster(cluster::Cluster),
     #[command(flatten)]
     ShortForm(short_form::ShortForm),
+    /// Connect the resolver of this machine
+    #[cfg(feature = "node")]
+    #[command(
+        subcommand,
+        after_help = "Example:\n  router-hosts dns connect --apply"
+    )]
+    Dns(dns::Dns),
     /// Check the node on this machine, by exit status
     Health(health::Health),
     /// Test the alarm hooks of the node on this machine

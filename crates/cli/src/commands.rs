@@ -6,6 +6,8 @@ mod cert;
 mod cluster;
 mod completion;
 mod config;
+#[cfg(feature = "node")]
+mod dns;
 mod edit;
 mod health;
 mod history;
@@ -122,6 +124,13 @@ pub(crate) fn run(Cli { global, command }: Cli) -> ExitCode {
             let output = Output::new(global.format, global.notes());
             let checked = in_one_thread(health::run(&args, global.timeout, &output));
             ended(&output, checked)
+        }
+        #[cfg(feature = "node")]
+        Command::Dns(crate::args::dns::Dns::Connect(arguments)) => {
+            log(&global);
+            signals::listen();
+            let output = Output::new(global.format, global.notes());
+            ended(&output, in_one_thread(dns::connect(&arguments, &output)))
         }
         Command::ShortForm(ShortForm(command)) => {
             let command = Command::Cluster(command);

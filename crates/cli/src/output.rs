@@ -4,6 +4,8 @@ mod access;
 mod cert;
 mod cluster;
 mod config;
+#[cfg(feature = "node")]
+mod connection;
 mod edit;
 mod follower;
 mod health;
@@ -20,6 +22,8 @@ pub(crate) use cluster::{Invited, Joined, LeaderView, NodeRemoved};
 #[cfg(feature = "node")]
 pub(crate) use config::AlarmTested;
 pub(crate) use config::{Checked, Shown};
+#[cfg(feature = "node")]
+pub(crate) use connection::{Connection, ConnectionState, ConnectionStep};
 pub(crate) use edit::{Edited, difference};
 pub(crate) use follower::Follower;
 pub(crate) use health::{Check, Checks};

@@ -1,7 +1,7 @@
 //! Follows docs/getting-started.md literally: each block runs as root on its machine, which has its own network, host
 //! name, disk and `/etc`.
 //!
-//! A script takes the place of systemd. It starts the program that the installed unit names.
+//! A script takes the place of systemd. It starts dnsmasq, and the program that the installed unit names.
 
 use std::fs;
 use std::os::unix::fs::{PermissionsExt as _, symlink};
@@ -12,7 +12,7 @@ use serde_json::Value;
 
 use crate::machine::Machine;
 use crate::namespaces::{Namespaces, in_namespaces};
-use crate::net::{Network, space_file};
+use crate::net::{Network, address_of, space_file};
 use crate::node::binary;
 use crate::wait_for::wait_for;
 
@@ -21,8 +21,8 @@ const DOCUMENT: &str = include_str!("../../../docs/getting-started.md");
 /// The place of an invitation in the document.
 const INVITATION: &str = "INVITATION";
 
-/// The machines of the document.
-const NAMES: [&str; 4] = ["attic", "cellar", "nas", "shed"];
+/// The machines of the document. The last one only asks the others.
+const NAMES: [&str; 5] = ["attic", "cellar", "nas", "shed", "laptop"];
 
 /// Mounts the files of the machine `$1`, and runs the block `$3` there.
 const ON_MACHINE: &str = "\
@@ -32,13 +32,15 @@ mount --bind $1/run /run
 echo $2 >/proc/sys/kernel/hostname
 exec sh -euc \"$3\"";
 
-const SYSTEMCTL: &str = "\
-#!/bin/sh
-[ \"$1\" = restart ] || exit 0
-serve=$(sed -n 's/^ExecStart=//p' /etc/systemd/system/router-hosts.service)
-setsid $serve >>/var/lib/log 2>&1 </dev/null &
-echo $! >/var/lib/pid
-";
+const SYSTEMCTL: &str = include_str!("../support/systemctl");
+
+/// A Debian machine with dnsmasq, on a network without the Internet: no machine has the address of its upstream server.
+const INSTALL: &str = "\
+rm -rf /etc/resolv.conf /etc/dnsmasq.*
+echo nameserver 10.231.7.250 >/etc/resolv.conf
+mkdir /etc/dnsmasq.d
+touch /etc/dnsmasq.conf
+systemctl restart dnsmasq";
 
 struct Home {
     machines: Vec<Machine>,
@@ -79,6 +81,29 @@ impl Home {
         (place + 1, &self.machines[place])
     }
 
+    /// Runs a command in a terminal, and presses Enter.
+    #[track_caller]
+    fn type_in(&self, name: &str, command: &str) -> String {
+        self.run(name, &format!("echo | script -qec '{command}' /dev/null"))
+    }
+
+    /// Asks the resolvers of these machines from the laptop, without a further attempt.
+    #[track_caller]
+    fn assert_answers(&self, names: [&str; 3], host: &str, address: &str) {
+        for name in names {
+            let server = address_of(self.machine(name).0);
+            let dig = format!("dig +tries=1 +timeout=3 @{server} {host}");
+            assert_eq!(
+                self.run("laptop", &format!("{dig} +short")).trim(),
+                address,
+                "{name}"
+            );
+            // Without `local=`, this query waits for the upstream server.
+            let other = self.run("laptop", &format!("{dig} AAAA"));
+            assert!(other.contains("status: NOERROR"), "{name}: {other}");
+        }
+    }
+
     /// Runs a block on a machine, and returns its standard output.
     #[track_caller]
     fn run(&self, name: &str, block: &str) -> String {
@@ -107,13 +132,12 @@ impl Home {
         fs::read_to_string(log).unwrap_or_default()
     }
 
-    /// Ends the node of a machine at once.
+    /// Ends the node and the resolver of a machine at once.
     fn lose(&self, name: &str) {
-        let process = fs::read_to_string(self.machine(name).1.path("lib/pid")).unwrap();
-        let killed = Command::new("kill")
-            .args(["-KILL", process.trim()])
-            .status();
-        assert!(killed.unwrap().success());
+        self.run(
+            name,
+            "kill -KILL $(cat /run/router-hosts.pid /run/dnsmasq/dnsmasq.pid)",
+        );
     }
 
     /// Waits until exactly these nodes vote, and each has `host` in its hosts file.
@@ -155,33 +179,70 @@ fn blocks() -> Vec<(&'static str, &'static str)> {
     parts.map(|part| block(part).unwrap()).collect()
 }
 
-/// The invitation in the JSON of a command.
+/// The invitation in the output of a command.
 fn invitation(printed: &str) -> Option<String> {
-    let report: Value = serde_json::from_str(printed).ok()?;
-    let token = report["next"]["token"]
-        .as_str()
-        .or(report["token"].as_str());
-    token.map(str::to_owned)
+    let mut words = printed.split(|c: char| c.is_whitespace() || c == '"');
+    words
+        .find(|word| word.starts_with("rh1-"))
+        .map(str::to_owned)
 }
 
 #[test]
-fn the_guide_leads_to_a_cluster_and_through_the_loss_of_a_machine() {
-    let test = "getting_started::the_guide_leads_to_a_cluster_and_through_the_loss_of_a_machine";
+fn the_guide_leads_to_three_resolvers_and_through_the_loss_of_a_machine() {
+    let test =
+        "getting_started::the_guide_leads_to_three_resolvers_and_through_the_loss_of_a_machine";
     in_namespaces(test, |namespaces| {
         assert!(Path::new("/proc/sys/kernel/hostname").exists());
         let home = Home::new(namespaces);
+        for name in &NAMES[..4] {
+            home.run(name, INSTALL);
+        }
+        let (first, later) = (["attic", "cellar", "nas"], ["attic", "nas", "shed"]);
+        let is_warned = || {
+            home.run("attic", "router-hosts status")
+                .contains("router-hosts dns connect")
+        };
         let (mut token, mut commands) = (String::new(), 0);
         for (machine, block) in blocks() {
             if block.contains("--replaces cellar") {
                 assert!(commands <= 3, "three machines need {commands} commands");
-                home.until_level(["attic", "cellar", "nas"], "tv.lan");
+                home.until_level(first, "tv.lan");
                 home.lose("cellar");
             }
-            commands +=
-                usize::from(block.contains("cluster init") || block.contains("cluster join"));
-            let printed = home.run(machine, &block.replace(INVITATION, &token));
+            let sets_up = block.contains("cluster init") || block.contains("cluster join");
+            commands += usize::from(sets_up);
+            let block = block
+                .replace(INVITATION, &token)
+                .replace("@192.168.1.1", "@10.231.7.");
+            let printed = match machine {
+                // The replacement is set up without a terminal.
+                "shed" if sets_up => {
+                    let printed = home.run(machine, &format!("exec 2>&1\n{block}"));
+                    assert!(
+                        printed.contains("router-hosts dns connect --apply"),
+                        "{printed}"
+                    );
+                    home.until_level(later, "tv.lan");
+                    assert!(is_warned());
+                    printed
+                }
+                _ if sets_up => home.type_in(machine, &block),
+                _ => home.run(machine, &block),
+            };
+            if machine == "laptop" {
+                assert_eq!(printed, "192.168.1.7\n");
+            }
+            if block.contains("--wait=answering") {
+                home.assert_answers(first, "tv.lan", "192.168.1.7");
+            }
             token = invitation(&printed).unwrap_or(token);
         }
-        home.until_level(["attic", "nas", "shed"], "tv.lan");
+        home.until_level(later, "tv.lan");
+        assert!(!is_warned());
+        home.run(
+            "shed",
+            "router-hosts host update tv.lan --ip 192.168.1.8 --wait=answering --require-all",
+        );
+        home.assert_answers(later, "tv.lan", "192.168.1.8");
     });
 }

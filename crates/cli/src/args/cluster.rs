@@ -137,6 +137,14 @@ pub(crate) struct SetupArgs {
     #[cfg(feature = "node")]
     #[arg(long, value_name = "DIR")]
     pub(crate) vote: Option<PathBuf>,
+    /// Connect the resolver of this machine without a question; see `dns connect`
+    #[cfg(feature = "node")]
+    #[arg(long, conflicts_with_all = ["dir", "no_service", "no_connect"])]
+    pub(crate) connect: bool,
+    /// Leave the resolver as it is, without a question
+    #[cfg(feature = "node")]
+    #[arg(long)]
+    pub(crate) no_connect: bool,
 }
 
 /// Arguments of `cluster invite`.
@@ -176,6 +184,8 @@ As root, the command also installs and starts the service, and prints an invitat
 the next node. Without systemd or procd, it prints the command that starts the node.
 Afterwards, root needs no settings on this machine. The command can be repeated after an
 error.
+
+If a resolver runs on this machine, the command asks whether to connect it.
 
 With --dir and --no-service it needs no privileges. It then writes DIR/node.toml for
 `serve` and DIR/client.toml for `--config`.

@@ -39,6 +39,8 @@ const NOT_RUN: &[(&str, &str)] = &[
     ("router-hosts cluster rejoin", SETS_UP),
     ("router-hosts cluster leave", SETS_UP),
     ("router-hosts alarm", "it needs a node with an alarm hook"),
+    ("router-hosts dns", CONNECTS),
+    ("router-hosts dns connect", CONNECTS),
     (
         "router-hosts alarm test",
         "it needs a node with an alarm hook",
@@ -50,6 +52,7 @@ const NOT_RUN: &[(&str, &str)] = &[
 ];
 
 const SETS_UP: &str = "tests/cluster/joining.rs sets up machines";
+const CONNECTS: &str = "it changes services; tests/cluster/dns_connect.rs runs it";
 const NEEDS_TWO: &str = "it needs two nodes; tests/cluster/two_boxes.rs has them";
 
 fn reference() -> String {

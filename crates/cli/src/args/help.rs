@@ -9,7 +9,10 @@ use clap::{Arg, Command};
 pub(super) const GROUPS: &[Group] = &[
     Group::described("Everyday", &["host", "edit", "status", "log", "snapshot"]),
     Group::described("Setup", &["init", "join", "cluster"]),
-    Group::named("Operation", &["health", "alarm", "cert", "config", "serve"]),
+    Group::named(
+        "Operation",
+        &["dns", "health", "alarm", "cert", "config", "serve"],
+    ),
     Group::named("Scripts", &["session", "watch", "completion", "man"]),
     Group::named("Tests", &["dev", "chaos", "bench", "assert"]),
 ];
@@ -22,11 +25,13 @@ const RARE: &[&str] = &[
     "consistency",
     "delete-all",
     "if-version",
+    "no-connect",
     "no-follow-symlinks",
     "payload",
     "prefix",
     "request-id",
     "request-since",
+    "require-all",
 ];
 
 /// Commands under one heading. Those that this build does not have are left out.

@@ -40,6 +40,10 @@ pub(super) async fn run(
         Invitee::Client if setup.vote.is_some() => Err(Failure::usage(
             "--vote is for a node, and this invitation is for a client",
         )),
+        #[cfg(feature = "node")]
+        Invitee::Client if setup.connect => Err(Failure::usage(
+            "--connect is for a node, and this invitation is for a client",
+        )),
         Invitee::Client => join(setup, &token, output).await,
         #[cfg(feature = "node")]
         invitee => {

@@ -63,6 +63,15 @@ pub(super) async fn run(arguments: &Leave, output: &Output) -> Result<(), Failur
     }
     wait_for_end(&node, STOP_TIME).await?;
     let hosts = withdraw_names(&node, &name, output).await?;
+    if service.is_some()
+        && let Err(failure) = super::dns::disconnect().await
+    {
+        let warning = format!(
+            "warning: the settings of `dns connect` stay: {}",
+            failure.message
+        );
+        output.note(&harmless(&warning));
+    }
     node.delete_data().map_err(refused)?;
     // The directory may be that of a client which has joined by itself.
     if files

@@ -1,10 +1,10 @@
 //! Sets up this machine as a node: `cluster init`, `cluster join` with the invitation of a node, and `cluster rejoin`.
 
-mod dnsmasq;
+pub(super) mod dnsmasq;
 mod machine;
 mod open_port;
 mod own_address;
-mod readers;
+pub(super) mod readers;
 
 use super::own_node::foreign_address;
 use crate::args::cluster::{NodeMode, SetupArgs};
@@ -59,7 +59,7 @@ pub(super) async fn init(setup: &SetupArgs, output: &Output) -> Result<(), Failu
     let (certificate, authorities) = (&founded.administrator_certificate, &founded.authorities);
     write_client(&machine, [address], certificate, authorities, output)?;
     let config = new.finish(&founded.member).map_err(refused)?;
-    start(machine, &config, None, output).await
+    start(machine, setup, &config, None, output).await
 }
 
 /// Joins a cluster.
@@ -86,7 +86,7 @@ pub(super) async fn join(
         ticket::save(&machine.config, &config.data_dir).map_err(refused)?;
         config.has_ticket = true;
     }
-    start(machine, &config, taken, output).await
+    start(machine, setup, &config, taken, output).await
 }
 
 /// Joins again before the start of a node that keeps its data in memory, after a reboot has deleted them.
@@ -113,14 +113,14 @@ pub(super) async fn rejoin(setup: &SetupArgs, output: &Output) -> Result<(), Fai
     let target = rejoin_target(&config)?;
     if has_ended(&config.tls.cert) && NewNode::has_data(&config).map_err(refused)? {
         renew(&config, target).await?;
-        return start(machine, &config, None, output).await;
+        return start(machine, setup, &config, None, output).await;
     }
     let joined = join_again(&machine, config, target, output).await;
     let (config, taken) = joined.map_err(|failure| match failure.exit {
         Exit::Unavailable => failure.hint(NO_MAJORITY),
         _ => failure,
     })?;
-    start(machine, &config, taken, output).await
+    start(machine, setup, &config, taken, output).await
 }
 
 /// The hint if the cluster does not admit a node again.
@@ -357,6 +357,7 @@ fn member(cluster: ClusterId, enrolled: &Enrolled) -> Result<MemberFile, Failure
 /// another node has it.
 async fn start(
     machine: Machine,
+    setup: &SetupArgs,
     config: &Config,
     taken: Option<String>,
     output: &Output,
@@ -370,6 +371,10 @@ async fn start(
         output.note(&harmless(&format!("warning: {warning}")));
     }
     let is_running = machine.service.is_some();
+    let connected = match is_running || setup.connect {
+        true => super::dns::offer(setup, config, &machine.client, output).await,
+        false => Ok(()),
+    };
     let has_vote_folder = config.vote_folder.is_some();
     let next = match is_running && nodes < nodes_usual(has_vote_folder) {
         true => next_invitation(&client, config, output).await,
@@ -393,6 +398,10 @@ async fn start(
         nodes,
         has_vote_folder,
         next,
+    })?;
+    connected.map_err(|failure| {
+        failure
+            .hint("the node is set up: correct that, then run `router-hosts dns connect --apply`")
     })
 }
 

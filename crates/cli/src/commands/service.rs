@@ -209,7 +209,7 @@ fn with_this_program(text: &str) -> String {
     }
 }
 
-fn run(words: &[&str]) -> Result<(), Failure> {
+pub(super) fn run(words: &[&str]) -> Result<(), Failure> {
     let Some((program, arguments)) = words.split_first() else {
         return Ok(());
     };

@@ -1,6 +1,7 @@
 //! The dnsmasq of OpenWrt: the hook that reloads it, and settings with which it does not serve the hosts file.
 
 use client::output::shell_word;
+use dns::dnsmasq::UCI_TRUE;
 use std::path::Path;
 use std::process::Command;
 
@@ -8,7 +9,7 @@ use std::process::Command;
 pub(super) const HOSTS: &str = "/tmp/hosts/router-hosts";
 
 /// The state of dnsmasq on this machine.
-pub(super) enum Dnsmasq {
+pub(in crate::commands) enum Dnsmasq {
     /// It is not installed or does not start with the machine, as on many access points.
     Disabled,
     /// It starts with the machine.
@@ -20,7 +21,7 @@ pub(super) enum Dnsmasq {
 
 impl Dnsmasq {
     /// Asks its service script and `uci`.
-    pub(super) fn find() -> Self {
+    pub(in crate::commands) fn find() -> Self {
         let enabled = Command::new("/etc/init.d/dnsmasq").arg("enabled").output();
         if !enabled.is_ok_and(|ended| ended.status.success()) {
             return Self::Disabled;
@@ -51,7 +52,7 @@ impl Dnsmasq {
         match self {
             Self::Disabled => vec![format!(
                 "dnsmasq is disabled on this machine and does not serve {hosts}: if you enable it or use another \
-                 resolver, add a hook (docs/resolvers.md); a machine without a resolver can join with --witness instead"
+                 resolver, run `router-hosts dns connect`; a machine without a resolver can join with --witness instead"
             )],
             Self::Enabled { settings } => {
                 let warning = |instance| {
@@ -72,15 +73,12 @@ fn ignoring_instances(settings: &str) -> impl Iterator<Item = &str> {
     let options = settings.lines();
     let options = options.filter_map(|line| line.split_once(".ignore_hosts_dir="));
     options
-        .filter(|(_, value)| TRUE.contains(&value.trim_matches('\'')))
+        .filter(|(_, value)| UCI_TRUE.contains(&value.trim_matches('\'')))
         .map(|(instance, _)| instance)
 }
 
-/// The words for true in the settings of OpenWrt.
-const TRUE: [&str; 5] = ["1", "on", "true", "yes", "enabled"];
-
 /// procd sends SIGHUP to each instance. `killall` would also end a running `/etc/init.d/dnsmasq`, which has the same name.
-const RELOAD: &str = r#"
+pub(in crate::commands) const RELOAD: &str = r#"
 [[hooks.on_success]]
 name = "reload-dnsmasq"
 command = "ubus call service signal '{\"name\":\"dnsmasq\"}'"

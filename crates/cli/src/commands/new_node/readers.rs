@@ -23,7 +23,7 @@ pub(super) fn create_directory(config: &Path, hosts: &Path) -> Result<(), Failur
 }
 
 /// A warning if other users cannot enter a directory above the hosts file.
-pub(super) fn warning(hosts: &Path) -> Option<String> {
+pub(in crate::commands) fn warning(hosts: &Path) -> Option<String> {
     let is_closed = |path: &&Path| {
         fs::metadata(path).is_ok_and(|found| found.permissions().mode() & 0o001 == 0)
     };

@@ -9,7 +9,12 @@ use std::path::{Path, PathBuf};
 const INIT_SCRIPT: &str = "/etc/init.d/router-hosts";
 
 /// The files that a setup adds to the unit. Those of the user stay.
-const DROP_INS: [&str; 3] = ["hosts-file.conf", "in-memory.conf", "vote-folder.conf"];
+const DROP_INS: [&str; 4] = [
+    "hosts-file.conf",
+    "in-memory.conf",
+    "resolver.conf",
+    "vote-folder.conf",
+];
 
 impl Service {
     /// Whether this service manager knows the service.

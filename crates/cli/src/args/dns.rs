@@ -1,0 +1,60 @@
+//! Arguments of `router-hosts dns`.
+
+use clap::{Args, Subcommand, ValueEnum};
+use hosts::Hostname;
+use std::net::SocketAddr;
+
+/// Subcommands of `router-hosts dns`.
+#[derive(Subcommand, Debug)]
+pub(crate) enum Dns {
+    /// Let the resolver of this machine answer the names
+    #[command(after_help = CONNECT_HELP)]
+    Connect(Connect),
+}
+
+/// Arguments of `dns connect`.
+#[derive(Args, Default, Debug)]
+pub(crate) struct Connect {
+    /// The resolver [default: the one that runs]
+    #[arg(value_enum, conflicts_with = "undo")]
+    pub(crate) resolver: Option<ResolverName>,
+    /// Perform the steps; without this flag they are only shown
+    #[arg(long)]
+    pub(crate) apply: bool,
+    /// Remove everything that --apply has added
+    #[arg(long, conflicts_with_all = ["apply", "address", "local", "no_local"])]
+    pub(crate) undo: bool,
+    /// Where the node asks the resolver [default: from its settings, else 127.0.0.1:53]
+    #[arg(long, value_name = "IP[:PORT]", value_parser = node::config::resolver_address)]
+    pub(crate) address: Option<SocketAddr>,
+    /// Forward no query for this domain; can be repeated
+    #[arg(long, value_name = "DOMAIN", value_parser = Hostname::parse)]
+    pub(crate) local: Vec<Hostname>,
+    /// Add no such domain
+    #[arg(long, conflicts_with = "local")]
+    pub(crate) no_local: bool,
+}
+
+/// The resolvers that the command knows.
+#[derive(ValueEnum, Copy, Clone, PartialEq, Eq, Debug)]
+pub(crate) enum ResolverName {
+    Dnsmasq,
+    Pihole,
+    Adguard,
+    Unbound,
+}
+
+const CONNECT_HELP: &str = "\
+The command finds the resolver, and shows the steps that connect it to the node: a hook
+that reloads it, the check of its answers, and `local=` for private domains. With that,
+names resolve at once without the Internet. It needs root.
+
+--apply restarts the services whose settings change, and asks the resolver for a name.
+If that fails, the earlier settings are restored. A further run adds what is missing.
+Unbound is not supported.
+
+Examples:
+  router-hosts dns connect --apply
+  router-hosts dns connect
+  router-hosts dns connect --apply --local home.example.com
+  router-hosts dns connect --undo";

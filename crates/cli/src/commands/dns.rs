@@ -1,0 +1,123 @@
+//! Runs `dns connect`: connects the resolver of this machine to its node (ADR 34).
+//!
+//! ```text
+//! resolver (finds it) ──► plan (the missing steps) ──► additions (their three places) ──► switch (restarts, or restores)
+//! ```
+
+mod additions;
+mod offer;
+mod plan;
+mod resolver;
+mod settings;
+mod switch;
+mod upstream;
+
+pub(super) use offer::offer;
+
+use super::service::Service;
+use crate::args::dns::Connect;
+use crate::output::{Connection, ConnectionState};
+use additions::Additions;
+use client::failure::{Failure, chain, reasons};
+use client::output::Output;
+use client::settings::SYSTEM_DIRECTORY;
+use node::config::Config;
+use plan::Plan;
+use resolver::Resolver;
+use std::path::{Path, PathBuf};
+use switch::Switch;
+
+pub(super) async fn connect(arguments: &Connect, output: &Output) -> Result<(), Failure> {
+    if !rustix::process::geteuid().is_root() {
+        return Err(Failure::usage(
+            "only root can read and change the settings of the node: run the command with sudo",
+        ));
+    }
+    let node = OwnNode::find()?;
+    if arguments.undo {
+        return output.report(&undo(&node).await?);
+    }
+    let resolver = Resolver::find(arguments.resolver).ok_or_else(not_found)?;
+    let plan = Plan::new(&node, resolver, arguments).await?;
+    output.report(&match arguments.apply {
+        true => apply(&node, &plan).await?,
+        false => plan.report(),
+    })
+}
+
+/// Removes what `dns connect` has added, for a node that leaves its cluster.
+pub(super) async fn disconnect() -> Result<(), Failure> {
+    let (_, additions) = Additions::read(&config_path())?.without();
+    if !additions.is_empty() {
+        undo(&OwnNode::find()?).await?;
+    }
+    Ok(())
+}
+
+/// The node in the directories of the system.
+struct OwnNode {
+    /// The file of its configuration.
+    path: PathBuf,
+    config: Config,
+    /// `None`: no service manager runs it.
+    service: Option<Service>,
+}
+
+impl OwnNode {
+    fn find() -> Result<Self, Failure> {
+        let path = config_path();
+        if !path.exists() {
+            return Err(Failure::usage(format!(
+                "this machine is no node, because {} does not exist: run `router-hosts cluster init` or `cluster join`",
+                path.display()
+            )));
+        }
+        Ok(Self {
+            config: load(&path)?,
+            service: Service::find()?.filter(|service| service.is_installed()),
+            path,
+        })
+    }
+}
+
+fn config_path() -> PathBuf {
+    Path::new(SYSTEM_DIRECTORY).join("node.toml")
+}
+
+fn load(path: &Path) -> Result<Config, Failure> {
+    Config::load(path).map_err(|error| Failure::of(reasons::NODE_CONFIG, chain(&error)))
+}
+
+fn not_found() -> Failure {
+    let message = "no such resolver runs on this machine: the command knows dnsmasq, Pi-hole and AdGuard Home";
+    Failure::of(reasons::NO_RESOLVER, message)
+}
+
+async fn apply(node: &OwnNode, plan: &Plan) -> Result<Connection, Failure> {
+    if let Some(obstacle) = &plan.obstacle {
+        return Err(Failure::of(reasons::RESOLVER_MANUAL, obstacle));
+    }
+    let before = Additions::read(&node.path)?;
+    let after = before.with(&plan.steps, plan.resolver.kind);
+    let switch = Switch::new(node, &before, &after);
+    let (restarted, answer) = switch.connect(plan.address).await?;
+    Ok(Connection {
+        state: ConnectionState::Connected,
+        restarted,
+        answer: Some(answer),
+        ..plan.report()
+    })
+}
+
+async fn undo(node: &OwnNode) -> Result<Connection, Failure> {
+    let before = Additions::read(&node.path)?;
+    let (after, steps) = before.without();
+    Ok(Connection {
+        state: ConnectionState::Undone,
+        resolver: None,
+        steps,
+        notes: Vec::new(),
+        restarted: Switch::new(node, &before, &after).disconnect().await?,
+        answer: None,
+    })
+}

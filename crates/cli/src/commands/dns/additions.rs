@@ -1,0 +1,348 @@
+//! The three places to which `dns connect` adds: a marked block in `node.toml`, a drop-in for systemd, and the lines for
+//! dnsmasq.
+//!
+//! The lines have a file of their own. OpenWrt and Pi-hole keep them among their other settings instead, and comments in
+//! the block record which ones this command has added. Steps only append, so edited values stay.
+
+mod lists;
+
+use super::resolver::Kind;
+use crate::commands::new_node::dnsmasq::RELOAD;
+use crate::output::ConnectionStep;
+use client::failure::{Failure, reasons};
+use publish::{Files as _, Overwrite, RealFiles};
+use std::fmt::Display;
+use std::fs;
+use std::io::ErrorKind;
+use std::ops::Range;
+use std::path::{Path, PathBuf};
+
+pub(super) const DROP_IN: &str = "/etc/systemd/system/router-hosts.service.d/resolver.conf";
+
+/// Not `router-hosts.conf`: users have installed the example under that name.
+pub(super) const DNSMASQ_FILE: &str = "/etc/dnsmasq.d/router-hosts-connect.conf";
+
+const BEGIN: &str = "# BEGIN router-hosts dns connect";
+const END: &str = "# END router-hosts dns connect";
+const HEAD: &str = "# `router-hosts dns connect --undo` removes all of these lines.";
+
+/// The resolvers that keep lines among their settings, each with the beginning of the comment that records one.
+const RECORDED: [(Kind, &str); 2] = [
+    (Kind::OpenWrt, "# Added to /etc/config/dhcp: "),
+    (Kind::PiHole, "# Added to misc.dnsmasq_lines of Pi-hole: "),
+];
+
+/// The hook that version 0.1 wrote on OpenWrt. It also ends a running service script, and dnsmasq can stay stopped.
+const OLD_HOOK: &str = "killall -HUP dnsmasq";
+
+/// One addition. `what` and `why` are for the report.
+pub(super) enum Step {
+    /// A table for the block.
+    Table { text: String, what: String },
+    /// Settings of the service.
+    Unit { lines: Vec<String>, what: String },
+    /// A line for dnsmasq.
+    Line { line: String, why: &'static str },
+    /// Replaces the command [`OLD_HOOK`], wherever it is. This one is not undone.
+    ReplaceOldHook,
+}
+
+/// The texts of the three places; `None`: there is no such file.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(super) struct Additions {
+    path: PathBuf,
+    /// The whole configuration.
+    config: String,
+    drop_in: Option<String>,
+    dnsmasq: Option<String>,
+}
+
+/// The services whose settings a write has changed.
+#[derive(Default)]
+pub(super) struct Changed {
+    pub(super) resolvers: Vec<Kind>,
+    pub(super) node: bool,
+}
+
+impl Step {
+    pub(super) fn shown(&self, kind: Kind) -> ConnectionStep {
+        let config = super::config_path().display().to_string();
+        let (place, change) = match self {
+            Self::Table { what, .. } => (config, what.clone()),
+            Self::Unit { what, .. } => (DROP_IN.into(), what.clone()),
+            Self::Line { line, why } => (place_of_lines(kind).into(), format!("{line}, {why}")),
+            Self::ReplaceOldHook => (
+                config,
+                format!("ubus instead of `{OLD_HOOK}`, which can stop dnsmasq"),
+            ),
+        };
+        ConnectionStep { place, change }
+    }
+}
+
+impl Additions {
+    /// Reads the places of the node with this configuration.
+    pub(super) fn read(path: &Path) -> Result<Self, Failure> {
+        let config = read(path)?.unwrap_or_default();
+        let count = |marker| {
+            config
+                .lines()
+                .filter(|line| line.trim_end() == marker)
+                .count()
+        };
+        let blocks = usize::from(block(&config).is_some());
+        if (count(BEGIN), count(END)) != (blocks, blocks) {
+            let cause =
+                format!("it needs the line `{BEGIN}` and below it `{END}`, each once, or neither");
+            return Err(unusable(path, cause));
+        }
+        Ok(Self {
+            path: path.to_owned(),
+            config,
+            drop_in: read(Path::new(DROP_IN))?,
+            dnsmasq: read(Path::new(DNSMASQ_FILE))?,
+        })
+    }
+
+    /// The texts after these steps for this resolver.
+    pub(super) fn with(&self, steps: &[Step], kind: Kind) -> Self {
+        let mut new = self.clone();
+        let recorded = RECORDED.iter().find(|(other, _)| *other == kind);
+        for step in steps {
+            match (step, recorded) {
+                (Step::Table { text, .. }, _) => new.add_to_block(&format!("\n{text}")),
+                (Step::Unit { lines, .. }, _) => {
+                    let text = new
+                        .drop_in
+                        .get_or_insert_with(|| format!("{HEAD}\n[Service]\n"));
+                    lines.iter().for_each(|line| append(text, line));
+                }
+                (Step::Line { line, .. }, None) => {
+                    append(new.dnsmasq.get_or_insert_with(|| format!("{HEAD}\n")), line);
+                }
+                (Step::Line { line, .. }, Some((_, comment))) => {
+                    if !new.recorded(comment).contains(&line.as_str()) {
+                        new.add_to_block(&format!("{comment}{line}\n"));
+                    }
+                }
+                (Step::ReplaceOldHook, _) => {
+                    new.config = new
+                        .config
+                        .split_inclusive('\n')
+                        .map(replace_old_hook)
+                        .collect();
+                }
+            }
+        }
+        new
+    }
+
+    /// The texts without any addition, and what that removes.
+    pub(super) fn without(&self) -> (Self, Vec<ConnectionStep>) {
+        let mut steps = Vec::new();
+        let mut removed = |place: &str, what: &str| {
+            steps.push(ConnectionStep {
+                place: place.to_owned(),
+                change: format!("removed {what}"),
+            });
+        };
+        for (kind, comment) in RECORDED {
+            for line in self.recorded(comment) {
+                removed(place_of_lines(kind), line);
+            }
+        }
+        for (path, text) in [(DNSMASQ_FILE, &self.dnsmasq), (DROP_IN, &self.drop_in)] {
+            if text.is_some() {
+                removed(path, "the file");
+            }
+        }
+        let mut config = self.config.clone();
+        if let Some((whole, _)) = block(&config) {
+            removed(&self.path.to_string_lossy(), "the block of `dns connect`");
+            config.replace_range(whole, "");
+        }
+        let bare = Self {
+            path: self.path.clone(),
+            config,
+            drop_in: None,
+            dnsmasq: None,
+        };
+        (bare, steps)
+    }
+
+    /// Writes these texts in place of `old`. A line among the settings of a resolver exists only while the block records it.
+    pub(super) fn replace(&self, old: &Self) -> Result<Changed, Failure> {
+        let mut changed = Changed::default();
+        let mut note = |kind, is_changed: bool| {
+            if is_changed && !changed.resolvers.contains(&kind) {
+                changed.resolvers.push(kind);
+            }
+        };
+        for (kind, comment) in RECORDED {
+            let (mut gone, kept) = (old.recorded(comment), self.recorded(comment));
+            gone.retain(|line| !kept.contains(line));
+            note(kind, lists::set(kind, &gone, false)?);
+        }
+        let config = write(&self.path, Some(&self.config))?;
+        let unit = write(Path::new(DROP_IN), self.drop_in.as_deref())?;
+        note(
+            Kind::Dnsmasq,
+            write(Path::new(DNSMASQ_FILE), self.dnsmasq.as_deref())?,
+        );
+        for (kind, comment) in RECORDED {
+            note(kind, lists::set(kind, &self.recorded(comment), true)?);
+        }
+        changed.node = config || unit;
+        Ok(changed)
+    }
+
+    /// The lines that the block records with this comment.
+    fn recorded(&self, comment: &str) -> Vec<&str> {
+        let inside = block(&self.config).and_then(|(whole, _)| self.config.get(whole));
+        let lines = inside.unwrap_or_default().lines();
+        lines
+            .filter_map(|line| line.strip_prefix(comment))
+            .collect()
+    }
+
+    fn add_to_block(&mut self, text: &str) {
+        match block(&self.config) {
+            Some((_, end)) => self.config.insert_str(end, text),
+            None => self.config += &format!("\n{BEGIN}\n{HEAD}\n{text}{END}\n"),
+        }
+    }
+}
+
+/// Whether this is the command of the hook that version 0.1 wrote on OpenWrt.
+pub(super) fn is_old_hook(command: &str) -> bool {
+    command == OLD_HOOK
+}
+
+/// The line of a configuration, with the present command for OpenWrt if it has the old one.
+fn replace_old_hook(line: &str) -> String {
+    let new = RELOAD
+        .lines()
+        .find_map(|line| line.strip_prefix("command = "));
+    let new = new.unwrap_or_default();
+    line.replace(&format!("\"{OLD_HOOK}\""), new)
+        .replace(&format!("'{OLD_HOOK}'"), new)
+}
+
+fn place_of_lines(kind: Kind) -> &'static str {
+    match kind {
+        Kind::OpenWrt => "/etc/config/dhcp",
+        Kind::PiHole => "misc.dnsmasq_lines of Pi-hole",
+        _ => DNSMASQ_FILE,
+    }
+}
+
+/// The bytes of the block, with its markers and the line end that was added before it, and the start of its last line.
+fn block(config: &str) -> Option<(Range<usize>, usize)> {
+    let (mut at, mut begin) = (0, None);
+    for line in config.split_inclusive('\n') {
+        let next = at + line.len();
+        match (line.trim_end(), begin) {
+            (BEGIN, None) => begin = Some(at),
+            (END, Some(begin)) => {
+                let is_added = config.get(..begin)?.ends_with("\n\n");
+                return Some((begin - usize::from(is_added)..next, at));
+            }
+            _ => {}
+        }
+        at = next;
+    }
+    None
+}
+
+/// Appends a line, unless the text has it.
+fn append(text: &mut String, line: &str) {
+    if !text.lines().any(|other| other == line) {
+        let gap = if text.ends_with('\n') { "" } else { "\n" };
+        *text += &format!("{gap}{line}\n");
+    }
+}
+
+fn read(path: &Path) -> Result<Option<String>, Failure> {
+    match fs::read_to_string(path) {
+        Err(cause) if cause.kind() == ErrorKind::NotFound => Ok(None),
+        read => read.map(Some).map_err(|cause| unusable(path, cause)),
+    }
+}
+
+/// Gives a file this text in one step, with its owner and mode, or removes it. Returns whether it has changed.
+fn write(path: &Path, text: Option<&str>) -> Result<bool, Failure> {
+    if read(path)?.as_deref() == text {
+        return Ok(false);
+    }
+    let Some(text) = text else {
+        return fs::remove_file(path)
+            .map(|()| true)
+            .map_err(|cause| unusable(path, cause));
+    };
+    if let Some(directory) = path.parent() {
+        fs::create_dir_all(directory).map_err(|cause| unusable(directory, cause))?;
+    }
+    let replaced = RealFiles::new().replace(path, &[text.as_bytes()], Overwrite::Anything);
+    replaced
+        .map(|_| true)
+        .map_err(|cause| unusable(path, client::failure::chain(&cause)))
+}
+
+fn unusable(path: &Path, cause: impl Display) -> Failure {
+    Failure::of(
+        reasons::RESOLVER_SETUP,
+        format!("cannot change {}: {cause}", path.display()),
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn bare(config: &str) -> Additions {
+        Additions {
+            path: "node.toml".into(),
+            config: config.to_owned(),
+            drop_in: None,
+            dnsmasq: None,
+        }
+    }
+
+    fn table(text: &str) -> Step {
+        Step::Table {
+            text: text.to_owned(),
+            what: String::new(),
+        }
+    }
+
+    fn line(line: &str) -> Step {
+        Step::Line {
+            line: line.to_owned(),
+            why: "",
+        }
+    }
+
+    #[test]
+    fn the_removal_leaves_the_text_from_before() {
+        for (config, left) in [
+            ("[node]\n", "[node]\n"),
+            ("[node]\r\n\r\n", "[node]\r\n\r\n"),
+            ("[node]", "[node]\n"),
+        ] {
+            let first = bare(config).with(&[table("[a]\n"), line("local=/lan/")], Kind::PiHole);
+            let second = first.with(&[line("local=/lan/"), table("[b]\n")], Kind::PiHole);
+            assert_eq!(second.config.matches(BEGIN).count(), 1);
+            assert_eq!(second.recorded(RECORDED[1].1), ["local=/lan/"]);
+            assert_eq!(second.without().0, bare(left));
+        }
+    }
+
+    #[test]
+    fn tables_below_the_block_stay() {
+        let mut edited = bare("[node]\n").with(&[table("[a]\n")], Kind::Dnsmasq);
+        edited.config += "[log]\n";
+        let more = edited.with(&[table("[b]\n")], Kind::Dnsmasq);
+        assert!(more.config.ends_with(&format!("[b]\n{END}\n[log]\n")));
+        assert_eq!(more.without().0, bare("[node]\n[log]\n"));
+    }
+}

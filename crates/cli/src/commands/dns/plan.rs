@@ -1,0 +1,296 @@
+//! Lists the steps that are missing between the node and its resolver. Changes nothing.
+
+use super::additions::{DNSMASQ_FILE, DROP_IN, Step, is_old_hook};
+use super::resolver::{DNSMASQ_PID, Kind, PIHOLE_PID, Resolver};
+use super::{OwnNode, settings, upstream};
+use crate::args::dns::Connect;
+use crate::commands::new_node::dnsmasq::RELOAD;
+use crate::commands::service::Service;
+use crate::output::{Connection, ConnectionState};
+use client::failure::{Failure, reasons};
+use dns::dnsmasq::{OPENWRT_HOSTS, SYSTEM_HOSTS, Settings};
+use dns::local_domain::{self, Safety};
+use hosts::NewHost;
+use hosts::format::{block, hosts_file, render};
+use publish::hooks::{Event, Hook};
+use std::fs;
+use std::io::ErrorKind;
+use std::net::{Ipv4Addr, SocketAddr};
+use std::path::Path;
+
+/// The steps for one resolver.
+pub(super) struct Plan {
+    pub(super) resolver: Resolver,
+    /// Where the node asks it.
+    pub(super) address: SocketAddr,
+    pub(super) steps: Vec<Step>,
+    /// Why the command cannot connect it, with the next step. There are no steps then.
+    pub(super) obstacle: Option<String>,
+    notes: Vec<String>,
+}
+
+/// The lines of a unit that let its hooks send signals.
+const SIGNALS: &str = include_str!("../../../../../deploy/systemd/signal-resolver.conf");
+
+const ADGUARD: &str = "AdGuard Home watches /etc/hosts and needs no hook. Devices keep its answers for 10 s, and get these \
+    names only while filtering is enabled for them.";
+
+impl Plan {
+    /// # Errors
+    /// The node is a witness, its hosts file cannot be read, or the arguments contradict its configuration.
+    pub(super) async fn new(
+        node: &OwnNode,
+        resolver: Resolver,
+        arguments: &Connect,
+    ) -> Result<Self, Failure> {
+        if node.config.is_witness {
+            return Err(Failure::usage(
+                "this node is a witness and writes no hosts file: connect the resolvers of the other nodes",
+            ));
+        }
+        let mut plan = Self {
+            address: address(node, &resolver.settings, arguments.address)?,
+            obstacle: obstacle(node, &resolver),
+            resolver,
+            steps: Vec::new(),
+            notes: Vec::new(),
+        };
+        if plan.obstacle.is_some() {
+            return Ok(plan);
+        }
+        plan.check(node);
+        if plan.resolver.kind == Kind::AdGuard {
+            if !arguments.local.is_empty() {
+                return Err(Failure::usage(
+                    "the settings of AdGuard Home are never edited: omit --local",
+                ));
+            }
+            plan.notes.push(ADGUARD.to_owned());
+            return Ok(plan);
+        }
+        plan.reload(node);
+        plan.hosts_file(&node.config.hosts_path);
+        if !arguments.no_local {
+            plan.local_domains(node, arguments).await?;
+        }
+        Ok(plan)
+    }
+
+    /// The report of a plan that was not performed.
+    pub(super) fn report(&self) -> Connection {
+        let kind = self.resolver.kind;
+        let obstacle = self.obstacle.iter().map(|obstacle| format!("{obstacle}."));
+        Connection {
+            state: match self.obstacle {
+                Some(_) => ConnectionState::Manual,
+                None => ConnectionState::Planned,
+            },
+            resolver: Some(kind.to_string()),
+            steps: self.steps.iter().map(|step| step.shown(kind)).collect(),
+            notes: obstacle.chain(self.notes.clone()).collect(),
+            restarted: Vec::new(),
+            answer: None,
+        }
+    }
+
+    /// The table `[resolver]`.
+    fn check(&mut self, node: &OwnNode) {
+        if node.config.resolver.is_none() {
+            self.steps.push(Step::Table {
+                text: format!("[resolver]\naddress = \"{}\"\n", self.address),
+                what: format!(
+                    "[resolver], so the node checks the answers of {}",
+                    self.address
+                ),
+            });
+        }
+    }
+
+    /// The hook that makes dnsmasq read its files, and the permission for its signal.
+    fn reload(&mut self, node: &OwnNode) {
+        let kind = self.resolver.kind;
+        let (name, sign) = match kind {
+            Kind::OpenWrt => ("reload-dnsmasq", "ubus call service signal"),
+            Kind::PiHole => ("reload-pihole", PIHOLE_PID),
+            _ => ("reload-dnsmasq", DNSMASQ_PID),
+        };
+        let hooks = || {
+            node.config
+                .hooks
+                .iter()
+                .filter(|hook| hook.event == Event::Success)
+        };
+        let reloads = |hook: &Hook| hook.name == name || hook.command.contains(sign);
+        if kind == Kind::OpenWrt && hooks().any(|hook| is_old_hook(&hook.command)) {
+            self.steps.push(Step::ReplaceOldHook);
+        } else if !hooks().any(reloads) {
+            let text = match kind {
+                Kind::OpenWrt => RELOAD.trim_start().to_owned(),
+                _ => format!(
+                    "[[hooks.on_success]]\nname = \"{name}\"\ncommand = \"kill -HUP $(cat {sign})\"\ntimeout = \"10s\"\n"
+                ),
+            };
+            let what = format!("the hook {name}, which runs after each change");
+            self.steps.push(Step::Table { text, what });
+        }
+        // An earlier manual has users install the example.
+        let by_hand = Path::new(DROP_IN).with_file_name("signal-resolver.conf");
+        let present = settings::text(Path::new(DROP_IN)) + &settings::text(&by_hand);
+        let is_missing = |line: &&str| {
+            let key = line.split_once('=').filter(|_| !line.starts_with('#'));
+            key.is_some_and(|(key, _)| !present.lines().any(|line| line.starts_with(key)))
+        };
+        let lines: Vec<_> = SIGNALS
+            .lines()
+            .filter(is_missing)
+            .map(str::to_owned)
+            .collect();
+        if node.service == Some(Service::Systemd) && !lines.is_empty() {
+            let what = "lets the service send signals".to_owned();
+            self.steps.push(Step::Unit { lines, what });
+        }
+    }
+
+    /// The line for a hosts file that dnsmasq does not read yet.
+    fn hosts_file(&mut self, hosts: &Path) {
+        if !self.resolver.settings.reads(hosts) {
+            let path = hosts.to_string_lossy();
+            let is_plain = |c: char| c.is_ascii_alphanumeric() || "/._-".contains(c);
+            let line = match path.chars().all(is_plain) {
+                true => format!("addn-hosts={path}"),
+                false => format!(
+                    "addn-hosts=\"{}\"",
+                    path.replace('\\', r"\\").replace('"', "\\\"")
+                ),
+            };
+            self.line(line, "so it reads the hosts file");
+        }
+    }
+
+    /// `local=` for the domains of the arguments, and those for which it is safe.
+    async fn local_domains(&mut self, node: &OwnNode, arguments: &Connect) -> Result<(), Failure> {
+        let mut settings = self.resolver.settings.clone();
+        let why = "so these names resolve at once without the Internet";
+        for domain in &arguments.local {
+            if !local_domain::is_local(&settings, domain) {
+                let line = format!("local=/{}/", domain.as_str());
+                settings.extend(Settings::of_file(&line));
+                self.line(line, why);
+            }
+        }
+        let hosts = published(&node.config.hosts_path)?;
+        // Block lists have names in every domain.
+        let hosts = hosts
+            .iter()
+            .filter(|host| !host.address.ip().is_unspecified());
+        let names = hosts.flat_map(|host| host.aliases.iter().chain([&host.hostname]));
+        let served = upstream::served(&settings, self.address).await;
+        for (domain, safety) in local_domain::examine(&settings, &served, names) {
+            let domain = domain.as_str();
+            match safety {
+                Safety::Safe => self.line(format!("local=/{domain}/"), why),
+                _ => self.notes.push(format!(
+                    "{domain} gets no local=, because {safety}. While its upstream server does not answer, a lookup of \
+                     these names can take 15 s. If this machine has all names in {domain}, add `--local {domain}`."
+                )),
+            }
+        }
+        Ok(())
+    }
+
+    /// A line for dnsmasq; only a note if it reads no lines of this command.
+    fn line(&mut self, line: String, why: &'static str) {
+        match takes_lines(&self.resolver) {
+            true => self.steps.push(Step::Line { line, why }),
+            false => self.notes.push(format!(
+                "Add `{line}` to the settings of {} yourself, {why}.",
+                self.resolver.kind
+            )),
+        }
+    }
+}
+
+/// The hosts that the node has written into its file.
+pub(super) fn published(path: &Path) -> Result<Vec<NewHost>, Failure> {
+    let unusable = |cause: &dyn std::fmt::Display| {
+        let failure = Failure::of(
+            reasons::SETUP,
+            format!("cannot read {}: {cause}", path.display()),
+        );
+        failure.hint("correct that, then run the command again")
+    };
+    let file = match fs::read(path) {
+        Err(cause) if cause.kind() == ErrorKind::NotFound => Vec::new(),
+        read => read.map_err(|cause| unusable(&cause))?,
+    };
+    let found = block::find(&file).map_err(|cause| unusable(&cause))?;
+    let own = found.map_or(file.as_slice(), |block| block.inside);
+    if render::header(own).is_none() {
+        return Ok(Vec::new());
+    }
+    let parsed = hosts_file::parse(own).map_err(|cause| unusable(&cause))?;
+    Ok(parsed.rows.into_iter().map(|row| row.host).collect())
+}
+
+/// The address in the configuration, else the typed one, else that in the settings of the resolver.
+fn address(
+    node: &OwnNode,
+    settings: &Settings,
+    typed: Option<SocketAddr>,
+) -> Result<SocketAddr, Failure> {
+    match (node.config.resolver, typed) {
+        (Some(present), Some(typed)) if present != typed => Err(Failure::usage(format!(
+            "{} names the resolver {present}: correct it there, or omit --address",
+            node.path.display()
+        ))),
+        (present, typed) => {
+            let found = present.or(typed).or_else(|| settings.address());
+            Ok(found.unwrap_or((Ipv4Addr::LOCALHOST, 53).into()))
+        }
+    }
+}
+
+/// Whether the resolver reads the lines that this command can write.
+fn takes_lines(resolver: &Resolver) -> bool {
+    match resolver.kind {
+        Kind::Dnsmasq => settings::would_read(&resolver.settings, Path::new(DNSMASQ_FILE)),
+        // Pi-hole 5 has no such file.
+        Kind::PiHole => Path::new(settings::PIHOLE_TOML).exists(),
+        Kind::OpenWrt => true,
+        Kind::AdGuard | Kind::Unbound => false,
+    }
+}
+
+/// Why the steps could not make this resolver answer the names, and what to do.
+fn obstacle(node: &OwnNode, resolver: &Resolver) -> Option<String> {
+    let (kind, settings, hosts) = (resolver.kind, &resolver.settings, &node.config.hosts_path);
+    let (path, config) = (hosts.display(), node.path.display());
+    let is_system = hosts == Path::new(SYSTEM_HOSTS);
+    let is_read = settings.reads(hosts);
+    Some(match kind {
+        Kind::Unbound => "Unbound is not supported, because it reads no hosts file: add the hook of docs/resolvers.md".into(),
+        _ if resolver.is_in_container => format!(
+            "{kind} runs in a container, which this command does not change: mount the directory of {path} there, let \
+             {kind} read the file, and add [resolver] and a hook that reloads it to {config} (docs/resolvers.md)"
+        ),
+        _ if node.service.is_none() => {
+            format!("The node is no service of systemd or procd: add [resolver] and the hook to {config} (docs/resolvers.md)")
+        }
+        _ if is_read => return None,
+        Kind::AdGuard => format!("AdGuard Home reads only {SYSTEM_HOSTS}: write that as `path` into {config}"),
+        _ if is_system => format!(
+            "{kind} does not read {path}, because it has no-hosts: remove that setting, or add `addn-hosts={path}`, and \
+             restart it"
+        ),
+        Kind::OpenWrt if hosts.parent() == Some(Path::new(OPENWRT_HOSTS)) => format!(
+            "dnsmasq does not read {path}, because it has ignore_hosts_dir: run `uci set \
+             'dhcp.@dnsmasq[0].ignore_hosts_dir=0' && uci commit dhcp && service dnsmasq restart`"
+        ),
+        // Its jail would keep the file that the node replaces.
+        Kind::OpenWrt => format!("dnsmasq does not read {path}: write a file in {OPENWRT_HOSTS} as `path` into {config}"),
+        _ if !takes_lines(resolver) || path.to_string().contains(char::is_control) => {
+            format!("{kind} does not read {path}: add that file as `addn-hosts` to its settings, and restart it")
+        }
+        _ => return None,
+    })
+}

@@ -1,0 +1,137 @@
+//! Finds the resolver that runs on this machine.
+
+use super::settings;
+use crate::args::dns::ResolverName;
+use crate::commands::new_node::dnsmasq::Dnsmasq;
+use dns::dnsmasq::Settings;
+use std::fmt;
+use std::fs;
+use std::path::{Path, PathBuf};
+
+/// A resolver that runs.
+pub(super) struct Resolver {
+    pub(super) kind: Kind,
+    /// Those of its dnsmasq; empty if it has none.
+    pub(super) settings: Settings,
+    /// Whether it has its own process ids, and so its own files.
+    pub(super) is_in_container: bool,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Kind {
+    PiHole,
+    /// The dnsmasq of OpenWrt.
+    OpenWrt,
+    Dnsmasq,
+    AdGuard,
+    Unbound,
+}
+
+/// The process ids that the services of Debian and Pi-hole write.
+pub(super) const DNSMASQ_PID: &str = "/run/dnsmasq/dnsmasq.pid";
+pub(super) const PIHOLE_PID: &str = "/run/pihole-FTL.pid";
+
+impl Resolver {
+    /// The resolver with this name, or else the first one that runs, one in a container last. Unbound is often the
+    /// upstream server of another one, and a dnsmasq with `port=0` serves only DHCP.
+    pub(super) fn find(name: Option<ResolverName>) -> Option<Self> {
+        let kinds: &[Kind] = match name {
+            None => &[
+                Kind::PiHole,
+                Kind::OpenWrt,
+                Kind::Dnsmasq,
+                Kind::AdGuard,
+                Kind::Unbound,
+            ],
+            Some(ResolverName::Dnsmasq) => &[Kind::OpenWrt, Kind::Dnsmasq],
+            Some(ResolverName::Pihole) => &[Kind::PiHole],
+            Some(ResolverName::Adguard) => &[Kind::AdGuard],
+            Some(ResolverName::Unbound) => &[Kind::Unbound],
+        };
+        let here = kinds.iter().filter_map(|&kind| {
+            Some(Self {
+                kind,
+                settings: kind.settings()?,
+                is_in_container: false,
+            })
+        });
+        let contained = kinds
+            .iter()
+            .filter(|kind| kind.processes().any(|one| is_contained(&one)));
+        let contained = contained.map(|&kind| Self {
+            kind,
+            settings: Settings::default(),
+            is_in_container: true,
+        });
+        here.chain(contained)
+            .find(|found| found.settings.address().is_some())
+    }
+}
+
+impl Kind {
+    /// Whether it runs outside of a container.
+    pub(super) fn runs(self) -> bool {
+        self.settings().is_some()
+    }
+
+    /// The settings of its dnsmasq; `None` unless it runs outside of a container.
+    fn settings(self) -> Option<Settings> {
+        let is_openwrt = Path::new("/etc/openwrt_release").exists();
+        match self {
+            Self::OpenWrt => match is_openwrt.then(Dnsmasq::find)? {
+                Dnsmasq::Enabled { settings } => Some(Settings::of_uci(&settings)),
+                Dnsmasq::Disabled => None,
+            },
+            // Those of libvirt and NetworkManager have other files, and do not serve the network.
+            Self::Dnsmasq => Some(settings::of_process(&self.process_in(DNSMASQ_PID)?)),
+            Self::PiHole => self.process_in(PIHOLE_PID).map(|_| settings::of_pihole()),
+            Self::AdGuard | Self::Unbound => {
+                let runs = self.processes().any(|one| !is_contained(&one));
+                runs.then(Settings::default)
+            }
+        }
+    }
+
+    /// The directory in /proc of the process whose id is in this file, if that is this resolver.
+    fn process_in(self, file: &str) -> Option<PathBuf> {
+        let id: u32 = fs::read_to_string(file).ok()?.trim().parse().ok()?;
+        Some(Path::new("/proc").join(id.to_string())).filter(|process| self.is(process))
+    }
+
+    /// The directories in /proc of its processes.
+    fn processes(self) -> impl Iterator<Item = PathBuf> {
+        let all = fs::read_dir("/proc").into_iter().flatten().flatten();
+        all.map(|entry| entry.path())
+            .filter(move |process| self.is(process))
+    }
+
+    fn is(self, process: &Path) -> bool {
+        let program = match self {
+            // procd gives it its own process ids, and `settings` finds it.
+            Self::OpenWrt => return false,
+            Self::PiHole => "pihole-FTL",
+            Self::Dnsmasq => "dnsmasq",
+            Self::AdGuard => "AdGuardHome",
+            Self::Unbound => "unbound",
+        };
+        fs::read_to_string(process.join("comm")).is_ok_and(|name| name.trim_end() == program)
+    }
+}
+
+/// Whether a process has other process ids than this one. The jails of OpenWrt's services have, too, and are no containers.
+fn is_contained(process: &Path) -> bool {
+    let ids = |process: &Path| fs::read_link(process.join("ns/pid")).ok();
+    !Path::new("/sbin/procd").exists()
+        && ids(process).is_some_and(|theirs| Some(theirs) != ids(Path::new("/proc/self")))
+}
+
+impl fmt::Display for Kind {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::PiHole => "Pi-hole",
+            Self::OpenWrt | Self::Dnsmasq => "dnsmasq",
+            Self::AdGuard => "AdGuard Home",
+            Self::Unbound => "Unbound",
+        })
+    }
+}

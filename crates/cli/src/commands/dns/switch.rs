@@ -1,0 +1,227 @@
+//! Brings the machine from one set of additions to another: writes, validates, restarts, and asks the resolver.
+//!
+//! After a failure of any of these, the earlier texts are written again, and the services that were restarted are
+//! restarted once more. Ctrl-C waits for the end.
+
+use super::additions::{Additions, Changed};
+use super::plan::published;
+use super::resolver::Kind;
+use super::{OwnNode, load};
+use crate::commands::new_node::readers;
+use crate::commands::service::{Service, run};
+use client::failure::{Failure, reasons};
+use client::signals::Interrupt;
+use dns::check::{Addresses, Ask, Mismatch, listed};
+use dns::query::Family;
+use node::Seams;
+use std::net::SocketAddr;
+use std::path::Path;
+use std::time::Duration;
+use tokio::net::TcpStream;
+use tokio::time::{Instant, sleep, timeout};
+
+/// How long a node may take to open its port: a router loads many hosts first.
+const START_TIME: Duration = Duration::from_secs(60);
+
+/// How long the resolver may take to answer a name after its restart.
+const ANSWER_TIME: Duration = Duration::from_secs(10);
+
+/// Timeout of a connection to this machine, and pause between two attempts.
+const CONNECT_TIME: Duration = Duration::from_secs(1);
+const PAUSE: Duration = Duration::from_millis(100);
+
+/// A change of the additions.
+pub(super) struct Switch<'a> {
+    node: &'a OwnNode,
+    from: &'a Additions,
+    to: &'a Additions,
+    /// The services whose restart was attempted, in that order; `None` is the node.
+    restarted: Vec<Option<Kind>>,
+    _interrupt: Interrupt,
+}
+
+impl<'a> Switch<'a> {
+    pub(super) fn new(node: &'a OwnNode, from: &'a Additions, to: &'a Additions) -> Self {
+        Self {
+            node,
+            from,
+            to,
+            restarted: Vec::new(),
+            _interrupt: Interrupt::watch(),
+        }
+    }
+
+    /// Returns the restarted services, and the answer of the resolver at `address` as a sentence.
+    pub(super) async fn connect(
+        mut self,
+        address: SocketAddr,
+    ) -> Result<(Vec<String>, String), Failure> {
+        let tried = async {
+            let changed = self.to.replace(self.from)?;
+            self.restart(changed).await?;
+            until_answered(self.node, address).await
+        };
+        match tried.await {
+            Ok(answer) => Ok((self.names(), answer)),
+            Err(failure) => Err(self.restore(failure)),
+        }
+    }
+
+    /// Returns the restarted services. Those that do not run stay stopped.
+    pub(super) async fn disconnect(mut self) -> Result<Vec<String>, Failure> {
+        let tried = async {
+            let mut changed = self.to.replace(self.from)?;
+            changed.resolvers.retain(|kind| kind.runs());
+            if changed.node && self.node.service == Some(Service::Systemd) {
+                run(&["systemctl", "daemon-reload"])?;
+            }
+            changed.node &= is_open(&self.node.config.listen).await;
+            self.restart(changed).await
+        };
+        match tried.await {
+            Ok(()) => Ok(self.names()),
+            Err(failure) => Err(self.restore(failure)),
+        }
+    }
+
+    /// Restarts the resolver first: the node runs its new hook at its start.
+    async fn restart(&mut self, Changed { resolvers, node }: Changed) -> Result<(), Failure> {
+        let config = load(&self.node.path)?;
+        if resolvers.contains(&Kind::Dnsmasq) {
+            test_dnsmasq()?;
+        }
+        let Some(service) = self.node.service else {
+            return Ok(());
+        };
+        for unit in resolvers.into_iter().map(Some).chain(node.then_some(None)) {
+            self.restarted.push(unit);
+            restart(service, unit)?;
+        }
+        let deadline = Instant::now() + START_TIME;
+        while node && !is_open(&config.listen).await {
+            if Instant::now() >= deadline {
+                let message = format!(
+                    "the node has not opened {} after its restart",
+                    config.listen
+                );
+                return Err(Failure::of(reasons::RESOLVER_SETUP, message));
+            }
+            sleep(PAUSE).await;
+        }
+        Ok(())
+    }
+
+    /// Returns to the earlier additions, and adds the result to the message of the failure.
+    fn restore(&self, Failure { message, .. }: Failure) -> Failure {
+        let written = self.from.replace(self.to).map(drop);
+        let units = self.restarted.iter();
+        let restarts = units.filter_map(|unit| Some(restart(self.node.service?, *unit)));
+        let all = restarts.chain([written]).filter_map(Result::err);
+        let failed: Vec<_> = all.map(|failure| failure.message).collect();
+        let result = match (failed.is_empty(), self.from == self.to) {
+            (true, true) => "no setting was changed".to_owned(),
+            (true, false) => "the earlier settings are restored".to_owned(),
+            (false, _) => format!(
+                "the return to the earlier settings failed, too: {}",
+                failed.join("; ")
+            ),
+        };
+        Failure::of(reasons::RESOLVER_SETUP, format!("{message}; {result}"))
+    }
+
+    fn names(&self) -> Vec<String> {
+        let name =
+            |unit: &Option<Kind>| unit.map_or("router-hosts".into(), |kind| kind.to_string());
+        self.restarted.iter().map(name).collect()
+    }
+}
+
+/// Restarts a resolver, or with `None` the node.
+fn restart(service: Service, unit: Option<Kind>) -> Result<(), Failure> {
+    let name = match unit {
+        None => "router-hosts",
+        Some(Kind::PiHole) => "pihole-FTL",
+        Some(_) => "dnsmasq",
+    };
+    match service {
+        Service::Procd => run(&[&format!("/etc/init.d/{name}"), "restart"]),
+        Service::Systemd => {
+            if unit.is_none() {
+                run(&["systemctl", "daemon-reload"])?;
+            }
+            run(&["systemctl", "restart", name])
+        }
+    }
+}
+
+/// Has dnsmasq check its files, with the filters of Debian's service. The arguments of the running process are not used:
+/// its user can write the file with the process id.
+fn test_dnsmasq() -> Result<(), Failure> {
+    // Without a login shell, root has no `sbin` in its path.
+    let program = Some("/usr/sbin/dnsmasq").filter(|path| Path::new(path).exists());
+    let directory = "--conf-dir=/etc/dnsmasq.d,.dpkg-dist,.dpkg-old,.dpkg-new";
+    run(&[program.unwrap_or("dnsmasq"), "--test", directory])
+}
+
+/// Whether the node accepts connections at the address on which it listens. An unspecified one means this machine.
+async fn is_open(listen: &str) -> bool {
+    let ipv4 = listen
+        .strip_prefix("[::]")
+        .map(|port| format!("127.0.0.1{port}"));
+    let connected = timeout(
+        CONNECT_TIME,
+        TcpStream::connect(ipv4.as_deref().unwrap_or(listen)),
+    );
+    matches!(connected.await, Ok(Ok(_)))
+}
+
+/// Asks the resolver until it answers a name of the hosts file, and returns that as a sentence.
+async fn until_answered(node: &OwnNode, address: SocketAddr) -> Result<String, Failure> {
+    let (hosts, deadline) = (&node.config.hosts_path, Instant::now() + ANSWER_TIME);
+    loop {
+        match ask(hosts, address).await? {
+            Ok(answer) => return Ok(format!("{address} {answer}.")),
+            Err(wrong) if Instant::now() >= deadline => {
+                let closed = readers::warning(hosts).map(|warning| format!(" ({warning})"));
+                let message = format!(
+                    "the resolver at {address} {wrong}{}",
+                    closed.unwrap_or_default()
+                );
+                return Err(Failure::of(reasons::RESOLVER_SETUP, message));
+            }
+            Err(_) => sleep(PAUSE).await,
+        }
+    }
+}
+
+/// Asks for one name of the file. The inner result says what the resolver does, if that is right or wrong.
+async fn ask(hosts: &Path, address: SocketAddr) -> Result<Result<String, String>, Failure> {
+    let all = published(hosts)?;
+    // A resolver may also answer 0.0.0.0 from a block list of its own.
+    let host = all
+        .iter()
+        .min_by_key(|host| host.address.ip().is_unspecified());
+    let query = host.map(|host| Ask {
+        name: host.hostname.clone(),
+        family: Family::of(host.address.ip()),
+        is_in_file: true,
+    });
+    let network = Seams::real().network;
+    let mut answers = match node::resolver::ask(&*network, address, query.as_slice()).await {
+        Ok(answers) => answers,
+        Err(cause) => return Ok(Err(cause.to_string())),
+    };
+    let Some(host) = host else {
+        return Ok(Ok(
+            "accepts connections; the hosts file has no names yet".to_owned()
+        ));
+    };
+    let answer = answers.remove(&host.hostname).unwrap_or_default();
+    let right = format!(
+        "answers {} with {}",
+        host.hostname.as_str(),
+        listed(&answer)
+    );
+    let wrong = Mismatch::of(&host.hostname, answer, Addresses::from([host.address.ip()]));
+    Ok(wrong.map_or(Ok(right), |wrong| Err(wrong.to_string())))
+}

@@ -1,0 +1,83 @@
+//! Report of `dns connect`.
+
+use super::{Page, Report, harmless};
+use client::output::table::records;
+use serde::Serialize;
+
+/// What connects a resolver to the node, or has done so.
+#[derive(Serialize, Clone, PartialEq, Eq, Debug)]
+pub(crate) struct Connection {
+    pub(crate) state: ConnectionState,
+    /// Its name; `None` after `--undo`.
+    pub(crate) resolver: Option<String>,
+    pub(crate) steps: Vec<ConnectionStep>,
+    /// Limits of the resolver, and domains that get no `local=`.
+    pub(crate) notes: Vec<String>,
+    /// The services that were restarted.
+    pub(crate) restarted: Vec<String>,
+    /// The result of the final query, as a sentence.
+    pub(crate) answer: Option<String>,
+}
+
+#[derive(Serialize, Clone, Copy, PartialEq, Eq, Debug)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum ConnectionState {
+    /// The steps are only shown.
+    Planned,
+    /// The command cannot connect this resolver; the notes say how to do it.
+    Manual,
+    Connected,
+    Undone,
+}
+
+/// A change of one file or setting.
+#[derive(Serialize, Clone, PartialEq, Eq, Debug)]
+pub(crate) struct ConnectionStep {
+    pub(crate) place: String,
+    pub(crate) change: String,
+}
+
+impl Connection {
+    /// The resolver, the steps and the notes.
+    pub(crate) fn summary(&self) -> String {
+        let heading = self.resolver.iter();
+        let mut text: String = heading
+            .map(|name| format!("{name} runs on this machine.\n"))
+            .collect();
+        for ConnectionStep { place, change } in &self.steps {
+            text += &format!("  {place}: {change}\n");
+        }
+        text.extend(self.notes.iter().map(|note| format!("{note}\n")));
+        harmless(&text)
+    }
+
+    /// The restarts and the final query, in one line; empty without both.
+    pub(crate) fn result(&self) -> String {
+        let restarted = self.restarted.join(" and ");
+        let restarted = (!restarted.is_empty()).then(|| format!("Restarted {restarted}."));
+        let sentences: Vec<_> = restarted.into_iter().chain(self.answer.clone()).collect();
+        harmless(&sentences.join(" "))
+    }
+}
+
+impl Report for Connection {
+    fn table(&self, _: Page) -> String {
+        let state = match (self.state, self.steps.is_empty()) {
+            (ConnectionState::Planned, false) => {
+                "Nothing was changed. To perform these steps, run the command again with --apply."
+            }
+            (ConnectionState::Planned | ConnectionState::Connected, true) => "No step is missing.",
+            (ConnectionState::Undone, true) => "`dns connect` has added nothing on this machine.",
+            _ => "",
+        };
+        let last = format!("{state} {}", self.result());
+        match last.trim() {
+            "" => self.summary(),
+            last => format!("{}{last}\n", self.summary()),
+        }
+    }
+
+    fn csv(&self) -> Vec<Vec<String>> {
+        records(&["place", "change"], &self.steps)
+    }
+}

@@ -1,0 +1,390 @@
+//! `dns connect`, and the question of `cluster init`, as root on a machine with a real dnsmasq.
+//!
+//! Scripts take the place of systemd, procd, `uci` and Pi-hole's own commands.
+
+mod machine;
+
+use machine::Machine;
+
+const INIT: &str = "router-hosts cluster init --name attic --address 127.0.0.1:50051";
+const ADD: &str = "router-hosts host add tv.lan 192.168.1.7 --wait";
+const APPLY: &str = "router-hosts dns connect --apply -f table";
+const UNDO: &str = "router-hosts dns connect --undo -f table";
+const LINES: &str = "/etc/dnsmasq.d/router-hosts-connect.conf";
+
+/// Prints all files that the command may change.
+const FILES: &str = "cd /etc; grep -r '' router-hosts/node.toml dnsmasq.d systemd/system/router-hosts.service.d | sort";
+
+/// A machine on which dnsmasq runs with these settings, and a node with one host.
+fn with_dnsmasq(settings: &str, flags: &str) -> Option<Machine> {
+    let machine = Machine::boot()?;
+    machine.run(&format!(
+        "echo '{settings}' >/etc/dnsmasq.conf; systemctl restart dnsmasq"
+    ));
+    let printed = machine.run(&format!("{INIT} {flags}; {ADD}"));
+    assert!(
+        printed.contains("  router-hosts dns connect --apply\n"),
+        "{printed}"
+    );
+    machine.restarts();
+    Some(machine)
+}
+
+/// Adds a host, and waits until the resolver answers it.
+#[track_caller]
+fn follows_changes(machine: &Machine) {
+    machine.run("router-hosts host add nas.lan 192.168.1.8");
+    machine.until("dig @127.0.0.1 +short nas.lan | grep -x 192.168.1.8");
+}
+
+#[track_caller]
+fn has(text: &str, words: &[&str]) {
+    assert!(
+        words.iter().all(|words| text.contains(words)),
+        "{words:?} in {text}"
+    );
+}
+
+#[test]
+fn dnsmasq_is_connected_once_and_disconnected_completely() {
+    let Some(machine) = with_dnsmasq("", "") else {
+        return;
+    };
+    // The address of systemd-resolved, which answers from /etc/hosts by itself.
+    machine.run("echo nameserver 127.0.0.53 >/etc/resolv.conf; echo no-resolv >/etc/dnsmasq.conf");
+    let before = machine.run(FILES);
+    for (flags, steps) in [("", 4), ("--no-local", 3)] {
+        let plan = machine.json(&format!("router-hosts dns connect {flags}"));
+        assert_eq!(plan["steps"].as_array().unwrap().len(), steps, "{plan}");
+    }
+    assert_eq!(
+        (machine.run(FILES), machine.restarts()),
+        (before.clone(), String::new())
+    );
+
+    let answer = "127.0.0.1:53 answers tv.lan with 192.168.1.7.";
+    has(
+        &machine.run(APPLY),
+        &["Restarted dnsmasq and router-hosts.", answer],
+    );
+    assert_eq!(machine.restarts(), "dnsmasq router-hosts");
+    has(
+        &machine.run(FILES),
+        &[
+            "address = \"127.0.0.1:53\"",
+            "local=/lan/",
+            "AmbientCapabilities=CAP_KILL",
+        ],
+    );
+    assert_eq!(
+        machine.run("stat -c %a /etc/router-hosts/node.toml"),
+        "600\n"
+    );
+    follows_changes(&machine);
+    // Without `local=` and an upstream server, this query is refused.
+    has(
+        &machine.run("dig @127.0.0.1 tv.lan AAAA"),
+        &["status: NOERROR"],
+    );
+
+    machine.run("sed -i s/10s/20s/ /etc/router-hosts/node.toml");
+    let edited = machine.run(FILES);
+    has(&machine.run(APPLY), &["No step is missing."]);
+    assert_eq!(
+        (machine.run(FILES), machine.restarts()),
+        (edited, String::new())
+    );
+
+    machine.run("router-hosts host add www.example.com 192.168.1.9 --wait");
+    has(
+        &machine.run(APPLY),
+        &["example.com gets no local=", "--local example.com"],
+    );
+    machine.run(&format!("{APPLY} --local example.com"));
+    assert_eq!(machine.restarts(), "dnsmasq");
+    has(
+        &machine.run(FILES),
+        &["local=/lan/", "local=/example.com/", "20s"],
+    );
+
+    machine.run(UNDO);
+    assert_eq!(
+        (machine.run(FILES), machine.restarts()),
+        (before, "dnsmasq router-hosts".into())
+    );
+    has(&machine.run(UNDO), &["has added nothing"]);
+    machine.run("router-hosts host get tv.lan");
+}
+
+#[test]
+fn a_failed_step_leaves_the_earlier_settings_running() {
+    let Some(machine) = with_dnsmasq("", "") else {
+        return;
+    };
+    let before = machine.run(FILES);
+    for (fault, cause, restarts) in [
+        ("echo no-such-option >/etc/dnsmasq.conf", "bad option", ""),
+        (
+            ": >/etc/dnsmasq.conf; echo local= >/run/dnsmasq-rejects",
+            "dnsmasq.service failed",
+            "dnsmasq dnsmasq",
+        ),
+        (
+            "rm /run/dnsmasq-rejects; echo '[resolver]' >/run/router-hosts-rejects",
+            "router-hosts.service failed",
+            "dnsmasq router-hosts dnsmasq router-hosts",
+        ),
+    ] {
+        machine.run(fault);
+        machine.fails(APPLY, &[cause, "the earlier settings are restored"]);
+        assert_eq!(
+            (machine.run(FILES), machine.restarts()),
+            (before.clone(), restarts.into())
+        );
+        machine.run("dig @127.0.0.1 +short localhost | grep -x 127.0.0.1");
+        machine.until("router-hosts host get tv.lan");
+    }
+}
+
+#[test]
+fn a_resolver_that_does_not_answer_the_name_is_not_connected() {
+    let Some(machine) = with_dnsmasq("no-hosts", "") else {
+        return;
+    };
+    let before = machine.run(FILES);
+    machine.fails(
+        APPLY,
+        &["does not read /etc/hosts, because it has no-hosts"],
+    );
+    machine.run(": >/etc/dnsmasq.conf; chmod 600 /etc/hosts");
+    machine.fails(
+        APPLY,
+        &[
+            "answers tv.lan with no address instead of 192.168.1.7",
+            "restored",
+        ],
+    );
+    assert_eq!(machine.run(FILES), before);
+}
+
+#[test]
+fn the_names_of_an_upstream_server_are_hidden_only_on_request() {
+    let settings = "bind-interfaces\nlisten-address=127.0.0.1\nserver=127.0.0.2";
+    let Some(machine) = with_dnsmasq(settings, "--hosts /var/lib/names") else {
+        return;
+    };
+    machine.run(
+        "dnsmasq -C /dev/null -x /run/router.pid -u nobody -zRh -a 127.0.0.2 --host-record=router.lan,127.0.0.2 \
+         --host-record=phone.lan,192.168.1.50",
+    );
+    let phone = "dig @127.0.0.1 +short phone.lan";
+    has(
+        &machine.run(APPLY),
+        &[
+            "the upstream server 127.0.0.2 seems to have names",
+            "--local lan",
+        ],
+    );
+    assert_eq!(
+        machine.run(&format!("grep -v '#' {LINES}; {phone}")),
+        "addn-hosts=/var/lib/names\n192.168.1.50\n"
+    );
+    follows_changes(&machine);
+    machine.run(&format!("{APPLY} --local lan"));
+    assert_eq!(machine.run(phone), "");
+}
+
+#[test]
+fn the_setup_asks_in_a_terminal_and_flags_answer_for_scripts() {
+    let Some(machine) = Machine::boot() else {
+        return;
+    };
+    let leave = "router-hosts cluster leave --yes";
+    machine.fails(
+        &format!("{INIT} --connect"),
+        &["no such resolver", "the node is set up"],
+    );
+    machine.run(&format!("{leave}; systemctl restart dnsmasq"));
+    let typed = |keys: &str| format!("printf '{keys}' | script -qec '{INIT}' /dev/null");
+    let question = "dnsmasq runs here. Connect it? It restarts once. [Y/n]";
+    for (command, words, is_connected) in [
+        (typed("n\\n"), question, false),
+        (typed("\\n"), question, true),
+        (
+            format!("{INIT} --connect"),
+            "Restarted dnsmasq and router-hosts.",
+            true,
+        ),
+        (
+            format!("! {INIT} --no-connect 2>&1 | grep dnsmasq"),
+            "",
+            false,
+        ),
+    ] {
+        has(&machine.run(&command), &[words]);
+        assert_eq!(
+            machine.run(FILES).contains("[resolver]"),
+            is_connected,
+            "{command}"
+        );
+        if is_connected {
+            follows_changes(&machine);
+        }
+        machine.run(leave);
+        machine.run(&format!(
+            "test ! -e {LINES} -a ! -e /etc/systemd/system/router-hosts.service.d"
+        ));
+    }
+}
+
+#[test]
+fn pi_hole_keeps_the_lines_of_its_user() {
+    let Some(machine) = Machine::boot() else {
+        return;
+    };
+    machine.run(&format!(
+        r#"mkdir -p /etc/pihole /run/pihole
+        cp "$(command -v dnsmasq)" /run/pihole/pihole-FTL
+        cat >/run/tools/pihole-FTL <<'END'
+#!/bin/sh
+[ "$1 $2" = "--config misc.dnsmasq_lines" ] && printf '[misc]\ndnsmasq_lines = %s\n' "$3" >/etc/pihole/pihole.toml
+END
+        chmod +x /run/tools/pihole-FTL
+        pihole-FTL --config misc.dnsmasq_lines '["no-resolv"]'
+        systemctl restart pihole-FTL
+        {INIT}; {ADD}"#
+    ));
+    let lines = "tail -n 1 /etc/pihole/pihole.toml";
+    has(
+        &machine.run(APPLY),
+        &["Restarted Pi-hole and router-hosts."],
+    );
+    has(&machine.run(APPLY), &["No step is missing."]);
+    assert_eq!(
+        machine.run(lines),
+        "dnsmasq_lines = [\"no-resolv\",\"local=/lan/\"]\n"
+    );
+    follows_changes(&machine);
+    machine.run(UNDO);
+    assert_eq!(machine.run(lines), "dnsmasq_lines = [\"no-resolv\"]\n");
+}
+
+#[test]
+fn other_resolvers_are_found_by_their_processes() {
+    let Some(machine) = Machine::boot() else {
+        return;
+    };
+    machine.fails(APPLY, &["this machine is no node"]);
+    machine.run(&format!("{INIT}; {ADD}"));
+    machine.fails(APPLY, &["no such resolver runs"]);
+    let before = machine.run(FILES);
+    let start = |name: &str, before: &str| {
+        machine.run(&format!(
+            "cp /bin/sleep /run/{name}; {before} /run/{name} 1000 >/dev/null 2>&1 &"
+        ));
+        machine.until(&format!("grep -qx {name} /proc/[0-9]*/comm"));
+    };
+    start("pihole-FTL", "unshare --pid --fork");
+    assert_eq!(machine.json("router-hosts dns connect")["state"], "manual");
+    machine.fails(APPLY, &["Pi-hole runs in a container"]);
+    start("unbound", "");
+    machine.fails(APPLY, &["Unbound is not supported"]);
+    assert_eq!(machine.run(FILES), before);
+
+    machine.run("cp \"$(command -v dnsmasq)\" /run/AdGuardHome; /run/AdGuardHome -C /dev/null -x /run/a.pid -u nobody -p 54");
+    has(
+        &machine.run(&format!("{APPLY} --address 127.0.0.1:54")),
+        &["10 s", "filtering", "Restarted router-hosts."],
+    );
+    let after = machine.run(FILES);
+    assert!(
+        after.contains("127.0.0.1:54") && !after.contains("hooks") && !after.contains("CAP_KILL"),
+        "{after}"
+    );
+    machine.fails(
+        &format!("{APPLY} --address 127.0.0.1"),
+        &["correct it there"],
+    );
+}
+
+/// Makes the machine an OpenWrt system. /sbin/procd is on an overlay, because /usr is that of the real machine.
+const OPENWRT: &str = r#"
+sbin=$(readlink -f /sbin)
+mkdir /run/layer
+touch /run/layer/procd /etc/openwrt_release
+mount -t overlay overlay -o "lowerdir=/run/layer:$sbin" "$sbin"
+rmdir /run/systemd/system
+mkdir -p /etc/init.d /tmp/hosts /run/upgrade
+touch /run/upgrade/router-hosts.sh /run/servers /run/options
+lib=$(readlink -f /lib)
+mkdir /run/lib-layer
+mv /run/upgrade /run/lib-layer
+mount -t overlay overlay -o "lowerdir=/run/lib-layer:$lib" "$lib"
+echo ExecStart=router-hosts serve --config /etc/router-hosts/node.toml >/etc/systemd/system/router-hosts.service
+cat >/etc/init.d/router-hosts <<'END'
+#!/bin/sh
+exec systemctl "$1" router-hosts
+END
+cat >/etc/init.d/dnsmasq <<'END'
+#!/bin/sh
+{ echo addn-hosts=/tmp/hosts; echo local=/lan/; sed s/^/server=/ /run/servers; } >/etc/dnsmasq.conf
+exec systemctl "$1" dnsmasq
+END
+cat >/run/tools/ubus <<'END'
+#!/bin/sh
+[ "$*" = 'call service signal {"name":"dnsmasq"}' ] && kill -HUP "$(cat /run/dnsmasq/dnsmasq.pid)"
+END
+cat >/run/tools/uci <<'END'
+#!/bin/sh
+list='dhcp.@dnsmasq[0].server'
+case $* in
+"show dhcp")
+    printf '%s\n' 'dhcp.@dnsmasq[0]=dnsmasq' "dhcp.@dnsmasq[0].local='/lan/'" "$list=$(sed "s/.*/'&'/" /run/servers | tr '\n' ' ')"
+    cat /run/options ;;
+"-q get $list") tr '\n' ' ' </run/servers ;;
+"add_list $list="*) echo "${2#*=}" >>/run/servers ;;
+"del_list $list="*) sed -i "\,^${2#*=}$,d" /run/servers ;;
+"commit dhcp") cp /run/servers /run/committed ;;
+*) exit 1 ;;
+esac
+END
+chmod +x /etc/init.d/router-hosts /etc/init.d/dnsmasq /run/tools/ubus /run/tools/uci
+echo /corp/127.0.0.9 >/run/servers
+/etc/init.d/dnsmasq restart"#;
+
+#[test]
+fn openwrt_gets_options_and_the_safe_hook() {
+    let Some(machine) = Machine::boot() else {
+        return;
+    };
+    machine.run(OPENWRT);
+    machine.run(&format!(
+        "{INIT}; {ADD}; router-hosts host add tv.home.arpa 192.168.1.7 --wait"
+    ));
+    let config = "cat /etc/router-hosts/node.toml";
+    let before = machine.run(config);
+    machine.run("echo \"dhcp.@dnsmasq[0].ignore_hosts_dir='1'\" >/run/options");
+    machine.fails(APPLY, &["because it has ignore_hosts_dir"]);
+    machine.run(": >/run/options; sed -i 's/^command = .*/command = \"killall -HUP dnsmasq\"/' /etc/router-hosts/node.toml");
+
+    has(
+        &machine.run(APPLY),
+        &[
+            "ubus instead of `killall",
+            "Restarted dnsmasq and router-hosts.",
+        ],
+    );
+    has(&machine.run(APPLY), &["No step is missing."]);
+    assert_eq!(
+        machine.run("cat /run/committed"),
+        "/corp/127.0.0.9\n/home.arpa/\n"
+    );
+    has(
+        &machine.run("dig @127.0.0.1 tv.home.arpa AAAA"),
+        &["status: NOERROR"],
+    );
+    follows_changes(&machine);
+    machine.run(UNDO);
+    assert_eq!(machine.run("cat /run/committed"), "/corp/127.0.0.9\n");
+    assert_eq!(machine.run(config), before);
+}
