@@ -58,7 +58,9 @@ impl Machine {
                 required.is_none_or(|required| required != "1"),
                 "needs root, namespaces and ip"
             );
-            writeln!(stderr(), "not run: needs root, namespaces and ip").unwrap();
+            // `eprintln` would be captured by the test harness.
+            let mut console = stderr();
+            writeln!(console, "not run: needs root, namespaces and ip").unwrap();
             return None;
         }
         let dir = tempfile::tempdir().unwrap();

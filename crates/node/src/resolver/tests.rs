@@ -112,11 +112,11 @@ impl Lab {
             fingerprint: command.fingerprint(),
             seed: 1 << 64,
         };
-        let (revision, mut projection) = (Revision::new(revision), Projection::new());
-        if let Decision::Commit(change) = decide(&projection, &command, stamp).unwrap() {
-            projection.apply(revision, &change).unwrap();
+        let (revision, mut imported) = (Revision::new(revision), Projection::new());
+        if let Decision::Commit(change) = decide(&imported, &command, stamp).unwrap() {
+            imported.apply(revision, &change).unwrap();
         }
-        let names = Names::of(&projection);
+        let names = Names::of(&imported);
         self.written.send_replace(Some(Written { revision, names }));
     }
 
