@@ -1,15 +1,14 @@
 //! Search queries for hosts.
 
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::sync::Arc;
 
 use thiserror::Error;
 
-use crate::address::Address;
 use crate::composed::composed;
 use crate::host::Host;
 use crate::limits::{QUERY_BYTES_MAX, QUERY_TERMS_MAX};
 use crate::name::Hostname;
+use crate::network::Network;
 use crate::projection::Projection;
 use crate::tags::{Tag, shorten};
 
@@ -261,61 +260,4 @@ fn after_pattern<'a>(text: &'a str, pattern: &str) -> Option<&'a str> {
     middle
         .split('*')
         .try_fold(between, |text, part| Some(text.split_once(part)?.1))
-}
-
-/// The addresses from `first` to `last`; empty if `last` is lower.
-#[derive(Copy, Clone, PartialEq, Eq, Debug)]
-struct Network {
-    first: Address,
-    last: Address,
-}
-
-impl Network {
-    const ALL: Self = Self {
-        first: Address::before_all(),
-        last: Address::after_all(),
-    };
-
-    /// Parses an address or a network in CIDR notation; bits after the prefix are ignored.
-    fn parse(text: &str) -> Option<Self> {
-        let Some((ip, prefix)) = text.split_once('/') else {
-            let address = Address::parse(text).ok()?;
-            return Some(Self {
-                first: address,
-                last: address,
-            });
-        };
-        let digits = prefix.bytes().all(|b| b.is_ascii_digit());
-        let prefix: u32 = prefix.parse().ok().filter(|_| digits)?;
-        let (first, last) = match ip.parse().ok()? {
-            IpAddr::V4(ip) if prefix <= 32 => {
-                let host_bits = u32::MAX.checked_shr(prefix).unwrap_or(0);
-                let first = ip.to_bits() & !host_bits;
-                let [first, last] = [first, first | host_bits].map(Ipv4Addr::from_bits);
-                (IpAddr::V4(first), IpAddr::V4(last))
-            }
-            IpAddr::V6(ip) if prefix <= 128 => {
-                let host_bits = u128::MAX.checked_shr(prefix).unwrap_or(0);
-                let first = ip.to_bits() & !host_bits;
-                let [first, last] = [first, first | host_bits].map(Ipv6Addr::from_bits);
-                (IpAddr::V6(first), IpAddr::V6(last))
-            }
-            _ => return None,
-        };
-        Some(Self {
-            first: Address::new(first),
-            last: Address::new(last),
-        })
-    }
-
-    fn contains(self, address: Address) -> bool {
-        (self.first..=self.last).contains(&address)
-    }
-
-    fn intersection(self, other: Self) -> Self {
-        Self {
-            first: self.first.max(other.first),
-            last: self.last.min(other.last),
-        }
-    }
 }
