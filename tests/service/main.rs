@@ -26,6 +26,7 @@ mod memory;
 mod mixed_versions;
 mod monitoring;
 mod peers;
+mod probes;
 mod quorum;
 mod reads;
 mod records;

@@ -1,5 +1,6 @@
 //! Health checks and metrics: what they say while nodes, files and hooks fail.
 
+use crate::probes::support::{PRIMARY, set};
 use crate::support::{
     Cluster, EDITOR, add, added, address, health_address, in_time, rename_last_host, text, until,
 };
@@ -112,6 +113,21 @@ async fn every_metric_changes_with_what_it_measures() {
     let followers = cluster.others(leader);
     let mut seen = Seen::default();
     seen.add(&cluster, &[1, 2, 3]).await;
+
+    // A target refuses its probes. The other one is outside of the allowed networks, and counts as up.
+    set(&cluster, leader, &[PRIMARY, "192.0.2.1"]).await;
+    let target = "router_hosts_target_up{address=\"10.0.0.7\",check=\"tcp:5432\"}";
+    let refused = "router_hosts_probes_total{result=\"refused\"}";
+    for (sample, expected) in [(target, 0.0), ("router_hosts_verdicts_total", 1.0)] {
+        seen.until(&cluster, leader, sample, |value| value == expected)
+            .await;
+    }
+    seen.until(&cluster, leader, refused, |value| value >= 2.0)
+        .await;
+    set(&cluster, leader, &[PRIMARY]).await;
+    let down = "router_hosts_names_down";
+    seen.until(&cluster, leader, down, |value| value == 1.0)
+        .await;
 
     // Calls, an edit session and a client that watches.
     for id in 1..=3 {

@@ -12,6 +12,7 @@ use proto::peer::peer_service_client::PeerServiceClient;
 use proto::peer::{
     AuthorityKey, Envelope, FetchAuthorityRequest, FetchSnapshotRequest, ForwardHead,
     ForwardRequest, Reply, Route, StatusPeer, UseVoteFolderRequest, WaitPublishedPeer,
+    WatchChecksRequest,
 };
 use raft_store::raft::{AppendEntriesRequest, AppendEntriesResponse, RaftVote};
 use raft_store::record::{
@@ -513,6 +514,9 @@ async fn call_all(
         route: route.clone(),
         action: None,
     };
+    let checks = WatchChecksRequest {
+        route: route.clone(),
+    };
     vec![
         ("append", appended(client, [envelope()]).await.map(drop)),
         ("vote", done(client.vote(envelope()).await)),
@@ -542,6 +546,7 @@ async fn call_all(
             "use_vote_folder",
             done(client.use_vote_folder(folder).await),
         ),
+        ("watch_checks", done(client.watch_checks(checks).await)),
         ("prepare", done(client.prepare(envelope()).await)),
     ]
 }

@@ -22,7 +22,7 @@ use proto::join::{self, EnrolRequest, GreetRequest};
 use proto::peer::peer_service_client::PeerServiceClient;
 use proto::peer::{
     AuthorityKey, Envelope, FetchAuthorityRequest, FetchSnapshotRequest, ForwardRequest,
-    StatusPeer, UseVoteFolderRequest, WaitPublishedPeer,
+    StatusPeer, UseVoteFolderRequest, WaitPublishedPeer, WatchChecksRequest,
 };
 use proto::session::session_service_client::SessionServiceClient;
 use proto::session::{
@@ -85,7 +85,7 @@ const MANAGES: [&str; 8] = [
     "list access",
     "cancel_invitation",
 ];
-const PEERS: [&str; 18] = [
+const PEERS: [&str; 19] = [
     "peer append",
     "peer vote",
     "peer pre_vote",
@@ -100,6 +100,7 @@ const PEERS: [&str; 18] = [
     "peer keep_authority",
     "peer fetch_authority",
     "peer use_vote_folder",
+    "peer watch_checks",
     "list_seen",
     "forwarded greet",
     "forwarded enrol",
@@ -401,6 +402,10 @@ pub(crate) async fn call_all(channel: Channel) -> BTreeMap<&'static str, Result<
         (
             "peer use_vote_folder",
             done(peer.use_vote_folder(UseVoteFolderRequest::default()).await),
+        ),
+        (
+            "peer watch_checks",
+            done(peer.watch_checks(WatchChecksRequest::default()).await),
         ),
         ("forwarded greet", done(join.greet(GreetRequest {}).await)),
         (

@@ -71,8 +71,22 @@ pub fn known_leader(raft: &Raft) -> Option<u64> {
     raft.server_metrics().borrow_watched().current_leader
 }
 
+/// Waits until this node leads, and returns its term. `None`: Raft has ended.
+pub async fn term_begun(raft: &Raft) -> Option<u64> {
+    let mut metrics = raft.server_metrics();
+    loop {
+        {
+            let metrics = metrics.borrow_watched();
+            if metrics.current_leader == Some(metrics.id) {
+                return Some(metrics.vote.leader_id.term);
+            }
+        }
+        metrics.changed().await.ok()?;
+    }
+}
+
 /// Returns when this node no longer leads in `term`, or Raft has ended.
-pub(crate) async fn term_over(raft: &Raft, term: u64) {
+pub async fn term_over(raft: &Raft, term: u64) {
     let mut metrics = raft.server_metrics();
     let leads = |metrics: &RaftServerMetrics<TypeConfig>| {
         metrics.current_leader == Some(metrics.id) && metrics.vote.leader_id.term == term

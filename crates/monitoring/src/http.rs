@@ -15,6 +15,7 @@ mod answer;
 mod calls;
 mod checks;
 mod exposition;
+mod failover;
 mod file_lateness;
 mod host_header;
 mod metrics;
@@ -24,6 +25,7 @@ mod query;
 mod status;
 
 pub use calls::{Calls, CountCalls, CountedService};
+pub use failover::CheckCounts;
 
 use crate::cluster_status::StatusCollector;
 use crate::leader_contact::LeaderContact;
@@ -55,6 +57,8 @@ pub struct Sources {
     pub publications: Arc<Histogram>,
     /// The calls of clients.
     pub calls: Arc<Calls>,
+    /// The probes and verdicts of this node.
+    pub checks: Arc<CheckCounts>,
 }
 
 /// The sources, and what is observed while the port is in use.

@@ -26,6 +26,7 @@ use publish::hooks::Hook;
 use publish::hooks::alarms::AlarmHook;
 
 mod check;
+mod checks;
 mod env_vars;
 mod escape;
 mod file;
@@ -38,6 +39,7 @@ pub mod vote_folder;
 
 use check::Check;
 pub(crate) use check::{is_loopback, is_peer_address};
+pub use checks::AllowedNetworks;
 pub use formed_cluster::FormedCluster;
 pub(crate) use member_file::more_cas;
 pub use member_file::{MemberFile, MemberFileError, Stage, member_tls};
@@ -97,6 +99,8 @@ pub struct Config {
     pub retention: Retention,
     /// How long an edit session may be unused before it expires: 15 minutes by default.
     pub session_idle: Duration,
+    /// The networks in which this node probes the targets of failover names.
+    pub checks: AllowedNetworks,
     /// The address for health checks and metrics, `host:port`; `None`: there is none.
     pub health: Option<String>,
     /// Level and format of the log.

@@ -16,6 +16,7 @@ pub mod limits;
 pub mod logging;
 pub mod membership;
 pub mod memory_limit;
+pub mod probes;
 pub mod resolver;
 mod seams;
 mod server;

@@ -10,6 +10,7 @@
 
 mod core;
 mod error;
+mod failover;
 mod fetch;
 mod hosts_file;
 mod members;

@@ -65,6 +65,8 @@ pub(crate) struct DevOptions {
     pub(crate) import: Option<PathBuf>,
     /// Nodes connect to each other through this process, which `chaos` needs for all faults but those of processes.
     pub(crate) chaos: bool,
+    /// The networks in which the nodes probe targets, beside loopback.
+    pub(crate) allow_checks: Vec<hosts::Network>,
     pub(crate) then: WhenReady,
 }
 
@@ -100,6 +102,7 @@ pub(crate) async fn run(options: DevOptions, output: &Output) -> Result<u8, Fail
     let dir = ClusterDir::open(options.dir.as_deref())?;
     let layout = start::prepare_files(dir.path(), options.cluster, output).await?;
     let (nodes, links) = start::create_nodes(&layout, options.chaos, output).await?;
+    let nodes = nodes.allowing_checks(&options.allow_checks);
     let control = Control::listen(layout.root())?;
     layout.keep(control.path())?;
 

@@ -24,6 +24,6 @@ pub use commands::chaos::{ChaosArgs, run as run_chaos};
 #[cfg(feature = "dev")]
 pub use commands::dev::{DevArgs, run as run_dev};
 #[cfg(feature = "dev")]
-pub use dev::process::{DEV_PROCESS, FAULT_FLAGS};
+pub use dev::process::{ALLOWED_CHECKS, DEV_PROCESS, FAULT_FLAGS};
 #[cfg(feature = "dev")]
 pub use health_ports::health_ports;

@@ -31,6 +31,7 @@ pub mod resolver;
 mod round_trip;
 pub mod sessions;
 pub mod snapshot;
+pub mod status_line;
 pub mod wire_messages;
 
 /// A fuzz target.
@@ -64,6 +65,7 @@ pub const TARGETS: &[Target] = &[
     target("resolver", resolver::run),
     target("sessions", sessions::run),
     target("snapshot", snapshot::run),
+    target("status_line", status_line::run),
     target("wire_messages", wire_messages::run),
 ];
 

@@ -58,6 +58,8 @@ pub(crate) struct Cluster {
     pub(crate) has_health: bool,
     /// Which part of the hosts file the nodes write: `whole` or `block`.
     pub(crate) mode: &'static str,
+    /// The node that writes no hosts file.
+    pub(crate) witness: Option<u64>,
     /// The node with a wrong clock.
     ahead: Option<(u64, ClockAhead)>,
     /// The memory limits of nodes, in bytes.
@@ -114,6 +116,7 @@ impl Cluster {
             raft: "",
             has_health: false,
             mode: "whole",
+            witness: None,
             ahead: None,
             memory: BTreeMap::new(),
             running: BTreeMap::new(),
@@ -296,6 +299,7 @@ impl Cluster {
         config.max_memory = self.memory.get(&id).copied();
         config.vote_folder = vote_folder::read(&config.data_dir).unwrap();
         config.forms = !joined;
+        config.is_witness = self.witness == Some(id);
         config.health = self.has_health.then(|| health_address(id));
         config
     }
@@ -355,7 +359,7 @@ impl Cluster {
     }
 
     /// The shared folder, as node `id` reaches it.
-    fn folder_of(&self, id: u64) -> MemoryFolder {
+    pub(crate) fn folder_of(&self, id: u64) -> MemoryFolder {
         let own = self.folders.get(&id).cloned();
         own.unwrap_or_else(|| self.folder.connection())
     }

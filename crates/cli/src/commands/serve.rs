@@ -64,6 +64,11 @@ fn serve(path: &Path, output: &Output) -> u8 {
         Ok(config) => config,
         Err(error) => return fail(BAD_CONFIGURATION, &error),
     };
+    #[cfg(feature = "testbed")]
+    let config = match dev::limit_checks(config) {
+        Ok(config) => config,
+        Err(error) => return fail(BAD_CONFIGURATION, &error),
+    };
     if let Err(error) = logging::start(&config.log, procd::log_streams()) {
         return fail(BAD_CONFIGURATION, &error);
     }

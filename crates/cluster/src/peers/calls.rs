@@ -6,14 +6,15 @@ use super::{Peers, Purpose};
 use crate::forward::WriteRequest;
 use crate::{connect, limits};
 use bytes::Bytes;
+use futures::{Stream, TryStreamExt as _};
 use hosts::Revision;
 use identity::issue::Authority;
 use proto::cluster;
 use proto::peer::peer_service_client::PeerServiceClient;
 use proto::peer::{
-    AuthorityKey, Envelope, FetchAuthorityRequest, FetchSnapshotRequest, ForwardHead,
+    AuthorityKey, CheckReport, Envelope, FetchAuthorityRequest, FetchSnapshotRequest, ForwardHead,
     ForwardRequest, PeerStatus, Reply, StatusPeer, UseVoteFolderRequest, UseVoteFolderResponse,
-    WaitPublishedPeer, use_vote_folder_request,
+    WaitPublishedPeer, WatchChecksRequest, use_vote_folder_request,
 };
 use rustls_pki_types::CertificateDer;
 use std::future::Future;
@@ -320,6 +321,26 @@ impl Peers {
             client.use_vote_folder(with_timeout(request, timeout)).await
         };
         self.call(id, Purpose::Calls, deadline, call).await
+    }
+
+    /// Opens the stream of the opinions of node `id` by `deadline`. It has no end of its own.
+    ///
+    /// # Errors
+    /// The node refuses, or does not answer.
+    pub async fn watch_checks(
+        &self,
+        id: u64,
+        deadline: Instant,
+    ) -> Result<impl Stream<Item = Result<CheckReport, CallError>> + use<>, CallError> {
+        let request = WatchChecksRequest {
+            route: Some(self.route(id)),
+        };
+        let call = |mut client: PeerServiceClient<Channel>, _| async move {
+            client.watch_checks(request).await
+        };
+        // This channel is open anyway, and clients cannot occupy it with waiting calls.
+        let reports = self.call(id, Purpose::Calls, deadline, call).await?;
+        Ok(reports.map_err(|status| CallError::Unanswered(describe(&status))))
     }
 
     /// Makes one call with a deadline, and records whether the peer answers.

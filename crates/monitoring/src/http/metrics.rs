@@ -1,7 +1,7 @@
 //! All metrics of a node. docs/monitoring.md describes them.
 //!
 //! The values are read where they are kept anyway; counters are where the events happen. Labels are names of nodes,
-//! hooks and methods, never of hosts or callers.
+//! hooks and methods, and the at most 100 targets of checks; never callers or other hosts.
 
 use crate::cluster_view::changes_between;
 use crate::http::Node;
@@ -35,6 +35,8 @@ pub(super) async fn page(node: &Node) -> String {
     )
     .value(node.sources.router.forwarded());
     write_names(&mut page, node, &own);
+    let applied = node.sources.cluster.applied.borrow().clone();
+    node.sources.checks.write(&mut page, &applied.projection);
     write_hooks(&mut page, &node.sources.cluster.hooks.borrow());
     let end = node.sources.cluster.tls.borrow().not_after();
     page.gauge(

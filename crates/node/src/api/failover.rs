@@ -5,6 +5,7 @@ use super::grpc_status;
 use super::hosts::{HostsApi, parsed, unexpected_outcome};
 use super::metadata;
 use crate::limits;
+use crate::probes::Observers;
 use hosts::failover::{FailoverCommand, FailoverRejection, Site};
 use hosts::{Command, EditCounts, Hostname, Outcome, Projection};
 use monitoring::cluster_status::StatusCollector;
@@ -27,6 +28,8 @@ pub struct FailoverApi {
     pub hosts: HostsApi,
     /// Collects the states of the nodes.
     pub cluster: Arc<StatusCollector>,
+    /// Collects the opinions of the nodes.
+    pub observers: Observers,
 }
 
 type Changed = Result<Response<ChangeFailoverResponse>, Status>;
@@ -70,11 +73,12 @@ impl FailoverService for FailoverApi {
                 return Err(grpc_status::rejected(&unknown.into()));
             }
         };
-        let message = ShowFailoverResponse {
+        let mut message = ShowFailoverResponse {
             revision: hosts.revision().get(),
             names: names_to_wire(hosts, &names),
             observers: Vec::new(),
         };
+        self.observers.add_opinions(&mut message).await;
         Ok(self.hosts.respond(message, &view))
     }
 

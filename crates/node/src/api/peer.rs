@@ -12,6 +12,7 @@ use crate::certificates::{AuthorityKeys, passes_to_wire};
 use crate::formation::Formation;
 use crate::limits;
 use crate::membership::Membership;
+use crate::probes::Observers;
 use bytes::{Bytes, BytesMut};
 use cluster::divergence::{Diverged, Divergence};
 use cluster::forward::Router;
@@ -29,9 +30,9 @@ use proto::cluster::{NodeStatus, PublishOutcome};
 use proto::metadata::ACCEPTS_REPEATS;
 use proto::peer::peer_service_server::PeerService;
 use proto::peer::{
-    AuthorityKey, Envelope, FetchAuthorityRequest, FetchSnapshotRequest, ForwardHead,
+    AuthorityKey, CheckReport, Envelope, FetchAuthorityRequest, FetchSnapshotRequest, ForwardHead,
     ForwardRequest, KeepAuthorityResponse, PeerStatus, ReadIndexReply, Reply, RoundTrip,
-    StatusPeer, UseVoteFolderRequest, UseVoteFolderResponse, WaitPublishedPeer,
+    StatusPeer, UseVoteFolderRequest, UseVoteFolderResponse, WaitPublishedPeer, WatchChecksRequest,
 };
 use raft_store::blocking::{drop_on_thread, run_blocking};
 use raft_store::disk::Work;
@@ -88,6 +89,8 @@ pub struct PeerApi {
     pub clock: Arc<dyn Clock>,
     /// This node's keys of authorities.
     pub keys: AuthorityKeys,
+    /// Has the opinions of this node on the targets of checks.
+    pub observers: Observers,
     /// Cancelled when the node stops; ends all streams.
     pub closing: CancellationToken,
 }
@@ -386,6 +389,20 @@ impl PeerService for PeerApi {
         }
         let action = action.ok_or_else(truncated)?;
         self.use_folder(action, deadline).await.map(Response::new)
+    }
+
+    type WatchChecksStream = BoxStream<'static, Result<CheckReport, Status>>;
+
+    async fn watch_checks(
+        &self,
+        request: Request<WatchChecksRequest>,
+    ) -> Result<Response<BoxStream<'static, Result<CheckReport, Status>>>, Status> {
+        let from = auth::peer(&request)?;
+        self.check(from, request.get_ref().route.as_ref())?;
+        let reports = self.observers.own_reports();
+        let reports = reports.map(|report| Ok(report.to_wire()));
+        let closing = self.closing.clone().cancelled_owned();
+        Ok(Response::new(reports.take_until(closing).boxed()))
     }
 }
 

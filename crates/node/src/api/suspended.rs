@@ -33,9 +33,9 @@ use proto::convert::timestamp_to_wire;
 use proto::metadata::{CALLER, KEY};
 use proto::peer::peer_service_server::PeerService;
 use proto::peer::{
-    AuthorityKey, Envelope, FetchAuthorityRequest, FetchSnapshotRequest, ForwardRequest,
-    KeepAuthorityResponse, PeerStatus, ReadIndexReply, Reply, StatusPeer, UseVoteFolderRequest,
-    UseVoteFolderResponse, WaitPublishedPeer,
+    AuthorityKey, CheckReport, Envelope, FetchAuthorityRequest, FetchSnapshotRequest,
+    ForwardRequest, KeepAuthorityResponse, PeerStatus, ReadIndexReply, Reply, StatusPeer,
+    UseVoteFolderRequest, UseVoteFolderResponse, WaitPublishedPeer, WatchChecksRequest,
 };
 use raft_store::raft::Member;
 use std::sync::Arc;
@@ -354,6 +354,15 @@ impl PeerService for SuspendedApi {
         &self,
         _: Request<UseVoteFolderRequest>,
     ) -> Result<Response<UseVoteFolderResponse>, Status> {
+        Err(self.0.peer_refusal())
+    }
+
+    type WatchChecksStream = BoxStream<'static, Result<CheckReport, Status>>;
+
+    async fn watch_checks(
+        &self,
+        _: Request<WatchChecksRequest>,
+    ) -> Result<Response<BoxStream<'static, Result<CheckReport, Status>>>, Status> {
         Err(self.0.peer_refusal())
     }
 }

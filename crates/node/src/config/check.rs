@@ -73,6 +73,7 @@ impl Check<'_> {
             snapshots,
             history,
             raft,
+            checks,
             health,
             log,
         } = file;
@@ -130,6 +131,7 @@ impl Check<'_> {
             raft: self.raft(raft, cluster)?,
             retention: self.retention(snapshots, history)?,
             session_idle: self.session_idle(sessions)?,
+            checks: self.checks(checks)?,
             health: self.health(health)?,
             log: self.log(log)?,
         })

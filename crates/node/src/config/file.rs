@@ -8,6 +8,7 @@ use hosts::limits::SESSION_IDLE;
 use raft_store::raft::RaftTimings;
 use serde::Deserialize;
 
+use super::checks::ChecksTable;
 use super::hooks::HooksTable;
 use super::resolver::ResolverTable;
 use super::{InitialMember, LogConfig};
@@ -31,6 +32,8 @@ pub(super) struct File {
     pub(super) history: HistoryTable,
     #[serde(default)]
     pub(super) raft: RaftTable,
+    #[serde(default)]
+    pub(super) checks: ChecksTable,
     #[serde(default)]
     pub(super) health: HealthTable,
     #[serde(default)]

@@ -221,6 +221,11 @@ fn every_error_names_its_key() {
             "[health]\nlisten = \"8054\"\n[tls]",
             "health.listen: `8054` is not `host:port`",
         ),
+        (
+            "[tls]",
+            "[checks]\nallow = [\"10.0.0.0/33\"]\n[tls]",
+            "checks.allow: `10.0.0.0/33` is not a network: write an address, or one with a prefix length",
+        ),
         ("[node]", "[node", "line"),
     ] {
         let text = GOOD.replace(from, to);

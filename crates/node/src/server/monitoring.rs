@@ -60,6 +60,7 @@ pub(super) fn build(
         commits: owned.leader.commits(),
         publications: Arc::clone(&file.options.durations),
         calls: Arc::new(Calls::new()),
+        checks: Arc::default(),
     }
 }
 

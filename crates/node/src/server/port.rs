@@ -1,6 +1,7 @@
 //! The port: all gRPC services of a node, and the connections of machines that join.
 
 use super::core::Core;
+use super::failover::Checks;
 use super::hosts_file::HostsFile;
 use crate::api::auth;
 use crate::api::certificates::CertificateApi;
@@ -63,6 +64,7 @@ impl Apis {
         file: &HostsFile,
         sources: &Sources,
         enrolment: &Arc<Enrolment>,
+        checks: &Checks,
     ) -> Self {
         let closing = CancellationToken::new();
         let (cluster, membership, keys) = (
@@ -97,6 +99,7 @@ impl Apis {
             failover: FailoverApi {
                 hosts: hosts.clone(),
                 cluster: Arc::clone(cluster),
+                observers: checks.observers(),
             },
             cluster: ClusterApi {
                 cluster: Arc::clone(cluster),
@@ -122,6 +125,7 @@ impl Apis {
                 clock: Arc::clone(&seams.clock),
                 third_vote: Arc::clone(&core.third_vote),
                 keys: keys.clone(),
+                observers: checks.observers(),
                 closing: closing.clone(),
             },
             closing,

@@ -5,6 +5,7 @@
 //! yet valid certificate gives status 1, because the clock may be set later.
 
 use super::core::Core;
+use super::failover::Checks;
 use super::hosts_file::{self, HostsFile};
 use super::port::Apis;
 use super::{Node, NodeError, NodeInternals, Serving, members, monitoring, replication, resolver};
@@ -53,7 +54,8 @@ impl Node {
         let monitor = monitoring::peer_monitor(&core, &sources, &file, owned.clocks);
         let enrolment = members::build(&core, &config, &seams);
         let membership = Arc::clone(&enrolment.membership);
-        let apis = Apis::new(&core, &config, &seams, &file, &sources, &enrolment);
+        let checks = Checks::new(&core, &config, &seams, &sources);
+        let apis = Apis::new(&core, &config, &seams, &file, &sources, &enrolment, &checks);
         let internals = NodeInternals {
             raft: core.raft.clone(),
             log: core.log.clone(),
@@ -76,6 +78,7 @@ impl Node {
         monitoring::spawn_http(&mut tasks, &config, &seams, sources);
         members::spawn_formation(&mut tasks, &core, &config, owned.new_lineage);
         resolver::spawn(&mut tasks, resolver_check);
+        checks.spawn(&mut tasks);
 
         let serving = Serving {
             name: config.name,

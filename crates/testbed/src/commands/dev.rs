@@ -6,6 +6,7 @@ use clap::Args;
 use client::command::{ended, in_one_thread};
 use client::flags::Global;
 use client::output::{Format, Output};
+use hosts::Network;
 use std::ffi::OsString;
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -43,6 +44,10 @@ pub struct DevArgs {
     /// this costs some speed
     #[arg(long)]
     chaos: bool,
+    /// Also probe the targets of failover checks in this network, such as 10.1.0.0/24; repeatable
+    /// [default: only loopback]
+    #[arg(long, value_name = "NETWORK")]
+    allow_checks: Vec<Network>,
     /// Port of the first node; the others use the following ports [default: free ports]
     #[arg(long, value_name = "PORT", value_parser = clap::value_parser!(u16).range(1..))]
     base_port: Option<u16>,
@@ -80,6 +85,7 @@ fn options(args: DevArgs) -> DevOptions {
         import,
         base_port,
         chaos,
+        allow_checks,
         once,
         run,
         format: _,
@@ -98,6 +104,7 @@ fn options(args: DevArgs) -> DevOptions {
         cluster: ClusterOptions { nodes, base_port },
         import,
         chaos,
+        allow_checks,
         then,
     }
 }

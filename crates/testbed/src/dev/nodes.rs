@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use futures::future::{join_all, pending, select_all};
+use hosts::Network;
 
 use super::fault_flags::FaultFlags;
 use super::layout::Layout;
@@ -29,6 +30,15 @@ impl Nodes {
         Self {
             list: list.map(|(node, flags)| node.with_flags(flags)).collect(),
         }
+    }
+
+    /// Lets the nodes probe targets in `networks`, beside loopback.
+    pub(crate) fn allowing_checks(mut self, networks: &[Network]) -> Self {
+        let networks: Vec<_> = networks.iter().map(Network::to_string).collect();
+        for node in &mut self.list {
+            node.allowed_checks = networks.join(" ");
+        }
+        self
     }
 
     /// Starts all nodes and waits until each serves.

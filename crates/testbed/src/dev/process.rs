@@ -28,6 +28,9 @@ pub const FAULT_FLAGS: &str = "ROUTER_HOSTS_DEV_OBSTACLES";
 /// Environment variable with the process id of `dev`, for a node that it starts.
 pub const DEV_PROCESS: &str = "ROUTER_HOSTS_DEV_PROCESS";
 
+/// Environment variable with the networks of `dev --allow-checks`, separated by spaces.
+pub const ALLOWED_CHECKS: &str = "ROUTER_HOSTS_DEV_ALLOWED_CHECKS";
+
 /// A node, up or down.
 #[derive(Debug)]
 pub(crate) struct Node {
@@ -39,6 +42,8 @@ pub(crate) struct Node {
     /// The last process that was killed: its id and exit status.
     killed: Option<(u32, ExitStatus)>,
     flags: Option<FaultFlags>,
+    /// The value of [`ALLOWED_CHECKS`].
+    pub(super) allowed_checks: String,
 }
 
 #[derive(Debug)]
@@ -160,6 +165,7 @@ impl Node {
             process_state: ProcessState::Down(Down::New),
             killed: None,
             flags: None,
+            allowed_checks: String::new(),
         }
     }
 
@@ -274,6 +280,7 @@ impl Node {
         }
         let mut child = command
             .env(DEV_PROCESS, std::process::id().to_string())
+            .env(ALLOWED_CHECKS, &self.allowed_checks)
             .arg("serve")
             .arg("--config")
             .arg(self.dir.join("config.toml"))

@@ -1,5 +1,7 @@
 //! A node that `dev` has started, which it tells by environment variables.
 
+use hosts::{InvalidNetwork, Network};
+use node::config::Config;
 use node::{Seams, chaos};
 #[cfg(target_os = "linux")]
 use rustix::process::{Signal, getppid, set_parent_process_death_signal};
@@ -7,9 +9,7 @@ use std::env;
 #[cfg(target_os = "linux")]
 use std::io;
 use std::path::Path;
-#[cfg(target_os = "linux")]
-use testbed::DEV_PROCESS;
-use testbed::FAULT_FLAGS;
+use testbed::{ALLOWED_CHECKS, DEV_PROCESS, FAULT_FLAGS};
 
 /// The interfaces to disk and network. Under `dev --chaos`, they can inject faults.
 pub(super) fn seams() -> Result<Seams, chaos::FaultFileError> {
@@ -18,6 +18,17 @@ pub(super) fn seams() -> Result<Seams, chaos::FaultFileError> {
     };
     tracing::warn!(dir = %dir.display(), "chaos: faults of connections and disk can be injected");
     chaos::seams(Path::new(&dir))
+}
+
+/// Limits the probes of a node of `dev` to loopback and the networks of `--allow-checks`: an example from the manual
+/// must not probe the real network of its reader.
+pub(super) fn limit_checks(mut config: Config) -> Result<Config, InvalidNetwork> {
+    if env::var_os(DEV_PROCESS).is_some_and(|dev| !dev.is_empty()) {
+        let more = env::var(ALLOWED_CHECKS).unwrap_or_default();
+        let more: Result<Vec<Network>, _> = more.split_whitespace().map(str::parse).collect();
+        config.checks = config.checks.for_test_cluster(more?);
+    }
+    Ok(config)
 }
 
 /// Makes a node of `dev` end with its parent, even if that is killed: the node would keep running unnoticed.

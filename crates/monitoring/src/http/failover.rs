@@ -1,0 +1,62 @@
+//! The metrics of failover names, and the counters behind them.
+
+use super::exposition::Page;
+use hosts::Projection;
+use hosts::failover::{Fault, Site, Why};
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+/// Counts the probes of this node, and the verdicts that it has committed as the leader.
+#[derive(Debug, Default)]
+pub struct CheckCounts {
+    /// By result; `None`: up.
+    probes: Mutex<BTreeMap<Option<Fault>, u64>>,
+    verdicts: AtomicU64,
+}
+
+impl CheckCounts {
+    /// Counts a probe.
+    pub fn probed(&self, result: Result<(), Fault>) {
+        *self.probes().entry(result.err()).or_default() += 1;
+    }
+
+    /// Counts the verdicts of a change.
+    pub fn judged(&self, verdicts: u32) {
+        self.verdicts.fetch_add(verdicts.into(), Relaxed);
+    }
+
+    fn probes(&self) -> MutexGuard<'_, BTreeMap<Option<Fault>, u64>> {
+        self.probes.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Writes the counters, and the verdicts in `hosts`.
+    pub(super) fn write(&self, page: &mut Page, hosts: &Projection) {
+        page.gauge("target_up", "The verdict on the target of a check.");
+        for (target, state) in hosts.targets() {
+            let (address, check) = (target.address.to_string(), target.probe.to_string());
+            let mut labels = vec![("address", &*address), ("check", &*check)];
+            // Targets can differ in these alone.
+            labels.extend(target.hostname.iter().map(|name| ("name", name.as_str())));
+            labels.extend(target.site.iter().map(|site| ("site", Site::as_str(site))));
+            page.sample(&labels, u8::from(state.is_up()));
+        }
+        let names = hosts.policy_names().into_iter().filter(|name| {
+            let mut sites = hosts.sites_of(name).into_iter();
+            sites.any(|site| hosts.select(name, site.as_ref()).why == Why::AllDown)
+        });
+        page.gauge("names_down", "Failover names without a healthy address.")
+            .value(names.count())
+            .counter("probes_total", "Probes that this node has made.");
+        let mut probes = self.probes().clone();
+        probes.entry(None).or_default();
+        for (fault, count) in probes {
+            page.sample(&[("result", fault.map_or("up", Fault::as_str))], count);
+        }
+        page.counter(
+            "verdicts_total",
+            "Changed verdicts that this node has committed as the leader.",
+        )
+        .value(self.verdicts.load(Relaxed));
+    }
+}

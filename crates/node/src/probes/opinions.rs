@@ -1,0 +1,283 @@
+//! Probes the targets of this node at their intervals, and forms its opinions.
+//!
+//! A result that differs from the opinion is repeated a quarter interval after its start; two equal results change the
+//! opinion. Probes with the same interval start together, and their opinions are reported together, so a common outage
+//! gives one change in the log. All times are monotonic.
+
+use super::probe::{Permitted, Prober};
+use super::report::Report;
+use super::targets::Targets;
+use cluster::tasks::PartResult;
+use futures::stream::{self, AbortHandle, Abortable, BoxStream, SelectAll, StreamExt as _};
+use hosts::failover::{Fault, Opinion, Target, TargetState, Timing};
+use monitoring::http::CheckCounts;
+use raft_store::Applied;
+use std::collections::BTreeMap;
+use std::future::pending;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::watch;
+use tokio::time::{Instant, sleep_until};
+use tokio_util::sync::CancellationToken;
+
+/// The part of a node that probes.
+pub(crate) struct Observer {
+    pub(crate) own: u64,
+    pub(crate) prober: Prober,
+    pub(crate) applied: watch::Receiver<Arc<Applied>>,
+    /// The last index in the log when the node started.
+    pub(crate) logged: u64,
+    /// Has the site of this node from the beginning.
+    pub(crate) report: watch::Sender<Arc<Report>>,
+    pub(crate) counts: Arc<CheckCounts>,
+}
+
+/// The observed targets.
+struct Observed<'a> {
+    observer: &'a Observer,
+    /// The origin of all intervals.
+    started: Instant,
+    /// The first applied membership with this node. A node that joins has an empty log at its start.
+    admitted: Option<u64>,
+    targets: BTreeMap<Target, Watched>,
+    changes: SelectAll<Abortable<BoxStream<'a, (Target, Opinion)>>>,
+}
+
+struct Watched {
+    timing: Timing,
+    opinion: Option<Opinion>,
+    /// Whether the target existed when the node started.
+    is_old: bool,
+    /// Ends its probes.
+    abort: AbortHandle,
+}
+
+/// The probes of one target.
+struct Series<'a> {
+    permitted: Permitted<'a>,
+    counts: &'a CheckCounts,
+    timing: Timing,
+    origin: Instant,
+    next: Instant,
+    opinion: Option<Opinion>,
+}
+
+impl Observer {
+    /// Probes until `stop`.
+    ///
+    /// # Errors
+    /// None: a failed probe is an opinion.
+    pub(crate) async fn run(self, stop: CancellationToken) -> PartResult {
+        stop.run_until_cancelled(self.observe()).await;
+        Ok(())
+    }
+
+    async fn observe(&self) {
+        let mut targets = Targets::new(self.applied.clone());
+        let mut observed = Observed {
+            observer: self,
+            started: Instant::now(),
+            admitted: None,
+            targets: BTreeMap::new(),
+            changes: SelectAll::new(),
+        };
+        observed.follow(&targets);
+        // When changed opinions are reported.
+        let mut gathered = None;
+        loop {
+            if gathered.is_none() {
+                observed.report();
+            }
+            let booted = observed.has_booting().then(|| observed.started + BOOT_TIME);
+            tokio::select! {
+                biased;
+                () = targets.changed() => observed.follow(&targets),
+                Some((target, opinion)) = observed.changes.next() => {
+                    observed.note(&target, opinion);
+                    gathered.get_or_insert(Instant::now() + GATHER_TIME);
+                }
+                () = at(gathered.or(booted)) => gathered = None,
+            }
+        }
+    }
+}
+
+impl Observed<'_> {
+    /// Starts and ends probes, so that they are those of `targets`.
+    fn follow(&mut self, Targets { state, all, .. }: &Targets) {
+        let Observer { own, logged, .. } = self.observer;
+        let members = &state.membership;
+        if self.admitted.is_none() && members.membership().get_node(own).is_some() {
+            self.admitted = members.log_id().map(|id| id.index);
+        }
+        let start = self.admitted.map_or(u64::MAX, |index| index.max(*logged));
+        let report = Arc::clone(&self.observer.report.borrow());
+        let mut before = std::mem::take(&mut self.targets);
+        for (target, TargetState { timing, hosts, .. }) in all {
+            let watched = match before.remove(target) {
+                _ if !report.observes(target) => continue,
+                Some(watched) if watched.timing == *timing => watched,
+                Some(watched) => self.watch(target, *timing, watched.opinion, watched.is_old),
+                None => {
+                    let is_old = hosts.iter().any(|host| host.version.get() <= start);
+                    self.watch(target, *timing, None, is_old)
+                }
+            };
+            self.targets.insert(target.clone(), watched);
+        }
+    }
+
+    fn watch(
+        &mut self,
+        target: &Target,
+        timing: Timing,
+        mut opinion: Option<Opinion>,
+        is_old: bool,
+    ) -> Watched {
+        let (abort, registration) = AbortHandle::new_pair();
+        match self.observer.prober.permit(target) {
+            Some(permitted) => {
+                let series = Series {
+                    permitted,
+                    counts: &self.observer.counts,
+                    timing,
+                    origin: self.started,
+                    next: Instant::now(),
+                    opinion,
+                };
+                let changes = stream::unfold(series, |mut series| async move {
+                    let opinion = series.changed().await;
+                    Some(((series.permitted.target.clone(), opinion), series))
+                });
+                self.changes
+                    .push(Abortable::new(changes.boxed(), registration));
+            }
+            None => {
+                tracing::warn!(%target, "the target is not probed: see `[checks] allow`");
+                opinion = Some(Opinion::NotAllowed);
+            }
+        }
+        Watched {
+            timing,
+            opinion,
+            is_old,
+            abort,
+        }
+    }
+
+    fn note(&mut self, target: &Target, opinion: Opinion) {
+        tracing::debug!(%target, ?opinion, "opinion changed");
+        if let Some(watched) = self.targets.get_mut(target) {
+            watched.opinion = Some(opinion);
+        }
+    }
+
+    fn has_booting(&self) -> bool {
+        !self.observer.report.borrow().booting.is_empty()
+    }
+
+    /// Sends the opinions, if they have changed.
+    fn report(&self) {
+        let before = Arc::clone(&self.observer.report.borrow());
+        let mut report = Report::of_site(before.site.clone());
+        let is_early = self.started.elapsed() < BOOT_TIME;
+        for (target, watched) in &self.targets {
+            match watched.opinion {
+                Some(Opinion::NeverUp(_)) if is_early && watched.is_old => {
+                    report.booting.insert(target.clone());
+                }
+                Some(opinion) => {
+                    report.opinions.insert(target.clone(), opinion);
+                }
+                None => {}
+            }
+        }
+        if report != *before {
+            self.observer.report.send_replace(Arc::new(report));
+        }
+    }
+}
+
+impl Drop for Watched {
+    fn drop(&mut self) {
+        self.abort.abort();
+    }
+}
+
+impl Series<'_> {
+    /// Probes until the opinion or its reason changes.
+    async fn changed(&mut self) -> Opinion {
+        loop {
+            sleep_until(self.next).await;
+            let start = Instant::now();
+            let result = self.confirmed(start).await;
+            self.next = self.round_after(start);
+            let opinion = result.map(|result| match (result, self.opinion) {
+                (Ok(()), _) => Opinion::Up,
+                (Err(fault), Some(Opinion::Up | Opinion::Down(_))) => Opinion::Down(fault),
+                (Err(fault), _) => Opinion::NeverUp(fault),
+            });
+            if let Some(opinion) = opinion.filter(|opinion| self.opinion != Some(*opinion)) {
+                self.opinion = Some(opinion);
+                return opinion;
+            }
+        }
+    }
+
+    /// The result of a probe that agrees with the opinion, or of two that agree with each other.
+    async fn confirmed(&self, start: Instant) -> Option<Result<(), Fault>> {
+        let first = self.probe().await?;
+        if self.opinion.map(|opinion| opinion == Opinion::Up) == Some(first.is_ok()) {
+            return Some(first);
+        }
+        let repeat = Instant::now().max(start + self.timing.interval() / 4);
+        sleep_until(repeat).await;
+        if self.is_late(repeat) {
+            return None;
+        }
+        let second = self.probe().await?;
+        (second.is_ok() == first.is_ok()).then_some(second)
+    }
+
+    /// `None`: the node was paused meanwhile, so a timeout says nothing about the target.
+    async fn probe(&self) -> Option<Result<(), Fault>> {
+        let deadline = Instant::now() + self.timing.timeout();
+        let result = self.permitted.probe(self.timing.timeout()).await;
+        if self.is_late(deadline) {
+            return None;
+        }
+        self.counts.probed(result);
+        Some(result)
+    }
+
+    fn is_late(&self, due: Instant) -> bool {
+        Instant::now() >= due + self.timing.interval()
+    }
+
+    /// The next multiple of the interval after `start`. One that has just passed still counts: a probe whose timeout is
+    /// the interval ends a moment after it.
+    fn round_after(&self, start: Instant) -> Instant {
+        let interval = self.timing.interval();
+        let after = start + start.elapsed().saturating_sub(interval / 4);
+        let into_round = (after - self.origin).as_nanos() % interval.as_nanos();
+        after + (interval - Duration::from_nanos_u128(into_round))
+    }
+}
+
+/// Returns at `time`, or never.
+pub(super) async fn at(time: Option<Instant>) {
+    match time {
+        Some(time) => sleep_until(time).await,
+        None => pending().await,
+    }
+}
+
+/// How long after the start of a node its targets may still be booting: after a power cut, routers start first.
+const BOOT_TIME: Duration = Duration::from_secs(60);
+
+/// How long a changed opinion waits for those of the same round. If they were reported one by one, a name whose
+/// addresses all fail would move to the one that fails last.
+const GATHER_TIME: Duration = Duration::from_millis(20);
+
+#[cfg(test)]
+mod tests;

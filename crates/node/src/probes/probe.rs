@@ -1,0 +1,144 @@
+//! One probe of a target: a TCP connection, and for HTTP and HTTPS a request and the status code of its response.
+//!
+//! A probe connects only to the address of its target, and only if `[checks] allow` has it. It follows no redirect,
+//! and no byte of a response leaves this module.
+
+use super::any_certificate;
+use super::status_line::{StatusLine, status_line};
+use crate::config::AllowedNetworks;
+use cluster::network::{Io, Network};
+use hosts::failover::{Fault, HttpPath, Probe, Target};
+use rustls_pki_types::ServerName;
+use std::io::{self, ErrorKind};
+use std::net::SocketAddr;
+use std::sync::{Arc, OnceLock};
+use std::time::Duration;
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::time::timeout;
+use tokio_rustls::TlsConnector;
+
+/// Makes the probes of a node.
+pub(crate) struct Prober {
+    network: Arc<dyn Network>,
+    allowed: AllowedNetworks,
+    /// Created for the first HTTPS probe.
+    tls: OnceLock<TlsConnector>,
+}
+
+/// A target that this node may probe. Only [`Prober::permit`] creates one.
+pub(super) struct Permitted<'a> {
+    prober: &'a Prober,
+    pub(super) target: Target,
+}
+
+impl Prober {
+    pub(crate) fn new(network: Arc<dyn Network>, allowed: AllowedNetworks) -> Self {
+        Self {
+            network,
+            allowed,
+            tls: OnceLock::new(),
+        }
+    }
+
+    /// The permission to probe `target`, if its address is allowed.
+    pub(super) fn permit(&self, target: &Target) -> Option<Permitted<'_>> {
+        self.allowed.contains(target.address).then(|| Permitted {
+            prober: self,
+            target: target.clone(),
+        })
+    }
+}
+
+impl Permitted<'_> {
+    /// Probes the target, for `time` at most.
+    pub(super) async fn probe(&self, time: Duration) -> Result<(), Fault> {
+        let result = timeout(time, self.exchange()).await;
+        result.unwrap_or(Err(Fault::Timeout))
+    }
+
+    async fn exchange(&self) -> Result<(), Fault> {
+        let Target { address, probe, .. } = &self.target;
+        let socket = SocketAddr::new(address.ip(), probe.port()).to_string();
+        let stream = self.prober.network.connect(&socket).await.map_err(fault)?;
+        match probe {
+            Probe::Tcp { .. } => Ok(()),
+            Probe::Http { path, .. } => ask(stream, &self.request(path, HTTP_PORT)).await,
+            Probe::Https { path, .. } => {
+                // Boxed: the state of a handshake would enlarge the futures of all other probes.
+                let stream = Box::pin(self.handshake(stream)).await?;
+                ask(stream, &self.request(path, HTTPS_PORT)).await
+            }
+        }
+    }
+
+    async fn handshake(&self, stream: Io) -> Result<Io, Fault> {
+        // With an address, no server name is sent.
+        let address = self.target.address.ip().into();
+        let name = ServerName::try_from(self.hostname().to_owned()).unwrap_or(address);
+        let tls = self.prober.tls.get_or_init(any_certificate::connector);
+        let stream = tls.connect(name, stream).await.map_err(fault)?;
+        Ok(Box::new(stream))
+    }
+
+    fn request(&self, path: &HttpPath, default_port: u16) -> String {
+        let (path, name) = (path.as_str(), self.hostname());
+        let port = match self.target.probe.port() {
+            port if port == default_port => String::new(),
+            port => format!(":{port}"),
+        };
+        format!(
+            "GET {path} HTTP/1.1\r\nHost: {name}{port}\r\nUser-Agent: router-hosts\r\nAccept: */*\r\n\
+             Connection: close\r\n\r\n"
+        )
+    }
+
+    fn hostname(&self) -> &str {
+        let hostname = self.target.hostname.as_ref();
+        hostname.map_or("", |hostname| hostname.as_str())
+    }
+}
+
+/// Sends `request`, and reads the response up to its status code.
+async fn ask(mut stream: Io, request: &str) -> Result<(), Fault> {
+    stream.write_all(request.as_bytes()).await.map_err(fault)?;
+    stream.flush().await.map_err(fault)?;
+    let mut response = Vec::with_capacity(RESPONSE_BYTES);
+    loop {
+        if stream.read_buf(&mut response).await.map_err(fault)? == 0 {
+            return Err(Fault::Closed);
+        }
+        match status_line(&response) {
+            StatusLine::Incomplete => {}
+            StatusLine::Code(200..=399) => return Ok(()),
+            StatusLine::Code(_) => return Err(Fault::Status),
+            StatusLine::Invalid => return Err(Fault::NotHttp),
+        }
+    }
+}
+
+fn fault(error: io::Error) -> Fault {
+    match error.kind() {
+        ErrorKind::ConnectionRefused => Fault::Refused,
+        ErrorKind::TimedOut => Fault::Timeout,
+        ErrorKind::HostUnreachable | ErrorKind::NetworkUnreachable | ErrorKind::NetworkDown => {
+            Fault::Unreachable
+        }
+        ErrorKind::ConnectionReset
+        | ErrorKind::ConnectionAborted
+        | ErrorKind::BrokenPipe
+        | ErrorKind::UnexpectedEof => Fault::Closed,
+        // tokio-rustls reports all errors of rustls with this kind.
+        ErrorKind::InvalidData => Fault::Tls,
+        _ => Fault::Other,
+    }
+}
+
+/// The most bytes that are read of a response. A short one is taken completely: closing a socket with unread bytes
+/// resets the connection, which servers log.
+const RESPONSE_BYTES: usize = 1024;
+
+const HTTP_PORT: u16 = 80;
+const HTTPS_PORT: u16 = 443;
+
+#[cfg(test)]
+mod tests;

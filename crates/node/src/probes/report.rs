@@ -1,0 +1,102 @@
+//! The opinions of one member, and their form in the stream `WatchChecks`.
+
+use hosts::failover::{Fault, Opinion, Site, Target};
+use proto::peer::{CheckOpinion, CheckReport};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The opinions of one member. A target is missing until two probes have had the same result.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Report {
+    pub(super) site: Option<Site>,
+    pub(super) opinions: BTreeMap<Target, Opinion>,
+    /// Targets without an opinion that fail in the first minute of the member: they may still be booting.
+    pub(super) booting: BTreeSet<Target>,
+}
+
+impl Report {
+    /// The report of a member without opinions.
+    pub(crate) fn of_site(site: Option<Site>) -> Self {
+        Self {
+            site,
+            ..Self::default()
+        }
+    }
+
+    /// Whether the member observes `target`: that has no site, or the member's.
+    pub(super) fn observes(&self, target: &Target) -> bool {
+        target.site.is_none() || target.site == self.site
+    }
+
+    pub(crate) fn to_wire(&self) -> CheckReport {
+        let Self {
+            site,
+            opinions,
+            booting,
+        } = self;
+        let opinions = opinions.iter().map(|(target, opinion)| CheckOpinion {
+            target: Some(target.into()),
+            opinion: opinion.as_str().to_owned(),
+            reason: Fault::name_of(opinion.fault()).to_owned(),
+        });
+        CheckReport {
+            site: site.as_ref().map_or("", Site::as_str).to_owned(),
+            opinions: opinions.collect(),
+            booting: booting.iter().map(Into::into).collect(),
+        }
+    }
+
+    /// Leaves out targets and opinions that only a later version knows.
+    pub(super) fn from_wire(report: CheckReport) -> Self {
+        let CheckReport {
+            site,
+            opinions,
+            booting,
+        } = report;
+        let opinions = opinions.into_iter().filter_map(|one| {
+            let CheckOpinion {
+                target,
+                opinion,
+                reason,
+            } = one;
+            let opinion = Opinion::from_name(&opinion, Fault::from_name(&reason))?;
+            Some((target?.try_into().ok()?, opinion))
+        });
+        let booting = booting.into_iter().filter_map(|one| one.try_into().ok());
+        Self {
+            site: Site::parse(&site).ok(),
+            opinions: opinions.collect(),
+            booting: booting.collect(),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::test_support::target;
+    use super::*;
+
+    #[test]
+    fn a_report_arrives_as_it_was_sent_without_what_later_versions_add() {
+        let opinions = [
+            (target("10.0.0.1", "tcp:22"), Opinion::Up),
+            (target("fd00::2", "https:443/"), Opinion::Down(Fault::Tls)),
+            (
+                target("10.0.0.3", "http:80/a"),
+                Opinion::NeverUp(Fault::Status),
+            ),
+            (target("192.0.2.4", "tcp:22"), Opinion::NotAllowed),
+        ];
+        let report = Report {
+            site: Some("berlin".parse().unwrap()),
+            opinions: opinions.into(),
+            booting: [target("10.0.0.5", "tcp:22")].into(),
+        };
+        let mut sent = report.to_wire();
+        sent.opinions.push(CheckOpinion {
+            target: Some((&target("10.0.0.6", "tcp:22")).into()),
+            opinion: "slow".into(),
+            reason: String::new(),
+        });
+        assert_eq!(Report::from_wire(sent), report);
+    }
+}

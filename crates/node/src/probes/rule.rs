@@ -1,0 +1,160 @@
+//! The rule from opinions to verdicts. It reads no clock and sends nothing.
+//!
+//! A majority of a target's observers decides, and a tie changes nothing. A fall takes effect at once. A recovery waits,
+//! unless a name needs it to get a healthy answer.
+
+use super::report::Report;
+use hosts::Projection;
+use hosts::failover::{Fault, Judgement, Observation, Opinion, Selection, Target, TargetState};
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// A member that takes part in Raft.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Member<'a> {
+    pub(super) name: &'a str,
+    /// `None`: its report has not arrived. It may be of any site, so it counts as an observer of every target.
+    pub(super) report: Option<&'a Report>,
+}
+
+/// The state of the rule during one term.
+#[derive(Debug, Default)]
+pub(super) struct Rule {
+    /// The targets with the verdict "down" that a majority finds up, and since when.
+    recovering: BTreeMap<Target, Instant>,
+}
+
+/// What most observers of a target say.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Majority {
+    Up,
+    Down(Fault),
+}
+
+impl Rule {
+    /// The verdicts that are due at `now`. `targets` are those of `hosts`.
+    pub(super) fn due(
+        &mut self,
+        hosts: &Projection,
+        targets: &BTreeMap<Target, TargetState>,
+        members: &[Member<'_>],
+        now: Instant,
+    ) -> Vec<Judgement> {
+        let judgement = |target: &Target, fault| Judgement {
+            target: target.clone(),
+            fault,
+            observations: observations(target, members),
+        };
+        let mut due = Vec::new();
+        let before = std::mem::take(&mut self.recovering);
+        for (target, state) in targets {
+            match majority(target, members) {
+                Some(Majority::Down(fault)) if state.is_up() => {
+                    due.push(judgement(target, Some(fault)));
+                }
+                Some(Majority::Up) if !state.is_up() => {
+                    let since = before.get(target).copied().unwrap_or(now);
+                    self.recovering.insert(target.clone(), since);
+                }
+                _ => {}
+            }
+        }
+        for (target, state) in targets {
+            let falls = state.verdict.as_ref().map_or(0, |verdict| verdict.falls);
+            if let Some(since) = self.recovering.get(target)
+                && (now >= *since + hold_down(falls) || self.is_needed(hosts, target, state))
+            {
+                due.push(judgement(target, None));
+            }
+        }
+        due
+    }
+
+    /// Whether the recovery of `target` gives a name without a healthy address another answer.
+    fn is_needed(&self, hosts: &Projection, target: &Target, state: &TargetState) -> bool {
+        state.hosts.iter().any(|host| {
+            let name = &host.hostname;
+            hosts.sites_of(name).iter().any(|site| {
+                let present = hosts.select(name, site.as_ref());
+                let then = || hosts.select_assuming_up(name, site.as_ref(), target);
+                !present.is_healthy()
+                    && !self.is_recovering(&present)
+                    && then().addresses() != present.addresses()
+            })
+        })
+    }
+
+    /// Whether all addresses of an answer work again. Such an answer is right: after a common outage, the name must not
+    /// leave it for a standby that has recovered with it.
+    fn is_recovering(&self, selection: &Selection) -> bool {
+        selection.answer().all(|one| {
+            let target = one.host.target();
+            target.is_some_and(|target| self.recovering.contains_key(&target))
+        })
+    }
+}
+
+/// Counts the opinions on `target`. An observer without an opinion counts against both results: it may yet say either.
+fn majority(target: &Target, members: &[Member<'_>]) -> Option<Majority> {
+    let (mut up, mut undecided, mut booting) = (0, 0, 0);
+    let (mut down, mut never_up) = (Vec::new(), Vec::new());
+    for Member { report, .. } in members {
+        let Some(report) = report else {
+            undecided += 1;
+            continue;
+        };
+        match report.opinions.get(target) {
+            _ if !report.observes(target) => {}
+            Some(Opinion::Up) => up += 1,
+            Some(Opinion::Down(fault)) => down.push(*fault),
+            Some(Opinion::NeverUp(fault)) => never_up.push(*fault),
+            Some(Opinion::NotAllowed) => {}
+            None if report.booting.contains(target) => booting += 1,
+            None => undecided += 1,
+        }
+    }
+    if up > down.len() + undecided {
+        Some(Majority::Up)
+    } else if down.len() > up + undecided {
+        most_common(&down).map(Majority::Down)
+    } else if up + down.len() + undecided + booting == 0 {
+        // An observer that has never reached the target may have no route to it, so it counts only if none has.
+        most_common(&never_up).map(Majority::Down)
+    } else {
+        None
+    }
+}
+
+fn most_common(faults: &[Fault]) -> Option<Fault> {
+    let count = |fault: Fault| faults.iter().filter(|other| **other == fault).count();
+    let faults = faults.iter().copied();
+    faults.min_by_key(|fault| (Reverse(count(*fault)), *fault))
+}
+
+/// The opinions of those members that have one on `target`.
+pub(super) fn observations(target: &Target, members: &[Member<'_>]) -> Vec<Observation> {
+    let observations = members.iter().filter_map(|Member { name, report }| {
+        let report = report.filter(|report| report.observes(target))?;
+        Some(Observation {
+            opinion: *report.opinions.get(target)?,
+            observer: (*name).to_owned(),
+        })
+    });
+    observations.collect()
+}
+
+/// How long a majority must find a target up after this number of falls.
+fn hold_down(falls: u32) -> Duration {
+    let factor = 2_u32.saturating_pow(falls.saturating_sub(1));
+    HOLD_DOWN_MIN.saturating_mul(factor).min(HOLD_DOWN_MAX)
+}
+
+/// The wait after the first fall: longer than a service in a crash loop usually runs.
+const HOLD_DOWN_MIN: Duration = Duration::from_secs(30);
+
+const HOLD_DOWN_MAX: Duration = Duration::from_mins(10);
+
+#[cfg(test)]
+mod tests;
