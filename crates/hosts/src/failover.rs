@@ -10,6 +10,7 @@
 mod check;
 mod command;
 mod decide;
+mod hidden_alias;
 mod plan;
 mod policy;
 mod rejection;
@@ -21,6 +22,7 @@ mod verdict;
 pub use check::{Check, HttpPath, Probe, Timing};
 pub use command::{FailoverCommand, SetFailover};
 pub(crate) use decide::{draft, judge};
+pub use hidden_alias::HiddenAlias;
 pub(crate) use plan::FailoverPlan;
 pub use policy::{Failover, InvalidPolicy, Mode, Policy, Site};
 pub(crate) use policy::{policy_bytes, with_site};

@@ -1,11 +1,12 @@
-//! Warnings about names that a change has given a second address of the same family, and about reverse names that are
-//! not those of an imported file.
+//! Warnings about names that a change has given a second address of the same family, about aliases that a selection
+//! can hide, and about reverse names that are not those of an imported file.
 //!
 //! They are computed from the hosts that this node has applied, after the change has succeeded. So no error of this
 //! module may fail the call, and a node that is behind may miss a warning.
 
 use super::hosts::HostsApi;
 use cluster::limits::CATCH_UP_TIME_MAX;
+use hosts::failover::HiddenAlias;
 use hosts::{
     Actor, Command, EditToken, Host, Projection, ReverseName, ReverseNames, Revision,
     SecondAddress, SecondAddresses,
@@ -69,7 +70,11 @@ impl HostsApi {
             reason: SecondAddress::REASON.to_owned(),
             message: second.to_string(),
         });
-        warnings.collect()
+        let hidden = HiddenAlias::of_host(&after.projection, host).map(|hidden| v1::Warning {
+            reason: HiddenAlias::REASON.to_owned(),
+            message: hidden.to_string(),
+        });
+        warnings.chain(hidden).collect()
     }
 
     /// Waits until this node has applied a change, so that its effect is known: at most a quarter of the time until
