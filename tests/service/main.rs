@@ -14,6 +14,7 @@ mod clocks;
 mod disk_errors;
 mod disk_space;
 mod exactly_once;
+mod failover_api;
 mod fault_reports;
 mod formed_again;
 mod history;

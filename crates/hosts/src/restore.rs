@@ -121,7 +121,7 @@ pub enum RestoreError {
     #[error("the verdict on {target} does not fit the hosts")]
     Verdict {
         /// Its target.
-        target: Target,
+        target: Box<Target>,
     },
 }
 
@@ -189,6 +189,7 @@ impl Projection {
                     let is_ahead = verdict.since.max(verdict.up_since) > position.last_stamp;
                     let table = projection.failover_mut();
                     if is_ahead || table.set_verdict(target.clone(), Some(verdict)) {
+                        let target = Box::new(target);
                         return Err(RestoreError::Verdict { target });
                     }
                 }
@@ -206,6 +207,7 @@ impl Projection {
         let targets = projection.targets();
         let mut judged = projection.verdicts().map(|verdict| &verdict.target);
         if let Some(target) = judged.find(|it| !targets.contains_key(it)).cloned() {
+            let target = Box::new(target);
             return Err(RestoreError::Verdict { target });
         }
         drop(judged);

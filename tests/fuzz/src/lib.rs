@@ -11,6 +11,7 @@
 
 pub mod block;
 pub mod certificate;
+pub mod checks;
 pub mod client_config;
 pub mod csv;
 pub mod decide_apply;
@@ -47,6 +48,7 @@ pub struct Target {
 pub const TARGETS: &[Target] = &[
     target("block", block::run),
     target("certificate", certificate::run),
+    target("checks", checks::run),
     target("client_config", client_config::run),
     target("csv", csv::run),
     target("decide_apply", decide_apply::run),

@@ -5,7 +5,8 @@ use std::error::Error;
 use hosts::format::{Export, FileFormat, Invalid, ParseErrors, Parsed, Row, parse};
 use hosts::limits::FILE_ERRORS_MAX;
 use hosts::{
-    Command, ConflictMode, Decision, NewHost, Projection, Revision, Stamp, Timestamp, decide,
+    Command, ConflictMode, Decision, NewHost, Projection, Rejection, Revision, Stamp, Timestamp,
+    decide,
 };
 
 /// Longest message of an error: people read it, and response headers carry it.
@@ -90,6 +91,8 @@ pub(crate) fn imported(rows: &[Row]) -> Projection {
             hosts.apply(Revision::new(7), &change).unwrap();
         }
         Ok(Decision::Unchanged(_)) => assert!(rows.is_empty(), "an import of rows changed nothing"),
+        // Limits of policies, and addresses that cannot be checked.
+        Err(rejection @ Rejection::Failover(_)) => check_error(&rejection),
         other => panic!("parsed rows were rejected: {other:?}"),
     }
     hosts
@@ -122,7 +125,7 @@ pub(crate) fn facts(hosts: &Projection) -> Vec<NewHost> {
 fn stamp(command: &Command) -> Stamp {
     Stamp {
         at: Timestamp::from_millis(1_795_197_600_000),
-        by: "editor:alice".parse().unwrap(),
+        by: "admin:alice".parse().unwrap(),
         from: None,
         request: "r1".parse().unwrap(),
         since: None,

@@ -2,12 +2,13 @@
 
 use std::fmt::Debug;
 
+use hosts::failover::{FailoverCommand, Judgement, Move};
 use hosts::{Host, HostPatch, HostRef, NewHost, Revision, Snapshot};
 use prost::Message;
 use proto::convert::{
     CreateSnapshot, DiffSnapshot, Get, ImportOptions, InvalidMessage, List, RollBack, Search,
 };
-use proto::{history, v1};
+use proto::{failover, history, v1};
 
 use crate::round_trip::check_error;
 
@@ -49,6 +50,11 @@ pub fn run(bytes: &[u8]) {
         }),
         10 => drop(read::<v1::CreateSnapshotRequest, CreateSnapshot>(message)),
         11 => drop(read::<history::DiffSnapshotRequest, DiffSnapshot>(message)),
+        12 => drop(read::<failover::SetFailoverRequest, FailoverCommand>(
+            message,
+        )),
+        13 => round_trip::<failover::Judgement, Judgement>(message, |it| it.into()),
+        14 => round_trip::<failover::Move, Move>(message, |it| it.into()),
         _ => {}
     }
 }

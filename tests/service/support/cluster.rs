@@ -64,6 +64,8 @@ pub(crate) struct Cluster {
     ahead: Option<(u64, ClockAhead)>,
     /// The memory limits of nodes, in bytes.
     memory: BTreeMap<u64, u64>,
+    /// The sites of nodes.
+    sites: BTreeMap<u64, String>,
     running: BTreeMap<u64, Running>,
 }
 
@@ -119,6 +121,7 @@ impl Cluster {
             witness: None,
             ahead: None,
             memory: BTreeMap::new(),
+            sites: BTreeMap::new(),
             running: BTreeMap::new(),
         };
         for id in 1..=size {
@@ -281,13 +284,14 @@ impl Cluster {
             })
             .collect();
         let text = format!(
-            "[node]\nname = \"{}\"\ndata_dir = \"data\"\nlisten = \"{}\"\n\
+            "[node]\nname = \"{}\"\ndata_dir = \"data\"\nlisten = \"{}\"\nsite = \"{}\"\n\
              [hosts]\npath = \"out/hosts\"\nmode = \"{}\"\n\
              [cluster]\nid = \"{}\"\ninitial = [{}]\n\
              [raft]\nsnapshot_after = 100\nsnapshot_after_bytes = 8388608\nkeep_log = \"50ms\"\n{}\
              [tls]\ncert = \"cert.pem\"\nkey = \"key.pem\"\nca = \"ca.pem\"\n{}",
             name(id),
             self.address(id),
+            self.sites.get(&id).map_or("", String::as_str),
             self.mode,
             self.id,
             initial.join(", "),
@@ -310,6 +314,11 @@ impl Cluster {
             Some(bytes) => self.memory.insert(id, bytes),
             None => self.memory.remove(&id),
         };
+    }
+
+    /// Sets the site of node `id`, from its next start on.
+    pub(crate) fn set_site(&mut self, id: u64, site: &str) {
+        self.sites.insert(id, site.to_owned());
     }
 
     /// Gives node `id` another address, from its next start on.

@@ -7,7 +7,7 @@
 //! | `aliases`, `tags` | list of texts, or one text with the items |
 //! | `comment` | text |
 //! | `disabled` | Boolean, also as text |
-//! | `policy_site`, `policy_priority` and others | the policy, as in `policy_fields`; without these keys, a host keeps its own |
+//! | `policy_site` and others | the policy, as in `policy_fields`; without these keys, a host keeps its own |
 //! | `id` | the id of an exported host; those of other programs are ignored |
 //! | `version`, `created_at`, `updated_at` | ignored: the cluster assigns its own |
 //!

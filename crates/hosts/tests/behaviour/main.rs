@@ -11,6 +11,7 @@ mod device_lists;
 mod edit;
 mod enabled;
 mod exact_import;
+mod failover;
 mod formats;
 mod history;
 mod host_lookup;

@@ -242,6 +242,8 @@ mod tests {
             (Role::Editor, delete, true),
             (Role::Viewer, revoke(), false),
             (Role::Viewer, Command::Withdraw, false),
+            (Role::Node, Command::Judge(Vec::new()), false),
+            (Role::Admin, Command::Judge(Vec::new()), false),
         ] {
             assert_eq!(may_send(role, &command), expected, "{role} {command:?}");
         }

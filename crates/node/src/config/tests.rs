@@ -212,6 +212,11 @@ fn every_error_names_its_key() {
         ),
         ("[hosts]", "[hosts]\nmode = \"half\"", "whole"),
         (
+            "[hosts]",
+            "site = \"a b\"\n[hosts]",
+            "node.site: `a b` is not a site",
+        ),
+        (
             "[tls]",
             "[log]\nlevel = \"inof\"\n[tls]",
             "log.level: `inof` is not a log level (did you mean `info`?)",
@@ -315,6 +320,7 @@ fn another(key: &str, value: &toml::Value) -> toml::Value {
         toml::Value::String(text) => {
             match (key, humantime_serde::re::humantime::parse_duration(text)) {
                 ("name", _) => "cellar".into(),
+                ("site", _) => "berlin".into(),
                 ("mode", _) => "block".into(),
                 ("format", _) => "json".into(),
                 ("level", _) => "debug".into(),

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
+use hosts::failover::{Check, FailoverCommand, Fault, Judgement, Mode, SetFailover, Timing};
 use hosts::limits::INVITATION_TIME;
 use hosts::trust::{Applicant, AuthorityCertificate, NewInvitation, Purpose, TrustCommand};
 use hosts::{
@@ -12,7 +13,7 @@ use hosts::{
 use openraft::EntryPayload;
 use raft_store::limits::REVISIONS_TOGETHER;
 use raft_store::raft::{EncodedProposal, Member, RaftEntry, RaftLogId, RaftMembership};
-use raft_store::record::{FORMAT, Proposal, split_change};
+use raft_store::record::{FAILOVER, FORMAT, Proposal, split_change};
 
 /// A growing log, with a model of the state.
 #[derive(Default)]
@@ -169,6 +170,27 @@ impl History {
         assert_eq!(self.model.passes().count(), 1);
     }
 
+    /// Appends a failover name whose first address is down. Uses two request numbers from `number` on.
+    pub(crate) fn failover(&mut self, number: u32) {
+        let pools = ["10.9.0.7", "10.9.0.8"].map(|ip| vec![ip.parse().unwrap()]);
+        let check = Check {
+            probe: "tcp:5432".parse().unwrap(),
+            timing: Timing::new(None, None).unwrap(),
+        };
+        let name = "db.lan".parse().unwrap();
+        let set = SetFailover::new(name, None, pools.into(), Some(check), Mode::STAY);
+        let set = Command::Failover(FailoverCommand::Set(set.unwrap()));
+        let mut change = self.decided(&set, number);
+        change.events.push(Event::FormatRaised { format: FAILOVER });
+        self.change(change);
+        let judgement = Judgement {
+            target: self.model.targets().into_keys().next().unwrap(),
+            fault: Some(Fault::Refused),
+            observations: Vec::new(),
+        };
+        self.command(&Command::Judge(vec![judgement]), number + 1);
+    }
+
     /// Appends a change in parts of at most `max` bytes, and applies it to the model at the commit.
     pub(crate) fn change_in_parts(&mut self, id: u128, change: &Change, max: usize) -> RaftLogId {
         let mut proposals = split_change(self.term, id, change, max).unwrap();
@@ -201,7 +223,8 @@ pub(crate) fn host(number: u32) -> NewHost {
 /// The change that results from `command`, as request `number`.
 pub(crate) fn decided(model: &Projection, command: &Command, number: u32) -> Change {
     let by = match command {
-        Command::Trust(_) => "admin:test",
+        Command::Trust(_) | Command::Failover(_) => "admin:test",
+        Command::Judge(_) => "node:1",
         _ => "editor:test",
     };
     let stamp = Stamp {

@@ -13,6 +13,8 @@ mod data_dir;
 #[cfg(test)]
 mod driver;
 #[cfg(test)]
+mod failover;
+#[cfg(test)]
 mod frozen;
 #[cfg(test)]
 mod history;

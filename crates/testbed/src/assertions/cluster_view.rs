@@ -332,6 +332,22 @@ mod tests {
     }
 
     #[test]
+    fn hosts_files_are_compared_within_a_site() {
+        let with = |third: &str| {
+            view(|_, nodes| {
+                for (node, sha256) in nodes.iter_mut().skip(1).zip(["berlin", third]) {
+                    node.site = Some("berlin".to_owned());
+                    node.published.as_mut().unwrap().sha256 = sha256.to_owned();
+                }
+            })
+        };
+        assert_eq!(with("berlin").not_converged(), [""; 0]);
+        assert_eq!(with("berlin").not_equal(LocalFiles::default()), [""; 0]);
+        let expected = "n3 and n2 have different hosts files at the same revision 9";
+        assert_eq!(with("f9").not_converged(), [expected]);
+    }
+
+    #[test]
     fn nodes_that_agree_are_converged_and_equal() {
         let view = view(|_, _| {});
         assert_eq!(view.not_converged(), [""; 0]);

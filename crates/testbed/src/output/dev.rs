@@ -267,6 +267,24 @@ mod tests {
     }
 
     #[test]
+    fn files_are_compared_within_a_site() {
+        let with = |third| {
+            let local = |node, sha256| NodeFile {
+                site: Some("berlin".to_owned()),
+                ..copy(node, Some(sha256))
+            };
+            let files = vec![
+                copy("n1", Some("ab")),
+                local("n2", "cd"),
+                local("n3", third),
+            ];
+            FileComparison::of(files).verdict()
+        };
+        assert_eq!(with("cd"), "3 files, equal within each site");
+        assert_eq!(with("ab"), "the 3 files are not equal");
+    }
+
+    #[test]
     fn equal_files_are_counted() {
         let copies = FileComparison::of(
             ["n1", "n2", "n3"]

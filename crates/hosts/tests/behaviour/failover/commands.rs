@@ -1,0 +1,285 @@
+//! The commands that set, drain and end failover names, and hosts with a site.
+
+use hosts::failover::HiddenAlias;
+use hosts::{EditCounts, SecondAddress};
+
+use super::*;
+
+fn counts(answer: Result<Answer, Rejection>) -> [u32; 3] {
+    let Outcome::Edited(EditCounts {
+        created,
+        updated,
+        deleted,
+        ..
+    }) = answer.unwrap().outcome
+    else {
+        panic!("not edited");
+    };
+    [created, updated, deleted]
+}
+
+#[test]
+fn set_keeps_an_existing_host_and_creates_the_standby() {
+    let mut world = World::new();
+    let plain = world.add("10.0.0.7 db.lan # primary");
+    let command = set(DB, "", &[A, B], "tcp:5432", Mode::STAY);
+    assert_eq!(counts(world.admin(&command)), [1, 1, 0]);
+    assert_eq!(world.db_at(A).id, plain.id);
+    assert_eq!(
+        world.lines(),
+        ["10.0.0.7 db.lan # primary", "10.0.0.8 db.lan"]
+    );
+    world.assert_db(A, Why::FirstChoice);
+    let revision = world.hosts.revision();
+    assert_eq!(counts(world.admin(&command)), [0, 0, 0]);
+    assert_eq!(world.hosts.revision(), revision);
+}
+
+#[test]
+fn set_deletes_an_omitted_address_with_a_policy_and_rejects_a_plain_one() {
+    let mut world = pair(Mode::Failback);
+    let command = set(DB, "", &[A, C], "tcp:5432", Mode::Failback);
+    assert_eq!(counts(world.admin(&command)), [1, 0, 1]);
+    assert_eq!(world.lines(), ["10.0.0.7 db.lan", "10.0.0.9 db.lan"]);
+
+    world.add("!10.0.0.1 db.lan");
+    assert_eq!(counts(world.admin(&command)), [0, 0, 0]);
+    let plain = world.add("10.0.0.2 db.lan");
+    let refused = world.admin(&command).unwrap_err();
+    assert_eq!(refused.reason(), "OTHER_ADDRESS");
+    assert!(refused.to_string().contains("10.0.0.2"), "{refused}");
+    world.run(&delete(plain.id)).unwrap();
+    world.add("10.0.0.3 other.lan db.lan");
+    let refused = world.admin(&command).unwrap_err().to_string();
+    assert!(refused.contains("alias of the host 10.0.0.3"), "{refused}");
+}
+
+#[test]
+fn set_rejects_hosts_with_different_aliases() {
+    let mut world = World::new();
+    world.add("10.0.0.7 db.lan nas1.lan");
+    let command = set(DB, "", &[A, B], "tcp:5432", Mode::Failback);
+    let refused = world.admin(&command).unwrap_err();
+    assert_eq!(refused.reason(), "DIFFERENT_ALIASES");
+    assert!(refused.to_string().contains("nas1.lan"), "{refused}");
+    // The host without a site would be hidden in the site.
+    let local = set(DB, "berlin", &[C], "", Mode::Failback);
+    assert_eq!(reason(world.admin(&local)), "DIFFERENT_ALIASES");
+    world.add("10.0.0.8 db.lan nas2.lan");
+    assert_eq!(reason(world.admin(&command)), "DIFFERENT_ALIASES");
+}
+
+#[test]
+fn shared_aliases_move_with_the_name_and_pass_to_a_new_host() {
+    let mut world = World::new();
+    world.add("10.0.0.7 db.lan pg.lan sql.lan");
+    world.add("10.0.0.8 db.lan sql.lan pg.lan");
+    let command = set(DB, "", &[A, B, C], "tcp:5432", Mode::Failback);
+    world.admin(&command).unwrap();
+    world.judge(&[(A, false), (B, false)]);
+    assert_eq!(resolve(&world.hosts, "pg.lan", ""), C);
+    let explained = world.hosts.explain(&name("pg.lan"), None);
+    assert_eq!(explained.addresses(), [address(C)]);
+    assert_eq!(explained.why, Why::Failover);
+}
+
+#[test]
+fn a_later_alias_that_can_be_hidden_causes_a_warning() {
+    let mut world = pair(Mode::Failback);
+    let give = |world: &mut World, ip| {
+        let patch = HostPatch {
+            aliases: Some(aliases("nas1.lan")),
+            ..HostPatch::default()
+        };
+        let before = world.hosts.clone();
+        let host = world.update(world.db_at(ip).id, patch).unwrap();
+        assert_eq!(SecondAddress::of_host(&before, &world.hosts, &host), []);
+        // A node that is behind gives the same warning.
+        let found = HiddenAlias::of_host(&world.hosts, &host);
+        assert_eq!(HiddenAlias::of_host(&before, &host), found);
+        found.map(|found| found.to_string())
+    };
+    assert!(give(&mut world, A).unwrap().contains("nas1.lan"));
+    assert_eq!(give(&mut world, B), None);
+
+    let mut world = World::new();
+    world.add("10.0.0.7 db.lan nas1.lan");
+    let plain = world.add("10.0.0.8 db.lan");
+    assert_eq!(HiddenAlias::of_host(&world.hosts, &plain), None);
+    let local = world.run(&Command::AddHost(in_site("10.0.0.9 db.lan", "berlin")));
+    let local = local.unwrap().outcome.host().cloned().unwrap();
+    assert!(HiddenAlias::of_host(&world.hosts, &local).is_some());
+}
+
+#[test]
+fn drain_moves_all_names_of_an_address_in_one_change() {
+    let mut world = pair(Mode::Failback);
+    world
+        .admin(&set("web.lan", "", &[A, C], "", Mode::Failback))
+        .unwrap();
+    world.add("10.0.0.7 box.lan");
+    assert_eq!(counts(world.run(&drain(A))), [0, 2, 0]);
+    let drained = ["10.0.0.7 box.lan", "10.0.0.8 db.lan", "10.0.0.9 web.lan"];
+    assert_eq!(file(&world.hosts, ""), drained);
+    world.assert_db(B, Why::Drained);
+    assert_eq!(counts(world.run(&drain(A))), [0, 0, 0]);
+    // A repeated command does not end the maintenance.
+    world
+        .admin(&set(DB, "", &[A, B], "tcp:5432", Mode::Failback))
+        .unwrap();
+    world.assert_db(B, Why::Drained);
+    let only_drained = set(DB, "", &[A], "tcp:5432", Mode::Failback);
+    assert_eq!(reason(world.admin(&only_drained)), "LAST_ADDRESS");
+    assert_eq!(counts(world.run(&resume(A))), [0, 2, 0]);
+    world.assert_db(A, Why::FirstChoice);
+}
+
+#[test]
+fn the_last_healthy_address_cannot_be_drained() {
+    let mut world = pair(Mode::Failback);
+    world.down(B);
+    assert_eq!(reason(world.run(&drain(A))), "LAST_ADDRESS");
+    world.run(&drain(B)).unwrap();
+    world.down(A);
+    assert_eq!(reason(world.run(&drain(A))), "LAST_ADDRESS");
+    world.assert_db(A, Why::AllDown);
+}
+
+#[test]
+fn of_two_concurrent_drains_the_second_is_rejected() {
+    let mut world = pair(Mode::Failback);
+    let (first, second) = (world.change(&drain(A)), world.change(&drain(B)));
+    world.apply(&first).unwrap();
+    assert_eq!(reason(world.apply(&second)), "VERSION_MISMATCH");
+    assert_eq!(reason(world.run(&drain(B))), "LAST_ADDRESS");
+}
+
+#[test]
+fn commands_about_other_names_and_addresses_are_rejected() {
+    let mut world = pair(Mode::Failback);
+    world.add("10.0.0.9 box.lan");
+    world
+        .run(&Command::AddHost(in_site("10.0.0.9 files.lan", "berlin")))
+        .unwrap();
+    for command in [
+        drain(C),
+        resume(C),
+        fail_back("box.lan"),
+        end("files.lan", ""),
+        end(DB, "berlin"),
+    ] {
+        assert_eq!(reason(world.run(&command)), "NO_FAILOVER", "{command:?}");
+    }
+}
+
+#[test]
+fn delete_keeps_the_answer_of_every_site() {
+    let mut world = pair(Mode::Failback);
+    for (site, pools) in [
+        ("berlin", ["10.2.0.7", "10.2.0.8"]),
+        ("paris", ["10.3.0.7", "10.3.0.8"]),
+    ] {
+        world
+            .admin(&set(DB, site, &pools, "tcp:5432", Mode::Failback))
+            .unwrap();
+    }
+    world.judge(&[(A, false), ("10.3.0.7", false), ("10.3.0.8", false)]);
+    let answers = |world: &World| ["", "berlin", "paris"].map(|it| resolve(&world.hosts, DB, it));
+    assert_eq!(answers(&world), [B, "10.2.0.7", B]);
+    assert_eq!(counts(world.run(&end(DB, "berlin"))), [0, 1, 1]);
+    assert_eq!(counts(world.run(&end(DB, ""))), [0, 1, 3]);
+    assert_eq!(answers(&world), [B, "10.2.0.7", B]);
+    assert_eq!(world.db_at(B).policy, None);
+    assert_eq!(
+        world.db_at("10.2.0.7").policy,
+        Policy::new(site("berlin"), None)
+    );
+    assert_eq!(world.hosts.verdicts().count(), 0);
+}
+
+#[test]
+fn a_site_prefers_its_own_hosts_and_falls_back_to_those_without_a_site() {
+    let mut world = World::new();
+    world.add("10.0.0.7 db.lan");
+    world
+        .admin(&set(DB, "berlin", &[B], "tcp:5432", Mode::Failback))
+        .unwrap();
+    world
+        .run(&Command::AddHost(in_site("10.0.0.9 only.lan", "berlin")))
+        .unwrap();
+    let explain = |world: &World, hostname, in_site| {
+        let why = world
+            .hosts
+            .explain(&name(hostname), site(in_site).as_ref())
+            .why;
+        (resolve(&world.hosts, hostname, in_site), why)
+    };
+    assert_eq!(explain(&world, DB, "berlin"), (B.into(), Why::OwnSite));
+    assert_eq!(explain(&world, DB, "paris"), (A.into(), Why::NoSite));
+    assert_eq!(
+        explain(&world, "only.lan", ""),
+        (String::new(), Why::NoAddress)
+    );
+    world.down(B);
+    assert_eq!(explain(&world, DB, "berlin"), (A.into(), Why::Failover));
+    // The other sites would lose this address.
+    let takes = set(DB, "berlin", &[B, A], "tcp:5432", Mode::Failback);
+    assert_eq!(reason(world.admin(&takes)), "OTHER_SITE");
+}
+
+#[test]
+fn an_update_keeps_the_parts_of_a_policy_that_it_does_not_name() {
+    let mut world = World::new();
+    world
+        .admin(&set(DB, "berlin", &[A, B], "", Mode::Failback))
+        .unwrap();
+    let before = world.db_at(A);
+    let comment = HostPatch {
+        comment: Some(Some(hosts::Comment::parse("primary").unwrap())),
+        ..HostPatch::default()
+    };
+    assert_eq!(
+        world.update(before.id, comment).unwrap().policy,
+        before.policy
+    );
+    let without_site = HostPatch {
+        site: Some(None),
+        ..HostPatch::default()
+    };
+    let after = world.update(before.id, without_site).unwrap();
+    assert_eq!((after.site(), after.failover()), (None, before.failover()));
+    let rendered = world.hosts.rendered(&RenderOptions::default());
+    assert_eq!(rendered, world.hosts.revision());
+}
+
+#[test]
+fn commands_that_differ_in_a_policy_have_different_fingerprints() {
+    let patch = |site| {
+        let patch = HostPatch {
+            site,
+            ..HostPatch::default()
+        };
+        update(hosts::HostId::from_u128(1), patch)
+    };
+    let commands = [
+        set(DB, "", &[A, B], "tcp:1", Mode::Failback),
+        set(DB, "", &[B, A], "tcp:1", Mode::Failback),
+        set(DB, "", &["10.0.0.7,10.0.0.8"], "tcp:1", Mode::Failback),
+        set(DB, "", &[A, B], "tcp:2", Mode::Failback),
+        set(DB, "", &[A, B], "tcp:1", Mode::STAY),
+        set(DB, "berlin", &[A, B], "tcp:1", Mode::Failback),
+        set_with(DB, "", &[A, B], Some(check("tcp:1", 200)), Mode::Failback),
+        drain(A),
+        resume(A),
+        fail_back(DB),
+        end(DB, ""),
+        end(DB, "berlin"),
+        Command::AddHost(in_site("10.0.0.7 db.lan", "")),
+        Command::AddHost(in_site("10.0.0.7 db.lan", "berlin")),
+        patch(None),
+        patch(Some(None)),
+        patch(Some(site("berlin"))),
+    ];
+    let fingerprints: BTreeSet<_> = commands.iter().map(Command::fingerprint).collect();
+    assert_eq!(fingerprints.len(), commands.len());
+}

@@ -1,0 +1,361 @@
+//! Records with policies and verdicts.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use hosts::failover::{
+    Check, Failover, FailoverCommand, FailoverLimit, FailoverRejection, Fault, Judgement, Mode,
+    Move, Observation, Opinion, Policy, SetFailover, Site, Target, Timing, Verdict,
+};
+use hosts::{
+    Answer, Change, Command, ConflictMode, DeleteReason, Event, Host, HostPatch, ImportRow,
+    NewHost, Outcome, PastRow, PolicyParts, Rejection, Reply, Revision, Timestamp, hex,
+};
+use raft_store::record::{self, Proposal};
+
+use super::samples::{a_host, change, facts, id, name, v4, v6};
+use super::{frozen, frozen_bytes};
+use crate::history::History;
+
+const TIME: Timestamp = Timestamp::from_millis(1_795_197_600_000);
+
+fn berlin() -> Option<Site> {
+    Some("berlin".parse().unwrap())
+}
+
+fn check(probe: &str) -> Option<Check> {
+    Some(Check {
+        probe: probe.parse().unwrap(),
+        timing: Timing::from_millis(Some(500), Some(200)).unwrap(),
+    })
+}
+
+fn policy(probe: &str, mode: Mode) -> Option<Arc<Policy>> {
+    let failover = Failover {
+        priority: 2,
+        check: check(probe),
+        drained: mode == Mode::Elected,
+        mode,
+    };
+    Policy::new(berlin(), Some(failover))
+}
+
+fn host() -> Arc<Host> {
+    Arc::new(Host {
+        policy: policy("https:8443/health?full", Mode::Stay { since: TIME }),
+        ..a_host()
+    })
+}
+
+fn target() -> Target {
+    host().target().unwrap()
+}
+
+fn verdict() -> Verdict {
+    Verdict {
+        target: target(),
+        fault: Some(Fault::Status),
+        since: TIME,
+        up_since: Timestamp::from_millis(1_795_197_500_000),
+        falls: 3,
+    }
+}
+
+/// A judgement with every opinion and every fault.
+fn judgement() -> Judgement {
+    let others = [
+        Opinion::Up,
+        Opinion::NeverUp(Fault::Timeout),
+        Opinion::NotAllowed,
+    ];
+    let opinions = Fault::ALL.map(Opinion::Down).into_iter().chain(others);
+    let observations = opinions.enumerate().map(|(n, opinion)| Observation {
+        observer: format!("n{n}"),
+        opinion,
+    });
+    Judgement {
+        target: target(),
+        fault: None,
+        observations: observations.collect(),
+    }
+}
+
+/// Checks that a versioned record has format 10: its first field, `start` bytes from its beginning.
+#[track_caller]
+fn assert_new_format(name: &str, bytes: &Bytes, start: usize) {
+    assert_eq!(bytes[start..start + 2], [8, 10], "{name}");
+}
+
+#[test]
+fn rows_with_policies_and_verdicts_keep_their_bytes() {
+    frozen(
+        "row_host_policy",
+        &*host(),
+        record::encode_host_row,
+        record::decode_host_row,
+    );
+    frozen(
+        "row_verdict",
+        &verdict(),
+        record::encode_verdict_row,
+        record::decode_verdict_row,
+    );
+    let row = PastRow {
+        revision: Revision::new(42),
+        piece: 1,
+        previous: Revision::new(40),
+        previous_at: TIME,
+        at: TIME,
+        hosts: 0,
+        differences: Vec::new(),
+        verdicts: vec![judgement()],
+        moves: vec![Move {
+            name: name("db.lan"),
+            site: berlin(),
+            before: vec![v4("10.0.0.7"), v6("fd00::7")],
+            after: vec![v4("10.0.0.8")],
+        }],
+    };
+    frozen(
+        "row_past_failover",
+        &row,
+        record::encode_past_row,
+        record::decode_past_row,
+    );
+    // The state store has it in the key of the row.
+    assert_eq!(
+        hex(target().key().as_bytes()),
+        "49468246632bc5cbbf256844ffc07fba"
+    );
+}
+
+#[test]
+fn every_change_with_a_policy_or_a_verdict_has_the_new_format() {
+    let NewHost {
+        address,
+        hostname,
+        aliases,
+        tags,
+        comment,
+        enabled,
+        policy: _,
+    } = facts();
+    let created = Event::HostCreated {
+        id: id(7),
+        address,
+        hostname,
+        aliases,
+        tags,
+        comment,
+        enabled,
+        policy: Policy::new(berlin(), None),
+    };
+    let changed = Event::PolicyChanged {
+        id: id(7),
+        old: policy("tcp:5432", Mode::Failback),
+        new: policy("http:8008/primary", Mode::Elected),
+    };
+    let removed = Event::PolicyChanged {
+        id: id(7),
+        old: Policy::new(berlin(), None),
+        new: None,
+    };
+    let deleted = Event::HostDeleted {
+        id: host().id,
+        reason: DeleteReason::Requested,
+        old: host(),
+    };
+    let judged = Event::Judged {
+        judgement: Box::new(judgement()),
+        old: Some(Arc::new(verdict())),
+    };
+    for (name, event, reply) in [
+        ("policy_created", created, change().reply),
+        ("policy_changed", changed, change().reply),
+        ("policy_removed", removed, change().reply),
+        ("policy_deleted", deleted, change().reply),
+        (
+            "policy_restored",
+            Event::HostRestored { host: host() },
+            change().reply,
+        ),
+        ("judged", judged, Reply::Judged(1)),
+    ] {
+        let events = vec![event];
+        let change = Change {
+            events,
+            reply,
+            ..change()
+        };
+        assert_eq!(record::change_format(&change), 10, "{name}");
+        let proposal = Proposal::Change { term: 3, change };
+        let name = format!("proposal_{name}");
+        assert_new_format(&name, &record::encode_proposal(&proposal), 1);
+        frozen(
+            &name,
+            &proposal,
+            record::encode_proposal,
+            record::decode_proposal,
+        );
+    }
+}
+
+#[test]
+fn every_command_with_a_policy_has_the_new_format() {
+    let (name, address) = (name("db.lan"), v4("10.0.0.7"));
+    let pools = vec![vec![address, v6("fd00::7")], vec![v4("10.0.0.8")]];
+    let set = SetFailover::new(
+        name.clone(),
+        berlin(),
+        pools,
+        check("tcp:5432"),
+        Mode::Elected,
+    );
+    let update = |site| Command::UpdateHost {
+        id: id(7),
+        patch: HostPatch {
+            site: Some(site),
+            ..HostPatch::default()
+        },
+        expected: None,
+    };
+    let import = |row| Command::ImportHosts {
+        rows: vec![facts().into(), row],
+        mode: ConflictMode::Replace,
+        delete_all: false,
+    };
+    let clearing = ImportRow {
+        cleared: PolicyParts {
+            site: false,
+            failover: true,
+        },
+        ..facts().into()
+    };
+    let delete = FailoverCommand::Delete {
+        name: name.clone(),
+        site: berlin(),
+    };
+    for (name, command) in [
+        (
+            "failover_set",
+            Command::Failover(FailoverCommand::Set(set.unwrap())),
+        ),
+        ("failover_delete", Command::Failover(delete)),
+        (
+            "failover_drain",
+            Command::Failover(FailoverCommand::Drain { address }),
+        ),
+        (
+            "failover_resume",
+            Command::Failover(FailoverCommand::Resume { address }),
+        ),
+        (
+            "failover_return",
+            Command::Failover(FailoverCommand::Return { name }),
+        ),
+        ("judge", Command::Judge(vec![judgement()])),
+        ("add_policy", Command::AddHost(host().facts())),
+        ("update_site", update(berlin())),
+        ("update_no_site", update(None)),
+        ("import_policy", import(host().facts().into())),
+        ("import_cleared", import(clearing)),
+    ] {
+        let name = format!("command_{name}");
+        assert_new_format(&name, &record::encode_command(&command), 0);
+        frozen(
+            &name,
+            &command,
+            record::encode_command,
+            record::decode_command,
+        );
+    }
+}
+
+#[test]
+fn every_answer_with_a_policy_has_the_new_format() {
+    for (name, outcome) in [
+        ("answer_added_policy", Outcome::Added(host())),
+        ("answer_updated_policy", Outcome::Updated(host())),
+        ("answer_judged", Outcome::Judged(2)),
+    ] {
+        let revision = Revision::new(42);
+        let answer = Answer { revision, outcome };
+        assert_new_format(name, &record::encode_answer(&answer), 0);
+        frozen(name, &answer, record::encode_answer, record::decode_answer);
+    }
+}
+
+#[test]
+fn rejections_about_failover_keep_their_bytes() {
+    use FailoverRejection as Is;
+    let (db, other, address) = (|| name("db.lan"), || name("nas1.lan"), v4("10.0.0.7"));
+    for (name, rejection) in [
+        ("unknown_name", Is::UnknownName { name: db() }),
+        ("unknown_address", Is::UnknownAddress { address }),
+        (
+            "other_address",
+            Is::OtherAddress {
+                name: db(),
+                address,
+            },
+        ),
+        (
+            "other_site",
+            Is::OtherSite {
+                name: db(),
+                address,
+            },
+        ),
+        (
+            "alias",
+            Is::Alias {
+                name: db(),
+                address,
+                hostname: other(),
+            },
+        ),
+        (
+            "different_aliases",
+            Is::DifferentAliases {
+                name: db(),
+                address,
+                alias: other(),
+            },
+        ),
+        (
+            "last_address",
+            Is::LastAddress {
+                name: db(),
+                address,
+            },
+        ),
+        ("invalid_target", Is::InvalidTarget { address }),
+        ("needs_admin", Is::NeedsAdmin { address }),
+        ("needs_node", Is::NeedsNode),
+        ("outdated", Is::Outdated { address }),
+        ("too_many_addresses", Is::TooManyAddresses { name: db() }),
+        ("too_many_hosts", Is::Limit(FailoverLimit::Hosts)),
+        ("too_many_targets", Is::Limit(FailoverLimit::Targets)),
+        ("too_many_probes", Is::Limit(FailoverLimit::Probes)),
+    ] {
+        let (name, rejection) = (
+            format!("rejection_failover_{name}"),
+            Rejection::from(rejection),
+        );
+        assert_new_format(&name, &record::encode_rejection(&rejection), 0);
+        frozen(
+            &name,
+            &rejection,
+            record::encode_rejection,
+            record::decode_rejection,
+        );
+    }
+}
+
+#[test]
+fn a_state_with_policies_verdicts_and_moves_keeps_its_digest() {
+    let mut history = History::new();
+    history.failover(1);
+    let digest = Bytes::copy_from_slice(history.model.digest().as_bytes());
+    frozen_bytes("digest_failover", &digest);
+}

@@ -1,0 +1,31 @@
+//! Texts of checks and sites: an accepted one keeps its meaning when it is shown and parsed again, and its path cannot
+//! change the form of an HTTP request.
+
+use hosts::failover::{Probe, Site};
+use hosts::limits::CHECK_PATH_CHARS_MAX;
+
+use crate::round_trip::check_error;
+
+/// Parses a text as a probe and as a site.
+pub fn run(bytes: &[u8]) {
+    let Ok(text) = std::str::from_utf8(bytes) else {
+        return;
+    };
+    match Probe::parse(text) {
+        Ok(probe) => {
+            assert_eq!(Probe::parse(&probe.to_string()).as_ref(), Ok(&probe));
+            assert_ne!(probe.port(), 0);
+            let path = probe.path().map_or("/", |path| path.as_str());
+            assert!(path.starts_with('/') && path.len() <= CHECK_PATH_CHARS_MAX);
+            assert!(path.bytes().all(|b| b > b' ' && b < 0x7f), "{path:?}");
+        }
+        Err(error) => check_error(&error),
+    }
+    match Site::parse(text) {
+        Ok(site) => {
+            assert_eq!(site.as_str(), text.to_lowercase());
+            assert_eq!(Site::parse(site.as_str()), Ok(site));
+        }
+        Err(error) => check_error(&error),
+    }
+}
