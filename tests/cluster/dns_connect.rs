@@ -388,3 +388,15 @@ fn openwrt_gets_options_and_the_safe_hook() {
     assert_eq!(machine.run("cat /run/committed"), "/corp/127.0.0.9\n");
     assert_eq!(machine.run(config), before);
 }
+
+/// An earlier version exits with status 64 at an unknown key.
+#[test]
+fn the_steps_of_a_downgrade_remove_the_new_keys() {
+    let manual = include_str!("../../docs/operating.md");
+    let (_, steps) = manual.split_once("### Downgrade").unwrap();
+    let (steps, _) = steps.split_once("\n## ").unwrap();
+    has(
+        steps,
+        &["dns connect --undo", "`[resolver]`", "`[checks]`", "`site`"],
+    );
+}
