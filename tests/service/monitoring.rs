@@ -102,7 +102,8 @@ async fn every_metric_changes_with_what_it_measures() {
     cluster.created = created;
     let broken = cluster.home(1).join("broken");
     cluster.configure(&format!(
-        "[[hooks.on_success]]\nname = \"reload\"\ncommand = \"test ! -e {}\"\n",
+        "[resolver]\naddress = \"127.0.0.1:53\"\n\
+         [[hooks.on_success]]\nname = \"reload\"\ncommand = \"test ! -e {}\"\n",
         broken.display()
     ));
     for id in 1..=3 {
@@ -176,6 +177,10 @@ async fn every_metric_changes_with_what_it_measures() {
     assert_eq!(status, 503, "{checks}");
     assert!(checks.starts_with("file failed: "), "{checks}");
     fs::rename(&away, &directory).unwrap();
+
+    // The network of the test has no resolver.
+    let wrong = "router_hosts_resolver_wrong_seconds";
+    seen.until(&cluster, own, wrong, |value| value >= 5.0).await;
 
     // The leader fails.
     cluster.stop(leader).await.unwrap();
