@@ -125,6 +125,11 @@ pub async fn run(
         None => None,
     };
     let is_stored = notified_file.is_some();
+    reports.send_modify(|reports| {
+        for report in reports {
+            report.has_succeeded_before = is_stored && report.event == Event::Success;
+        }
+    });
     let mut notified = NotifiedState::since(notified_file);
     let mut runner = Runner {
         stop,

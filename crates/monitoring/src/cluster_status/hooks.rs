@@ -11,6 +11,7 @@ pub fn to_wire(report: &HookReport) -> Hook {
         name,
         event,
         last,
+        has_succeeded_before,
         runs,
         failures,
     } = report;
@@ -41,6 +42,8 @@ pub fn to_wire(report: &HookReport) -> Hook {
         wire.revision = run.revision.get();
         wire.duration_ms = u64::try_from(run.took.as_millis()).unwrap_or(u64::MAX);
         wire.coalesced = run.coalesced;
+    } else if *has_succeeded_before {
+        wire.detail = "succeeded before the last start".to_owned();
     }
     if let Some(run) = report.failed()
         && !run.last_line.is_empty()
@@ -71,6 +74,7 @@ mod tests {
 
     fn report(result: Option<HookResult>) -> HookReport {
         HookReport {
+            has_succeeded_before: false,
             name: "reload".into(),
             event: Event::Success,
             last: result.map(|result| HookRun {
@@ -141,5 +145,16 @@ mod tests {
             (41, 12, 3, 7, 2)
         );
         assert_eq!(detail, "succeeded");
+    }
+
+    #[test]
+    fn a_hook_that_has_not_run_since_the_start_says_that_it_has_before() {
+        assert_eq!(to_wire(&report(None)).detail, "");
+        let restarted = to_wire(&HookReport {
+            has_succeeded_before: true,
+            ..report(None)
+        });
+        assert_eq!(restarted.result(), hook::Result::NeverRun);
+        assert_eq!(restarted.detail, "succeeded before the last start");
     }
 }

@@ -16,7 +16,9 @@ pub struct HookReport {
     pub event: Event,
     /// The last run; `None` if it has not run since this process started.
     pub last: Option<HookRun>,
-    /// The number of runs since then.
+    /// Whether it has succeeded in an earlier process of this node, with its present command.
+    pub has_succeeded_before: bool,
+    /// The number of runs since this process started.
     pub runs: u64,
     /// The number of failed runs.
     pub failures: u64,
@@ -63,6 +65,7 @@ impl HookReport {
             name: hook.name.clone(),
             event: hook.event,
             last: None,
+            has_succeeded_before: false,
             runs: 0,
             failures: 0,
         }

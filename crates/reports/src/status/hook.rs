@@ -13,7 +13,7 @@ pub struct Hook {
     pub event: &'static str,
     /// The result of the last run.
     pub result: HookState,
-    /// Details of the last run; empty before the first one.
+    /// Details of the last run. Before the first one since the start: whether it has succeeded before, or empty.
     pub detail: String,
     /// The revision that the last run was for.
     pub revision: u64,

@@ -54,11 +54,32 @@ fn row(node: &str, hook: &Hook) -> Vec<String> {
         node.to_owned(),
         hook.name.clone(),
         hook.event.to_owned(),
-        hook.result.as_str().to_owned(),
+        match has_run || hook.detail.is_empty() {
+            true => hook.result.as_str().to_owned(),
+            false => hook.detail.clone(),
+        },
         of_run(hook.revision.to_string()),
         of_run(format!("{} ms", hook.duration_ms)),
         of_run(hook.coalesced.to_string()),
         hook.runs.to_string(),
         hook.failures.to_string(),
     ]
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use proto::cluster::{self as pb, hook};
+
+    #[test]
+    fn a_hook_that_has_run_in_an_earlier_process_is_not_shown_as_never_run() {
+        for (detail, shown) in [("", "never run"), ("succeeded before", "succeeded before")] {
+            let hook = Hook::from(pb::Hook {
+                result: hook::Result::NeverRun.into(),
+                detail: detail.into(),
+                ..pb::Hook::default()
+            });
+            assert_eq!(row("attic", &hook)[3], shown);
+        }
+    }
 }
