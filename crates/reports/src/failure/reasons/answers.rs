@@ -30,8 +30,11 @@ pub const PERMISSION_DENIED: FailureReason = row(
     "changes of hosts need the role editor or admin, and those of the cluster and its certificates need admin: see \
      --cert and --key",
 );
+/// The hint while no leader has a majority.
+const NO_MAJORITY: &str = "see `router-hosts cluster status`; if the majority is lost for good, see docs/operating.md, \
+    Create the cluster again";
 /// The cluster has no leader now.
-pub const NO_LEADER: FailureReason = row("NO_LEADER", Exit::Unavailable, SEE_STATUS);
+pub const NO_LEADER: FailureReason = row("NO_LEADER", Exit::Unavailable, NO_MAJORITY);
 /// The cluster has no such node.
 pub const NODE_NOT_FOUND: FailureReason = row("NODE_NOT_FOUND", Exit::NotFound, SEE_STATUS);
 /// The cluster has no such client.
@@ -191,7 +194,7 @@ pub(in crate::failure) const ANSWERED: &[FailureReason] = &[
     AMBIGUOUS.settled(),
     PERMISSION_DENIED,
     NO_LEADER,
-    row("NO_QUORUM", Exit::Unavailable, SEE_STATUS),
+    row("NO_QUORUM", Exit::Unavailable, NO_MAJORITY),
     row(
         "BUSY",
         Exit::Unavailable,
