@@ -16,6 +16,8 @@ use crate::net::{Network, address_of, space_file};
 use crate::node::binary;
 use crate::wait_for::wait_for;
 
+mod third_vote;
+
 const DOCUMENT: &str = include_str!("../../../docs/getting-started.md");
 
 /// The place of an invitation in the document.
@@ -107,7 +109,13 @@ impl Home {
     /// Runs a block on a machine, and returns its standard output.
     #[track_caller]
     fn run(&self, name: &str, block: &str) -> String {
-        let (number, machine) = self.machine(name);
+        self.run_in_network_of(name, name, block)
+    }
+
+    /// As [`Home::run`], with the network of the machine `host`.
+    #[track_caller]
+    fn run_in_network_of(&self, host: &str, name: &str, block: &str) -> String {
+        let ((number, _), (_, machine)) = (self.machine(host), self.machine(name));
         let path = std::env::var("PATH").unwrap();
         let output = Command::new("nsenter")
             .arg(format!("--net={}", space_file(number)))

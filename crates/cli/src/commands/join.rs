@@ -152,6 +152,8 @@ async fn join(setup: &SetupArgs, token: &JoinToken, output: &Output) -> Result<(
         hosts: None,
         nodes: 0,
         has_vote_folder: false,
+        is_in_memory: false,
+        third_vote: None,
         next: None,
     })
 }

@@ -5,16 +5,15 @@ mod machine;
 mod open_port;
 mod own_address;
 pub(super) mod readers;
+mod running;
 
 use super::own_node::foreign_address;
+use super::serve::IN_MEMORY;
 use crate::args::cluster::{NodeMode, SetupArgs};
-use crate::output::{Invited, Joined, nodes_usual};
+use crate::output::{Joined, nodes_usual};
 use client::failure::{Exit, Failure, chain, reasons};
-use client::flags::Global;
 use client::join::{self, Applicant, Enrolled, Greeted, JoinTarget, Known, enrol, greet};
 use client::output::{Output, harmless};
-use client::settings::Settings;
-use client::{Client, Invitee};
 use hosts::{Role, Sha256};
 use identity::clock::{Clock as _, SystemClock};
 use identity::issue::{OwnKey, write_private};
@@ -32,14 +31,6 @@ use std::error::Error;
 use std::fs;
 use std::io::ErrorKind;
 use std::path::Path;
-use std::time::Duration;
-use tokio::time::{Instant, sleep};
-
-/// How long a node that was just started may take to create an invitation.
-const START_TIME: Duration = Duration::from_secs(30);
-
-/// Pause between two attempts.
-const PAUSE: Duration = Duration::from_secs(1);
 
 /// Creates a cluster.
 pub(super) async fn init(setup: &SetupArgs, output: &Output) -> Result<(), Failure> {
@@ -377,9 +368,18 @@ async fn start(
     };
     let has_vote_folder = config.vote_folder.is_some();
     let next = match is_running && nodes < nodes_usual(has_vote_folder) {
-        true => next_invitation(&client, config, output).await,
+        true => running::next_invitation(&client, config, output).await,
         false => None,
     };
+    let is_in_memory = config.data_is_in_memory();
+    if is_in_memory && !config.has_ticket {
+        output.note(&format!("warning: {IN_MEMORY}"));
+    }
+    let tested = match is_running && has_vote_folder && nodes == 2 && !is_in_memory {
+        true => Some(running::add_third_vote(&client, output).await),
+        false => None,
+    };
+    let tested = tested.transpose();
     let foreign = foreign_address(config, &machine.config).map(|text| format!("warning: {text}"));
     let closed = readers::warning(&config.hosts_path).filter(|_| !config.is_witness);
     for warning in foreign.iter().chain(&closed) {
@@ -397,50 +397,15 @@ async fn start(
         hosts: (!config.is_witness).then(|| config.hosts_path.clone()),
         nodes,
         has_vote_folder,
+        is_in_memory,
+        third_vote: tested.as_ref().ok().and_then(Clone::clone),
         next,
     })?;
+    tested?;
     connected.map_err(|failure| {
         failure
             .hint("the node is set up: correct that, then run `router-hosts dns connect --apply`")
     })
-}
-
-/// Creates an invitation for the next node, when this one has started. Without one, the setup is complete all the same.
-async fn next_invitation(client: &Path, config: &Config, output: &Output) -> Option<Invited> {
-    let flags = Global {
-        config: Some(client.to_owned()),
-        ..Global::default()
-    };
-    let invitee = Invitee::Node {
-        is_witness: false,
-        replaces: None,
-    };
-    let deadline = Instant::now() + START_TIME;
-    loop {
-        let invited = async {
-            let settings = Settings::load(&flags, &|_| None);
-            let settings = settings.map_err(|error| Failure::of(reasons::CONFIG, chain(&error)))?;
-            Client::new(&settings, None)?.invite(&invitee, None).await
-        };
-        match invited.await {
-            Ok(invitation) => {
-                let folder = config.vote_folder.as_ref();
-                return Some(Invited {
-                    invitation,
-                    invitee,
-                    vote_folder: folder.map(|folder| folder.display().to_string()),
-                });
-            }
-            Err(_) if Instant::now() < deadline => sleep(PAUSE).await,
-            Err(failure) => {
-                output.note(&format!(
-                    "no invitation for the next node: {}",
-                    failure.message
-                ));
-                return None;
-            }
-        }
-    }
 }
 
 /// The failure for a machine that cannot become a node.

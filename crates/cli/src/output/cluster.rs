@@ -1,9 +1,10 @@
 //! Reports of commands that change the leader or the members.
 
+use super::vote::raced;
 use super::{Page, Report, harmless};
 use client::output::shell_word;
 use client::output::table::records;
-use client::{ClusterNode, Invitation, Invitee};
+use client::{ClusterNode, FolderTest, Invitation, Invitee};
 use serde::Serialize;
 use std::path::{Path, PathBuf};
 
@@ -56,6 +57,12 @@ pub(crate) struct Joined {
     /// Whether the node has a folder for a third vote.
     #[serde(skip)]
     pub(crate) has_vote_folder: bool,
+    /// Whether a reboot deletes the data of the node.
+    #[serde(skip)]
+    pub(crate) is_in_memory: bool,
+    /// The test of the folder, if the third vote was created.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) third_vote: Option<FolderTest>,
     /// The invitation for the next node, if one was created.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) next: Option<Invited>,
@@ -73,6 +80,31 @@ impl Joined {
         }
     }
 
+    /// Which failures the cluster survives. Only a third vote was tested; all else names its condition, because other
+    /// nodes may be down or have no vote.
+    const fn tolerance(&self) -> &'static str {
+        match (self.nodes, self.has_vote_folder) {
+            _ if self.third_vote.is_some() => "Either of the two nodes may fail now.\n",
+            (1, _) if self.is_in_memory => "Its data is in memory: a reboot deletes the cluster.\n",
+            _ if self.is_in_memory => {
+                "Its data is in memory, so it does not vote: it cannot stand in for a node that fails.\n"
+            }
+            (1, true) => "With one more node, either of the two may fail.\n",
+            (1, false) => "With two more nodes, any one of the three may fail.\n",
+            (2, true) => {
+                "Changes need both nodes until `cluster status` shows that the third vote is free.\n"
+            }
+            (2, false) => "Changes need both nodes. With a third one, any one of them may fail.\n",
+            (3, _) => {
+                "When `cluster status` shows that all three nodes vote, any one of them may fail.\n"
+            }
+            (4, _) => {
+                "It is in reserve: it votes when another node has left, or a fifth one has joined.\n"
+            }
+            _ => "",
+        }
+    }
+
     fn node_text(&self, config: &Path, page: Page) -> String {
         let mut text = match self.nodes {
             1 => format!("{} is the first node of a new cluster.", self.name),
@@ -83,6 +115,7 @@ impl Joined {
                 " It writes the host names into {}.\n",
                 hosts.display()
             )),
+            None if self.is_in_memory => " It writes no hosts file.\n".to_owned(),
             None => " It votes, and writes no hosts file.\n".to_owned(),
         };
         if let Some(address) = &self.address {
@@ -97,17 +130,10 @@ impl Joined {
         if self.is_running {
             text += "Its service runs, and starts with this machine.\n";
         }
-        text += match (self.nodes, self.has_vote_folder) {
-            (1, true) => "With one more node, either of the two may fail.\n",
-            (1, false) => "With two more nodes, any one of the three may fail.\n",
-            (2, true) => "In some seconds, either of the two nodes may fail.\n",
-            (2, false) => "Changes need both nodes. With a third one, any one of them may fail.\n",
-            (3, _) => "In some seconds, any one of the three nodes may fail.\n",
-            (4, _) => {
-                "It is in reserve: it votes when another node has left, or a fifth one has joined.\n"
-            }
-            _ => "",
-        };
+        if let Some(test) = &self.third_vote {
+            text += &raced(test);
+        }
+        text += self.tolerance();
         if !self.is_running {
             let config = shell_word(&config.to_string_lossy());
             text += &format!("\nStart it:\n  router-hosts serve --config {config}\n");
@@ -284,6 +310,8 @@ mod tests {
             hosts: Some("/etc/hosts".into()),
             nodes,
             has_vote_folder: false,
+            is_in_memory: false,
+            third_vote: None,
             next: (is_running && nodes < nodes_usual(false)).then(|| invited(None)),
         }
     }
@@ -301,7 +329,7 @@ Run this on the new machine, as root, within 15 minutes. It works once:
         assert_eq!(joined(1, true).table(PAGE), first);
         let last = "\
 attic is one of the 3 nodes of the cluster. It writes the host names into /etc/hosts.
-In some seconds, any one of the three nodes may fail.
+When `cluster status` shows that all three nodes vote, any one of them may fail.
 
 Start it:
   router-hosts serve --config /x/node.toml
@@ -318,7 +346,7 @@ Then, in another terminal:
 openwrt-2 is one of the 3 nodes of the cluster. It writes the host names into /etc/hosts.
 Another node is called openwrt, so this one is openwrt-2.
 Its service runs, and starts with this machine.
-In some seconds, any one of the three nodes may fail.
+When `cluster status` shows that all three nodes vote, any one of them may fail.
 
 Add a host, and show all nodes:
   router-hosts host add --ip 192.168.1.20 --hostname camera.lan
@@ -340,6 +368,21 @@ Add a host, and show all nodes:
     }
 
     #[test]
+    fn a_node_with_its_data_in_memory_promises_nothing() {
+        for nodes in 1..=4 {
+            let in_memory = Joined {
+                is_in_memory: true,
+                ..joined(nodes, true)
+            };
+            let text = in_memory.table(PAGE);
+            assert!(
+                text.contains("Its data is in memory") && !text.contains("may fail"),
+                "{text}"
+            );
+        }
+    }
+
+    #[test]
     fn with_a_third_vote_two_nodes_are_enough() {
         let with_vote = |nodes| Joined {
             has_vote_folder: true,
@@ -352,7 +395,8 @@ Add a host, and show all nodes:
             "{first}"
         );
         assert!(
-            second.contains("\nIn some seconds, either of the two nodes may fail.\n")
+            second.contains("\nChanges need both nodes until ")
+                && !second.contains("may fail")
                 && !second.contains("cluster invite"),
             "{second}"
         );

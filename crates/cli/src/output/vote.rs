@@ -77,7 +77,7 @@ impl Report for VoteRemoved {
 }
 
 /// The result of the race, as a line.
-fn raced(test: &FolderTest) -> String {
+pub(super) fn raced(test: &FolderTest) -> String {
     let FolderTest {
         folders,
         rounds,
