@@ -174,6 +174,24 @@ fn a_node_that_only_the_leader_cannot_reach_is_reported() {
     cluster.until_healthy();
 }
 
+/// At a round trip of nearly 400 ms, the leader is still confirmed, but most changes find its lease ended.
+#[test]
+fn links_that_are_too_slow_for_changes_are_not_healthy() {
+    let cluster = Cluster::under_chaos(3);
+    chaos(&cluster, "delay", &["all", "--by", "190ms"]);
+    wait_for("the status names the round trip", || {
+        let status = cluster.via("n1").status()?;
+        match status.verdict == "degraded"
+            && status.explanation.contains("the round trip from leader")
+        {
+            true => Ok(()),
+            false => Err(format!("{status:?}")),
+        }
+    });
+    chaos(&cluster, "heal", &[]);
+    cluster.until_healthy();
+}
+
 #[test]
 fn delay_and_loss_slow_writes_down_without_errors() {
     let cluster = Cluster::under_chaos(3);

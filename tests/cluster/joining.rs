@@ -355,6 +355,35 @@ fn a_node_with_its_data_in_memory_joins_again_after_each_reboot() {
 }
 
 #[test]
+fn a_node_whose_data_is_in_memory_by_mistake_is_told_and_degrades_the_cluster() {
+    let _permit = ClusterPermit::take();
+    let (home, memory) = (directory(), tempfile::tempdir_in("/dev/shm").unwrap());
+    let (mut first, mut router) = (
+        Machine::new(&home, "first"),
+        Machine::new(&memory, "router"),
+    );
+    first.start(&["init"]);
+    let joined = router.set_up(&["join", &first.invitation(&[])]);
+    assert!(
+        joined.status == 0 && joined.stderr.contains("data directory is in memory"),
+        "{joined:?}"
+    );
+    router.serve();
+    wait_for("the status names the node", || {
+        let status = first.client().status()?;
+        let is_named = [
+            "router keeps its data in memory",
+            "router does not vote: its data",
+        ]
+        .map(|words| status.explanation.contains(words));
+        match status.verdict == "degraded" && is_named == [true; 2] {
+            true => Ok(()),
+            false => Err(format!("{status:?}")),
+        }
+    });
+}
+
+#[test]
 fn root_can_change_hosts_after_a_year_without_a_command() {
     let _permit = ClusterPermit::take();
     let home = directory();

@@ -42,6 +42,7 @@ mod startup_errors;
 mod support;
 mod third_vote;
 mod trust;
+mod verdicts;
 mod watchers;
 mod wire;
 mod writes;

@@ -41,7 +41,7 @@ pub struct ClockReading {
 }
 
 /// How far a clock may be from the median, 5 minutes; beyond that it does not stamp.
-const TOLERANCE_MS: i64 = 5 * 60 * 1000;
+pub const TOLERANCE_MS: i64 = 5 * 60 * 1000;
 
 /// With fewer clocks than this, none is known to be wrong.
 const CLOCKS_MIN: usize = 3;

@@ -86,6 +86,8 @@ pub struct Peer {
     format: ReportedFormat,
     memory: ReportedMemory,
     round_trips: RoundTrips,
+    /// The round trips of the last heartbeats that this node has sent as the leader.
+    heartbeat_times: RoundTrips,
     heard: LastHeard,
     instances: Instances,
     /// That of this node, which the peer may refuse.
@@ -211,6 +213,7 @@ impl Peers {
             format: ReportedFormat::default(),
             memory: ReportedMemory::default(),
             round_trips: RoundTrips::default(),
+            heartbeat_times: RoundTrips::default(),
             heard: LastHeard::default(),
             instances: Instances::default(),
             removal: Arc::clone(&self.removal),

@@ -7,6 +7,7 @@
 //! A shared folder can hang for ever. So only one thread at a time uses it (`jobs`), and calls do not wait for it.
 
 mod attempts;
+mod check;
 mod jobs;
 mod keeper;
 mod link;
@@ -14,6 +15,7 @@ mod requests;
 #[cfg(test)]
 mod tests;
 
+pub use check::CHECK_TIME;
 pub use link::{FileLink, Link};
 pub use requests::RaceError;
 
@@ -42,6 +44,7 @@ pub struct ThirdVote {
     clock: Arc<dyn Clock>,
     work: Work,
     ask_after: Duration,
+    check_interval: Duration,
     started: Instant,
     /// Locked for some instructions, never during a wait, an access to the folder or a read of Raft's metrics.
     inner: Mutex<Inner>,
@@ -72,6 +75,9 @@ pub struct ThirdVoteParts {
     pub work: Work,
     /// How long the other node must be silent before this one takes the file.
     pub ask_after: Duration,
+    /// How often the name is read while both nodes are healthy, so that a broken folder is noticed before it is needed.
+    /// This can wake the disk of the server.
+    pub check_interval: Duration,
     /// The folder, if this node has one.
     pub folder: Option<PathBuf>,
 }
@@ -85,6 +91,10 @@ pub struct VoteReport {
     pub seen: Option<(VoteFile, Timestamp)>,
     /// Why this node cannot use the file.
     pub problem: Option<String>,
+    /// Whether the folder has not answered a job yet, for longer than a folder that is awake needs.
+    pub is_waiting: bool,
+    /// Why the last attempt of this node to create a file has failed.
+    pub not_created: Option<String>,
 }
 
 #[derive(Debug, Default)]
@@ -99,6 +109,10 @@ struct Inner {
     /// Whether this process has looked for another one of the same node, and has found none. Until then it only reads the
     /// name of the file.
     is_only_instance: bool,
+    /// When a status last had the folder read.
+    checked_at: Option<Instant>,
+    /// Why the last attempt to create a file has failed.
+    not_created: Option<String>,
 }
 
 /// A file that is a voter.
@@ -146,6 +160,7 @@ impl ThirdVote {
             clock,
             work,
             ask_after,
+            check_interval,
             folder,
         } = parts;
         Arc::new(Self {
@@ -156,6 +171,7 @@ impl ThirdVote {
             clock,
             work,
             ask_after,
+            check_interval,
             started: Instant::now(),
             inner: Mutex::new(Inner {
                 folder,
@@ -177,12 +193,17 @@ impl ThirdVote {
     /// Uses another folder from now on, or none.
     pub fn set_folder(&self, folder: Option<PathBuf>) {
         self.change(|inner| {
-            inner.folder = folder;
+            (inner.folder, inner.not_created) = (folder, None);
             if let Some(file) = &mut inner.file {
                 (file.problem, file.poll_at) = (None, Instant::now());
             }
         });
         self.wake.notify_one();
+    }
+
+    /// Records why this node could not create a file, for the status.
+    pub fn note_not_created(&self, why: String) {
+        self.inner().not_created = Some(why);
     }
 
     /// Whether this node holds the file and answers for it.
@@ -224,6 +245,8 @@ impl ThirdVote {
             folder: inner.folder.clone(),
             seen: file.and_then(|file| file.seen),
             problem: inner.problem(),
+            is_waiting: file.is_some() && inner.is_waiting(),
+            not_created: inner.not_created.clone(),
         }
     }
 
@@ -292,6 +315,7 @@ impl ThirdVote {
     fn set_voter(&self, voter: Option<(VoteFileId, Option<u64>)>) {
         self.change(|inner| match voter {
             Some((file_id, other)) => {
+                inner.not_created = None;
                 let known = inner.file.take().filter(|file| file.file_id == file_id);
                 let file = known.unwrap_or_else(|| FileState::new(file_id));
                 inner.file = Some(FileState {

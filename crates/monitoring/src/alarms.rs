@@ -133,6 +133,8 @@ fn is_unknown(survey: &Survey, alarm: &Alarm) -> bool {
             };
             !silent.is_empty() || !survey.nodes.iter().all(is_compared)
         }
+        AlarmKind::ThirdVote => !silent.is_empty(),
+        AlarmKind::SlowLinks => survey.leader().is_err(),
         _ => silent.contains(&alarm.node.as_str()),
     }
 }
@@ -146,7 +148,7 @@ const ID_DIGITS: usize = 16;
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::problems::tests::{NOW, failed_hook, hold, node, pair, silence, survey};
+    use crate::problems::tests::{NOW, failed_hook, folder, hold, node, pair, silence, survey};
     use proto::cluster::{Published, hook};
     use std::time::Duration;
 
@@ -234,6 +236,26 @@ mod tests {
             };
             assert_eq!(shown(&poll(1, fault, &[])), expected);
         }
+    }
+
+    #[test]
+    fn an_unusable_third_vote_lasts_while_its_node_is_silent() {
+        let broken = |s: &mut Survey| {
+            pair(s);
+            folder(s, 2).problem = "it is gone".into();
+        };
+        let before = poll(1, broken, &[]);
+        assert_eq!(shown(&before), ["THIRD_VOTE n1!"]);
+        let alone = |s: &mut Survey| {
+            pair(s);
+            hold(s, 1);
+            lose(s, &[2]);
+        };
+        assert_eq!(
+            shown(&poll(1, alone, &before)),
+            ["NODE_SILENT n2!", "THIRD_VOTE n1!"]
+        );
+        assert_eq!(poll(1, pair, &before), []);
     }
 
     #[test]

@@ -9,9 +9,9 @@ use ::third_vote::is_third_vote;
 use cluster::clock_skew::Clocks;
 use cluster::members::Members;
 use cluster::peers::Peers;
-use cluster::raft::{Raft, known_leader, read_index};
+use cluster::raft::{Raft, known_leader, lease, read_index};
 use cluster::stalled_disk::stall;
-use cluster::third_vote::ThirdVote;
+use cluster::third_vote::{CHECK_TIME, ThirdVote};
 use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
 use hosts::failover::Site;
@@ -81,6 +81,8 @@ pub struct StatusCollector {
     pub memory_limit: Option<u64>,
     /// Whether a reboot of this machine deletes the node's data.
     pub is_data_in_memory: bool,
+    /// Whether the node could not start after that.
+    pub loses_data: bool,
     /// This node's certificates.
     pub tls: watch::Receiver<Arc<Tls>>,
     /// The skew between this node's clock and its peers.
@@ -101,8 +103,8 @@ pub struct StatusCollector {
     pub work: Work,
 }
 
-/// Timeout of a status request to a peer.
-const ANSWER_TIME: Duration = Duration::from_secs(1);
+/// Timeout of a status request to a peer, which may wait for the folder of the third vote.
+const ANSWER_TIME: Duration = CHECK_TIME.saturating_add(Duration::from_millis(700));
 
 /// Timeout for the confirmation of a leader: longer than a leader with the default timings tries to reach a majority.
 pub const CONFIRMATION_TIME: Duration = Duration::from_millis(1500);
@@ -151,6 +153,7 @@ impl StatusCollector {
         let count = |number| u32::try_from(number).unwrap_or(u32::MAX);
         let memory_needed = applied.projection.memory_bytes();
         let memory_problem = self.memory_problem(memory_needed);
+        let clock_problem = self.clock_problem();
         NodeStatus {
             id: self.id,
             name: self.members.own.name.clone(),
@@ -159,7 +162,7 @@ impl StatusCollector {
             reachable: true,
             problem: self
                 .disk_problem()
-                .or_else(|| self.clock_problem())
+                .or_else(|| clock_problem.clone())
                 .or(ahead)
                 .or(memory_problem)
                 .unwrap_or_default(),
@@ -217,10 +220,24 @@ impl StatusCollector {
             vote_folder: Some(third_vote::to_wire(self.third_vote.report())),
             health_port_problem: self.health_port_problem.borrow().clone(),
             saved_hosts: self.saved_hosts.borrow().clone(),
+            clock_problem: clock_problem.unwrap_or_default(),
+            loses_data: self.loses_data,
+            slow_majority_ms: match metrics.state {
+                ServerState::Leader => self.slow_majority_ms().unwrap_or(0),
+                _ => 0,
+            },
             site: Site::text_of(self.site.as_ref()),
             newest_format: self.newest_format,
             resolver: self.resolver.as_ref().map(|state| state.borrow().to_wire()),
         }
+    }
+
+    /// The round trip from this leader to a majority, if changes may fail because of it. A change needs a valid lease,
+    /// which begins when a heartbeat is due: beyond two thirds of the lease, the answer leaves too little of it.
+    fn slow_majority_ms(&self) -> Option<u32> {
+        let time = self.peers.round_trip_to_majority(&self.members.voters())?;
+        let is_slow = time > lease(&self.raft) * 2 / 3 && !self.third_vote.is_held();
+        is_slow.then(|| u32::try_from(time.as_millis()).unwrap_or(u32::MAX))
     }
 
     /// Why this node must not get a vote, although it has all changes. Every condition that only the node itself can
@@ -274,6 +291,9 @@ impl StatusCollector {
         let mut answers: FuturesUnordered<_> = members
             .iter()
             .map(|(&id, member)| async move {
+                if id == self.id {
+                    self.third_vote.check().await;
+                }
                 let node = match (id == self.id, with_hashes) {
                     (true, true) => self.own_status_with_hash().await,
                     (true, false) => self.own_status(),
@@ -397,6 +417,7 @@ impl StatusCollector {
             stale_since: self.stale_files.since(),
             now: self.clock.now(),
             tls_time,
+            clock_ahead_ms: self.view.borrow().clocks_ahead_ms(),
             has_no_clock: !is_off && self.unset_clock().is_some(),
             nodes,
             voters,
@@ -462,10 +483,7 @@ pub fn usable_format(nodes: &[NodeStatus]) -> u32 {
 /// The status that node `id` reports, or why it reports none.
 pub async fn peer_status(peers: &Peers, id: u64, member: &Member, with_hash: bool) -> NodeStatus {
     let deadline = Instant::now() + ANSWER_TIME;
-    let answer = match with_hash {
-        true => peers.status_with_hash(id, deadline).await,
-        false => peers.status(id, deadline).await,
-    };
+    let answer = peers.checked_status(id, with_hash, deadline).await;
     let problem = match answer {
         Ok(status) => match status.node {
             Some(node) if node.id == id => return node,

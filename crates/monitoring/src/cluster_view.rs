@@ -3,6 +3,7 @@
 //! Metrics and health checks are requested as often as their callers like, so they must not make nodes call each other.
 
 use crate::cluster_status::StatusCollector;
+use crate::cluster_status::third_vote::combined;
 use cluster::members::is_suspended;
 use hosts::{Projection, Revision};
 use proto::cluster::NodeStatus;
@@ -58,6 +59,12 @@ impl ClusterView {
         }
     }
 
+    /// How far the clocks of the nodes that have answered the last poll are ahead of this node's, by id.
+    pub(crate) fn clocks_ahead_ms(&self) -> BTreeMap<u64, i64> {
+        let up = self.others.iter().filter(|(_, node)| node.is_up);
+        up.map(|(id, node)| (*id, node.clock_ahead_ms)).collect()
+    }
+
     /// The newest revision that any other node has reported.
     #[must_use]
     pub fn newest_revision(&self) -> Revision {
@@ -72,8 +79,13 @@ impl StatusCollector {
     #[must_use]
     pub fn spare_voters(&self) -> usize {
         let voters = self.members.voters();
-        let has_third_vote = self.third_vote.unavailable_reason().is_none();
+        let own = self.own_status();
         let view = self.view.borrow();
+        let others = view.others.values().filter(|node| node.is_up);
+        let nodes = others.filter_map(|node| node.status.clone()).chain([own]);
+        // Either node may be the one that fails, so both must be able to take the file.
+        let has_third_vote = combined(&nodes.collect::<Vec<_>>(), &voters)
+            .is_some_and(|vote| vote.held_by == 0 && vote.problem.is_empty());
         let takes_part = |id: &u64| match view.others.get(id) {
             Some(node) => node.is_up && !node.status.as_ref().is_some_and(is_suspended),
             None if is_third_vote(*id) => has_third_vote,

@@ -21,6 +21,7 @@ use crate::cluster_status::hooks::is_for_alarms;
 use certificates::ExpiringCertificate;
 use cluster::stalled_disk::STALLED_AFTER;
 use hosts::Timestamp;
+use leader::WAY_OUT;
 use proto::cluster::{Hook, ResolverCheck, Verdict};
 use publish::hooks::alarms::AlarmKind;
 use std::time::Duration;
@@ -48,12 +49,18 @@ pub(crate) enum Problem<'a> {
     },
     /// One of two nodes could not take the third vote, or not take it again after a restart if it `is_alone`.
     ThirdVoteUnusable { cause: &'a str, is_alone: bool },
+    /// One of two nodes has a folder for a third vote, and there is no file. `cause`: none while the nodes test it.
+    ThirdVoteMissing { cause: Option<String> },
+    /// The folder of the third vote has not answered a node yet.
+    ThirdVoteWaiting { node: &'a str },
     /// A node still holds the third vote, although the other one is back.
     ThirdVoteHeld { node: &'a str },
     /// This node forwards changes to another node than the leader, or to none.
     NotFollowing { node: &'a str, leader: &'a str },
     /// A node answers this one, but not the leader.
     CutOff { node: &'a str, leader: &'a str },
+    /// The round trip from the leader to a majority is too long for its lease.
+    SlowLinks { leader: &'a str, round_trip_ms: u32 },
     /// A node cannot write its hosts file.
     FileUnwritable { node: &'a str, error: &'a str },
     /// A hosts file lacks changes that every file should have. `is_long`: for longer than an import may take.
@@ -78,6 +85,16 @@ pub(crate) enum Problem<'a> {
     },
     /// The hosts of a node do not fit into its memory, so it takes no part.
     Suspended { node: &'a str, cause: &'a str },
+    /// The clock of a node is far from those of the others.
+    ClockWrong { node: &'a str, cause: &'a str },
+    /// The clocks of this node and `other` differ, and there is no third one that tells which is right.
+    ClocksDiffer {
+        own: &'a str,
+        other: &'a str,
+        seconds: u64,
+    },
+    /// A reboot would delete the data of a node, which is not set up for that.
+    DataInMemory { node: &'a str },
     /// A node reports a fault of its own, in its own words.
     NodeFault { node: &'a str, fault: &'a str },
     /// Nodes have different states at one log index or revision.
@@ -186,7 +203,7 @@ impl<'a> Problem<'a> {
                 let next = match silent.is_empty() {
                     true => "run `router-hosts cluster status` for the reason".to_owned(),
                     false => format!(
-                        "start the nodes that do not answer ({}), or repair the network between them",
+                        "start the nodes that do not answer ({}), or repair the network between them; {WAY_OUT}",
                         silent.join(", ")
                     ),
                 };
@@ -231,11 +248,43 @@ impl<'a> Problem<'a> {
                 } else {
                     "a node fails"
                 };
-                Degrades.says(format!("if {event} now, changes stop: {cause}"))
+                let sentence = format!("if {event} now, changes stop: {cause}");
+                Degrades.says(sentence).raises(
+                    (AlarmKind::ThirdVote, "", Reporter::Leader),
+                    format!("If {event} now, changes stop: {cause}; repair the folder, then run `router-hosts cluster vote add`."),
+                    THIRD_VOTE_WORKS.to_owned(),
+                )
             }
-            Self::ThirdVoteHeld { node } => Remark.says(format!(
-                "{node} has the third vote until the other node has all changes"
+            Self::ThirdVoteMissing { ref cause } => {
+                let cause = match cause {
+                    Some(cause) => format!("{cause}; correct that, then run `router-hosts cluster vote add`"),
+                    None => "the nodes have not tested its folder yet".to_owned(),
+                };
+                let sentence = format!("the third vote was not created, so changes need both nodes: {cause}");
+                Degrades.says(sentence.clone()).raises(
+                    (AlarmKind::ThirdVote, "", Reporter::Leader),
+                    sentence.replacen("the", "The", 1) + ".",
+                    THIRD_VOTE_WORKS.to_owned(),
+                )
+            }
+            // A disk that was asleep is no fault. After 10 s, the node reports the folder as unusable.
+            Self::ThirdVoteWaiting { node } => Remark.says(format!(
+                "the folder of the third vote has not answered {node} yet: ask again in 10 s"
             )),
+            Self::ThirdVoteHeld { node } => Degrades.says(format!(
+                "{node} has the third vote until the other node has all changes: if {node} fails now, changes stop"
+            )),
+            Self::SlowLinks { leader, round_trip_ms } => {
+                let sentence = format!(
+                    "changes may fail: the round trip from leader {leader} to a majority takes {round_trip_ms} ms; repair \
+                     the network, or raise `election_timeout` in `[raft]` on all nodes"
+                );
+                Degrades.says(sentence.clone()).raises(
+                    (AlarmKind::SlowLinks, "", Reporter::Leader),
+                    sentence.replacen('c', "C", 1) + ".",
+                    "The links of the leader are fast enough again.".to_owned(),
+                )
+            }
             Self::NotFollowing { node, leader } => {
                 Degrades.says(format!("{node} does not follow leader {leader} yet"))
             }
@@ -322,6 +371,31 @@ impl<'a> Problem<'a> {
                 format!("{node} no longer writes its hosts file: {cause}."),
                 file_is_complete(node),
             ),
+            Self::ClockWrong { node, cause } => Degrades.says(format!("{node}: {cause}")).raises(
+                (AlarmKind::ClockWrong, node, Reporter::Node),
+                format!("{node}: {cause}."),
+                format!("The clock of {node} is right again."),
+            ),
+            // Changes succeed, but may get wrong times.
+            Self::ClocksDiffer { own, other, seconds } => {
+                let sentence = format!("the clocks of {own} and {other} differ by {seconds} s: correct the wrong one");
+                Remark.says(sentence.clone()).raises(
+                    (AlarmKind::ClockWrong, "", Reporter::Leader),
+                    sentence.replacen("the", "The", 1) + ".",
+                    "The clocks of the nodes agree again.".to_owned(),
+                )
+            }
+            Self::DataInMemory { node } => {
+                let sentence = format!(
+                    "{node} keeps its data in memory, and cannot start after a reboot: move the data to a disk \
+                     (docs/operating.md, Data on another disk)"
+                );
+                Degrades.says(sentence.clone()).raises(
+                    (AlarmKind::DataInMemory, node, Reporter::Node),
+                    sentence + ".",
+                    format!("{node} no longer keeps its data in memory, or was removed."),
+                )
+            }
             Self::NodeFault { node, fault } => Degrades.says(format!("{node}: {fault}")),
             Self::StatesDiffer { ref differences } => Degrades.says(differences.clone()).raises(
                 (AlarmKind::StatesDiffer, "", Reporter::Leader),
@@ -374,6 +448,8 @@ impl<'a> Problem<'a> {
 
 /// From this duration on, flushes are an alarm: some machines always need more than 100 ms.
 const ALARMING_FLUSH_MS: u32 = 500;
+
+const THIRD_VOTE_WORKS: &str = "The third vote works, or is no longer wanted.";
 
 fn file_is_complete(node: &str) -> String {
     format!("The hosts file of {node} has all changes again.")

@@ -89,6 +89,8 @@ pub struct Config {
     pub record: Option<PathBuf>,
     /// The folder in which the node finds the third vote of two nodes, from the file `VOTE_FOLDER` ([`vote_folder`]).
     pub vote_folder: Option<PathBuf>,
+    /// How often the node reads that folder while it does not need it: every 10 minutes by default.
+    pub vote_check_interval: Duration,
     /// Whether the node keeps its data in memory on purpose, and joins again after a reboot ([`ticket`](crate::setup::ticket)).
     pub has_ticket: bool,
     /// Certificate, key and CA.
@@ -269,6 +271,13 @@ impl Config {
             Some(own) => &own.address,
             None => &self.advertise,
         }
+    }
+
+    /// Whether data in memory is no mistake: the node joins again after a reboot, or it has formed a cluster on one
+    /// machine, as `router-hosts dev` does.
+    #[must_use]
+    pub fn expects_data_in_memory(&self) -> bool {
+        self.has_ticket || (self.forms && is_loopback(self.peer_address()))
     }
 
     /// Whether the data directory is in memory (tmpfs), like `/var` on OpenWrt, or on an overlay that keeps its changes

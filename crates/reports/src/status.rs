@@ -247,6 +247,9 @@ fn node(message: pb::NodeStatus) -> NodeStatus {
         unreached: _,
         flush_ms: _,
         vote_obstacle: _,
+        clock_problem: _,
+        loses_data: _,
+        slow_majority_ms: _,
         // The explanation and the alarms name them.
         saved_hosts: _,
         memory,

@@ -6,7 +6,7 @@ use std::io::{self, Write as _};
 use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
 
-use rustix::fs::{AtFlags, CWD, StatxFlags, major, statfs, statx};
+use rustix::fs::{Access, AtFlags, CWD, StatxFlags, accessat, major, statfs, statx};
 use rustix::io::Errno;
 
 mod memory;
@@ -25,6 +25,10 @@ pub trait FolderAccess: fmt::Debug + Send + Sync + 'static {
     fn remove(&self, folder: &Path, name: &str) -> io::Result<()>;
     /// Whether the folder is on a disk of this machine.
     fn is_local(&self, folder: &Path) -> io::Result<bool>;
+    /// Fails if the folder is known to refuse renames. It writes nothing, so success proves nothing.
+    fn check_writable(&self, _folder: &Path) -> io::Result<()> {
+        Ok(())
+    }
 }
 
 /// Folders of the operating system.
@@ -67,6 +71,14 @@ impl FolderAccess for SharedFolder {
     fn is_local(&self, folder: &Path) -> io::Result<bool> {
         let kind = u32::try_from(statfs(folder)?.f_type).unwrap_or(0);
         Ok(!is_network(kind, major(fs::metadata(folder)?.dev())))
+    }
+
+    fn check_writable(&self, folder: &Path) -> io::Result<()> {
+        match accessat(CWD, folder, Access::WRITE_OK, AtFlags::EACCESS) {
+            Err(error @ (Errno::ROFS | Errno::ACCESS)) => Err(error.into()),
+            // Old kernels and filters of system calls have other errors, which say nothing about the folder.
+            Ok(()) | Err(_) => Ok(()),
+        }
     }
 }
 

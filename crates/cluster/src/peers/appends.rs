@@ -28,6 +28,8 @@ use tonic::{Status, Streaming};
 pub(super) struct Appends {
     peer: Arc<Peer>,
     route: Route,
+    /// Whether the stream carries only heartbeats, whose round trips are recorded.
+    is_timed: bool,
     /// How long each message may wait for its answer.
     answer_timeout: Duration,
     requests: mpsc::Sender<Envelope>,
@@ -49,6 +51,7 @@ struct Sent {
     previous: Option<RaftLogId>,
     last: Option<RaftLogId>,
     bytes: usize,
+    at: Instant,
     overdue: Instant,
 }
 
@@ -97,6 +100,7 @@ impl Appends {
         Ok(Self {
             peer,
             route,
+            is_timed: matches!(purpose, Purpose::Heartbeats),
             answer_timeout,
             requests,
             accepts_repeats: replies.metadata().contains_key(ACCEPTS_REPEATS),
@@ -178,6 +182,9 @@ impl Appends {
             );
         };
         self.unanswered_bytes -= sent.bytes;
+        if self.is_timed {
+            self.peer.heartbeat_times.note(sent.at.elapsed());
+        }
         if let Some(next) = self.unanswered.front_mut() {
             // The next message waited for this answer: its timeout starts now, because only a standstill counts.
             next.overdue = next.overdue.max(Instant::now() + self.answer_timeout);
@@ -203,6 +210,7 @@ fn sealed(
         previous: request.prev_log_id,
         last: last.or(request.prev_log_id),
         bytes: body.len(),
+        at: Instant::now(),
         overdue: Instant::now() + answer_timeout,
     };
     let envelope = Envelope {

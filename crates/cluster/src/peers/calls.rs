@@ -136,17 +136,22 @@ impl Peers {
         self.request_status(id, deadline, wanted).await
     }
 
-    /// Requests the complete status of node `id`.
+    /// Requests the status of node `id` for a user: the node reads the folder of its third vote first.
     ///
     /// # Errors
     /// The node does not answer.
-    pub async fn status_with_hash(
+    pub async fn checked_status(
         &self,
         id: u64,
+        with_hash: bool,
         deadline: Instant,
     ) -> Result<PeerStatus, CallError> {
-        self.request_status(id, deadline, StatusPeer::default())
-            .await
+        let wanted = StatusPeer {
+            without_file_hash: !with_hash,
+            checks_vote_folder: true,
+            ..StatusPeer::default()
+        };
+        self.request_status(id, deadline, wanted).await
     }
 
     async fn request_status(
@@ -155,7 +160,8 @@ impl Peers {
         deadline: Instant,
         wanted: StatusPeer,
     ) -> Result<PeerStatus, CallError> {
-        let without_file_hash = wanted.without_file_hash;
+        // Otherwise the time may include the calculation, or the wait for the folder.
+        let is_timed = wanted.without_file_hash && !wanted.checks_vote_folder;
         let request = StatusPeer {
             route: Some(self.route(id)),
             address: self.announced(),
@@ -177,8 +183,7 @@ impl Peers {
             peer.instances.note(status.instance);
             peer.format.note(&status);
             peer.memory.note(&status);
-            if without_file_hash {
-                // Otherwise the time may include the calculation.
+            if is_timed {
                 peer.round_trips.note(sent.elapsed());
             }
         }

@@ -1,7 +1,7 @@
 //! Round trips to the other nodes.
 //!
-//! Status requests are timed, so this needs no traffic of its own. Of the last few times the shortest counts: busy
-//! processors and queues only add to the time of the link.
+//! Status requests and heartbeats are timed, so this needs no traffic of its own. Of the last few times the shortest
+//! counts: busy processors and queues only add to the time of the link.
 
 use super::Peers;
 use std::collections::{BTreeMap, VecDeque};
@@ -13,8 +13,7 @@ use std::time::Duration;
 #[derive(Debug, Default)]
 pub(super) struct RoundTrips(Mutex<VecDeque<Duration>>);
 
-/// The number of round trips that count: those of ten seconds, unless an operator requests the status meanwhile, or
-/// those of forty while nothing happens.
+/// The number of round trips that count: for status requests, those of ten seconds, or of forty while nothing happens.
 const KEPT: usize = 5;
 
 /// A round trip that is longer by this time may show that a link has become slower.
@@ -52,6 +51,18 @@ impl Peers {
         self.get(id).is_none_or(|peer| peer.round_trips.is_steady())
     }
 
+    /// The round trip of heartbeats to the nearest nodes that are a majority of `voters` together with this one. `None`:
+    /// this node needs no other, or too few have answered.
+    pub fn round_trip_to_majority(&self, voters: &[u64]) -> Option<Duration> {
+        let peers = voters.iter().filter_map(|id| self.get(*id));
+        let answering = peers.filter(|peer| peer.answers.load(Ordering::Relaxed));
+        let mut times: Vec<_> = answering
+            .filter_map(|peer| peer.heartbeat_times.shortest())
+            .collect();
+        times.sort_unstable();
+        times.get((voters.len() / 2).checked_sub(1)?).copied()
+    }
+
     /// The round trip to each node that answers and takes part in Raft, by its id, in milliseconds.
     pub fn round_trips(&self) -> BTreeMap<u64, u32> {
         let known = self.known.iter();
@@ -80,6 +91,21 @@ mod tests {
             [300, 200, 900, 250, 210, 220, 230].map(shortest_after),
             [300, 200, 200, 200, 200, 200, 210]
         );
+    }
+
+    #[tokio::test]
+    async fn the_farthest_node_that_a_majority_needs_counts() {
+        let peers = crate::peers::test_peers::peers(1, &[2, 3, 4, 5]);
+        for (id, ms) in [(2, 400), (3, 10), (4, 20), (5, 500)] {
+            let peer = peers.get(id).unwrap();
+            peer.heartbeat_times.note(Duration::from_millis(ms));
+            peer.record_answer(id != 4);
+        }
+        let among = |voters: &[u64]| Some(peers.round_trip_to_majority(voters)?.as_millis());
+        assert_eq!(among(&[1, 2, 3]), Some(10));
+        assert_eq!(among(&[1, 2, 3, 4, 5]), Some(400));
+        assert_eq!(among(&[1, 2, 1 << 52]), Some(400));
+        assert_eq!((among(&[1]), among(&[1, 4])), (None, None));
     }
 
     #[test]

@@ -3,6 +3,7 @@
 //! Each runs on a thread of its own, one at a time: a folder that hangs costs one thread. A job writes its result into the
 //! state itself, so its caller may give up, and openraft does.
 
+use super::requests::cannot;
 use super::{Inner, ThirdVote};
 use raft_store::blocking::run_on_thread;
 use std::path::PathBuf;
@@ -45,13 +46,11 @@ enum Found {
     Seen(VoteFile),
     /// The name after a rename without success. It may be older than that: then the file has this node's name now.
     SeenAfterRename(VoteFile),
+    /// The name of the file, in a folder that would refuse to rename it.
+    Unwritable(VoteFile, FolderError),
 }
 
-/// How often the name is read while both nodes are healthy, so that a broken folder is noticed before it is needed.
-/// This wakes the disk of the server.
-const POLL_INTERVAL: Duration = Duration::from_secs(24 * 60 * 60);
-
-/// The same after a problem, or while the other node has the file.
+/// How often the name is read after a problem, or while the other node has the file.
 pub(super) const POLL_AGAIN: Duration = Duration::from_secs(60);
 
 /// When to poll after a rename without success: it may have been carried out, and then the other node needs the file.
@@ -104,10 +103,19 @@ impl ThirdVote {
                 (Ok(Found::Seen(name)), POLL_AFTER_SEARCH)
             }
             Ok(name) if self.is_own(&name) => (take(file, now), POLL_AFTER_RENAME),
-            found => (found.map(Found::Seen), POLL_AGAIN),
+            found => (found.map(|name| self.seen(name)), POLL_AGAIN),
         });
         if let Some((file_id, (found, again))) = polled {
             self.note(file_id, found, again);
+        }
+    }
+
+    /// The result of a poll that has found this name. Reading it does not show whether this node could take the file.
+    fn seen(&self, name: VoteFile) -> Found {
+        let folder = self.folder().unwrap_or_default();
+        match self.access.check_writable(&folder) {
+            Ok(()) => Found::Seen(name),
+            Err(cause) => Found::Unwritable(name, cannot("write in", &folder, cause)),
         }
     }
 
@@ -189,15 +197,21 @@ impl ThirdVote {
                     file.hold.taken();
                     file.name = Some(name);
                     file.see(name, at);
-                    POLL_INTERVAL
+                    self.check_interval
                 }
                 Ok(Found::Seen(name)) => {
                     file.see(name, at);
                     self.name_read.notify_one();
                     match name.state {
-                        State::Free => POLL_INTERVAL,
+                        State::Free => self.check_interval,
                         State::Held { .. } => again,
                     }
+                }
+                Ok(Found::Unwritable(name, error)) => {
+                    (file.seen, file.returning) = (Some((name, at)), None);
+                    file.note_problem(&error);
+                    self.name_read.notify_one();
+                    again
                 }
                 Ok(Found::SeenAfterRename(name)) => {
                     file.see(name, at);

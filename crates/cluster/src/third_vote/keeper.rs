@@ -1,7 +1,7 @@
 //! The task that keeps the file where it belongs: with a node that is alone, and free while both are healthy.
 //!
-//! It follows the membership, reads the name of the file once a day, checks it while this node holds the file, and gives the
-//! file back. That has two steps. First this node stops to answer for the file, which otherwise would always be a moment
+//! It follows the membership, reads the name of the file at intervals, checks it while this node holds the file, and gives
+//! the file back. That has two steps. First this node stops to answer for the file, which otherwise would always be a moment
 //! ahead of the other node. Then it waits until that node has everything that the file has answered for.
 
 use super::attempts::Attempts;

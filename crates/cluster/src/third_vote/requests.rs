@@ -202,7 +202,7 @@ impl ThirdVote {
     }
 }
 
-fn cannot(doing: &'static str, folder: &Path, cause: io::Error) -> FolderError {
+pub(super) fn cannot(doing: &'static str, folder: &Path, cause: io::Error) -> FolderError {
     FolderError::Folder {
         doing,
         path: folder.to_owned(),

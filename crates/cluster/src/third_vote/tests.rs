@@ -20,8 +20,11 @@ use std::thread;
 use third_vote::{Level, MemoryFolder, Pair, Position, SharedFolder, judge};
 use tokio::time::advance;
 
+mod checks;
+
 const FILE_ID: VoteFileId = VoteFileId::new(7);
 const ASK_AFTER: Duration = Duration::from_millis(400);
+const CHECK_INTERVAL: Duration = Duration::from_secs(600);
 
 /// A folder that counts how often it is read, and can hang.
 #[derive(Clone, Debug, Default)]
@@ -31,6 +34,7 @@ struct TestFolder {
     /// The names that are shown instead of the present ones, as from a cache.
     cached: Arc<Mutex<Option<Vec<String>>>>,
     hangs: Arc<AtomicBool>,
+    is_read_only: Arc<AtomicBool>,
 }
 
 impl TestFolder {
@@ -65,6 +69,13 @@ impl FolderAccess for TestFolder {
     fn is_local(&self, folder: &Path) -> io::Result<bool> {
         self.files().is_local(folder)
     }
+
+    fn check_writable(&self, _: &Path) -> io::Result<()> {
+        match self.is_read_only.load(Ordering::Relaxed) {
+            true => Err(io::ErrorKind::ReadOnlyFilesystem.into()),
+            false => Ok(()),
+        }
+    }
 }
 
 fn open_log(disk: &MemoryDisk, work: Work) -> Log {
@@ -82,6 +93,7 @@ fn node_with(own: u64, access: Arc<dyn FolderAccess>, log: Log, work: Work) -> A
         clock: Arc::new(SystemClock),
         work,
         ask_after: ASK_AFTER,
+        check_interval: CHECK_INTERVAL,
         folder: Some("/nas".into()),
     });
     node.set_voter(Some((FILE_ID, Some(3 - own))));
@@ -395,27 +407,6 @@ async fn the_state_is_not_locked_while_raft_is_asked() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_folder_is_read_once_a_day_and_a_problem_is_reported() {
-    const DAY: Duration = Duration::from_secs(24 * 60 * 60);
-    let folder = folder().await;
-    let (node, mut steps) = (node(1, &folder, Work::Inline), ReleaseSteps::default());
-    alone(&node, &mut steps, DAY / 2).await;
-    assert_eq!(folder.reads.load(Ordering::Relaxed), 1);
-    alone(&node, &mut steps, DAY).await;
-    assert_eq!(folder.reads.load(Ordering::Relaxed), 2);
-    assert_eq!(node.unavailable_reason(), None);
-
-    folder.files.switch_off(true);
-    alone(&node, &mut steps, DAY).await;
-    let problem = node.report().problem.unwrap();
-    assert!(problem.contains("/nas"), "{problem}");
-    assert_eq!(node.unavailable_reason(), Some(problem));
-    folder.files.switch_off(false);
-    alone(&node, &mut steps, Duration::from_secs(120)).await;
-    assert_eq!(node.unavailable_reason(), None);
-}
-
-#[tokio::test(start_paused = true)]
 async fn a_node_that_ends_takes_no_file_and_gives_its_own_back() {
     let folder = folder().await;
     let (node, mut steps) = (node(1, &folder, Work::Inline), ReleaseSteps::default());
@@ -444,7 +435,7 @@ async fn a_node_that_ends_tries_again_to_give_the_file_back() {
     }
 }
 
-/// Otherwise the file would have its name for a day, and its failure would stop the other node.
+/// Otherwise the file would have its name until the next poll, and its failure would stop the other node.
 #[tokio::test(start_paused = true)]
 async fn a_node_that_has_taken_the_file_unnoticed_finds_out_soon() {
     let folder = folder().await;

@@ -47,10 +47,13 @@ fn spare_voters(nodes: &[NodeStatus], voters: &[u64], third_vote: Option<&ThirdV
         voters.contains(&node.id)
             && node.reachable
             && node.problem.is_empty()
+            && !node.loses_data
             && !is_suspended(node)
     };
     let is_free = third_vote.is_some_and(|vote| vote.held_by == 0 && vote.problem.is_empty());
-    let working = nodes.iter().filter(works).count() + usize::from(is_free);
+    let mut folders = nodes.iter().filter_map(|node| node.vote_folder.as_ref());
+    let is_usable = is_free && folders.all(|folder| !folder.is_waiting);
+    let working = nodes.iter().filter(works).count() + usize::from(is_usable);
     u32::try_from(working.saturating_sub(voters.len() / 2 + 1)).unwrap_or(u32::MAX)
 }
 
@@ -75,7 +78,11 @@ mod tests {
             problem: "its disk has stalled".into(),
             ..node(3)
         };
-        for third in [silent, stalled] {
+        let in_memory = NodeStatus {
+            loses_data: true,
+            ..node(3)
+        };
+        for third in [silent, stalled, in_memory] {
             assert_eq!(
                 spare_voters(&[node(1), node(2), third, node(4)], &voters, None),
                 0
@@ -92,5 +99,11 @@ mod tests {
         for (vote, spare) in [(ThirdVote::default(), 1), (held, 0), (gone, 0)] {
             assert_eq!(spare_voters(&[1, 2].map(node), &voters, Some(&vote)), spare);
         }
+        let mut waiting = [1, 2].map(node);
+        waiting[1].vote_folder.get_or_insert_default().is_waiting = true;
+        assert_eq!(
+            spare_voters(&waiting, &voters, Some(&ThirdVote::default())),
+            0
+        );
     }
 }

@@ -13,11 +13,15 @@ pub(super) fn to_wire(report: VoteReport) -> VoteFolderStatus {
         folder,
         seen,
         problem,
+        is_waiting,
+        not_created,
     } = report;
     let path = folder.map(|folder| folder.display().to_string());
     let mut wire = VoteFolderStatus {
         path: path.unwrap_or_default(),
         problem: problem.unwrap_or_default(),
+        is_waiting,
+        not_created: not_created.unwrap_or_default(),
         ..VoteFolderStatus::default()
     };
     if let Some((file, at)) = seen {
@@ -54,7 +58,7 @@ pub(crate) fn combined(nodes: &[NodeStatus], voters: &[u64]) -> Option<ThirdVote
 }
 
 /// Why the node could not continue alone.
-fn why_not_alone(node: &NodeStatus) -> Option<String> {
+pub(crate) fn why_not_alone(node: &NodeStatus) -> Option<String> {
     let name = &node.name;
     match &node.vote_folder {
         None => Some(format!("{name} runs a version without a third vote")),
@@ -91,6 +95,7 @@ mod tests {
             folder: Some("/mnt/nas/home".into()),
             seen: Some((file, Timestamp::from_millis(SINCE_SECONDS * 1000 + number))),
             problem: (!problem.is_empty()).then(|| problem.to_owned()),
+            ..VoteReport::default()
         })
     }
 

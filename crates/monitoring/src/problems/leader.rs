@@ -41,7 +41,7 @@ pub(super) fn working_leader<'a>(
             _ => "answer",
         };
         return Err(format!(
-            "only {answering} of {} voting nodes {answer} (not {down}): {EFFECT}",
+            "only {answering} of {} voting nodes {answer} (not {down}): {EFFECT}; {WAY_OUT}",
             voters.len()
         ));
     }
@@ -64,6 +64,10 @@ pub(crate) fn takes_part(node: &NodeStatus) -> bool {
 
 /// What follows from a missing majority.
 pub(super) const EFFECT: &str = "hosts cannot be changed, and the last hosts files stay in use";
+
+/// Where to continue if the nodes of a majority never come back.
+pub(super) const WAY_OUT: &str =
+    "if the majority is lost for good, see docs/operating.md, Create the cluster again";
 
 #[cfg(test)]
 mod tests {
@@ -125,7 +129,7 @@ mod tests {
     fn the_reason_names_the_nodes_that_do_not_answer() {
         let (one, two) = (node(1, Role::Voter, 4), node(2, Role::Voter, 4));
         let third = node(3, Role::Voter, 4);
-        let lost = format!("only 1 of 3 voting nodes answers (not n2, n3): {EFFECT}");
+        let lost = format!("only 1 of 3 voting nodes answers (not n2, n3): {EFFECT}; {WAY_OUT}");
         let (formed, unformed): (&[u64], &[u64]) = (&VOTERS, &[]);
         for (nodes, voters, expected) in [
             (
@@ -166,7 +170,7 @@ mod tests {
         let reason = working_leader(&nodes, &[], &voters, Some(&third_vote)).unwrap_err();
         assert_eq!(
             reason,
-            format!("no answer from n2, and n1 has no folder: {EFFECT}")
+            format!("no answer from n2, and n1 has no folder: {EFFECT}; {WAY_OUT}")
         );
     }
 }

@@ -4,6 +4,7 @@ use super::{Problem, certificates, leader, third_vote};
 use crate::cluster_status::hooks;
 use crate::peer_monitor::diverging;
 use ::third_vote::is_third_vote;
+use cluster::clock_skew::TOLERANCE_MS;
 use cluster::members::{is_due, is_suspended};
 use hosts::Timestamp;
 use proto::cluster::{NodeStatus, Role, ThirdVote, resolver_check};
@@ -32,6 +33,8 @@ pub(crate) struct Survey {
     pub(crate) now: Timestamp,
     /// The time that certificates are checked against.
     pub(crate) tls_time: Timestamp,
+    /// How far the clocks of other nodes were ahead of it at the last poll, in milliseconds, by id.
+    pub(crate) clock_ahead_ms: BTreeMap<u64, i64>,
     /// Whether this node's clock was not set, and no other node has the time.
     pub(crate) has_no_clock: bool,
 }
@@ -52,12 +55,16 @@ impl Survey {
         all.extend(third_vote::problems(self));
         all.extend(self.not_following());
         all.extend(each().flat_map(|leader| self.cut_off(leader)));
+        all.extend(self.slow_links());
         all.extend(each().filter_map(|node| self.late_file(node)));
         all.extend(each().flat_map(failed_hooks));
         all.extend(each().filter_map(wrong_resolver));
         all.extend(self.unchecked_resolvers());
         all.extend(each().filter_map(|node| self.ending_certificate(node)));
         all.extend(each().filter_map(fault));
+        all.extend(each().filter_map(wrong_clock));
+        all.extend(self.different_clocks());
+        all.extend(each().filter_map(data_in_memory));
         all.extend(self.different_states());
         all.extend(each().filter_map(saved_hosts));
         all.extend(self.no_clock());
@@ -115,6 +122,29 @@ impl Survey {
         cut_off.map(|node| Problem::CutOff {
             node: &node.name,
             leader: &leader.name,
+        })
+    }
+
+    fn slow_links(&self) -> Option<Problem<'_>> {
+        let leader = self.leader().ok()?;
+        (leader.slow_majority_ms > 0).then(|| Problem::SlowLinks {
+            leader: &leader.name,
+            round_trip_ms: leader.slow_majority_ms,
+        })
+    }
+
+    /// The first clock that is far from this node's, unless a node knows that its own is the wrong one.
+    fn different_clocks(&self) -> Option<Problem<'_>> {
+        if self.nodes.iter().any(|node| wrong_clock(node).is_some()) {
+            return None;
+        }
+        self.nodes.iter().find_map(|other| {
+            let ms = self.clock_ahead_ms.get(&other.id)?.unsigned_abs();
+            (ms > TOLERANCE_MS.unsigned_abs()).then(|| Problem::ClocksDiffer {
+                own: self.own_name(),
+                other: &other.name,
+                seconds: ms / 1000,
+            })
         })
     }
 
@@ -214,7 +244,20 @@ fn fault(status: &NodeStatus) -> Option<Problem<'_>> {
     if is_suspended(status) {
         return Some(Problem::Suspended { node, cause: fault });
     }
-    (status.reachable && !fault.is_empty()).then_some(Problem::NodeFault { node, fault })
+    let is_new = !fault.is_empty() && fault != status.clock_problem;
+    (status.reachable && is_new).then_some(Problem::NodeFault { node, fault })
+}
+
+fn wrong_clock(node: &NodeStatus) -> Option<Problem<'_>> {
+    (!node.clock_problem.is_empty()).then(|| Problem::ClockWrong {
+        node: &node.name,
+        cause: &node.clock_problem,
+    })
+}
+
+fn data_in_memory(node: &NodeStatus) -> Option<Problem<'_>> {
+    node.loses_data
+        .then(|| Problem::DataInMemory { node: &node.name })
 }
 
 fn saved_hosts(node: &NodeStatus) -> Option<Problem<'_>> {

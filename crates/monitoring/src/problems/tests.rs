@@ -29,7 +29,7 @@ const ROWS: &[Row] = &[
         },
         verdict: "no quorum",
         explanation: "only 1 of 3 voting nodes answers (not n2, n3): hosts cannot be changed, and the last hosts files \
-                      stay in use",
+                      stay in use; if the majority is lost for good, see docs/operating.md, Create the cluster again",
         alarms: &[
             "NO_QUORUM by Everyone",
             "NODE_SILENT n2 by Leader",
@@ -61,6 +61,14 @@ const ROWS: &[Row] = &[
         alarms: &[],
     },
     Row {
+        problem: "SlowLinks",
+        cause: |s| node(s, 1).slow_majority_ms = 400,
+        verdict: "degraded",
+        explanation: "changes may fail: the round trip from leader n1 to a majority takes 400 ms; repair the network, or \
+                      raise `election_timeout` in `[raft]` on all nodes",
+        alarms: &["SLOW_LINKS by Leader"],
+    },
+    Row {
         problem: "Learner",
         cause: |s| {
             s.voters.pop();
@@ -87,8 +95,8 @@ const ROWS: &[Row] = &[
             pair(s);
             hold(s, 1);
         },
-        verdict: "healthy",
-        explanation: "both nodes answer; n1 has the third vote until the other node has all changes",
+        verdict: "degraded",
+        explanation: "n1 has the third vote until the other node has all changes: if n1 fails now, changes stop",
         alarms: &[],
     },
     Row {
@@ -99,6 +107,28 @@ const ROWS: &[Row] = &[
         },
         verdict: "degraded",
         explanation: "if a node fails now, changes stop: n2 cannot use the third vote (it is not mounted)",
+        alarms: &["THIRD_VOTE by Leader"],
+    },
+    Row {
+        problem: "ThirdVoteMissing",
+        cause: |s| {
+            pair(s);
+            s.voters.pop();
+            folder(s, 1).not_created = "n2 cannot use /mnt/nas".into();
+        },
+        verdict: "degraded",
+        explanation: "the third vote was not created, so changes need both nodes: n2 cannot use /mnt/nas; correct that, \
+                      then run `router-hosts cluster vote add`",
+        alarms: &["THIRD_VOTE by Leader"],
+    },
+    Row {
+        problem: "ThirdVoteWaiting",
+        cause: |s| {
+            pair(s);
+            folder(s, 2).is_waiting = true;
+        },
+        verdict: "healthy",
+        explanation: "both nodes answer; the folder of the third vote has not answered n2 yet: ask again in 10 s",
         alarms: &[],
     },
     Row {
@@ -124,7 +154,7 @@ const ROWS: &[Row] = &[
         problem: "Suspended",
         cause: |s| suspend(s, 3),
         verdict: "degraded",
-        explanation: "n3: its hosts need too much memory",
+        explanation: "n3: the hosts need about 51 MiB",
         alarms: &["FILE_LATE n3 by Leader"],
     },
     Row {
@@ -186,6 +216,27 @@ const ROWS: &[Row] = &[
         alarms: &["CERTIFICATE_ENDS n2 by Node"],
     },
     Row {
+        problem: "ClockWrong",
+        cause: |s| {
+            node(s, 2).problem = "its clock is 400 s behind the other nodes".into();
+            node(s, 2).clock_problem = node(s, 2).problem.clone();
+            s.clock_ahead_ms = [(2, -400_000)].into();
+        },
+        verdict: "degraded",
+        explanation: "n2: its clock is 400 s behind the other nodes",
+        alarms: &["CLOCK_WRONG n2 by Node"],
+    },
+    Row {
+        problem: "ClocksDiffer",
+        cause: |s| {
+            pair(s);
+            s.clock_ahead_ms = [(2, -400_000)].into();
+        },
+        verdict: "healthy",
+        explanation: "both nodes answer; the clocks of n1 and n2 differ by 400 s: correct the wrong one",
+        alarms: &["CLOCK_WRONG by Leader"],
+    },
+    Row {
         problem: "NoClock",
         cause: |s| (s.has_no_clock, s.now) = (true, Timestamp::from_millis(0)),
         verdict: "healthy",
@@ -233,6 +284,14 @@ const ROWS: &[Row] = &[
         alarms: &["SLOW_DISK n2 by Node"],
     },
     Row {
+        problem: "DataInMemory",
+        cause: |s| node(s, 2).loses_data = true,
+        verdict: "degraded",
+        explanation: "n2 keeps its data in memory, and cannot start after a reboot: move the data to a disk \
+                      (docs/operating.md, Data on another disk)",
+        alarms: &["DATA_IN_MEMORY n2 by Node"],
+    },
+    Row {
         problem: "NodeFault",
         cause: |s| node(s, 2).problem = "it will not take part after its next start".into(),
         verdict: "degraded",
@@ -272,6 +331,46 @@ fn each_variant_has_a_row() {
     assert_eq!(names, ROWS.iter().map(|row| row.problem).collect());
 }
 
+/// The manual has the same rows in the same order, each with a part of the explanation and its first alarm.
+#[test]
+fn the_manual_has_the_same_table() {
+    let page = include_str!("../../../../docs/monitoring.md");
+    let lines = page
+        .lines()
+        .skip_while(|line| !line.starts_with("| Problem |"));
+    let lines: Vec<_> = lines
+        .skip(2)
+        .take_while(|line| line.starts_with('|'))
+        .collect();
+    for (row, line) in ROWS.iter().zip(&lines) {
+        let cells: Vec<_> = line
+            .split('|')
+            .map(|cell| cell.trim().trim_matches('`'))
+            .collect();
+        let has_words = |words: &str| row.explanation.contains(words.trim());
+        assert!(
+            !cells[2].is_empty() && cells[2].split('…').all(has_words),
+            "{}: {line}",
+            row.problem
+        );
+        let alarm = row.alarms.first().and_then(|alarm| alarm.split(' ').next());
+        assert_eq!(cells[3..5], [row.verdict, alarm.unwrap_or("")], "{line}");
+    }
+    assert_eq!(lines.len(), ROWS.len());
+}
+
+#[test]
+fn the_sections_that_sentences_name_exist() {
+    let page = include_str!("../../../../docs/operating.md");
+    let named = ROWS
+        .iter()
+        .filter_map(|row| row.explanation.split_once("docs/operating.md, "));
+    for (_, section) in named {
+        let heading = format!("# {}\n", section.trim_end_matches(')'));
+        assert!(page.contains(&heading), "{section}");
+    }
+}
+
 #[test]
 fn a_cluster_without_problems_is_healthy() {
     for (nodes, words) in [
@@ -307,11 +406,11 @@ fn remarks_come_last_and_a_lost_majority_has_only_its_causes() {
         suspend(s, 3);
     });
     let (_, explanation) = status(&survey);
-    let begin = "n3: its hosts need too much memory; the certificate of n1";
+    let begin = "n3: the hosts need about 51 MiB; the certificate of n1";
     assert!(explanation.starts_with(begin), "{explanation}");
     survey.confirmed.clear();
     let causes = format!(
-        "no majority confirms leader n1: {}; n3: its hosts need too much memory",
+        "no majority confirms leader n1: {}; n3: the hosts need about 51 MiB",
         leader::EFFECT
     );
     assert_eq!(status(&survey), ("no quorum", causes));
@@ -381,7 +480,7 @@ pub(crate) fn silence(survey: &mut Survey, id: u64) {
 }
 
 fn suspend(survey: &mut Survey, id: u64) {
-    node(survey, id).problem = "its hosts need too much memory".into();
+    node(survey, id).problem = "the hosts need about 51 MiB".into();
     node(survey, id).memory = Some(NodeMemory {
         suspended: true,
         ..NodeMemory::default()

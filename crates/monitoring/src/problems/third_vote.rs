@@ -1,7 +1,8 @@
 //! The problems of two nodes with a third vote.
 
-use super::leader::{EFFECT, takes_part};
+use super::leader::{EFFECT, WAY_OUT, takes_part};
 use super::{Problem, Survey};
+use crate::cluster_status::third_vote::why_not_alone;
 use hosts::Timestamp;
 use proto::cluster::{NodeStatus, ThirdVote};
 use proto::convert::timestamp_from_wire;
@@ -9,7 +10,7 @@ use proto::convert::timestamp_from_wire;
 /// What needs attention although changes succeed: one node continues alone, or a node could not.
 pub(super) fn problems(survey: &Survey) -> Vec<Problem<'_>> {
     let Some(third_vote) = &survey.third_vote else {
-        return Vec::new();
+        return missing(survey).into_iter().collect();
     };
     let mut nodes = survey.nodes.iter();
     let is_one_away = nodes.any(|node| survey.voters.contains(&node.id) && !takes_part(node));
@@ -29,19 +30,45 @@ pub(super) fn problems(survey: &Survey) -> Vec<Problem<'_>> {
     if !cause.is_empty() {
         let is_alone = is_one_away && holder.is_some();
         problems.push(Problem::ThirdVoteUnusable { cause, is_alone });
+        return problems;
     }
+    let is_waiting = |node: &&NodeStatus| {
+        node.vote_folder
+            .as_ref()
+            .is_some_and(|folder| folder.is_waiting)
+    };
+    let waiting = survey.nodes.iter().filter(is_waiting);
+    problems.extend(waiting.map(|node| Problem::ThirdVoteWaiting { node: &node.name }));
     problems
+}
+
+/// The problem of two voting nodes without a third vote, if either was given a folder for one.
+fn missing(survey: &Survey) -> Option<Problem<'_>> {
+    let nodes = survey.nodes.iter();
+    let voting = nodes.filter(|node| survey.voters.contains(&node.id) && takes_part(node));
+    let mut folders = voting.clone().filter_map(|node| node.vote_folder.as_ref());
+    if survey.voters.len() != 2 || folders.all(|folder| folder.path.is_empty()) {
+        return None;
+    }
+    let refusal = || {
+        let folder = survey.leader().ok()?.vote_folder.as_ref()?;
+        Some(folder.not_created.clone()).filter(|why| !why.is_empty())
+    };
+    let cause = voting.clone().find_map(why_not_alone).or_else(refusal);
+    Some(Problem::ThirdVoteMissing { cause })
 }
 
 /// Why one of the two nodes accepts no changes. `down` are the names of those that take no part.
 pub(super) fn why_stopped(third_vote: &ThirdVote, nodes: &[NodeStatus], down: &str) -> String {
     let mut silent = nodes.iter().filter(|node| !takes_part(node));
-    if silent.any(|node| node.id == third_vote.held_by)
+    // A node that cannot use the folder knows only an earlier name of the file.
+    if third_vote.problem.is_empty()
+        && silent.any(|node| node.id == third_vote.held_by)
         && let Some((holder, since)) = holder(third_vote, nodes)
     {
         return format!(
             "{holder} has the third vote since {since} and may have newer hosts: connect this node to {holder}, or start \
-             {holder}; hosts cannot be changed here, and the last hosts files stay in use"
+             {holder}; hosts cannot be changed here, and the last hosts files stay in use; {WAY_OUT}"
         );
     }
     let silent = match down {
@@ -52,7 +79,7 @@ pub(super) fn why_stopped(third_vote: &ThirdVote, nodes: &[NodeStatus], down: &s
         "" if silent.is_empty() => "an election is under way".to_owned(),
         "" => format!("an election is under way ({silent})"),
         problem if silent.is_empty() => format!("{problem}: {EFFECT}"),
-        problem => format!("{silent}, and {problem}: {EFFECT}"),
+        problem => format!("{silent}, and {problem}: {EFFECT}; {WAY_OUT}"),
     }
 }
 
@@ -121,12 +148,43 @@ mod tests {
         assert_eq!(
             stopped(false, "it is not mounted"),
             format!(
-                "no answer from n2, and n1 cannot use the third vote (it is not mounted): {EFFECT}"
+                "no answer from n2, and n1 cannot use the third vote (it is not mounted): {EFFECT}; {WAY_OUT}"
             )
         );
         assert_eq!(
             stopped(false, ""),
             "an election is under way (no answer from n2)"
         );
+    }
+
+    #[test]
+    fn a_node_that_cannot_use_the_folder_does_not_blame_the_last_holder() {
+        assert_eq!(stopped(true, "it is gone"), stopped(false, "it is gone"));
+    }
+
+    #[test]
+    fn only_two_nodes_with_a_folder_miss_a_third_vote() {
+        let without_file = |change: fn(&mut Survey)| {
+            status(&survey(|s| {
+                pair(s);
+                s.voters.pop();
+                change(s);
+            }))
+        };
+        let (verdict, testing) = without_file(|_| {});
+        assert_eq!(verdict, "degraded");
+        assert!(
+            testing.ends_with("have not tested its folder yet"),
+            "{testing}"
+        );
+        let (_, omitted) = without_file(|s| folder(s, 2).path.clear());
+        assert!(
+            omitted.contains(": n2 has no folder for the third vote; "),
+            "{omitted}"
+        );
+        let unwanted =
+            without_file(|s| (folder(s, 1).path, folder(s, 2).path) = Default::default());
+        assert_eq!(unwanted, ("healthy", "both nodes answer".to_owned()));
+        assert_eq!(without_file(|s| s.voters.truncate(1)).0, "healthy");
     }
 }

@@ -260,6 +260,7 @@ impl PeerService for PeerApi {
             joins,
             with_passes,
             checks_instance,
+            checks_vote_folder,
         } = request.into_inner();
         self.check_newcomer(from, route.as_ref())?;
         if joins && self.membership.surely_lacks(from).await {
@@ -271,6 +272,9 @@ impl PeerService for PeerApi {
         }
         if !address.is_empty() {
             self.membership.note_address(from, &address);
+        }
+        if checks_vote_folder {
+            self.third_vote.check().await;
         }
         let node = match without_file_hash {
             true => self.cluster.own_status(),

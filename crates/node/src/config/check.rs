@@ -17,7 +17,7 @@ use raft_store::raft::{RaftTimings, openraft_config};
 
 use super::file::{
     ClusterTable, File, HealthTable, HistoryTable, HostsTable, RaftTable, SessionsTable,
-    SnapshotsTable, TlsTable,
+    SnapshotsTable, ThirdVoteTable, TlsTable,
 };
 use super::member_file::{MemberFile, MemberFileError, Stage, member_tls, more_cas};
 use super::{Config, ConfigError, InitialMember, LogConfig, env_vars, escape};
@@ -73,6 +73,7 @@ impl Check<'_> {
             snapshots,
             history,
             raft,
+            third_vote,
             checks,
             health,
             log,
@@ -126,6 +127,7 @@ impl Check<'_> {
             stage,
             record: is_alone.then(|| data_dir::members_file(self.path)),
             vote_folder: None,
+            vote_check_interval: self.vote_check_interval(third_vote)?,
             has_ticket: false,
             tls,
             raft: self.raft(raft, cluster)?,
@@ -357,6 +359,14 @@ impl Check<'_> {
             return Err(self.invalid("sessions.idle_timeout", "must be 1min to 1h".into()));
         }
         Ok(idle_timeout)
+    }
+
+    fn vote_check_interval(&self, table: ThirdVoteTable) -> Result<Duration, ConfigError> {
+        let ThirdVoteTable { check_interval } = table;
+        if !(Duration::from_mins(1)..=Duration::from_hours(24)).contains(&check_interval) {
+            return Err(self.invalid("third_vote.check_interval", "must be 1min to 24h".into()));
+        }
+        Ok(check_interval)
     }
 
     fn health(&self, HealthTable { listen }: HealthTable) -> Result<Option<String>, ConfigError> {

@@ -33,6 +33,8 @@ pub(super) struct File {
     #[serde(default)]
     pub(super) raft: RaftTable,
     #[serde(default)]
+    pub(super) third_vote: ThirdVoteTable,
+    #[serde(default)]
     pub(super) checks: ChecksTable,
     #[serde(default)]
     pub(super) health: HealthTable,
@@ -97,6 +99,22 @@ impl Default for SessionsTable {
     fn default() -> Self {
         Self {
             idle_timeout: SESSION_IDLE,
+        }
+    }
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields, default)]
+pub(super) struct ThirdVoteTable {
+    #[serde(with = "humantime_serde")]
+    pub(super) check_interval: Duration,
+}
+
+impl Default for ThirdVoteTable {
+    /// With the two minutes of an alarm hook, a lost folder is reported within 15 minutes.
+    fn default() -> Self {
+        Self {
+            check_interval: Duration::from_secs(10 * 60),
         }
     }
 }

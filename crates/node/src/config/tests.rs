@@ -218,6 +218,11 @@ fn every_error_names_its_key() {
         ),
         (
             "[tls]",
+            "[third_vote]\ncheck_interval = \"59s\"\n[tls]",
+            "third_vote.check_interval: must be 1min to 24h",
+        ),
+        (
+            "[tls]",
             "[log]\nlevel = \"inof\"\n[tls]",
             "log.level: `inof` is not a log level (did you mean `info`?)",
         ),

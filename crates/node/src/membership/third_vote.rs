@@ -103,7 +103,10 @@ impl Membership {
         let added = added.await;
         match &added {
             Ok(()) => self.pauses.clear(),
-            Err(_) => self.pauses.note_failure(pair, Instant::now()),
+            Err(error) => {
+                self.third_vote.note_not_created(error.to_string());
+                self.pauses.note_failure(pair, Instant::now());
+            }
         }
         added
     }
@@ -152,7 +155,9 @@ impl Membership {
             Ok(_) => self.pauses.clear(),
             Err(error) if error.is_open() => {}
             // A request that fails has no effect.
-            Err(_) => {
+            Err(error) => {
+                // Restoring this node's folder clears the note.
+                self.third_vote.note_not_created(error.to_string());
                 let deadline = Instant::now() + ANSWER_TIME;
                 if let Err(error) = self.set_folders(&folders, &before, deadline).await {
                     tracing::warn!(%error, "a node keeps its new folder for the third vote");

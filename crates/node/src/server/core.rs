@@ -116,6 +116,7 @@ impl Core {
                 .raft
                 .election_max
                 .saturating_sub(config.raft.heartbeat / 2),
+            check_interval: config.vote_check_interval,
             folder: config.vote_folder.clone(),
         });
         let transport = Transport {

@@ -42,6 +42,7 @@ pub(super) fn build(
         clock: Arc::clone(&seams.clock),
         memory_limit: core.memory.bytes(),
         is_data_in_memory,
+        loses_data: is_data_in_memory && !config.expects_data_in_memory(),
         tls: core.tls.clone(),
         clocks: core.clocks.clone(),
         unreachable: UnreachablePeers::default(),

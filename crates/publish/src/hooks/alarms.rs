@@ -67,6 +67,14 @@ pub enum AlarmKind {
     SlowDisk,
     /// A node has saved hosts that contradicted the leader's log.
     HostsSaved,
+    /// Two nodes lack the third vote that they should have, or cannot use it.
+    ThirdVote,
+    /// A clock is wrong.
+    ClockWrong,
+    /// A reboot would delete the data of a node.
+    DataInMemory,
+    /// The links of the leader are so slow that changes may fail.
+    SlowLinks,
 }
 
 impl AlarmKind {
@@ -83,6 +91,10 @@ impl AlarmKind {
             Self::StatesDiffer => "STATES_DIFFER",
             Self::SlowDisk => "SLOW_DISK",
             Self::HostsSaved => "HOSTS_SAVED",
+            Self::ThirdVote => "THIRD_VOTE",
+            Self::ClockWrong => "CLOCK_WRONG",
+            Self::DataInMemory => "DATA_IN_MEMORY",
+            Self::SlowLinks => "SLOW_LINKS",
         }
     }
 }
