@@ -19,7 +19,7 @@ fn new_dev() -> Command {
 }
 
 /// Runs `dev` in the repository's directory. The limit is above the sum of its own timeouts.
-fn dev(words: &[&str]) -> CommandOutput {
+pub(crate) fn dev(words: &[&str]) -> CommandOutput {
     let _slot = ClusterPermit::take();
     let mut command = new_dev();
     command.args(words).current_dir(REPOSITORY);

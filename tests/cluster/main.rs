@@ -23,6 +23,7 @@ mod disk;
 mod dns_connect;
 mod edit;
 mod examples;
+mod failover;
 #[cfg(feature = "failpoints")]
 mod failpoints;
 mod formats;

@@ -22,10 +22,10 @@ fn example() -> String {
     block.split("```").next().unwrap().to_owned()
 }
 
-/// Whether Python has gRPC. If not, prints `not run`, or fails if [`REQUIRED`] is set.
-fn can_run() -> bool {
+/// Whether Python has these modules. If not, prints `not run`, or fails if [`REQUIRED`] is set.
+pub(crate) fn can_run(modules: &str) -> bool {
     let imported = Command::new("python3")
-        .args(["-c", "import grpc, grpc_tools"])
+        .args(["-c", &format!("import {modules}")])
         .stderr(Stdio::null())
         .status();
     if imported.is_ok_and(|status| status.success()) {
@@ -34,15 +34,15 @@ fn can_run() -> bool {
     let is_required = std::env::var_os(REQUIRED).is_some_and(|required| required == "1");
     assert!(
         !is_required,
-        "{REQUIRED} is set, and `import grpc_tools` fails"
+        "{REQUIRED} is set, and `import {modules}` fails"
     );
-    eprintln!("not run: needs python3 with grpcio-tools");
+    eprintln!("not run: needs python3 with the modules {modules}");
     false
 }
 
 #[test]
 fn the_python_example_adds_one_host_through_the_nodes_that_run() {
-    if !can_run() {
+    if !can_run("grpc, grpc_tools") {
         return;
     }
     let cluster = Cluster::of(3);

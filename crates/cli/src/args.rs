@@ -9,6 +9,7 @@ pub(crate) mod cluster;
 pub(crate) mod dns;
 pub(crate) mod edit;
 pub(crate) mod errors;
+pub(crate) mod failover;
 pub(crate) mod health;
 pub(crate) mod help;
 pub(crate) mod history;
@@ -103,6 +104,12 @@ pub(crate) enum Command {
   router-hosts snapshot list"
     )]
     Snapshot(Box<Snapshot>),
+    /// Move names between addresses, by health checks
+    #[command(subcommand, after_help = failover::HELP)]
+    Failover(Box<failover::Failover>),
+    /// Show the answer of each node for a name, and why
+    #[command(after_help = failover::EXPLAIN_HELP)]
+    Explain(failover::Explain),
     /// Show the change log
     #[command(after_help = history::LOG_HELP)]
     Log(history::Log),
@@ -176,6 +183,11 @@ impl Command {
                 | Snapshot::Diff { read, .. } => read,
                 _ => return false,
             },
+            Self::Failover(command) => match command.as_ref() {
+                failover::Failover::Show { read, .. } => read,
+                _ => return false,
+            },
+            Self::Explain(explain) => &explain.read,
             Self::Log(log) => &log.read,
             Self::Watch(watch) => &watch.read,
             _ => return false,

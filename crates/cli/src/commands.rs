@@ -9,6 +9,7 @@ mod config;
 #[cfg(feature = "node")]
 mod dns;
 mod edit;
+mod failover;
 mod health;
 mod history;
 mod host;
@@ -98,6 +99,12 @@ pub(crate) fn run(Cli { global, command }: Cli) -> ExitCode {
             // Snapshots contain only committed hosts.
             client.enter(None);
             snapshot::run(*command, client, output).await
+        }),
+        Command::Failover(command) => with_client(&global, is_read, async |client, output| {
+            failover::run(*command, client, output).await
+        }),
+        Command::Explain(command) => with_client(&global, is_read, async |client, output| {
+            failover::explain(command, client, output).await
         }),
         Command::Log(command) => with_client(&global, is_read, async |client, output| {
             history::log(command, client, output).await

@@ -6,7 +6,7 @@ use super::snapshots::history_service;
 use super::{Answer, Client, READ, STREAM, request, revision_of};
 use crate::failure::{Exit, Failure};
 use hosts::{Revision, Timestamp};
-use proto::convert::{Consistency, ListChanges, ReceivedChange, timestamp_to_wire};
+use proto::convert::{Consistency, FailoverFilter, ListChanges, ReceivedChange, timestamp_to_wire};
 use proto::history;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
@@ -42,6 +42,7 @@ impl Client {
             let piece = piece.ok_or_else(|| malformed("a change is missing"))?;
             value.extend(partial.add(piece)?);
         }
+        apply_filter(query.failover.as_ref(), &mut value);
         Ok(Answer { value, revision })
     }
 
@@ -64,15 +65,18 @@ impl Client {
         Ok(Revision::new(answer.into_inner().revision))
     }
 
-    /// Streams every change after the revision `after`; `None`: from now on.
+    /// Streams every change after the revision `after`; `None`: from now on. With `failover`, only those with a
+    /// verdict or a move.
     pub const fn watch_changes(
         &mut self,
         after: Option<Revision>,
+        failover: Option<FailoverFilter>,
         consistency: Consistency,
     ) -> Changes<'_> {
         Changes {
             client: self,
             after,
+            failover,
             consistency,
             stream: None,
             was_open: false,
@@ -85,6 +89,7 @@ pub struct Changes<'a> {
     client: &'a mut Client,
     /// The last received revision; `None` before the first answer.
     after: Option<Revision>,
+    failover: Option<FailoverFilter>,
     consistency: Consistency,
     stream: Option<(Streaming<history::WatchChangesResponse>, PartialChange)>,
     /// A stream that was open once is resumed; a first one that fails is an error.
@@ -114,6 +119,7 @@ impl Changes<'_> {
                     for piece in changes {
                         found.extend(partial.add(piece)?);
                     }
+                    apply_filter(self.failover.as_ref(), &mut found);
                     self.after = Some(Revision::new(through));
                     self.stream = Some((stream, partial));
                     return Ok(found);
@@ -145,11 +151,12 @@ impl Changes<'_> {
     /// [`RESUME`].
     async fn open(&mut self) -> Result<Streaming<history::WatchChangesResponse>, Failure> {
         let (after, consistency) = (self.after, self.consistency);
+        let failover = self.failover.as_ref().map(FailoverFilter::to_wire);
         let call = async |channel, attempt| {
             let message = history::WatchChangesRequest {
                 after: after.map(Revision::get),
                 consistency: consistency.to_wire(),
-                failover: None,
+                failover: failover.clone(),
             };
             let request = request(message, None, attempt)?;
             history_service(channel).watch_changes(request).await
@@ -178,6 +185,13 @@ impl Changes<'_> {
     }
 }
 
+/// An earlier node ignores the filter. None of its changes has a verdict or a move.
+fn apply_filter(failover: Option<&FailoverFilter>, changes: &mut Vec<ReceivedChange>) {
+    if failover.is_some() {
+        changes.retain(|change| !change.verdicts.is_empty() || !change.moves.is_empty());
+    }
+}
+
 /// A large change, of which only some messages have arrived.
 #[derive(Default)]
 struct PartialChange(Option<ReceivedChange>);
@@ -191,10 +205,15 @@ impl PartialChange {
             Some(begun) if begun.revision != piece.revision => {
                 return Err(malformed("a change is incomplete"));
             }
-            Some(mut begun) => {
-                begun.differences.extend(piece.differences);
-                begun.more = piece.more;
-                begun
+            // Only the last message has verdicts and moves.
+            Some(ReceivedChange {
+                mut differences, ..
+            }) => {
+                differences.extend(piece.differences);
+                ReceivedChange {
+                    differences,
+                    ..piece
+                }
             }
         };
         if change.more {

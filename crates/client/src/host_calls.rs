@@ -56,6 +56,9 @@ impl Client {
         host: &NewHost,
         key: &RequestKey,
     ) -> Result<Answer<ChangedHost>, Failure> {
+        if host.policy.is_some() {
+            self.require_policies().await?;
+        }
         let what = format!("add {} {}", host.address, host.hostname);
         let mut message = v1::AddHostRequest::from(host);
         message.edit_token = self.edit_token();
@@ -109,6 +112,9 @@ impl Client {
         expected: Option<Revision>,
         key: &RequestKey,
     ) -> Result<Answer<ChangedHost>, Failure> {
+        if patch.site.is_some() {
+            self.require_policies().await?;
+        }
         let what = format!("update {host}");
         let message = v1::UpdateHostRequest {
             expected_version: expected.map(|version| version.to_string()),

@@ -17,6 +17,7 @@ mod connect;
 mod discovery;
 mod dns;
 pub mod endpoint;
+mod failover;
 pub mod flags;
 mod host_calls;
 mod import;
@@ -61,7 +62,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 use tls::{Tls, TlsFiles, TlsOutcome};
-use tokio::time::{Instant, timeout_at};
+use tokio::time::{Instant, sleep, timeout_at};
 use tonic::metadata::MetadataMap;
 use tonic::transport::Channel;
 
@@ -148,6 +149,10 @@ pub struct Answer<T> {
 const READ: Duration = Duration::from_secs(10);
 /// Timeout of a change: an election, then a retry.
 const CHANGE: Duration = Duration::from_secs(15);
+/// Time in which a leader learns the versions of all members: it asks them every 8 s or more often.
+const VERSIONS_KNOWN: Duration = Duration::from_secs(10);
+/// Pause between two attempts in that time.
+const VERSIONS_PAUSE: Duration = Duration::from_millis(250);
 /// Timeout of long answers: a million hosts over a slow connection.
 const STREAM: Duration = Duration::from_secs(120);
 /// Timeout of the dry run of an import.
@@ -224,12 +229,22 @@ impl Client {
         limit: Option<Duration>,
         call: impl AsyncFn(Channel, Attempt) -> Result<T, tonic::Status>,
     ) -> Result<T, Failure> {
-        let properties = Call {
-            operation,
-            key: Some(key),
-            deadline: limit.map(|limit| Instant::now() + limit),
-        };
-        self.call(properties, call).await
+        let give_up = Instant::now() + self.limit(VERSIONS_KNOWN).min(VERSIONS_KNOWN);
+        loop {
+            let properties = Call {
+                operation,
+                key: Some(key),
+                deadline: limit.map(|limit| Instant::now() + limit),
+            };
+            let answer = self.call(properties, &call).await;
+            // The leader takes a member that has just started for an old one, until it next asks for its status.
+            let is_old = |failure: &Failure| failure.reason == reasons::OLD_MEMBER.reason();
+            let may_pass = answer.as_ref().is_err_and(is_old) && Instant::now() < give_up;
+            if !may_pass || !self.members_read_one_format().await {
+                return answer;
+            }
+            sleep(VERSIONS_PAUSE).await;
+        }
     }
 
     /// Tries every node once. A second round tries all nodes again if the outcome of a change is unknown, because a

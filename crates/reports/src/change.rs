@@ -144,7 +144,9 @@ impl Report for Changed {
     }
 
     fn csv(&self) -> Vec<Vec<String>> {
-        commit_records(&[&HostView::FIELDS[..], &["changed"]].concat(), self)
+        let mut fields = HostView::fields(self.host.policy.is_some());
+        fields.push("changed");
+        commit_records(&fields, self)
     }
 }
 

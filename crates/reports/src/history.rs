@@ -1,5 +1,6 @@
 //! Reports of changes: a table for `log`, or a line for each change for `watch`.
 
+use crate::failover::{MoveView, VerdictView};
 use crate::failure::escaped;
 use crate::snapshot::{DifferenceView, Differences, Kind};
 use crate::table::{Columns, columns, header};
@@ -28,6 +29,12 @@ pub struct ChangeView {
     pub hosts: u32,
     /// Each host before and after the change.
     pub differences: Differences,
+    /// The verdicts that it changed.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub verdicts: Vec<VerdictView>,
+    /// The answers of names with a policy that it changed.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub moves: Vec<MoveView>,
 }
 
 impl From<&ReceivedChange> for ChangeView {
@@ -43,8 +50,8 @@ impl From<&ReceivedChange> for ChangeView {
             hosts,
             differences,
             more: _,
-            verdicts: _,
-            moves: _,
+            verdicts,
+            moves,
         } = change;
         Self {
             revision: revision.get(),
@@ -56,11 +63,13 @@ impl From<&ReceivedChange> for ChangeView {
             action: escaped(action),
             hosts: *hosts,
             differences: Differences::of(differences),
+            verdicts: verdicts.iter().map(VerdictView::from).collect(),
+            moves: moves.iter().map(MoveView::from).collect(),
         }
     }
 }
 
-/// Maximum number of hosts that one line describes.
+/// Maximum number of hosts, of verdicts and of moves that one line describes.
 const NAMED_MAX: usize = 3;
 
 impl ChangeView {
@@ -109,8 +118,12 @@ impl ChangeView {
         .to_owned()
     }
 
-    /// The changes of the first hosts, and the number of the others.
+    /// The first verdicts, moves and changes of hosts, and the numbers of the others.
     fn what(&self) -> String {
+        let timeline = [
+            first(&self.verdicts, "verdicts"),
+            first(&self.moves, "moves"),
+        ];
         let named = self.differences.0.iter().take(NAMED_MAX);
         let mut parts: Vec<String> = named.map(describe).collect();
         match (parts.len(), self.hosts as usize) {
@@ -119,8 +132,14 @@ impl ChangeView {
             (named, all) if named < all => parts.push(format!("{} more", all - named)),
             _ => {}
         }
-        parts.join("; ")
+        [timeline.concat(), parts].concat().join("; ")
     }
+}
+
+fn first(items: &[impl ToString], plural: &str) -> Vec<String> {
+    let named = items.iter().take(NAMED_MAX).map(ToString::to_string);
+    let more = (items.len() > NAMED_MAX).then(|| format!("{} {plural} in all", items.len()));
+    named.chain(more).collect()
 }
 
 /// The change of a host: `nas.lan: 10.0.0.7 → 10.0.0.8`.
@@ -148,6 +167,7 @@ fn describe(difference: &DifferenceView) -> String {
         ("tags ", before.tags.join(" "), after.tags.join(" ")),
         ("comment ", text(&before.comment), text(&after.comment)),
         ("", before.state().to_owned(), after.state().to_owned()),
+        ("policy ", before.policy_summary(), after.policy_summary()),
     ];
     let changed = fields.into_iter().filter(|(_, old, new)| old != new);
     let some = |text: String| match text.is_empty() {
@@ -155,11 +175,11 @@ fn describe(difference: &DifferenceView) -> String {
         false => text,
     };
     let changed = changed.map(|(field, old, new)| format!("{field}{} → {}", some(old), some(new)));
-    format!(
-        "{}: {}",
-        before.hostname,
-        changed.collect::<Vec<_>>().join(", ")
-    )
+    match changed.collect::<Vec<_>>().join(", ") {
+        // Only the time of `--stay`, which `failover return` sets, is not shown.
+        fields if fields.is_empty() => format!("{}: {} updated", after.hostname, after.ip_address),
+        fields => format!("{}: {fields}", before.hostname),
+    }
 }
 
 /// Report of `log` and `host history`, the oldest change first.

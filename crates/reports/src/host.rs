@@ -1,8 +1,10 @@
-//! Reports of hosts. JSON and CSV use the field names of the API and always have all fields.
+//! Reports of hosts. JSON and CSV use the field names of the API and always have all fields; those of a
+//! policy only if a host has one.
 
 use crate::table::{Columns, columns, pairs, records};
-use crate::{Page, Report};
+use crate::{Page, Report, failover};
 use hosts::Host;
+use hosts::format::PolicyRecord;
 use serde::{Serialize, Serializer};
 
 /// A host, with the field names of the API.
@@ -28,6 +30,9 @@ pub struct HostView {
     pub created_at: String,
     /// The time of its last change, RFC 3339.
     pub updated_at: String,
+    /// Its site and failover, with the keys of exported files.
+    #[serde(flatten)]
+    pub policy: Option<PolicyRecord>,
 }
 
 impl From<&Host> for HostView {
@@ -43,7 +48,7 @@ impl From<&Host> for HostView {
             version,
             created,
             updated,
-            policy: _,
+            policy,
         } = host;
         Self {
             id: id.to_string(),
@@ -56,13 +61,19 @@ impl From<&Host> for HostView {
             version: version.to_string(),
             created_at: created.to_string(),
             updated_at: updated.to_string(),
+            policy: policy.is_some().then(|| host.into()),
         }
     }
 }
 
 impl HostView {
-    /// The names of all fields, in the order of CSV.
-    pub const FIELDS: [&'static str; 10] = [
+    /// The columns of CSV, with or without those of a policy.
+    pub fn fields(with_policy: bool) -> Vec<&'static str> {
+        let policy = with_policy.then(PolicyRecord::names).into_iter().flatten();
+        Self::FIELDS.into_iter().chain(policy).collect()
+    }
+
+    const FIELDS: [&'static str; 10] = [
         "id",
         "ip_address",
         "hostname",
@@ -88,8 +99,9 @@ impl HostView {
             version,
             created_at,
             updated_at,
+            policy,
         } = self.clone();
-        vec![
+        let mut pairs = vec![
             ("id", id),
             ("address", ip_address),
             ("hostname", hostname),
@@ -100,7 +112,9 @@ impl HostView {
             ("version", version),
             ("created", created_at),
             ("updated", updated_at),
-        ]
+        ];
+        pairs.extend(policy.map(|policy| ("policy", failover::summary(&policy))));
+        pairs
     }
 }
 
@@ -108,6 +122,20 @@ impl HostView {
     /// Whether the host is enabled, as one word.
     pub fn state(&self) -> &'static str {
         state(self.disabled)
+    }
+
+    /// Its policy in a few words; empty without one.
+    pub fn policy_summary(&self) -> String {
+        let policy = self.policy.as_ref();
+        policy.map(failover::summary).unwrap_or_default()
+    }
+
+    /// The cell STATE of a table: the state, then the policy.
+    pub(crate) fn state_cell(&self) -> String {
+        match &self.policy {
+            Some(policy) => format!("{}, {}", self.state(), failover::summary(policy)),
+            None => self.state().to_owned(),
+        }
     }
 }
 
@@ -126,7 +154,7 @@ impl Report for OneHost {
     }
 
     fn csv(&self) -> Vec<Vec<String>> {
-        records(&HostView::FIELDS, [self])
+        records(&HostView::fields(self.0.policy.is_some()), [self])
     }
 }
 
@@ -153,13 +181,14 @@ impl Report for Hosts {
             return "no hosts\n".to_owned();
         }
         let rows = self.views().map(|host| {
+            let state = host.state_cell();
             vec![
                 host.ip_address,
                 host.hostname,
                 host.aliases.join(" "),
                 host.tags.join(" "),
                 host.comment.unwrap_or_default(),
-                state(host.disabled).to_owned(),
+                state,
                 host.version,
                 host.id,
             ]
@@ -170,7 +199,7 @@ impl Report for Hosts {
                 header: &[
                     "ADDRESS", "HOSTNAME", "ALIASES", "TAGS", "COMMENT", "STATE", "VERSION", "ID",
                 ],
-                flowing: &["ALIASES", "TAGS", "COMMENT"],
+                flowing: &["ALIASES", "TAGS", "COMMENT", "STATE"],
                 spare: &["VERSION", "ID"],
             },
             rows,
@@ -178,6 +207,7 @@ impl Report for Hosts {
     }
 
     fn csv(&self) -> Vec<Vec<String>> {
-        records(&HostView::FIELDS, self.views())
+        let with_policy = self.0.iter().any(|host| host.policy.is_some());
+        records(&HostView::fields(with_policy), self.views())
     }
 }

@@ -6,6 +6,7 @@
 
 pub mod change;
 pub mod difference_lines;
+pub mod failover;
 pub mod failure;
 mod file_lines;
 pub mod history;

@@ -422,7 +422,7 @@ impl Report for Differences {
                 host.aliases.join(" "),
                 host.tags.join(" "),
                 host.comment.clone().unwrap_or_default(),
-                host.state().to_owned(),
+                host.state_cell(),
                 host.id.clone(),
             ]
         });
@@ -432,7 +432,7 @@ impl Report for Differences {
                 header: &[
                     "", "ADDRESS", "HOSTNAME", "ALIASES", "TAGS", "COMMENT", "STATE", "ID",
                 ],
-                flowing: &["ALIASES", "TAGS", "COMMENT"],
+                flowing: &["ALIASES", "TAGS", "COMMENT", "STATE"],
                 spare: &["ID"],
             },
             rows,
@@ -440,7 +440,11 @@ impl Report for Differences {
     }
 
     fn csv(&self) -> Vec<Vec<String>> {
-        let mut rows = records(&HostView::FIELDS, self.sides().map(|(_, host)| host));
+        let with_policy = self.sides().any(|(_, host)| host.policy.is_some());
+        let mut rows = records(
+            &HostView::fields(with_policy),
+            self.sides().map(|(_, host)| host),
+        );
         let sides = self.sides().map(|(sign, _)| match sign {
             "-" => "before",
             _ => "after",

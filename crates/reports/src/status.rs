@@ -220,7 +220,7 @@ impl From<pb::StatusResponse> for Status {
     }
 }
 
-fn node(message: pb::NodeStatus) -> NodeStatus {
+pub(crate) fn node(message: pb::NodeStatus) -> NodeStatus {
     let pb::NodeStatus {
         id,
         name,

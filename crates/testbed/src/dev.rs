@@ -25,6 +25,7 @@ pub(crate) mod process;
 mod role_faults;
 mod script;
 mod signals;
+pub(crate) mod sites;
 mod start;
 
 use std::env;
@@ -61,6 +62,8 @@ pub(crate) struct DevOptions {
     /// The directory of the cluster. Without it, a temporary one is used and removed after a clean end.
     pub(crate) dir: Option<PathBuf>,
     pub(crate) cluster: ClusterOptions,
+    /// The sites of the first nodes.
+    pub(crate) sites: Vec<sites::NodeSite>,
     /// A hosts file to import at the start; `-` is standard input.
     pub(crate) import: Option<PathBuf>,
     /// Nodes connect to each other through this process, which `chaos` needs for all faults but those of processes.
@@ -101,6 +104,7 @@ pub(crate) async fn run(options: DevOptions, output: &Output) -> Result<u8, Fail
     })?;
     let dir = ClusterDir::open(options.dir.as_deref())?;
     let layout = start::prepare_files(dir.path(), options.cluster, output).await?;
+    sites::set(&layout, &options.sites)?;
     let (nodes, links) = start::create_nodes(&layout, options.chaos, output).await?;
     let nodes = nodes.allowing_checks(&options.allow_checks);
     let control = Control::listen(layout.root())?;

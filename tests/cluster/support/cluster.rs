@@ -66,7 +66,8 @@ impl Cluster {
         Self::started(nodes, settings, &[])
     }
 
-    fn started(nodes: u8, settings: &str, args: &[&str]) -> Self {
+    /// The same, with further arguments of `dev`.
+    pub(crate) fn started(nodes: u8, settings: &str, args: &[&str]) -> Self {
         let slot = ClusterPermit::take();
         let temp_dir = tempfile::Builder::new()
             .prefix("cluster-")

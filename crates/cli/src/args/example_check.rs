@@ -48,7 +48,8 @@ fn problem(line: &str) -> Option<String> {
     let line = line.split(['#', '>']).next().unwrap_or(line);
     let mut here = definition();
     let mut value_next = false;
-    for word in &words(line) {
+    let mut words = words(line).into_iter().peekable();
+    while let Some(word) = words.next() {
         let word = word.trim_matches(['[', ']', '(', ')', ',']);
         if std::mem::take(&mut value_next) || word == "--" {
             continue;
@@ -62,7 +63,10 @@ fn problem(line: &str) -> Option<String> {
             if found.get_id() == "run" {
                 return None;
             }
-            let takes = found.get_num_args().is_some_and(|n| n.min_values() > 0);
+            let may_be_value = !found.is_require_equals_set()
+                && words.peek().is_some_and(|next| !next.starts_with('-'));
+            let count = found.get_num_args().unwrap_or_default();
+            let takes = count.min_values() > 0 || (count.takes_values() && may_be_value);
             value_next = takes && !word.contains('=') && !stuck_together(word);
             continue;
         }

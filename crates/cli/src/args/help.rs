@@ -9,6 +9,7 @@ use clap::{Arg, Command};
 pub(super) const GROUPS: &[Group] = &[
     Group::described("Everyday", &["host", "edit", "status", "log", "snapshot"]),
     Group::described("Setup", &["init", "join", "cluster"]),
+    Group::named("Failover", &["failover", "explain"]),
     Group::named(
         "Operation",
         &["dns", "health", "alarm", "cert", "config", "serve"],
@@ -19,7 +20,10 @@ pub(super) const GROUPS: &[Group] = &[
 
 /// Flags that only `--help` lists.
 const RARE: &[&str] = &[
+    "allow-checks",
+    "call-timeout",
     "clear-aliases",
+    "clear-site",
     "clear-tags",
     "connections",
     "consistency",

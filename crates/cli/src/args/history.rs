@@ -3,7 +3,8 @@
 use super::host::Read;
 use clap::Args;
 use client::failure::escaped;
-use hosts::{Revision, Timestamp};
+use hosts::{Hostname, Revision, Timestamp};
+use proto::convert::FailoverFilter;
 use std::str::FromStr;
 use std::time::UNIX_EPOCH;
 use thiserror::Error;
@@ -20,6 +21,8 @@ pub(crate) struct Log {
     #[arg(long)]
     pub(crate) follow: bool,
     #[command(flatten)]
+    pub(crate) only: Only,
+    #[command(flatten)]
     pub(crate) read: Read,
 }
 
@@ -29,7 +32,25 @@ pub(crate) struct Watch {
     #[arg(long, value_name = "REVISION")]
     pub(crate) from: Option<Revision>,
     #[command(flatten)]
+    pub(crate) only: Only,
+    #[command(flatten)]
     pub(crate) read: Read,
+}
+
+/// The flag that selects changes.
+#[derive(Args, Debug)]
+pub(crate) struct Only {
+    /// Only verdicts and moves of failover names, or of this one
+    #[arg(long, value_name = "NAME")]
+    failover: Option<Option<Hostname>>,
+}
+
+impl Only {
+    /// The filter for the cluster; `None` for all changes.
+    pub(crate) fn filter(self) -> Option<FailoverFilter> {
+        let name = self.failover?;
+        Some(name.map_or(FailoverFilter::All, FailoverFilter::Name))
+    }
 }
 
 /// The flag of reads that can show an earlier state.
@@ -84,6 +105,7 @@ leader's configuration (default: 10,000 changes, 4 MiB, 90 days).
 
 Examples:
   router-hosts log --limit 10
+  router-hosts log --failover
   router-hosts log --limit 10000 -f csv > changes.csv";
 
 pub(crate) const WATCH_HELP: &str = "\
@@ -93,6 +115,7 @@ continues from another node. To resume later, use --from with the last received
 
 Examples:
   router-hosts watch
+  router-hosts watch --failover db.lan
   router-hosts watch --from 41 -f json | jq -r .action";
 
 #[cfg(test)]

@@ -6,6 +6,7 @@ use super::import_format::ImportFormat;
 use clap::{Args, Subcommand, ValueEnum};
 use client::failure::escaped;
 use client::flags::Consistency;
+use hosts::failover::Site;
 use hosts::format::FileFormat;
 use hosts::{Address, Comment, ConflictMode, Hostname, InvalidText, RequestId, Revision, Tag};
 use std::ffi::OsStr;
@@ -22,6 +23,7 @@ pub(crate) enum Host {
     #[command(after_help = "Examples:
   router-hosts host add nas.lan 10.0.0.7
   router-hosts host add 10.0.0.20 radio.lan --alias music.lan --tag home --wait
+  router-hosts host add scanner.lan 10.2.0.7 --site berlin
   router-hosts host add --ip 10.0.0.21 --hostname lamp.lan")]
     Add(Add),
     /// Show one host
@@ -132,6 +134,9 @@ pub(crate) struct Add {
     /// Comment
     #[arg(long, value_name = "TEXT", allow_hyphen_values = true)]
     pub(crate) comment: Option<Remark>,
+    /// Publish it only on the nodes of this site
+    #[arg(long)]
+    pub(crate) site: Option<Site>,
     #[command(flatten)]
     pub(crate) change: Change,
 }
@@ -294,9 +299,10 @@ Examples:
   curl -s https://example.com/hosts | router-hosts host import - --invalid skip";
 
 const EXPORT_HELP: &str = "\
-A hosts file contains the enabled hosts with their comments. It has no disabled
-hosts, tags, ids, versions and times; a message on standard error counts the omitted
-hosts and tags. JSON and CSV contain everything. Other suffixes of FILE need --to.
+A hosts file contains the hosts that the answering node publishes, with their comments.
+It has no disabled hosts, tags, sites, checks, ids, versions and times; a message on
+standard error counts what is omitted. JSON and CSV contain everything.
+Other suffixes of FILE need --to.
 
 Examples:
   router-hosts host export -o backup.json
@@ -353,6 +359,12 @@ pub(crate) struct Fields {
     /// New comment; '' removes it
     #[arg(long, value_name = "TEXT", allow_hyphen_values = true)]
     pub(crate) comment: Option<Remark>,
+    /// Publish it only on the nodes of this site
+    #[arg(long)]
+    pub(crate) site: Option<Site>,
+    /// Publish it on all nodes
+    #[arg(long, conflicts_with = "site")]
+    pub(crate) clear_site: bool,
     /// Enable the host
     #[arg(long, conflicts_with = "disable")]
     pub(crate) enable: bool,

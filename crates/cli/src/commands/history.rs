@@ -8,7 +8,7 @@ use client::failure::{Exit, Failure};
 use client::output::{Output, abandoned};
 use client::{Client, View};
 use hosts::{HostId, Revision};
-use proto::convert::{Consistency, ListChanges, ReceivedChange};
+use proto::convert::{Consistency, FailoverFilter, ListChanges, ReceivedChange};
 use std::pin::pin;
 use std::time::{Duration, Instant};
 
@@ -20,6 +20,7 @@ pub(super) async fn log(log: Log, client: &mut Client, output: &Output) -> Resul
         since,
         limit,
         follow,
+        only,
         read: Read { consistency },
     } = log;
     let consistency = consistency.into();
@@ -29,7 +30,7 @@ pub(super) async fn log(log: Log, client: &mut Client, output: &Output) -> Resul
         limit: limit.or(since.is_none().then_some(LISTED)),
         host: None,
         consistency,
-        failover: None,
+        failover: only.filter(),
     };
     let found = client.list_changes(&page).await?;
     if !follow {
@@ -37,7 +38,7 @@ pub(super) async fn log(log: Log, client: &mut Client, output: &Output) -> Resul
     }
     let mut follower = Follower::new(output);
     match follower.changes(&views(&found.value))? {
-        true => print_new(found.revision, consistency, client, follower).await,
+        true => print_new(found.revision, page.failover, consistency, client, follower).await,
         false => Ok(()),
     }
 }
@@ -49,19 +50,22 @@ pub(super) async fn watch(
 ) -> Result<(), Failure> {
     let Watch {
         from,
+        only,
         read: Read { consistency },
     } = watch;
-    print_new(from, consistency.into(), client, Follower::new(output)).await
+    let follower = Follower::new(output);
+    print_new(from, only.filter(), consistency.into(), client, follower).await
 }
 
 /// Prints every new change until the reader closes the pipe.
 async fn print_new(
     after: Option<Revision>,
+    failover: Option<FailoverFilter>,
     consistency: Consistency,
     client: &mut Client,
     mut follower: Follower,
 ) -> Result<(), Failure> {
-    let mut changes = client.watch_changes(after, consistency);
+    let mut changes = client.watch_changes(after, failover, consistency);
     let mut abandoned = pin!(abandoned());
     let mut discovered: Option<Instant> = None;
     loop {

@@ -4,7 +4,7 @@ use super::HostView;
 
 /// The changed fields of a host, as lines for people.
 pub(crate) struct UpdatedFields {
-    /// Aliases, tags and the comment that the host no longer has.
+    /// Aliases, tags, the comment and the site that the host no longer has.
     pub(crate) removed: Vec<String>,
     pub(crate) others: Vec<String>,
 }
@@ -36,6 +36,13 @@ impl UpdatedFields {
             (Some(old), Some(new)) if old != new => {
                 others.push(format!("comment: \"{old}\" → \"{new}\""));
             }
+            _ => {}
+        }
+        let site = |host: &HostView| host.policy.as_ref()?.policy_site.clone();
+        match (site(before), site(after)) {
+            (Some(old), None) => removed.push(format!("removed site {old}")),
+            (None, Some(new)) => others.push(format!("added site {new}")),
+            (Some(old), Some(new)) if old != new => others.push(format!("site: {old} → {new}")),
             _ => {}
         }
         Self { removed, others }

@@ -20,6 +20,7 @@ mod history;
 mod import;
 mod joining;
 mod members;
+mod old_members;
 mod own_node;
 mod pki;
 mod run;

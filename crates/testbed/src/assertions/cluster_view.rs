@@ -24,9 +24,11 @@ struct NodeReply {
     status: Result<Status, String>,
 }
 
-/// The hosts files on this machine by node name, or why a file cannot be read.
+/// The hosts files on this machine by the site and name of their node, or why a file cannot be read.
 #[derive(Debug, Default)]
-pub(super) struct LocalFiles(BTreeMap<String, Result<Vec<u8>, String>>);
+pub(super) struct LocalFiles(BTreeMap<(Option<String>, String), LocalFile>);
+
+type LocalFile = Result<Vec<u8>, String>;
 
 impl ClusterView {
     /// Requests the member list from any node, then the status of each member. `limit` applies to each member, 3 s by
@@ -242,18 +244,20 @@ impl LocalFiles {
                 let bytes = fs::read(&path);
                 let bytes =
                     bytes.map_err(|cause| format!("cannot read {}: {cause}", path.display()));
-                (node.name.clone(), bytes)
+                ((node.site.clone(), node.name.clone()), bytes)
             });
         Self(read.collect())
     }
 
     fn differences(&self) -> Vec<String> {
         let mut problems = Vec::new();
-        let mut first: Option<(&String, &Vec<u8>)> = None;
-        for (name, read) in &self.0 {
-            match (read, first) {
+        let mut first = BTreeMap::new();
+        for ((site, name), read) in &self.0 {
+            match (read, first.get(site).copied()) {
                 (Err(why), _) => problems.push(format!("the hosts file of {name}: {why}")),
-                (Ok(bytes), None) => first = Some((name, bytes)),
+                (Ok(bytes), None) => {
+                    first.insert(site, (name, bytes));
+                }
                 (Ok(bytes), Some((other, theirs))) if bytes != theirs => {
                     problems.push(format!(
                         "the hosts files of {other} and {name} differ on the disk: {}",

@@ -56,7 +56,7 @@ Example:
         #[arg(long, value_name = "DURATION", default_value = "5s", value_parser = parse_duration)]
         within: Duration,
     },
-    /// All nodes have the same records, and equal hosts files
+    /// All nodes have the same records, and equal hosts files in each site
     #[command(after_help = "\
 Records are compared by their digest, and hosts files by the hash that each node reports; with --dir
 or ROUTER_HOSTS_DEV also byte by byte on disk.

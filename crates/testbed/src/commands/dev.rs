@@ -1,9 +1,11 @@
 //! The command `dev`: runs a test cluster on this machine.
 
 use crate::dev::layout::ClusterOptions;
+use crate::dev::sites::NodeSite;
 use crate::dev::{self, DevOptions, WhenReady};
 use clap::Args;
 use client::command::{ended, in_one_thread};
+use client::failure::Failure;
 use client::flags::Global;
 use client::output::{Format, Output};
 use hosts::Network;
@@ -17,6 +19,7 @@ use std::process::ExitCode;
 Examples:
   router-hosts dev --import examples/home.hosts --once
   router-hosts dev --dir lab --import home.hosts
+  router-hosts dev --sites berlin,berlin,paris
   router-hosts dev --nodes 5 --run sh examples/failover.sh
   router-hosts dev --chaos --run sh examples/chaos.sh
 
@@ -29,9 +32,12 @@ and finds this program first in PATH. `dev` exits with its status.
 While `dev` runs, `router-hosts chaos` can kill, restart and pause nodes. With --chaos it can also
 cut, delay and drop traffic between nodes, and fail their disk writes and hooks.")]
 pub struct DevArgs {
-    /// Number of nodes, 1 to 9 [default: 3]
+    /// Number of nodes, 1 to 9 [default: 3, or one for each of --sites]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u8).range(1..=9))]
     nodes: Option<u8>,
+    /// A site for each node, in order; an empty one for none [default: those of the first start]
+    #[arg(long, value_name = "SITE,…", value_delimiter = ',')]
+    sites: Vec<NodeSite>,
     /// Directory of the cluster; a second start continues with its data [default: a temporary one,
     /// removed after a clean end]
     #[arg(long)]
@@ -72,15 +78,16 @@ pub struct DevArgs {
 /// Runs `router-hosts dev` and returns its exit status.
 pub fn run(global: &Global, args: DevArgs) -> ExitCode {
     let output = Output::new(args.format.or(Some(Format::Table)), global.notes());
-    match in_one_thread(dev::run(options(args), &output)) {
+    match options(args).and_then(|options| in_one_thread(dev::run(options, &output))) {
         Ok(status) => ExitCode::from(status),
         Err(failure) => ended(&output, Err(failure)),
     }
 }
 
-fn options(args: DevArgs) -> DevOptions {
+fn options(args: DevArgs) -> Result<DevOptions, Failure> {
     let DevArgs {
         nodes,
+        sites,
         dir,
         import,
         base_port,
@@ -90,6 +97,14 @@ fn options(args: DevArgs) -> DevOptions {
         run,
         format: _,
     } = args;
+    let nodes = match (nodes, u8::try_from(sites.len())) {
+        (nodes, Ok(0)) => nodes,
+        (nodes, Ok(count @ ..=9)) if nodes.is_none_or(|nodes| nodes == count) => Some(count),
+        _ => {
+            let message = "--sites needs one site for each node, and at most 9: write berlin,,paris if the second has none";
+            return Err(Failure::usage(message));
+        }
+    };
     let mut words = run.into_iter();
     let then = match words.next() {
         Some(program) => WhenReady::Run {
@@ -99,12 +114,13 @@ fn options(args: DevArgs) -> DevOptions {
         None if once => WhenReady::Once,
         None => WhenReady::Watch,
     };
-    DevOptions {
+    Ok(DevOptions {
         dir,
+        sites,
         cluster: ClusterOptions { nodes, base_port },
         import,
         chaos,
         allow_checks,
         then,
-    }
+    })
 }

@@ -9,6 +9,7 @@ use crate::output::{Changed, Deleted, HostView, Outcome, UpdatedFields};
 use client::failure::{Exit, Failure};
 use client::output::{Format, Output, harmless};
 use client::{Answer, ChangedHost, Client, RequestKey, View};
+use hosts::failover::Policy;
 use hosts::{Host, Hostname, NewHost, Revision};
 use proto::convert::{Consistency, ListChanges};
 
@@ -19,6 +20,7 @@ pub(super) async fn add(add: Add, client: &mut Client, output: &Output) -> Resul
         aliases: aliases(add.alias)?,
         tags: tags(add.tag)?,
         comment: add.comment.and_then(|Remark(comment)| comment),
+        policy: Policy::new(add.site, None),
         ..NewHost::new(address, hostname)
     };
     let request = Request::of(&add.change, client)?;

@@ -113,6 +113,13 @@ async fn left_out(
                     "{lost}: a hosts file cannot contain them; use .json"
                 ));
             }
+            let with_policy = hosts.iter().filter(|host| host.policy.is_some()).count();
+            if with_policy > 0 {
+                output.note(&format!(
+                    "hosts with a site or failover: {with_policy}; a hosts file has only the current answers of one \
+                     node; use .json"
+                ));
+            }
         }
         Err(failure) => output.note(&format!(
             "cannot count what the hosts file leaves out: {}",

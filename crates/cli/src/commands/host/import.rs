@@ -54,6 +54,9 @@ pub(super) async fn run(
         let existing = client.list_hosts(&all).await?.value;
         content = content.beside(&path, &existing, mode)?;
     }
+    if content.has_policies {
+        client.require_policies().await?;
+    }
     note_lines("warnings", &content.warnings, output);
     let skipped = content.summary.invalid();
     note_lines("skipped lines that are not valid", &skipped, output);

@@ -26,6 +26,8 @@ impl Patch {
             tag,
             clear_tags,
             comment,
+            site,
+            clear_site,
             enable,
             disable,
         } = fields;
@@ -40,7 +42,7 @@ impl Patch {
                 .transpose()?,
             comment: comment.map(|Remark(comment)| comment),
             enabled: (enable || disable).then_some(enable),
-            site: None,
+            site: (clear_site || site.is_some()).then_some(site),
         };
         Ok(Self {
             fields,

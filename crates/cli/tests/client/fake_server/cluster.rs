@@ -34,7 +34,7 @@ impl ClusterService for Service {
         let since = timestamp_to_wire(Timestamp::from_millis(900_000));
         Ok(Response::new(pb::StatusResponse {
             overview: None,
-            usable_format: hosts::FormatLevel::FAILOVER,
+            usable_format: 0,
             cluster_id: "01ARYZ6S41TSV4RRFFQ69G5FAV".to_owned(),
             verdict: pb::Verdict::Degraded.into(),
             explanation: "n2 is unreachable".to_owned(),

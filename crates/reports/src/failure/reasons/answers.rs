@@ -6,6 +6,8 @@ use tonic::Code;
 const RUN_AGAIN: &str = "run the command again";
 const SEE_LOG: &str = "look at the log of the node that answered; `-v` names it";
 const CERTIFICATE: &str = "see --cert and --key";
+const SEE_HOSTS: &str = "`router-hosts host search NAME` lists the hosts of the name";
+const SEE_NAMES: &str = "`router-hosts failover show` lists the names and their addresses";
 const STAGE_AGAIN: &str =
     "open another one with `router-hosts session start`, and stage the changes again";
 
@@ -27,8 +29,8 @@ pub const AMBIGUOUS: FailureReason = row("AMBIGUOUS", Exit::Usage, "name one of 
 pub const PERMISSION_DENIED: FailureReason = row(
     "PERMISSION_DENIED",
     Exit::NotPermitted,
-    "changes of hosts need the role editor or admin, and those of the cluster and its certificates need admin: see \
-     --cert and --key",
+    "changes of hosts need the role editor or admin, and new checks and changes of the cluster and its certificates need \
+     admin: see --cert and --key",
 );
 /// The hint while no leader has a majority.
 const NO_MAJORITY: &str = "see `router-hosts cluster status`; if the majority is lost for good, see docs/operating.md, \
@@ -52,6 +54,8 @@ pub const UNIMPLEMENTED: FailureReason = row(
     Exit::Failed,
     "upgrade all nodes: `router-hosts cluster status` shows their versions",
 );
+/// A member cannot read a change. The message names the nodes and the next step.
+pub const OLD_MEMBER: FailureReason = row("OLD_MEMBER", Exit::Failed, "");
 /// Without a node, no further voter may fail, and this was not confirmed.
 pub const NO_SPARE_VOTER: FailureReason = row(
     "NO_SPARE_VOTER",
@@ -109,12 +113,12 @@ pub(in crate::failure) const ANSWERED: &[FailureReason] = &[
     row("NODE_TOO_SMALL", Exit::Failed, "").settled(),
     // So do the messages about failover.
     row("NO_FAILOVER", Exit::NotFound, "").settled(),
-    row("OTHER_ADDRESS", Exit::Conflict, "").settled(),
-    row("OTHER_SITE", Exit::Conflict, "").settled(),
-    row("DIFFERENT_ALIASES", Exit::Conflict, "").settled(),
-    row("LAST_ADDRESS", Exit::Conflict, "").settled(),
+    row("OTHER_ADDRESS", Exit::Conflict, SEE_HOSTS).settled(),
+    row("OTHER_SITE", Exit::Conflict, SEE_HOSTS).settled(),
+    row("DIFFERENT_ALIASES", Exit::Conflict, SEE_HOSTS).settled(),
+    row("LAST_ADDRESS", Exit::Conflict, SEE_NAMES).settled(),
     row("INVALID_TARGET", Exit::Usage, "").settled(),
-    row("FAILOVER_LIMIT", Exit::Failed, "").settled(),
+    row("FAILOVER_LIMIT", Exit::Failed, SEE_NAMES).settled(),
     SNAPSHOT_NOT_FOUND.settled(),
     row(
         "COMPACTED",
@@ -226,8 +230,7 @@ pub(in crate::failure) const ANSWERED: &[FailureReason] = &[
         Exit::Failed,
         "upgrade all nodes, then run the command again",
     ),
-    // The message names the nodes and the next step.
-    row("OLD_MEMBER", Exit::Failed, "").settled(),
+    OLD_MEMBER.settled(),
     NODE_NOT_FOUND,
     CLIENT_NOT_FOUND,
     row("CANNOT_LEAD", Exit::Conflict, SEE_STATUS),

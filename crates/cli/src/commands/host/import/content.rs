@@ -29,6 +29,8 @@ pub(super) struct Content {
     lines: Option<Vec<Place>>,
     /// The original file, if it has aliases whose targets are not in it.
     unresolved: Option<(Program, Vec<u8>)>,
+    /// Whether a host has a site or failover.
+    pub(super) has_policies: bool,
     /// Warnings about accepted lines.
     pub(super) warnings: FileLines,
     pub(super) summary: FileContent,
@@ -106,6 +108,7 @@ impl Content {
             format,
             lines: None,
             unresolved: None,
+            has_policies: parsed.rows.iter().any(|row| row.host.policy.is_some()),
             warnings: FileLines {
                 shown: warnings.collect(),
                 total: parsed.warnings_total,

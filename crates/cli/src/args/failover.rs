@@ -1,0 +1,273 @@
+//! Arguments of `router-hosts failover` and `explain`.
+
+use super::host::{Change, Read};
+use clap::{Args, Subcommand};
+use client::flags::parse_duration;
+use hosts::failover::{Check, InvalidPolicy, Mode, Probe, SetFailover, Site, Timing};
+use hosts::{Address, Hostname, InvalidAddress};
+use std::str::FromStr;
+use std::time::Duration;
+
+/// Subcommands of `router-hosts failover`.
+#[derive(Subcommand, Debug)]
+pub(crate) enum Failover {
+    /// Set the addresses of a name, their order and their check
+    #[command(after_help = SET_HELP)]
+    Set(Set),
+    /// List the failover names, or show the verdicts on one
+    #[command(visible_aliases = ["list", "ls"], after_help = SHOW_HELP)]
+    Show {
+        /// The name [default: all names with a failover or a site]
+        name: Option<Hostname>,
+        #[command(flatten)]
+        read: Read,
+    },
+    /// Take an address out of all its names, for maintenance
+    #[command(after_help = DRAIN_HELP)]
+    Drain(OfAddress),
+    /// Use a drained address again
+    #[command(after_help = "Example:\n  router-hosts failover resume 10.0.0.31")]
+    Resume(OfAddress),
+    /// Move a name with --stay back to its first healthy address
+    #[command(after_help = "Example:\n  router-hosts failover return db.lan")]
+    Return {
+        /// The name
+        name: Hostname,
+        #[command(flatten)]
+        change: Change,
+    },
+    /// End the failover of a name; it keeps its current answer
+    #[command(visible_aliases = ["rm", "remove"], after_help = DELETE_HELP)]
+    Delete {
+        /// The name
+        name: Hostname,
+        /// Only the addresses of this site [default: all]
+        #[arg(long)]
+        site: Option<Site>,
+        #[command(flatten)]
+        change: Change,
+    },
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct Set {
+    /// The name
+    name: Hostname,
+    /// An address, or a pool; repeat it in the order of preference
+    #[arg(long, required = true, value_name = "IP,…")]
+    to: Vec<Pool>,
+    /// tcp:PORT, http:PORT/path or https:PORT/path [default: none; only `failover drain` moves the name]
+    #[arg(long)]
+    check: Option<Probe>,
+    /// Time between probes; from 100ms to 1min [default: 1s]
+    #[arg(long, value_name = "TIME", requires = "check", value_parser = parse_duration)]
+    interval: Option<Duration>,
+    /// Time for one probe; from 10ms to 1min [default: the interval]
+    #[arg(long = "timeout", value_name = "TIME", requires = "check", value_parser = parse_duration)]
+    probe_timeout: Option<Duration>,
+    /// No automatic failback; see `failover return`
+    #[arg(long, conflicts_with = "elected")]
+    stay: bool,
+    /// Only the elected instance passes the check; failing replicas are no alarm
+    #[arg(long, requires = "check")]
+    elected: bool,
+    /// Only for the nodes of this site; they fall back to the addresses without a site
+    #[arg(long)]
+    site: Option<Site>,
+    // Has the id of the global flag, which it replaces here. Both get the same value.
+    /// Timeout of each call to the cluster
+    #[arg(long = "call-timeout", value_name = "TIME", value_parser = parse_duration)]
+    timeout: Option<Duration>,
+    #[command(flatten)]
+    pub(crate) change: Change,
+}
+
+impl Set {
+    /// The command that the flags describe.
+    pub(crate) fn command(&self) -> Result<SetFailover, InvalidPolicy> {
+        let Self {
+            name,
+            to,
+            check,
+            interval,
+            probe_timeout,
+            stay,
+            elected,
+            site,
+            timeout: _,
+            change: _,
+        } = self;
+        let timing = Timing::new(*interval, *probe_timeout)?;
+        let check = check.clone().map(|probe| Check { probe, timing });
+        let mode = match (stay, elected) {
+            (true, _) => Mode::STAY,
+            (_, true) => Mode::Elected,
+            _ => Mode::Failback,
+        };
+        let pools = to.iter().map(|Pool(pool)| pool.clone()).collect();
+        SetFailover::new(name.clone(), site.clone(), pools, check, mode)
+    }
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct OfAddress {
+    /// IPv4 or IPv6 address
+    #[arg(value_name = "IP")]
+    pub(crate) address: Address,
+    #[command(flatten)]
+    pub(crate) change: Change,
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct Explain {
+    /// A host name or an alias
+    pub(crate) name: Hostname,
+    #[command(flatten)]
+    pub(crate) read: Read,
+}
+
+/// The value of `--to`: addresses that are answered together.
+#[derive(Clone, PartialEq, Eq, Debug)]
+struct Pool(Vec<Address>);
+
+impl FromStr for Pool {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let addresses = text.split(',').map(|address| address.trim().parse());
+        let addresses: Result<_, _> = addresses.collect();
+        addresses.map(Self).map_err(|fault| match fault {
+            InvalidAddress::Syntax { .. } => {
+                format!(
+                    "{fault}: write addresses without a port, as in 10.0.0.7 or 10.0.0.7,fd00::7"
+                )
+            }
+            _ => fault.to_string(),
+        })
+    }
+}
+
+pub(crate) const HELP: &str = "\
+A failover name has several addresses, of which the nodes publish the healthy ones. Every node
+probes them, and a majority decides.
+
+Examples:
+  router-hosts failover set db.lan --to 10.0.0.31 --to 10.0.0.32 --check tcp:22
+  router-hosts failover show db.lan";
+
+const SET_HELP: &str = "\
+The name resolves to the healthy addresses of the first --to that has one. If all are down, the
+last answer stays. The command replaces the earlier addresses and settings of the name, and creates
+missing hosts. A new check needs the role admin.
+
+A TCP check passes if the port accepts a connection, an HTTP check with a status from 200 to 399.
+Certificates are not verified. A node probes only private addresses, or those of `allow` in the
+table [checks] of its configuration.
+
+Examples:
+  router-hosts failover set db.lan --to 10.0.0.31 --to 10.0.0.32 --check tcp:22
+  router-hosts failover set www.lan --to 10.0.0.41,10.0.0.42 --check http:80/health --interval 200ms
+  router-hosts failover set pg.lan --to 10.0.0.31 --to 10.0.0.32 --check http:8008/primary --elected
+  router-hosts failover set db.lan --to 10.0.0.31 --to 10.0.0.32 --check tcp:5432 --stay --wait";
+
+const SHOW_HELP: &str = "\
+VERDICT is the decision of the cluster, OBSERVERS the current opinion of each node. An address
+counts as up until a majority finds it down.
+
+Examples:
+  router-hosts failover show db.lan
+  router-hosts failover show --consistency local";
+
+const DRAIN_HELP: &str = "\
+All names of the address move in one change. The command fails if a name would lose its last healthy
+address. Open connections stay.
+
+Example:
+  router-hosts failover drain 10.0.0.31 --wait";
+
+const DELETE_HELP: &str = "\
+The hosts of the current answer become ordinary hosts. The other hosts of the name are deleted.
+
+Example:
+  router-hosts failover delete db.lan";
+
+pub(crate) const EXPLAIN_HELP: &str = "\
+ANSWER follows from the hosts, the verdicts and the site of the node. DNS is the state of the node's
+resolver check, as in `cluster status`; the command itself sends no DNS query.
+
+Example:
+  router-hosts explain nas.lan";
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::args::{Cli, Command};
+    use clap::Parser as _;
+
+    /// The timeout of calls and the command of `router-hosts BEFORE failover set db.lan AFTER`, or the error.
+    fn set(before: &str, after: &str) -> Result<(Option<Duration>, SetFailover), String> {
+        let line = format!("router-hosts {before} failover set db.lan {after}");
+        let cli = Cli::try_parse_from(line.split_whitespace()).map_err(|it| it.to_string())?;
+        let Command::Failover(command) = cli.command else {
+            panic!("{line}");
+        };
+        let Failover::Set(set) = *command else {
+            panic!("{line}");
+        };
+        let command = set.command().map_err(|error| error.to_string())?;
+        Ok((cli.global.timeout, command))
+    }
+
+    #[test]
+    fn each_to_is_a_pool_in_the_order_of_preference() {
+        let (_, command) = set("", "--to 10.0.0.9,fd00::9 --to 10.0.0.7").unwrap();
+        let pools = ["10.0.0.9,fd00::9", "10.0.0.7"].map(|pool| pool.parse::<Pool>().unwrap().0);
+        assert_eq!(command.pools(), pools);
+    }
+
+    #[test]
+    fn timeout_is_that_of_a_probe_only_after_set() {
+        let millis = Duration::from_millis;
+        for (before, after, call, probe) in [
+            ("", "--timeout 300ms", None, 300),
+            ("--timeout 5s", "", Some(5000), 1000),
+            ("--timeout 5s", "--timeout 300ms", Some(5000), 300),
+            ("", "--call-timeout 5s", Some(5000), 1000),
+        ] {
+            let after = format!("--to 10.0.0.7 --check tcp:80 {after}");
+            let (of_calls, command) = set(before, &after).unwrap();
+            let of_probes = command.check().unwrap().timing.timeout();
+            assert_eq!((of_calls, of_probes), (call.map(millis), millis(probe)));
+        }
+    }
+
+    #[test]
+    fn invalid_input_is_rejected_with_the_correct_form() {
+        let form = "tcp:PORT, http:PORT/path or https:PORT/path";
+        let pool = "as in 10.0.0.7 or 10.0.0.7,fd00::7";
+        for (flags, words) in [
+            ("--to 10.0.0.7 --check 5432", form),
+            ("--to 10.0.0.7 --check ping", form),
+            ("--to 10.0.0.7 --check http://10.0.0.7/health", form),
+            ("--to 10.0.0.7 --check tcp:70000", "from 1 to 65535"),
+            ("--to 10.0.0.7 --check tcp:80 --interval 5", "500ms, 30s"),
+            (
+                "--to 10.0.0.7 --check tcp:80 --interval 5ms",
+                "100ms to 1min",
+            ),
+            ("--to 10.0.0.7 --check tcp:80 --timeout 1h", "10ms to 1min"),
+            ("--to 10.0.0.7 --interval 1s", "--check"),
+            ("--to 10.0.0.7 --elected", "--check"),
+            ("--to 10.0.0.7:5432", pool),
+            ("--to db1.lan", pool),
+            ("--to 10.0.0.7,", pool),
+            ("--to 10.0.0.7 --to 10.0.0.7", "given twice"),
+            ("--to 10.0.0.7,10.0.0.8 --stay", "one address at a time"),
+            ("--to 10.0.0.7 --site köln", "ASCII letters"),
+            ("--check tcp:80", "--to"),
+        ] {
+            let error = set("", flags).unwrap_err();
+            assert!(error.contains(words), "{flags}: {error}");
+        }
+    }
+}

@@ -1,0 +1,95 @@
+//! Runs `router-hosts failover` and `explain`.
+
+use super::wait::Request;
+use crate::args::failover::{Explain, Failover, OfAddress};
+use crate::args::host::Change;
+use client::failure::Failure;
+use client::output::{Output, harmless};
+use client::{Answer, Client};
+use hosts::Hostname;
+use hosts::failover::FailoverCommand;
+use proto::convert::Consistency;
+use reports::failover::{FailoverChanged, OneName};
+
+pub(super) async fn run(
+    command: Failover,
+    client: &mut Client,
+    output: &Output,
+) -> Result<(), Failure> {
+    let was_staging = client.session().is_some();
+    client.enter(None);
+    let (command, flags) = match command {
+        Failover::Show { name, read } => {
+            let consistency = read.consistency.into();
+            let names = client.show_failover(name.as_ref(), consistency).await?;
+            return match name {
+                Some(_) => output.report(&OneName(names)),
+                None => output.report(&names),
+            };
+        }
+        Failover::Set(set) => {
+            let command = set.command().map_err(Failure::usage)?;
+            (FailoverCommand::Set(command), set.change)
+        }
+        Failover::Drain(OfAddress { address, change }) => {
+            (FailoverCommand::Drain { address }, change)
+        }
+        Failover::Resume(OfAddress { address, change }) => {
+            (FailoverCommand::Resume { address }, change)
+        }
+        Failover::Return { name, change } => (FailoverCommand::Return { name }, change),
+        Failover::Delete { name, site, change } => (FailoverCommand::Delete { name, site }, change),
+    };
+    if was_staging {
+        output.note("note: this change is not staged in the edit session; it takes effect at once");
+    }
+    change(command, &flags, client, output).await
+}
+
+pub(super) async fn explain(
+    Explain { name, read }: Explain,
+    client: &mut Client,
+    output: &Output,
+) -> Result<(), Failure> {
+    client.enter(None);
+    output.report(&client.explain(&name, read.consistency.into()).await?)
+}
+
+async fn change(
+    command: FailoverCommand,
+    flags: &Change,
+    client: &mut Client,
+    output: &Output,
+) -> Result<(), Failure> {
+    let request = Request::of(flags, client)?;
+    let Answer {
+        value: mut effect,
+        revision,
+    } = client.change_failover(&command, &request.key).await?;
+    let (done, waited) = request.finish(client, revision).await?;
+    if let FailoverCommand::Set(set) = &command
+        && set.check().is_some()
+    {
+        effect.warnings.extend(unprobed(set.name(), client).await);
+    }
+    for warning in &effect.warnings {
+        output.note(&harmless(&format!("warning: {warning}")));
+    }
+    output.report(&FailoverChanged {
+        command,
+        effect,
+        done,
+    })?;
+    waited
+}
+
+/// Warnings about addresses of `name` that no node probes: the name would never leave them.
+async fn unprobed(name: &Hostname, client: &mut Client) -> Vec<String> {
+    match client.show_failover(Some(name), Consistency::Local).await {
+        Ok(names) => names.unprobed(),
+        Err(failure) => vec![format!(
+            "cannot tell whether the nodes probe the addresses: {}",
+            failure.message
+        )],
+    }
+}

@@ -1,0 +1,158 @@
+//! Calls of `FailoverService`, and the check that all members support sites and failover.
+
+use super::{Answer, CHANGE, Client, READ, RequestKey, request};
+use crate::failure::{Failure, reasons};
+use hosts::failover::{FailoverCommand, Site};
+use hosts::{FormatLevel, Hostname, Revision};
+use proto::convert::Consistency;
+use proto::failover as pb;
+use proto::failover::failover_service_client::FailoverServiceClient as Service;
+use reports::failover::{Effect, Explanation, Names};
+use reports::status::Status;
+
+impl Client {
+    /// Changes failover names, and returns their new answers.
+    pub async fn change_failover(
+        &mut self,
+        command: &FailoverCommand,
+        key: &RequestKey,
+    ) -> Result<Answer<Effect>, Failure> {
+        let call = async |channel, attempt| {
+            let (mut service, id) = (Service::new(channel), Some(&key.id));
+            match command {
+                FailoverCommand::Set(set) => {
+                    let message = pb::SetFailoverRequest::from(set);
+                    service.set_failover(request(message, id, attempt)?).await
+                }
+                FailoverCommand::Delete { name, site } => {
+                    let (name, site) = (name.to_string(), Site::text_of(site.as_ref()));
+                    let request = request(pb::DeleteFailoverRequest { name, site }, id, attempt)?;
+                    service.delete_failover(request).await
+                }
+                FailoverCommand::Drain { address } => {
+                    let address = address.to_string();
+                    let request = request(pb::DrainAddressRequest { address }, id, attempt)?;
+                    service.drain_address(request).await
+                }
+                FailoverCommand::Resume { address } => {
+                    let address = address.to_string();
+                    let request = request(pb::ResumeAddressRequest { address }, id, attempt)?;
+                    service.resume_address(request).await
+                }
+                FailoverCommand::Return { name } => {
+                    let name = name.to_string();
+                    let request = request(pb::ReturnFailoverRequest { name }, id, attempt)?;
+                    service.return_failover(request).await
+                }
+            }
+        };
+        let limit = Some(self.limit(CHANGE));
+        let answer = self.change(&operation(command), key, limit, call).await;
+        let answer = self.naming_old_members(answer).await?.into_inner();
+        Ok(Answer {
+            revision: Some(Revision::new(answer.revision)),
+            value: answer.into(),
+        })
+    }
+
+    /// Reads one name, or all that have a policy, with verdicts and the opinions of the observers.
+    pub async fn show_failover(
+        &mut self,
+        name: Option<&Hostname>,
+        consistency: Consistency,
+    ) -> Result<Names, Failure> {
+        let call = async |channel, attempt| {
+            let message = pb::ShowFailoverRequest {
+                name: name.map(Hostname::to_string).unwrap_or_default(),
+                consistency: consistency.to_wire(),
+            };
+            let request = request(message, None, attempt)?;
+            Service::new(channel).show_failover(request).await
+        };
+        let limit = self.limit(READ);
+        let answer = self.read("show failover names", limit, call).await;
+        Ok(self.naming_old_members(answer).await?.into_inner().into())
+    }
+
+    /// Reads the addresses that each node publishes for a name, and why.
+    pub async fn explain(
+        &mut self,
+        name: &Hostname,
+        consistency: Consistency,
+    ) -> Result<Explanation, Failure> {
+        let call = async |channel, attempt| {
+            let message = pb::ExplainRequest {
+                name: name.to_string(),
+                consistency: consistency.to_wire(),
+            };
+            let request = request(message, None, attempt)?;
+            Service::new(channel).explain(request).await
+        };
+        let what = format!("explain {name}");
+        let answer = self.read(&what, self.limit(READ), call).await;
+        let answer = self.naming_old_members(answer).await?;
+        Ok(Explanation::new(name, answer.into_inner()))
+    }
+
+    /// Checks that a policy may be sent in a host or a file. An earlier node would ignore it, and report success.
+    ///
+    /// # Errors
+    /// `OLD_MEMBER`, with the names of the members that are not known to support policies.
+    pub async fn require_policies(&mut self) -> Result<(), Failure> {
+        old_members(&self.status_without_hashes().await?).map_or(Ok(()), Err)
+    }
+
+    /// Whether all members report the same record format; false if that cannot be found out.
+    pub(super) async fn members_read_one_format(&mut self) -> bool {
+        self.status_without_hashes().await.is_ok_and(|status| {
+            let mut formats = status.nodes.iter().map(|node| node.newest_format);
+            let first = formats.next().unwrap_or(0);
+            first > 0 && formats.all(|format| format == first)
+        })
+    }
+
+    /// Replaces the failure of a node that does not know the service by one that names all such members.
+    async fn naming_old_members<T>(&mut self, answer: Result<T, Failure>) -> Result<T, Failure> {
+        if let Err(failure) = &answer
+            && failure.reason == reasons::UNIMPLEMENTED.reason()
+        {
+            self.require_policies().await?;
+        }
+        answer
+    }
+}
+
+fn operation(command: &FailoverCommand) -> String {
+    match command {
+        FailoverCommand::Set(set) => format!("set the failover of {}", set.name()),
+        FailoverCommand::Delete { name, .. } => format!("delete the failover of {name}"),
+        FailoverCommand::Drain { address } => format!("drain {address}"),
+        FailoverCommand::Resume { address } => format!("resume {address}"),
+        FailoverCommand::Return { name } => format!("return {name}"),
+    }
+}
+
+/// The failure for a cluster that cannot store policies.
+fn old_members(status: &Status) -> Option<Failure> {
+    let needed = FormatLevel::FAILOVER;
+    let old = status
+        .nodes
+        .iter()
+        .filter(|node| node.newest_format < needed);
+    // An earlier node does not pass on the formats of the others.
+    let answering = old.clone().find(|node| node.id == status.answered_by);
+    let old: Vec<_> = old
+        .filter(|node| answering.is_none_or(|answering| answering.id == node.id))
+        .map(|node| match node.reachable {
+            true => node.name.clone(),
+            false => format!("{} (does not answer)", node.name),
+        })
+        .collect();
+    (status.usable_format < needed && !old.is_empty()).then(|| {
+        let message = format!(
+            "sites and failover need a newer version on {}: upgrade and start it, or remove it from the cluster",
+            old.join(", ")
+        );
+        Failure::of(reasons::OLD_MEMBER, message)
+    })
+}

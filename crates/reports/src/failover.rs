@@ -1,0 +1,241 @@
+//! Reports of failover names and sites, converted from the messages of `FailoverService`.
+//!
+//! The fields of these types are the keys of the JSON output. Words such as `why` and `standing` are those of the API,
+//! to which later versions may add others.
+
+mod changed;
+mod explanation;
+mod names;
+mod policy;
+mod timeline;
+
+pub use changed::{Effect, FailoverChanged};
+pub use explanation::{Explanation, NodeAnswer};
+pub use names::{Names, Observer, OneName};
+pub(crate) use policy::summary;
+pub use timeline::{MoveView, VerdictView};
+
+use proto::convert::timestamp_from_wire;
+use proto::{failover as pb, v1};
+use serde::Serialize;
+
+/// A hostname as the nodes of one site publish it.
+#[derive(Serialize, Clone, PartialEq, Eq, Debug)]
+pub struct Name {
+    /// The hostname.
+    pub name: String,
+    /// `None`: the nodes without a site, and those of sites that have no host of this name.
+    pub site: Option<String>,
+    /// The published addresses.
+    #[serde(flatten)]
+    pub answer: Answer,
+    /// The time of the last move, RFC 3339, while the history has it.
+    pub since: Option<String>,
+    /// The revision of that move.
+    pub since_revision: Option<u64>,
+    /// The hosts of exactly this site, by priority.
+    pub candidates: Vec<Candidate>,
+}
+
+/// The addresses that are published for a name, and why.
+#[derive(Serialize, Clone, PartialEq, Eq, Debug, Default)]
+pub struct Answer {
+    /// The addresses.
+    pub addresses: Vec<String>,
+    /// The reason as one word, such as `first_choice` or `failover`.
+    pub why: String,
+    /// The reason as a phrase.
+    pub explanation: String,
+}
+
+/// A host of a name.
+#[derive(Serialize, Clone, PartialEq, Eq, Debug)]
+pub struct Candidate {
+    /// The id of the host.
+    pub id: String,
+    /// Its address.
+    pub address: String,
+    /// `answer`, `standby`, `down`, `drained` or `disabled`.
+    pub standing: String,
+    /// From 1, which is preferred; `None` if the host has no failover.
+    pub priority: Option<u32>,
+    /// `failback`, `stay` or `elected`.
+    pub mode: Option<&'static str>,
+    /// The check, such as `tcp:5432`.
+    pub check: Option<String>,
+    /// The time between two probes.
+    pub interval_ms: Option<u32>,
+    /// The time for one probe.
+    pub timeout_ms: Option<u32>,
+    /// `up` or `down`; `None` without a check.
+    pub verdict: Option<&'static str>,
+    /// Why it is down, such as `refused`.
+    pub reason: Option<String>,
+    /// The time of the verdict, RFC 3339; `None` if the target has never been down.
+    pub since: Option<String>,
+    /// How often it went down without being up for an hour in between.
+    pub falls: u32,
+    /// The current opinions; only `failover show` has them.
+    pub observations: Vec<Observation>,
+}
+
+/// The opinion of one member on a target.
+#[derive(Serialize, Clone, PartialEq, Eq, Debug)]
+pub struct Observation {
+    /// The name of the member.
+    pub observer: String,
+    /// `up`, `down`, `never_up` or `not_allowed`.
+    pub opinion: String,
+    /// Why the probes fail, such as `timeout`.
+    pub reason: Option<String>,
+}
+
+impl From<pb::Name> for Name {
+    fn from(message: pb::Name) -> Self {
+        let pb::Name {
+            name,
+            site,
+            answer,
+            since,
+            since_revision,
+            candidates,
+        } = message;
+        let since = timestamp_from_wire("since", since).ok();
+        let since = since.filter(|_| since_revision > 0);
+        Self {
+            name,
+            site: some(site),
+            answer: answer.map(Answer::from).unwrap_or_default(),
+            since: since.map(|time| time.to_string()),
+            since_revision: (since_revision > 0).then_some(since_revision),
+            candidates: candidates.into_iter().map(Candidate::from).collect(),
+        }
+    }
+}
+
+impl From<pb::Answer> for Answer {
+    fn from(message: pb::Answer) -> Self {
+        let pb::Answer {
+            addresses,
+            why,
+            explanation,
+        } = message;
+        Self {
+            addresses,
+            why,
+            explanation,
+        }
+    }
+}
+
+impl From<pb::Candidate> for Candidate {
+    fn from(message: pb::Candidate) -> Self {
+        let pb::Candidate {
+            host_id,
+            address,
+            policy,
+            standing,
+            // Its parts are in the other fields.
+            target: _,
+            verdict,
+            observations,
+        } = message;
+        let failover = policy.and_then(|policy| policy.failover);
+        let check = failover.as_ref().and_then(|it| it.check.as_ref());
+        let is_up = verdict.as_ref().is_none_or(|verdict| verdict.up);
+        let since = verdict.as_ref().and_then(|verdict| verdict.since);
+        let since = since.and_then(|time| timestamp_from_wire("since", Some(time)).ok());
+        Self {
+            id: host_id,
+            address,
+            standing,
+            priority: failover.as_ref().map(|failover| failover.priority),
+            mode: failover.as_ref().map(|failover| match failover.mode() {
+                v1::failover::Mode::Unspecified | v1::failover::Mode::Failback => "failback",
+                v1::failover::Mode::Stay => "stay",
+                v1::failover::Mode::Elected => "elected",
+            }),
+            check: check.map(|check| check.probe.clone()),
+            interval_ms: check.map(|check| check.interval_ms),
+            timeout_ms: check.map(|check| check.timeout_ms),
+            verdict: check.map(|_| up_or_down(is_up)),
+            since: since.map(|time| time.to_string()),
+            falls: verdict.as_ref().map_or(0, |verdict| verdict.falls),
+            reason: verdict.and_then(|verdict| some(verdict.reason)),
+            observations: observations.into_iter().map(Observation::from).collect(),
+        }
+    }
+}
+
+impl From<pb::Observation> for Observation {
+    fn from(message: pb::Observation) -> Self {
+        let pb::Observation {
+            observer,
+            opinion,
+            reason,
+        } = message;
+        Self {
+            observer,
+            opinion,
+            reason: some(reason),
+        }
+    }
+}
+
+impl Name {
+    /// The answer as the start of a sentence: `db.lan resolves to 10.0.0.7`.
+    fn resolves(&self) -> String {
+        resolves(&self.name, self.site.as_deref(), &self.answer.addresses)
+    }
+
+    /// The addresses with this standing.
+    fn with_standing(&self, standing: &str) -> Vec<&str> {
+        let found = self.candidates.iter().filter(|it| it.standing == standing);
+        found.map(|candidate| &*candidate.address).collect()
+    }
+}
+
+fn resolves(name: &str, site: Option<&str>, addresses: &[String]) -> String {
+    let site = site.map(|site| format!(" in {site}")).unwrap_or_default();
+    match addresses {
+        [] => format!("{name} has no address{site}"),
+        _ => format!("{name} resolves to {}{site}", addresses.join(", ")),
+    }
+}
+
+/// Opinions in one line, with the observers that agree together: `attic, nas: up; cellar: timeout`.
+fn opinions(observations: &[Observation]) -> String {
+    let mut groups: Vec<(String, Vec<&str>)> = Vec::new();
+    for observation in observations {
+        let words = match (&*observation.opinion, &observation.reason) {
+            ("down", Some(reason)) => reason.clone(),
+            (opinion, Some(reason)) => format!("{opinion}, {reason}"),
+            (opinion, None) => opinion.to_owned(),
+        };
+        let words = words.replace('_', " ");
+        match groups.iter_mut().find(|(same, _)| *same == words) {
+            Some((_, observers)) => observers.push(&observation.observer),
+            None => groups.push((words, vec![&observation.observer])),
+        }
+    }
+    let groups = groups.iter();
+    let groups = groups.map(|(words, observers)| format!("{}: {words}", observers.join(", ")));
+    groups.collect::<Vec<_>>().join("; ")
+}
+
+const fn up_or_down(is_up: bool) -> &'static str {
+    if is_up { "up" } else { "down" }
+}
+
+fn some(text: String) -> Option<String> {
+    (!text.is_empty()).then_some(text)
+}
+
+/// A cell of a table: `-` instead of nothing.
+fn cell(text: Option<impl ToString>) -> String {
+    let text = text.and_then(|text| some(text.to_string()));
+    text.unwrap_or_else(|| "-".to_owned())
+}
+
+#[cfg(test)]
+mod tests;

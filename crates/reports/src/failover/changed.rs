@@ -1,0 +1,134 @@
+//! The report of a change of failover names.
+
+use super::Name;
+use crate::change::CommitInfo;
+use crate::table::{header, record};
+use crate::{Page, Report};
+use hosts::failover::FailoverCommand;
+use proto::failover as pb;
+use serde::Serialize;
+
+/// What a failover command has changed.
+#[derive(Serialize, Clone, PartialEq, Eq, Debug)]
+pub struct Effect {
+    /// Whether it changed anything.
+    pub changed: bool,
+    /// Number of new hosts.
+    pub created: u32,
+    /// Number of changed hosts.
+    pub updated: u32,
+    /// Number of deleted hosts.
+    pub deleted: u32,
+    /// The names of the command afterwards.
+    pub names: Vec<Name>,
+    /// Why the names may not fail over as expected.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
+}
+
+impl From<pb::ChangeFailoverResponse> for Effect {
+    fn from(message: pb::ChangeFailoverResponse) -> Self {
+        let pb::ChangeFailoverResponse {
+            // It is reported with the commit.
+            revision: _,
+            created,
+            updated,
+            deleted,
+            names,
+            warnings,
+        } = message;
+        Self {
+            changed: [created, updated, deleted] != [0; 3],
+            created,
+            updated,
+            deleted,
+            names: names.into_iter().map(Name::from).collect(),
+            warnings: warnings.into_iter().map(|it| it.message).collect(),
+        }
+    }
+}
+
+/// Report of `failover set`, `drain`, `resume`, `return` and `delete`. CSV has a row for each name and site.
+#[derive(Serialize, Clone, PartialEq, Debug)]
+pub struct FailoverChanged {
+    /// The command.
+    #[serde(skip)]
+    pub command: FailoverCommand,
+    /// Its effect.
+    #[serde(flatten)]
+    pub effect: Effect,
+    /// Its commit.
+    #[serde(flatten)]
+    pub done: CommitInfo,
+}
+
+impl Report for FailoverChanged {
+    fn done(&self) -> Option<String> {
+        Some(self.done.fact())
+    }
+
+    fn table(&self, _: Page) -> String {
+        let has_names = !self.effect.names.is_empty();
+        let own = match &self.command {
+            FailoverCommand::Set(_) | FailoverCommand::Return { .. } if has_names => None,
+            // The node that has answered is behind.
+            FailoverCommand::Set(set) => Some(format!("{} is set", set.name())),
+            FailoverCommand::Return { name } => Some(format!("{name} is returned")),
+            FailoverCommand::Drain { address } => Some(format!("{address} is drained")),
+            FailoverCommand::Resume { address } => Some(format!("{address} is resumed")),
+            FailoverCommand::Delete { name, site } => Some(match site {
+                Some(site) => format!("{name} has no failover in {site}"),
+                None => format!("{name} has no failover"),
+            }),
+        };
+        let names = self.effect.names.iter();
+        let names = names.map(|name| (name.resolves(), others(name)));
+        let lines = own.map(|own| (own, String::new())).into_iter().chain(names);
+        let revision = self.done.revision;
+        let mut commit = Some(match (self.effect.changed, self.effect.deleted) {
+            (false, _) => format!(" (no change, revision {revision})"),
+            (true, 0) => format!(" (revision {revision})"),
+            (true, 1) => format!(" (revision {revision}, 1 host deleted)"),
+            (true, hosts) => format!(" (revision {revision}, {hosts} hosts deleted)"),
+        });
+        let mut text = String::new();
+        for (fact, others) in lines {
+            let commit = commit.take().unwrap_or_default();
+            text.push_str(&format!("{fact}{commit}.{others}\n"));
+        }
+        let tail = self.done.tail();
+        text + tail.split_once('\n').map_or("", |(_, nodes)| nodes)
+    }
+
+    fn csv(&self) -> Vec<Vec<String>> {
+        let of_name = ["name", "site", "addresses", "why"];
+        let counts = ["changed", "created", "updated", "deleted"];
+        let of_change = [&counts[..], &["revision", "request_id", "published"]].concat();
+        let change = record(&of_change, self);
+        // A change without names has a row, too.
+        let names = self.effect.names.iter().map(Some);
+        let names = names.chain(self.effect.names.is_empty().then_some(None));
+        let rows = names.map(|name| [record(&of_name, &name), change.clone()].concat());
+        let header = header(&[&of_name[..], &of_change].concat());
+        std::iter::once(header).chain(rows).collect()
+    }
+}
+
+/// Sentences about the addresses that are not in the answer.
+fn others(name: &Name) -> String {
+    let mut text = String::new();
+    if name.answer.why == "all_down" {
+        text.push_str(" All addresses are down.");
+    }
+    for (standing, word) in [
+        ("standby", "Standby"),
+        ("down", "Down"),
+        ("drained", "Drained"),
+    ] {
+        let addresses = name.with_standing(standing);
+        if !addresses.is_empty() {
+            text.push_str(&format!(" {word}: {}.", addresses.join(", ")));
+        }
+    }
+    text
+}

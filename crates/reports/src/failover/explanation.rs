@@ -1,0 +1,118 @@
+//! The report of `explain`: the answer of each node for a name, and why.
+
+use super::{Answer, cell};
+use crate::status::{self, NodeStatus, ResolverState};
+use crate::table::{Columns, columns, records};
+use crate::{Page, Report};
+use hosts::Hostname;
+use proto::failover as pb;
+use serde::Serialize;
+
+/// Report of `explain`.
+#[derive(Serialize, Clone, PartialEq, Eq, Debug)]
+pub struct Explanation {
+    /// The hostname or alias.
+    pub name: String,
+    /// The revision that the answers are computed for.
+    pub revision: u64,
+    /// By node id.
+    pub nodes: Vec<NodeAnswer>,
+}
+
+/// What one node publishes for a name.
+#[derive(Serialize, Clone, PartialEq, Eq, Debug)]
+pub struct NodeAnswer {
+    /// The node's name.
+    pub node: String,
+    /// Its site.
+    pub site: Option<String>,
+    /// The answer at the revision of the report. Without addresses, `why` may also be `unreachable` or `no_hosts_file`.
+    #[serde(flatten)]
+    pub answer: Answer,
+    /// The state of its resolver check; `None` if it has none.
+    pub dns: Option<ResolverState>,
+    /// The same as a cell of the table.
+    #[serde(skip)]
+    dns_cell: String,
+    /// Why its hosts file or its resolver may have another answer.
+    pub problem: Option<String>,
+}
+
+impl Explanation {
+    /// The report of this answer about `name`.
+    pub fn new(
+        name: &Hostname,
+        pb::ExplainResponse { revision, nodes }: pb::ExplainResponse,
+    ) -> Self {
+        let nodes = nodes.into_iter().map(|pb::NodeAnswer { node, answer }| {
+            let node = status::node(node.unwrap_or_default());
+            NodeAnswer::new(node, answer.map(Answer::from), revision)
+        });
+        Self {
+            name: name.to_string(),
+            revision,
+            nodes: nodes.collect(),
+        }
+    }
+}
+
+impl NodeAnswer {
+    fn new(node: NodeStatus, answer: Option<Answer>, revision: u64) -> Self {
+        let resolver = node.resolver.as_ref();
+        let problem = match (&answer, &node.published) {
+            (None, _) => node.problem.clone(),
+            (_, Some(file)) if file.error.is_some() => file.error.clone(),
+            (_, Some(file)) if file.revision < revision => {
+                Some(format!("its file is still at revision {}", file.revision))
+            }
+            (_, None) if revision > 0 => Some("it has not written its file yet".to_owned()),
+            _ => resolver.and_then(|resolver| resolver.problem.clone()),
+        };
+        let (why, explanation) = match node.reachable {
+            true => ("no_hosts_file", "writes no hosts file"),
+            false => ("unreachable", "does not answer"),
+        };
+        let answer = answer.unwrap_or_else(|| Answer {
+            addresses: Vec::new(),
+            why: why.to_owned(),
+            explanation: explanation.to_owned(),
+        });
+        Self {
+            dns: resolver.map(|resolver| resolver.state),
+            dns_cell: node.dns(),
+            node: node.name,
+            site: node.site,
+            answer,
+            problem,
+        }
+    }
+}
+
+impl Report for Explanation {
+    fn table(&self, page: Page) -> String {
+        let rows = self.nodes.iter().map(|node| {
+            let why = &node.answer.explanation;
+            vec![
+                node.node.clone(),
+                cell(node.site.as_ref()),
+                cell(Some(node.answer.addresses.join(" "))),
+                node.dns_cell.clone(),
+                match &node.problem {
+                    Some(problem) => format!("{why}; {problem}"),
+                    None => why.clone(),
+                },
+            ]
+        });
+        let layout = Columns {
+            header: &["NODE", "SITE", "ANSWER", "DNS", "WHY"],
+            flowing: &["WHY"],
+            spare: &[],
+        };
+        columns(page, layout, rows)
+    }
+
+    fn csv(&self) -> Vec<Vec<String>> {
+        let fields = ["node", "site", "addresses", "dns", "why", "problem"];
+        records(&fields, &self.nodes)
+    }
+}

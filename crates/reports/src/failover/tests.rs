@@ -1,0 +1,226 @@
+use super::*;
+use crate::change::CommitInfo;
+use crate::table::csv;
+use crate::{Page, Report};
+use hosts::Timestamp;
+use hosts::failover::FailoverCommand;
+use proto::cluster;
+use proto::convert::timestamp_to_wire;
+
+const PIPE: Page = Page {
+    width: None,
+    color: false,
+};
+
+/// A host with a TCP check. Each opinion is `OBSERVER OPINION [REASON]`.
+fn candidate(priority: u32, standing: &str, opinions: &[&str]) -> pb::Candidate {
+    let check = v1::Check {
+        probe: "tcp:5432".to_owned(),
+        interval_ms: 1000,
+        timeout_ms: 1000,
+    };
+    let failover = v1::Failover {
+        priority,
+        check: Some(check),
+        ..Default::default()
+    };
+    let observation = |text: &&str| {
+        let mut words = text.split(' ').map(str::to_owned);
+        let [observer, opinion, reason] = [(); 3].map(|()| words.next().unwrap_or_default());
+        pb::Observation {
+            observer,
+            opinion,
+            reason,
+        }
+    };
+    pb::Candidate {
+        host_id: format!("id{priority}"),
+        address: format!("10.0.0.{}", priority + 6),
+        policy: Some(v1::Policy {
+            site: String::new(),
+            failover: Some(failover),
+        }),
+        standing: standing.to_owned(),
+        target: None,
+        verdict: (standing == "down").then(|| pb::Verdict {
+            up: false,
+            since: Some(timestamp_to_wire(Timestamp::from_millis(61_000))),
+            falls: 1,
+            reason: "timeout".to_owned(),
+        }),
+        observations: opinions.iter().map(observation).collect(),
+    }
+}
+
+fn answer(address: &str, why: &str) -> Option<pb::Answer> {
+    Some(pb::Answer {
+        addresses: vec![address.to_owned()],
+        why: why.to_owned(),
+        explanation: format!("because of {why}"),
+    })
+}
+
+fn name(address: &str, why: &str, candidates: Vec<pb::Candidate>) -> pb::Name {
+    pb::Name {
+        name: "db.lan".to_owned(),
+        answer: answer(address, why),
+        candidates,
+        ..Default::default()
+    }
+}
+
+/// The report of one name. `problems` are those of attic and cellar.
+fn shown(name: pb::Name, problems: [&str; 2]) -> OneName {
+    let observers = ["attic", "cellar"].into_iter().zip(problems);
+    let observers = observers.map(|(name, problem)| pb::Observer {
+        name: name.to_owned(),
+        problem: problem.to_owned(),
+        ..Default::default()
+    });
+    OneName(Names::from(pb::ShowFailoverResponse {
+        revision: 61,
+        names: vec![name],
+        observers: observers.collect(),
+    }))
+}
+
+#[test]
+fn a_moved_name_shows_verdicts_and_groups_equal_opinions() {
+    let candidates = vec![
+        candidate(
+            1,
+            "down",
+            &["attic down timeout", "cellar never_up refused"],
+        ),
+        candidate(2, "answer", &["attic up", "cellar up"]),
+    ];
+    let moved = pb::Name {
+        since: Some(timestamp_to_wire(Timestamp::from_millis(61_000))),
+        since_revision: 61,
+        ..name("10.0.0.8", "failover", candidates)
+    };
+    let report = shown(moved, ["", ""]);
+    let at = Timestamp::from_millis(61_000).to_string();
+    let (blank, since) = (
+        format!("{:1$}", "-", at.len()),
+        format!("{:1$}", "SINCE", at.len()),
+    );
+    let expected = format!(
+        "db.lan resolves to 10.0.0.8 since {at} (revision 61): because of failover\n\
+         ORDER  ADDRESS   CHECK     VERDICT  {since}  OBSERVERS\n\
+         1      10.0.0.7  tcp:5432  down     {at}  attic: timeout; cellar: never up, refused\n\
+         2      10.0.0.8  tcp:5432  up       {blank}  attic, cellar: up\n"
+    );
+    assert_eq!(report.table(PIPE), expected);
+    let last = "db.lan,,failover,id2,10.0.0.8,answer,2,failback,tcp:5432,1000,1000,up,,,0,\"attic, cellar: up\"\n";
+    assert!(csv(&report.csv()).ends_with(last), "{:?}", report.csv());
+}
+
+#[test]
+fn the_last_observer_is_named() {
+    let candidates = vec![candidate(1, "answer", &["attic up"])];
+    let report = shown(
+        name("10.0.0.7", "first_choice", candidates),
+        ["", "refused"],
+    );
+    let notes = "no opinions of cellar: refused\nattic is the only observer\n";
+    for table in [report.table(PIPE), report.0.table(PIPE)] {
+        assert!(table.ends_with(notes), "{table}");
+    }
+}
+
+#[test]
+fn an_address_that_no_node_probes_is_not_shown_as_up() {
+    let with = |opinions| {
+        let candidates = vec![candidate(1, "answer", opinions)];
+        name("10.0.0.7", "first_choice", candidates)
+    };
+    let table = shown(with(&["attic not_allowed"]), ["", ""]).table(PIPE);
+    assert!(table.contains("tcp:5432  unchecked"), "{table}");
+    assert!(table.contains("no node may probe 10.0.0.7"), "{table}");
+    let probed = shown(with(&["attic not_allowed", "cellar up"]), ["", ""]);
+    assert_eq!(probed.0.unprobed(), [""; 0]);
+
+    let in_berlin = || pb::Name {
+        site: "berlin".to_owned(),
+        ..with(&[])
+    };
+    let unprobed = shown(in_berlin(), ["", ""]).0.unprobed();
+    assert!(unprobed[0].contains("none has the site berlin"));
+    // The site of a node that does not answer is unknown.
+    assert_eq!(shown(in_berlin(), ["", "refused"]).0.unprobed(), [""; 0]);
+}
+
+#[test]
+fn a_change_names_the_answer_and_the_other_addresses() {
+    let report = |command, updated, candidates| FailoverChanged {
+        command,
+        effect: Effect::from(pb::ChangeFailoverResponse {
+            updated,
+            names: vec![name("10.0.0.7", "first_choice", candidates)],
+            ..Default::default()
+        }),
+        done: CommitInfo {
+            revision: 52,
+            request_id: "r".to_owned(),
+            staged_in: None,
+            published: None,
+            asked_resolvers: false,
+        },
+    };
+    let with = |standing| vec![candidate(1, "answer", &[]), candidate(2, standing, &[])];
+    let name = "db.lan".parse().unwrap();
+    assert_eq!(
+        report(FailoverCommand::Return { name }, 2, with("standby")).table(PIPE),
+        "db.lan resolves to 10.0.0.7 (revision 52). Standby: 10.0.0.8.\n"
+    );
+    let address = "10.0.0.8".parse().unwrap();
+    let repeated = report(FailoverCommand::Drain { address }, 0, with("drained"));
+    assert_eq!(
+        repeated.table(PIPE),
+        "10.0.0.8 is drained (no change, revision 52).\ndb.lan resolves to 10.0.0.7. Drained: 10.0.0.8.\n"
+    );
+    let row = "db.lan,,10.0.0.7,first_choice,false,0,0,0,52,r,\n";
+    assert!(csv(&repeated.csv()).ends_with(row), "{:?}", repeated.csv());
+}
+
+#[test]
+fn explain_tells_which_nodes_may_answer_otherwise() {
+    let node = |name: &str, file: Option<u64>, answer| pb::NodeAnswer {
+        node: Some(cluster::NodeStatus {
+            name: name.to_owned(),
+            reachable: name != "shed",
+            site: if name == "attic" { "berlin" } else { "" }.to_owned(),
+            resolver: (name == "attic").then(|| cluster::ResolverCheck {
+                state: cluster::resolver_check::State::Wrong.into(),
+                problem: "no answer".to_owned(),
+                wrong_seconds: 9,
+                ..Default::default()
+            }),
+            published: file.map(|revision| cluster::Published {
+                revision,
+                ..Default::default()
+            }),
+            ..Default::default()
+        }),
+        answer,
+    };
+    let nodes = vec![
+        node("attic", Some(61), answer("10.2.0.7", "own_site")),
+        node("cellar", Some(60), answer("10.1.0.7", "no_site")),
+        node("nas", None, None),
+        node("shed", None, None),
+    ];
+    let message = pb::ExplainResponse {
+        revision: 61,
+        nodes,
+    };
+    assert_eq!(
+        Explanation::new(&"files.lan".parse().unwrap(), message).table(PIPE),
+        "NODE    SITE    ANSWER    DNS            WHY\n\
+         attic   berlin  10.2.0.7  wrong for 9 s  because of own_site; no answer\n\
+         cellar  -       10.1.0.7  -              because of no_site; its file is still at revision 60\n\
+         nas     -       -         -              writes no hosts file\n\
+         shed    -       -         -              does not answer\n"
+    );
+}

@@ -1,0 +1,104 @@
+//! Verdicts and moves, as parts of a change in `log` and `watch`.
+
+use super::{Observation, opinions, resolves, up_or_down};
+use hosts::Address;
+use hosts::failover::{Judgement, Move, Target};
+use proto::failover as pb;
+use serde::Serialize;
+use std::fmt;
+
+/// A changed verdict. Displayed as `10.0.0.7 tcp:5432 is down (attic, cellar: refused)`.
+#[derive(Serialize, Clone, PartialEq, Eq, Debug)]
+pub struct VerdictView {
+    /// The address of the target.
+    pub address: String,
+    /// Its check, such as `tcp:5432`.
+    pub check: String,
+    /// The site whose members observe it; `None`: all members.
+    pub site: Option<String>,
+    /// For HTTP and HTTPS, the name in the request.
+    pub hostname: Option<String>,
+    /// `up` or `down`.
+    pub verdict: &'static str,
+    /// Why it is down, such as `refused`.
+    pub reason: Option<&'static str>,
+    /// The opinions that led to the verdict.
+    pub observations: Vec<Observation>,
+}
+
+impl From<&Judgement> for VerdictView {
+    fn from(judgement: &Judgement) -> Self {
+        let Judgement {
+            target:
+                Target {
+                    address,
+                    probe,
+                    site,
+                    hostname,
+                },
+            fault,
+            observations,
+        } = judgement;
+        let observations = observations.iter().map(pb::Observation::from);
+        Self {
+            address: address.to_string(),
+            check: probe.to_string(),
+            site: site.as_ref().map(ToString::to_string),
+            hostname: hostname.as_ref().map(ToString::to_string),
+            verdict: up_or_down(fault.is_none()),
+            reason: fault.map(|fault| fault.as_str()),
+            observations: observations.map(Observation::from).collect(),
+        }
+    }
+}
+
+impl fmt::Display for VerdictView {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(out, "{} {}", self.address, self.check)?;
+        if let Some(hostname) = &self.hostname {
+            write!(out, " of {hostname}")?;
+        }
+        let opinions = opinions(&self.observations);
+        write!(out, " is {} ({opinions})", self.verdict)
+    }
+}
+
+/// A changed answer of a name. Displayed as `db.lan resolves to 10.0.0.8 instead of 10.0.0.7`.
+#[derive(Serialize, Clone, PartialEq, Eq, Debug)]
+pub struct MoveView {
+    /// The hostname.
+    pub name: String,
+    /// The site of the nodes that publish this answer.
+    pub site: Option<String>,
+    /// The addresses before the change.
+    pub before: Vec<String>,
+    /// The addresses after it.
+    pub after: Vec<String>,
+}
+
+impl From<&Move> for MoveView {
+    fn from(moved: &Move) -> Self {
+        let Move {
+            name,
+            site,
+            before,
+            after,
+        } = moved;
+        Self {
+            name: name.to_string(),
+            site: site.as_ref().map(ToString::to_string),
+            before: before.iter().map(Address::to_string).collect(),
+            after: after.iter().map(Address::to_string).collect(),
+        }
+    }
+}
+
+impl fmt::Display for MoveView {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        out.write_str(&resolves(&self.name, self.site.as_deref(), &self.after))?;
+        match self.before.is_empty() {
+            true => Ok(()),
+            false => write!(out, " instead of {}", self.before.join(", ")),
+        }
+    }
+}

@@ -1,0 +1,64 @@
+//! Sites: `dev --sites`, `--site` of hosts and names, and `explain`.
+
+use std::time::Duration;
+
+use super::{published, run, table};
+use crate::support::{Cluster, CommandOutput, binary, output_within};
+
+#[test]
+fn each_site_gets_its_own_address_and_explain_says_why() {
+    let cluster = Cluster::started(3, "", &["--sites", "berlin,berlin,paris"]);
+    let client = cluster.via_any();
+    let answers =
+        || ["n1", "n2", "n3"].map(|node| published(&cluster, node, "files.lan").join(" "));
+    client.add("files.lan", "10.1.0.7");
+    let added = run(&client, "host add files.lan 10.2.0.7 --site Berlin --wait");
+    assert_eq!(added.json()["policy_site"], "berlin");
+    assert_eq!(answers(), ["10.2.0.7", "10.2.0.7", "10.1.0.7"]);
+    assert_eq!(
+        table(&client, "explain files.lan"),
+        "NODE  SITE    ANSWER    DNS  WHY\n\
+         n1    berlin  10.2.0.7  -    address of this site\n\
+         n2    berlin  10.2.0.7  -    address of this site\n\
+         n3    paris   10.1.0.7  -    address without a site\n"
+    );
+    let dir = cluster.dir();
+    for assertion in ["equal", "converged"] {
+        let dir = dir.to_str().unwrap();
+        let words = ["assert", assertion, "--within", "1m", "--dir", dir];
+        client.run(&words).json();
+    }
+
+    let update = "host update files.lan@10.2.0.7 --wait";
+    let moved = run(&client, &format!("{update} --site paris -f table"));
+    assert_eq!(moved.stderr, "site: berlin → paris\n");
+    assert_eq!(answers(), ["10.1.0.7", "10.1.0.7", "10.2.0.7"]);
+    let set = "failover set files.lan --site berlin --to 10.3.0.7 --to 10.3.0.8 --wait";
+    run(&client, set).json();
+    assert_eq!(answers(), ["10.3.0.7", "10.3.0.7", "10.2.0.7"]);
+    run(&client, "failover delete files.lan --site berlin").json();
+    run(&client, &format!("{update} --clear-site")).json();
+    assert_eq!(answers(), ["10.3.0.7", "10.3.0.7", "10.1.0.7 10.2.0.7"]);
+
+    cluster.kill(["n3"]);
+    let explained = run(&cluster.via_any(), "explain files.lan --consistency local").json();
+    assert_eq!(explained["nodes"][2]["why"], "unreachable");
+    run(&client, "explain nobody.lan --consistency local").refused(4, "NOT_FOUND");
+}
+
+#[test]
+fn dev_rejects_invalid_sites_and_networks() {
+    for (words, error) in [
+        (["--nodes=3", "--sites=a,b"], "one site for each node"),
+        (["--once", "--sites=a,a,a,a,a,a,a,a,a,a"], "at most 9"),
+        (["--once", "--sites=a,b c"], "`b c` is not a site"),
+        (["--once", "--allow-checks=10.0.0.0/33"], "is not a network"),
+    ] {
+        let output = output_within(binary(["dev"]).args(words), Duration::from_secs(60));
+        let output = CommandOutput::of(output);
+        assert!(
+            output.status == 2 && output.stderr.contains(error),
+            "{output:?}"
+        );
+    }
+}
