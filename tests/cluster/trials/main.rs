@@ -28,6 +28,7 @@
 mod campaign;
 mod cluster;
 mod committed_log;
+mod failover;
 mod fault;
 mod file_reader;
 mod getting_started;

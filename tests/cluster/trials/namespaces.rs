@@ -110,12 +110,14 @@ fn missing() -> Option<&'static str> {
         "--mount-proc",
         "true",
     ];
-    let needs: [(&[&str], &str); 11] = [
+    let needs: [(&[&str], &str); 13] = [
         (&unshare, "namespace of its own"),
         (&["test", "-c", "/dev/net/tun"], "/dev/net/tun"),
         (&["losetup", "--find"], "loop device"),
         (&["mkfs.ext4", "-V"], "mkfs.ext4"),
         (&["ss", "-V"], "ss (iproute2)"),
+        (&["nft", "--version"], "nft (nftables)"),
+        (&["dnsmasq", "--version"], "dnsmasq"),
         (&["setpriv", "--version"], "setpriv"),
         (&["nsenter", "--version"], "nsenter"),
         (&["test", "-e", LIBFAKETIME], "libfaketime"),
