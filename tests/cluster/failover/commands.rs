@@ -53,6 +53,7 @@ fn a_name_is_set_drained_resumed_returned_and_deleted() {
     let changes = log.as_array().unwrap().iter();
     let answers: Vec<_> = changes.map(|it| &it["moves"][0]["after"][0]).collect();
     assert_eq!(answers, ["10.0.0.7", "10.0.0.8", "10.0.0.7"]);
+    assert_eq!(log[0]["changed_from"], "127.0.0.1");
     let mut watch = binary(["watch", "--from", "0", "--failover", "db.lan", "--config"]);
     let watch = watch.arg(cluster.dir().join("client.toml"));
     let mut watch = watch.stdout(Stdio::piped()).spawn().unwrap();

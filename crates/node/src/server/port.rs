@@ -218,14 +218,16 @@ impl Apis {
         let hosts = HostsServiceServer::new(self.hosts.clone())
             .max_decoding_message_size(limits::CLIENT_MESSAGE_BYTES_MAX);
         let hosts = LeaderProxy::new(hosts, &self.hosts);
+        let failover = FailoverServiceServer::new(self.failover)
+            .max_decoding_message_size(limits::CLIENT_MESSAGE_BYTES_MAX);
+        // It has no sessions, but its changes need the address and the key of the caller.
+        let failover = LeaderProxy::new(failover, &self.hosts);
         let health = HealthServer::new(HealthProbes(self.hosts))
             .max_decoding_message_size(limits::SMALL_REQUEST_BYTES_MAX);
         let cluster = ClusterServiceServer::new(self.cluster)
             .max_decoding_message_size(limits::SMALL_REQUEST_BYTES_MAX);
         let certificates = CertificateServiceServer::new(self.certificates)
             .max_decoding_message_size(limits::SMALL_REQUEST_BYTES_MAX);
-        let failover = FailoverServiceServer::new(self.failover)
-            .max_decoding_message_size(limits::CLIENT_MESSAGE_BYTES_MAX);
         let members = limited_server()
             .layer(CountCalls(self.calls))
             .layer(still_valid)
