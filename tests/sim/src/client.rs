@@ -14,7 +14,7 @@ use crate::seeded_rng::SeededRng;
 use crate::trace::note;
 use cluster::network::Network as _;
 pub(crate) use follower::Follower;
-use hosts::{EditToken, HostId, SnapshotId};
+use hosts::{EditToken, HostId, Role, SnapshotId};
 use hyper_util::rt::TokioIo;
 use oracle::{
     Attempt, CallKind, CallResult, Effect, History, HostView, NodeClient, Operation, ReadTarget,
@@ -27,7 +27,7 @@ use std::rc::Rc;
 use std::time::Duration;
 use tokio::join;
 use tokio::time::{sleep, timeout};
-use tonic::transport::{Certificate, ClientTlsConfig, Endpoint, Identity};
+use tonic::transport::{Certificate, Channel, ClientTlsConfig, Endpoint, Identity};
 use tower::service_fn;
 pub(crate) use watcher::Watcher;
 
@@ -433,7 +433,19 @@ fn connections(
     net: &Net,
     pki: &Pki,
 ) -> Result<Vec<NodeClient>, Box<dyn Error>> {
-    let issued = pki.client(&format!("client-{number}"))?;
+    let channels = channels(number, Role::Editor, nodes, net, pki)?;
+    Ok(channels.into_iter().map(NodeClient::new).collect())
+}
+
+/// Creates channels to all nodes for client `number`, which has this role.
+pub(crate) fn channels(
+    number: u32,
+    role: Role,
+    nodes: Site,
+    net: &Net,
+    pki: &Pki,
+) -> Result<Vec<Channel>, Box<dyn Error>> {
+    let issued = pki.client(role, &format!("client-{number}"))?;
     let tls = ClientTlsConfig::new()
         .ca_certificate(Certificate::from_pem(pki.ca_pem()))
         .identity(Identity::from_pem(&issued.cert_pem, &issued.key_pem));
@@ -450,7 +462,7 @@ fn connections(
             .keep_alive_timeout(Duration::from_secs(1))
             .keep_alive_while_idle(true)
             .connect_with_connector_lazy(connector);
-        Ok(NodeClient::new(channel))
+        Ok(channel)
     });
     nodes.collect()
 }

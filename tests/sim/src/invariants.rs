@@ -8,6 +8,7 @@ mod file_never_goes_back;
 mod history_can_have_happened;
 mod logs_match;
 mod members_change_one_by_one;
+mod names_keep_an_answer;
 mod nothing_goes_back;
 mod one_holder;
 mod one_leader_per_term;
@@ -15,12 +16,16 @@ mod sessions_end_for_a_reason;
 mod snapshots_are_whole;
 mod snapshots_show_what_was;
 mod time_never_goes_back;
+mod verdicts_have_a_majority;
 
 use crate::net::Site;
 use crate::observe::{NodeView, Observer};
 pub(crate) use committed_stays::CommittedStays;
+use hosts::failover;
+pub(crate) use names_keep_an_answer::addresses;
 use oracle::{CommittedLog, History, Replay};
 use std::sync::Arc;
+pub(crate) use verdicts_have_a_majority::VerdictsHaveAMajority;
 
 /// The observed state after one step.
 pub(crate) struct Step<'a> {
@@ -35,6 +40,8 @@ pub(crate) struct Step<'a> {
 /// The hosts file of one machine, as readers see it.
 pub(crate) struct FileView {
     pub(crate) node: Site,
+    /// The site in the configuration of the node.
+    pub(crate) site: Option<failover::Site>,
     /// Every content since the last step, the present one last, each with a unique number. Empty if there is no file.
     pub(crate) contents: Vec<(u64, Arc<[u8]>)>,
     /// A power cut restored the old file, as the node had to expect: the new one was reported as not flushed.
@@ -75,9 +82,10 @@ pub(crate) trait Invariant {
     }
 }
 
-/// Creates all invariants. `CommittedStays` is separate because it collects the log that the others use at the end.
-pub(crate) fn all() -> (Vec<Box<dyn Invariant>>, CommittedStays) {
-    let all: Vec<Box<dyn Invariant>> = vec![
+/// Creates the invariants of a run with clients, or with `failover` names. `CommittedStays` is separate because it
+/// collects the log that the others use at the end.
+pub(crate) fn all(failover: bool) -> (Vec<Box<dyn Invariant>>, CommittedStays) {
+    let mut all: Vec<Box<dyn Invariant>> = vec![
         Box::new(one_leader_per_term::OneLeaderPerTerm::default()),
         Box::new(one_holder::OneHolder),
         Box::new(logs_match::LogsMatch::default()),
@@ -90,9 +98,14 @@ pub(crate) fn all() -> (Vec<Box<dyn Invariant>>, CommittedStays) {
         Box::new(file_is_a_rendering::FileIsARendering::default()),
         Box::new(file_never_goes_back::FileNeverGoesBack::default()),
         Box::new(snapshots_show_what_was::SnapshotsShowWhatWas::default()),
-        Box::new(history_can_have_happened::HistoryCanHaveHappened),
-        Box::new(sessions_end_for_a_reason::SessionsEndForAReason::default()),
     ];
+    all.push(match failover {
+        true => Box::new(names_keep_an_answer::NamesKeepAnAnswer::default()),
+        false => Box::new(history_can_have_happened::HistoryCanHaveHappened),
+    });
+    all.push(Box::new(
+        sessions_end_for_a_reason::SessionsEndForAReason::default(),
+    ));
     (all, CommittedStays::default())
 }
 

@@ -12,6 +12,7 @@ use crate::pki::Pki;
 use crate::seeded_rng::SeededRng;
 use crate::trace::{note, set_source};
 use futures::FutureExt as _;
+use hosts::failover;
 use node::config::Config;
 use node::{NodeError, NodeInternals, Seams};
 use openraft::ServerState;
@@ -133,6 +134,22 @@ impl Machine {
         self
     }
 
+    /// Gives the node a site, and makes it a witness or not.
+    pub(crate) fn placed(mut self, site: Option<failover::Site>, is_witness: bool) -> Self {
+        (self.config.site, self.config.is_witness) = (site, is_witness);
+        self
+    }
+
+    /// The site in the configuration of the node.
+    pub(crate) const fn site(&self) -> Option<&failover::Site> {
+        self.config.site.as_ref()
+    }
+
+    /// Whether the node writes no hosts file.
+    pub(crate) const fn is_witness(&self) -> bool {
+        self.config.is_witness
+    }
+
     /// Gives the node a mount of `folder`, for a third vote.
     pub(crate) fn mounting(mut self, folder: &MemoryFolder) -> Self {
         self.mount = Mount::new(folder);
@@ -205,6 +222,7 @@ impl Machine {
         self.disk_healthy = true;
         self.millis_after_failure = 0;
         self.net.power_on(self.id);
+        self.net.services.forget(self.id);
         let runtime = Builder::new_current_thread()
             .enable_time()
             .start_paused(true)

@@ -1,7 +1,8 @@
 //! Runs real nodes of router-hosts on a simulated network, clock and disk, from a seed.
 //!
 //! `sim --seed N` runs one seed and prints a report as a line of JSON. `sim --seeds COUNT` runs many, each in its own
-//! process. Exit status 1: a check failed. With `--two-boxes`, the cluster has two nodes and a third vote.
+//! process. Exit status 1: a check failed. With `--two-boxes`, the cluster has two nodes and a third vote. With
+//! `--failover`, it has failover names instead of clients.
 
 #![expect(
     clippy::print_stdout,
@@ -26,6 +27,7 @@ mod pki;
 mod run;
 mod runner;
 mod seeded_rng;
+mod services;
 mod trace;
 
 use clap::Parser;
@@ -47,6 +49,9 @@ struct Args {
     /// Run two nodes with a file in a shared folder as the third vote
     #[arg(long)]
     two_boxes: bool,
+    /// Run failover names, services that fail, sites and witnesses instead of clients
+    #[arg(long)]
+    failover: bool,
     /// Lowest level of the nodes' log lines in the trace
     #[arg(long, default_value = "info")]
     log: tracing::Level,
@@ -77,6 +82,7 @@ fn main() -> Result<ExitCode, Box<dyn Error>> {
             jobs: args.jobs,
             stop_at_first: args.stop_at_first,
             two_boxes: args.two_boxes,
+            failover: args.failover,
             time_limit: args
                 .minutes
                 .map(|minutes| Duration::from_secs(60 * minutes)),
@@ -101,7 +107,7 @@ fn run_seed(seed: u64, args: &Args) -> Result<ExitCode, Box<dyn Error>> {
     hosts::shrink_request_tables(REQUESTS_MAX);
     trace::begin(args.trace.as_deref(), args.log, directory.path())?;
     entropy::begin(seed);
-    let report = run::run(seed, args.two_boxes, directory)?;
+    let report = run::run(seed, args.two_boxes, args.failover, directory)?;
     entropy::end();
     let (digest, lines) = trace::end()?;
     let line = json!({

@@ -7,6 +7,7 @@
 mod stream;
 
 use crate::seeded_rng::SeededRng;
+use crate::services::Services;
 use crate::trace::{note, set_source};
 use cluster::network::{Io, Listener, Network};
 use futures::future::BoxFuture;
@@ -25,6 +26,8 @@ pub(crate) type Site = u64;
 #[derive(Clone)]
 pub(crate) struct Net {
     state: Arc<Mutex<State>>,
+    /// What answers at IP addresses. Nodes have names.
+    pub(crate) services: Services,
 }
 
 /// The state of a link in one direction.
@@ -131,6 +134,7 @@ impl Net {
         };
         Self {
             state: Arc::new(Mutex::new(state)),
+            services: Services::default(),
         }
     }
 
@@ -398,6 +402,9 @@ fn socket_address(site: Site) -> SocketAddr {
 impl Network for Interface {
     fn connect<'a>(&'a self, address: &'a str) -> BoxFuture<'a, io::Result<Io>> {
         Box::pin(async move {
+            if let Ok(service) = address.parse::<SocketAddr>() {
+                return self.net.services.connect(self.site, service.ip()).await;
+            }
             let to = site_of(address)?;
             let stream = {
                 let mut state = self.net.state();

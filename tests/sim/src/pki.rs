@@ -76,15 +76,13 @@ impl Pki {
         self.authority.ca_pem()
     }
 
-    /// Issues a client certificate with the role `editor`.
+    /// Issues a client certificate with this role.
     ///
     /// # Errors
     /// The name is invalid.
-    pub(crate) fn client(&self, name: &str) -> Result<Issued, Box<dyn Error>> {
+    pub(crate) fn client(&self, role: Role, name: &str) -> Result<Issued, Box<dyn Error>> {
         let now = self.clock.now();
-        Ok(self
-            .authority
-            .issue_client(Role::Editor, name, now, VALID)?)
+        Ok(self.authority.issue_client(role, name, now, VALID)?)
     }
 
     /// The configuration file of node `id` in a cluster of `nodes`.

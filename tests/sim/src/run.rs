@@ -1,11 +1,14 @@
 //! One run: a cluster, clients and faults until 48 s have passed, then recovery without faults, which must succeed.
 
+mod failover;
 mod members;
 mod mistakes;
 
 use crate::client::{self, Client, Follower, Shared, Watcher};
 use crate::faults::Faults;
-use crate::invariants::{self, FileView, FinishedRun, Invariant, Step, replayed};
+use crate::invariants::{
+    self, FileView, FinishedRun, Invariant, Step, VerdictsHaveAMajority, replayed,
+};
 use crate::machine::{Exit, Machine};
 use crate::nas::{Nas, pair_with_file};
 use crate::net::{Net, Site};
@@ -68,16 +71,21 @@ const FOLLOWER: u32 = CLIENTS + 2;
 const MILLISECOND: Duration = Duration::from_millis(1);
 
 /// Runs `seed` with its certificates in `directory`. With `two_boxes`, the cluster has two nodes and a third vote.
+/// With `failover`, it has failover names instead of clients.
 ///
 /// # Errors
 /// The cluster cannot be set up.
 pub(crate) fn run(
     seed: u64,
     two_boxes: bool,
+    failover: bool,
     directory: TempDir,
 ) -> Result<Report, Box<dyn Error>> {
-    let mut run = Run::new(seed, two_boxes, directory)?;
-    let outcome = run.run();
+    let mut run = Run::new(seed, two_boxes, failover, directory)?;
+    let outcome = match failover {
+        true => run.run_failover(),
+        false => run.run(),
+    };
     let mut report = Report {
         nodes: run.machines.len() as u64,
         millis: run.now,
@@ -87,6 +95,8 @@ pub(crate) fn run(
         recovered: run.recovered,
         violation: outcome.err(),
     };
+    let verdicts = run.verdicts.map(|checked| ("verdicts", checked.count));
+    report.operations.extend(verdicts);
     if let Some(violation) = &mut report.violation {
         set_source("run");
         note!("VIOLATION {violation}");
@@ -113,6 +123,8 @@ struct Run {
     client_runtime: ClientRuntime,
     invariants: Vec<Box<dyn Invariant>>,
     committed: invariants::CommittedStays,
+    /// Only in a run with failover names.
+    verdicts: Option<VerdictsHaveAMajority>,
     recovered: u64,
     /// Two nodes have continued alone, so the invariants no longer hold.
     is_split: bool,
@@ -124,7 +136,12 @@ struct ClientRuntime {
 }
 
 impl Run {
-    fn new(seed: u64, two_boxes: bool, directory: TempDir) -> Result<Self, Box<dyn Error>> {
+    fn new(
+        seed: u64,
+        two_boxes: bool,
+        failover: bool,
+        directory: TempDir,
+    ) -> Result<Self, Box<dyn Error>> {
         let mut rng = SeededRng::new(seed, "run");
         let nodes = if rng.percent(20) { 5 } else { 3 };
         let nodes = if two_boxes { 2 } else { nodes };
@@ -136,6 +153,10 @@ impl Run {
         note!("seed {seed}: {nodes} nodes, a snapshot every {snapshot_after} entries");
         let machines = (1..=nodes).map(|id| {
             let machine = Machine::new(seed, id, nodes, &pki, net.clone(), snapshot_after)?;
+            let machine = match failover {
+                true => failover::placed(machine, seed, &net),
+                false => machine,
+            };
             Ok::<_, Box<dyn Error>>(with_folder(machine, nas.as_ref()))
         });
         let machines = machines.collect::<Result<Vec<_>, _>>()?;
@@ -145,7 +166,7 @@ impl Run {
             .enable_time()
             .start_paused(true)
             .build()?;
-        let (invariants, committed) = invariants::all();
+        let (invariants, committed) = invariants::all(failover);
         let mut faults = Faults::new(seed, net.clone(), nodes, clients);
         if let Some(nas) = &mut nas {
             faults = faults.with_pauses(nas.pause_of_others());
@@ -168,6 +189,7 @@ impl Run {
             },
             invariants,
             committed,
+            verdicts: failover.then(Default::default),
             recovered: 0,
             is_split: false,
         })
@@ -193,18 +215,9 @@ impl Run {
         }
         self.members.begin(self.now);
         while self.now < FAULTS_END {
-            self.step()?;
-            let advanced = self.faults.advance(self.now, &mut self.machines);
-            advanced.map_err(|error| error.to_string())?;
-            if let Some(nas) = &mut self.nas {
-                nas.advance(self.now, &mut self.machines, &mut self.faults);
-            }
+            self.step_with_faults()?;
         }
-        let healed = self.faults.heal(self.now, &mut self.machines);
-        healed.map_err(|error| error.to_string())?;
-        if let Some(nas) = &mut self.nas {
-            nas.heal(&mut self.machines, &self.faults);
-        }
+        self.heal()?;
         let mut healed_at = self.now;
         self.shared.stopping.set(true);
         self.until("the clients finish", 40_000, |_| {
@@ -268,6 +281,27 @@ impl Run {
         self.check_history()
     }
 
+    /// Makes a step, and starts and ends the faults that are due.
+    fn step_with_faults(&mut self) -> Result<(), String> {
+        self.step()?;
+        let advanced = self.faults.advance(self.now, &mut self.machines);
+        advanced.map_err(|error| error.to_string())?;
+        if let Some(nas) = &mut self.nas {
+            nas.advance(self.now, &mut self.machines, &mut self.faults);
+        }
+        Ok(())
+    }
+
+    /// Ends all faults.
+    fn heal(&mut self) -> Result<(), String> {
+        let healed = self.faults.heal(self.now, &mut self.machines);
+        healed.map_err(|error| error.to_string())?;
+        if let Some(nas) = &mut self.nas {
+            nas.heal(&mut self.machines, &self.faults);
+        }
+        Ok(())
+    }
+
     /// Advances everything by one millisecond and runs the checks.
     fn step(&mut self) -> Result<(), String> {
         self.now += 1;
@@ -326,6 +360,9 @@ impl Run {
 
     fn check_step(&mut self) -> Result<(), String> {
         set_source("checks");
+        if let Some(verdicts) = &mut self.verdicts {
+            verdicts.note_answers(&self.machines);
+        }
         let mut views = Vec::new();
         for (machine, observer) in self.machines.iter().zip(&mut self.observers) {
             views.push(observer.observe(machine)?);
@@ -339,6 +376,7 @@ impl Run {
             Some(FileView {
                 node: machine.id,
                 contents: machine.files.contents_since_last_check()?,
+                site: machine.site().cloned(),
                 rolled_back: machine.files.was_rolled_back(),
             })
         });
@@ -369,6 +407,10 @@ impl Run {
         self.committed
             .check_step(&step)
             .map_err(|why| violation_of(self.committed.name(), &why))?;
+        if let Some(verdicts) = &mut self.verdicts {
+            let checked = verdicts.check_step(&step, &self.machines, &self.net.services);
+            checked.map_err(|why| violation_of(VerdictsHaveAMajority::NAME, &why))?;
+        }
         for invariant in &mut self.invariants {
             let checked = invariant.check_step(&step);
             checked.map_err(|why| violation_of(invariant.name(), &why))?;
@@ -488,9 +530,11 @@ impl Run {
             cluster: Some(self.pki.cluster.as_u128()),
         };
         // Compares the real files, not what the nodes report.
-        let file = render(&first.projection, &options);
-        let mut files = members.iter().map(|machine| machine.files.live());
-        files.all(|live| live.is_some_and(|live| *live == *file))
+        let mut writers = members.iter().filter(|machine| !machine.is_witness());
+        writers.all(|machine| {
+            let file = render(&first.projection.visible(machine.site()), &options);
+            machine.files.live().is_some_and(|live| *live == *file)
+        })
     }
 }
 

@@ -17,6 +17,8 @@ pub(crate) struct Options {
     pub(crate) stop_at_first: bool,
     /// Whether each cluster has two nodes and a third vote.
     pub(crate) two_boxes: bool,
+    /// Whether each cluster has failover names instead of clients.
+    pub(crate) failover: bool,
     /// No further seed starts after this time.
     pub(crate) time_limit: Option<Duration>,
 }
@@ -27,14 +29,23 @@ const REGRESSIONS: &str = "seeds.txt";
 /// Those that failed with two nodes and a third vote.
 const REGRESSIONS_OF_TWO: &str = "seeds-two-boxes.txt";
 
+/// Those that failed with failover names.
+const REGRESSIONS_OF_FAILOVER: &str = "seeds-failover.txt";
+
 /// Runs the seeds, those that failed before first. The exit code is 1 if a seed failed, or if fewer seeds ran than
 /// requested although there was time.
 ///
 /// # Errors
 /// The seeds that failed before cannot be read.
 pub(crate) fn run_seeds(options: &Options) -> Result<ExitCode, Box<dyn Error>> {
-    let two_boxes = options.two_boxes;
-    let file = match two_boxes {
+    let flags = [
+        (options.two_boxes, "--two-boxes"),
+        (options.failover, "--failover"),
+    ];
+    let flags = flags.into_iter().filter(|(is_set, _)| *is_set);
+    let flags: Vec<_> = flags.map(|(_, flag)| flag).collect();
+    let file = match options.two_boxes {
+        _ if options.failover => REGRESSIONS_OF_FAILOVER,
         true => REGRESSIONS_OF_TWO,
         false => REGRESSIONS,
     };
@@ -51,7 +62,7 @@ pub(crate) fn run_seeds(options: &Options) -> Result<ExitCode, Box<dyn Error>> {
             .is_some_and(|time_limit| started.elapsed() >= time_limit)
     };
     let mut summary = Summary {
-        two_boxes,
+        flags: flags.clone(),
         ..Summary::default()
     };
     let (sender, finished) = mpsc::channel();
@@ -63,13 +74,10 @@ pub(crate) fn run_seeds(options: &Options) -> Result<ExitCode, Box<dyn Error>> {
             && let Some(seed) = pending.next()
         {
             let program = std::env::current_exe()?;
-            let sender = sender.clone();
+            let (sender, flags) = (sender.clone(), flags.clone());
             thread::spawn(move || {
                 let mut command = Command::new(program);
-                command.args(["--seed", &seed.to_string()]);
-                if two_boxes {
-                    command.arg("--two-boxes");
-                }
+                command.args(["--seed", &seed.to_string()]).args(flags);
                 let output = command.stdin(Stdio::null()).output();
                 // The receiver is gone if the runner has failed.
                 drop(sender.send((seed, output)));
@@ -112,7 +120,8 @@ fn regressions(path: &Path) -> Result<BTreeSet<u64>, Box<dyn Error>> {
 /// Totals of all finished seeds.
 #[derive(Default)]
 pub(crate) struct Summary {
-    two_boxes: bool,
+    /// The options that select the kind of run.
+    flags: Vec<&'static str>,
     pub(crate) seeds: u64,
     pub(crate) violations: u64,
     committed: u64,
@@ -155,7 +164,7 @@ impl Summary {
     }
 
     fn print_repeat_command(&self, seed: u64) {
-        let cluster = if self.two_boxes { " --two-boxes" } else { "" };
+        let cluster: String = self.flags.iter().flat_map(|flag| [" ", flag]).collect();
         eprintln!(
             "  repeat with: cargo run -p sim -- --seed {seed}{cluster} --trace target/{seed}.txt"
         );

@@ -1,20 +1,22 @@
-//! A hosts file is always complete, and equals the rendering of the revision in its header (invariant 7 of
-//! ARCHITECTURE.md).
+//! A hosts file is always complete, and equals the rendering of the revision in its header for the site of its node
+//! (invariants 2 and 7 of ARCHITECTURE.md).
 
 use super::{FinishedRun, Invariant, Step};
 use crate::net::Site;
-use hosts::RenderOptions;
 use hosts::format::render::{header, render, verify};
+use hosts::{RenderOptions, failover};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 #[derive(Default)]
 pub(crate) struct FileIsARendering {
-    /// By the revision in the header: the first node with this file, and its content.
-    files: BTreeMap<u64, (Site, Arc<[u8]>)>,
+    /// By the revision in the header and the site: the first node with this file, and its content.
+    files: BTreeMap<(u64, Option<failover::Site>), FirstFile>,
     /// The number of the last checked content of each node.
     last_checked: BTreeMap<Site, u64>,
 }
+
+type FirstFile = (Site, Arc<[u8]>);
 
 impl Invariant for FileIsARendering {
     fn name(&self) -> &'static str {
@@ -24,9 +26,9 @@ impl Invariant for FileIsARendering {
     fn check_step(&mut self, step: &Step<'_>) -> Result<(), String> {
         let all = step.files.iter().flat_map(|file| {
             let contents = file.contents.iter();
-            contents.map(|(number, bytes)| (file.node, *number, bytes))
+            contents.map(|(number, bytes)| (file.node, &file.site, *number, bytes))
         });
-        for (node, number, bytes) in all {
+        for (node, site, number, bytes) in all {
             if self.last_checked.insert(node, number) == Some(number) {
                 continue;
             }
@@ -36,7 +38,7 @@ impl Invariant for FileIsARendering {
             let revision = header.revision.get();
             let (first, known) = self
                 .files
-                .entry(revision)
+                .entry((revision, site.clone()))
                 .or_insert_with(|| (node, Arc::clone(bytes)));
             if known != bytes {
                 return Err(format!(
@@ -52,8 +54,9 @@ impl Invariant for FileIsARendering {
             comments: false,
             cluster: Some(run.cluster),
         };
-        for (&revision, (node, bytes)) in &self.files {
-            if render(run.replay.at(revision), &options) != **bytes {
+        for ((revision, site), (node, bytes)) in &self.files {
+            let visible = run.replay.at(*revision).visible(site.as_ref());
+            if render(&visible, &options) != **bytes {
                 return Err(format!(
                     "the file of n{node} is not the rendering of revision {revision}"
                 ));

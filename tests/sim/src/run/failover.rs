@@ -1,0 +1,282 @@
+//! A run with failover names instead of clients: services fail during the usual faults, and an operator drains them.
+
+use super::{CONVERGENCE_MAX, FAULTS_END, Run, THIRD_VOTE_MAX};
+use crate::client::channels;
+use crate::invariants::addresses;
+use crate::machine::Machine;
+use crate::nas::pair_with_file;
+use crate::net::{Net, Site};
+use crate::seeded_rng::SeededRng;
+use crate::services::Failure;
+use crate::trace::{note, set_source};
+use hosts::failover::{Check, Mode, Probe, SetFailover, Timing};
+use hosts::{Address, Role};
+use proto::failover::failover_service_client::FailoverServiceClient;
+use proto::failover::{
+    DrainAddressRequest, ResumeAddressRequest, ReturnFailoverRequest, SetFailoverRequest,
+};
+use std::cell::Cell;
+use std::error::Error;
+use std::net::{IpAddr, Ipv4Addr};
+use std::rc::Rc;
+use std::time::Duration;
+use tokio::time::{sleep, timeout};
+use tonic::Status;
+use tonic::transport::Channel;
+
+/// A failover name, or its part for one site. Addresses are given by their last byte.
+struct Name {
+    name: &'static str,
+    site: Option<&'static str>,
+    pools: &'static [&'static [u8]],
+    interval_ms: u64,
+    mode: Mode,
+}
+
+const fn name(name: &'static str, pools: &'static [&'static [u8]], interval_ms: u64) -> Name {
+    Name {
+        name,
+        site: None,
+        pools,
+        interval_ms,
+        mode: Mode::Failback,
+    }
+}
+
+/// The names whose services fail at random.
+const NAMES: [Name; 6] = [
+    name("db.lan", &[&[1], &[2]], 200),
+    name("web.lan", &[&[3, 4], &[5]], 1000),
+    Name {
+        mode: Mode::STAY,
+        ..name("stay.lan", &[&[6], &[7]], 500)
+    },
+    Name {
+        mode: Mode::Elected,
+        ..name("elected.lan", &[&[8], &[9], &[10]], 500)
+    },
+    name("files.lan", &[&[11]], 500),
+    Name {
+        site: Some("berlin"),
+        ..name("files.lan", &[&[12]], 500)
+    },
+];
+
+/// The last byte of the highest address in [`NAMES`].
+const ADDRESSES: u64 = 12;
+
+/// A name whose primary fails only at the beginning, so that it recovers after the shortest wait.
+const LATE: Name = name("late.lan", &[&[21], &[22]], 1000);
+const LATE_PRIMARY: u8 = 21;
+
+/// The number of the operator among the clients.
+const OPERATOR: u32 = 0;
+
+/// Time limit for the moves of all names without faults, in milliseconds: three intervals, the file, and an election.
+const MOVE_MAX: u64 = 8000;
+
+/// Time limit for the recovery of [`LATE`], in milliseconds. A new leader begins the 30 s again.
+const HOLD_DOWN_MAX: u64 = 100_000;
+
+/// Time in which all nodes find services up, and write files again, in milliseconds.
+const HEALING_TIME: u64 = 6000;
+
+/// Gives a machine its site. In some clusters, the third node is a witness without a route to the services.
+pub(super) fn placed(machine: Machine, seed: u64, net: &Net) -> Machine {
+    let has_witness = SeededRng::new(seed, "witness").percent(40);
+    let mut rng = SeededRng::new(seed, &format!("site {}", machine.id));
+    let site = rng.pick(&[None, Some("berlin"), Some("berlin"), Some("paris")]);
+    let is_witness = has_witness && machine.id == 3;
+    if is_witness {
+        net.services.move_away(machine.id);
+    }
+    machine.placed(site.and_then(|site| site.parse().ok()), is_witness)
+}
+
+impl Run {
+    pub(super) fn run_failover(&mut self) -> Result<(), String> {
+        let mut rng = SeededRng::new(self.seed, "services");
+        self.faults.reset_clocks(self.seed, &self.machines);
+        for machine in &mut self.machines {
+            machine.start().map_err(|error| error.to_string())?;
+        }
+        let operator = self.operator().map_err(|error| error.to_string())?;
+        let has_set = Rc::clone(&operator.has_set);
+        let operator = self.spawn(operator.run(Rc::clone(&self.shared.stopping)));
+        let services = self.net.services.clone();
+        services.fail(ip(LATE_PRIMARY), Failure::Refuses, u64::MAX);
+        self.until("the names are set", THIRD_VOTE_MAX, |run| {
+            has_set.get() && (run.nas.is_none() || pair_with_file(&run.machines).is_some())
+        })?;
+        self.until("a dead primary is left", MOVE_MAX, |run| {
+            run.all_answer(LATE.name, LATE_PRIMARY + 1)
+        })?;
+        services.heal();
+        self.members.begin(self.now);
+        let mut next = self.now;
+        while self.now < FAULTS_END {
+            self.step_with_faults()?;
+            if self.now >= next {
+                next = self.now + rng.within(100, 3000);
+                self.fail_service(&mut rng);
+            }
+        }
+        self.heal()?;
+        services.heal();
+        self.shared.stopping.set(true);
+        self.settle_members()?;
+        self.until("the operator finishes", 60_000, |_| operator.is_finished())?;
+        let healed = self.now + HEALING_TIME;
+        self.until("time passes", HEALING_TIME, |run| run.now >= healed)?;
+        self.leave_one_address(&mut rng)?;
+        self.until(
+            "a primary that works gets its name back",
+            HOLD_DOWN_MAX,
+            |run| run.all_answer(LATE.name, LATE_PRIMARY),
+        )?;
+        self.until("equal states and files", CONVERGENCE_MAX, Self::are_equal)?;
+        self.check_history()
+    }
+
+    /// Lets one service fail, or two with neighbouring addresses, for all nodes or for one.
+    fn fail_service(&self, rng: &mut SeededRng) {
+        set_source("services");
+        let node: Site = rng.within(1, self.machines.len() as u64 + 1);
+        let failure = rng.pick(&[Failure::Refuses, Failure::Silent, Failure::HiddenFrom(node)]);
+        let until = self.now + rng.pick(&[100, 700, 3000, 10_000, 30_000]);
+        let first = random_address(rng);
+        for last in first..=first + u8::from(rng.percent(30)) {
+            self.net.services.fail(ip(last), failure, until);
+        }
+    }
+
+    /// Stops all services of each name but one, which every file must then have, also if it is held down.
+    fn leave_one_address(&mut self, rng: &mut SeededRng) -> Result<(), String> {
+        set_source("services");
+        let mut expected = Vec::new();
+        for name in &NAMES {
+            let all = name.pools.concat();
+            let left = name.site.is_none().then(|| rng.pick(&all));
+            for last in all.into_iter().filter(|last| Some(*last) != left) {
+                let failure = rng.pick(&[Failure::Refuses, Failure::Silent]);
+                self.net.services.fail(ip(last), failure, u64::MAX);
+            }
+            expected.extend(left.map(|left| (name.name, left)));
+        }
+        self.until("names move to their last address", MOVE_MAX, |run| {
+            expected
+                .iter()
+                .all(|(name, left)| run.all_answer(name, *left))
+        })
+    }
+
+    /// Whether the files of all members have exactly this address for `name`.
+    fn all_answer(&self, name: &str, last: u8) -> bool {
+        let mut members = self.member_machines().into_iter();
+        members.all(|machine| {
+            let file = machine.files.live().unwrap_or_default();
+            machine.is_witness() || addresses(&file, name) == [ip(last).to_string()]
+        })
+    }
+
+    fn operator(&self) -> Result<Operator, Box<dyn Error>> {
+        let _runtime = self.client_runtime.runtime.enter();
+        let count = self.machines.len() as u64;
+        let nodes = channels(OPERATOR, Role::Admin, count, &self.net, &self.pki)?;
+        let names = NAMES.iter().chain([&LATE]).map(Name::request);
+        Ok(Operator {
+            rng: SeededRng::new(self.seed, "operator"),
+            nodes: nodes.into_iter().map(FailoverServiceClient::new).collect(),
+            names: names.collect::<Result<_, _>>()?,
+            has_set: Rc::default(),
+        })
+    }
+}
+
+impl Name {
+    fn request(&self) -> Result<SetFailoverRequest, Box<dyn Error>> {
+        let check = Check {
+            probe: Probe::Tcp { port: 80 },
+            timing: Timing::new(Some(Duration::from_millis(self.interval_ms)), None)?,
+        };
+        let pool = |pool: &&[u8]| pool.iter().map(|last| Address::new(ip(*last))).collect();
+        let pools = self.pools.iter().map(pool).collect();
+        let site = self.site.map(str::parse).transpose()?;
+        let set = SetFailover::new(self.name.parse()?, site, pools, Some(check), self.mode)?;
+        Ok((&set).into())
+    }
+}
+
+struct Operator {
+    rng: SeededRng,
+    nodes: Vec<FailoverServiceClient<Channel>>,
+    names: Vec<SetFailoverRequest>,
+    has_set: Rc<Cell<bool>>,
+}
+
+impl Operator {
+    /// Sets the names, then drains and resumes addresses until `stopping`.
+    async fn run(mut self, stopping: Rc<Cell<bool>>) {
+        for name in std::mem::take(&mut self.names) {
+            while !self
+                .call(async |node| node.set_failover(name.clone()).await)
+                .await
+            {}
+        }
+        self.has_set.set(true);
+        while !stopping.get() {
+            let address = ip(random_address(&mut self.rng)).to_string();
+            let (drain, name) = (DrainAddressRequest { address }, "stay.lan".to_owned());
+            // These may be rejected.
+            self.call(async |node| node.drain_address(drain).await)
+                .await;
+            sleep(Duration::from_millis(self.rng.within(500, 5000))).await;
+            self.call(async |node| node.return_failover(ReturnFailoverRequest { name }).await)
+                .await;
+            self.resume_all().await;
+        }
+        // A drain without an answer may have arrived late.
+        sleep(CALL_TIME).await;
+        self.resume_all().await;
+    }
+
+    async fn resume_all(&mut self) {
+        for last in NAMES.iter().flat_map(|name| name.pools.concat()) {
+            let request = || ResumeAddressRequest {
+                address: ip(last).to_string(),
+            };
+            while !self
+                .call(async |node| node.resume_address(request()).await)
+                .await
+            {}
+        }
+    }
+
+    /// Makes a call to any node. Returns whether it has succeeded.
+    async fn call<T>(
+        &mut self,
+        call: impl AsyncFnOnce(&mut FailoverServiceClient<Channel>) -> Result<T, Status>,
+    ) -> bool {
+        let indexes: Vec<_> = (0..self.nodes.len()).collect();
+        let node = &mut self.nodes[self.rng.pick(&indexes)];
+        let answer = timeout(CALL_TIME, call(node)).await;
+        let failure = match answer {
+            Ok(Ok(_)) => return true,
+            Ok(Err(status)) => status.message().to_owned(),
+            Err(elapsed) => elapsed.to_string(),
+        };
+        note!("operator: {failure}");
+        sleep(Duration::from_millis(100)).await;
+        false
+    }
+}
+
+const CALL_TIME: Duration = Duration::from_secs(3);
+
+fn random_address(rng: &mut SeededRng) -> u8 {
+    u8::try_from(rng.within(1, ADDRESSES + 1)).unwrap_or(1)
+}
+
+fn ip(last: u8) -> IpAddr {
+    Ipv4Addr::new(10, 9, 0, last).into()
+}
