@@ -116,3 +116,33 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical }
             exp_annotations: { summary: "No node answers Prometheus" }
+
+  - name: targets and names that go down are alerts, and replicas are none
+    interval: 30s
+    input_series:
+      - { series: 'router_hosts_is_leader{instance="attic"}', values: "1x60" }
+      - { series: 'router_hosts_is_leader{instance="cellar"}', values: "0x60" }
+      - { series: 'router_hosts_names_down{instance="attic"}', values: "0x19 1x40" }
+      - { series: 'router_hosts_names_down{instance="cellar"}', values: "1x60" }
+      - { series: 'router_hosts_target_up{instance="attic", address="10.0.0.7", check="tcp:5432"}', values: "1x9 0x50" }
+      - { series: 'router_hosts_target_up{instance="attic", address="10.0.0.8", check="http:8008/primary"}', values: "0x60" }
+    alert_rule_test:
+      - { eval_time: 9m, alertname: RouterHostsNameDown, exp_alerts: [] }
+      - eval_time: 10m
+        alertname: RouterHostsNameDown
+        exp_alerts:
+          - exp_labels: { severity: critical }
+            exp_annotations: { summary: "A failover name has no healthy address: run router-hosts failover show" }
+      - { eval_time: 4m, alertname: RouterHostsTargetFell, exp_alerts: [] }
+      - eval_time: 5m
+        alertname: RouterHostsTargetFell
+        exp_alerts:
+          - exp_labels: { severity: info, address: 10.0.0.7, check: "tcp:5432" }
+            exp_annotations: { summary: "10.0.0.7 has begun to fail tcp:5432, so its names may have moved" }
+      - { eval_time: 16m, alertname: RouterHostsTargetFell, exp_alerts: [] }
+      - { eval_time: 9m, alertname: RouterHostsTargetDown, exp_alerts: [] }
+      - eval_time: 10m
+        alertname: RouterHostsTargetDown
+        exp_alerts:
+          - exp_labels: { severity: warning, address: 10.0.0.7, check: "tcp:5432" }
+            exp_annotations: { summary: "10.0.0.7 fails tcp:5432" }

@@ -75,3 +75,23 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} has restarted three times within an hour"
+      - alert: RouterHostsNameDown
+        # The leader has the newest verdicts. Without one, RouterHostsNoQuorum fires.
+        expr: max(router_hosts_names_down and on (instance) router_hosts_is_leader == 1) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "A failover name has no healthy address: run router-hosts failover show"
+      - alert: RouterHostsTargetFell
+        expr: |
+          max by (address, check, name, site) (router_hosts_target_up) == 0
+          and max by (address, check, name, site) (max_over_time(router_hosts_target_up[10m])) == 1
+        labels: { severity: info }
+        annotations:
+          summary: "{{ $labels.address }} has begun to fail {{ $labels.check }}, so its names may have moved"
+      - alert: RouterHostsTargetDown
+        # Replicas always fail the check of an elected name: add such checks to the pattern.
+        expr: max by (address, check, name, site) (router_hosts_target_up{check!~".*/primary"}) == 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.address }} fails {{ $labels.check }}"

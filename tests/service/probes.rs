@@ -2,7 +2,9 @@
 
 pub(crate) mod support;
 
+use crate::alarms::until_noted;
 use crate::support::{Cluster, address, until};
+use proto::cluster::Verdict;
 use support::{PRIMARY, STANDBY, Services, answer, opinions, set, show, until_answer, verdicts};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -168,5 +170,41 @@ async fn an_address_outside_the_allowed_networks_is_not_probed_and_gets_no_verdi
     assert_eq!(verdicts(&cluster, 1).await, ["10.0.0.8 down"]);
     assert_eq!(opinions(&cluster, 1, PRIMARY).await, "n1: not_allowed");
     assert_eq!(services.probed(), [STANDBY]);
+    cluster.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_leader_reports_names_at_once_and_the_cluster_stays_healthy() {
+    let mut planned = Cluster::planned(3).keeping_leader();
+    let notes = planned.home(1).join("alarms");
+    planned.configure(&format!(
+        "[[hooks.on_alarm]]\nname = \"note\"\nafter = \"1h\"\n\
+         command = 'echo $ROUTER_HOSTS_NODE $ROUTER_HOSTS_ALARM \"$ROUTER_HOSTS_ALARM_TEXT\" >>{}'\n",
+        notes.display()
+    ));
+    let (cluster, services) = Services::with_nodes(planned, 3).await;
+    let leader = cluster.leader().await;
+    services.stop(PRIMARY);
+    set(&cluster, 1, &[PRIMARY, STANDBY]).await;
+    until_noted(
+        &notes,
+        &format!("n{leader} NAME_MOVED db.lan has moved to 10.0.0.8"),
+    )
+    .await;
+    let status = cluster.status(cluster.others(leader)[0]).await;
+    assert_eq!(status.verdict(), Verdict::Healthy, "{}", status.explanation);
+    let listed = "db.lan has moved to 10.0.0.8; 10.0.0.7 is down (tcp:5432: refused)";
+    assert!(
+        status.explanation.ends_with(listed),
+        "{}",
+        status.explanation
+    );
+    services.stop(STANDBY);
+    until_noted(
+        &notes,
+        &format!("n{leader} NAME_DOWN db.lan has no healthy address"),
+    )
+    .await;
+    assert_eq!(crate::support::text(&notes).lines().count(), 2);
     cluster.end().await;
 }

@@ -42,7 +42,7 @@ impl StatusCollector {
 }
 
 fn has_lasted(alarm: &Alarm) -> bool {
-    alarm.began.elapsed() >= ALARM_AFTER
+    alarm.began.elapsed() >= alarm.kind.wait(ALARM_AFTER)
 }
 
 fn to_wire(alarm: &Alarm) -> proto::cluster::Alarm {
@@ -139,7 +139,7 @@ fn is_unknown(survey: &Survey, alarm: &Alarm) -> bool {
     }
 }
 
-/// Alarms that are kept: far more than a cluster has at one time.
+/// Alarms that are kept: those of all nodes, and of a hundred failover names with their addresses.
 const ALARMS_MAX: usize = 256;
 
 /// Hexadecimal digits of an id: none of the few hundred possible alarms of a cluster share one.

@@ -2,7 +2,7 @@
 
 use crate::cluster_view::ClusterView;
 use crate::peer_monitor::{StaleFiles, UnreachablePeers};
-use crate::problems::{self, Survey};
+use crate::problems::{self, Outages, Survey};
 use crate::resolver::{ResolverState, wait_answering};
 use crate::watchers::Watchers;
 use ::third_vote::is_third_vote;
@@ -408,7 +408,9 @@ impl StatusCollector {
         let voters = self.members.voters();
         let is_off = self.clocks.borrow().own_off_ms.is_some();
         let tls_time = self.tls.borrow().now();
+        let applied = Arc::clone(&self.applied.borrow());
         Survey {
+            outages: Outages::of(&applied.projection),
             own: self.id,
             confirmed: Vec::new(),
             followed: known_leader(&self.raft),

@@ -8,18 +8,21 @@
 //! tests then demand a row in their table, and one in `docs/monitoring.md`.
 
 mod certificates;
+mod failover;
 mod leader;
 mod survey;
 #[cfg(test)]
 pub(crate) mod tests;
 mod third_vote;
 
+pub(crate) use failover::Outages;
 pub(crate) use leader::takes_part;
 pub(crate) use survey::Survey;
 
 use crate::cluster_status::hooks::is_for_alarms;
 use certificates::ExpiringCertificate;
 use cluster::stalled_disk::STALLED_AFTER;
+use failover::{DeadAddress, Name, Place};
 use hosts::Timestamp;
 use leader::WAY_OUT;
 use proto::cluster::{Hook, ResolverCheck, Verdict};
@@ -107,6 +110,15 @@ pub(crate) enum Problem<'a> {
     SlowDisk { node: &'a str, flush_ms: u32 },
     /// A node gets all changes and does not vote.
     Learner { node: &'a str, reason: &'a str },
+    /// A failover name has no healthy address, so it keeps its last answer.
+    NameDown { name: &'a Name, place: Place },
+    /// A failover name is not on its first choice, for another reason than maintenance.
+    NameMoved { name: &'a Name, place: Place },
+    /// The check of an address fails.
+    AddressDown {
+        address: &'a DeadAddress,
+        place: Place,
+    },
 }
 
 /// How a problem is reported.
@@ -439,6 +451,9 @@ impl<'a> Problem<'a> {
                     format!("The disk of {node} is faster again."),
                 )
             }
+            Self::NameDown { name, place } => name.describe_down(place),
+            Self::NameMoved { name, place } => name.describe_moved(place),
+            Self::AddressDown { address, place } => address.describe(place),
             Self::Learner { node, reason } => {
                 Remark.says(format!("{node} does not vote: {reason}"))
             }

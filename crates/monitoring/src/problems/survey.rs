@@ -1,6 +1,6 @@
 //! The conditions of all problems: a pure function of what one node knows at one moment.
 
-use super::{Problem, certificates, leader, third_vote};
+use super::{Outages, Problem, certificates, leader, third_vote};
 use crate::cluster_status::hooks;
 use crate::peer_monitor::diverging;
 use ::third_vote::is_third_vote;
@@ -37,6 +37,8 @@ pub(crate) struct Survey {
     pub(crate) clock_ahead_ms: BTreeMap<u64, i64>,
     /// Whether this node's clock was not set, and no other node has the time.
     pub(crate) has_no_clock: bool,
+    /// The effects of the verdicts that this node has applied.
+    pub(crate) outages: Outages,
 }
 
 /// How long a hosts file may be outdated before the status reports it: a large import takes time to reach every node.
@@ -70,6 +72,8 @@ impl Survey {
         all.extend(self.no_clock());
         all.extend(each().filter_map(slow_disk));
         all.extend(self.learners());
+        // Last, because there may be more of them than alarms are kept.
+        all.extend(self.outages.problems());
         all
     }
 

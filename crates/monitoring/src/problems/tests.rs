@@ -1,7 +1,9 @@
 //! The table of all problems: each row has a state of a cluster, with the verdict, the explanation and the alarms.
 
+use super::failover::tests::outages;
 use super::*;
 use crate::cluster_status::third_vote::combined;
+use hosts::failover::Mode;
 use proto::cluster::{
     NodeMemory, NodeStatus, Published, Role, VoteFolderStatus, hook, resolver_check,
 };
@@ -297,6 +299,27 @@ const ROWS: &[Row] = &[
         verdict: "degraded",
         explanation: "n2: it will not take part after its next start",
         alarms: &[],
+    },
+    Row {
+        problem: "NameDown",
+        cause: |s| s.outages = outages(Mode::Elected, 2, &[1, 2]),
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; db.lan has no healthy address, and stays on 10.0.0.1",
+        alarms: &["NAME_DOWN by Leader"],
+    },
+    Row {
+        problem: "NameMoved",
+        cause: |s| s.outages = outages(Mode::Failback, 2, &[1]),
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; db.lan has moved to 10.0.0.2; 10.0.0.1 is down (tcp:5432: refused)",
+        alarms: &["NAME_MOVED by Leader", "ADDRESS_DOWN by Leader"],
+    },
+    Row {
+        problem: "AddressDown",
+        cause: |s| s.outages = outages(Mode::Failback, 2, &[2]),
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; 10.0.0.2 is down (tcp:5432: refused)",
+        alarms: &["ADDRESS_DOWN by Leader"],
     },
 ];
 

@@ -75,6 +75,12 @@ pub enum AlarmKind {
     DataInMemory,
     /// The links of the leader are so slow that changes may fail.
     SlowLinks,
+    /// A failover name is not on its first choice.
+    NameMoved,
+    /// A failover name has no healthy address.
+    NameDown,
+    /// The check of an address fails.
+    AddressDown,
 }
 
 impl AlarmKind {
@@ -95,6 +101,19 @@ impl AlarmKind {
             Self::ClockWrong => "CLOCK_WRONG",
             Self::DataInMemory => "DATA_IN_MEMORY",
             Self::SlowLinks => "SLOW_LINKS",
+            Self::NameMoved => "NAME_MOVED",
+            Self::NameDown => "NAME_DOWN",
+            Self::AddressDown => "ADDRESS_DOWN",
+        }
+    }
+
+    /// How long such a problem lasts before a hook with this `after` runs. Clients notice a moved name at once, and its
+    /// verdict is already confirmed by a majority.
+    #[must_use]
+    pub const fn wait(self, after: Duration) -> Duration {
+        match self {
+            Self::NameMoved | Self::NameDown => Duration::ZERO,
+            _ => after,
         }
     }
 }

@@ -88,7 +88,8 @@ impl Reported {
             None => alarm.is_reported_here,
         };
         let begins = current.iter().filter(unreported);
-        let begins = begins.map(|alarm| (alarm.began + after, Notice::begin(alarm)));
+        let begins =
+            begins.map(|alarm| (alarm.began + alarm.kind.wait(after), Notice::begin(alarm)));
         let over = limits::ALARM_OVER.min(after);
         let ends = self.open.values();
         let ends = ends.filter_map(|open| Some((open.over_since? + over, open.end.clone())));
@@ -264,6 +265,22 @@ mod tests {
             };
             self.reported.note(notice, succeeds, self.now);
             shown(step, self.now)
+        }
+    }
+
+    #[test]
+    fn alarms_about_names_do_not_wait_and_those_about_addresses_do() {
+        for (kind, expected) in [
+            (AlarmKind::NameMoved, "n1 begins: n1 is silent"),
+            (AlarmKind::NameDown, "n1 begins: n1 is silent"),
+            (AlarmKind::AddressDown, "wait 120 s"),
+        ] {
+            let mut lab = Lab::new();
+            let current = [Alarm {
+                kind,
+                ..alarm("n1", lab.now)
+            }];
+            assert_eq!(lab.next(&current), expected, "{kind:?}");
         }
     }
 

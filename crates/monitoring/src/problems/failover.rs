@@ -1,0 +1,316 @@
+//! Failover names that are not on their first choice, and addresses that are down.
+//!
+//! They are problems of the services behind the names, so they leave the verdict about the cluster as it is.
+
+use super::Effect::Remark;
+use super::{Description, Problem, Reporter};
+use hosts::Projection;
+use hosts::failover::{Mode, Why};
+use publish::hooks::alarms::AlarmKind;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// What the verdicts of a projection do to its names and addresses.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Outages {
+    down: Vec<Name>,
+    moved: Vec<Name>,
+    addresses: Vec<DeadAddress>,
+}
+
+/// A name, as the nodes of one site publish it.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Name {
+    /// The hostname, and the site if it has one: `db.lan in berlin`.
+    label: String,
+    hostname: String,
+    /// The published addresses.
+    answer: String,
+    stays: bool,
+}
+
+/// An address with at least one target that is down.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct DeadAddress {
+    address: String,
+    /// The checks that fail, each with its reason.
+    checks: String,
+    /// Whether a host of such a check is enabled and not drained.
+    is_in_use: bool,
+}
+
+/// The place of a problem among those of its kind, from 0.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) struct Place {
+    index: usize,
+    count: usize,
+}
+
+impl Outages {
+    /// Leaves out what is normal with [`Mode::Elected`]: replicas fail their check, and any address may have the name.
+    pub(crate) fn of(hosts: &Projection) -> Self {
+        let mut outages = Self {
+            addresses: dead_addresses(hosts),
+            ..Self::default()
+        };
+        for hostname in hosts.policy_names() {
+            for site in hosts.sites_of(hostname) {
+                let selection = hosts.select(hostname, site.as_ref());
+                let list = match selection.why {
+                    Why::AllDown => &mut outages.down,
+                    why if why.is_moved() && !selection.is_elected() => &mut outages.moved,
+                    _ => continue,
+                };
+                let answer = selection.addresses();
+                let answer: Vec<_> = answer.iter().map(ToString::to_string).collect();
+                list.push(Name {
+                    label: match site {
+                        Some(site) => format!("{hostname} in {site}"),
+                        None => hostname.to_string(),
+                    },
+                    hostname: hostname.to_string(),
+                    answer: answer.join(", "),
+                    stays: selection.why == Why::Stayed,
+                });
+            }
+        }
+        outages
+    }
+
+    /// The problems, the most urgent ones first.
+    pub(super) fn problems(&self) -> impl Iterator<Item = Problem<'_>> {
+        let down = placed(&self.down).map(|(name, place)| Problem::NameDown { name, place });
+        let moved = placed(&self.moved).map(|(name, place)| Problem::NameMoved { name, place });
+        let addresses = placed(&self.addresses);
+        let addresses = addresses.map(|(address, place)| Problem::AddressDown { address, place });
+        down.chain(moved).chain(addresses)
+    }
+}
+
+fn dead_addresses(hosts: &Projection) -> Vec<DeadAddress> {
+    let mut dead: BTreeMap<_, (BTreeSet<String>, bool)> = BTreeMap::new();
+    for (target, state) in hosts.targets() {
+        let Some(fault) = state.verdict.and_then(|verdict| verdict.fault) else {
+            continue;
+        };
+        for host in state.hosts {
+            if let Some(place) = host.failover().filter(|it| it.mode != Mode::Elected) {
+                let (checks, is_in_use) = dead.entry(target.address).or_default();
+                checks.insert(format!("{}: {fault}", target.probe));
+                *is_in_use |= host.enabled && !place.drained;
+            }
+        }
+    }
+    let dead = dead.into_iter().map(|(address, (checks, is_in_use))| {
+        let checks: Vec<_> = checks.into_iter().take(LISTED_MAX).collect();
+        DeadAddress {
+            address: address.to_string(),
+            checks: checks.join(", "),
+            is_in_use,
+        }
+    });
+    dead.collect()
+}
+
+fn placed<T>(all: &[T]) -> impl Iterator<Item = (&T, Place)> {
+    let count = all.len();
+    let all = all.iter().enumerate();
+    all.map(move |(index, one)| (one, Place { index, count }))
+}
+
+impl Name {
+    pub(super) fn describe_down(&self, place: Place) -> Description<'_> {
+        let Self {
+            label,
+            hostname,
+            answer,
+            ..
+        } = self;
+        let sentence = format!("{label} has no healthy address, and stays on {answer}");
+        let begins = format!(
+            "{sentence}: start its service; `router-hosts failover show {hostname}` has the reasons."
+        );
+        let ends = format!("{label} has a healthy address again, or is no longer checked.");
+        let described = place.lists(sentence, "names have no healthy address");
+        let alarm = (AlarmKind::NameDown, "", Reporter::Leader);
+        described.raises(alarm, begins, ends).about(label)
+    }
+
+    pub(super) fn describe_moved(&self, place: Place) -> Description<'_> {
+        let Self {
+            label,
+            hostname,
+            answer,
+            stays,
+        } = self;
+        let sentence = format!("{label} has moved to {answer}");
+        let begins = match stays {
+            true => format!(
+                "{sentence}, and stays there: `router-hosts failover return {hostname}` moves it back."
+            ),
+            false => format!(
+                "{sentence}, because its first choice is down: `router-hosts failover show {hostname}` has the reasons."
+            ),
+        };
+        // The name may also have lost its last address, which is an alarm of its own.
+        let ends = format!("{label} is no longer on a healthy standby.");
+        let described = place.lists(sentence, "names have moved");
+        let alarm = (AlarmKind::NameMoved, "", Reporter::Leader);
+        described.raises(alarm, begins, ends).about(label)
+    }
+}
+
+impl DeadAddress {
+    pub(super) fn describe(&self, place: Place) -> Description<'_> {
+        let Self {
+            address,
+            checks,
+            is_in_use,
+        } = self;
+        let sentence = format!("{address} is down ({checks})");
+        let begins = format!(
+            "{sentence}: start its service, or run `router-hosts failover drain {address}` during maintenance."
+        );
+        let ends = format!("{address} is up again, or is no longer in use.");
+        let described = place.lists(sentence, "addresses are down");
+        let alarm = (AlarmKind::AddressDown, "", Reporter::Leader);
+        match is_in_use {
+            true => described.raises(alarm, begins, ends).about(address),
+            false => described,
+        }
+    }
+}
+
+impl Place {
+    /// The first problems of a kind have their `sentence` in the status, and the `others` are counted.
+    fn lists<'a>(self, sentence: String, others: &str) -> Description<'a> {
+        match self.index {
+            _ if self.index < LISTED_MAX || self.count == LISTED_MAX + 1 => Remark.says(sentence),
+            LISTED_MAX => Remark.says(format!("{} more {others}", self.count - LISTED_MAX)),
+            _ => Description::SILENT,
+        }
+    }
+}
+
+/// How many problems of a kind the status names: a dead switch can take a hundred targets with it.
+const LISTED_MAX: usize = 3;
+
+#[cfg(test)]
+pub(super) mod tests {
+    use super::super::tests::{status, survey};
+    use super::*;
+    use hosts::failover::{Check, FailoverCommand, Fault, Judgement, SetFailover, Timing};
+    use hosts::trust::node_identity;
+    use hosts::{Command, Decision, RequestId, Revision, Stamp, Timestamp, decide};
+
+    /// The outages of `db.lan` with the addresses 10.0.0.1 to `count`, after those in `down` have fallen together.
+    pub(in super::super) fn outages(mode: Mode, count: u8, down: &[u8]) -> Outages {
+        let mut hosts = named(mode, count, None);
+        judge(&mut hosts, down, Some(Fault::Refused));
+        Outages::of(&hosts)
+    }
+
+    fn named(mode: Mode, count: u8, site: Option<&str>) -> Projection {
+        let check = Check {
+            probe: "tcp:5432".parse().unwrap(),
+            timing: Timing::new(None, None).unwrap(),
+        };
+        let pools = (1..=count).map(|last| vec![address(last)]).collect();
+        let (name, site) = (
+            "db.lan".parse().unwrap(),
+            site.map(|it| it.parse().unwrap()),
+        );
+        let set = SetFailover::new(name, site, pools, Some(check), mode).unwrap();
+        let mut hosts = Projection::new();
+        run(&mut hosts, &Command::Failover(FailoverCommand::Set(set)));
+        hosts
+    }
+
+    fn address(last: u8) -> hosts::Address {
+        hosts::Address::new([10, 0, 0, last].into())
+    }
+
+    fn judge(hosts: &mut Projection, lasts: &[u8], fault: Option<Fault>) {
+        let targets = hosts.targets().into_keys();
+        let judged = targets.filter(|target| lasts.iter().any(|it| address(*it) == target.address));
+        let judged = judged.map(|target| Judgement {
+            target,
+            fault,
+            observations: Vec::new(),
+        });
+        run(hosts, &Command::Judge(judged.collect()));
+    }
+
+    fn run(hosts: &mut Projection, command: &Command) {
+        let index = hosts.revision().get() + 1;
+        let stamp = Stamp {
+            at: Timestamp::from_millis(index),
+            by: match command {
+                Command::Judge(_) => node_identity(1),
+                _ => "admin:ann".parse().unwrap(),
+            },
+            from: None,
+            request: RequestId::parse(&index.to_string()).unwrap(),
+            since: None,
+            fingerprint: command.fingerprint(),
+            seed: 0,
+        };
+        let Decision::Commit(change) = decide(hosts, command, stamp).unwrap() else {
+            panic!("{command:?} changes nothing");
+        };
+        hosts.apply(Revision::new(index), &change).unwrap();
+    }
+
+    /// The kind, the object and the first text of each alarm.
+    fn alarms(outages: &Outages) -> Vec<(&'static str, String, String)> {
+        let alarms = outages.problems().filter_map(|one| one.describe().alarm);
+        let alarms = alarms.map(|one| (one.kind.as_str(), one.object.to_owned(), one.begins));
+        alarms.collect()
+    }
+
+    fn kinds(outages: &Outages) -> Vec<&'static str> {
+        alarms(outages).iter().map(|(kind, ..)| *kind).collect()
+    }
+
+    #[test]
+    fn an_elected_name_has_a_problem_only_without_a_primary() {
+        assert_eq!(outages(Mode::Elected, 3, &[1, 3]).problems().count(), 0);
+        assert_eq!(kinds(&outages(Mode::Elected, 2, &[1, 2])), ["NAME_DOWN"]);
+    }
+
+    #[test]
+    fn a_drained_address_that_is_down_is_listed_without_an_alarm() {
+        let mut hosts = named(Mode::Failback, 2, None);
+        let drain = FailoverCommand::Drain {
+            address: address(1),
+        };
+        run(&mut hosts, &Command::Failover(drain));
+        judge(&mut hosts, &[1], Some(Fault::Timeout));
+        let survey = survey(|s| s.outages = Outages::of(&hosts));
+        let expected = "all 3 nodes answer; 10.0.0.1 is down (tcp:5432: timeout)";
+        assert_eq!(status(&survey), ("healthy", expected.to_owned()));
+        assert_eq!(alarms(&survey.outages), []);
+    }
+
+    #[test]
+    fn a_name_that_stays_is_moved_until_it_returns_and_its_alarm_names_the_site() {
+        let mut hosts = named(Mode::STAY, 2, Some("berlin"));
+        judge(&mut hosts, &[1], Some(Fault::Timeout));
+        judge(&mut hosts, &[1], None);
+        let text = "db.lan in berlin has moved to 10.0.0.2, and stays there: `router-hosts failover return db.lan` \
+                    moves it back.";
+        let expected = ("NAME_MOVED", "db.lan in berlin".into(), text.into());
+        assert_eq!(alarms(&Outages::of(&hosts)), [expected]);
+    }
+
+    #[test]
+    fn the_status_counts_many_dead_addresses_and_each_has_its_own_alarm() {
+        let survey = survey(|s| s.outages = outages(Mode::Failback, 7, &[2, 3, 4, 5, 6, 7]));
+        let (_, explanation) = status(&survey);
+        let end = "10.0.0.4 is down (tcp:5432: refused); 3 more addresses are down";
+        assert!(explanation.ends_with(end), "{explanation}");
+        let objects = alarms(&survey.outages)
+            .into_iter()
+            .map(|(_, object, _)| object);
+        assert!(objects.eq((2..=7).map(|last| address(last).to_string())));
+    }
+}
