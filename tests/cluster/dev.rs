@@ -8,7 +8,7 @@ use std::time::Duration;
 use rustix::process::{Pid, Signal, kill_process};
 
 use crate::support::{
-    ClusterPermit, CommandOutput, binary, free_ports, output_within, process_of, wait_for,
+    ClusterPermit, CommandOutput, Service, binary, free_ports, output_within, process_of, wait_for,
 };
 
 const REPOSITORY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
@@ -86,6 +86,32 @@ fn the_chaos_example_ends_with_a_report_without_failures() {
 fn dev_ends_with_the_status_of_its_command() {
     let output = dev(&["--nodes", "1", "--run", "sh", "-c", "exit 9"]);
     assert_eq!(output.status, 9, "{output:?}");
+}
+
+#[test]
+fn allow_checks_adds_a_network_to_those_in_the_configuration() {
+    let place = tempfile::tempdir().unwrap();
+    let dir = ["--dir", place.path().to_str().unwrap()];
+    let output = dev(&[&dir[..], &["--nodes", "1", "--once"]].concat());
+    assert_eq!(output.status, 0, "{output:?}");
+    let config = place.path().join("n1/config.toml");
+    let edited = fs::read_to_string(&config).unwrap() + "[checks]\nallow = []\n";
+    fs::write(&config, edited).unwrap();
+    let port = free_ports();
+    let _service = Service::start(([127, 0, 0, 2], port).into());
+    let script = format!(
+        "set -e; router-hosts failover set db.lan --to 127.0.0.2 --to 127.0.0.3 --check tcp:{port} >&2
+         until router-hosts failover show db.lan -f table | grep -q 'n1: up'; do sleep 0.1; done
+         router-hosts failover show db.lan -f table"
+    );
+    let _slot = ClusterPermit::take();
+    let mut command = binary(["dev", "--allow-checks", "127.0.0.2/32"]);
+    command.args(dir).args(["--run", "sh", "-c", &script]);
+    let output = CommandOutput::of(output_within(&mut command, Duration::from_secs(60)));
+    assert_eq!(output.status, 0, "{output:?}");
+    let mut lines = output.stdout.lines();
+    let is_refused = |line: &str| line.contains("127.0.0.3") && line.contains("not allowed");
+    assert!(lines.any(is_refused), "{output:?}");
 }
 
 #[test]
