@@ -131,7 +131,11 @@ impl Check {
             }
         }
         for name in &changed {
-            if self.next.len() < NAMES_MAX && self.next.iter().all(|one| one.name != *name) {
+            if self.next.iter().all(|one| one.name != *name) {
+                // The round stands for the newest revision, so it needs the names of that one.
+                if self.next.len() == NAMES_MAX {
+                    self.next.remove(0);
+                }
                 self.next.push(self.expected(name, before.addresses(name)));
             }
         }

@@ -136,3 +136,15 @@ fn a_name_that_is_added_and_deleted_during_a_round_must_not_resolve() {
     check.end();
     assert!(judged(&check, with).contains("deleted name b.lan"));
 }
+
+#[test]
+fn a_round_has_the_name_of_its_revision_however_many_have_waited() {
+    let lines: Vec<_> = (1..=7).map(|n| format!("10.0.0.{n} h{n}.lan")).collect();
+    let files: Vec<_> = (1..=7).map(|count| lines[..count].join(";")).collect();
+    let later: Vec<_> = files[1..].iter().map(String::as_str).collect();
+    let mut check = after(&files[0], &later);
+    check.end();
+    assert_eq!(check.round(), Some(Revision::new(7)));
+    assert!(judged(&check, &files[5]).contains("h7.lan"));
+    assert_eq!(judged(&check, &files[6]), "");
+}
