@@ -38,7 +38,7 @@ use tokio::sync::watch;
 use tokio::time::{Instant, timeout_at};
 
 pub mod hooks;
-mod overview;
+pub(crate) mod overview;
 mod sinks;
 pub(crate) mod third_vote;
 

@@ -2,16 +2,14 @@
 //!
 //! Metrics and health checks are requested as often as their callers like, so they must not make nodes call each other.
 
-use crate::cluster_status::StatusCollector;
 use crate::cluster_status::third_vote::combined;
-use cluster::members::is_suspended;
+use crate::cluster_status::{StatusCollector, overview};
 use hosts::{Projection, Revision};
 use proto::cluster::NodeStatus;
 use proto::peer::PeerStatus;
 use raft_store::raft::Member;
 use std::collections::BTreeMap;
 use std::mem;
-use third_vote::is_third_vote;
 
 /// The other nodes, as the polls of the peer monitor have found them. Empty before the first poll.
 #[derive(Clone, Debug, Default)]
@@ -83,16 +81,8 @@ impl StatusCollector {
         let view = self.view.borrow();
         let others = view.others.values().filter(|node| node.is_up);
         let nodes = others.filter_map(|node| node.status.clone()).chain([own]);
-        // Either node may be the one that fails, so both must be able to take the file.
-        let has_third_vote = combined(&nodes.collect::<Vec<_>>(), &voters)
-            .is_some_and(|vote| vote.held_by == 0 && vote.problem.is_empty());
-        let takes_part = |id: &u64| match view.others.get(id) {
-            Some(node) => node.is_up && !node.status.as_ref().is_some_and(is_suspended),
-            None if is_third_vote(*id) => has_third_vote,
-            None => *id == self.id,
-        };
-        let working = voters.iter().filter(|id| takes_part(id)).count();
-        working.saturating_sub(voters.len() / 2 + 1)
+        let nodes: Vec<_> = nodes.collect();
+        overview::spare_voters(&nodes, &voters, combined(&nodes, &voters).as_ref()) as usize
     }
 }
 

@@ -42,12 +42,20 @@ impl StatusCollector {
 }
 
 /// The voters beyond a majority. One that reports a problem does not count: it may be unable to store or to lead.
-fn spare_voters(nodes: &[NodeStatus], voters: &[u64], third_vote: Option<&ThirdVote>) -> u32 {
+/// Neither does one that a leader cannot reach.
+pub(crate) fn spare_voters(
+    nodes: &[NodeStatus],
+    voters: &[u64],
+    third_vote: Option<&ThirdVote>,
+) -> u32 {
     let works = |node: &&NodeStatus| {
         voters.contains(&node.id)
             && node.reachable
             && node.problem.is_empty()
             && !node.loses_data
+            && nodes
+                .iter()
+                .all(|other| !other.unreached.contains(&node.id))
             && !is_suspended(node)
     };
     let is_free = third_vote.is_some_and(|vote| vote.held_by == 0 && vote.problem.is_empty());
@@ -88,6 +96,11 @@ mod tests {
                 0
             );
         }
+        let leader = NodeStatus {
+            unreached: vec![3],
+            ..node(1)
+        };
+        assert_eq!(spare_voters(&[leader, node(2), node(3)], &voters, None), 0);
         let held = ThirdVote {
             held_by: 1,
             ..ThirdVote::default()
