@@ -45,11 +45,16 @@ pub(super) async fn connect(arguments: &Connect, output: &Output) -> Result<(), 
     })
 }
 
-/// Removes what `dns connect` has added, for a node that leaves its cluster.
-pub(super) async fn disconnect() -> Result<(), Failure> {
+/// Removes what `dns connect` has added, for a node that leaves its cluster. Its own unit may be gone from `service`.
+pub(super) async fn disconnect(service: Service) -> Result<(), Failure> {
     let (_, additions) = Additions::read(&config_path())?.without();
     if !additions.is_empty() {
-        undo(&OwnNode::find()?).await?;
+        let service = Some(service);
+        undo(&OwnNode {
+            service,
+            ..OwnNode::find()?
+        })
+        .await?;
     }
     Ok(())
 }

@@ -63,8 +63,8 @@ pub(super) async fn run(arguments: &Leave, output: &Output) -> Result<(), Failur
     }
     wait_for_end(&node, STOP_TIME).await?;
     let hosts = withdraw_names(&node, &name, output).await?;
-    if service.is_some()
-        && let Err(failure) = super::dns::disconnect().await
+    if let Some(service) = service
+        && let Err(failure) = super::dns::disconnect(service).await
     {
         let warning = format!(
             "warning: the settings of `dns connect` stay: {}",
