@@ -96,7 +96,7 @@ fn after_wait_answering_every_checked_resolver_has_the_change() {
     let refused = cli.try_add("tv.lan", "10.0.0.1", &[wait]);
     assert_eq!(refused.status, 1, "{}", refused.stderr);
     assert!(
-        refused.stderr.contains("no reachable node checks"),
+        refused.stderr.contains("no reachable node reports a check"),
         "{}",
         refused.stderr
     );

@@ -107,9 +107,10 @@ fn checked(waits: Waits) -> Result<Waits, Failure> {
 /// Fails if the resolver of a node is not right, or no node has checked one.
 fn answering(revision: Revision, nodes: &[Publication]) -> Result<(), Failure> {
     if nodes.iter().all(|node| node.resolver.is_none()) {
-        let message =
-            format!("revision {revision} is committed, but no reachable node checks its resolver");
-        let hint = "run `router-hosts dns connect --apply` on the nodes, or use --wait=published";
+        let message = format!(
+            "revision {revision} is committed, but no reachable node reports a check of its resolver"
+        );
+        let hint = "run `router-hosts dns connect --apply` on the nodes, upgrade those of an earlier version, or use --wait=published";
         return Err(Failure::of(reasons::NOT_ANSWERING, message).hint(hint));
     }
     let wrong = nodes.iter().filter(|node| {
