@@ -25,7 +25,6 @@ use crate::tasks::PartResult;
 use futures::StreamExt as _;
 use futures::future::BoxFuture;
 use futures::stream::FuturesUnordered;
-use hosts::failover::FailoverCommand;
 use hosts::limits::CHANGE_EVENTS_MAX;
 use hosts::trust::MemberNames;
 use hosts::{Answer, Command, Decision, Event, IdSeeds, Projection, Retention, Sessions, Stamp};
@@ -513,15 +512,13 @@ impl Leader {
 
     /// Whether the command must wait until nothing is in flight. A rollback is rejected when any other change is
     /// applied between decision and commit: under load it would never succeed. An exact import would keep hosts that are
-    /// added meanwhile, and two settings of a new failover name would be merged. Of two requests to finish a session, the
-    /// second is answered after the first.
+    /// added meanwhile, and a failover command relies on verdicts, which have no version. Of two requests to finish a
+    /// session, the second is answered after the first.
     fn must_not_be_overtaken(&self, order: &WriteOperation) -> bool {
         match order {
             WriteOperation::Command(command) => {
-                matches!(
-                    **command,
-                    Command::RollBack { .. } | Command::Failover(FailoverCommand::Set(_))
-                ) || deletes_other_hosts(order)
+                matches!(**command, Command::RollBack { .. } | Command::Failover(_))
+                    || deletes_other_hosts(order)
             }
             WriteOperation::FinishEdit { .. } => {
                 self.leadership.as_ref().is_some_and(|led| led.finishing)
