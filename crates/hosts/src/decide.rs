@@ -108,7 +108,7 @@ fn draft(
             id,
             patch,
             expected,
-        } => update(hosts, *id, patch, *expected)?,
+        } => update(hosts, *id, patch, *expected, stamp)?,
         Command::DeleteHost { id, expected } => delete(hosts, *id, *expected)?,
         Command::ImportHosts {
             rows,
@@ -186,9 +186,15 @@ fn update(
     id: HostId,
     patch: &HostPatch,
     expected: Option<Revision>,
+    stamp: &Stamp,
 ) -> Result<Drafted, Rejection> {
     let host = find(hosts, id, expected)?;
-    let events = update_events(host, &patch.applied_to(host).normalised());
+    let mut facts = patch.applied_to(host).normalised();
+    if let Some(place) = host.failover().filter(|_| facts.enabled && !host.enabled) {
+        let place = Some(place.healthy_from(stamp.at));
+        facts.policy = failover::with_failover(facts.policy.as_deref(), place);
+    }
+    let events = update_events(host, &facts);
     if events.is_empty() {
         return Ok(Drafted::Nothing(Outcome::Updated(Arc::clone(host))));
     }

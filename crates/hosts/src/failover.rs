@@ -25,7 +25,7 @@ pub(crate) use decide::{draft, judge};
 pub use hidden_alias::HiddenAlias;
 pub(crate) use plan::FailoverPlan;
 pub use policy::{Failover, InvalidPolicy, Mode, Policy, Site};
-pub(crate) use policy::{policy_bytes, with_site};
+pub(crate) use policy::{policy_bytes, with_failover, with_site};
 pub use rejection::{FailoverLimit, FailoverRejection};
 pub use selection::{Candidate, Selection, Standing, Why};
 pub(crate) use table::FailoverTable;

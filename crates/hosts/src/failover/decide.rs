@@ -157,6 +157,7 @@ impl<'a> Edit<'a> {
     /// The time of [`Mode::Stay`] for a host of `set`. The name must not move because the command is repeated, or because
     /// a new check has no verdicts yet.
     fn stay_since(&self, old: Option<&Host>, set: &SetFailover) -> Timestamp {
+        let old = old.filter(|host| host.enabled);
         let since = old.and_then(|host| host.failover()?.mode.stay_since());
         let Some((host, since)) = old.zip(since) else {
             return self.stamp.at;
@@ -220,7 +221,7 @@ impl<'a> Edit<'a> {
             if failover.drained {
                 let resumed = Failover {
                     drained: false,
-                    ..self.healthy_from_now(failover)
+                    ..failover.healthy_from(self.stamp.at)
                 };
                 self.place(host, Some(resumed));
             }
@@ -230,20 +231,9 @@ impl<'a> Edit<'a> {
 
     fn fail_back(&mut self, name: &'a Hostname) -> Result<(), FailoverRejection> {
         for (host, failover) in self.members(name)? {
-            self.place(host, Some(self.healthy_from_now(failover)));
+            self.place(host, Some(failover.healthy_from(self.stamp.at)));
         }
         Ok(())
-    }
-
-    fn healthy_from_now(&self, failover: &Failover) -> Failover {
-        let since = self.stamp.at;
-        Failover {
-            mode: match failover.mode {
-                Mode::Stay { .. } => Mode::Stay { since },
-                mode => mode,
-            },
-            ..failover.clone()
-        }
     }
 
     /// The hosts of a failover name; at least one.

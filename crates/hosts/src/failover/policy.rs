@@ -156,6 +156,19 @@ pub(crate) fn with_failover(
     Policy::new(policy.and_then(|policy| policy.site.clone()), failover)
 }
 
+impl Failover {
+    /// The same place, for a host that counts as healthy from `since` on: a name that stays does not return to it.
+    pub(crate) fn healthy_from(&self, since: Timestamp) -> Self {
+        Self {
+            mode: match self.mode {
+                Mode::Stay { .. } => Mode::Stay { since },
+                mode => mode,
+            },
+            ..self.clone()
+        }
+    }
+}
+
 /// The approximate size of a policy in memory; 0 without one. Nodes must agree on it: it limits the history.
 pub(crate) fn policy_bytes(policy: Option<&Policy>) -> usize {
     policy.map_or(0, |Policy { site, failover }| {

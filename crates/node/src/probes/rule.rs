@@ -4,10 +4,13 @@
 //! unless a name needs it to get a healthy answer.
 
 use super::report::Report;
-use hosts::Projection;
-use hosts::failover::{Fault, Judgement, Observation, Opinion, Selection, Target, TargetState};
+use hosts::failover::{
+    Fault, Judgement, Mode, Observation, Opinion, Selection, Target, TargetState, Why,
+};
+use hosts::{Host, Projection};
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -62,6 +65,9 @@ impl Rule {
             }
         }
         for (target, state) in targets {
+            if self.follows_an_answer(hosts, target, state) {
+                continue;
+            }
             let falls = state.verdict.as_ref().map_or(0, |verdict| verdict.falls);
             if let Some(since) = self.recovering.get(target)
                 && (now >= *since + hold_down(falls) || self.is_needed(hosts, target, state))
@@ -84,6 +90,33 @@ impl Rule {
                     && then().addresses() != present.addresses()
             })
         })
+    }
+
+    /// Whether `target` must recover after the answer of a name that stays. Such a name selects the address that has been
+    /// up longest, so a common recovery would return it to its primary. An answer never waits, so no two targets wait for
+    /// each other.
+    fn follows_an_answer(&self, hosts: &Projection, target: &Target, state: &TargetState) -> bool {
+        if !self.recovering.contains_key(target) {
+            return false;
+        }
+        let stays = |host: &&Arc<Host>| {
+            host.failover()
+                .is_some_and(|it| matches!(it.mode, Mode::Stay { .. }))
+        };
+        let mut is_behind = false;
+        for Host { hostname, .. } in state.hosts.iter().filter(stays).map(AsRef::as_ref) {
+            for site in hosts.sites_of(hostname) {
+                let present = hosts.select(hostname, site.as_ref());
+                if present
+                    .answer()
+                    .any(|one| one.host.target().as_ref() == Some(target))
+                {
+                    return false;
+                }
+                is_behind |= present.why == Why::AllDown && self.is_recovering(&present);
+            }
+        }
+        is_behind
     }
 
     /// Whether all addresses of an answer work again. Such an answer is right: after a common outage, the name must not

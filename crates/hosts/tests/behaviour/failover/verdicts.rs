@@ -56,6 +56,32 @@ fn a_name_that_stays_returns_only_on_request() {
 }
 
 #[test]
+fn a_name_that_stays_does_not_return_to_a_host_that_is_enabled_again() {
+    for by_set in [false, true] {
+        let mut world = pair(Mode::STAY);
+        let id = world.db_at(A).id;
+        let switch = |enabled| {
+            let patch = hosts::HostPatch {
+                enabled: Some(enabled),
+                ..Default::default()
+            };
+            Command::UpdateHost {
+                id,
+                patch,
+                expected: None,
+            }
+        };
+        world.admin(&switch(false)).unwrap();
+        let enable = match by_set {
+            true => set(DB, "", &[A, B], "tcp:5432", Mode::STAY),
+            false => switch(true),
+        };
+        world.admin(&enable).unwrap();
+        world.assert_db(B, Why::Stayed);
+    }
+}
+
+#[test]
 fn the_last_answer_stays_when_all_addresses_die() {
     let together: &[&[&str]] = &[&[A, B]];
     for (falls, last) in [(together, A), (&[&[A], &[B]], B), (&[&[B], &[A]], A)] {

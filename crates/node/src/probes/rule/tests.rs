@@ -1,6 +1,6 @@
 use super::super::test_support::{Names, name, target};
 use super::*;
-use hosts::failover::{FailoverCommand, Site, Timing};
+use hosts::failover::{Check, FailoverCommand, Probe, SetFailover, Site, Timing};
 use proptest::prelude::*;
 
 const A: &str = "10.0.0.7";
@@ -222,6 +222,25 @@ fn after_a_common_outage_the_name_stays_on_its_primary() {
     leader.has_judged(&[(0, A, false), (0, B, false)], &[A]);
     leader.run(1, "uu");
     leader.has_judged(&[(40, A, true), (40, B, true)], &[A]);
+}
+
+#[test]
+fn after_a_common_outage_a_name_that_stays_is_still_on_its_standby() {
+    let mut leader = Leader::of(&[&[A], &[B]]);
+    let pools = [A, B].map(|address| vec![address.parse().unwrap()]);
+    let check = Check {
+        probe: Probe::Tcp { port: 1 },
+        timing: Timing::new(None, None).unwrap(),
+    };
+    let set = SetFailover::new(name(), None, pools.into(), Some(check), Mode::STAY);
+    leader.names.change(FailoverCommand::Set(set.unwrap()));
+    leader.run(10, "du");
+    leader.run(4000, "uu");
+    leader.has_judged(&[(0, A, false), (40, A, true)], &[B]);
+    leader.run(10, "dd");
+    leader.has_judged(&[(4010, A, false), (4010, B, false)], &[B]);
+    leader.run(31, "uu");
+    leader.has_judged(&[(4050, B, true), (4050, A, true)], &[B]);
 }
 
 #[test]
