@@ -61,7 +61,7 @@ fn a_name_that_stays_does_not_return_to_a_host_that_is_enabled_again() {
         let mut world = pair(Mode::STAY);
         let id = world.db_at(A).id;
         let switch = |enabled| {
-            let patch = hosts::HostPatch {
+            let patch = HostPatch {
                 enabled: Some(enabled),
                 ..Default::default()
             };
