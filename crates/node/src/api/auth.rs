@@ -43,7 +43,7 @@ pub fn may(role: Role, need: Permission) -> bool {
 
 /// Whether the leader takes `command` from a caller with this role. Nodes change only the trust table, for callers that
 /// they have verified, and can withdraw such a request. Which roles may change that table is decided with the command.
-/// Verdicts are taken from nobody: the leader decides on them itself.
+/// No role may send verdicts: the leader derives them from the opinions of the nodes.
 #[must_use]
 pub fn may_send(role: Role, command: &Command) -> bool {
     match command {
