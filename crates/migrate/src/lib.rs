@@ -1,5 +1,7 @@
 //! Reads the host records in files of other programs, such as dnsmasq and Pi-hole.
 //!
+//! [`Content`] finds out the format of a file, and converts it to one that the nodes read.
+//!
 //! Each program has a module, which adds the records of a file to `records::Records`. That resolves aliases and makes
 //! hosts of them. Records that a hosts file cannot represent are listed in the result.
 #![forbid(unsafe_code)]
@@ -7,6 +9,7 @@
 mod adguard;
 mod archive;
 mod config_xml;
+mod content;
 mod dnsmasq;
 mod existing;
 mod leases;
@@ -21,6 +24,7 @@ mod text;
 mod unbound;
 mod zone_file;
 
+pub use content::{Content, ContentError, ImportFormat, Note, Notes, Options, Summary};
 pub use existing::Existing;
 use hosts::format::ParseFault;
 use hosts::limits::{FILE_LINE_BYTES_MAX, PARSER_WORDS_CHARS_MAX};

@@ -1,5 +1,9 @@
 //! Reports of imported and written files.
 
+mod file;
+
+pub use file::not_imported;
+
 use crate::change::{CommitInfo, commit_records};
 use crate::difference_lines::difference_lines;
 use crate::failure::{FileLine, FileLines};
@@ -105,14 +109,6 @@ impl Changes {
 }
 
 impl FileContent {
-    /// The invalid lines that were left out.
-    pub fn invalid(&self) -> FileLines {
-        FileLines {
-            shown: self.invalid.clone(),
-            total: self.invalid_total,
-        }
-    }
-
     /// The detected format, and the lines that were left out.
     fn table(&self) -> String {
         let Self {

@@ -2,7 +2,7 @@
 
 use super::history::At;
 use super::host_ref::{InvalidHost, NameOrAddress};
-use super::import_format::ImportFormat;
+use super::import_format;
 use clap::{Args, Subcommand, ValueEnum};
 use client::failure::escaped;
 use client::flags::Consistency;
@@ -187,8 +187,8 @@ pub(crate) struct Import {
     /// File to import; `-` for standard input
     pub(crate) file: PathBuf,
     /// Format of the file, or its program [default: by its content, else by its suffix, else hosts]
-    #[arg(long, value_enum, value_name = "FORMAT")]
-    pub(crate) from: Option<ImportFormat>,
+    #[arg(long, value_parser = import_format::parser(), value_name = "FORMAT")]
+    pub(crate) from: Option<migrate::ImportFormat>,
     /// What to do if a host with the same address and name exists
     #[arg(long, value_enum, default_value_t)]
     pub(crate) conflict: Conflict,
@@ -470,6 +470,15 @@ pub(crate) enum InvalidLines {
     Reject,
     /// Import the valid lines and list the others
     Skip,
+}
+
+impl From<InvalidLines> for hosts::format::Invalid {
+    fn from(typed: InvalidLines) -> Self {
+        match typed {
+            InvalidLines::Reject => Self::Reject,
+            InvalidLines::Skip => Self::Skip,
+        }
+    }
 }
 
 /// The value of `--comment`; an empty text removes the comment.

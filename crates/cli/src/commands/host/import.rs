@@ -5,21 +5,21 @@
 //! The command recognises the format, converts the files of other programs with the crate `migrate`, and checks the
 //! result with the parser that the nodes use.
 
-mod content;
 mod input;
 
 use crate::args::host::Import as Arguments;
 use crate::commands::prompt::{Confirmation, Decision};
 use crate::commands::request_id;
 use crate::commands::wait::Request;
-use crate::output::{ImportChanges, Imported, Imports, SHOWN_MAX};
+use crate::output::{FileContent, ImportChanges, Imported, Imports, SHOWN_MAX};
 use client::failure::{Failure, FileLine, FileLines, reasons};
 use client::output::{Format, Output, lines_table, to_stderr};
 use client::signals::Interrupt;
 use client::{Answer, Client, Import, ImportFile, Listing, RequestKey, Send, View, required};
-use content::Content;
 use hosts::ConflictMode;
 use hosts::limits::IMPORT_ROWS_MAX;
+use migrate::{Content, Options};
+use reports::import::not_imported;
 
 pub(super) async fn run(
     arguments: Arguments,
@@ -38,7 +38,10 @@ pub(super) async fn run(
         change,
     } = arguments;
     let bytes = input::read(&path, no_follow_symlinks)?;
-    let mut content = Content::read(&path, bytes, from, invalid)?;
+    let name = path.display().to_string();
+    let refused = |error| not_imported(&name, &error);
+    let invalid = invalid.into();
+    let mut content = Content::read(&name, bytes, Options { from, invalid }).map_err(refused)?;
     let mode = match exact {
         true => ConflictMode::Exact,
         false => conflict.into(),
@@ -52,16 +55,17 @@ pub(super) async fn run(
             view: View::default(),
         };
         let existing = client.list_hosts(&all).await?.value;
-        content = content.beside(&path, &existing, mode)?;
+        content = content.beside(&existing, mode).map_err(refused)?;
     }
     if content.has_policies {
         client.require_policies().await?;
     }
-    note_lines("warnings", &content.warnings, output);
-    let skipped = content.summary.invalid();
+    let warnings = FileLines::from(&content.warnings);
+    note_lines("warnings", &warnings, output);
+    let skipped = FileLines::from(&content.summary.invalid);
     note_lines("skipped lines that are not valid", &skipped, output);
     let import = FileImport {
-        name: path.display().to_string(),
+        name,
         skip_invalid: skipped.total > 0,
         mode,
         content,
@@ -85,7 +89,7 @@ pub(super) async fn run(
     let (done, waited) = request.finish(client, revision).await?;
     let report = import.report(value, Imports::Done(done));
     note_lines("warnings", &report.warnings(), output);
-    output.report(&report.with_warnings(&import.content.warnings))?;
+    output.report(&report.with_warnings(&warnings))?;
     if path.ends_with("etc/hosts") {
         output.note(
             "note: delete the imported lines from /etc/hosts on the nodes: after a change, a resolver would answer with \
@@ -132,7 +136,7 @@ impl FileImport {
         let answer = client.import_hosts(file, send, sent).await;
         bar.finish_and_clear();
         answer.map_err(|failure| Failure {
-            lines: self.content.original(failure.lines),
+            lines: failure.lines.in_original(&self.content),
             ..failure
         })
     }
@@ -172,7 +176,7 @@ impl FileImport {
         {
             to_stderr(&changes.lines(report.changed(), output.colors_errors()));
         }
-        output.report(&report.with_warnings(&self.content.warnings))
+        output.report(&report.with_warnings(&FileLines::from(&self.content.warnings)))
     }
 
     /// Shows the hosts that the import would delete, which are all, and asks whether to delete them.
@@ -212,10 +216,10 @@ impl FileImport {
             warnings,
             changes,
         } = import;
-        let left_out = self.content.original(left_out);
-        let mut warnings = self.content.original(warnings);
+        let left_out = left_out.in_original(&self.content);
+        let mut warnings = warnings.in_original(&self.content);
         // The node lists the skipped lines, too.
-        let content = &self.content.summary;
+        let content = FileContent::from(&self.content.summary);
         let place = |line: &FileLine| (line.line, line.record);
         let is_new = |line: &FileLine| content.invalid.iter().all(|one| place(one) != place(line));
         warnings.shown.retain(is_new);
@@ -232,7 +236,7 @@ impl FileImport {
             deleted,
             warnings: warnings.shown,
             warnings_total: warnings.total,
-            content: self.content.summary.clone(),
+            content,
             changes: changes.map(ImportChanges),
         }
     }

@@ -1,0 +1,116 @@
+//! The formats of files that can be imported, and how their content tells them apart.
+
+use std::str::FromStr;
+
+use hosts::format::{FileFormat, Invalid, parse, plain_text};
+
+use crate::limits::DETECTED_BYTES_MAX;
+use crate::{Program, UnknownProgram};
+
+/// The format of an imported file.
+#[derive(Copy, Clone, PartialEq, Eq, Debug)]
+pub enum ImportFormat {
+    /// A format that the nodes read.
+    File(FileFormat),
+    /// A file of another program, which is converted.
+    Program(Program),
+}
+
+impl ImportFormat {
+    /// All formats, those of the nodes first.
+    pub fn all() -> impl Iterator<Item = Self> {
+        let formats = FileFormat::ALL.into_iter().map(Self::File);
+        formats.chain(Program::ALL.into_iter().map(Self::Program))
+    }
+
+    /// Its name on the command line.
+    #[must_use]
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::File(format) => format.as_str(),
+            Self::Program(program) => program.as_str(),
+        }
+    }
+
+    /// Its name in a sentence.
+    #[must_use]
+    pub fn words(self) -> &'static str {
+        match self.as_str() {
+            "hosts" => "hosts file",
+            "json" => "JSON",
+            "csv" => "CSV",
+            "dnsmasq" => "dnsmasq configuration",
+            "pihole" => "Pi-hole configuration",
+            "adguard" => "AdGuard Home configuration",
+            "openwrt" => "OpenWrt configuration",
+            "unbound" => "Unbound configuration",
+            "opnsense" => "OPNsense configuration",
+            "pfsense" => "pfSense configuration",
+            "mikrotik" => "MikroTik export",
+            "zone" => "zone file",
+            other => other,
+        }
+    }
+}
+
+impl FromStr for ImportFormat {
+    type Err = UnknownProgram;
+
+    fn from_str(name: &str) -> Result<Self, UnknownProgram> {
+        let named = Self::all().find(|one| one.as_str() == name);
+        named.ok_or(UnknownProgram)
+    }
+}
+
+/// The format of a file that does not fit its suffix; `None` if the content does not tell.
+pub(super) fn detect(file: &[u8], by_suffix: FileFormat) -> Option<ImportFormat> {
+    // First, because some programs write JSON, too.
+    if let Some(program) = crate::detect(file) {
+        return Some(ImportFormat::Program(program));
+    }
+    if let Some(format) = json_or_csv(file) {
+        return Some(ImportFormat::File(format));
+    }
+    let is_hosts_file = || {
+        let parsed = parse(FileFormat::Hosts, file, Invalid::Reject);
+        parsed.is_ok_and(|parsed| !parsed.rows.is_empty())
+    };
+    (by_suffix != FileFormat::Hosts && is_hosts_file())
+        .then_some(ImportFormat::File(FileFormat::Hosts))
+}
+
+/// The format of a file that begins like JSON, or with the column names of CSV.
+pub(super) fn json_or_csv(file: &[u8]) -> Option<FileFormat> {
+    let text = plain_text(file.get(..DETECTED_BYTES_MAX).unwrap_or(file)).ok()?;
+    let mut first = text.chars().filter(|c| !c.is_whitespace());
+    if let (Some('{'), Some('"' | '}')) | (Some('['), Some('{' | ']')) =
+        (first.next(), first.next())
+    {
+        return Some(FileFormat::Json);
+    }
+    // A comment in a hosts file may name its columns, too.
+    let is_data = |line: &&str| !line.trim().is_empty() && !line.trim_start().starts_with('#');
+    let lines = text.lines().filter(is_data).take(LINES_TO_HEADER);
+    let begin: String = lines.flat_map(|line| [line, "\n"]).collect();
+    let has_header = !begin.is_empty() && {
+        let parsed = parse(FileFormat::Csv, begin.as_bytes(), Invalid::Skip);
+        parsed.is_ok()
+    };
+    has_header.then_some(FileFormat::Csv)
+}
+
+/// Maximum number of lines up to the column names of a CSV file: a title, and the line `sep=;`.
+const LINES_TO_HEADER: usize = 20;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_format_has_a_name_of_its_own_and_words() {
+        for format in ImportFormat::all() {
+            assert_eq!(format.as_str().parse(), Ok(format));
+            assert_ne!(format.words(), format.as_str());
+        }
+    }
+}

@@ -1,0 +1,86 @@
+//! Converts what `migrate` says about a file to the parts of reports.
+
+use super::FileContent;
+use crate::failure::{Failure, FileLine, FileLines, reasons};
+use hosts::format::Place;
+use hosts::limits::TEXT_BYTES_MAX;
+use migrate::{Content, ContentError, Note, Notes, Summary};
+
+/// The failure for the file `name`, which cannot be imported.
+pub fn not_imported(name: &str, error: &ContentError) -> Failure {
+    match error {
+        ContentError::TooLarge => {
+            let message = format!("{name} is larger than {TEXT_BYTES_MAX} bytes");
+            Failure::of(reasons::FILE_TOO_LARGE, message)
+        }
+        ContentError::Invalid {
+            why,
+            lines,
+            is_other_format,
+        } => {
+            let row = match is_other_format {
+                true => reasons::OTHER_FORMAT,
+                false => reasons::INVALID_FILE,
+            };
+            Failure::of(row, format!("{name} is not imported: {why}")).lines(lines.into())
+        }
+    }
+}
+
+impl From<&Notes> for FileLines {
+    fn from(Notes { shown, total }: &Notes) -> Self {
+        let line = |note: &Note| FileLine::at(note.place, &note.reason, note.message.clone());
+        Self {
+            shown: shown.iter().map(line).collect(),
+            total: *total,
+        }
+    }
+}
+
+impl FileLines {
+    /// Translates the lines in an answer of a node to those of the original file.
+    #[must_use]
+    pub fn in_original(self, content: &Content) -> Self {
+        let note = |FileLine {
+                        line,
+                        record,
+                        reason,
+                        message,
+                    }| {
+            let place = Place { line, record };
+            Note {
+                place,
+                reason,
+                message,
+            }
+        };
+        let shown = self.shown.into_iter().map(note).collect();
+        Self::from(&content.original(Notes {
+            shown,
+            total: self.total,
+        }))
+    }
+}
+
+impl From<&Summary> for FileContent {
+    fn from(summary: &Summary) -> Self {
+        let Summary {
+            format,
+            detected,
+            hosts,
+            invalid,
+            omitted,
+            skipped_local,
+        } = summary;
+        Self {
+            format,
+            detected: *detected,
+            hosts: *hosts,
+            invalid: FileLines::from(invalid).shown,
+            invalid_total: invalid.total,
+            omitted: FileLines::from(omitted).shown,
+            omitted_total: omitted.total,
+            skipped_local: *skipped_local,
+        }
+    }
+}
