@@ -1,0 +1,152 @@
+// Calls of /api/v1. A change has one request id for all its attempts, also across a reload, so it is applied once.
+
+import { reload, state, update } from './state.js';
+
+/** @import { FileLine } from './types.js' */
+/** @typedef {Record<string, string | number | boolean | undefined | null>} Query */
+/** @typedef {{ method?: string, body?: unknown, version?: string | number, headers?: Record<string, string> }} Options */
+/** @typedef {{ request: string, label: string, key: string, since: number, abandoned?: boolean }} Pending */
+
+/** An error of the API. The status is 0 if the node did not answer. */
+export class ApiError extends Error {
+  /**
+   * @param {number} status
+   * @param {{ message: string, reason?: string, hint?: string | null, field?: string, lines?: FileLine[] }} error
+   */
+  constructor(status, { message, reason, hint, field, lines }) {
+    super(message);
+    this.status = status;
+    this.reason = reason;
+    this.hint = hint;
+    this.field = field;
+    this.lines = lines;
+    /** For the retry after an unknown outcome. */
+    this.since = 0;
+  }
+}
+
+/** A path with its query, without the parameters that are absent or false. @param {string} path @param {Query} query */
+export function withQuery(path, query) {
+  const given = Object.entries(query).filter(([, value]) => value !== undefined && value !== null && value !== false);
+  const text = new URLSearchParams(given.map(([key, value]) => [key, String(value)])).toString();
+  return text ? `${path}${path.includes('?') ? '&' : '?'}${text}` : path;
+}
+
+/** A template for paths and links, which escapes its values. @param {TemplateStringsArray} raw @param {(string | number)[]} values */
+export const url = (raw, ...values) => String.raw({ raw }, ...values.map(encodeURIComponent));
+
+/**
+ * One attempt of a call.
+ * @param {string} path
+ * @param {Options} [options]
+ * @returns {Promise<{ data: any, headers: Headers }>}
+ */
+export async function call(path, { method = 'GET', body, version, headers = {} } = {}) {
+  const isFile = body instanceof Blob;
+  if (body !== undefined) headers['Content-Type'] = isFile ? 'application/octet-stream' : 'application/json';
+  if (version !== undefined) headers['If-Match'] = `"${version}"`;
+  let response, text;
+  try {
+    const signal = AbortSignal.timeout(isFile ? IMPORT_MS_MAX : CALL_MS_MAX);
+    response = await fetch(API + path, { method, headers, signal, cache: 'no-store', body: isFile ? body : JSON.stringify(body) });
+    text = await response.text();
+  } catch {
+    throw new ApiError(0, { message: `${state.me?.node ?? 'the node'} does not answer`, hint: 'check the network, or use another node' });
+  }
+  observe(response.headers);
+  const data = text && response.headers.get('content-type')?.includes('json') ? JSON.parse(text) : null;
+  if (response.ok) return { data, headers: response.headers };
+  if (response.status === 401 && state.me !== null) update({ me: null, dialog: undefined, message: undefined });
+  const error = new ApiError(response.status, data?.error ?? { message: `the answer has the HTTP status ${response.status}` });
+  error.since = Number(response.headers.get(SINCE));
+  throw error;
+}
+
+/** One attempt of a change that has a secret, or that a request id does not cover. @param {string} path @param {Options} options */
+export async function changeOnce(path, options) {
+  try {
+    return (await call(path, options)).data;
+  } finally {
+    reload();
+  }
+}
+
+/**
+ * Sends a change until the cluster answers, for at most 30 s after the first failure.
+ * @param {string} label what to report if the page is reloaded meanwhile
+ * @param {string} path
+ * @param {Options} options
+ */
+export async function change(label, path, options) {
+  const request = JSON.stringify({ path, ...options });
+  const earlier = stored().find((it) => it.request === request);
+  const pending = { request, label, key: earlier?.key ?? crypto.randomUUID(), since: earlier?.since ?? state.applied };
+  // A file does not fit into the storage. The version of its preview prevents a second import.
+  const isStored = !(options.body instanceof Blob);
+  if (isStored) store(request, pending);
+  let [mayBeApplied, isRetry, deadline] = [Boolean(earlier), Boolean(earlier), Infinity];
+  for (;;) {
+    try {
+      const headers = { 'Idempotency-Key': pending.key, ...(isRetry && { [SINCE]: String(pending.since) }) };
+      const answer = await call(path, { ...options, headers });
+      store(request);
+      reload();
+      return answer.data;
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      if (!mayBeApplied && error.since) pending.since = error.since;
+      mayBeApplied ||= UNKNOWN_OUTCOME.includes(error.status);
+      deadline = Math.min(deadline, Date.now() + RETRY_MS_MAX);
+      const isTransient = error.status === 503 || UNKNOWN_OUTCOME.includes(error.status);
+      if (!isTransient || Date.now() > deadline) {
+        const isUnknown = isTransient && mayBeApplied;
+        store(request, isUnknown && isStored ? { ...pending, abandoned: true } : undefined);
+        reload();
+        const hint = 'look into the history, or save again: it will not be applied twice';
+        throw isUnknown ? new ApiError(error.status, { message: `it is not known whether this was saved: ${error.message}`, hint }) : error;
+      }
+    }
+    isRetry = true;
+    await new Promise((resolve) => setTimeout(resolve, RETRY_PAUSE_MS));
+  }
+}
+
+/** The changes that a reload has interrupted, each with a function that sends it again. */
+export const interrupted = () =>
+  stored().filter((it) => !it.abandoned).map(({ request, label }) => {
+    const { path, ...options } = JSON.parse(request);
+    return { label, send: () => change(label, path, options) };
+  });
+
+export const forgetInterrupted = () => sessionStorage.removeItem(PENDING);
+
+/** @returns {Pending[]} */
+const stored = () => JSON.parse(sessionStorage.getItem(PENDING) ?? '[]');
+
+/** Replaces or removes the stored attempt of a request. @param {string} request @param {Pending} [pending] */
+function store(request, pending) {
+  const others = stored().filter((it) => it.request !== request).slice(-PENDING_MAX);
+  sessionStorage.setItem(PENDING, JSON.stringify(pending ? [...others, pending] : others));
+}
+
+/** @type {string | null} */
+let firstVersion = null;
+
+/** @param {Headers} headers */
+function observe(headers) {
+  state.applied = Math.max(state.applied, Number(headers.get('router-hosts-applied')));
+  const version = headers.get('router-hosts-version');
+  firstVersion ??= version;
+  if (version && version !== firstVersion && !state.outdated) update({ outdated: true });
+}
+
+export const API = 'api/v1';
+const SINCE = 'router-hosts-request-since';
+const PENDING = 'router-hosts-pending';
+const PENDING_MAX = 8;
+/** No answer, or none behind a proxy, or none from the leader. */
+const UNKNOWN_OUTCOME = [0, 502, 504];
+const CALL_MS_MAX = 15_000;
+const IMPORT_MS_MAX = 330_000;
+const RETRY_MS_MAX = 30_000;
+const RETRY_PAUSE_MS = 400;

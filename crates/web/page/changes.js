@@ -1,0 +1,113 @@
+// Changes and differences of hosts and records, as History, Import and One name show them.
+
+import { author, capital, clock, count, day, moment } from './format.js';
+import { answer } from './query.js';
+import { html, Icon, Name } from './ui.js';
+
+/** @import { ComponentChildren } from 'preact' */
+/** @import { Change, Difference, Host } from './types.js' */
+
+/** The fields of a host or record as text, by label. @param {Host | null} host @returns {Record<string, string>} */
+export function fields(host) {
+  if (!host) return {};
+  const every = host.policy_interval_ms && `every ${host.policy_interval_ms} ms, timeout ${host.policy_timeout_ms} ms`;
+  return {
+    Name: host.hostname,
+    [host.type ?? 'Address']: answer(host),
+    Aliases: host.aliases.join(' '),
+    Tags: host.tags.join(' '),
+    Comment: host.comment ?? '',
+    State: host.disabled ? 'disabled' : '',
+    Site: host.policy_site ?? '',
+    Failover: host.policy_priority ? [`order ${host.policy_priority}`, host.policy_check, every, host.policy_mode, host.policy_drained && 'drained'].filter(Boolean).join(', ') : '',
+    TTL: typeof host.ttl === 'number' ? `${host.ttl} s` : '',
+    Expires: host.expires_at ? moment(host.expires_at) : '',
+  };
+}
+
+/** The fields that differ: label, old text, new text. @param {Pick<Difference, 'before' | 'after'>} difference */
+export function differing({ before, after }) {
+  const [old, now] = [fields(before), fields(after)];
+  const labels = Object.keys({ ...old, ...now }).filter((label) => label !== 'Name' || (before && after));
+  return labels.map((label) => [label, old[label] ?? '', now[label] ?? '']).filter(([, from, to]) => from !== to);
+}
+
+/** @param {Difference} difference */
+export const subject = ({ before, after }) => /** @type {Host} */ (after ?? before);
+
+/** What differs in a host that stays, in one line. @param {Difference} difference */
+export const inBrief = (difference) =>
+  differing(difference).map(([label, from, to]) => {
+    if (label === 'State') return to ? 'Disabled' : 'Enabled';
+    return `${label === 'Address' ? '' : `${label}: `}${from || 'none'} → ${to || 'none'}`;
+  }).join('; ');
+
+/** @param {{ differences: Difference[], total?: number, remark?: (difference: Difference) => ComponentChildren }} props */
+export const Differences = ({ differences, total = differences.length, remark }) => html`
+  ${differences.slice(0, DIFFERENCES_MAX).map((difference) => html`
+    <article class="diff">
+      <header><${Name} name=${subject(difference).hostname} /><small>${difference.change}</small>${remark?.(difference)}</header>
+      ${differing(difference).map(([label, from, to]) => html`
+        ${from && html`<div class="del"><span>−</span><span>${label}</span><code>${marked(from, to)}</code></div>`}
+        ${to && html`<div class="ins"><span>+</span><span>${label}</span><code>${marked(to, from)}</code></div>`}`)}
+    </article>`)}
+  ${total > DIFFERENCES_MAX && differences.length > 0 && html`<p>And ${count(total - DIFFERENCES_MAX, 'more name')}.</p>`}`;
+
+/** A text, with a mark on what lies between the start and the end that it shares with another. @param {string} text @param {string} other */
+function marked(text, other) {
+  const [own, theirs] = [text, other].map((it) => it.split(/([\s.:,]+)/));
+  let [start, end] = [0, 0];
+  while (start < own.length && own[start] === theirs[start]) start++;
+  while (start + end < Math.min(own.length, theirs.length) && own.at(-1 - end) === theirs.at(-1 - end)) end++;
+  if (start + end === 0 || start + end === own.length) return text;
+  const middle = own.slice(start, own.length - end).join('');
+  return html`${own.slice(0, start).join('')}${middle.startsWith(' ') && ' '}<mark>${middle.trimStart()}</mark>${own.slice(own.length - end).join('')}`;
+}
+
+/** @param {Change} change @returns {{ kind: string, icon: string, title: string, detail: string }} */
+export function summary({ action, hosts, differences, verdicts = [], moves = [] }) {
+  const names = [...new Set(differences.slice(0, 50).map((difference) => subject(difference).hostname))];
+  const judged = verdicts.map(({ address, verdict }) => `${address} is ${verdict}`);
+  const [move] = moves;
+  if (verdicts.length || (names.length === 1 && move && differences.some((it) => subject(it).policy_priority))) {
+    const moved = move && (move.before.length && move.after.length ? `${move.name} moved to ${move.after.join(', ')}` : `${move.after.length ? 'Added' : 'Deleted'} ${move.name}`);
+    return { kind: 'failover', icon: 'failover', title: moved ?? judged[0], detail: (move && judged.join(', ')) || verdicts[0]?.check || 'Failover name' };
+  }
+  if (action.endsWith('snapshot')) return { kind: 'snapshots', icon: 'snapshot', title: TITLES[action] ?? capital(action), detail: '' };
+  const verb = VERBS[action];
+  if (!hosts && !differences.length) return { kind: verb ? 'edits' : 'access', icon: verb ? 'names' : 'key', title: TITLES[action] ?? capital(action), detail: '' };
+  const icon = { undo: 'undo', rollback: 'snapshot', import: 'up', expire: 'wait' }[action];
+  const all = (/** @type {string} */ kind) => differences.length > 0 && differences.every((it) => it.change === kind);
+  const [did, shape] = all('added') ? ['Added', 'plus'] : all('deleted') ? ['Deleted', 'trash'] : ['Changed', 'pen'];
+  if (differences.length !== 1) {
+    const what = names.length === 1 ? names[0] : count(Math.max(hosts, differences.length), 'name');
+    return { kind: 'edits', icon: icon ?? 'names', title: `${verb || did} ${what}`, detail: names.length === 1 ? count(differences.length, 'address', 'addresses') : names.slice(0, 6).join(', ') };
+  }
+  return { kind: 'edits', icon: icon ?? shape, title: `${verb || did} ${names[0]}`, detail: all('changed') ? inBrief(differences[0]) : answer(subject(differences[0])) };
+}
+
+/** Changes by day. @param {{ changes: Change[], current?: number, level?: string }} props `changes`: the newest first */
+export const ChangeList = ({ changes, current, level = 'h2' }) =>
+  [...new Set(changes.map((change) => day(change.changed_at)))].map((title) => html`
+    <${level} key=${title} class="day">${title}<//>
+    <ol key="${title} list">${changes.filter((change) => day(change.changed_at) === title).map((change) => html`
+      <${Entry} key=${change.revision} href="#/history/${change.revision}" isCurrent=${change.revision === current} ...${summary(change)}
+        time=${clock(change.changed_at)} by=${change.action === 'judge' ? 'health check' : author(change.changed_by)} />`)}
+    </ol>`);
+
+/** @param {{ href: string, isCurrent: boolean, icon: string, title: string, detail: string, time: string, by: string }} props */
+export const Entry = ({ href, isCurrent, icon, title, detail, time, by }) => html`
+  <li><a href=${href} aria-current=${isCurrent ? 'true' : undefined}>
+    <span class="glyph"><${Icon} name=${icon} /></span><span class="what"><b>${title}</b><small>${detail}</small></span>
+    <span class="by"><time>${time}</time><small>${by}</small></span>
+  </a></li>`;
+
+/** The actions that change names; an empty verb follows from the differences. @type {Record<string, string>} */
+const VERBS = { import: 'Imported', rollback: 'Rolled back', undo: 'Undid a change of', expire: 'Expired:' };
+/** @type {Record<string, string>} */
+const TITLES = {
+  'create snapshot': 'Created a snapshot', 'delete snapshot': 'Deleted a snapshot', 'add authority': 'Added a certificate authority',
+  invite: 'Created an invitation', join: 'Joined the cluster', 'renew certificate': 'Renewed a certificate', revoke: 'Revoked access',
+  'cancel invitation': 'Cancelled an invitation',
+};
+const DIFFERENCES_MAX = 50;

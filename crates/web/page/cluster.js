@@ -1,0 +1,50 @@
+// What the status and the failover names mean, in the words that several views use.
+
+import { capital } from './format.js';
+import { state } from './state.js';
+
+/** @import { FailoverName, Hook, Member } from './types.js' */
+/** @import { Tone } from './ui.js' */
+
+/** @returns {[Tone, string]} */
+export function health() {
+  if (state.lostAt) return ['bad', 'No answer'];
+  const verdict = state.status?.verdict;
+  if (verdict === 'healthy') return ['ok', 'Healthy'];
+  if (verdict === 'no quorum') return ['bad', 'No majority'];
+  return verdict ? ['warn', capital(verdict)] : ['wait', 'Connecting'];
+}
+
+/** The most important fact about a node. @param {Member} node @returns {[Tone, string]} */
+export function standing(node) {
+  if (!node.reachable) return ['bad', 'no answer'];
+  if (node.memory?.suspended) return ['bad', 'suspended'];
+  if (node.published?.error) return ['warn', 'cannot write'];
+  if (node.resolver?.state === 'wrong') return ['warn', 'wrong answer'];
+  if (node.hooks.some(hasFailed)) return ['warn', 'hook failed'];
+  if (state.status?.verdict === 'no quorum') return ['wait', 'waiting'];
+  if (node.role === 'leader') return ['ok', 'leader'];
+  return behind(node) ? ['wait', `${behind(node)} behind`] : ['ok', 'in sync'];
+}
+
+/** The log entries that a node lacks. @param {Member} node */
+export const behind = (node) => node.behind ?? Math.max(0, (leader()?.applied ?? 0) - node.applied);
+
+export const leader = () => state.status?.nodes.find((node) => node.role === 'leader' && node.reachable);
+
+/** @param {Hook} hook */
+export const hasFailed = (hook) => hook.result === 'failed' || hook.result === 'timed_out';
+
+/** The names with failover, without those that only have a site. */
+export const failoverNames = () => state.failover?.names.filter((name) => name.candidates.some((it) => it.priority)) ?? [];
+
+/** @param {FailoverName} name @returns {[Tone, string]} */
+export function position(name) {
+  if (name.why === 'all_down') return ['bad', 'All addresses down'];
+  if (name.why === 'no_address') return ['bad', 'No address'];
+  if (name.candidates.some((it) => it.mode === 'elected')) return ['ok', 'On the elected server'];
+  return ['failover', 'stayed', 'drained'].includes(name.why) ? ['warn', 'On the standby'] : ['ok', 'On the primary'];
+}
+
+/** @param {{ name: string, site?: string | null }} name */
+export const failoverLink = ({ name, site }) => `#/failover/${[name, site].filter(Boolean).map((it) => encodeURIComponent(it ?? '')).join('/')}`;

@@ -1,0 +1,76 @@
+// Numbers, times and messages as text.
+
+/** `1 name`, `2,000 names`. @param {number} number @param {string} one @param {string} [many] */
+export const count = (number, one, many = `${one}s`) => `${number.toLocaleString('en')} ${number === 1 ? one : many}`;
+
+/** @param {string} text */
+export const capital = (text) => text.charAt(0).toUpperCase() + text.slice(1);
+
+/** A message of the API as a sentence. One that begins with a name keeps its case. @param {string} text */
+export const sentence = (text) => (STARTS.test(text) ? capital(text) : text) + (/[.?]$/.test(text) ? '' : '.');
+
+const STARTS = /^(?:an?|the|it|its|this|that|there|no|not|all|only|one|use|run|see|check|try|wait|look|give|read|ask|name|change|correct|repeat|start|add|choose|enter|cannot|another|invalid|wrong|too|if|you|sign) /;
+
+/** The words of a list that was typed with spaces or commas. @param {string} text */
+export const words = (text) => text.split(/[\s,]+/).filter(Boolean);
+
+/** `a, b and c`. @param {string[]} items */
+export const listed = (items) => (items.length > 1 ? `${items.slice(0, -1).join(', ')} and ${items.at(-1)}` : items.join(''));
+
+/** @param {number} milliseconds */
+export function duration(milliseconds) {
+  const seconds = Math.max(0, Math.floor(milliseconds / 1000));
+  if (seconds < 60) return `${seconds} s`;
+  if (seconds < 3600) return `${Math.floor(seconds / 60)} min`;
+  return seconds < 2 * 86_400 ? `${Math.floor(seconds / 3600)} h` : count(Math.floor(seconds / 86_400), 'day');
+}
+
+/** @param {string} time */
+export const elapsed = (time) => duration(Date.now() - Date.parse(time));
+
+/** @param {string} time */
+export const remaining = (time) => duration(Date.parse(time) - Date.now());
+
+const two = (/** @type {number} */ number) => String(number).padStart(2, '0');
+
+/** `18:02`, or `18:02:11`, in the browser's time zone. @param {string | number} time */
+export function clock(time, withSeconds = false) {
+  const at = new Date(time);
+  return [at.getHours(), at.getMinutes(), ...(withSeconds ? [at.getSeconds()] : [])].map(two).join(':');
+}
+
+/** `12 Dec`, with the year unless it is this one. @param {string | number} time */
+export function date(time) {
+  const at = new Date(time);
+  const year = at.getFullYear() === new Date().getFullYear() ? '' : ` ${at.getFullYear()}`;
+  return `${at.getDate()} ${MONTHS[at.getMonth()]}${year}`;
+}
+
+const MONTHS = 'Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec'.split(' ');
+
+/** `Today`, `Yesterday` or the date. @param {string | number} time */
+export function day(time) {
+  const midnight = (/** @type {string | number} */ at) => new Date(at).setHours(0, 0, 0, 0);
+  return ['Today', 'Yesterday'][Math.round((midnight(Date.now()) - midnight(time)) / 86_400_000)] ?? date(time);
+}
+
+/** The time of day, with the date unless it is today's. @param {string | number} time */
+export const moment = (time) => (day(time) === 'Today' ? clock(time) : `${date(time)}, ${clock(time)}`);
+
+/** @param {string} time */
+export function ago(time) {
+  const age = Date.now() - Date.parse(time);
+  if (age < 60_000) return 'Just now';
+  return age < 86_400_000 ? `${duration(age)} ago` : day(time);
+}
+
+/** The name in an identity such as `editor:family`; the cluster's own changes are by `node:ID`. @param {string} identity */
+export const author = (identity) => (identity.startsWith('node:') ? 'the cluster' : identity.replace(/^\w+:/, ''));
+
+/** The seconds of a duration such as `90s`, `5m` or `1h30m`; undefined if it is none. @param {string} text */
+export function seconds(text) {
+  if (!/^(\d+ ?[smhd] ?)*\d*$/.test(text)) return undefined;
+  /** @type {Record<string, number>} */
+  const units = { m: 60, h: 3600, d: 86_400 };
+  return [...text.matchAll(/(\d+) ?([smhd]?)/g)].reduce((sum, [, number, unit]) => sum + Number(number) * (units[unit] ?? 1), 0);
+}

@@ -1,0 +1,69 @@
+// What surrounds each view: navigation, the health of the cluster, and notices about the connection.
+
+import { call, forgetInterrupted } from './api.js';
+import { failoverNames, health, position, standing } from './cluster.js';
+import { capital, clock, count } from './format.js';
+import { state, update } from './state.js';
+import { attempt } from './toast.js';
+import { html, Icon, Menu, Notice, Prose, State } from './ui.js';
+
+export const Brand = () => html`<a class="brand" href="#/names"><img src="icon.svg" alt="" width="28" height="28" />router-hosts</a>`;
+
+/** @param {{ current: string }} props */
+export function Side({ current }) {
+  const [tone, verdict] = health();
+  const moved = failoverNames().filter((name) => position(name)[0] !== 'ok').length;
+  const { name = '', role = '', node = '', credential } = state.me ?? {};
+  const face = html`<span class="glyph" aria-hidden="true">${name.charAt(0)}</span><span><b>${name}</b><small>${capital(role)}, on ${node}</small></span>`;
+  return html`
+    <header class="side">
+      <${Brand} />
+      <nav aria-label="Views">${TABS.map(([view, icon]) => html`
+        <a href="#/${view}" aria-current=${view === current ? 'page' : undefined}><${Icon} name=${icon} />${capital(view)}
+          ${view === 'failover' && moved > 0 && html`<b aria-hidden="true" title="${count(moved, 'name')} not on the primary">${moved}</b>`}
+        </a>`)}
+      </nav>
+      <a class="health" href="#/nodes" aria-label="Cluster: ${verdict}">
+        <b><${State} tone=${tone}>${verdict}<//></b>
+        <span class="wide">${!state.lostAt && state.status?.nodes.slice(0, 7).map((member) => html`
+          <span key=${member.name}><i class="dot ${standing(member)[0]}" />${member.name}<small>${standing(member)[1]}</small></span>`)}
+        </span>
+      </a>
+      <div class="wide">
+        <${Menu} label="Account" look="account" face=${face}>
+          <a class="button" href="#/access">Your access</a>
+          ${credential !== 'proxy' && html`<button onClick=${() => signOut()}>Sign out</button>`}
+        <//>
+      </div>
+    </header>`;
+}
+
+export const signOut = (everywhere = false) =>
+  attempt(async () => {
+    await call('/logout', { method: 'POST', body: everywhere ? { everywhere } : undefined });
+    forgetInterrupted();
+    update({ me: null, message: undefined });
+  });
+
+export function Notices() {
+  const { lostAt, noMajority, outdated, status, me } = state;
+  const others = status?.nodes.filter((node) => node.name !== me?.node && node.web_url?.startsWith('https://') && (lostAt || node.reachable)) ?? [];
+  const links = others.length > 0 && html`
+    <div class="actions">${others.map((node) => html`<a class="button small" href="${node.web_url}/${location.hash}">Open ${node.name}</a>`)}</div>`;
+  return html`
+    <div class="notices">
+      ${lostAt && html`
+        <${Notice} tone="bad" role="alert" title="${me?.node} does not answer">
+          <p>This data is old: it is from ${clock(lostAt, true)}. Nothing can be saved here. The page reconnects by itself.</p>${links}
+        <//>`}
+      ${!lostAt && noMajority && html`
+        <${Notice} tone="bad" role="alert" title="The cluster has no majority, so nothing can be saved">
+          <p>${status?.explanation && html`<${Prose} text=${status.explanation} /> `}You see the copy on ${me?.node}, which may be behind. The nodes keep their hosts files.</p>${links}
+        <//>`}
+      ${outdated && html`
+        <${Notice} tone="accent" role="status" title="${me?.node} now runs another version"
+          action=${html`<button class="small" onClick=${() => location.reload()}>Reload</button>`}><p>Reload the page to use it.</p><//>`}
+    </div>`;
+}
+
+const TABS = [['names', 'names'], ['failover', 'failover'], ['nodes', 'nodes'], ['history', 'history'], ['access', 'key']];

@@ -1,0 +1,162 @@
+// The stream of events, which keeps the shared state current, and the reads of the views, which follow it.
+
+import { useReducer, useRef } from 'preact/hooks';
+import { API, ApiError, call, withQuery } from './api.js';
+import { ownNode, state, update } from './state.js';
+
+/** @import { Change, Status } from './types.js' */
+/** @typedef {{ data: any, more: boolean, revision: number }} Read */
+
+/** @type {EventSource | undefined} */
+let stream;
+let [silence, retry, majority, frame, heardAt] = [0, 0, 0, 0, Date.now()];
+
+/** Finds out who is signed in, and opens the stream. Repeats that until the node answers. */
+export async function connect() {
+  disconnect();
+  try {
+    const { data } = await call('/me?optional=true');
+    update({ me: data });
+    if (data) listen();
+    else update({ lostAt: undefined });
+  } catch (error) {
+    if (!(error instanceof ApiError && error.status === 401)) lose();
+  }
+}
+
+function listen() {
+  disconnect();
+  // A browser has few connections, and a node few streams: a hidden tab needs none.
+  if (document.hidden) return;
+  const isFirst = !state.status;
+  const source = (stream = new EventSource(`${API}/events`));
+  /** @param {string} name @param {(data: any) => void} handle */
+  const on = (name, handle) =>
+    source.addEventListener(name, (event) => {
+      expectEvent();
+      heardAt = Date.now();
+      handle(JSON.parse(event.data));
+      // One rendering for a burst of events.
+      frame ||= requestAnimationFrame(() => {
+        frame = 0;
+        update();
+      });
+    });
+  on('status', takeStatus);
+  on('change', takeChange);
+  on('failover', (failover) => (state.failover = failover));
+  on('reset', () => state.epoch++);
+  source.onopen = () => update({ epoch: state.epoch + Number(!isFirst) });
+  source.onerror = lose;
+  expectEvent();
+}
+
+function disconnect() {
+  stream?.close();
+  clearTimeout(silence);
+  clearTimeout(retry);
+}
+
+function expectEvent() {
+  clearTimeout(silence);
+  silence = setTimeout(lose, SILENCE_MS_MAX);
+}
+
+function lose() {
+  disconnect();
+  retry = setTimeout(connect, state.lostAt ? RECONNECT_MS : 0);
+  update({ lostAt: heardAt });
+}
+
+/** @param {Status} status */
+function takeStatus(status) {
+  state.status = status;
+  state.lostAt = undefined;
+  state.revision = Math.max(state.revision, ownNode()?.revision ?? 0);
+  state.applied = Math.max(state.applied, ownNode()?.applied ?? 0);
+  if (status.verdict === 'no quorum') {
+    majority ||= setTimeout(() => update({ noMajority: true }), ELECTION_MS_MAX);
+  } else {
+    clearTimeout(majority);
+    [majority, state.noMajority] = [0, false];
+  }
+}
+
+/** @param {Change} change */
+function takeChange({ revision, differences }) {
+  state.revision = Math.max(state.revision, revision);
+  if (state.fresh.size > FRESH_MAX) state.fresh.clear();
+  for (const { after } of differences.slice(0, FRESH_MAX)) if (after) state.fresh.set(after.id, Date.now());
+}
+
+document.addEventListener('visibilitychange', () => (document.hidden ? disconnect() : connect()));
+
+/** Forgets everything that was read with a session that has ended. */
+export function forget() {
+  disconnect();
+  cache.clear();
+  update({ status: undefined, failover: undefined, lostAt: undefined });
+}
+
+/** The last answer for each path: a view opens at once, and also while the node is gone. @type {Map<string, Read>} */
+const cache = new Map();
+
+/** The path of a read from the node's own copy, which needs no majority. @param {string} path */
+export const local = (path) => withQuery(path, { consistency: 'local' });
+
+/**
+ * Reads a path, and again after each change. One read is under way at a time, and slow ones are repeated less often.
+ * @param {string | undefined | false} path nothing is read without one
+ * @param {{ method?: string, keep?: boolean, tick?: unknown }} [options] `keep` shows the data of the previous path
+ *   meanwhile; a new `tick` reads again
+ * @returns {{ data: any, more: boolean, error: ApiError | undefined, loading: boolean }} `more`: there is a next page
+ */
+export function useRead(path, { method, keep, tick } = {}) {
+  const [, render] = useReducer((/** @type {number} */ count) => count + 1, 0);
+  const reader = useRef({
+    path, wanted: '', revision: 0, busy: false,
+    read: /** @type {Read | undefined} */ (undefined),
+    error: /** @type {ApiError | undefined} */ (undefined),
+  });
+  if (reader.current.path !== path) {
+    reader.current = { path, wanted: '', revision: 0, busy: false, read: keep ? reader.current.read : undefined, error: undefined };
+  }
+  const it = reader.current;
+  it.read = (path && cache.get(path)) || it.read;
+  const wanted = `${state.epoch} ${tick}`;
+  const isDue = Boolean(path) && !it.busy && (it.wanted !== wanted || it.revision < state.revision);
+
+  async function read(/** @type {string} */ from) {
+    Object.assign(it, { busy: true, wanted, revision: state.revision });
+    const began = performance.now();
+    try {
+      const { data, headers } = await call(from, { method });
+      it.read = { data, more: headers.has('link'), revision: Number(headers.get('router-hosts-revision')) };
+      it.revision = Math.max(it.revision, it.read.revision);
+      it.error = undefined;
+      cache.delete(from);
+      if (!method && state.me) cache.set(from, it.read);
+      if (cache.size > CACHED_MAX) cache.delete(cache.keys().next().value ?? '');
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      it.error = error;
+    }
+    render(0);
+    await new Promise((resolve) => setTimeout(resolve, Math.min(2 * (performance.now() - began), PAUSE_MS_MAX)));
+    it.busy = false;
+    if (it.wanted !== `${state.epoch} ${tick}` || it.revision < state.revision) render(0);
+  }
+
+  // Not in an effect, which would wait for the next frame.
+  if (path && isDue) read(path);
+  const error = state.lostAt && it.read ? undefined : it.error;
+  return { data: it.read?.data, more: it.read?.more ?? false, error, loading: Boolean(path) && !it.error && !cache.has(path || '') && it.busy };
+}
+
+/** The node repeats its status every 6 s. */
+const SILENCE_MS_MAX = 10_000;
+const RECONNECT_MS = 1500;
+const ELECTION_MS_MAX = 3000;
+const PAUSE_MS_MAX = 2000;
+const FRESH_MAX = 50;
+const CACHED_MAX = 24;

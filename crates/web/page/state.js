@@ -1,0 +1,61 @@
+// The state that all views share. Each update renders the whole page again; Preact keeps focus and typed text.
+
+/** @import { ComponentChild } from 'preact' */
+/** @import { Failover, Me, Member, Role, Status } from './types.js' */
+/** @typedef {{ text: string, detail?: string, tone?: 'wait' | 'bad', revision?: number, undo?: boolean }} Message */
+
+export const state = {
+  /** Undefined until the node has answered; null if nobody is signed in. @type {Me | null | undefined} */
+  me: undefined,
+  /** @type {Status | undefined} */
+  status: undefined,
+  /** @type {Failover | undefined} */
+  failover: undefined,
+  /** The newest revision that this node is known to have. */
+  revision: 0,
+  /** The newest log index seen; a retry sends the value from before its first attempt. */
+  applied: 0,
+  /** Raised to make every view read again. */
+  epoch: 0,
+  /** The time of the node's last answer, if it has stopped answering. @type {number | undefined} */
+  lostAt: undefined,
+  /** Whether the majority has been missing for longer than an election takes. */
+  noMajority: false,
+  /** Whether the node now runs another version than the one that served this page. */
+  outdated: false,
+  /** The ids of the hosts and records in the latest changes, with the time of their arrival. @type {Map<string, number>} */
+  fresh: new Map(),
+  /** @type {Message | undefined} */
+  message: undefined,
+  /** @type {ComponentChild} */
+  dialog: undefined,
+};
+
+let listener = () => {};
+
+/** @param {() => void} render */
+export function onUpdate(render) {
+  listener = render;
+}
+
+/** @param {Partial<typeof state>} [changes] */
+export function update(changes) {
+  Object.assign(state, changes);
+  listener();
+}
+
+export const reload = () => update({ epoch: state.epoch + 1 });
+
+/** Whether the signed-in identity has at least this role. @param {Role} role */
+export const may = (role) => ROLES.indexOf(state.me?.role ?? 'viewer') >= ROLES.indexOf(role);
+
+/** Why no change is possible now; undefined if one is. */
+export function obstacle() {
+  if (state.lostAt) return `${state.me?.node ?? 'The node'} does not answer`;
+  return state.noMajority ? 'The cluster has no majority' : undefined;
+}
+
+/** @returns {Member | undefined} */
+export const ownNode = () => state.status?.nodes.find((node) => node.name === state.me?.node);
+
+export const ROLES = ['viewer', 'editor', 'admin'];

@@ -1,0 +1,95 @@
+// The message after a change: what happened, which nodes have written it, and a way back.
+
+import { useEffect, useState } from 'preact/hooks';
+import { ApiError, change, interrupted, url } from './api.js';
+import { state, update } from './state.js';
+import { Action, html, Icon, Prose, State } from './ui.js';
+
+/** @import { Options } from './api.js' */
+/** @import { Message } from './state.js' */
+/** @import { Commit, Member } from './types.js' */
+
+/** @param {string} text */
+export const say = (text) => update({ message: { text } });
+
+/** Changes names, and reports that with *Undo*. Errors go to the caller. @param {string} text @param {string} path @param {Options} options */
+export async function save(text, path, options) {
+  const answer = await change(text, path, options);
+  report(text, answer);
+  return answer;
+}
+
+/** @param {string} text @param {Commit} answer */
+function report(text, { revision, changed, warnings }, undo = true) {
+  const detail = warnings?.filter((warning) => typeof warning === 'string').join('; ');
+  update({ message: changed === false ? { text: 'Nothing has changed' } : { text, detail, revision, undo } });
+}
+
+/** Does work that has no form: its progress and its error become the message. @param {() => Promise<unknown>} work */
+export async function attempt(work) {
+  /** @type {Message} */
+  const waiting = { text: 'Waiting for the cluster…', tone: 'wait' };
+  const timer = setTimeout(() => update({ message: waiting }), 400);
+  try {
+    await work();
+    if (state.message === waiting) update({ message: undefined });
+  } catch (error) {
+    if (!(error instanceof ApiError)) throw error;
+    update({ message: { text: error.message, detail: error.hint ?? undefined, tone: 'bad' } });
+  } finally {
+    clearTimeout(timer);
+  }
+}
+
+/** Completes the changes that a reload has interrupted. */
+export async function resume() {
+  for (const { label, send } of interrupted()) await attempt(async () => report(label, await send(), false));
+}
+
+/** @param {number} revision */
+export const undo = (revision, partial = false) =>
+  save(`Revision ${revision} undone`, url`/changes/${revision}/undo?partial=${String(partial)}`, { method: 'POST' });
+
+export function Toast() {
+  const { message } = state;
+  const [isHeld, setHeld] = useState(false);
+  const close = () => {
+    setHeld(false);
+    update({ message: undefined });
+  };
+  useEffect(() => {
+    if (!message || message.tone || isHeld) return undefined;
+    const timer = setTimeout(close, SHOWN_MS);
+    return () => clearTimeout(timer);
+  }, [message, isHeld]);
+  const revision = message?.revision ?? 0;
+  const writers = state.status?.nodes.filter((node) => node.published || !node.reachable) ?? [];
+  const onUndo = () => {
+    close();
+    attempt(() => undo(revision));
+  };
+  return html`
+    <div role="status">${message && html`
+      <div class="toast" onPointerEnter=${() => setHeld(true)} onPointerLeave=${() => setHeld(false)} onfocusin=${() => setHeld(true)} onfocusout=${() => setHeld(false)}>
+        <div>
+          <b class=${message.tone === 'bad' ? 'bad' : ''}>${message.tone === 'bad' ? html`<${Icon} name="warn" /> <${Prose} text=${message.text} />` : message.text}</b>
+          ${message.detail && html`<p><${Prose} text=${message.detail} /></p>`}
+        </div>
+        ${revision > 0 && html`<span>${writers.map((node) => html`<${Written} key=${node.name} node=${node} revision=${revision} />`)}</span>`}
+        <div class="actions">
+          ${message.undo && html`<${Action} icon="undo" onClick=${onUndo}>Undo<//>`}
+          <button class="icon" aria-label="Dismiss" onClick=${close}><${Icon} name="x" /></button>
+        </div>
+      </div>`}
+    </div>`;
+}
+
+/** @param {{ node: Member, revision: number }} props */
+function Written({ node, revision }) {
+  const has = node.reachable && (node.published?.revision ?? 0) >= revision;
+  const problem = node.reachable ? node.published?.error && 'cannot write its file' : 'does not answer';
+  const words = has ? 'has written it' : problem || 'has not written it yet';
+  return html`<span title="${node.name} ${words}"><${State} tone=${has ? 'ok' : problem ? 'bad' : 'wait'}>${node.name}<span class="hidden"> ${words}</span><//></span>`;
+}
+
+const SHOWN_MS = 12_000;

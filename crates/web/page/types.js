@@ -1,0 +1,60 @@
+// The JSON of /api/v1, as far as the page uses it. Only the type check reads this file.
+
+/**
+ * @typedef {'viewer' | 'editor' | 'admin'} Role
+ * @typedef {{ identity: string, name: string, role: Role, credential: string, node: string, version: string,
+ *   account?: string | null }} Me
+ * @typedef {{ line: number, record?: number, reason: string, message: string }} FileLine
+ * @typedef {{ revision?: number, changed?: boolean, warnings?: unknown[] }} Commit
+ *
+ * @typedef {{ id: string, tags: string[], comment: string | null, version: string, updated_at: string,
+ *   ttl?: number | null, expires_at?: string | null }} Row
+ * @typedef {Row & { hostname: string, ip_address: string, aliases: string[], disabled: boolean,
+ *   type?: string, data?: string, policy_site?: string | null, policy_priority?: number | null,
+ *   policy_check?: string | null, policy_interval_ms?: number | null, policy_timeout_ms?: number | null,
+ *   policy_mode?: string | null, policy_drained?: boolean | null }} Host
+ * @typedef {Row & { name: string, type: string, data: string, disabled: boolean }} DnsRecord
+ * @typedef {{ change: 'added' | 'changed' | 'deleted', before: Host | null, after: Host | null }} Difference
+ *
+ * @typedef {{ observer: string, opinion: string, reason: string | null }} Observation
+ * @typedef {{ id: string, address: string, standing: string, priority: number | null, mode: string | null,
+ *   check: string | null, interval_ms: number | null, timeout_ms: number | null, verdict: string | null,
+ *   since: string | null, observations: Observation[] }} Candidate
+ * @typedef {{ name: string, site: string | null, addresses: string[], why: string, explanation: string,
+ *   since: string | null, candidates: Candidate[] }} FailoverName
+ * @typedef {{ names: FailoverName[], observers: { name: string, site: string | null, problem: string | null }[] }} Failover
+ * @typedef {{ address: string, check: string, site: string | null, verdict: string, observations: Observation[] }} Verdict
+ * @typedef {{ name: string, site: string | null, before: string[], after: string[] }} Move
+ * @typedef {{ revision: number, changed_at: string, changed_by: string, changed_from: string | null, action: string,
+ *   hosts: number, differences: Difference[], verdicts?: Verdict[], moves?: Move[] }} Change
+ * @typedef {{ snapshot_id: string, name: string | null, trigger: string, created_at: string, created_by: string,
+ *   revision: number, entry_count: number }} Snapshot
+ * @typedef {{ session_id: string, owner: string, began_at: string, staged: number }} EditSession
+ * @typedef {{ nodes: { node: string, site: string | null, addresses: string[], why: string, explanation: string,
+ *   dns: string | null, problem: string | null }[] }} Explanation
+ *
+ * @typedef {{ name: string, event: string, result: string, detail: string, runs: number, failures: number }} Hook
+ * @typedef {{ client: string, instance: string, connected: boolean, current: boolean, consecutive_failures: number,
+ *   reload_failed: boolean, heard_at: string | null }} Sink
+ * @typedef {{ name: string, address: string, site?: string, role: string, reachable: boolean, problem: string | null,
+ *   applied: number, revision: number, version: string, hosts: number, certificate_expires_at: string | null,
+ *   published: { revision: number, error: string | null } | null,
+ *   memory: { limit_bytes: number | null, needed_bytes: number, suspended: boolean } | null,
+ *   hooks: Hook[], sinks: { listed: Sink[] }, vote_folder?: string, resolver?: { state: string, problem: string | null },
+ *   web_url?: string, web_problem?: string, behind?: number, round_trip_ms?: number, flush_ms?: number }} Member
+ * @typedef {{ state: string, held_by: string | null, seen_at: string | null, problem: string | null,
+ *   changes_on_one_node: number }} ThirdVote
+ * @typedef {{ verdict: string, explanation: string, nodes: Member[], third_vote?: ThirdVote, spare_voters?: number,
+ *   alarms?: { id: string, text: string, since: string | null }[], queued?: number, leader_since?: string }} Status
+ *
+ * @typedef {{ id: string, name: string | null, role: string, created_by: string, ends_at: string | null }} Invitation
+ * @typedef {{ identity: string, name: string, role: string, valid_until: string | null, state: string }} Certificate
+ * @typedef {{ name: string, role: Role, created_at: string, created_by: string, has_password?: boolean,
+ *   domain?: string | null, expires_at?: string | null, expired?: boolean }} Login
+ * @typedef {{ revision: number, format: string, processed: number, created: number, updated: number, deleted: number,
+ *   skipped: number, changes?: Difference[], invalid: FileLine[], invalid_total: number, omitted: FileLine[],
+ *   omitted_total: number, left_out: FileLine[], left_out_total: number, warnings: FileLine[],
+ *   warnings_total: number }} Imported
+ */
+
+export {};

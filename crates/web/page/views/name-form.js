@@ -1,0 +1,176 @@
+// The forms for a new name, and the fields that One name and Failover share with them.
+
+import { useState } from 'preact/hooks';
+import { url } from '../api.js';
+import { listed, seconds, words } from '../format.js';
+import { closeDialog, Dialog, Field, invalid, useForm } from '../forms.js';
+import { local, useRead } from '../live.js';
+import { bits, storedName } from '../query.js';
+import { may } from '../state.js';
+import { save } from '../toast.js';
+import { html, Notice, Segments, useRested } from '../ui.js';
+
+/** @import { Form } from '../forms.js' */
+/** @import { DnsRecord, FailoverName, Host } from '../types.js' */
+/** @import { Parent } from '../ui.js' */
+
+/** A record in the form that it has in differences. @param {DnsRecord} record @returns {Host} */
+export const asHost = (record) => ({ ...record, hostname: record.name, ip_address: '', aliases: [] });
+
+/** @param {Host} host */
+export const pathOf = (host) => (host.type ? url`/records/${host.id}` : url`/hosts/${host.id}`);
+
+/** @param {{ type?: string, name?: string, failover?: FailoverName }} props `failover`: edit this name */
+export function NewName({ type: firstType = 'Address', name = '', failover }) {
+  const [type, setType] = useState(firstType);
+  const [replaced, setReplaced] = useState(/** @type {Host | null | undefined} */ (undefined));
+  const form = useForm(
+    { hostname: name, ip_address: '', data: '', port: '', priority: '0', weight: '0', tags: '', comment: '', aliases: '', ttl: '', expires: '', ...failoverValues(failover) },
+    { ...PLACES, data: type === 'Address' ? 'ip_address' : 'data' },
+  );
+  const { values } = form;
+  const hostname = values.hostname.trim();
+  const isWildcard = hostname.startsWith('*.');
+  const rivals = useRivals(type === 'Address' ? hostname : '', values.ip_address);
+  const target = rivals.find((host) => host.id === replaced?.id);
+
+  async function onSubmit() {
+    if (!hostname) throw invalid('hostname', 'enter a name, such as nas.lan');
+    const [text, ip_address] = [`${hostname} saved`, values.ip_address.trim()];
+    if (type === 'Address' && !ip_address) throw invalid('ip_address', 'enter an address, such as 192.168.1.20');
+    const notes = { tags: some(words(values.tags)), comment: some(values.comment.trim()), ttl: time(values, 'ttl') };
+    if (type === 'Failover') {
+      await save(text, url`/failover/${hostname}`, { method: 'PUT', body: failoverBody(values) });
+    } else if (type !== 'Address' || isWildcard) {
+      const kind = type === 'Address' ? (ip_address.includes(':') ? 'AAAA' : 'A') : type;
+      const numbers = type === 'SRV' ? ['priority', 'weight', 'port'].map((field) => `${short(values, field)} `).join('') : '';
+      await save(text, '/records', { method: 'POST', body: { name: hostname, type: kind, data: type === 'Address' ? ip_address : numbers + values.data.trim(), ...notes } });
+    } else {
+      const body = { ip_address, aliases: some(words(values.aliases)), site: some(values.site.trim()), ...notes };
+      if (target && values.expires) throw invalid('expires', 'only a new host can have an expiry');
+      if (target) await save(text, pathOf(target), { method: 'PATCH', body, version: replaced?.version });
+      else await save(text, '/hosts', { method: 'POST', body: { hostname, ...body, expires_in_seconds: time(values, 'expires') } });
+    }
+    closeDialog();
+  }
+
+  const types = ['Address', ...(may('admin') ? ['Failover'] : []), 'CNAME', 'TXT', 'SRV'];
+  const isHost = type === 'Address' && !isWildcard;
+  return html`
+    <${Dialog} sheet title=${failover ? `Edit ${name}` : 'New name'} form=${form} onSubmit=${onSubmit}>
+      ${!failover && html`<${Segments} label="Type" options=${types.map((it) => [it, it])} value=${type} onChange=${(it) => (setType(it), form.setError(undefined))} />`}
+      <${Field} form=${form} name="hostname" label="Name" placeholder=${EXAMPLES[type]} readonly=${Boolean(failover)} />
+      ${type === 'Address' && html`<${Field} form=${form} name="ip_address" label="Address" mono placeholder="192.168.1.20" />`}
+      ${rivals.length > 0 && html`
+        <${SecondAddress} name=${hostname} rivals=${rivals} isReplaced=${Boolean(target)}>
+          <div class="actions">
+            ${rivals.length === 1 && html`<button type="button" class="small" aria-pressed=${Boolean(target)} onClick=${() => setReplaced(rivals[0])}>Replace it</button>`}
+            <button type="button" class="small" aria-pressed=${replaced === null} onClick=${() => setReplaced(null)}>Keep ${rivals.length === 1 ? 'both' : 'all'}</button>
+          </div>
+        <//>`}
+      ${type === 'TXT' && html`<${Field} form=${form} name="data" label="Text" mono />`}
+      ${['CNAME', 'SRV'].includes(type) && html`<${Field} form=${form} name="data" label="Target" placeholder="nas.lan" />`}
+      ${type === 'SRV' && html`<div class="pair">${['Port', 'Priority', 'Weight'].map((label) => html`
+        <${Field} form=${form} name=${label.toLowerCase()} label=${label} inputmode="numeric" mono />`)}</div>`}
+      ${type === 'Failover' ? html`<${FailoverFields} form=${form} isNew=${!failover} />` : html`
+        <${NoteFields} form=${form} />
+        <details>
+          <summary>${isHost ? 'Aliases, site, TTL and expiry' : 'TTL'}</summary>
+          <${RareFields} form=${form} isHost=${isHost} />
+          ${isHost && html`<${Field} form=${form} name="expires" label="Delete after" optional placeholder="2h, 7d" />`}
+        </details>`}
+    <//>`;
+}
+
+/** @param {{ form: Form }} props */
+export const NoteFields = ({ form }) => html`
+  <${Field} form=${form} name="tags" label="Tags" optional placeholder="media, upstairs" />
+  <${Field} form=${form} name="comment" label="Comment" optional placeholder="What is it, and where?" autocapitalize="sentences" />`;
+
+/** @param {{ form: Form, isHost: boolean }} props */
+export const RareFields = ({ form, isHost }) => html`
+  ${isHost && html`
+    <${Field} form=${form} name="aliases" label="Aliases" optional placeholder="files.lan, storage.lan" />
+    <${Field} form=${form} name="site" label="Site" optional help="Only the nodes of this site publish it." />`}
+  <${Field} form=${form} name="ttl" label="TTL" optional placeholder="60s, 5m" help="How long clients may keep an answer of the DNS port." />`;
+
+/** The other hosts that give this name an address of the same family. @param {string} name @param {string} address @param {string} [ownId] */
+export function useRivals(name, address, ownId) {
+  const wanted = storedName(useRested(name)).replace(/\.$/, '');
+  /** @type {Host[]} */
+  const found = useRead(/^[\w.-]{1,200}$/.test(wanted) && local(url`/hosts?limit=200&query=name:${wanted}.`)).data ?? [];
+  const typed = bits(address.trim());
+  const named = found.filter((host) => host.id !== ownId && !host.disabled && [host.hostname, ...host.aliases].includes(wanted));
+  return named.filter((host) => bits(host.ip_address)?.length === typed?.length && bits(host.ip_address) !== typed);
+}
+
+/** @param {Parent & { name: string, rivals: Host[], isReplaced?: boolean }} props */
+export const SecondAddress = ({ name, rivals, isReplaced, children }) => html`
+  <${Notice} role="status" title="${name} already has ${listed(rivals.slice(0, 4).map((host) => host.ip_address))}">
+    <p>${isReplaced ? `Saving changes the address of ${rivals[0].hostname}.` : `Clients would get ${rivals.length === 1 ? 'both' : 'all these'} addresses.`}</p>${children}
+  <//>`;
+
+/** @param {{ form: Form, isNew: boolean }} props */
+const FailoverFields = ({ form, isNew }) => html`
+  <${Field} form=${form} name="primary" label="Primary" mono placeholder="192.168.1.21" help="Several addresses in one line are answered together." />
+  <${Field} form=${form} name="standby" label="Standbys" tag="textarea" optional mono placeholder="192.168.1.22" help="One line for each, in the order of preference." />
+  <${Field} form=${form} name="check" label="Check" optional mono placeholder="tcp:5432, http:80/health, https:443/health" />
+  <${Field} form=${form} name="mode" label="When the primary recovers" options=${MODES} />
+  <details>
+    <summary>Interval, timeout and site</summary>
+    <div class="pair">
+      <${Field} form=${form} name="interval_ms" label="Interval in ms" optional inputmode="numeric" placeholder="1000" />
+      <${Field} form=${form} name="timeout_ms" label="Timeout in ms" optional inputmode="numeric" />
+    </div>
+    <${Field} form=${form} name="site" label="Site" optional readonly=${!isNew} />
+  </details>`;
+
+/** @param {FailoverName} [name] */
+function failoverValues(name) {
+  const candidates = name?.candidates ?? [];
+  const orders = [...new Set(candidates.map((it) => it.priority))];
+  const [primary = '', ...standbys] = orders.map((order) => candidates.filter((it) => it.priority === order).map((it) => it.address).join(', '));
+  const [first] = candidates;
+  return {
+    primary, standby: standbys.join('\n'), check: first?.check ?? '', mode: first?.mode ?? 'failback', site: name?.site ?? '',
+    interval_ms: String(first?.interval_ms ?? ''), timeout_ms: first?.timeout_ms === first?.interval_ms ? '' : String(first?.timeout_ms),
+  };
+}
+
+/** @param {Record<string, string>} values */
+function failoverBody(values) {
+  const pools = [values.primary, ...values.standby.split('\n')].map(words);
+  if (!pools[0].length) throw invalid('primary', 'enter an address, such as 192.168.1.21');
+  const wrong = pools.flat().find((address) => !bits(address));
+  if (wrong) throw invalid(pools[0].includes(wrong) ? 'primary' : 'standby', `\`${wrong}\` is not an IP address`);
+  const check = some(values.check.trim());
+  const [interval_ms, timeout_ms] = ['interval_ms', 'timeout_ms'].map((field) => (check && values[field].trim() ? whole(values, field) : undefined));
+  return { addresses: pools.filter((pool) => pool.length), check, interval_ms, timeout_ms, mode: values.mode, site: some(values.site.trim()) };
+}
+
+/** @template {{ length: number }} T @param {T} value */
+const some = (value) => (value.length ? value : undefined);
+
+/** @param {Record<string, string>} values @param {string} field */
+function whole(values, field, max = 1_000_000_000) {
+  if (!/^\d+$/.test(values[field].trim()) || Number(values[field]) > max) throw invalid(field, `enter a whole number up to ${max.toLocaleString('en')}`);
+  return Number(values[field]);
+}
+
+/** @param {Record<string, string>} values @param {string} field */
+const short = (values, field) => whole(values, field, 65_535);
+
+/** The seconds in a field; undefined if it is empty. @param {Record<string, any>} values @param {string} field */
+export function time(values, field) {
+  const text = values[field].trim();
+  if (text && seconds(text) === undefined) throw invalid(field, `\`${text}\` is not a duration such as 90s, 5m, 2h or 7d`);
+  return text ? seconds(text) : undefined;
+}
+
+export const PLACES = {
+  name: 'hostname', addresses: 'primary', expires_in_seconds: 'expires', DUPLICATE: 'hostname', CNAME_CONFLICT: 'hostname',
+  OTHER_ADDRESS: 'primary', INVALID_TARGET: 'primary', CLOCK_NOT_SET: 'expires',
+};
+/** @type {Record<string, string>} */
+const EXAMPLES = { Address: 'printer.lan, or *.apps.lan', Failover: 'db.lan', CNAME: 'files.lan', TXT: 'lan', SRV: '_ipp._tcp.lan' };
+const MODES = [['failback', 'Move back by itself'], ['stay', 'Stay until I move it back'], ['elected', 'Follow the server that passes the check']];

@@ -1,0 +1,145 @@
+// One name: the form of a host or record, the answer of each node, and its history.
+
+import { useState } from 'preact/hooks';
+import { url } from '../api.js';
+import { ChangeList, differing, fields } from '../changes.js';
+import { ago, capital, remaining, words } from '../format.js';
+import { Check, Field, Outcome, useForm } from '../forms.js';
+import { local, useRead } from '../live.js';
+import { answer } from '../query.js';
+import { may, state } from '../state.js';
+import { attempt, save } from '../toast.js';
+import { Action, Card, Empty, Head, html, Icon, Missing, Notice, State, Table } from '../ui.js';
+import { asHost, NoteFields, pathOf, PLACES, RareFields, SecondAddress, time, useRivals } from './name-form.js';
+
+/** @import { Change, DnsRecord, Explanation, Host } from '../types.js' */
+
+/** @param {{ view: string, path: string[] }} props */
+export default function OneName({ view, path: [id = ''] }) {
+  const read = useRead(local(view === 'record' ? '/records' : url`/hosts/${id}`));
+  const record = view === 'record' && /** @type {DnsRecord[] | undefined} */ (read.data)?.find((it) => it.id === id);
+  /** @type {Host | undefined} */
+  const found = view === 'record' ? record && asHost(record) : read.data;
+  const isGone = read.error?.status === 404 || Boolean(read.data && !found);
+  // The form outlives a deletion by somebody else, with what was typed.
+  const [seen] = useState(/** @type {Map<string, Host>} */ (new Map()));
+  if (found) seen.set(id, found);
+  const host = seen.get(id);
+  const back = html`<a class="back" href="#/names"><${Icon} name="back" />All names</a>`;
+  if (!host) {
+    const gone = html`<${Empty} icon="search" title="This name does not exist" text="It may have been deleted. History shows by whom, and can undo that."><a class="button" href="#/history">Open the history</a><//>`;
+    return html`<section>${back}<${Head} title="One name" /><div class="card">${isGone ? gone : html`<${Missing} what="the name" error=${read.error} />`}</div></section>`;
+  }
+  function remove() {
+    location.hash = '#/names';
+    if (host) attempt(() => save(`${host.hostname} deleted`, pathOf(host), { method: 'DELETE', version: host.version }));
+  }
+  const about = `Changed ${ago(host.updated_at).replace(/^[JY]/, (letter) => letter.toLowerCase())}${host.expires_at ? `, expires in ${remaining(host.expires_at)}` : ''}`;
+  return html`
+    <section>
+      ${back}
+      <${Head} title=${html`${host.hostname}${[host.type, host.disabled && 'Disabled'].map((label) => label && html`<span class="kind">${label}</span>`)}`} about=${about}>
+        <${Action} icon="trash" disabled=${isGone} onClick=${remove}>Delete<//>
+      <//>
+      ${isGone && html`<${Notice} role="alert" title="${host.hostname} was deleted"><p>Its history below can undo that.</p><//>`}
+      <div class="split">
+        <div class="card detail">${may('editor') ? html`<${HostForm} key=${id} host=${host} isGone=${isGone} />` : html`<${Facts} host=${host} />`}</div>
+        <div class="column">${!host.type && !isGone && html`<${Answers} name=${host.hostname} />`}<${Past} id=${host.id} /></div>
+      </div>
+    </section>`;
+}
+
+/** @param {Host} host */
+const valuesOf = (host) => ({
+  hostname: host.hostname, ip_address: answer(host), tags: host.tags.join(', '), comment: host.comment ?? '', aliases: host.aliases.join(', '),
+  site: host.policy_site ?? '', ttl: String(host.ttl ?? ''), disabled: host.disabled,
+});
+
+/** @param {{ host: Host, isGone: boolean }} props `host` follows the cluster; the form does not, once it is in use */
+function HostForm({ host, isGone }) {
+  const [base, setBase] = useState(host);
+  const form = useForm(valuesOf(host), PLACES);
+  const { values } = form;
+  /** @type {Record<string, unknown>} */
+  const before = valuesOf(base);
+  const typed = Object.fromEntries(Object.entries(values).filter(([field, value]) => value !== before[field]));
+  const isUsed = Object.keys(typed).length > 0;
+  const isOvertaken = Number(host.version) > Number(base.version);
+  const rivals = useRivals('hostname' in typed || 'ip_address' in typed ? values.hostname.trim() : '', values.ip_address, host.id);
+
+  /** @param {Host} newest */
+  function take(newest) {
+    setBase(newest);
+    form.set(valuesOf(newest));
+    form.setError(undefined);
+  }
+  if (isOvertaken && !isUsed && !document.activeElement?.closest('.field')) take(host);
+
+  /** Sends only the changed fields. @param {string} version */
+  const send = (version) => form.submit(async () => {
+    const lists = { tags: words(values.tags), aliases: words(values.aliases), ttl: time(values, 'ttl') ?? null };
+    const body = Object.fromEntries(Object.entries({ ...values, ...lists }).filter(([field]) => field in typed).map(([field, value]) => [field, typeof value === 'string' ? value.trim() : value]));
+    const saved = await save(`${values.hostname} saved`, pathOf(host), { method: 'PATCH', body, version });
+    take(host.type ? asHost(saved) : saved);
+  });
+
+  const mine = { ...host, ...typed, ...('tags' in typed && { tags: words(values.tags) }), ...('aliases' in typed && { aliases: words(values.aliases) }) };
+  const yours = /** @type {Record<string, string>} */ ({ ...fields(mine), ...('site' in typed && { Site: values.site }), ...('ttl' in typed && { TTL: values.ttl }) });
+  const labels = [...new Set([...differing({ before: base, after: host }).map(([label]) => label), ...Object.keys(yours).filter((label) => yours[label] !== fields(host)[label])])];
+  const hasConflict = isOvertaken && isUsed && !form.busy;
+  return html`
+    <form novalidate onSubmit=${send(base.version)}>
+      <${Field} form=${form} name="hostname" label="Name" readonly=${Boolean(host.type)} />
+      <${Field} form=${form} name="ip_address" label=${host.type ? 'Data' : 'Address'} mono readonly=${Boolean(host.type)}
+        help=${host.type && 'For another name or other data, add a new record and delete this one.'} />
+      ${rivals.length > 0 && html`<${SecondAddress} name=${values.hostname} rivals=${rivals} />`}
+      <${NoteFields} form=${form} />
+      <details open=${base.aliases.length > 0 || undefined}><summary>${host.type ? 'TTL' : 'Aliases, site and TTL'}</summary><${RareFields} form=${form} isHost=${!host.type} /></details>
+      <${Check} form=${form} name="disabled" label="Disabled: no node publishes it" />
+      ${hasConflict && html`
+        <${Notice} role="alert" title="${form.error?.status === 412 ? 'Not saved: somebody' : 'Somebody'} else has changed ${base.hostname} meanwhile">
+          <table class="both">
+            <thead><tr><td /><th>Theirs</th><th>Yours</th></tr></thead>
+            <tbody>${labels.map((label) => html`<tr><th scope="row">${label}</th><td>${fields(host)[label] || '–'}</td><td>${yours[label] || '–'}</td></tr>`)}</tbody>
+          </table>
+          <div class="actions"><${Action} class="small" onClick=${send(host.version)}>Keep mine<//><button type="button" class="small" onClick=${() => take(host)}>Take theirs</button></div>
+        <//>`}
+      ${!(hasConflict && form.error?.status === 412) && html`<${Outcome} form=${form} />`}
+      <footer>
+        <p>${isUsed && 'Not saved yet'}</p>
+        ${isUsed && html`<button type="button" onClick=${() => take(host)}>Discard</button>`}
+        <${Action} type="submit" class="primary" disabled=${isGone || !isUsed}>Save<//>
+      </footer>
+    </form>`;
+}
+
+/** The fields for a viewer. @param {{ host: Host }} props */
+const Facts = ({ host }) => html`
+  <dl class="column">${Object.entries(fields(host)).map(([label, text]) => text && html`<div><dt>${label}</dt><dd>${text}</dd></div>`)}</dl>`;
+
+/** @param {{ name: string }} props */
+function Answers({ name }) {
+  const files = state.status?.nodes.map((node) => [node.reachable, node.published?.revision, node.resolver?.state]).join();
+  const { data, error } = useRead(local(url`/explain/${name}`), { keep: true, tick: files });
+  const rows = /** @type {Explanation | undefined} */ (data)?.nodes.map(({ node, site, addresses, why, explanation, dns, problem }) => {
+    const tone = why === 'unreachable' ? 'bad' : dns === 'wrong' || problem ? 'warn' : addresses.length ? 'ok' : 'wait';
+    const reason = why === 'plain' ? 'In its hosts file' : capital(explanation);
+    const text = problem ? `${why === 'plain' ? capital(problem) : `${reason}; ${problem}`}` : `${reason}${dns === 'right' ? '; the resolver agrees' : ''}`;
+    return { key: node, cells: [site ? `${node} (${site})` : node, addresses.length ? html`<code>${addresses.join(', ')}</code>` : 'None', html`<${State} tone=${tone}>${text}<//>`] };
+  });
+  return html`
+    <${Card} title="What each node answers">
+      ${rows ? html`<${Table} columns=${['Node', 'Answer', 'Why']} long="Why" rows=${rows} />` : html`<${Missing} what="the answers" error=${error} rows=${3} />`}
+    <//>`;
+}
+
+/** @param {{ id: string }} props */
+function Past({ id }) {
+  const { data, error } = useRead(local(url`/changes?limit=20&host=${id}`));
+  const changes = /** @type {Change[] | undefined} */ (data)?.map((it) => ({ ...it, hosts: 1, differences: it.differences.filter((one) => (one.after ?? one.before)?.id === id) }));
+  return html`
+    <${Card} title="Its history">
+      ${!changes && html`<${Missing} what="its history" error=${error} rows=${3} />`}
+      ${changes && (changes.length ? html`<div class="changes"><${ChangeList} level="h3" changes=${changes.toReversed()} /></div>` : html`<p class="none">The history has no change of it.</p>`)}
+    <//>`;
+}

@@ -1,0 +1,283 @@
+// Names: hosts, failover names and records in one table. Only the rows in the window are rendered.
+
+import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { API, ApiError, withQuery } from '../api.js';
+import { failoverLink, failoverNames, position } from '../cluster.js';
+import { ago, count, moment, remaining, words } from '../format.js';
+import { closeDialog, Dialog, Field, FieldError, invalid, openDialog, useForm, Waiting } from '../forms.js';
+import { local, useRead } from '../live.js';
+import { answer, bits, parseQuery } from '../query.js';
+import { may, obstacle, ownNode, state } from '../state.js';
+import { attempt, save } from '../toast.js';
+import { Action, Empty, Failure, Head, html, Icon, Menu, Missing, Name, Notice, Prose, Search, Segments, State, useRested } from '../ui.js';
+import { asHost, NewName, pathOf } from './name-form.js';
+
+/** @import { Host } from '../types.js' */
+/** @typedef {{ key: string, kind: string, host: Host, hosts: Host[], changed: string }} Row a failover name has several hosts */
+/** @typedef {{ host: Host, field: 'ip_address' | 'comment', text: string }} Draft */
+
+/** The search and the order, which stay while another view is open. */
+let lastChoice = { text: '', kind: 'all', by: 'Name', isDescending: false };
+
+export default function Names() {
+  const [choice, setChoice] = useState(lastChoice);
+  const choose = (/** @type {Partial<typeof choice>} */ changes) => setChoice((lastChoice = { ...choice, ...changes }));
+  const [picked, setPicked] = useState(/** @type {Set<string>} */ (new Set()));
+  const { text, kind, by, isDescending } = choice;
+
+  const first = useRead(local(`/hosts?limit=${LOADED_MAX}`));
+  const records = useRead(local('/records'));
+  const rested = useRested(text.trim());
+  const isRemote = first.more && Boolean(rested) && !parseQuery(rested).problem;
+  const found = useRead(isRemote && local(withQuery('/hosts', { limit: LOADED_MAX, query: rested })), { keep: true });
+  const hosts = isRemote && found.data ? found : first;
+  const all = useMemo(() => sorted(rowsOf([...(hosts.data ?? []), ...(records.data ?? []).map(asHost)]), by, isDescending), [hosts.data, records.data, by, isDescending]);
+  const query = useMemo(() => parseQuery(text), [text]);
+  const matching = useMemo(() => all.filter((row) => row.hosts.some(query.matches)), [all, query]);
+  const rows = useMemo(() => matching.filter((row) => kind === 'all' || row.kind === kind), [matching, kind]);
+  const selection = picked.size ? rows.filter((row) => picked.has(row.key)) : [];
+
+  const isSearching = first.more && (text.trim() !== rested || found.loading);
+  const total = first.more ? (ownNode()?.hosts ?? 0) + (records.data?.length ?? 0) : all.length;
+  const onNodes = state.status ? ` on ${count(state.status.nodes.length, 'node')}` : '';
+  const kinds = KINDS.map(([key, label]) => [key, html`${label} <b>${matching.filter((row) => key === 'all' || row.kind === key).length.toLocaleString('en')}</b>`]);
+  const error = first.error ?? found.error ?? records.error;
+  const exports = EXPORTS.map(([format, label]) => html`<a class="button" href=${API + local(`/export?format=${format}`)} download><${Icon} name="down" />${label}</a>`);
+  const importing = may('editor') && html`<a class="button" href="#/import"><${Icon} name="up" />Import</a>`;
+  const add = () => openDialog(html`<${NewName} />`);
+
+  function content() {
+    if (!first.data || (!rows.length && isSearching)) return html`<${Missing} what="the names" error=${error} rows=${10} />`;
+    if (rows.length) return html`<${NameTable} rows=${rows} choice=${choice} choose=${choose} picked=${picked} setPicked=${setPicked} selected=${selection.length} />`;
+    if (!text && kind === 'all') return html`<${Empty} icon="names" title="No names yet" text="Add the first one, or import a hosts file or the backup of another program. Every node publishes it at once.">${importing}<//>`;
+    return html`
+      <${Empty} icon="search" title="No name matches" text="Search for a part of a name, an address, a network, tag:NAME or is:disabled.">
+        <button onClick=${() => choose({ text: '', kind: 'all' })}>Show all</button>
+      <//>`;
+  }
+
+  return html`
+    <section>
+      <${Head} title="Names" about=${first.data && (total || !first.more) && count(total, 'name') + onNodes}>
+        <div class="actions wide">${importing}<${Menu} label="Export" look="" face=${html`<${Icon} name="down" />Export`}>${exports}<//></div>
+        <${Menu} label="Import and export" look="icon narrow">${importing}${exports}<//>
+        <${Action} class="primary" icon="plus" aria-keyshortcuts="n" onClick=${add}>New name<//>
+      <//>
+      <div class="tools">
+        <${Search} label="Search names" placeholder="Name, address, 192.168.1.0/24, tag:media" value=${text} problem=${query.problem} onInput=${(it) => choose({ text: it })} />
+        <${Segments} label="Kind" options=${kinds} value=${kind} onChange=${(it) => choose({ kind: it })} />
+      </div>
+      ${query.problem && html`<p id="search-problem" class="error" role="alert"><${Prose} text=${query.problem} /></p>`}
+      ${first.data && error && html`<${Failure} error=${error} />`}
+      ${hosts.more && html`
+        <${Notice} tone="accent" title="These are the first ${count(LOADED_MAX, isRemote ? 'match' : 'host', isRemote ? 'matches' : 'hosts')}, by address">
+          <p>The search covers all of them: it runs on the node.</p>
+        <//>`}
+      <p class="hidden" role="status">${text && !isSearching && `${count(rows.length, 'name')} found`}</p>
+      <div class="card">${content()}</div>
+      ${selection.length > 0 && html`
+        <div class="selection" role="group" aria-label="Selection">
+          <b>${selection.length.toLocaleString('en')} selected</b>
+          <div class="actions">
+            <${Changes} rows=${selection} /><button class="icon" aria-label="Clear the selection" onClick=${() => setPicked(new Set())}><${Icon} name="x" /></button>
+          </div>
+        </div>`}
+    </section>`;
+}
+
+/** @param {Host[]} hosts */
+function rowsOf(hosts) {
+  /** @type {Map<string, Row>} */
+  const rows = new Map();
+  for (const host of hosts) {
+    const kind = host.type ? 'records' : host.policy_priority ? 'failover' : 'hosts';
+    const key = kind === 'failover' ? `${host.hostname} ${host.policy_site ?? ''}` : host.id;
+    const row = rows.get(key) ?? { key, kind, host, hosts: [], changed: '' };
+    row.hosts.push(host);
+    if (host.updated_at > row.changed) row.changed = host.updated_at;
+    rows.set(key, row);
+  }
+  return [...rows.values()];
+}
+
+/** @param {Row[]} rows @param {string} by @param {boolean} isDescending */
+function sorted(rows, by, isDescending) {
+  const keyed = rows.map((row) => ({ row, key: ORDERS[by](row) }));
+  keyed.sort((a, b) => (a.key < b.key ? -1 : Number(a.key > b.key)) * (isDescending ? -1 : 1));
+  return keyed.map(({ row }) => row);
+}
+
+/** The key for each order. Numbers in names count by value: pc2 comes before pc10. @type {Record<string, (row: Row) => string>} */
+const ORDERS = {
+  Name: ({ host }) => host.hostname.replace(/\d+/g, (number) => number.padStart(10, '0')),
+  Answer: ({ host }) => bits(answer(host))?.padStart(129, ' ') ?? `~${answer(host)}`,
+  Details: ({ host }) => `${host.tags.join(' ')} ${host.comment ?? ''}`.trim().toLowerCase() || '\uffff',
+  Changed: (row) => row.changed,
+};
+
+/**
+ * @param {{ rows: Row[], choice: typeof lastChoice, choose: (changes: object) => void, picked: Set<string>,
+ *   setPicked: (keys: Set<string>) => void, selected: number }} props
+ */
+function NameTable({ rows, choice: { by, isDescending }, choose, picked, setPicked, selected }) {
+  const { body, start, end, height } = useWindow(rows.length);
+  const [draft, setDraft] = useState(/** @type {Draft | undefined} */ (undefined));
+  const gap = (/** @type {number} */ size) => size > 0 && html`<tr class="gap" aria-hidden="true" style=${{ height: `${size * height}px` }} />`;
+  const toggle = (/** @type {string} */ key) => setPicked(new Set(picked.has(key) ? [...picked].filter((it) => it !== key) : [...picked, key]));
+  return html`
+    <table class="names" aria-label="Names" aria-rowcount=${rows.length + 1}>
+      <thead><tr aria-rowindex="1">
+        <td class="pick">${may('editor') && html`
+          <input type="checkbox" aria-label="Select all" checked=${selected === rows.length} indeterminate=${selected > 0 && selected < rows.length}
+            onChange=${() => setPicked(new Set(selected ? [] : rows.map((row) => row.key)))} />`}</td>
+        ${Object.keys(ORDERS).map((name, index) => html`
+          <th class=${['who', 'answer', 'details', 'when'][index]} aria-sort=${name === by ? (isDescending ? 'descending' : 'ascending') : undefined}>
+            <button class="plain" onClick=${() => choose({ by: name, isDescending: name === by ? !isDescending : name === 'Changed' })}>${name}${name === by && html`<${Icon} name="sort" />`}</button>
+          </th>`)}
+        <td class="end" />
+      </tr></thead>
+      <tbody ref=${body}>
+        ${gap(start)}
+        ${rows.slice(start, end).map((row, index) => html`
+          <${NameRow} key=${row.key} row=${row} index=${start + index} isPicked=${picked.has(row.key)} toggle=${toggle}
+            draft=${draft?.host.id === row.key ? draft : undefined} setDraft=${setDraft} />`)}
+        ${gap(rows.length - end)}
+      </tbody>
+    </table>`;
+}
+
+/** The range of rows that is in the window or near it. @param {number} length */
+function useWindow(length) {
+  const body = useRef(/** @type {HTMLElement | null} */ (null));
+  const [[first, height], setPlace] = useState([0, 46]);
+  useEffect(() => {
+    function measure() {
+      const row = body.current?.querySelector('tr:not(.gap):nth-last-child(2), tr:only-child')?.getBoundingClientRect().height || 46;
+      const above = Math.max(0, Math.floor(-(body.current?.getBoundingClientRect().top ?? 0) / row / MARGIN_ROWS)) * MARGIN_ROWS;
+      setPlace((before) => (before[0] === above && before[1] === row ? before : [above, row]));
+    }
+    measure();
+    const stop = new AbortController();
+    for (const event of ['scroll', 'resize']) addEventListener(event, measure, { passive: true, signal: stop.signal });
+    return () => stop.abort();
+  }, [length]);
+  const size = Math.ceil(innerHeight / height) + 3 * MARGIN_ROWS;
+  const start = Math.max(0, Math.min(first - MARGIN_ROWS, length - size));
+  return { body, start, end: Math.min(length, start + size), height };
+}
+
+/** @param {{ row: Row, index: number, isPicked: boolean, toggle: (key: string) => void, draft?: Draft, setDraft: (draft?: Draft) => void }} props */
+function NameRow({ row, index, isPicked, toggle, draft, setDraft }) {
+  const { host, hosts } = row;
+  const { hostname, policy_site: site = null } = host;
+  const isFailover = row.kind === 'failover';
+  const failover = isFailover ? failoverNames().find((it) => it.name === hostname && it.site === site) : undefined;
+  const [tone, where] = failover ? position(failover) : [];
+  const href = isFailover ? failoverLink({ name: hostname, site }) : `#/${host.type ? 'record' : 'host'}/${host.id}`;
+  const isOff = hosts.every((it) => it.disabled);
+  const isFresh = hosts.some((it) => Date.now() - (state.fresh.get(it.id) ?? 0) < FRESH_MS);
+  const type = host.type && (/^A+$/.test(host.type) ? 'Wildcard' : host.type);
+  const shown = isFailover ? failover?.addresses.join(', ') : answer(host);
+
+  /** A cell that a click turns into a field. @param {Draft['field']} field @param {unknown} content */
+  function editable(field, content) {
+    if (draft?.field === field) return html`<${Cell} draft=${draft} current=${host} setDraft=${setDraft} />`;
+    if (!may('editor') || isFailover || !host[field] || obstacle()) return content;
+    return html`<button class="plain edit" title="Edit in place" onClick=${() => setDraft({ host, field, text: host[field] ?? '' })}>${content ?? ''}</button>`;
+  }
+
+  return html`
+    <tr class="${isOff ? 'off' : ''} ${isFresh ? 'fresh' : ''} ${isPicked ? 'picked' : ''}" aria-rowindex=${index + 2}>
+      <td class="pick">${may('editor') && html`<input type="checkbox" aria-label="Select ${hostname}" checked=${isPicked} onChange=${() => toggle(row.key)} />`}</td>
+      <th scope="row">
+        <${Name} name=${hostname} href=${href} />
+        ${isFailover && html`<span class="kind failover">Failover</span>`}
+        ${[type, site, isOff && 'Disabled'].map((label) => label && html`<span class="kind">${label}</span>`)}
+        ${host.aliases.length > 0 && html`<small title=${host.aliases.join(', ')}>+${count(host.aliases.length, 'alias', 'aliases')}</small>`}
+      </th>
+      <td class="answer">${editable('ip_address', html`<code title=${shown}>${shown}</code>`)}</td>
+      <td class="note">
+        ${failover && html`<${State} tone=${tone}>${where}${tone !== 'ok' && failover.since && ` since ${moment(failover.since)}`}<//> `}
+        ${host.expires_at && html`<${State} tone="wait">Expires in ${remaining(host.expires_at)}<//> `}
+        ${host.tags.map((tag) => html`<span class="tag">${tag}</span>`)}${editable('comment', host.comment)}
+      </td>
+      <td class="when">${ago(row.changed)}</td>
+      <td class="end">${may('editor') && html`
+        <${Menu} label="Actions for ${hostname}"><a class="button" href=${href}><${Icon} name="pen" />Edit</a><${Changes} rows=${[row]} /><//>`}</td>
+    </tr>`;
+}
+
+/** One field, edited in the table. @param {{ draft: Draft, current: Host, setDraft: (draft?: Draft) => void }} props */
+function Cell({ draft, current, setDraft }) {
+  const { host, field, text } = draft;
+  const form = useForm({});
+  const input = useRef(/** @type {HTMLInputElement | null} */ (null));
+  useLayoutEffect(() => {
+    input.current?.focus({ preventScroll: true });
+    input.current?.select();
+  }, []);
+  function end() {
+    const row = input.current?.closest('tr');
+    setDraft(undefined);
+    row?.querySelector('a')?.focus();
+  }
+  const isOvertaken = form.error?.status === 412;
+  const onSubmit = form.submit(async () => {
+    // A change of another field is no conflict. After the warning, the user has seen the other value.
+    const base = isOvertaken || current[field] === host[field] ? current : host;
+    await save(`${host.hostname} saved`, pathOf(host), { method: 'PATCH', body: { [field]: text.trim() }, version: base.version });
+    end();
+  });
+  const error = isOvertaken ? new ApiError(412, { message: `it was changed to \`${current[field] ?? ''}\` meanwhile`, hint: 'Save again to replace that' }) : form.error;
+  return html`
+    <form class="cell" onSubmit=${onSubmit} onKeyDown=${(event) => event.key === 'Escape' && end()}>
+      <div class="actions">
+        <input ref=${input} class=${field === 'comment' ? '' : 'mono'} aria-label=${field === 'comment' ? 'Comment' : 'Address'} value=${text} autocapitalize="none" spellcheck=${false}
+          aria-invalid=${Boolean(error)} aria-describedby=${error && 'cell-error'} onInput=${(event) => setDraft({ ...draft, text: event.currentTarget.value })} />
+        <${Action} type="submit" class="primary small">Save<//>
+        <button type="button" class="icon" aria-label="Cancel" onClick=${end}><${Icon} name="x" /></button>
+      </div>
+      ${form.busy && html`<${Waiting} />`}${error && html`<${FieldError} id="cell-error" error=${error} />`}
+    </form>`;
+}
+
+/** The changes for one row or for a selection. Each is one change of the cluster. @param {{ rows: Row[] }} props */
+function Changes({ rows }) {
+  const hosts = rows.flatMap((row) => row.hosts);
+  const what = rows.length === 1 ? rows[0].host.hostname : count(rows.length, 'name');
+  const turn = (/** @type {boolean} */ disabled) => () =>
+    attempt(() => edit(`${what} ${disabled ? 'disabled' : 'enabled'}`, hosts.filter((it) => it.disabled !== disabled).map(({ id }) => ({ update: { id, disabled } }))));
+  return html`
+    <${Action} icon="tag" onClick=${() => openDialog(html`<${Tags} hosts=${hosts} what=${what} />`)}>Tag<//>
+    ${hosts.some((it) => it.disabled) && html`<${Action} icon="ok" onClick=${turn(false)}>Enable<//>`}
+    ${hosts.some((it) => !it.disabled) && html`<${Action} icon="pause" onClick=${turn(true)}>Disable<//>`}
+    <${Action} icon="trash" onClick=${() => attempt(() => edit(`${what} deleted`, hosts.map(({ id, version }) => ({ delete: { id, version } }))))}>Delete<//>`;
+}
+
+/** @param {string} text @param {object[]} edits */
+const edit = (text, edits) => save(text, '/edits', { method: 'POST', body: { edits } });
+
+/** @param {{ hosts: Host[], what: string }} props */
+function Tags({ hosts, what }) {
+  const form = useForm({ tags: '', removed: '' });
+  const present = [...new Set(hosts.flatMap((host) => host.tags))];
+  async function onSubmit() {
+    const [added, removed] = [words(form.values.tags), words(form.values.removed)];
+    const tagged = (/** @type {Host} */ host) => [...new Set([...host.tags, ...added])].filter((tag) => !removed.includes(tag));
+    const changed = hosts.filter((host) => tagged(host).join() !== host.tags.join());
+    if (!changed.length) throw invalid('tags', 'this would change no tag');
+    await edit(`${what} tagged`, changed.map((host) => ({ update: { id: host.id, version: host.version, tags: tagged(host) } })));
+    closeDialog();
+  }
+  return html`
+    <${Dialog} title="Tag ${what}" form=${form} onSubmit=${onSubmit}>
+      <${Field} form=${form} name="tags" label="Add tags" placeholder="media, upstairs" />
+      ${present.length > 0 && html`<${Field} form=${form} name="removed" label="Remove tags" optional help="In use: ${present.slice(0, 20).join(', ')}" />`}
+    <//>`;
+}
+
+const LOADED_MAX = 2000;
+const MARGIN_ROWS = 6;
+const FRESH_MS = 6000;
+const KINDS = [['all', 'All'], ['hosts', 'Hosts'], ['failover', 'Failover'], ['records', 'Records']];
+const EXPORTS = [['hosts', 'Export as a hosts file'], ['csv', 'Export as CSV'], ['json', 'Export as JSON']];
