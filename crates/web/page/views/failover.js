@@ -1,0 +1,172 @@
+// Failover: what each node sees of each target, the verdicts, and a timeline of verdicts and moves.
+
+import { useState } from 'preact/hooks';
+import { url, withQuery } from '../api.js';
+import { failoverLink, failoverNames, position } from '../cluster.js';
+import { author, capital, clock, count, date, elapsed, listed, moment } from '../format.js';
+import { openDialog } from '../forms.js';
+import { local, useRead } from '../live.js';
+import { may, state } from '../state.js';
+import { attempt, save } from '../toast.js';
+import { Action, Empty, Head, html, Icon, Menu, Missing, Name, Segments, State } from '../ui.js';
+import { NewName } from './name-form.js';
+
+/** @import { Candidate, Change, FailoverName, Observation } from '../types.js' */
+/** @import { Tone } from '../ui.js' */
+
+/** @param {{ path: string[] }} props */
+export default function Failover({ path: [wanted, site] }) {
+  const names = failoverNames();
+  const current = names.find((it) => it.name === wanted && it.site === (site ?? null)) ?? names[0];
+  const add = () => openDialog(html`<${NewName} type="Failover" />`);
+  const text = `A failover name has several addresses. Every node checks them, and all move the name to a standby when a majority sees its server fail.${may('admin') ? '' : ' An admin can add one.'}`;
+  return html`
+    <section>
+      <${Head} title="Failover" about=${state.failover && `${count(names.length, 'name')}, watched by ${count(state.failover.observers.filter((it) => !it.problem).length, 'node')}`}>
+        <${Action} needs="admin" class="primary" icon="plus" aria-keyshortcuts="n" aria-label="New failover name" onClick=${add}><span>New<span class="wide"> failover name</span></span><//>
+      <//>
+      ${!state.failover && html`<div class="card"><${Missing} what="the failover names" /></div>`}
+      ${state.failover && !current && html`<div class="card"><${Empty} icon="failover" title="No failover names yet" text=${text} /></div>`}
+      ${current && html`
+        <div class="choices">${names.map((name) => html`
+          <a key=${failoverLink(name)} class="card choice" href=${failoverLink(name)} aria-current=${name === current ? 'true' : undefined}>
+            <span><${Name} name=${name.name} />${name.site && html` <span class="kind">${name.site}</span>`}</span><code>${name.addresses[0]}${name.addresses.length > 1 && ', …'}</code>
+            <${State} tone=${position(name)[0]}>${position(name)[1]}${name.since && name.why !== 'all_down' && ` for ${elapsed(name.since)}`}<//>
+          </a>`)}
+        </div>
+        <${Detail} key=${failoverLink(current)} name=${current} />`}
+    </section>`;
+}
+
+/** @param {{ name: FailoverName }} props */
+function Detail({ name }) {
+  const [{ check, mode, interval_ms }] = name.candidates;
+  const path = url`/failover/${name.name}`;
+  const observers = state.failover?.observers.filter((it) => !name.site || it.site === name.site) ?? [];
+  const canReturn = name.why === 'stayed';
+  const onReturn = () => attempt(() => save(`${name.name} returned to the primary`, `${path}/return`, { method: 'POST' }));
+  const onEnd = () => attempt(() => save(`${name.name} is an ordinary name now`, withQuery(path, { site: name.site }), { method: 'DELETE' }));
+  return html`
+    <div class="card detail">
+      <header>
+        <div>
+          <h2>${name.name} <${Icon} name="to" /> <code>${name.addresses.join(', ') || 'no address'}</code></h2>
+          <p>${check ? html`Check <code>${check}</code> every ${(interval_ms ?? 0) / 1000} s. ${MODES[mode ?? '']}` : 'It has no check, and moves only when an address is drained.'}</p>
+        </div>
+        <div class="actions">
+          <${Action} needs="admin" onClick=${() => openDialog(html`<${NewName} type="Failover" name=${name.name} failover=${name} />`)}>Edit<//>
+          ${mode === 'stay' && html`
+            <${Action} disabled=${!canReturn} title=${canReturn ? undefined : position(name)[0] === 'ok' ? 'It is on the primary' : 'The primary is not up'} onClick=${onReturn}>Return to primary<//>`}
+          ${may('admin') && html`<${Menu} label="Actions for ${name.name}"><${Action} icon="x" onClick=${onEnd}>End the failover, and keep the answer<//><//>`}
+        </div>
+      </header>
+      <table class="matrix" aria-label="Observations">
+        <thead><tr><th>Target</th>${observers.map((it) => html`<th>Seen from ${it.name}</th>`)}<th>Verdict</th></tr></thead>
+        <tbody>${name.candidates.map((target) => html`
+          <tr key=${target.id}>
+            <th scope="row"><code>${target.address}</code><small>${rank(name, target)}${STANDINGS[target.standing]}</small></th>
+            ${observers.map((observer) => {
+              const [tone, text] = opinion(target.observations.find((it) => it.observer === observer.name), target, observer.problem);
+              return html`<td class="seen ${tone}" data-node=${observer.name} title=${observer.problem}><${State} tone=${tone}>${text}<//></td>`;
+            })}
+            <td class="verdict"><${Verdict} target=${target} /></td>
+          </tr>`)}
+        </tbody>
+      </table>
+      <${Timeline} name=${name} />
+    </div>`;
+}
+
+/** @param {FailoverName} name @param {Candidate} target */
+function rank({ candidates }, { priority, mode }) {
+  const orders = [...new Set(candidates.map((it) => it.priority))];
+  const place = orders.indexOf(priority);
+  if (mode === 'elected') return `Server ${place + 1}`;
+  return place === 0 ? 'Primary' : orders.length > 2 ? `Standby ${place}` : 'Standby';
+}
+
+/** @param {Observation | undefined} seen @param {Candidate} target @param {string | null} problem @returns {[Tone, string]} */
+function opinion(seen, target, problem) {
+  if (!seen) return ['wait', problem ? 'Node silent' : target.check ? 'No result' : 'No check'];
+  if (seen.opinion === 'up') return ['ok', 'Up'];
+  if (seen.opinion === 'not_allowed') return ['wait', 'Not allowed'];
+  return ['bad', REASONS[seen.reason ?? ''] ?? capital(seen.reason ?? 'down')];
+}
+
+/** @param {{ target: Candidate }} props */
+function Verdict({ target: { verdict, observations, since } }) {
+  const opinions = observations.filter((it) => it.opinion !== 'not_allowed');
+  if (!verdict || (observations.length && !opinions.length)) return html`<b class="wait">Unchecked</b>${verdict && html`<small>Not in [checks] allow</small>`}`;
+  const agreeing = opinions.filter((it) => (it.opinion === 'up') === (verdict === 'up')).length;
+  const basis = verdict === 'down' && !agreeing && opinions.length ? 'Recovering' : `${agreeing} of ${opinions.length}`;
+  return html`<b class=${verdict === 'up' ? 'ok' : 'bad'}>${capital(verdict)}</b><small>${basis}${since && basis !== 'Recovering' && `, since ${moment(since)}`}</small>`;
+}
+
+/** @param {{ name: FailoverName }} props */
+function Timeline({ name }) {
+  const { data, error } = useRead(local(url`/changes?limit=${CHANGES_MAX}&failover=${name.name}`));
+  const [period, setPeriod] = useState('6 h');
+  if (!data) return html`<${Missing} what="the timeline" error=${error} rows=${3} />`;
+  const changes = /** @type {Change[]} */ (data).map((change) => ({
+    ...change, at: Date.parse(change.changed_at),
+    move: change.moves?.find((it) => it.name === name.name && it.site === name.site),
+    judged: change.verdicts?.filter((it) => name.candidates.some(({ address, check }) => address === it.address && check === it.check)) ?? [],
+  })).filter((change) => change.move || change.judged.length);
+  const end = Math.max(Date.now(), changes.at(-1)?.at ?? 0);
+  // Nothing is known from before the name existed, or from before the changes that were read.
+  const known = data.length === CHANGES_MAX ? changes[0]?.at : changes.findLast((it) => it.move?.before.length === 0)?.at;
+  const start = Math.max(end - PERIODS[period] * 3_600_000, known ?? 0);
+
+  /** @template T @param {T} first @param {[number, T][]} steps @param {(value: T) => [string, string]} look */
+  function lane(first, steps, look) {
+    const all = /** @type {[number, T][]} */ ([[0, first], ...steps]);
+    return all.map(([from, value], index) => {
+      const length = (all[index + 1]?.[0] ?? end + 1) - Math.max(from, start);
+      const [tone, text] = look(value);
+      return length > 0 && html`<i class=${tone} style=${{ flexGrow: String((1000 * length) / (end + 1 - start)), flexBasis: '0' }}><span>${text}</span></i>`;
+    });
+  }
+  /** @param {string[]} addresses @returns {[string, string]} */
+  function place(addresses) {
+    const target = name.candidates.find((it) => addresses.includes(it.address));
+    if (!target) return ['unknown', addresses[0] ?? ''];
+    return [target.mode === 'elected' || rank(name, target) === 'Primary' ? 'first' : 'second', rank(name, target)];
+  }
+  const moves = changes.flatMap(({ at, move }) => (move ? [{ at, ...move }] : []));
+  const tick = (/** @type {number} */ time) => (end - start > 2 * 86_400_000 ? date(time) : clock(time, end - start < 600_000));
+  return html`
+    <div class="subhead"><h3>Timeline</h3><${Segments} label="Period" options=${Object.keys(PERIODS).map((it) => [it, it])} value=${period} onChange=${setPeriod} /></div>
+    <div class="timeline" role="img" aria-label="Answers and verdicts of the last ${period}; the list below has them as text">
+      <div class="lane answers"><span>Answer</span><div>${lane(moves[0]?.before ?? name.addresses, moves.map((it) => [it.at, it.after]), place)}</div></div>
+      ${name.candidates.filter((it) => it.check).map((target) => {
+        const steps = changes.flatMap(({ at, judged }) => judged.filter((it) => it.address === target.address).map((it) => /** @type {[number, string]} */ ([at, it.verdict])));
+        const first = steps.length ? (steps[0][1] === 'up' ? 'down' : 'up') : (target.verdict ?? 'up');
+        return html`<div class="lane"><span title=${target.address}>${rank(name, target)}</span><div>${lane(first, steps, (verdict) => [verdict, ''])}</div></div>`;
+      })}
+      <div class="lane axis"><span /><div>${[0, 1, 2, 3, 4, 5].map((step) => html`<i class=${step % 3 ? 'wide' : ''}>${tick(start + ((end - start) * step) / 6)}</i>`)}<i>Now</i></div></div>
+    </div>
+    <ol class="moves">${changes.filter((it) => it.at >= start).toReversed().slice(0, LISTED_MAX).map(({ revision, at, move, judged, changed_by }) => {
+      const target = move && place(move.after)[1].toLowerCase();
+      const moved = !move?.before.length ? 'Created' : target === 'primary' ? 'Returned to the primary' : `Moved to ${target === 'standby' ? 'the standby' : target || 'no address'}`;
+      const causes = judged.map(({ address, verdict, observations }) => {
+        const agreeing = observations.filter((it) => it.opinion !== 'not_allowed' && (it.opinion === 'up') === (verdict === 'up')).map((it) => it.observer);
+        return `${listed(agreeing)} saw ${address} ${verdict === 'up' ? 'recover' : 'fail'}`;
+      });
+      return html`
+        <li key=${revision}>
+          <time>${moment(at)}</time><b>${move ? moved : `${judged[0].address} is ${judged[0].verdict}`}</b>
+          <span>${causes.join('; ') || `Requested by ${author(changed_by)}`}</span><a class="more" href="#/history/${revision}">Revision ${revision}</a>
+        </li>`;
+    })}</ol>`;
+}
+
+/** @type {Record<string, string>} */
+const MODES = { failback: 'Moves back when the primary has recovered.', stay: 'Stays on the standby until you move it back.', elected: 'Follows the server that passes the check.' };
+/** @type {Record<string, string>} */
+const STANDINGS = { answer: ', in use', drained: ', drained', disabled: ', disabled' };
+/** @type {Record<string, string>} */
+const REASONS = { timeout: 'No answer', tls: 'TLS failed', status: 'Error status', not_http: 'Not HTTP', other: 'Failed' };
+/** In hours. @type {Record<string, number>} */
+const PERIODS = { '1 h': 1, '6 h': 6, '24 h': 24, '7 d': 168, '30 d': 720 };
+const CHANGES_MAX = 200;
+const LISTED_MAX = 20;

@@ -1,0 +1,221 @@
+// History: every change with its differences and its undo, snapshots, and open edit sessions.
+
+import { useEffect, useState } from 'preact/hooks';
+import { change as send, changeOnce, url, withQuery } from '../api.js';
+import { ChangeList, Differences, Entry, inBrief, subject, summary } from '../changes.js';
+import { author, capital, clock, count, day, elapsed, listed, moment } from '../format.js';
+import { closeDialog, Confirm, Dialog, Field, openDialog, Outcome, useForm } from '../forms.js';
+import { local, useRead } from '../live.js';
+import { answer, storedName } from '../query.js';
+import { may, obstacle, state } from '../state.js';
+import { save, say, undo } from '../toast.js';
+import { Action, Empty, Failure, Head, html, Icon, Menu, Missing, Notice, Progress, Search, Segments, State, useRested } from '../ui.js';
+
+/** @import { Change, Difference, EditSession, Snapshot } from '../types.js' */
+
+/** @param {{ view: string, path: string[] }} props */
+export default function History({ view, path: [chosen] }) {
+  const [text, setText] = useState('');
+  const [kind, setKind] = useState('all');
+  const isSnapshots = view === 'snapshots';
+  function choose(/** @type {string} */ next) {
+    if (next !== 'snapshots') setKind(next);
+    location.hash = next === 'snapshots' ? '#/snapshots' : '#/history';
+  }
+  useEffect(() => void (chosen && matchMedia('(width <= 960px)').matches && scrollTo(0, 0)), [chosen]);
+  return html`
+    <section class="history ${chosen ? 'open' : ''}">
+      <${Head} title="History" about="Who changed what, and when">
+        <${Action} icon="snapshot" aria-keyshortcuts="n" aria-label="New snapshot" onClick=${() => openDialog(html`<${NewSnapshot} />`)}><span>New<span class="wide"> snapshot</span></span><//>
+      <//>
+      <${Sessions} />
+      <div class="tools">
+        <${Search} label="Search the history" placeholder=${isSnapshots ? 'Name of a snapshot' : 'A name or an author'} value=${text} onInput=${setText} />
+        <${Segments} label="Kind" options=${KINDS.map((it) => [it, capital(it)])} value=${isSnapshots ? 'snapshots' : kind} onChange=${choose} />
+      </div>
+      ${isSnapshots ? html`<${Snapshots} chosen=${chosen} text=${text.trim().toLowerCase()} />` : html`<${Changes} chosen=${Number(chosen)} kind=${kind} text=${text.trim()} />`}
+    </section>`;
+}
+
+/** @param {{ chosen: number, kind: string, text: string }} props */
+function Changes({ chosen, kind, text }) {
+  const [limit, setLimit] = useState(PAGE);
+  const { data, error, loading } = useRead(local(withQuery('/changes', { limit, failover: kind === 'failover' ? '' : undefined })), { keep: true });
+  const wanted = storedName(useRested(text, 50));
+  const all = /** @type {Change[]} */ (data ?? []).toReversed();
+  const mentions = (/** @type {Change} */ it) =>
+    [it.changed_by, ...(it.moves ?? []).map((move) => move.name), ...it.differences.map((one) => subject(one).hostname)].some((name) => name.includes(wanted));
+  const changes = all.filter((it) => (['all', 'failover'].includes(kind) || summary(it).kind === kind) && mentions(it));
+  const listedOne = all.find((it) => it.revision === chosen);
+  const isOlder = Number.isInteger(chosen) && chosen > 0 && Boolean(data) && !listedOne && chosen <= state.revision;
+  const older = useRead(isOlder && local(`/changes?limit=1&before=${chosen + 1}`));
+  // Without a choice, the newest change stays open, so that a later one does not slip under *Undo*.
+  const [pinned] = useState(/** @type {{ revision?: number }} */ ({}));
+  const first = changes.find((it) => it.revision === pinned.revision) ?? changes[0];
+  pinned.revision = first?.revision;
+  const current = chosen ? (listedOne ?? /** @type {Change[] | undefined} */ (older.data)?.find((it) => it.revision === chosen)) : first;
+  const more = all.length >= limit && html`<button onClick=${() => setLimit(limit + 4 * PAGE)}>Show older changes</button>`;
+
+  if (!data) return html`<div class="card"><${Missing} what="the history" error=${error} rows=${10} /></div>`;
+  if (!changes.length && !chosen) {
+    const [title, about] = all.length || kind !== 'all' ? ['No change matches', `Among the newest ${count(all.length, 'change')}.`] : ['No changes yet', 'Every change appears here, with its author and a way to undo it.'];
+    return html`<div class="card"><${Empty} icon="history" title=${title} text=${all.length || kind === 'all' ? about : ''}>${more || undefined}<//></div>`;
+  }
+  const missing = html`<${Empty} icon="search" title="Revision ${chosen} is not in the history" text="It is too old, or it was no change." />`;
+  return html`
+    ${error && html`<${Failure} error=${error} />`}
+    <div class="split">
+      <div class="card changes"><${ChangeList} changes=${changes} current=${current?.revision} />${loading ? html`<${Progress}>Loading…<//>` : more}</div>
+      <div class="card detail" tabindex="0" role="region" aria-label="The change">
+        <a class="back narrow" href="#/history"><${Icon} name="back" />All changes</a>
+        ${current ? html`<${OneChange} key=${current.revision} change=${current} newer=${all} />` : older.loading ? html`<${Missing} what="the change" />` : missing}
+      </div>
+    </div>`;
+}
+
+/** @param {{ change: Change, newer: Change[] }} props `newer`: the newest first */
+function OneChange({ change, newer }) {
+  const { revision, changed_at: at, changed_by: by, changed_from: from, hosts, differences, verdicts = [], moves = [] } = change;
+  const canUndo = may('editor') && differences.length > 0;
+  const trial = useRead(canUndo && !obstacle() && url`/changes/${revision}/undo?partial=true&dry_run=true`, { method: 'POST' });
+  const form = useForm({});
+  const restored = /** @type {Difference[]} */ (trial.data?.differences ?? []);
+  const ids = new Set(restored.map((it) => subject(it).id));
+  const kept = trial.data?.left_out ? differences.filter((it) => !ids.has(subject(it).id)) : [];
+  const all = restored.length + (trial.data?.left_out ?? 0);
+  const role = by.startsWith('node:') ? '' : ` (${by.split(':')[0]})`;
+
+  /** @param {Difference} difference */
+  function why(difference) {
+    const last = newer.find((it) => it.revision > revision && it.differences.some((one) => subject(one).id === subject(difference).id));
+    return last ? `${author(last.changed_by)} changed it at ${moment(last.changed_at)}` : 'it was changed again';
+  }
+  const effect = (/** @type {Difference} */ it) => (it.change === 'changed' ? `changes back: ${inBrief(it)}` : it.after ? `comes back with ${answer(it.after)}` : 'is deleted');
+  const item = (/** @type {string} */ tone, /** @type {Difference} */ it, /** @type {string} */ text) => html`<li><${State} tone=${tone} /><span><b>${subject(it).hostname}</b> ${text}</span></li>`;
+  return html`
+    <header><div><h2>Revision ${revision}</h2><p>${day(at)} at ${clock(at)} by ${author(by)}${role}${from && `, from ${from}`}</p></div></header>
+    ${verdicts.map(({ address, check, verdict, observations }) => html`
+      <article class="diff">
+        <header><code>${address}</code><small>${check}</small><${State} tone=${verdict === 'up' ? 'ok' : 'bad'}>${capital(verdict)}<//></header>
+        ${observations.map(({ observer, opinion, reason }) => html`<div><span /><span>${observer}</span><code>${(reason ?? opinion).replace('_', ' ')}</code></div>`)}
+      </article>`)}
+    ${moves.map(({ name, site, before, after }) => html`
+      <article class="diff">
+        <header><b>${name}</b><small>answer${site && ` in ${site}`}</small></header>
+        ${before.length > 0 && html`<div class="del"><span>−</span><span>Answer</span><code>${before.join(', ')}</code></div>`}
+        ${after.length > 0 && html`<div class="ins"><span>+</span><span>Answer</span><code>${after.join(', ')}</code></div>`}
+      </article>`)}
+    <${Differences} differences=${differences} remark=${(it) => kept.includes(it) && html`<${State} tone="warn">Changed again later<//>`} />
+    ${!differences.length && html`<p>${hosts ? `It changed ${count(hosts, 'name')}: too many to keep the differences, or to undo it. A snapshot can be rolled back.`
+      : verdicts.length ? 'A verdict follows the checks, and cannot be undone.' : `${summary(change).title}. It changed no name, so there is nothing to undo.`}</p>`}
+    ${canUndo && html`
+      <div class="undo">
+        <h3>If you undo this change</h3>
+        ${obstacle() ? html`<p>${obstacle()}.</p>` : trial.error ? html`<${Failure} error=${trial.error} />` : !trial.data && html`<${Progress}>Comparing it with the present names…<//>`}
+        ${trial.data && !trial.error && html`
+          <ul>
+            ${restored.slice(0, EFFECTS_MAX).map((it) => item('ok', it, effect(it)))}${kept.slice(0, EFFECTS_MAX).map((it) => item('warn', it, `stays as it is: ${why(it)}`))}
+            ${!all && html`<li>Nothing happens: the names are already as before it.</li>`}
+            ${Math.max(restored.length, kept.length) > EFFECTS_MAX && html`<li>In all, ${count(restored.length, 'name changes', 'names change')} back.</li>`}
+          </ul>`}
+        <${Outcome} form=${form} />
+        <footer>
+          <p>An undo is a new change, and can be undone.</p>
+          <${Action} class="primary" icon="undo" disabled=${!restored.length || Boolean(trial.error)} onClick=${form.submit(() => undo(revision, kept.length > 0))}>
+            Undo${kept.length > 0 && ` ${restored.length} of ${all}`}
+          <//>
+        </footer>
+      </div>`}`;
+}
+
+/** @param {Snapshot} snapshot */
+const titleOf = ({ name, trigger }) => name ?? `${capital(trigger.replace(/[-_]/g, ' '))} snapshot`;
+
+/** @param {{ chosen?: string, text: string }} props */
+function Snapshots({ chosen, text }) {
+  const { data, error } = useRead(local('/snapshots'));
+  const [hidden, hide] = useState('');
+  const all = /** @type {Snapshot[]} */ (data ?? []).filter((it) => it.snapshot_id !== hidden).toSorted((a, b) => b.created_at.localeCompare(a.created_at));
+  const shown = all.filter((it) => titleOf(it).toLowerCase().includes(text));
+  const current = all.find((it) => it.snapshot_id === chosen) ?? shown[0];
+  if (!data) return html`<div class="card"><${Missing} what="the snapshots" error=${error} /></div>`;
+  if (!current) return html`<div class="card"><${Empty} icon="snapshot" title=${all.length ? 'No snapshot matches' : 'No snapshots yet'} text="A snapshot keeps all names as they are now. You can compare with it, and roll back to it." /></div>`;
+  return html`
+    <div class="split">
+      <div class="card changes"><h2 class="day">${count(shown.length, 'snapshot')}</h2><ol>${shown.map((it) => html`
+        <${Entry} key=${it.snapshot_id} href="#/snapshots/${it.snapshot_id}" isCurrent=${it === current} icon="snapshot" title=${titleOf(it)}
+          detail=${count(it.entry_count, 'host')} time=${moment(it.created_at)} by=${author(it.created_by)} />`)}</ol>
+      </div>
+      <div class="card detail" tabindex="0" role="region" aria-label="The snapshot">
+        <a class="back narrow" href="#/snapshots"><${Icon} name="back" />All snapshots</a>
+        <${OneSnapshot} key=${current.snapshot_id} snapshot=${current} others=${all.filter((it) => it !== current)} hide=${hide} />
+      </div>
+    </div>`;
+}
+
+/** @param {{ snapshot: Snapshot, others: Snapshot[], hide: (id: string) => void }} props */
+function OneSnapshot({ snapshot, others, hide }) {
+  const form = useForm({ to: '' });
+  const { to } = form.values;
+  const path = url`/snapshots/${snapshot.snapshot_id}`;
+  const { data, error } = useRead(local(withQuery(`${path}/diff`, { to: to || undefined })));
+  const differences = /** @type {Difference[] | undefined} */ (data);
+  const title = titleOf(snapshot);
+  const effects = [['deleted', 'restores'], ['changed', 'changes back'], ['added', 'deletes']].flatMap(([kind, verb]) => {
+    const number = differences?.filter((it) => it.change === kind).length;
+    return number ? [`${verb} ${count(number, 'name')}`] : [];
+  });
+  async function remove() {
+    // Its differences are not read again while it disappears.
+    hide(snapshot.snapshot_id);
+    await send('Snapshot deleted', path, { method: 'DELETE' }).finally(() => setTimeout(hide, 1000, ''));
+    say('Snapshot deleted');
+    location.hash = '#/snapshots';
+  }
+  const onDelete = () => openDialog(html`<${Confirm} title="Delete “${title}”?" action="Delete" run=${remove}>The names stay as they are. The snapshot cannot be brought back.<//>`);
+  return html`
+    <header>
+      <div><h2>${title}</h2><p>${day(snapshot.created_at)} at ${clock(snapshot.created_at)} by ${author(snapshot.created_by)}, of revision ${snapshot.revision}</p></div>
+      ${may('editor') && html`<${Menu} label="Actions for the snapshot"><${Action} icon="trash" onClick=${onDelete}>Delete<//><//>`}
+    </header>
+    <${Field} form=${form} name="to" label="Compare with" required=${false} options=${[['', 'The present names'], ...others.map((it) => [it.snapshot_id, `${titleOf(it)}, ${moment(it.created_at)}`])]} />
+    ${differences ? html`<${Differences} differences=${differences} />${!differences.length && html`<p>No difference.</p>`}` : html`<${Missing} what="the differences" error=${error} rows=${3} />`}
+    ${may('editor') && !to && effects.length > 0 && html`
+      <div class="undo">
+        <h3>If you roll back to it</h3><p>It ${listed(effects)}.</p>
+        <${Outcome} form=${form} />
+        <footer>
+          <p>The present names are kept in a new snapshot.</p>
+          <${Action} class="primary" icon="undo" onClick=${form.submit(() => save(`Rolled back to “${title}”`, `${path}/rollback`, { method: 'POST' }))}>Roll back<//>
+        </footer>
+      </div>`}`;
+}
+
+function NewSnapshot() {
+  const form = useForm({ name: '' }, { SNAPSHOT_TAKEN: 'name' });
+  async function onSubmit() {
+    const { snapshot_id } = await send('Snapshot created', '/snapshots', { method: 'POST', body: { name: form.values.name.trim() || undefined } });
+    closeDialog();
+    say('Snapshot created');
+    location.hash = url`#/snapshots/${snapshot_id}`;
+  }
+  return html`<${Dialog} title="New snapshot" form=${form} onSubmit=${onSubmit}><${Field} form=${form} name="name" label="Name" optional placeholder="before-the-new-switch" /><//>`;
+}
+
+function Sessions() {
+  // Sessions are no changes, so no event tells of them; only the leader knows them.
+  const { data } = useRead(state.status && state.status.verdict !== 'no quorum' && !obstacle() && '/edit-sessions', { tick: Math.floor(Date.now() / SESSIONS_MS) });
+  return /** @type {EditSession[]} */ (data ?? []).map(({ session_id: id, owner, began_at, staged }) => {
+    const run = () => changeOnce(url`/edit-sessions/${id}`, { method: 'DELETE' }).then(() => say('Edit session ended'));
+    const end = () => openDialog(html`<${Confirm} title="End the session of ${author(owner)}?" action="End the session" run=${run}>Its staged changes are dropped.<//>`);
+    return html`
+      <${Notice} key=${id} tone="accent" title="${author(owner)} has had an edit session open for ${elapsed(began_at)}" action=${html`<${Action} needs="admin" class="small" onClick=${end}>End it<//>`}>
+        <p>It has ${count(staged, 'staged change')}, which nobody else sees yet.</p>
+      <//>`;
+  });
+}
+
+const KINDS = ['all', 'edits', 'failover', 'access', 'snapshots'];
+const PAGE = 50;
+const EFFECTS_MAX = 6;
+const SESSIONS_MS = 4000;

@@ -1,0 +1,167 @@
+// Import: a dry run of a file, problems first, and then exactly that change.
+
+import { useEffect, useRef, useState } from 'preact/hooks';
+import { ApiError, call, withQuery } from '../api.js';
+import { inBrief, subject } from '../changes.js';
+import { capital, count } from '../format.js';
+import { useForm } from '../forms.js';
+import { answer } from '../query.js';
+import { may, obstacle } from '../state.js';
+import { save } from '../toast.js';
+import { Action, Empty, Failure, Head, html, Icon, Name, Notice, Progress, Prose, Segments } from '../ui.js';
+
+/** @import { FileLine, Imported } from '../types.js' */
+/** @typedef {{ name: string, bytes: Blob }} Source */
+
+export default function Import() {
+  const [source, setSource] = useState(/** @type {Source | undefined} */ (undefined));
+  const [mode, setMode] = useState('skip');
+  const [from, setFrom] = useState('');
+  const [round, setRound] = useState(0);
+  const [{ preview, error }, setResult] = useState(/** @type {{ preview?: Imported, error?: ApiError }} */ ({}));
+  const [isOver, setOver] = useState(false);
+  const picker = useRef(/** @type {HTMLInputElement | null} */ (null));
+  const form = useForm({});
+  const path = withQuery('/import', { name: source?.name, from: from || undefined, invalid: 'skip', ...(mode === 'exact' ? { exact: true } : { conflict: mode }) });
+
+  useEffect(() => {
+    if (!source) return undefined;
+    let isWanted = true;
+    setResult({});
+    call(withQuery(path, { dry_run: true }), { method: 'POST', body: source.bytes })
+      .then(({ data }) => ({ preview: data }), (failure) => ({ error: failure }))
+      .then((result) => isWanted && setResult(result));
+    return () => (isWanted = false);
+  }, [source, path, round]);
+
+  /** @param {File | undefined} file */
+  async function take(file) {
+    if (!file) return;
+    form.setError(undefined);
+    setFrom('');
+    try {
+      if (file.size > FILE_BYTES_MAX) throw new Error('it is larger than 128 MiB');
+      // A copy, so that the import has the bytes of its preview.
+      setSource({ name: file.name, bytes: new Blob([await file.arrayBuffer()]) });
+    } catch (failure) {
+      setSource(undefined);
+      setResult({ error: new ApiError(400, { message: `cannot read ${file.name}: ${/** @type {Error} */ (failure).message}`, hint: 'choose another file' }) });
+    }
+  }
+
+  const onImport = form.submit(async () => {
+    try {
+      await save(`${source?.name} imported`, path, { method: 'POST', body: source?.bytes, version: preview?.revision });
+      location.hash = '#/names';
+    } catch (failure) {
+      if (failure instanceof ApiError && failure.status === 412) setRound(round + 1);
+      throw failure;
+    }
+  });
+
+  if (!may('editor')) return html`<section><${Head} title="Import" /><div class="card"><${Empty} icon="key" title="An import needs the role editor" text="Ask an admin for it." /></div></section>`;
+  const dropping = {
+    onDragOver: (/** @type {DragEvent} */ event) => (event.preventDefault(), setOver(true)),
+    onDragLeave: () => setOver(false),
+    onDrop: (/** @type {DragEvent} */ event) => (event.preventDefault(), setOver(false), take(event.dataTransfer?.files[0])),
+  };
+  const choose = () => picker.current?.click();
+  const changed = preview ? preview.created + preview.updated + preview.deleted : 0;
+  const left = preview ? preview.invalid_total + preview.omitted_total : 0;
+  return html`
+    <section ...${dropping}>
+      <${Head} title="Import" about=${source ? 'A preview: nothing has changed yet' : 'You see a preview before anything changes'} />
+      <input ref=${picker} type="file" hidden aria-label="File" onChange=${({ currentTarget: input }) => take(input.files[0]).then(() => (input.value = ''))} />
+      ${form.error?.status === 412 && html`
+        <${Notice} role="alert" title="Nothing was imported: the names have changed since the preview"><p>This is a new preview. Check it, and import again.</p><//>`}
+      ${!source && html`
+        <div class="card drop ${isOver ? 'over' : ''}">
+          <${Empty} icon="up" title="Drop a file here" text="A hosts file, CSV, JSON or a zone file, or the settings of Pi-hole, AdGuard Home, dnsmasq, OpenWrt, unbound, MikroTik, OPNsense or pfSense.">
+            <${Action} class="primary" onClick=${choose}>Choose a file<//>
+          <//>
+        </div>`}
+      ${source && html`
+        <div class="card">
+          <div class="source">
+            <span class="glyph"><${Icon} name="file" /></span>
+            <div><b>${source.name}</b><p>${preview ? `${FORMATS[preview.format] ?? preview.format}, ${count(preview.processed, 'host')}` : count(source.bytes.size, 'byte')}</p></div>
+            <button class="small" disabled=${form.busy} onClick=${choose}>Choose another file</button>
+            <div class="mode"><span>Existing names</span><${Segments} label="Existing names" options=${MODES} value=${mode} onChange=${(it) => form.busy || setMode(it)} /></div>
+          </div>
+          ${preview && html`<${Totals} numbers=${[preview.created, preview.updated, preview.deleted, preview.skipped, left]} />`}
+          ${!preview && !error && html`<${Progress}>Sending the file, and comparing it with the names…<//>`}
+        </div>`}
+      ${error && html`<${Failure} error=${error} />`}
+      ${source && (error || from) && html`
+        <div class="actions">
+          <label class="field"><select aria-label="Format" value=${from} onChange=${(event) => setFrom(event.currentTarget.value)}>
+            <option value="">Detect the format</option>${Object.entries(FORMATS).map(([key, name]) => html`<option value=${key}>${name}</option>`)}
+          </select></label>
+          ${error && html`<button onClick=${() => setRound(round + 1)}>Try again</button>`}
+        </div>`}
+      ${error?.lines && html`<div class="card"><table class="preview">${HEAD}<tbody>${lines('Invalid', error.lines, error.lines.length)}</tbody></table></div>`}
+      ${form.error && form.error.status !== 412 && html`<${Failure} error=${form.error} />`}
+      ${preview && html`
+        <div class="card">
+          <${Preview} preview=${preview} changed=${changed} />
+          ${form.busy && html`<${Progress}>${obstacle() ? `${obstacle()}. Trying again…` : `Importing ${count(changed, 'name')}…`}<//>`}
+          <footer>
+            <p>All names are imported as one change${changed <= UNDOABLE_MAX ? ', which you can undo.' : '. It may be too large for Undo: create a snapshot first.'}</p>
+            <a class="button" href="#/names">Cancel</a>
+            <${Action} class=${preview.deleted ? 'danger' : 'primary'} disabled=${!changed || form.busy} onClick=${onImport}>
+              Import ${preview.created + preview.updated}${preview.deleted > 0 && `, delete ${preview.deleted}`}${left > 0 && `, skip ${left}`}
+            <//>
+          </footer>
+        </div>`}
+    </section>`;
+}
+
+/** @param {{ numbers: number[] }} props */
+const Totals = ({ numbers }) => html`
+  <dl class="totals">${[['New', 'ok'], ['Changed', 'accent'], ['Deleted', 'bad'], ['Unchanged', ''], ['Not imported', 'warn']].map(([label, tone], index) => html`
+    <div><dt>${label}</dt><dd class=${numbers[index] ? tone : ''}>${numbers[index].toLocaleString('en')}</dd></div>`)}
+  </dl>`;
+
+/** @param {{ preview: Imported, changed: number }} props */
+function Preview({ preview, changed }) {
+  const { invalid, omitted, left_out, warnings, changes = [] } = preview;
+  const shown = ['deleted', 'changed', 'added'].flatMap((kind) => changes.filter((it) => it.change === kind)).slice(0, ROWS_MAX);
+  if (!changed && ![invalid, omitted, left_out, warnings].flat().length) return html`<${Empty} icon="ok" title="Nothing to import" text="The cluster already has every name of this file." />`;
+  return html`
+    <table class="preview" aria-label="Preview">${HEAD}<tbody>
+      ${lines('Not imported', invalid, preview.invalid_total)}${lines('Not imported', omitted, preview.omitted_total)}
+      ${lines('Skipped', left_out, preview.left_out_total)}${lines('Warning', warnings, preview.warnings_total)}
+      ${shown.map((difference) => html`
+        <tr>
+          <td><span class="kind ${difference.change}">${difference.change === 'added' ? 'New' : capital(difference.change)}</span></td>
+          <th scope="row"><${Name} name=${subject(difference).hostname} /></th>
+          <td><code>${answer(subject(difference))}</code></td>
+          <td class="note">${difference.change === 'changed' ? inBrief(difference) : (subject(difference).type ?? subject(difference).comment)}</td>
+        </tr>`)}
+      ${further(changed - shown.length, 'more change')}
+    </tbody></table>`;
+}
+
+/** @param {string} result @param {FileLine[]} shown @param {number} total */
+const lines = (result, shown, total) => html`
+  ${shown.map(({ line, record, message }) => html`
+    <tr>
+      <td><span class="kind left">${result}</span></td>
+      <th scope="row">${record ? `Record ${record}` : line ? `Line ${line}` : 'The file'}</th><td class="note" colspan="2"><${Prose} text=${message} /></td>
+    </tr>`)}
+  ${further(total - shown.length, 'more such line')}`;
+
+/** @param {number} number @param {string} what */
+const further = (number, what) => number > 0 && html`<tr><td /><td class="note" colspan="3">And ${count(number, what)}</td></tr>`;
+
+const HEAD = html`<thead><tr><th>Result</th><th>Name</th><th>Answer</th><th>Details</th></tr></thead>`;
+const MODES = [['skip', 'Skip'], ['replace', 'Update'], ['exact', 'Match the file exactly']];
+/** @type {Record<string, string>} */
+const FORMATS = {
+  hosts: 'Hosts file', csv: 'CSV', json: 'JSON', zone: 'Zone file', pihole: 'Pi-hole', adguard: 'AdGuard Home', dnsmasq: 'dnsmasq',
+  openwrt: 'OpenWrt', unbound: 'unbound', mikrotik: 'MikroTik', opnsense: 'OPNsense', pfsense: 'pfSense',
+};
+const FILE_BYTES_MAX = 128 * 1024 * 1024;
+const ROWS_MAX = 200;
+/** The history keeps 1 MiB of differences for one change. */
+const UNDOABLE_MAX = 1000;

@@ -1,0 +1,229 @@
+// Nodes: the picture of the cluster, the facts of each node, and its members' coming and going.
+
+import { useState } from 'preact/hooks';
+import { ApiError, changeOnce, url, withQuery } from '../api.js';
+import { behind, hasFailed, leader, standing } from '../cluster.js';
+import { ago, capital, count, elapsed, remaining } from '../format.js';
+import { Check, closeDialog, Dialog, Field, openDialog, useForm } from '../forms.js';
+import { useRead } from '../live.js';
+import { may, obstacle, ownNode, state } from '../state.js';
+import { attempt, say } from '../toast.js';
+import { Action, Card, Failure, Head, html, Icon, Menu, Missing, Notice, Prose, State, Table } from '../ui.js';
+import { Secret } from './secret.js';
+
+/** @import { ComponentChildren } from 'preact' */
+/** @import { Invitation, Member, Status, ThirdVote } from '../types.js' */
+/** @import { Parent, Tone } from '../ui.js' */
+
+export default function Nodes() {
+  const { status } = state;
+  if (!status) return html`<section><${Head} title="Nodes" /><div class="card"><${Missing} what="the nodes" /></div></section>`;
+  const { verdict, explanation, spare_voters: spare, nodes, alarms = [] } = status;
+  const tolerance = spare ? `Any ${spare === 1 ? 'one voter' : `${spare} voters`} may fail` : spare === 0 ? 'No voter may fail' : count(nodes.length, 'node');
+  return html`
+    <section>
+      <${Head} title="Nodes" about=${verdict === 'no quorum' ? 'No majority' : tolerance}>
+        ${successors().length > 0 && html`<${Action} needs="admin" class="wide" onClick=${() => openDialog(html`<${Transfer} />`)}>Transfer leadership<//>`}
+        <${Action} needs="admin" class="primary" icon="plus" aria-keyshortcuts="n" onClick=${() => openDialog(html`<${Invite} />`)}>Add node<//>
+      <//>
+      ${verdict !== 'healthy' && explanation && !obstacle() && html`<${Notice} title=${html`<${Prose} text=${explanation} />`} />`}
+      ${alarms.map(({ id, text, since }) => html`<${Notice} key=${id} tone="bad" title="Alarm${since ? ` for ${elapsed(since)}` : ''}"><p><${Prose} text=${text} /></p><//>`)}
+      ${nodes.map(({ name, web_problem }) => web_problem && html`<${Notice} title="${name} serves no page"><p><${Prose} text=${web_problem} /></p><//>`)}
+      <${Picture} status=${status} />
+      <div class="card"><${Table} columns=${['Node', 'Version', 'Memory', 'Disk flush', 'Hosts', 'Hooks', 'Certificate', '']} rows=${nodes.map(facts)} /></div>
+      ${may('admin') && html`<${Invitations} />`}
+      <${Hooks} nodes=${nodes} /><${Sinks} nodes=${nodes} />
+    </section>`;
+}
+
+/** @param {{ status: Status }} props */
+function Picture({ status: { nodes, third_vote: vote, queued, leader_since: since, verdict } }) {
+  const top = leader();
+  const others = nodes.filter((node) => node !== top).map(follower);
+  if (vote) others.splice(1, 0, thirdVote(vote));
+  const columns = Math.min(others.length, 4);
+  const voters = nodes.filter((node) => node.role !== 'learner');
+  const [all, present] = [voters.length + Number(Boolean(vote)), voters.filter((node) => node.reachable).length + Number(Boolean(vote && !vote.problem && vote.state !== 'unknown'))];
+  const [age, unit] = top && since ? elapsed(since).split(' ') : ['–'];
+  return html`
+    <div class="card map">
+      <dl class="figures">
+        <div><dt>Votes</dt><dd>${present} <small>of ${all}, ${Math.floor(all / 2) + 1} needed</small></dd></div>
+        <div><dt>Revision</dt><dd>${(top ?? ownNode())?.revision}</dd></div>
+      </dl>
+      <dl class="figures right"><div><dt>Queued changes</dt><dd>${queued ?? '–'}</dd></div><div><dt>Leader for</dt><dd>${age} <small>${unit}</small></dd></div></dl>
+      <ul class="top">${top ? html`<li class="leader ${look(top)}"><${MemberBox} node=${top} /></li>` : html`
+        <li class="gone"><${Box} icon="warn" name="No leader" place="" role=""><p>${verdict === 'no quorum' ? 'A majority of the voters must reach each other.' : 'The voters are electing one.'}</p><//></li>`}
+      </ul>
+      ${columns > 0 && html`
+        <div class="below" style=${{ '--columns': String(columns) }}>
+          <div class="edges" aria-hidden="true">${others.slice(0, columns).map(({ kind }, index) => {
+            const step = index - (columns - 1) / 2;
+            return html`<i class="edge ${top ? kind : 'vote'} ${step < 0 ? 'mirrored' : step ? '' : 'straight'}" style=${{ '--step': String(Math.abs(step)) }} />`;
+          })}</div>
+          <ul class="others">${others.map(({ key, kind, link, box }) => html`<li key=${key} class=${kind}><p class="link">${link}</p>${box}</li>`)}</ul>
+        </div>`}
+    </div>`;
+}
+
+/** @param {Member} node */
+const look = (node) => (!node.reachable ? 'gone' : ['warn', 'bad'].includes(standing(node)[0]) ? 'problem' : '');
+
+/** @param {Member} node */
+function follower(node) {
+  const lag = node.reachable ? behind(node) : 0;
+  const trip = node.round_trip_ms === undefined ? '' : ` · ${node.round_trip_ms < 1 ? '<1' : Math.round(node.round_trip_ms)} ms`;
+  const link = !node.reachable ? 'No answer' : !leader() ? 'Waits for a leader' : (lag ? `${count(lag, 'change')} behind` : 'In sync') + trip;
+  return { key: node.name, kind: `${look(node)} ${lag ? 'late' : ''}`, link, box: html`<${MemberBox} node=${node} />` };
+}
+
+/** @param {ThirdVote} vote */
+function thirdVote({ state: holding, held_by, seen_at, problem, changes_on_one_node }) {
+  const folder = state.status?.nodes.find((node) => node.vote_folder)?.vote_folder;
+  const box = html`
+    <${Box} icon="file" name="Third vote" place=${folder} role="File">
+      <${Values} values=${[['Held by', undefined, held_by ?? (holding === 'free' ? 'Nobody' : 'Unknown')], ['On one node', undefined, count(changes_on_one_node, 'change')], ['Usable', problem ? 'warn' : 'ok', problem ? 'No' : 'Yes']]} />
+      ${problem && html`<p><span><${Prose} text=${problem} /></span></p>`}
+    <//>`;
+  return { key: ' vote', kind: 'vote', link: seen_at ? `Checked ${elapsed(seen_at)} ago` : 'Not seen', box };
+}
+
+/** @param {Parent & { icon: string, name: string, place: string, role: string }} props */
+const Box = ({ icon, name, place, role, children }) => html`
+  <article class="node" aria-label=${name}>
+    <header><span class="glyph"><${Icon} name=${icon} /></span><div><h2>${name}</h2><code>${place}</code></div>${role && html`<span class="kind">${role}</span>`}</header>${children}
+  </article>`;
+
+/** @param {{ values: [string, Tone | undefined, ComponentChildren][] }} props */
+const Values = ({ values }) => html`
+  <dl>${values.map(([label, tone, text]) => html`<div><dt>${label}</dt><dd>${tone ? html`<${State} tone=${tone}>${text}<//>` : text}</dd></div>`)}</dl>`;
+
+/** @param {{ node: Member }} props */
+function MemberBox({ node }) {
+  const { name, address, site, role, reachable, problem, revision, published, resolver } = node;
+  const newest = Math.max(...(state.status?.nodes ?? []).map((it) => it.revision));
+  const at = (/** @type {number} */ own) => [own >= newest ? 'ok' : 'wait', own];
+  const file = published?.error ? ['bad', 'Failed'] : published ? at(published.revision) : [undefined, 'None'];
+  const trouble = problem ?? published?.error ?? resolver?.problem;
+  return html`
+    <${Box} icon="router" name=${name} place=${address.replace(/:50051$/, '') + (site ? `, ${site}` : '')} role=${reachable && (role === 'voter' ? 'Follower' : capital(role))}>
+      ${reachable && html`<${Values} values=${[['Log', ...at(revision)], ['Hosts file', ...file], ['Resolver', ...(RESOLVER[resolver?.state ?? ''] ?? [undefined, 'Not checked'])]]} />`}
+      ${trouble && html`<p><span><${Prose} text=${trouble} /></span></p>`}
+    <//>`;
+}
+
+/** @param {Member} node */
+function facts(node) {
+  const { name, reachable, version, memory, flush_ms, hosts, hooks, certificate_expires_at: end, web_url } = node;
+  const mebibytes = (/** @type {number} */ bytes) => Math.ceil(bytes / 2 ** 20).toLocaleString('en');
+  const share = memory?.limit_bytes && { width: `${Math.max(2, (100 * memory.needed_bytes) / memory.limit_bytes)}%` };
+  const failed = hooks.filter(hasFailed).length;
+  const cells = [
+    version,
+    memory && html`${share && html`<span class="meter" aria-hidden="true"><i style=${share} /></span>`}${mebibytes(memory.needed_bytes)}${memory.limit_bytes && ` of ${mebibytes(memory.limit_bytes)}`} MiB`,
+    flush_ms === undefined ? '–' : `${flush_ms || '<1'} ms`,
+    hosts.toLocaleString('en'),
+    hooks.length ? html`<${State} tone=${failed ? 'warn' : 'ok'}>${failed || hooks.length} of ${hooks.length}${failed > 0 && ' failed'}<//>` : 'None',
+    end && (Date.parse(end) > Date.now() ? `Valid for ${remaining(end)}` : html`<${State} tone="bad">Expired<//>`),
+  ];
+  const page = name !== state.me?.node && web_url?.startsWith('https://') && html`<a class="button" href="${web_url}/#/nodes"><${Icon} name="to" />Open its page</a>`;
+  const menu = (page || may('admin')) && html`
+    <${Menu} label="Actions for ${name}">
+      ${page}
+      ${successors().includes(node) && html`<${Action} needs="admin" icon="nodes" onClick=${() => attempt(() => transfer(name))}>Make it the leader<//>`}
+      <${Action} needs="admin" icon="trash" onClick=${() => openDialog(html`<${Remove} name=${name} />`)}>Remove<//>
+    <//>`;
+  return { key: name, cells: [name, ...cells.map((cell) => (reachable && cell) || '–'), menu] };
+}
+
+/** @param {{ nodes: Member[] }} props */
+function Hooks({ nodes }) {
+  const rows = nodes.flatMap((node) => node.hooks.map((hook) => {
+    const tone = hasFailed(hook) ? 'warn' : hook.result === 'succeeded' ? 'ok' : 'wait';
+    const result = html`<${State} tone=${tone}>${capital(hook.result.replace('_', ' '))}${hasFailed(hook) && hook.detail && `: ${hook.detail}`}<//>`;
+    return { key: `${node.name} ${hook.event} ${hook.name}`, cells: [hook.name, node.name, capital(hook.event), `${hook.runs}${hook.failures ? `, ${hook.failures} failed` : ''}`, result] };
+  }));
+  return rows.length > 0 && html`
+    <${Card} title="Hooks" about="Commands that the nodes run. They are set in each node's configuration."><${Table} columns=${['Hook', 'Node', 'Runs after', 'Runs', 'Last run']} long="Last run" rows=${rows} /><//>`;
+}
+
+/** @param {{ nodes: Member[] }} props */
+function Sinks({ nodes }) {
+  const rows = nodes.flatMap((node) => node.sinks.listed.map((sink) => {
+    const problem = sink.consecutive_failures ? 'Cannot write its file' : sink.reload_failed ? 'Cannot reload its resolver' : !sink.connected && 'Not connected';
+    const result = html`<${State} tone=${problem ? 'warn' : sink.current ? 'ok' : 'wait'}>${problem || (sink.current ? 'Current' : 'Behind')}<//>`;
+    return { key: `${node.name} ${sink.client} ${sink.instance}`, cells: [sink.instance, sink.client, node.name, sink.heard_at ? ago(sink.heard_at) : '–', result] };
+  }));
+  return rows.length > 0 && html`
+    <${Card} title="Sinks" about="Clients that write a hosts file of their own."><${Table} columns=${['Sink', 'Client', 'Node', 'Last report', 'State']} rows=${rows} /><//>`;
+}
+
+function Invitations() {
+  const { data, error } = useRead(!obstacle() && '/cluster/invitations');
+  const open = /** @type {Invitation[]} */ (data ?? []).filter((it) => !it.ends_at || Date.parse(it.ends_at) > Date.now());
+  const cancel = (/** @type {string} */ id) => attempt(() => changeOnce(url`/cluster/invitations/${id}`, { method: 'DELETE' }).then(() => say('Invitation cancelled')));
+  const rows = open.map(({ id, name, role, created_by, ends_at }) => ({
+    key: id,
+    cells: [name ?? 'Any name', capital(role), created_by, ends_at ? `In ${remaining(ends_at)}` : '–', html`<${Action} class="small" aria-label="Cancel the invitation of ${name ?? 'any name'}" onClick=${() => cancel(id)}>Cancel<//>`],
+  }));
+  if (error && error.status !== 503) return html`<${Failure} error=${error} />`;
+  return rows.length > 0 && html`<${Card} title="Open invitations"><${Table} columns=${['Name', 'Role', 'Created by', 'Ends', '']} rows=${rows} /><//>`;
+}
+
+function Invite() {
+  const form = useForm({ name: '', role: 'voter', replaces: '' }, { NAME_TAKEN: 'name' });
+  async function onSubmit() {
+    const { name, role, replaces } = form.values;
+    const { token } = await changeOnce('/cluster/invitations', { method: 'POST', body: { role, name: name.trim() || undefined, replaces: replaces || undefined } });
+    openDialog(html`
+      <${Secret} title="The invitation" text="router-hosts cluster join ${token}" withQr>Run this on the new machine, as root, within 15 minutes. It works once. Keep it secret.<//>`);
+  }
+  const replaceable = state.status?.nodes.map(({ name }) => [name, name]) ?? [];
+  return html`
+    <${Dialog} title="Add node" action="Create the invitation" form=${form} onSubmit=${onSubmit}>
+      <${Field} form=${form} name="name" label="Name" optional help="Without one, the machine chooses its own." />
+      <${Field} form=${form} name="role" label="Kind" options=${[['voter', 'Node: votes and writes a hosts file'], ['witness', 'Witness: only votes']]} />
+      <${Field} form=${form} name="replaces" label="Replaces" optional options=${[['', 'No node'], ...replaceable]} help="That node is removed when the new one joins." />
+    <//>`;
+}
+
+const successors = () => state.status?.nodes.filter((node) => node.role === 'voter' && node.reachable) ?? [];
+
+/** @param {string} node empty: the most suitable one */
+async function transfer(node) {
+  const answer = await changeOnce('/cluster/leader', { method: 'PUT', body: node ? { node } : {} });
+  say(`${answer.leader.name} is the leader`);
+}
+
+function Transfer() {
+  const form = useForm({ node: '' });
+  return html`
+    <${Dialog} title="Transfer leadership" action="Transfer" form=${form} onSubmit=${() => transfer(form.values.node).then(closeDialog)}>
+      <${Field} form=${form} name="node" label="New leader" optional options=${[['', 'The most suitable node'], ...successors().map(({ name }) => [name, name])]}
+        help="Changes wait for some milliseconds, and an open edit session ends." />
+    <//>`;
+}
+
+/** @param {{ name: string }} props */
+function Remove({ name }) {
+  const form = useForm({ without_spare: false });
+  const [isLastSpare, setLastSpare] = useState(false);
+  async function onSubmit() {
+    try {
+      await changeOnce(withQuery(url`/cluster/nodes/${name}`, form.values), { method: 'DELETE' });
+    } catch (error) {
+      if (error instanceof ApiError && error.reason === 'NO_SPARE_VOTER') setLastSpare(true);
+      throw error;
+    }
+    closeDialog();
+    say(`${name} removed`);
+  }
+  return html`
+    <${Dialog} danger title="Remove ${name}?" action="Remove" form=${form} onSubmit=${onSubmit}>
+      <p>It leaves the cluster and keeps its last hosts file. To come back, it needs a new invitation.${name === state.me?.node && ' This page is served by it.'}</p>
+      ${isLastSpare && html`<${Check} form=${form} name="without_spare" label="Remove it, although no voter may fail afterwards" />`}
+    <//>`;
+}
+
+/** @type {Record<string, [Tone, string]>} */
+const RESOLVER = { right: ['ok', 'Correct'], checking: ['wait', 'Checking'], wrong: ['warn', 'Wrong'] };

@@ -1,0 +1,29 @@
+// A secret that is shown once: an invitation, a token, or a link that sets a password.
+
+import { useEffect, useState } from 'preact/hooks';
+import { call } from '../api.js';
+import { Dialog } from '../forms.js';
+import { html, Icon } from '../ui.js';
+
+/** @import { Parent } from '../ui.js' */
+
+/** @param {Parent & { title: string, text: string, withQr?: boolean }} props */
+export function Secret({ title, text, withQr, children }) {
+  const [label, setLabel] = useState('Copy');
+  const copy = () => navigator.clipboard.writeText(text).then(() => setLabel('Copied'), () => setLabel('Select it by hand'));
+  return html`
+    <${Dialog} title=${title}>
+      <p>${children}</p>
+      <div class="secret"><code>${text}</code><button type="button" class="small" aria-live="polite" onClick=${copy}><${Icon} name="copy" />${label}</button></div>
+      ${withQr && html`<${Qr} text=${text} />`}
+    <//>`;
+}
+
+/** @param {{ text: string }} props */
+function Qr({ text }) {
+  const [rows, setRows] = useState(/** @type {string[] | Error} */ ([]));
+  useEffect(() => void call('/qr', { method: 'POST', body: { text } }).then(({ data }) => setRows(data.rows), setRows), [text]);
+  if (rows instanceof Error) return html`<small>No QR code: ${rows.message}</small>`;
+  const squares = rows.flatMap((row, y) => [...row.matchAll(/1+/g)].map((run) => `M${run.index} ${y}h${run[0].length}v1H${run.index}z`));
+  return html`<svg class="qr" role="img" aria-label="The same as a QR code" viewBox="-4 -4 ${rows.length + 8} ${rows.length + 8}"><path d=${squares.join('')} /></svg>`;
+}
