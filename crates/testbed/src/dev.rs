@@ -27,6 +27,7 @@ mod script;
 mod signals;
 pub(crate) mod sites;
 mod start;
+mod web;
 
 use std::env;
 use std::ffi::OsString;
@@ -55,6 +56,7 @@ use process::{Down, Node, NodeError, State};
 use role_faults::RoleFaults;
 use script::Script;
 use signals::{Signals, StopSignal};
+use web::WebAccess;
 
 /// The options of `dev`.
 #[derive(Debug)]
@@ -105,6 +107,7 @@ pub(crate) async fn run(options: DevOptions, output: &Output) -> Result<u8, Fail
     let dir = ClusterDir::open(options.dir.as_deref())?;
     let layout = start::prepare_files(dir.path(), options.cluster, output).await?;
     sites::set(&layout, &options.sites)?;
+    let web = WebAccess::prepare(&layout)?;
     let (nodes, links) = start::create_nodes(&layout, options.chaos, output).await?;
     let nodes = nodes.allowing_checks(&options.allow_checks);
     let control = Control::listen(layout.root())?;
@@ -120,6 +123,7 @@ pub(crate) async fn run(options: DevOptions, output: &Output) -> Result<u8, Fail
             role_faults: RoleFaults::default(),
         },
         layout,
+        web,
         control,
         signals,
         output,
@@ -183,6 +187,7 @@ fn check_readable(file: Option<&Path>) -> Result<(), Failure> {
 /// A cluster whose nodes run.
 struct RunningCluster<'a> {
     layout: Layout,
+    web: Option<WebAccess>,
     runner: FaultRunner,
     control: Control,
     signals: Signals,
@@ -220,6 +225,9 @@ impl RunningCluster<'_> {
         };
         if let Some(copies) = &copies {
             output.report(copies)?;
+        }
+        if self.web.is_some() && !matches!(options.then, WhenReady::Once) {
+            web::note_link(&self.runner.program, &self.layout, self.output).await;
         }
         match &options.then {
             WhenReady::Once => Ok(0),
@@ -284,6 +292,12 @@ impl RunningCluster<'_> {
         command
             .env("ROUTER_HOSTS_CONFIG", self.layout.client_config())
             .env("ROUTER_HOSTS_DEV", self.layout.root());
+        if let Some(WebAccess { url, token, ca }) = &self.web {
+            command
+                .env("ROUTER_HOSTS_WEB", url)
+                .env("ROUTER_HOSTS_WEB_TOKEN", token)
+                .env("ROUTER_HOSTS_WEB_CA", ca);
+        }
         if let Some(path) = path_with_program(&self.runner.program) {
             command.env("PATH", path);
         }

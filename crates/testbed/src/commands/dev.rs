@@ -24,7 +24,8 @@ Examples:
   router-hosts dev --chaos --run sh examples/chaos.sh
 
 The command of --run inherits ROUTER_HOSTS_CONFIG and ROUTER_HOSTS_DEV, which select this cluster,
-and finds this program first in PATH. `dev` exits with its status.
+and finds this program first in PATH. `dev` exits with its status. ROUTER_HOSTS_WEB,
+ROUTER_HOSTS_WEB_TOKEN and ROUTER_HOSTS_WEB_CA are the URL, a token and the CA for the JSON API.
 
 `dev` prints tables also in a pipe, because people read the logs of CI jobs. For programs, use
 --format json.

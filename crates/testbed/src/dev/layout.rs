@@ -5,6 +5,7 @@
 //! DIR/client.toml    client configuration with the role admin
 //! DIR/ca/            ca.pem, ca.key
 //! DIR/client/        cert.pem, key.pem
+//! DIR/web-token      the token of `admin:dev` for the JSON API
 //! DIR/n1/ …          config.toml, cert.pem, key.pem, data/, hosts, log, pid, chaos/
 //! DIR/dev.lock       locked while a `dev` runs in DIR
 //! DIR/dev.temporary  exists if DIR is temporary and is to be removed
@@ -29,6 +30,7 @@ use serde::{Deserialize, Serialize};
 
 use super::fault_flags::HOOK;
 use super::ports::{self, NoPort};
+use super::web;
 
 /// The directory and the members of a cluster.
 #[derive(Clone, Debug)]
@@ -53,6 +55,9 @@ pub(crate) struct Member {
     /// The address for health checks and metrics. Absent in clusters of earlier versions, whose configurations have none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) health: Option<String>,
+    /// The address of the page and the JSON API. Absent in clusters of earlier versions, too.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) web: Option<String>,
 }
 
 /// Options of the command line. `None` keeps the value of an existing cluster, or selects the default.
@@ -131,16 +136,18 @@ impl Layout {
             Some(base) => ports::from(base, count)?,
             None => ports::free(count, clock.seed())?,
         };
-        // Twice as many as needed: some may be among those above.
-        let mut others = ports::free(count.saturating_mul(2), clock.seed())?;
+        // Two for each node, and a third because some may be among those above.
+        let mut others = ports::free(count.saturating_mul(3), clock.seed())?;
         others.retain(|port| !ports.contains(port));
+        let mut others = others.iter().map(|port| format!("127.0.0.1:{port}"));
         let members = (1..)
-            .zip(ports.into_iter().zip(others))
-            .map(|(id, (port, health))| Member {
+            .zip(ports)
+            .map(|(id, port)| Member {
                 id,
                 name: format!("n{id}"),
                 address: format!("127.0.0.1:{port}"),
-                health: Some(format!("127.0.0.1:{health}")),
+                health: others.next(),
+                web: others.next(),
             })
             .collect();
         let layout = Self {
@@ -301,6 +308,7 @@ impl Layout {
             name,
             address,
             health,
+            web,
             ..
         }: &Member,
     ) -> String {
@@ -315,6 +323,7 @@ impl Layout {
         }
         let cluster = self.cluster;
         let health = health.as_deref().unwrap_or("off");
+        let web = web.as_deref().map(web::table).unwrap_or_default();
         format!(
             "# A node of a `router-hosts dev` cluster. Written once: your changes are kept.\n\
              [node]\n\
@@ -338,6 +347,7 @@ impl Layout {
              [health]\n\
              listen = \"{health}\"\n\
              \n\
+             {web}\
              [log]\n\
              level = \"info,openraft=warn\"\n"
         )
@@ -435,163 +445,4 @@ pub(super) const PRIVATE: u32 = 0o700;
 pub(super) const PASSABLE: u32 = 0o711;
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-    use identity::clock::SystemClock;
-    use node::config::Config;
-    use std::os::unix::fs::PermissionsExt as _;
-
-    fn open(root: &Path, options: ClusterOptions) -> Result<Opened, LayoutError> {
-        Layout::open(root, options, &SystemClock)
-    }
-
-    fn made(root: &Path, nodes: u8) -> Layout {
-        let options = ClusterOptions {
-            nodes: Some(nodes),
-            base_port: None,
-        };
-        let Opened::New(layout) = open(root, options).unwrap() else {
-            panic!("there was nothing in {}", root.display());
-        };
-        layout.keep(&root.join("dev.sock")).unwrap();
-        layout
-    }
-
-    #[test]
-    fn every_node_can_read_its_configuration() {
-        let dir = tempfile::tempdir().unwrap();
-        let layout = made(dir.path(), 3);
-        for member in layout.members() {
-            let config = Config::load(&layout.node(member).join("config.toml")).unwrap();
-            assert_eq!((config.id, &config.name), (member.id, &member.name));
-            assert_eq!(config.cluster, layout.cluster());
-            assert_eq!(config.listen, member.address);
-            assert_eq!(config.advertise, member.address);
-            assert_eq!(config.health, member.health);
-            assert_eq!(config.initial.len(), 3);
-            assert_eq!(config.hosts_path, layout.node(member).join("hosts"));
-        }
-    }
-
-    #[test]
-    fn other_users_reach_only_the_hosts_files() {
-        let dir = tempfile::tempdir().unwrap();
-        let layout = made(dir.path(), 1);
-        let mode = |path: PathBuf| fs::metadata(path).unwrap().permissions().mode() & 0o777;
-        let node = layout.node(&layout.members()[0]);
-        assert_eq!(mode(node.join("config.toml")), 0o600);
-        assert_eq!(mode(node.join("data")), 0o700);
-        assert_eq!(mode(node), 0o711);
-        assert_eq!(mode(layout.authority()), 0o700);
-        assert_eq!(mode(layout.client()), 0o700);
-    }
-
-    #[test]
-    fn a_second_start_finds_the_same_cluster() {
-        let dir = tempfile::tempdir().unwrap();
-        let first = made(dir.path(), 3);
-        let Opened::Again(second) = open(dir.path(), ClusterOptions::default()).unwrap() else {
-            panic!("a cluster was there");
-        };
-        assert_eq!(second.cluster(), first.cluster());
-        assert_eq!(second.members(), first.members());
-        let (_, control) = Layout::read(dir.path()).unwrap();
-        assert_eq!(control, dir.path().join("dev.sock"));
-    }
-
-    #[test]
-    fn a_node_that_was_removed_is_not_started_again() {
-        let dir = tempfile::tempdir().unwrap();
-        let layout = made(dir.path(), 3);
-        let data = layout.node(&layout.members()[0]).join("data");
-        fs::write(data.join(node::data_dir::REMOVED), "").unwrap();
-        let options = ClusterOptions {
-            nodes: Some(3),
-            base_port: None,
-        };
-        for _ in 1..=2 {
-            let Opened::Again(again) = open(dir.path(), options).unwrap() else {
-                panic!("a cluster was there");
-            };
-            assert_eq!(again.members(), &layout.members()[1..]);
-            again.keep(&dir.path().join("dev.sock")).unwrap();
-        }
-    }
-
-    #[test]
-    fn a_failed_start_does_not_affect_the_next() {
-        let dir = tempfile::tempdir().unwrap();
-        open(dir.path(), ClusterOptions::default()).unwrap(); // and `keep` was never reached
-        let layout = made(dir.path(), 3);
-        for member in layout.members() {
-            let config = Config::load(&layout.node(member).join("config.toml")).unwrap();
-            assert_eq!(config.cluster, layout.cluster());
-        }
-        let client = fs::read_to_string(layout.client_config()).unwrap();
-        assert!(client.contains(&layout.members()[0].address), "{client}");
-    }
-
-    #[test]
-    fn an_edited_configuration_is_kept() {
-        let dir = tempfile::tempdir().unwrap();
-        let layout = made(dir.path(), 1);
-        let path = layout.node(&layout.members()[0]).join("config.toml");
-        let edited = fs::read_to_string(&path).unwrap() + "\n[raft]\nsnapshot_after = 100\n";
-        fs::write(&path, &edited).unwrap();
-        open(dir.path(), ClusterOptions::default()).unwrap();
-        assert_eq!(fs::read_to_string(&path).unwrap(), edited);
-    }
-
-    #[test]
-    fn the_chaos_hook_is_removed_without_other_changes() {
-        let dir = tempfile::tempdir().unwrap();
-        let layout = made(dir.path(), 1);
-        let path = layout.node(&layout.members()[0]).join("config.toml");
-        let edited = fs::read_to_string(&path).unwrap() + "[raft]\nsnapshot_after = 100\n";
-        fs::write(&path, &edited).unwrap();
-        layout.set_hook(true).unwrap();
-        layout.set_hook(true).unwrap();
-        let hooks = Config::load(&path).unwrap().hooks;
-        assert_eq!(hooks.len(), 1, "{hooks:?}");
-        layout.set_hook(false).unwrap();
-        assert_eq!(fs::read_to_string(&path).unwrap(), edited);
-    }
-
-    #[test]
-    fn options_that_contradict_the_cluster_are_rejected() {
-        let dir = tempfile::tempdir().unwrap();
-        made(dir.path(), 2);
-        let error = open(
-            dir.path(),
-            ClusterOptions {
-                nodes: Some(3),
-                base_port: None,
-            },
-        )
-        .unwrap_err();
-        assert!(error.to_string().contains("2 nodes, not 3"), "{error}");
-        let error = open(
-            dir.path(),
-            ClusterOptions {
-                nodes: Some(2),
-                base_port: Some(1),
-            },
-        )
-        .unwrap_err();
-        assert!(matches!(error, LayoutError::Other { .. }), "{error}");
-    }
-
-    #[test]
-    fn a_newer_cluster_file_is_rejected_by_its_version() {
-        let dir = tempfile::tempdir().unwrap();
-        let path = dir.path().join(CLUSTER);
-        fs::write(&path, r#"{"version": 2, "regions": []}"#).unwrap();
-        let error = open(dir.path(), ClusterOptions::default()).unwrap_err();
-        assert!(error.to_string().contains("version 2"), "{error}");
-        fs::write(&path, "{").unwrap();
-        assert!(matches!(
-            open(dir.path(), ClusterOptions::default()),
-            Err(LayoutError::Malformed { .. })
-        ));
-    }
-}
+mod tests;

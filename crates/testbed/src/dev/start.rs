@@ -157,18 +157,11 @@ async fn form_cluster(
 async fn import(program: &Path, layout: &Layout, server: &str, file: &Path) -> Result<(), Failure> {
     let cannot = |cause| io_failure(reasons::IMPORT, "cannot run the import", &cause);
     let stderr = io::stderr().as_fd().try_clone_to_owned().map_err(cannot)?;
-    let mut command = Command::new(program);
-    for name in OTHER_CLUSTERS {
-        command.env_remove(name);
-    }
-    let status = command
-        .arg("--config")
-        .arg(layout.client_config())
+    let status = own_command(program, layout)
         .args(["--server", server, "--format", "table"])
         .args(["host", "import", "--wait=published", "--"])
         .arg(file)
         .stdout(Stdio::from(stderr))
-        .kill_on_drop(true)
         .status()
         .await
         .map_err(cannot)?;
@@ -180,6 +173,17 @@ async fn import(program: &Path, layout: &Layout, server: &str, file: &Path) -> R
         exit: exit_of(status),
         ..Failure::of(reasons::IMPORT, message)
     })
+}
+
+/// This program as a client of the cluster, whatever the environment selects.
+pub(super) fn own_command(program: &Path, layout: &Layout) -> Command {
+    let mut command = Command::new(program);
+    for name in OTHER_CLUSTERS {
+        command.env_remove(name);
+    }
+    command.arg("--config").arg(layout.client_config());
+    command.kill_on_drop(true);
+    command
 }
 
 /// The exit status of the client, used for `dev` as well.
