@@ -25,11 +25,15 @@ for other in proto cluster node client testbed router-hosts tonic; do uses_not p
 for other in migrate publish monitoring node client testbed router-hosts; do uses_not cluster "$other"; done
 for other in migrate node client testbed router-hosts; do uses_not monitoring "$other"; done
 for other in migrate client testbed router-hosts; do uses_not node "$other"; done
+for other in web reports; do uses_not node "$other"; done # without its feature `web`
+for other in client testbed router-hosts; do uses_not node "$other" --features web; done
+for other in identity raft-store cluster monitoring node client testbed router-hosts; do uses_not web "$other"; done
 for other in identity raft-store cluster node client clap indicatif terminal_size; do uses_not reports "$other"; done
 for other in raft-store monitoring node testbed router-hosts openraft sled; do uses_not client "$other"; done
 for other in raft-store node router-hosts openraft sled; do uses_not testbed "$other" --all-features; done
 for other in node raft-store openraft sled; do uses_not router-hosts "$other" --no-default-features; done
-uses_not router-hosts testbed --no-default-features --features node
+uses_not router-hosts testbed --no-default-features --features web
+uses_not router-hosts web --no-default-features --features node
 for provider in aws-lc-rs openssl-sys; do uses_not router-hosts "$provider"; done
 
 # only CODE FILE...: fails unless CODE is in these files, given in sorted order, and in no other file of the server.

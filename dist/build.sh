@@ -26,7 +26,7 @@ esac
 case $profile in
 release) features='' flags='' ;;
 # Fewer tables for backtraces make a smaller program.
-router) features="--no-default-features --features node" flags=" -C force-unwind-tables=no" ;;
+router) features="--no-default-features --features web" flags=" -C force-unwind-tables=no" ;;
 *)
     echo "$profile is not one of release, router" >&2
     exit 2

@@ -49,4 +49,5 @@ mod stop;
 mod support;
 mod two_boxes;
 mod updates;
+mod web;
 mod write;

@@ -21,6 +21,7 @@ pub(crate) mod short_form;
 pub(crate) mod snapshot;
 mod tips;
 pub(crate) mod vote;
+pub(crate) mod web;
 
 use clap::{Parser, Subcommand};
 use client::flags::{Consistency, Global};
@@ -110,6 +111,8 @@ pub(crate) enum Command {
     /// Show the answer of each node for a name, and why
     #[command(after_help = failover::EXPLAIN_HELP)]
     Explain(failover::Explain),
+    /// Print a link that signs you in to the page
+    Web(web::Web),
     /// Show the change log
     #[command(after_help = history::LOG_HELP)]
     Log(history::Log),

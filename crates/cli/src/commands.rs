@@ -31,6 +31,7 @@ mod service;
 mod session;
 mod snapshot;
 mod wait;
+mod web;
 
 use crate::args::cert::Cert;
 #[cfg(feature = "node")]
@@ -105,6 +106,9 @@ pub(crate) fn run(Cli { global, command }: Cli) -> ExitCode {
         }),
         Command::Explain(command) => with_client(&global, is_read, async |client, output| {
             failover::explain(command, client, output).await
+        }),
+        Command::Web(command) => with_client(&global, is_read, async |client, output| {
+            web::run(command, client, output).await
         }),
         Command::Log(command) => with_client(&global, is_read, async |client, output| {
             history::log(command, client, output).await

@@ -8,8 +8,7 @@ use crate::failure::{Exit, Failure, escaped, reasons};
 use hosts::{Actor, Sha256};
 use identity::join_token::JoinToken;
 use proto::certificates as pb;
-use proto::certificates::holder::State;
-use proto::convert::timestamp_from_wire;
+use reports::members::{Holder, OpenInvitation, holder, invitation};
 use serde::Serialize;
 
 /// The nodes and clients that the cluster knows, and the open invitations.
@@ -21,38 +20,6 @@ pub struct Access {
     pub invitations: Vec<OpenInvitation>,
     /// Whether the cluster also accepts certificates made by hand, whose clients it does not know.
     pub has_unknown_clients: bool,
-}
-
-/// A node or client that has or had a certificate.
-#[derive(Serialize, Clone, PartialEq, Eq, Debug)]
-pub struct Holder {
-    /// `editor:alice` or `node:41`.
-    pub identity: String,
-    /// Its name; the id of a node that was removed.
-    pub name: String,
-    /// `node`, `admin`, `editor` or `viewer`.
-    pub role: String,
-    /// The end of its certificate, if it is known and not revoked.
-    pub valid_until: Option<String>,
-    /// `valid`, `expired`, `revoked` or `unknown`.
-    pub state: &'static str,
-}
-
-/// An invitation that was not used and has not ended.
-#[derive(Serialize, Clone, PartialEq, Eq, Debug)]
-pub struct OpenInvitation {
-    /// Its id. It is no secret.
-    pub id: String,
-    /// The name of the new node or client; `None`: it chooses its own.
-    pub name: Option<String>,
-    /// `voter`, `witness`, `learner`, or the role of a client.
-    pub role: String,
-    /// The identity that has created it.
-    pub created_by: String,
-    /// When it ends.
-    pub ends_at: Option<String>,
-    #[serde(skip)]
-    secret_sha256: Vec<u8>,
 }
 
 impl Client {
@@ -182,60 +149,3 @@ impl Access {
 
 /// The number of clients that an error names.
 const SUGGESTIONS_MAX: usize = 10;
-
-impl OpenInvitation {
-    /// Whether the revocation of `identity` cancels it: it is for that client, or that caller has created it.
-    #[must_use]
-    pub fn ends_with(&self, identity: &Actor) -> bool {
-        let identity = identity.to_string();
-        self.created_by == identity || self.identity() == Some(identity)
-    }
-
-    /// `ROLE:NAME`, if it has a name.
-    fn identity(&self) -> Option<String> {
-        Some(format!("{}:{}", self.role, self.name.as_ref()?))
-    }
-}
-
-fn holder(wire: pb::Holder) -> Holder {
-    let state = match wire.state() {
-        State::Valid => "valid",
-        State::Expired => "expired",
-        State::Revoked => "revoked",
-        State::Unspecified => "unknown",
-    };
-    let pb::Holder {
-        identity,
-        name,
-        state: _,
-        valid_until,
-    } = wire;
-    let end = timestamp_from_wire("valid_until", valid_until).ok();
-    Holder {
-        role: escaped(identity.split(':').next().unwrap_or_default()),
-        identity: escaped(&identity),
-        name: escaped(&name),
-        valid_until: end.map(|end| end.to_string()),
-        state,
-    }
-}
-
-fn invitation(wire: pb::Invitation) -> OpenInvitation {
-    let pb::Invitation {
-        id,
-        role,
-        name,
-        created_by,
-        ends_at,
-        secret_sha256,
-    } = wire;
-    let end = timestamp_from_wire("ends_at", ends_at).ok();
-    OpenInvitation {
-        id: escaped(&id),
-        name: (!name.is_empty()).then(|| escaped(&name)),
-        role: escaped(&role),
-        created_by: escaped(&created_by),
-        ends_at: end.map(|end| end.to_string()),
-        secret_sha256: secret_sha256.into(),
-    }
-}

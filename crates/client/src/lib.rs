@@ -34,15 +34,17 @@ pub mod signals;
 mod snapshots;
 pub mod tls;
 mod vote_folders;
+mod web;
 
-pub use access::{Access, Holder, OpenInvitation};
+pub use access::Access;
 pub use changes::Changes;
 pub use discovery::AddedAuthority;
 pub use host_calls::{ChangedHost, Listing, View, required};
 pub use import::{Import, ImportFile, Send};
-pub use members::{ClusterNode, Invitation, Invitee};
+pub use members::Invitee;
 pub use node_client::{AttemptError, NodeClient};
 pub use reports::failure;
+pub use reports::members::{ClusterNode, Holder, Invitation, OpenInvitation};
 pub use reports::status::{
     Alarm, Hook, HookState, Memory, NodeStatus, Publication, PublicationState, Published, Sink,
     Sinks, Status, StoreSize, ThirdVote,

@@ -2,28 +2,19 @@
 //!
 //! They are sent as reads, because they change no hosts, and repeating them has no further effect.
 
-use super::{CHANGE, Client, NodeStatus, request};
-use crate::failure::{Failure, escaped, reasons};
+use super::{CHANGE, Client, request};
+use crate::failure::Failure;
 use hosts::Role;
 use identity::clock::{Clock as _, SystemClock};
 use proto::cluster as pb;
 use proto::cluster::cluster_service_client::ClusterServiceClient as Service;
 use proto::cluster::invite_request::Purpose;
 use proto::convert::timestamp_from_wire;
-use serde::Serialize;
+use reports::members::{ClusterNode, Invitation, find};
 use std::time::Duration;
 
 /// Timeout of an invitation. The first one also sets up the authorities of the cluster.
 const INVITE: Duration = Duration::from_secs(30);
-
-/// A node of the cluster.
-#[derive(Serialize, Clone, PartialEq, Eq, Debug)]
-pub struct ClusterNode {
-    /// The node's id.
-    pub id: u64,
-    /// The node's name.
-    pub name: String,
-}
 
 /// What an invitation is for.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -37,15 +28,6 @@ pub enum Invitee {
     },
     /// A client with this role.
     Client(Role),
-}
-
-/// An open invitation.
-#[derive(Serialize, Clone, PartialEq, Eq, Debug)]
-pub struct Invitation {
-    /// The text for the new machine. It is a secret: one machine can join with it.
-    pub token: String,
-    /// When it ends.
-    pub ends_at: Option<String>,
 }
 
 impl Client {
@@ -161,28 +143,5 @@ impl Client {
         // A node that has lost its leadership may not know it yet.
         let newest = leaders.max_by_key(|node| node.term);
         Ok(newest.map_or(0, |node| node.id))
-    }
-}
-
-/// Finds one of `nodes` by its name or id.
-///
-/// # Errors
-/// There is none.
-pub(crate) fn find(nodes: &[NodeStatus], wanted: &str) -> Result<ClusterNode, Failure> {
-    let by_name = nodes.iter().find(|node| node.name == wanted);
-    let by_id = || nodes.iter().find(|node| node.id.to_string() == wanted);
-    match by_name.or_else(by_id) {
-        Some(NodeStatus { id, name, .. }) => Ok(ClusterNode {
-            id: *id,
-            name: name.clone(),
-        }),
-        None => {
-            let known: Vec<&str> = nodes.iter().map(|node| &*node.name).collect();
-            let (wanted, known) = (escaped(wanted), known.join(", "));
-            Err(Failure::of(
-                reasons::NODE_NOT_FOUND,
-                format!("the cluster has no node {wanted}: its nodes are {known}"),
-            ))
-        }
     }
 }

@@ -4,10 +4,10 @@
 
 use super::{Client, ClusterNode, NodeStatus, ThirdVote, request};
 use crate::failure::Failure;
-use crate::members::find;
 use proto::cluster as pb;
 use proto::cluster::change_third_vote_request::Action;
 use proto::cluster::cluster_service_client::ClusterServiceClient as Service;
+use reports::members::find;
 use serde::Serialize;
 use std::str::FromStr;
 use std::time::Duration;

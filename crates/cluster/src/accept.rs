@@ -53,10 +53,10 @@ use rejected::{RejectedConnection, RejectionLog};
 pub struct Connection {
     /// The identity in the certificate, of this cluster.
     pub caller: Arc<Caller>,
-    /// The certificate.
-    pub certificate: Arc<CertificateDer<'static>>,
-    /// The hash of the public key in the certificate.
-    pub key: Sha256,
+    /// The certificate; `None` for a caller of the JSON API.
+    pub certificate: Option<Arc<CertificateDer<'static>>>,
+    /// The hash of the public key in the certificate; `None` for a caller with a password or a token.
+    pub key: Option<Sha256>,
     /// The end of the certificate, if the cluster has issued it.
     pub issued_until: Option<hosts::Timestamp>,
     /// The remote address.
@@ -249,8 +249,8 @@ fn member(
         connection: Connection {
             issued_until: issued.map(|issued| issued.not_after),
             caller: Arc::new(caller),
-            certificate: Arc::new(certificate),
-            key,
+            certificate: Some(Arc::new(certificate)),
+            key: Some(key),
             remote,
             revocation: Arc::clone(tls.revocation()),
             revoked_later,

@@ -208,6 +208,21 @@ impl Tls {
         self.server.clone()
     }
 
+    /// The configuration for browsers and other HTTP clients: our certificate, and none of theirs.
+    #[must_use]
+    pub fn web_server(&self) -> Arc<ServerConfig> {
+        let mut config =
+            ServerConfig::builder_with_details(self.provider.clone(), self.time.clone())
+                .with_protocol_versions(&[&version::TLS13])
+                .expect("the server's configuration was built with the same provider and version")
+                .with_no_client_auth()
+                .with_cert_resolver(self.key.clone());
+        config.alpn_protocols = vec![HTTP2.to_vec(), b"http/1.1".to_vec()];
+        config.session_storage = Arc::new(NoServerSessionStorage {});
+        config.send_tls13_tickets = 0;
+        Arc::new(config)
+    }
+
     /// The configuration for connections to `peer`. Any other server fails the handshake before it receives our
     /// certificate.
     #[must_use]
@@ -475,5 +490,5 @@ impl TlsError {
     }
 }
 
-/// The only application protocol (ALPN, RFC 7301) that is offered: HTTP/2, for gRPC.
+/// The application protocol (ALPN, RFC 7301) of gRPC.
 const HTTP2: &[u8] = b"h2";

@@ -1,6 +1,7 @@
 //! Collects the states of the nodes for the status.
 
 use crate::cluster_view::ClusterView;
+use crate::http::OwnNames;
 use crate::peer_monitor::{StaleFiles, UnreachablePeers};
 use crate::problems::{self, Outages, Survey};
 use crate::resolver::{ResolverState, wait_answering};
@@ -32,6 +33,7 @@ use publish::{self, Published};
 use raft_store::disk::Work;
 use raft_store::raft::Member;
 use raft_store::{Applied, StoreStats};
+use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
@@ -95,12 +97,28 @@ pub struct StatusCollector {
     pub view: watch::Sender<ClusterView>,
     /// Why the port for health checks and metrics is not open; empty if it is, or if there is none.
     pub health_port_problem: watch::Sender<String>,
+    /// The state of the page and the JSON API.
+    pub web: watch::Sender<WebState>,
+    /// The last term in which this node has led, and when a status first showed that.
+    pub led_since: watch::Sender<Option<(u64, Timestamp)>>,
     /// The files with hosts that this node had before it took the leader's state.
     pub saved_hosts: watch::Receiver<Vec<String>>,
     /// The third vote of two nodes, as this node uses it.
     pub third_vote: Arc<ThirdVote>,
     /// Where the hash of the hosts file is calculated.
     pub work: Work,
+}
+
+/// Whether a node serves the page and the JSON API.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub enum WebState {
+    /// It is not configured to, or is starting.
+    #[default]
+    Off,
+    /// It does, at this URL.
+    Open(String),
+    /// It cannot, for this reason.
+    Problem(String),
 }
 
 /// Timeout of a status request to a peer, which may wait for the folder of the third vote.
@@ -154,7 +172,20 @@ impl StatusCollector {
         let memory_needed = applied.projection.memory_bytes();
         let memory_problem = self.memory_problem(memory_needed);
         let clock_problem = self.clock_problem();
+        let (web_url, web_problem) = match self.web.borrow().clone() {
+            WebState::Off => (String::new(), String::new()),
+            WebState::Open(url) => (url, String::new()),
+            WebState::Problem(problem) => (String::new(), problem),
+        };
+        let leads = metrics.state == ServerState::Leader;
         NodeStatus {
+            web_url,
+            web_problem,
+            leader_since: leads.then(|| timestamp_to_wire(self.leader_since(metrics.current_term))),
+            round_trips_ms: match leads {
+                true => self.peers.round_trips().into_iter().collect(),
+                false => HashMap::new(),
+            },
             id: self.id,
             name: self.members.own.name.clone(),
             address: self.members.own.address.clone(),
@@ -230,6 +261,31 @@ impl StatusCollector {
             newest_format: self.newest_format,
             resolver: self.resolver.as_ref().map(|state| state.borrow().to_wire()),
         }
+    }
+
+    /// Since when this node leads in `term`. The peer monitor asks for the status within 2 s after an election.
+    fn leader_since(&self, term: u64) -> Timestamp {
+        let noted = self.led_since.borrow().filter(|(led, _)| *led == term);
+        let (_, since) = noted.unwrap_or_else(|| (term, self.clock.now()));
+        self.led_since.send_replace(Some((term, since)));
+        since
+    }
+
+    /// Whether a request with this `Host` header is meant for this node. `more` are further names or `HOST:PORT`.
+    #[must_use]
+    pub fn is_own_host(&self, header: &str, more: &[&str]) -> bool {
+        let Member { name, address } = &self.members.own;
+        let own = OwnNames::new(
+            [name.as_str(), address]
+                .into_iter()
+                .chain(more.iter().copied()),
+        );
+        let applied = Arc::clone(&self.applied.borrow());
+        own.include(header, |name| {
+            let records = applied.projection.named(name);
+            let in_use = records.iter().filter(|record| record.enabled);
+            in_use.map(|record| record.address).collect()
+        })
     }
 
     /// The round trip from this leader to a majority, if changes may fail because of it. A change needs a valid lease,

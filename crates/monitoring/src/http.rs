@@ -26,6 +26,7 @@ mod status;
 
 pub use calls::{Calls, CountCalls, CountedService};
 pub use failover::CheckCounts;
+pub(crate) use host_header::OwnNames;
 
 use crate::cluster_status::StatusCollector;
 use crate::leader_contact::LeaderContact;

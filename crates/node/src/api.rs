@@ -21,6 +21,7 @@ mod metadata;
 pub mod peer;
 mod read_view;
 pub mod sessions;
+pub mod sign_in_links;
 mod snapshots;
 mod stream_limits;
 mod streaming;

@@ -36,6 +36,7 @@ mod member_file;
 mod mounts;
 mod resolver;
 pub mod vote_folder;
+mod web;
 
 use check::Check;
 pub(crate) use check::{is_loopback, is_peer_address};
@@ -44,6 +45,7 @@ pub use formed_cluster::FormedCluster;
 pub(crate) use member_file::more_cas;
 pub use member_file::{MemberFile, MemberFileError, Stage, member_tls};
 pub use resolver::resolver_address;
+pub use web::WebConfig;
 
 /// A validated configuration.
 #[derive(Clone, Debug)]
@@ -105,6 +107,8 @@ pub struct Config {
     pub checks: AllowedNetworks,
     /// The address for health checks and metrics, `host:port`; `None`: there is none.
     pub health: Option<String>,
+    /// The page and the JSON API; `None`: the node serves none.
+    pub web: Option<WebConfig>,
     /// Level and format of the log.
     pub log: LogConfig,
 }

@@ -7,6 +7,7 @@
 //! | `STARTING` | a start is in its first minute | `server::start_mark` |
 //! | `MEMBER` | the place in the cluster, after `cluster init` or `cluster join` | `config::member_file` |
 //! | `VOTE_FOLDER` | the folder with the third vote | `config::vote_folder` |
+//! | `WEB_KEY` | signs the cookies of the page | `server::web` |
 //! | `pki/` | certificate, key, authorities; on voters also their keys | `setup`, `certificates`, `join::own_files` |
 //! | `saved-hosts-*` | the hosts before the node took the leader's state | `server::saved_hosts` |
 //! | `TOLD` | hashes of the file that the hooks last ran for, and of the hooks | `publish::hooks` |
@@ -47,6 +48,9 @@ pub(crate) const MEMBER: &str = "MEMBER";
 /// Name of the file that names the folder of the third vote.
 pub(crate) const VOTE_FOLDER: &str = "VOTE_FOLDER";
 
+/// Name of the file with the key that signs the cookies of the page.
+pub(crate) const WEB_KEY: &str = "WEB_KEY";
+
 /// Name of the directory with certificates and keys.
 pub const PKI: &str = "pki";
 
@@ -54,11 +58,12 @@ pub const PKI: &str = "pki";
 pub(crate) const SAVED_HOSTS: &str = "saved-hosts-";
 
 /// What a node deletes when it leaves its cluster. Saved hosts stay, and the directory may have files of others, too.
-pub(crate) const ENTRIES: [&str; 9] = [
+pub(crate) const ENTRIES: [&str; 10] = [
     MEMBER,
     "raft",
     PKI,
     VOTE_FOLDER,
+    WEB_KEY,
     "TOLD",
     "ALARMS",
     STARTING,

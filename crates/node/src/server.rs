@@ -24,6 +24,8 @@ mod shutdown;
 mod start;
 mod start_mark;
 mod suspended;
+#[cfg(feature = "web")]
+mod web;
 
 use crate::certificates::AuthorityKeys;
 use crate::config::Config;

@@ -424,9 +424,13 @@ impl SetupOptions<'_> {
         let mut text = format!(
             "{HEAD}\n[node]\ndata_dir = {}\nlisten = {}\n",
             quoted(self.data_dir),
-            Value::from(listen)
+            Value::from(listen.as_str())
         );
         if let Some(hosts) = self.hosts {
+            if cfg!(feature = "web") {
+                let (host, _) = listen.rsplit_once(':').unwrap_or_default();
+                text += &format!("\n[web]\nlisten = \"{host}:{WEB_PORT}\"\n");
+            }
             let directory = self.config.parent().unwrap_or(Path::new(""));
             let mode = match has_other_content(&directory.join(hosts)) {
                 true => "block",
@@ -442,6 +446,9 @@ impl SetupOptions<'_> {
         text + self.more
     }
 }
+
+/// The port of the page and the JSON API.
+const WEB_PORT: u16 = 8053;
 
 const HEAD: &str = "\
 # Configuration of this node. Its place in the cluster is in the data directory.

@@ -7,7 +7,7 @@ use crate::{Page, Report};
 use serde::Serialize;
 
 /// The fields that all reports of a change share.
-#[derive(Serialize, Clone, PartialEq, Debug)]
+#[derive(Serialize, Clone, PartialEq, Debug, utoipa::ToSchema)]
 pub struct CommitInfo {
     /// The revision of the change; for a staged change, the revision on which its session is based.
     pub revision: u64,
@@ -92,7 +92,7 @@ pub enum Outcome {
 }
 
 /// Report of `host add` and `host update`. In JSON, the fields of the host and the commit are on one level.
-#[derive(Serialize, Clone, PartialEq, Debug)]
+#[derive(Serialize, Clone, PartialEq, Debug, utoipa::ToSchema)]
 pub struct Changed {
     /// The kind of change.
     #[serde(skip)]
@@ -151,7 +151,7 @@ impl Report for Changed {
 }
 
 /// Report of `host delete`.
-#[derive(Serialize, Clone, PartialEq, Debug)]
+#[derive(Serialize, Clone, PartialEq, Debug, utoipa::ToSchema)]
 pub struct Deleted {
     /// The id of the host; `None` if there was no such host.
     pub id: Option<String>,
@@ -162,6 +162,7 @@ pub struct Deleted {
     pub deleted: bool,
     /// The commit, if a host was deleted.
     #[serde(flatten)]
+    #[schema(value_type = CommitInfo)]
     pub done: Option<CommitInfo>,
 }
 

@@ -20,7 +20,7 @@ use proto::{failover as pb, v1};
 use serde::Serialize;
 
 /// A hostname as the nodes of one site publish it.
-#[derive(Serialize, Clone, PartialEq, Eq, Debug)]
+#[derive(Serialize, Clone, PartialEq, Eq, Debug, utoipa::ToSchema)]
 pub struct Name {
     /// The hostname.
     pub name: String,
@@ -38,7 +38,7 @@ pub struct Name {
 }
 
 /// The addresses that are published for a name, and why.
-#[derive(Serialize, Clone, PartialEq, Eq, Debug, Default)]
+#[derive(Serialize, Clone, PartialEq, Eq, Debug, Default, utoipa::ToSchema)]
 pub struct Answer {
     /// The addresses.
     pub addresses: Vec<String>,
@@ -49,7 +49,7 @@ pub struct Answer {
 }
 
 /// A host of a name.
-#[derive(Serialize, Clone, PartialEq, Eq, Debug)]
+#[derive(Serialize, Clone, PartialEq, Eq, Debug, utoipa::ToSchema)]
 pub struct Candidate {
     /// The id of the host.
     pub id: String,
@@ -80,7 +80,7 @@ pub struct Candidate {
 }
 
 /// The opinion of one member on a target.
-#[derive(Serialize, Clone, PartialEq, Eq, Debug)]
+#[derive(Serialize, Clone, PartialEq, Eq, Debug, utoipa::ToSchema)]
 pub struct Observation {
     /// The name of the member.
     pub observer: String,

@@ -9,7 +9,7 @@ use proto::convert::ReceivedChange;
 use serde::Serialize;
 
 /// A change, with the field names of the API.
-#[derive(Serialize, Clone, PartialEq, Eq, Debug)]
+#[derive(Serialize, Clone, PartialEq, Eq, Debug, utoipa::ToSchema)]
 pub struct ChangeView {
     /// The revision of the change.
     pub revision: u64,

@@ -8,7 +8,7 @@ use hosts::format::PolicyRecord;
 use serde::{Serialize, Serializer};
 
 /// A host, with the field names of the API.
-#[derive(Serialize, Clone, PartialEq, Eq, Debug)]
+#[derive(Serialize, Clone, PartialEq, Eq, Debug, utoipa::ToSchema)]
 pub struct HostView {
     /// The id, a ULID.
     pub id: String,
@@ -32,6 +32,7 @@ pub struct HostView {
     pub updated_at: String,
     /// Its site and failover, with the keys of exported files.
     #[serde(flatten)]
+    #[schema(value_type = crate::schemas::Policy)]
     pub policy: Option<PolicyRecord>,
 }
 

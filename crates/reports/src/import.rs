@@ -16,7 +16,7 @@ use serde::{Serialize, Serializer};
 use std::sync::Arc;
 
 /// Report of `host import`.
-#[derive(Serialize, Clone, PartialEq, Debug)]
+#[derive(Serialize, Clone, PartialEq, Debug, utoipa::ToSchema)]
 pub struct Imported {
     /// Whether nothing was changed, and the numbers are what an import would do.
     pub dry_run: bool,
@@ -34,6 +34,7 @@ pub struct Imported {
     pub left_out_total: usize,
     /// The commit, or the revision of a dry run.
     #[serde(flatten)]
+    #[schema(value_type = crate::schemas::CommitOrDryRun)]
     pub at: Imports,
     /// Hosts that `--exact` deleted.
     pub deleted: i32,
@@ -46,11 +47,12 @@ pub struct Imported {
     pub content: FileContent,
     /// The hosts that would change; only after a dry run, and if the node can list them.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Vec<DifferenceView>>)]
     pub changes: Option<Changes>,
 }
 
 /// The content of an imported file that does not become hosts, and the format.
-#[derive(Serialize, Clone, PartialEq, Debug, Default)]
+#[derive(Serialize, Clone, PartialEq, Debug, Default, utoipa::ToSchema)]
 pub struct FileContent {
     /// The value of `--from` for this file.
     pub format: &'static str,

@@ -13,11 +13,14 @@ pub mod history;
 pub mod host;
 pub mod import;
 mod json;
+pub mod members;
+pub mod schemas;
 pub mod session;
 pub mod snapshot;
 pub mod status;
 pub mod table;
 mod visible;
+pub mod web;
 
 pub use file_lines::lines_table;
 pub use json::{failure_as_json, json, json_line, write_json};

@@ -8,7 +8,7 @@ use serde::Serialize;
 use std::time::Duration;
 
 /// A session, with the field names of the API. Report of `session status`.
-#[derive(Serialize, Clone, PartialEq, Eq, Debug)]
+#[derive(Serialize, Clone, PartialEq, Eq, Debug, utoipa::ToSchema)]
 pub struct SessionView {
     /// The id of the session.
     pub session_id: String,
@@ -142,7 +142,7 @@ impl Report for SessionStarted {
 }
 
 /// Report of `session finish`.
-#[derive(Serialize, Clone, PartialEq, Debug)]
+#[derive(Serialize, Clone, PartialEq, Debug, utoipa::ToSchema)]
 pub struct SessionFinished {
     /// Number of new hosts.
     pub created: u32,
@@ -208,7 +208,7 @@ impl Report for SessionFinished {
 }
 
 /// Report of `session cancel` and `session break`.
-#[derive(Serialize, Clone, PartialEq, Eq, Debug)]
+#[derive(Serialize, Clone, PartialEq, Eq, Debug, utoipa::ToSchema)]
 pub struct SessionEnded {
     /// The id of the session.
     pub session_id: String,

@@ -9,7 +9,7 @@ use hosts::{Difference, RollbackCounts, Snapshot, SnapshotId, SnapshotMade};
 use serde::Serialize;
 
 /// A snapshot, with the field names of the API.
-#[derive(Serialize, Clone, PartialEq, Eq, Debug)]
+#[derive(Serialize, Clone, PartialEq, Eq, Debug, utoipa::ToSchema)]
 pub struct SnapshotView {
     /// The id, a ULID.
     pub snapshot_id: String,
@@ -117,7 +117,7 @@ impl Report for ShownSnapshot {
 }
 
 /// Report of `snapshot create`.
-#[derive(Serialize, Clone, PartialEq, Debug)]
+#[derive(Serialize, Clone, PartialEq, Debug, utoipa::ToSchema)]
 pub struct SnapshotCreated {
     /// The id of the new snapshot.
     pub snapshot_id: String,
@@ -164,7 +164,7 @@ impl Report for SnapshotCreated {
 }
 
 /// Report of `snapshot delete`.
-#[derive(Serialize, Clone, PartialEq, Debug)]
+#[derive(Serialize, Clone, PartialEq, Debug, utoipa::ToSchema)]
 pub struct SnapshotDeleted {
     /// The id of the snapshot.
     pub snapshot_id: String,
@@ -201,7 +201,7 @@ impl Report for SnapshotDeleted {
 }
 
 /// Number of hosts that a rollback changes.
-#[derive(Serialize, Copy, Clone, PartialEq, Eq, Debug)]
+#[derive(Serialize, Copy, Clone, PartialEq, Eq, Debug, utoipa::ToSchema)]
 pub struct Counts {
     /// Number of hosts in the snapshot.
     pub restored_entry_count: u32,
@@ -246,7 +246,7 @@ impl Counts {
 }
 
 /// Report of `snapshot rollback`.
-#[derive(Serialize, Clone, PartialEq, Debug)]
+#[derive(Serialize, Clone, PartialEq, Debug, utoipa::ToSchema)]
 pub struct RolledBack {
     /// What has changed.
     #[serde(flatten)]
@@ -302,7 +302,7 @@ impl Report for RolledBack {
 }
 
 /// Report of `snapshot rollback --dry-run`.
-#[derive(Serialize, Clone, PartialEq, Eq, Debug)]
+#[derive(Serialize, Clone, PartialEq, Eq, Debug, utoipa::ToSchema)]
 pub struct TriedRollback {
     /// Always true.
     pub dry_run: bool,
@@ -339,12 +339,12 @@ impl Report for TriedRollback {
 }
 
 /// Hosts that differ between two states, by address and then by name. Report of `snapshot diff` and `session diff`.
-#[derive(Serialize, Clone, PartialEq, Eq, Debug)]
+#[derive(Serialize, Clone, PartialEq, Eq, Debug, utoipa::ToSchema)]
 #[serde(transparent)]
 pub struct Differences(pub Vec<DifferenceView>);
 
 /// A host that differs between two states.
-#[derive(Serialize, Clone, PartialEq, Eq, Debug)]
+#[derive(Serialize, Clone, PartialEq, Eq, Debug, utoipa::ToSchema)]
 pub struct DifferenceView {
     /// The kind of difference.
     pub change: Kind,
@@ -355,7 +355,7 @@ pub struct DifferenceView {
 }
 
 /// The kind of a difference.
-#[derive(Serialize, Copy, Clone, PartialEq, Eq, Debug)]
+#[derive(Serialize, Copy, Clone, PartialEq, Eq, Debug, utoipa::ToSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum Kind {
     /// The host exists only afterwards.

@@ -23,7 +23,7 @@ pub use sink::{Sink, Sinks};
 pub use third_vote::ThirdVote;
 
 /// The state of all nodes, as seen by the node that answered.
-#[derive(Serialize, Clone, PartialEq, Debug, Default)]
+#[derive(Serialize, Clone, PartialEq, Debug, Default, utoipa::ToSchema)]
 pub struct Status {
     /// The cluster's id, a ULID.
     pub cluster_id: String,
@@ -33,6 +33,15 @@ pub struct Status {
     pub explanation: String,
     /// The id of the node that answered.
     pub answered_by: u64,
+    /// How many more voters may fail before changes stop.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub spare_voters: Option<u32>,
+    /// The log entries that the leader has proposed and not applied yet.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub queued: Option<u64>,
+    /// Since when the leader leads, RFC 3339.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub leader_since: Option<String>,
     /// The third vote, if the cluster has two nodes and one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub third_vote: Option<ThirdVote>,
@@ -50,7 +59,7 @@ pub struct Status {
 }
 
 /// The state of one node. If it is unreachable, only id, name and address are current.
-#[derive(Serialize, Clone, PartialEq, Debug, Default)]
+#[derive(Serialize, Clone, PartialEq, Debug, Default, utoipa::ToSchema)]
 pub struct NodeStatus {
     /// The node's id.
     pub id: u64,
@@ -84,6 +93,7 @@ pub struct NodeStatus {
     pub published: Option<Published>,
     /// End of the validity of the node's certificate.
     #[serde(serialize_with = "serialize_time")]
+    #[schema(value_type = Option<String>)]
     pub certificate_expires_at: Option<Timestamp>,
     /// The version of router-hosts.
     pub version: String,
@@ -103,13 +113,28 @@ pub struct NodeStatus {
     /// Why the node's port for health checks and metrics is not open.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub health_port_problem: Option<String>,
+    /// The address of its page and JSON API, if it serves them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub web_url: Option<String>,
+    /// Why it does not, although it is configured to.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub web_problem: Option<String>,
+    /// How many of the newest changes it has not applied.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub behind: Option<u64>,
+    /// The round trip from the leader to it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub round_trip_ms: Option<u32>,
+    /// How long a flush of its log takes.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub flush_ms: Option<u32>,
     /// The resolver check, if the node has one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub resolver: Option<Resolver>,
 }
 
 /// The hosts file of a node.
-#[derive(Serialize, Clone, PartialEq, Debug)]
+#[derive(Serialize, Clone, PartialEq, Debug, utoipa::ToSchema)]
 pub struct Published {
     /// The path of the file.
     pub path: String,
@@ -128,7 +153,7 @@ pub struct Published {
 }
 
 /// The size of a node's log and snapshot.
-#[derive(Serialize, Clone, PartialEq, Debug)]
+#[derive(Serialize, Clone, PartialEq, Debug, utoipa::ToSchema)]
 pub struct StoreSize {
     /// Size of the log.
     pub log_bytes: u64,
@@ -143,7 +168,7 @@ pub struct StoreSize {
 }
 
 /// The memory that a node needs for its hosts and snapshots.
-#[derive(Serialize, Clone, PartialEq, Eq, Debug)]
+#[derive(Serialize, Clone, PartialEq, Eq, Debug, utoipa::ToSchema)]
 pub struct Memory {
     /// The limit of the node, if one is known.
     pub limit_bytes: Option<u64>,
@@ -154,7 +179,7 @@ pub struct Memory {
 }
 
 /// Whether a node has published a revision in its hosts file.
-#[derive(Serialize, Clone, PartialEq, Debug)]
+#[derive(Serialize, Clone, PartialEq, Debug, utoipa::ToSchema)]
 pub struct Publication {
     /// The node's id.
     pub id: u64,
@@ -172,7 +197,7 @@ pub struct Publication {
 }
 
 /// The state of a [`Publication`].
-#[derive(Serialize, Copy, Clone, PartialEq, Eq, Debug)]
+#[derive(Serialize, Copy, Clone, PartialEq, Eq, Debug, utoipa::ToSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum PublicationState {
     /// The file has the revision.
@@ -206,16 +231,33 @@ impl From<pb::StatusResponse> for Status {
             Ok(pb::Verdict::NoQuorum) => "no quorum",
             Ok(pb::Verdict::Unspecified) | Err(_) => "unknown",
         };
+        let leaders = nodes.iter().filter(|node| node.role() == pb::Role::Leader);
+        // A node that has lost its leadership may not know it yet.
+        let leader = leaders.max_by_key(|node| node.term).cloned();
+        let leader = leader.as_ref();
+        let since =
+            leader.and_then(|leader| timestamp_from_wire("leader_since", leader.leader_since).ok());
+        let overview = overview.map(Overview::from);
+        let complete = |node: NodeStatus| NodeStatus {
+            behind: overview
+                .as_ref()
+                .and_then(|all| all.changes_behind.get(&node.id).copied()),
+            round_trip_ms: leader.and_then(|leader| leader.round_trips_ms.get(&node.id).copied()),
+            ..node
+        };
         Self {
+            spare_voters: overview.as_ref().map(|all| all.spare_voters),
+            queued: leader.map(|leader| leader.last_log_index.saturating_sub(leader.applied)),
+            leader_since: since.map(|since| since.to_string()),
             cluster_id,
             verdict,
             explanation,
             answered_by,
             usable_format,
-            overview: overview.map(Overview::from),
             third_vote: third_vote.map(|vote| ThirdVote::new(vote, &nodes)),
             alarms: alarms.into_iter().map(Alarm::from).collect(),
-            nodes: nodes.into_iter().map(node).collect(),
+            nodes: nodes.into_iter().map(node).map(complete).collect(),
+            overview,
         }
     }
 }
@@ -245,7 +287,6 @@ pub(crate) fn node(message: pb::NodeStatus) -> NodeStatus {
         sinks_failing,
         // Parts of the explanation.
         unreached: _,
-        flush_ms: _,
         vote_obstacle: _,
         clock_problem: _,
         loses_data: _,
@@ -256,11 +297,22 @@ pub(crate) fn node(message: pb::NodeStatus) -> NodeStatus {
         // Its other fields are in the third vote of the cluster.
         vote_folder,
         health_port_problem,
+        flush_ms,
+        web_url,
+        web_problem,
+        // Parts of the status of the cluster.
+        leader_since: _,
+        round_trips_ms: _,
         site,
         newest_format,
         resolver,
     } = message;
     NodeStatus {
+        web_url: some(web_url),
+        web_problem: some(web_problem),
+        behind: None,
+        round_trip_ms: None,
+        flush_ms,
         site: some(site),
         newest_format,
         id,

@@ -1,1 +1,114 @@
 //! The page and the JSON API of a node.
+//!
+//! Each request becomes calls of the node's own gRPC services, without a socket. So roles, forwarding, history and
+//! request ids work as for the command line, and the answers are its reports.
+//!
+//! ```text
+//! port ──► front ──► files                        the page, and the OpenAPI document
+//!                └─► routes ──► auth ──► call ──► Node::services
+//! ```
+#![forbid(unsafe_code)]
+
+mod auth;
+mod call;
+mod error;
+mod extract;
+mod files;
+mod front;
+mod live;
+#[cfg(test)]
+mod openapi;
+mod port;
+mod reply;
+mod routes;
+mod session;
+
+pub use auth::{Caller, Credential};
+pub use call::Services;
+pub use port::Io;
+
+use futures::stream::BoxStream;
+use hosts::{Actor, Sha256, Timestamp};
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+use std::sync::Arc;
+use tokio::sync::Semaphore;
+use tokio_rustls::rustls::ServerConfig;
+use tokio_util::sync::CancellationToken;
+
+/// What the page and the API need of their node.
+pub trait Node: Send + Sync + 'static {
+    /// The gRPC services, for calls in the name of `caller`.
+    fn services(&self, caller: &Caller) -> Services;
+
+    /// Whether `actor` is not revoked, and its `key` is not replaced.
+    fn counts(&self, actor: &Actor, key: Option<&Sha256>) -> bool;
+
+    /// Uses up a sign-in link. Returns who has created it, and with which key.
+    fn redeem_link(&self, code: &str) -> Option<(Actor, Option<Sha256>)>;
+
+    /// Whether a request with this `Host` is meant for the node.
+    fn is_own_host(&self, host: &str) -> bool;
+
+    /// The TLS configuration of the next connection.
+    fn tls(&self) -> Arc<ServerConfig>;
+
+    /// Identifies the signing authority of the cluster. A new one ends all sessions.
+    fn authority(&self) -> Sha256;
+
+    /// The time that certificates are checked against, which is sensible also if the clock is not set.
+    fn now(&self) -> Timestamp;
+
+    /// 128 secret random bits.
+    fn random(&self) -> u128;
+}
+
+/// The settings of the page and the API.
+pub struct Settings {
+    /// The node's id.
+    pub node_id: u64,
+    /// The node's name.
+    pub node_name: String,
+    /// The node's secret, from which the key of cookies is derived.
+    pub secret: Sha256,
+    /// The identities of `token_file`, by the hashes of their tokens.
+    pub tokens: BTreeMap<Sha256, Actor>,
+    /// The sites whose scripts may call the API with a token.
+    pub origins: Vec<String>,
+    /// Maximum size of an imported file.
+    pub import_bytes_max: usize,
+}
+
+/// What all requests share.
+struct App {
+    node: Arc<dyn Node>,
+    settings: Settings,
+    live: live::Live,
+    /// Limits the uploaded files that are in memory.
+    imports: Arc<Semaphore>,
+    /// Cancelled when the node stops.
+    closing: CancellationToken,
+}
+
+/// Answers the `incoming` connections until `closing`, and then lets open requests end.
+pub async fn serve(
+    node: Arc<dyn Node>,
+    settings: Settings,
+    incoming: BoxStream<'static, (Box<dyn Io>, SocketAddr)>,
+    closing: CancellationToken,
+) {
+    let app = Arc::new(App {
+        node,
+        settings,
+        live: live::Live::default(),
+        imports: Arc::new(Semaphore::new(IMPORTS_AT_ONCE)),
+        closing,
+    });
+    tokio::select! {
+        () = port::serve(&app, front::router(&app), incoming) => {}
+        () = live::poll(&app) => {}
+    }
+}
+
+/// One file can be uploaded while another one is imported.
+const IMPORTS_AT_ONCE: usize = 2;

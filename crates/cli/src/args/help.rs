@@ -12,7 +12,7 @@ pub(super) const GROUPS: &[Group] = &[
     Group::named("Failover", &["failover", "explain"]),
     Group::named(
         "Operation",
-        &["dns", "health", "alarm", "cert", "config", "serve"],
+        &["web", "dns", "health", "alarm", "cert", "config", "serve"],
     ),
     Group::named("Scripts", &["session", "watch", "completion", "man"]),
     Group::named("Tests", &["dev", "chaos", "bench", "assert"]),

@@ -50,7 +50,12 @@ pub(super) async fn init(setup: &SetupArgs, output: &Output) -> Result<(), Failu
     let (certificate, authorities) = (&founded.administrator_certificate, &founded.authorities);
     write_client(&machine, [address], certificate, authorities, output)?;
     let config = new.finish(&founded.member).map_err(refused)?;
-    start(machine, setup, &config, None, output).await
+    let (client, is_running) = (machine.client.config(), machine.service.is_some());
+    start(machine, setup, &config, None, output).await?;
+    if is_running && config.web.is_some() {
+        running::show_link(&client, output).await?;
+    }
+    Ok(())
 }
 
 /// Joins a cluster.

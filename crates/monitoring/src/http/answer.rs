@@ -1,7 +1,6 @@
 //! Answers one request.
 
 use crate::http::checks::{self, Check};
-use crate::http::host_header::OwnNames;
 use crate::http::query::Query;
 use crate::http::{Node, metrics, status};
 use bytes::Bytes;
@@ -9,7 +8,6 @@ use http_body_util::Full;
 use hyper::header::{ALLOW, CONTENT_TYPE, HOST, HeaderValue};
 use hyper::http::request::Parts;
 use hyper::{Method, Response, StatusCode};
-use std::sync::Arc;
 
 pub(super) type Answer = Response<Full<Bytes>>;
 
@@ -52,16 +50,8 @@ fn is_for(node: &Node, head: &Parts) -> bool {
     let Some(host) = head.headers.get(HOST) else {
         return true;
     };
-    let member = &node.sources.cluster.members.own;
-    let own = OwnNames::new([&*member.name, &*member.address, &*node.listen]);
-    let applied = Arc::clone(&node.sources.cluster.applied.borrow());
-    host.to_str().is_ok_and(|host| {
-        own.include(host, |name| {
-            let records = applied.projection.named(name);
-            let in_use = records.iter().filter(|record| record.enabled);
-            in_use.map(|record| record.address).collect()
-        })
-    })
+    let is_own = |host| node.sources.cluster.is_own_host(host, &[&node.listen]);
+    host.to_str().is_ok_and(is_own)
 }
 
 /// The result of checks: 200 if all that count succeed, else 503. The text names failed ones, or all if it is verbose.

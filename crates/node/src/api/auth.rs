@@ -134,7 +134,7 @@ pub fn caller_key<T>(request: &Request<T>) -> Result<Option<Sha256>, Status> {
     let headers: &HeaderMap = request.metadata().as_ref();
     match forwarded_caller(&connection.caller, headers)? {
         Some(_) => forwarded_key(headers),
-        None => Ok(Some(connection.key)),
+        None => Ok(connection.key),
     }
 }
 

@@ -114,7 +114,10 @@ impl CertificateService for CertificateApi {
     ) -> Result<Response<RenewResponse>, Status> {
         caller(&request, Permission::Read)?;
         let connection = connection(&request)?;
-        let certificate = Arc::clone(&connection.certificate);
+        let certificate = connection
+            .certificate
+            .clone()
+            .ok_or_else(no_authority_key)?;
         let node = connection.caller.peer().map(|peer| peer.node);
         if request.metadata().contains_key(CALLER) {
             // The connection is that of the node that forwards the call.

@@ -2,6 +2,7 @@
 
 use super::auth::{Permission, caller};
 use super::hosts::HostsApi;
+use super::sign_in_links::{LINK_TIME, SignIn, SignInLinks};
 use super::vote_folder::{folder_from_wire, millis};
 use super::{auth, grpc_status, metadata};
 use crate::join::Enrolment;
@@ -11,16 +12,16 @@ use cluster::peers::ANSWER_GRACE;
 use futures::FutureExt as _;
 use hosts::limits::INVITATION_TIME;
 use hosts::trust::{NewInvitation, Purpose};
-use hosts::{ActorName, Revision, Role, Sha256};
+use hosts::{ActorName, Revision, Role, Sha256, Timestamp};
 use identity::join_token::SECRET_BYTES;
 use identity::uri_name::Caller;
-use monitoring::cluster_status::StatusCollector;
+use monitoring::cluster_status::{StatusCollector, WebState};
 use proto::cluster::cluster_service_server::ClusterService;
 use proto::cluster::{
-    ChangeThirdVoteRequest, ChangeThirdVoteResponse, InviteRequest, InviteResponse,
-    RemoveNodeRequest, RemoveNodeResponse, StatusRequest, StatusResponse, TransferLeaderRequest,
-    TransferLeaderResponse, VoteFolder, WaitPublishedRequest, WaitPublishedResponse,
-    change_third_vote_request, invite_request,
+    ChangeThirdVoteRequest, ChangeThirdVoteResponse, CreateSignInLinkRequest,
+    CreateSignInLinkResponse, InviteRequest, InviteResponse, RemoveNodeRequest, RemoveNodeResponse,
+    StatusRequest, StatusResponse, TransferLeaderRequest, TransferLeaderResponse, VoteFolder,
+    WaitPublishedRequest, WaitPublishedResponse, change_third_vote_request, invite_request,
 };
 use proto::convert::{Consistency, timestamp_to_wire};
 use std::collections::BTreeMap;
@@ -41,6 +42,8 @@ pub struct ClusterApi {
     pub membership: Arc<Membership>,
     /// Invites new members, and removes nodes.
     pub enrolment: Arc<Enrolment>,
+    /// The open links to the page of this node.
+    pub links: Arc<SignInLinks>,
 }
 
 #[tonic::async_trait]
@@ -132,6 +135,37 @@ impl ClusterService for ClusterApi {
         Ok(Response::new(InviteResponse {
             token: token.to_string(),
             ends_at: Some(timestamp_to_wire(invitation.end)),
+        }))
+    }
+
+    async fn create_sign_in_link(
+        &self,
+        request: Request<CreateSignInLinkRequest>,
+    ) -> Result<Response<CreateSignInLinkResponse>, Status> {
+        let actor = caller(&request, Permission::Read)?;
+        if actor.role == Role::Node {
+            return Err(invalid(
+                "a node cannot sign in: use the certificate of a client",
+            ));
+        }
+        let no_page = |why: &str| {
+            let message = format!("{} serves no page{why}", self.cluster.members.own.name);
+            grpc_status::refused(Code::FailedPrecondition, "NO_PAGE", message)
+        };
+        let url = match self.cluster.web.borrow().clone() {
+            WebState::Open(url) => url,
+            WebState::Off => return Err(no_page("")),
+            WebState::Problem(problem) => return Err(no_page(&format!(": {problem}"))),
+        };
+        let key = auth::caller_key(&request)?;
+        let code = self
+            .links
+            .create(SignIn { actor, key }, self.cluster.clock.seed());
+        let now = self.cluster.tls.borrow().now().as_millis();
+        let end = Timestamp::from_millis(now + LINK_TIME.as_secs() * 1000);
+        Ok(Response::new(CreateSignInLinkResponse {
+            url: format!("{url}/#login={code}"),
+            expires_at: Some(timestamp_to_wire(end)),
         }))
     }
 

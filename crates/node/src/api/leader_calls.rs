@@ -143,14 +143,16 @@ pub(super) fn may_have_moved(status: &Status) -> bool {
 }
 
 /// The request for the leader. It checks the permission of `by` again, and whether its key still counts.
-fn in_the_name_of<M>(by: &Actor, key: Sha256, message: M, deadline: Instant) -> Request<M> {
+fn in_the_name_of<M>(by: &Actor, key: Option<Sha256>, message: M, deadline: Instant) -> Request<M> {
     let name = AsciiMetadataValue::try_from(by.to_string().as_str());
     let name = name.expect("role and name of an actor are visible ASCII characters");
-    let key = AsciiMetadataValue::try_from(key.to_string().as_str());
-    let key = key.expect("hexadecimal digits are visible ASCII characters");
     let mut request = Request::new(message);
     request.metadata_mut().insert(CALLER, name);
-    request.metadata_mut().insert(KEY, key);
+    if let Some(key) = key {
+        let key = AsciiMetadataValue::try_from(key.to_string().as_str());
+        let key = key.expect("hexadecimal digits are visible ASCII characters");
+        request.metadata_mut().insert(KEY, key);
+    }
     request.set_timeout(deadline.saturating_duration_since(Instant::now()));
     request
 }

@@ -180,7 +180,7 @@ pub(super) async fn forward_call(
     head: Parts,
     body: Body,
 ) -> Result<Response<Body>, Status> {
-    let key = head.extensions.get().map(|by: &Connection| by.key);
+    let key = head.extensions.get().and_then(|by: &Connection| by.key);
     let mut headers = head.headers;
     let name = HeaderValue::try_from(caller.actor().to_string());
     headers.insert(CALLER, name.map_err(grpc_status::internal)?);
@@ -236,10 +236,12 @@ pub(super) fn describe(connection: &Connection, headers: &mut HeaderMap) {
     if matches!(connection.caller.principal, Principal::Node(_)) && headers.contains_key(CALLER) {
         return;
     }
-    for (name, text) in [
-        (FROM, connection.remote.ip().to_string()),
-        (KEY, connection.key.to_string()),
-    ] {
+    headers.remove(KEY);
+    let key = connection.key.map(|key| (KEY, key.to_string()));
+    for (name, text) in key
+        .into_iter()
+        .chain([(FROM, connection.remote.ip().to_string())])
+    {
         let value = HeaderValue::try_from(text).expect("digits, letters, dots and colons");
         headers.insert(name, value);
     }

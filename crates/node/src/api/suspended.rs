@@ -24,9 +24,10 @@ use monitoring::cluster_status::{CONFIRMATION_TIME, peer_status, usable_format};
 use proto::cluster::cluster_service_client::ClusterServiceClient;
 use proto::cluster::cluster_service_server::ClusterService;
 use proto::cluster::{
-    ChangeThirdVoteRequest, ChangeThirdVoteResponse, InviteRequest, InviteResponse, NodeMemory,
-    NodeStatus, PublishOutcome, RemoveNodeRequest, RemoveNodeResponse, Role, StatusRequest,
-    StatusResponse, TransferLeaderRequest, TransferLeaderResponse, Verdict, WaitPublishedRequest,
+    ChangeThirdVoteRequest, ChangeThirdVoteResponse, CreateSignInLinkRequest,
+    CreateSignInLinkResponse, InviteRequest, InviteResponse, NodeMemory, NodeStatus,
+    PublishOutcome, RemoveNodeRequest, RemoveNodeResponse, Role, StatusRequest, StatusResponse,
+    TransferLeaderRequest, TransferLeaderResponse, Verdict, WaitPublishedRequest,
     WaitPublishedResponse,
 };
 use proto::convert::timestamp_to_wire;
@@ -182,14 +183,14 @@ impl ClusterService for SuspendedApi {
     ) -> Result<Response<WaitPublishedResponse>, Status> {
         let by = caller(&request, Permission::Read)?;
         let connection = auth::connection(&request)?;
-        let key = connection.key.to_string();
+        let key = connection.key.map(|key| (KEY, key.to_string()));
         let leader = self
             .0
             .leader_for(&connection.caller, request.metadata().as_ref())?;
         let deadline = metadata::deadline(request.metadata(), limits::CALL_TIME_MAX);
         let mut forwarded = Request::new(request.into_inner());
         forwarded.set_timeout(deadline.saturating_duration_since(Instant::now()));
-        for (field, text) in [(CALLER, by.to_string()), (KEY, key)] {
+        for (field, text) in key.into_iter().chain([(CALLER, by.to_string())]) {
             let value = AsciiMetadataValue::try_from(text).map_err(grpc_status::internal)?;
             forwarded.metadata_mut().insert(field, value);
         }
@@ -206,6 +207,13 @@ impl ClusterService for SuspendedApi {
     }
 
     async fn invite(&self, _: Request<InviteRequest>) -> Result<Response<InviteResponse>, Status> {
+        Err(self.0.refusal())
+    }
+
+    async fn create_sign_in_link(
+        &self,
+        _: Request<CreateSignInLinkRequest>,
+    ) -> Result<Response<CreateSignInLinkResponse>, Status> {
         Err(self.0.refusal())
     }
 

@@ -76,6 +76,7 @@ impl Check<'_> {
             third_vote,
             checks,
             health,
+            web,
             log,
         } = file;
         let data_dir = self.resolve(node.data_dir);
@@ -135,6 +136,7 @@ impl Check<'_> {
             session_idle: self.session_idle(sessions)?,
             checks: self.checks(checks)?,
             health: self.health(health)?,
+            web: web.map(|table| self.web(table)).transpose()?,
             log: self.log(log)?,
         })
     }
@@ -387,7 +389,11 @@ impl Check<'_> {
     }
 
     /// Checks an address to listen on, `host:port`. Port 0 selects a free port.
-    fn listen_address(&self, key: &'static str, address: String) -> Result<String, ConfigError> {
+    pub(super) fn listen_address(
+        &self,
+        key: &'static str,
+        address: String,
+    ) -> Result<String, ConfigError> {
         match port(&address) {
             Some(_) => Ok(address),
             None => Err(self.invalid(key, format!("`{address}` is not `host:port`"))),
@@ -417,7 +423,7 @@ impl Check<'_> {
         }
     }
 
-    fn resolve(&self, path: PathBuf) -> PathBuf {
+    pub(super) fn resolve(&self, path: PathBuf) -> PathBuf {
         self.path.parent().unwrap_or(Path::new("")).join(path)
     }
 

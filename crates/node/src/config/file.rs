@@ -11,6 +11,7 @@ use serde::Deserialize;
 use super::checks::ChecksTable;
 use super::hooks::HooksTable;
 use super::resolver::ResolverTable;
+use super::web::WebTable;
 use super::{InitialMember, LogConfig};
 use publish::Mode;
 
@@ -38,6 +39,7 @@ pub(super) struct File {
     pub(super) checks: ChecksTable,
     #[serde(default)]
     pub(super) health: HealthTable,
+    pub(super) web: Option<WebTable>,
     #[serde(default)]
     pub(super) log: LogConfig,
 }

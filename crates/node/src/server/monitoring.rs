@@ -49,6 +49,8 @@ pub(super) fn build(
         stale_files: StaleFiles::default(),
         view: watch::Sender::default(),
         health_port_problem: watch::Sender::default(),
+        web: watch::Sender::default(),
+        led_since: watch::Sender::default(),
         saved_hosts: file.saved_hosts.subscribe(),
         third_vote: Arc::clone(&core.third_vote),
         work: core.work,

@@ -36,6 +36,7 @@ use proto::v1::hosts_service_server::HostsServiceServer;
 use std::sync::Arc;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
+use tonic::service::Routes;
 use tonic::service::interceptor::{InterceptedService, InterceptorLayer};
 use tonic::transport::Server;
 use tonic::{Request, Status};
@@ -46,14 +47,14 @@ use tower::util::MapResponseLayer;
 pub(super) struct Apis {
     hosts: HostsApi,
     certificates: CertificateApi,
-    cluster: ClusterApi,
+    pub(super) cluster: ClusterApi,
     failover: FailoverApi,
     peer: PeerApi,
     join: JoinApi,
     /// Counts the calls of clients.
-    calls: Arc<Calls>,
+    pub(super) calls: Arc<Calls>,
     /// Closes the port, before the other parts stop.
-    closing: CancellationToken,
+    pub(super) closing: CancellationToken,
 }
 
 impl Apis {
@@ -106,6 +107,7 @@ impl Apis {
                 hosts,
                 membership: Arc::clone(membership),
                 enrolment: Arc::clone(enrolment),
+                links: Arc::default(),
             },
             join: JoinApi(Arc::clone(enrolment)),
             calls: Arc::clone(&sources.calls),
@@ -130,6 +132,32 @@ impl Apis {
             },
             closing,
         }
+    }
+
+    /// The services for clients, which the port and the JSON API both call.
+    pub(super) fn client_routes(&self) -> Routes {
+        let history = HistoryServiceServer::new(HistoryApi(self.hosts.clone()))
+            .max_decoding_message_size(limits::CLIENT_MESSAGE_BYTES_MAX);
+        let sessions = SessionServiceServer::new(SessionApi(self.hosts.clone()))
+            .max_decoding_message_size(limits::SMALL_REQUEST_BYTES_MAX);
+        let sessions = LeaderProxy::new(sessions, &self.hosts);
+        let hosts = HostsServiceServer::new(self.hosts.clone())
+            .max_decoding_message_size(limits::CLIENT_MESSAGE_BYTES_MAX);
+        let hosts = LeaderProxy::new(hosts, &self.hosts);
+        let failover = FailoverServiceServer::new(self.failover.clone())
+            .max_decoding_message_size(limits::CLIENT_MESSAGE_BYTES_MAX);
+        // It has no sessions, but its changes need the address and the key of the caller.
+        let failover = LeaderProxy::new(failover, &self.hosts);
+        let cluster = ClusterServiceServer::new(self.cluster.clone())
+            .max_decoding_message_size(limits::SMALL_REQUEST_BYTES_MAX);
+        let certificates = CertificateServiceServer::new(self.certificates.clone())
+            .max_decoding_message_size(limits::SMALL_REQUEST_BYTES_MAX);
+        Routes::new(hosts)
+            .add_service(history)
+            .add_service(sessions)
+            .add_service(cluster)
+            .add_service(certificates)
+            .add_service(failover)
     }
 
     /// Spawns the port. Returns the token that closes it, and whether it is closed.
@@ -166,6 +194,7 @@ impl Apis {
         listener: Box<dyn Listener>,
         tls: watch::Receiver<Arc<Tls>>,
     ) -> PartResult {
+        let for_clients = self.client_routes();
         let stop = self.closing;
         let reflection = described_services()
             .build_v1()?
@@ -210,37 +239,16 @@ impl Apis {
             .layer(MapResponseLayer::new(with_bound))
             .add_service(join)
             .serve_with_incoming_shutdown(joining, stop.clone().cancelled_owned());
-        let history = HistoryServiceServer::new(HistoryApi(self.hosts.clone()))
-            .max_decoding_message_size(limits::CLIENT_MESSAGE_BYTES_MAX);
-        let sessions = SessionServiceServer::new(SessionApi(self.hosts.clone()))
-            .max_decoding_message_size(limits::SMALL_REQUEST_BYTES_MAX);
-        let sessions = LeaderProxy::new(sessions, &self.hosts);
-        let hosts = HostsServiceServer::new(self.hosts.clone())
-            .max_decoding_message_size(limits::CLIENT_MESSAGE_BYTES_MAX);
-        let hosts = LeaderProxy::new(hosts, &self.hosts);
-        let failover = FailoverServiceServer::new(self.failover)
-            .max_decoding_message_size(limits::CLIENT_MESSAGE_BYTES_MAX);
-        // It has no sessions, but its changes need the address and the key of the caller.
-        let failover = LeaderProxy::new(failover, &self.hosts);
         let health = HealthServer::new(HealthProbes(self.hosts))
-            .max_decoding_message_size(limits::SMALL_REQUEST_BYTES_MAX);
-        let cluster = ClusterServiceServer::new(self.cluster)
-            .max_decoding_message_size(limits::SMALL_REQUEST_BYTES_MAX);
-        let certificates = CertificateServiceServer::new(self.certificates)
             .max_decoding_message_size(limits::SMALL_REQUEST_BYTES_MAX);
         let members = limited_server()
             .layer(CountCalls(self.calls))
             .layer(still_valid)
             .layer(MapResponseLayer::new(with_bound))
+            .add_routes(for_clients)
             .add_service(health)
             .add_service(reflection)
             .add_service(reflection_alpha)
-            .add_service(hosts)
-            .add_service(history)
-            .add_service(sessions)
-            .add_service(cluster)
-            .add_service(certificates)
-            .add_service(failover)
             .add_service(peer)
             .add_service(forwarded_join)
             .serve_with_incoming_shutdown(

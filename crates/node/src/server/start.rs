@@ -56,6 +56,14 @@ impl Node {
         let membership = Arc::clone(&enrolment.membership);
         let checks = Checks::new(&core, &config, &seams, &sources);
         let apis = Apis::new(&core, &config, &seams, &file, &sources, &enrolment, &checks);
+        #[cfg(feature = "web")]
+        let web = super::web::Page::new(&core, &config, &seams, &apis);
+        #[cfg(not(feature = "web"))]
+        if config.web.is_some() {
+            let problem = "this program was built without the page: install a normal release, or delete the table [web]";
+            let state = ::monitoring::cluster_status::WebState::Problem(problem.into());
+            sources.cluster.web.send_replace(state);
+        }
         let internals = NodeInternals {
             raft: core.raft.clone(),
             log: core.log.clone(),
@@ -79,6 +87,10 @@ impl Node {
         members::spawn_formation(&mut tasks, &core, &config, owned.new_lineage);
         resolver::spawn(&mut tasks, resolver_check);
         checks.spawn(&mut tasks);
+        #[cfg(feature = "web")]
+        if let Some(web) = web {
+            tasks.spawn("web", |stop| web.run(stop));
+        }
 
         let serving = Serving {
             name: config.name,

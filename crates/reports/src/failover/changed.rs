@@ -9,7 +9,7 @@ use proto::failover as pb;
 use serde::Serialize;
 
 /// What a failover command has changed.
-#[derive(Serialize, Clone, PartialEq, Eq, Debug)]
+#[derive(Serialize, Clone, PartialEq, Eq, Debug, utoipa::ToSchema)]
 pub struct Effect {
     /// Whether it changed anything.
     pub changed: bool,
@@ -49,7 +49,7 @@ impl From<pb::ChangeFailoverResponse> for Effect {
 }
 
 /// Report of `failover set`, `drain`, `resume`, `return` and `delete`. CSV has a row for each name and site.
-#[derive(Serialize, Clone, PartialEq, Debug)]
+#[derive(Serialize, Clone, PartialEq, Debug, utoipa::ToSchema)]
 pub struct FailoverChanged {
     /// The command.
     #[serde(skip)]

@@ -9,7 +9,7 @@ use proto::failover as pb;
 use serde::Serialize;
 
 /// Report of `explain`.
-#[derive(Serialize, Clone, PartialEq, Eq, Debug)]
+#[derive(Serialize, Clone, PartialEq, Eq, Debug, utoipa::ToSchema)]
 pub struct Explanation {
     /// The hostname or alias.
     pub name: String,
@@ -20,7 +20,7 @@ pub struct Explanation {
 }
 
 /// What one node publishes for a name.
-#[derive(Serialize, Clone, PartialEq, Eq, Debug)]
+#[derive(Serialize, Clone, PartialEq, Eq, Debug, utoipa::ToSchema)]
 pub struct NodeAnswer {
     /// The node's name.
     pub node: String,

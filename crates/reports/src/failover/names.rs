@@ -7,7 +7,7 @@ use proto::failover as pb;
 use serde::Serialize;
 
 /// Report of `failover show` without a name. CSV has a row for each host.
-#[derive(Serialize, Clone, PartialEq, Eq, Debug)]
+#[derive(Serialize, Clone, PartialEq, Eq, Debug, utoipa::ToSchema)]
 pub struct Names {
     /// The revision of the state.
     pub revision: u64,
@@ -18,7 +18,7 @@ pub struct Names {
 }
 
 /// A member that was asked for its opinions.
-#[derive(Serialize, Clone, PartialEq, Eq, Debug)]
+#[derive(Serialize, Clone, PartialEq, Eq, Debug, utoipa::ToSchema)]
 pub struct Observer {
     /// The node's id.
     pub id: u64,

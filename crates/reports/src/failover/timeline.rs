@@ -8,7 +8,7 @@ use serde::Serialize;
 use std::fmt;
 
 /// A changed verdict. Displayed as `10.0.0.7 tcp:5432 is down (attic, cellar: refused)`.
-#[derive(Serialize, Clone, PartialEq, Eq, Debug)]
+#[derive(Serialize, Clone, PartialEq, Eq, Debug, utoipa::ToSchema)]
 pub struct VerdictView {
     /// The address of the target.
     pub address: String,
@@ -64,7 +64,7 @@ impl fmt::Display for VerdictView {
 }
 
 /// A changed answer of a name. Displayed as `db.lan resolves to 10.0.0.8 instead of 10.0.0.7`.
-#[derive(Serialize, Clone, PartialEq, Eq, Debug)]
+#[derive(Serialize, Clone, PartialEq, Eq, Debug, utoipa::ToSchema)]
 pub struct MoveView {
     /// The hostname.
     pub name: String,

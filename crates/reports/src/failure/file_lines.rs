@@ -7,7 +7,7 @@ use proto::v1;
 use serde::Serialize;
 
 /// A line with an error or a warning.
-#[derive(Serialize, Clone, PartialEq, Eq, Debug)]
+#[derive(Serialize, Clone, PartialEq, Eq, Debug, utoipa::ToSchema)]
 pub struct FileLine {
     /// Line number, from 1.
     pub line: u32,

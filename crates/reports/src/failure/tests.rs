@@ -84,6 +84,7 @@ fn every_reason_has_its_exit_status() {
         ("NO_SPARE_VOTER", 2),
         ("TOO_MANY_NODES", 1),
         ("VOTE_FOLDER", 3),
+        ("NO_PAGE", 4),
         ("NOT_TWO_NODES", 3),
         ("NO_THIRD_VOTE", 4),
         ("REMOVED", 5),

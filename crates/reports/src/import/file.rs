@@ -38,6 +38,19 @@ impl From<&Notes> for FileLines {
 }
 
 impl FileLines {
+    /// The warnings of a node without the invalid lines of `content`, which it lists, too.
+    #[must_use]
+    pub fn without_invalid(mut self, content: &Content) -> Self {
+        let Notes { shown, total } = &content.summary.invalid;
+        let is_same = |line: &FileLine, note: &Note| {
+            (line.line, line.record) == (note.place.line, note.place.record)
+        };
+        self.shown
+            .retain(|line| !shown.iter().any(|note| is_same(line, note)));
+        self.total = self.total.saturating_sub(*total);
+        self
+    }
+
     /// Translates the lines in an answer of a node to those of the original file.
     #[must_use]
     pub fn in_original(self, content: &Content) -> Self {

@@ -7,7 +7,7 @@ use proto::convert::timestamp_from_wire;
 use serde::Serialize;
 
 /// A problem for which nodes run their alarm hooks.
-#[derive(Serialize, Clone, PartialEq, Eq, Debug)]
+#[derive(Serialize, Clone, PartialEq, Eq, Debug, utoipa::ToSchema)]
 pub struct Alarm {
     /// The same for the same problem on every node.
     pub id: String,
@@ -19,6 +19,7 @@ pub struct Alarm {
     pub text: String,
     /// When the node that answered first saw it.
     #[serde(serialize_with = "serialize_time")]
+    #[schema(value_type = Option<String>)]
     pub since: Option<Timestamp>,
 }
 

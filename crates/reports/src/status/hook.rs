@@ -5,7 +5,7 @@ use serde::Serialize;
 
 /// A command that a node runs after it has written its hosts file, or failed to, or for an alarm. The node does not
 /// report the command line.
-#[derive(Serialize, Clone, PartialEq, Debug)]
+#[derive(Serialize, Clone, PartialEq, Debug, utoipa::ToSchema)]
 pub struct Hook {
     /// The name in the node's configuration.
     pub name: String,
@@ -28,7 +28,7 @@ pub struct Hook {
 }
 
 /// The result of the last run of a hook.
-#[derive(Serialize, Copy, Clone, PartialEq, Eq, Debug)]
+#[derive(Serialize, Copy, Clone, PartialEq, Eq, Debug, utoipa::ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum HookState {
     /// The hook has not run yet.

@@ -5,7 +5,7 @@ use proto::cluster as pb;
 use serde::Serialize;
 
 /// Whether the resolver beside a node answers from its hosts file.
-#[derive(Serialize, Clone, PartialEq, Eq, Debug)]
+#[derive(Serialize, Clone, PartialEq, Eq, Debug, utoipa::ToSchema)]
 pub struct Resolver {
     /// Its IP address and port.
     pub address: String,
@@ -20,7 +20,7 @@ pub struct Resolver {
 }
 
 /// The result of the check.
-#[derive(Serialize, Copy, Clone, PartialEq, Eq, Debug)]
+#[derive(Serialize, Copy, Clone, PartialEq, Eq, Debug, utoipa::ToSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum ResolverState {
     /// The answers agree with the file.

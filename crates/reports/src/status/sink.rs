@@ -8,7 +8,7 @@ use super::serialize_time;
 use hosts::Timestamp;
 
 /// The clients that watch a node.
-#[derive(Serialize, Clone, PartialEq, Debug, Default)]
+#[derive(Serialize, Clone, PartialEq, Debug, Default, utoipa::ToSchema)]
 pub struct Sinks {
     /// Number of open streams.
     pub watchers: u32,
@@ -21,7 +21,7 @@ pub struct Sinks {
 }
 
 /// One sink, as it reported itself.
-#[derive(Serialize, Clone, PartialEq, Debug)]
+#[derive(Serialize, Clone, PartialEq, Debug, utoipa::ToSchema)]
 pub struct Sink {
     /// Role and name in its certificate.
     pub client: String,
@@ -31,11 +31,13 @@ pub struct Sink {
     pub connected: bool,
     /// Time of its last report.
     #[serde(serialize_with = "serialize_time")]
+    #[schema(value_type = Option<String>)]
     pub heard_at: Option<Timestamp>,
     /// Whether its file has the node's current hosts.
     pub current: bool,
     /// Time of the last successful write.
     #[serde(serialize_with = "serialize_time")]
+    #[schema(value_type = Option<String>)]
     pub last_success: Option<Timestamp>,
     /// Number of failed writes since the last success.
     pub consecutive_failures: u32,
@@ -43,6 +45,7 @@ pub struct Sink {
     pub reload_failed: bool,
     /// Time of the last successful reload.
     #[serde(serialize_with = "serialize_time")]
+    #[schema(value_type = Option<String>)]
     pub last_reload_success: Option<Timestamp>,
     /// The version of the watch protocol that it uses.
     pub contract_version: String,

@@ -193,7 +193,8 @@ fn problems(node: &NodeStatus) -> impl Iterator<Item = (&str, String)> {
     let file = node.published.iter();
     let file = file.flat_map(|file| file.error.iter().chain(&file.warnings));
     let what = node.problem.iter().chain(file);
-    let what = what.chain(&node.health_port_problem).cloned();
+    let what = what.chain(&node.health_port_problem);
+    let what = what.chain(&node.web_problem).cloned();
     what.chain(hooks::problems(node))
         .chain(sinks::problems(node))
         .map(|problem| (node.name.as_str(), problem))

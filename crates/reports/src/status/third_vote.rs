@@ -8,7 +8,7 @@ use super::{serialize_time, some};
 use hosts::Timestamp;
 
 /// The third vote of two nodes. A node that holds it continues without the other one.
-#[derive(Serialize, Clone, PartialEq, Debug)]
+#[derive(Serialize, Clone, PartialEq, Debug, utoipa::ToSchema)]
 pub struct ThirdVote {
     /// `free`, `held`, or `unknown` if no node that answers has seen the file.
     pub state: &'static str,
@@ -16,9 +16,11 @@ pub struct ThirdVote {
     pub held_by: Option<String>,
     /// Since when it is held.
     #[serde(serialize_with = "serialize_time")]
+    #[schema(value_type = Option<String>)]
     pub since: Option<Timestamp>,
     /// The last time that a node read the file's name.
     #[serde(serialize_with = "serialize_time")]
+    #[schema(value_type = Option<String>)]
     pub seen_at: Option<Timestamp>,
     /// The number of changes that only its holder has.
     pub changes_on_one_node: u64,

@@ -12,7 +12,7 @@ use crate::commands::prompt::{Confirmation, Decision};
 use crate::commands::request_id;
 use crate::commands::wait::Request;
 use crate::output::{FileContent, ImportChanges, Imported, Imports, SHOWN_MAX};
-use client::failure::{Failure, FileLine, FileLines, reasons};
+use client::failure::{Failure, FileLines, reasons};
 use client::output::{Format, Output, lines_table, to_stderr};
 use client::signals::Interrupt;
 use client::{Answer, Client, Import, ImportFile, Listing, RequestKey, Send, View, required};
@@ -217,13 +217,10 @@ impl FileImport {
             changes,
         } = import;
         let left_out = left_out.in_original(&self.content);
-        let mut warnings = warnings.in_original(&self.content);
-        // The node lists the skipped lines, too.
+        let warnings = warnings
+            .in_original(&self.content)
+            .without_invalid(&self.content);
         let content = FileContent::from(&self.content.summary);
-        let place = |line: &FileLine| (line.line, line.record);
-        let is_new = |line: &FileLine| content.invalid.iter().all(|one| place(one) != place(line));
-        warnings.shown.retain(is_new);
-        warnings.total = warnings.total.saturating_sub(content.invalid_total);
         Imported {
             dry_run: matches!(at, Imports::DryRun { .. }),
             processed,

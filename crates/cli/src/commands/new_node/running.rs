@@ -3,10 +3,11 @@
 use crate::output::Invited;
 use client::failure::{Failure, chain, reasons};
 use client::flags::Global;
-use client::output::Output;
+use client::output::{Format, Output, harmless};
 use client::settings::Settings;
 use client::{Client, FolderTest, Invitee};
 use node::config::Config;
+use std::io::{IsTerminal as _, stdout};
 use std::path::Path;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
@@ -16,6 +17,9 @@ const START_TIME: Duration = Duration::from_secs(30);
 
 /// How long it may take to get its vote: it must get all hosts, and then keep up for 10 s.
 const VOTE_TIME: Duration = Duration::from_secs(90);
+
+/// How long a node that answers may take to open its page.
+const PAGE_TIME: Duration = Duration::from_secs(2);
 
 /// Pause between two attempts.
 const PAUSE: Duration = Duration::from_secs(1);
@@ -43,6 +47,22 @@ pub(super) async fn next_invitation(
         Err(Failure { message, .. }) => {
             output.note(&format!("no invitation for the next node: {message}"));
             None
+        }
+    }
+}
+
+/// Prints a link to the page, but only to a terminal: it is a secret, and other output may end in a log. Without one,
+/// the setup is complete all the same.
+pub(super) async fn show_link(client: &Path, output: &Output) -> Result<(), Failure> {
+    if !stdout().is_terminal() || output.format() != Format::Table {
+        return Ok(());
+    }
+    let create = async || connect(client)?.sign_in_link(None).await;
+    match repeat(PAGE_TIME, create).await {
+        Ok(link) => client::output::bytes(format!("\n{}", output.text(&link)).as_bytes()),
+        Err(Failure { message, .. }) => {
+            output.note(&harmless(&format!("no link to the page: {message}")));
+            Ok(())
         }
     }
 }

@@ -69,6 +69,13 @@ impl ClusterService for Service {
         Ok(Response::new(pb::WaitPublishedResponse { nodes }))
     }
 
+    async fn create_sign_in_link(
+        &self,
+        _: Request<pb::CreateSignInLinkRequest>,
+    ) -> Result<Response<pb::CreateSignInLinkResponse>, Status> {
+        Err(Status::unimplemented(""))
+    }
+
     async fn transfer_leader(
         &self,
         request: Request<pb::TransferLeaderRequest>,

@@ -62,6 +62,12 @@ pub const NO_SPARE_VOTER: FailureReason = row(
     Exit::Usage,
     "nothing was changed; use --yes to remove the node all the same",
 );
+/// The node serves no page.
+pub const NO_PAGE: FailureReason = row(
+    "NO_PAGE",
+    Exit::NotFound,
+    "add the table [web] with `listen = \"[::]:8053\"` to the configuration of a node, and restart it",
+);
 /// A change was sent and not answered: it may have been applied.
 pub const OUTCOME_UNKNOWN: FailureReason = row("OUTCOME_UNKNOWN", Exit::OutcomeUnknown, SEE_STATUS);
 /// An argument is not valid; nothing was sent.
@@ -248,6 +254,7 @@ pub(in crate::failure) const ANSWERED: &[FailureReason] = &[
     ),
     // The message names the node, the cause and the next step.
     row("VOTE_FOLDER", Exit::Conflict, ""),
+    NO_PAGE,
     row("NOT_TWO_NODES", Exit::Conflict, ""),
     row(
         "NO_THIRD_VOTE",

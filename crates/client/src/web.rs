@@ -1,0 +1,83 @@
+//! Links that sign the caller in to the page of a node.
+
+use super::host_calls::{malformed, unreadable};
+use super::{Client, READ, request};
+use crate::failure::{Failure, reasons};
+use proto::cluster as pb;
+use proto::cluster::cluster_service_client::ClusterServiceClient as Service;
+use proto::convert::timestamp_from_wire;
+use reports::members::find;
+use reports::status::{NodeStatus, Status};
+use reports::web::SignInLink;
+use std::mem;
+
+impl Client {
+    /// Creates a link to the page of the node with this name or id, or else of any node that serves one.
+    ///
+    /// # Errors
+    /// No such node serves a page, or it does not answer.
+    pub async fn sign_in_link(&mut self, node: Option<&str>) -> Result<SignInLink, Failure> {
+        let status = self.status_without_hashes().await?;
+        let node = with_page(&status, node)?;
+        if node.id == status.answered_by {
+            return self.create_link().await;
+        }
+        let address = node
+            .address
+            .parse()
+            .map_err(|_| malformed("the address of a node is not valid"))?;
+        let configured = mem::replace(&mut self.endpoints, vec![address]);
+        let connected = self.connected.take();
+        let link = self.create_link().await;
+        (self.endpoints, self.connected) = (configured, connected);
+        link
+    }
+
+    async fn create_link(&mut self) -> Result<SignInLink, Failure> {
+        let call = async |channel, attempt| {
+            let request = request(pb::CreateSignInLinkRequest {}, None, attempt)?;
+            Service::new(channel).create_sign_in_link(request).await
+        };
+        let answer = self
+            .read("create a sign-in link", self.limit(READ), call)
+            .await?;
+        let pb::CreateSignInLinkResponse { url, expires_at } = answer.into_inner();
+        let end = timestamp_from_wire("expires_at", expires_at);
+        let expires_at = end.map_err(|fault| unreadable(&fault))?.to_string();
+        Ok(SignInLink { url, expires_at })
+    }
+}
+
+/// The `wanted` node, or else one that serves a page: the answering one, if possible.
+fn with_page<'a>(status: &'a Status, wanted: Option<&str>) -> Result<&'a NodeStatus, Failure> {
+    let id = wanted
+        .map(|wanted| find(&status.nodes, wanted))
+        .transpose()?
+        .map(|node| node.id);
+    let nodes = status
+        .nodes
+        .iter()
+        .filter(|node| id.is_none_or(|id| node.id == id));
+    let serving = nodes.clone().filter(|node| node.web_url.is_some());
+    serving
+        .min_by_key(|node| node.id != status.answered_by)
+        .ok_or_else(|| {
+            let why = |node: &NodeStatus| match (&node.web_problem, node.reachable) {
+                (Some(problem), _) => format!("{}: {problem}", node.name),
+                (None, true) => format!("{} has none", node.name),
+                (None, false) => format!("{} does not answer", node.name),
+            };
+            let why: Vec<_> = nodes.clone().map(why).collect();
+            let failure = Failure::of(
+                reasons::NO_PAGE,
+                format!("no page is served: {}", why.join("; ")),
+            );
+            match nodes
+                .clone()
+                .any(|node| node.reachable && node.web_problem.is_none())
+            {
+                true => failure,
+                false => failure.hint("correct that, then run the command again"),
+            }
+        })
+}

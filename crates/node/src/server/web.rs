@@ -1,0 +1,251 @@
+//! Runs the page and the JSON API: opens their port, and gives the crate `web` the services of this node.
+//!
+//! A port that cannot be opened and a file that cannot be read are reported as `web_problem` and tried again. They never
+//! stop the node.
+
+mod allow;
+mod secrets;
+
+use super::core::Core;
+use super::port::Apis;
+use crate::api::grpc_status::with_bound;
+use crate::api::sign_in_links::{SignIn, SignInLinks};
+use crate::config::{Config, WebConfig};
+use crate::limits;
+use crate::seams::Seams;
+use allow::Allowed;
+use cluster::accept::{Connection, RevokedLater};
+use cluster::network::{Listener, Network};
+use cluster::tasks::PartResult;
+use futures::{FutureExt as _, StreamExt as _, stream};
+use hosts::{Actor, Hostname, Sha256, Timestamp};
+use identity::uri_name::{Caller, Principal};
+use monitoring::cluster_status::{StatusCollector, WebState};
+use monitoring::http::{CountCalls, CountedService};
+use raft_store::blocking::run_blocking;
+use rustls::ServerConfig;
+use std::net::SocketAddr;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::sleep;
+use tokio_util::sync::CancellationToken;
+use tonic::service::Routes;
+use tower::{Layer as _, ServiceExt as _};
+
+/// The page of this node.
+pub(super) struct Page {
+    config: WebConfig,
+    data_dir: PathBuf,
+    /// Whether the cluster has issued the certificate of this node.
+    was_set_up: bool,
+    import_bytes_max: usize,
+    network: Arc<dyn Network>,
+    cluster: Arc<StatusCollector>,
+    routes: CountedService<Routes>,
+    links: Arc<SignInLinks>,
+    /// Closes the ports, before the other parts stop.
+    closing: CancellationToken,
+}
+
+/// Time between two attempts to open the port.
+const RETRY_INTERVAL: Duration = Duration::from_secs(5);
+
+/// Pause after a connection that could not be accepted: there may be no file descriptors left.
+const ACCEPT_PAUSE: Duration = Duration::from_secs(1);
+
+impl Page {
+    /// `None` without the table `[web]`.
+    pub(super) fn new(core: &Core, config: &Config, seams: &Seams, apis: &Apis) -> Option<Self> {
+        Some(Self {
+            config: config.web.clone()?,
+            data_dir: config.data_dir.clone(),
+            was_set_up: config.stage.is_some(),
+            import_bytes_max: limits::import_bytes_max(core.memory.bytes()),
+            network: Arc::clone(&seams.network),
+            cluster: Arc::clone(&apis.cluster.cluster),
+            routes: CountCalls(Arc::clone(&apis.calls)).layer(apis.client_routes()),
+            links: Arc::clone(&apis.cluster.links),
+            closing: apis.closing.clone(),
+        })
+    }
+
+    /// Serves until the ports close, and ends with `stop`.
+    pub(super) async fn run(self, stop: CancellationToken) -> PartResult {
+        stop.run_until_cancelled(Arc::new(self).serve().boxed())
+            .await;
+        stop.cancelled().await;
+        Ok(())
+    }
+
+    async fn serve(self: Arc<Self>) {
+        let Some((settings, listener)) = self.closing.run_until_cancelled(self.open()).await else {
+            return;
+        };
+        let allowed = Allowed::new(self.config.allow.clone());
+        let incoming = stream::unfold((listener, allowed), |(mut listener, mut allowed)| async {
+            let accepted = accept(&mut *listener, &mut allowed).await;
+            Some((accepted, (listener, allowed)))
+        });
+        let closing = self.closing.clone();
+        web::serve(self, settings, incoming.boxed(), closing).await;
+    }
+
+    /// Opens the port as soon as that is possible. Until then, the status of the node has the reason.
+    async fn open(&self) -> (web::Settings, Box<dyn Listener>) {
+        loop {
+            match self.try_to_open().await {
+                Ok(open) => return open,
+                Err(why) => {
+                    let problem = format!("the page is not served: {why}");
+                    let state = WebState::Problem(problem.clone());
+                    // Logged once, not at every attempt.
+                    if self.cluster.web.send_replace(state.clone()) != state {
+                        tracing::warn!("{problem}");
+                    }
+                }
+            }
+            sleep(RETRY_INTERVAL).await;
+        }
+    }
+
+    async fn try_to_open(&self) -> Result<(web::Settings, Box<dyn Listener>), String> {
+        let (data_dir, token_file) = (self.data_dir.clone(), self.config.token_file.clone());
+        let clock = Arc::clone(&self.cluster.clock);
+        let read = run_blocking(self.cluster.work, move || {
+            let tokens = token_file.as_deref().map(secrets::tokens).transpose()?;
+            let secret = secrets::cookie_key(&data_dir, &*clock)?;
+            Ok::<_, String>((tokens.unwrap_or_default(), secret))
+        });
+        let (tokens, secret) = read.await.map_err(|error| error.to_string())??;
+        let listen = &self.config.listen;
+        let closed =
+            |cause| format!("cannot listen on {listen}: {cause}; see `listen` in the table [web]");
+        let listener = self.network.listen(listen).await.map_err(closed)?;
+        let own = &self.cluster.members.own;
+        let url = url(listener.local_addr().map_err(closed)?, &own.address);
+        tracing::info!(%url, "page open");
+        self.cluster.web.send_replace(WebState::Open(url));
+        let settings = web::Settings {
+            node_id: self.cluster.id,
+            node_name: own.name.clone(),
+            secret,
+            tokens,
+            origins: self.config.origins.clone(),
+            import_bytes_max: self.import_bytes_max,
+        };
+        Ok((settings, listener))
+    }
+}
+
+/// The next connection from a network that may connect.
+async fn accept(
+    listener: &mut dyn Listener,
+    allowed: &mut Allowed,
+) -> (Box<dyn web::Io>, SocketAddr) {
+    loop {
+        match listener.accept().await {
+            Ok((stream, remote)) => {
+                // A socket for both families shows IPv4 addresses as IPv6 ones.
+                let remote = SocketAddr::new(remote.ip().to_canonical(), remote.port());
+                if allowed.admits(remote.ip()) {
+                    return (Box::new(stream), remote);
+                }
+            }
+            Err(error) => {
+                tracing::debug!(%error, "cannot accept a connection for the page");
+                sleep(ACCEPT_PAUSE).await;
+            }
+        }
+    }
+}
+
+/// The URL of a page that listens on `bound`, on the node with this address. Its certificate has the host of `address`.
+fn url(bound: SocketAddr, address: &str) -> String {
+    let (host, _) = address.rsplit_once(':').unwrap_or_default();
+    match bound.ip().is_unspecified() {
+        true => format!("https://{host}:{}", bound.port()),
+        false => format!("https://{bound}"),
+    }
+}
+
+impl web::Node for Page {
+    fn services(&self, caller: &web::Caller) -> web::Services {
+        let connection = Connection {
+            caller: Arc::new(Caller {
+                cluster: self.cluster.cluster,
+                principal: Principal::Client(caller.actor.clone()),
+            }),
+            certificate: None,
+            key: caller.key,
+            issued_until: None,
+            remote: caller.remote,
+            revocation: Arc::clone(self.cluster.tls.borrow().revocation()),
+            revoked_later: RevokedLater::default(),
+        };
+        let routes = self.routes.clone();
+        web::Services::new(move |mut request| {
+            request.extensions_mut().insert(connection.clone());
+            let answer = routes.clone().oneshot(request);
+            answer.map(|Ok(response)| with_bound(response)).boxed()
+        })
+    }
+
+    fn counts(&self, actor: &Actor, key: Option<&Sha256>) -> bool {
+        let revocation = Arc::clone(self.cluster.tls.borrow().revocation());
+        !revocation.is_revoked(actor, key)
+    }
+
+    fn redeem_link(&self, code: &str) -> Option<(Actor, Option<Sha256>)> {
+        let SignIn { actor, key } = self.links.redeem(code)?;
+        Some((actor, key))
+    }
+
+    fn is_own_host(&self, host: &str) -> bool {
+        let names = self.config.names.iter().map(Hostname::as_str);
+        let more: Vec<_> = names.chain([self.config.listen.as_str()]).collect();
+        self.cluster.is_own_host(host, &more)
+    }
+
+    fn tls(&self) -> Arc<ServerConfig> {
+        self.cluster.tls.borrow().web_server()
+    }
+
+    fn authority(&self) -> Sha256 {
+        let applied = Arc::clone(&self.cluster.applied.borrow());
+        // Beside certificates made by hand, the first invitation adds an authority, which replaces none.
+        match applied.projection.authorities().next_back() {
+            Some(signing) if self.was_set_up => Sha256::of(signing.certificate.as_der()),
+            _ => Sha256::of(self.cluster.cluster.to_string()),
+        }
+    }
+
+    fn now(&self) -> Timestamp {
+        self.cluster.tls.borrow().now()
+    }
+
+    fn random(&self) -> u128 {
+        self.cluster.clock.seed()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_url_has_the_host_of_the_node_unless_the_page_listens_on_one_address() {
+        for (bound, address, expected) in [
+            ("[::]:8053", "192.168.1.1:50051", "https://192.168.1.1:8053"),
+            ("0.0.0.0:443", "attic.lan:50051", "https://attic.lan:443"),
+            ("[::]:8053", "[fd00::1]:50051", "https://[fd00::1]:8053"),
+            (
+                "127.0.0.1:8053",
+                "192.168.1.1:50051",
+                "https://127.0.0.1:8053",
+            ),
+        ] {
+            assert_eq!(url(bound.parse().unwrap(), address), expected);
+        }
+    }
+}

@@ -1,0 +1,34 @@
+//! Descriptions for the OpenAPI document of those parts of reports whose types cannot derive one.
+
+use crate::status::Publication;
+use utoipa::ToSchema;
+
+/// The site and failover of a host. A host has all of these fields, or none.
+#[derive(ToSchema, Debug)]
+pub struct Policy {
+    /// The site.
+    pub policy_site: Option<String>,
+    /// From 1, which is preferred.
+    pub policy_priority: Option<u8>,
+    /// The check, such as `tcp:5432`.
+    pub policy_check: Option<String>,
+    /// The time between two probes.
+    pub policy_interval_ms: Option<u32>,
+    /// The time for one probe.
+    pub policy_timeout_ms: Option<u32>,
+    /// `failback`, `stay` or `elected`.
+    pub policy_mode: Option<String>,
+    /// Whether the host is drained.
+    pub policy_drained: Option<bool>,
+}
+
+/// The commit of a change, or the revision on which a dry run is based.
+#[derive(ToSchema, Debug)]
+pub struct CommitOrDryRun {
+    /// The revision.
+    pub revision: u64,
+    /// The id with which the change can be repeated safely.
+    pub request_id: Option<String>,
+    /// The state of every node, if the request has waited for them.
+    pub published: Option<Vec<Publication>>,
+}

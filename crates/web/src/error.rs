@@ -1,0 +1,315 @@
+//! Errors of the API: the failures of the command line, with an HTTP status.
+
+use axum::http::StatusCode;
+use axum::http::header::{self, HeaderValue};
+use axum::response::{IntoResponse, Response};
+use proto::convert::InvalidMessage;
+use proto::metadata::REQUEST_SINCE;
+use reports::failure::{Exit, Failure, FileLine, FileLines, chain, reasons};
+use serde::Serialize;
+use std::fmt::Display;
+use tonic_types::StatusExt as _;
+use utoipa::ToSchema;
+
+/// Why a request failed.
+#[derive(Debug)]
+pub(crate) struct ApiError {
+    pub(crate) status: StatusCode,
+    pub(crate) failure: Box<Failure>,
+    /// The field of the request that is the cause.
+    field: Option<String>,
+    /// After an unknown outcome, the log index for the retry.
+    since: Option<u64>,
+}
+
+/// A reason that only HTTP has: its status, the exit status of such a failure, its code and its hint.
+#[derive(Copy, Clone, Debug)]
+pub(crate) struct Refusal(StatusCode, Exit, &'static str, &'static str);
+
+impl Refusal {
+    pub(crate) const UNAUTHENTICATED: Self = Self(
+        StatusCode::UNAUTHORIZED,
+        Exit::NotPermitted,
+        "UNAUTHENTICATED",
+        "sign in, or send the header `Authorization: Bearer TOKEN`",
+    );
+    pub(crate) const LINK_UNKNOWN: Self = Self(
+        StatusCode::UNAUTHORIZED,
+        Exit::NotPermitted,
+        "LINK_UNKNOWN",
+        "get a new link with `router-hosts web`",
+    );
+    pub(crate) const CROSS_ORIGIN: Self = Self(
+        StatusCode::FORBIDDEN,
+        Exit::NotPermitted,
+        "CROSS_ORIGIN",
+        "add the site to `origins` in the table [web], and send a token",
+    );
+    pub(crate) const WRONG_HOST: Self = Self(
+        StatusCode::MISDIRECTED_REQUEST,
+        Exit::Usage,
+        "WRONG_HOST",
+        "use the address of the node, or add the name to `names` in the table [web]",
+    );
+    pub(crate) const NO_ROUTE: Self = Self(
+        StatusCode::NOT_FOUND,
+        Exit::NotFound,
+        "NO_ROUTE",
+        SEE_DOCUMENT,
+    );
+    pub(crate) const WRONG_METHOD: Self = Self(
+        StatusCode::METHOD_NOT_ALLOWED,
+        Exit::Usage,
+        "WRONG_METHOD",
+        SEE_DOCUMENT,
+    );
+    pub(crate) const NOT_JSON: Self = Self(
+        StatusCode::UNSUPPORTED_MEDIA_TYPE,
+        Exit::Usage,
+        "NOT_JSON",
+        "send the header `Content-Type: application/json`, as `curl --json` does",
+    );
+    pub(crate) const TOO_LARGE: Self = Self(
+        StatusCode::PAYLOAD_TOO_LARGE,
+        Exit::Usage,
+        "TOO_LARGE",
+        "send less at once",
+    );
+    pub(crate) const TOO_MANY_STREAMS: Self = Self(
+        StatusCode::TOO_MANY_REQUESTS,
+        Exit::Unavailable,
+        "TOO_MANY_WATCHERS",
+        "close some, or use another node",
+    );
+}
+
+const SEE_DOCUMENT: &str = "see /api/v1/openapi.json";
+
+impl ApiError {
+    pub(crate) fn of(Refusal(status, exit, reason, hint): Refusal, message: impl Display) -> Self {
+        let failure = Failure {
+            exit,
+            reason: reason.into(),
+            ..Failure::usage(message).hint(hint)
+        };
+        Self {
+            status,
+            ..failure.into()
+        }
+    }
+
+    /// The request is not valid.
+    pub(crate) fn invalid(message: impl Display) -> Self {
+        Failure::usage(message).into()
+    }
+
+    /// A field of the request is not valid.
+    pub(crate) fn invalid_field(field: &str, cause: impl Display) -> Self {
+        Self::invalid(format!("{field} is not valid: {cause}"))
+    }
+
+    /// A bug.
+    pub(crate) fn internal(message: impl Display) -> Self {
+        tracing::error!(%message, "a request to the JSON API failed");
+        Failure::of(reasons::INTERNAL, message).into()
+    }
+
+    pub(crate) fn has_reason(&self, reason: &str) -> bool {
+        self.failure.reason == reason
+    }
+}
+
+impl From<Failure> for ApiError {
+    fn from(failure: Failure) -> Self {
+        let status = match (&*failure.reason, failure.exit) {
+            ("VERSION_MISMATCH", _) => StatusCode::PRECONDITION_FAILED,
+            ("COMPACTED", _) => StatusCode::GONE,
+            ("TOO_LARGE" | "FILE_TOO_LARGE", _) => StatusCode::PAYLOAD_TOO_LARGE,
+            ("TOO_MANY_WATCHERS", _) => StatusCode::TOO_MANY_REQUESTS,
+            ("INTERNAL", _) => StatusCode::INTERNAL_SERVER_ERROR,
+            (_, Exit::Failed) => StatusCode::UNPROCESSABLE_ENTITY,
+            (_, Exit::Usage) => StatusCode::BAD_REQUEST,
+            (_, Exit::Conflict) => StatusCode::CONFLICT,
+            (_, Exit::NotFound) => StatusCode::NOT_FOUND,
+            (_, Exit::Unavailable | Exit::Interrupted) => StatusCode::SERVICE_UNAVAILABLE,
+            (_, Exit::NotPermitted) => StatusCode::FORBIDDEN,
+            (_, Exit::OutcomeUnknown) => StatusCode::GATEWAY_TIMEOUT,
+        };
+        let field = (status == StatusCode::BAD_REQUEST).then(|| field(&failure.message));
+        let field = field.flatten().map(str::to_owned);
+        let failure = match hint(&failure.reason) {
+            Some(hint) => failure.hint(hint),
+            None => failure,
+        };
+        Self {
+            status,
+            failure: Box::new(failure),
+            field,
+            since: None,
+        }
+    }
+}
+
+impl From<tonic::Status> for ApiError {
+    fn from(status: tonic::Status) -> Self {
+        let reason = status.get_details_error_info().map(|info| info.reason);
+        let since = status.metadata().get(REQUEST_SINCE);
+        Self {
+            since: since.and_then(|since| since.to_str().ok()?.parse().ok()),
+            ..Failure::answered(status.code(), reason.as_deref(), status.message()).into()
+        }
+    }
+}
+
+/// An answer of this node's own services cannot be read.
+impl From<InvalidMessage> for ApiError {
+    fn from(fault: InvalidMessage) -> Self {
+        Self::internal(chain(&fault))
+    }
+}
+
+/// Replaces the hints that name flags of the command line.
+fn hint(reason: &str) -> Option<&'static str> {
+    Some(match reason {
+        "PERMISSION_DENIED" => {
+            "changes of hosts need the role editor or admin; new checks, nodes and access need admin"
+        }
+        "OUTCOME_UNKNOWN" => {
+            "send the request again with the same Idempotency-Key and this response's header router-hosts-request-since: \
+             it is applied at most once"
+        }
+        "VERSION_MISMATCH" => "read it again, and repeat the request with its present version",
+        "REQUEST_REUSED" | "REQUEST_WITHDRAWN" => "send the request with a new Idempotency-Key",
+        "NO_SPARE_VOTER" => {
+            "nothing was changed; add without_spare=true to remove the node all the same"
+        }
+        "BEHIND" => "try another node, or read with consistency=local",
+        _ => return None,
+    })
+}
+
+/// The field that a message of `InvalidMessage` or of serde names.
+fn field(message: &str) -> Option<&str> {
+    if let Some((_, rest)) = ["unknown field `", "missing field `"]
+        .iter()
+        .find_map(|words| message.split_once(words))
+    {
+        return Some(rest.split_once('`')?.0);
+    }
+    let (subject, rest) = message.split_once(' ')?;
+    let name = subject.split('[').next()?;
+    let is_field = name.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'_'))
+        && [
+            "is not valid",
+            "are too many",
+            "is none of",
+            "cannot be read as",
+        ]
+        .iter()
+        .any(|words| rest.starts_with(words));
+    // Some fields have other names in gRPC.
+    is_field.then_some(match name {
+        "filter" => "query",
+        "pools" | "address" => "addresses",
+        name => name,
+    })
+}
+
+/// The body of every error.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct ErrorBody {
+    error: ErrorDetails,
+}
+
+/// Why a request failed.
+#[derive(Serialize, ToSchema)]
+struct ErrorDetails {
+    /// The exit status of the command line for this failure.
+    code: u8,
+    /// The reason code, stable across versions.
+    reason: String,
+    /// The problem and the object it is about.
+    message: String,
+    /// The next step.
+    hint: Option<String>,
+    /// The field of the request that is the cause.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    field: Option<String>,
+    /// The first invalid lines of a file.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    lines: Option<Vec<FileLine>>,
+    /// The number of all such lines.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    lines_total: Option<usize>,
+}
+
+impl IntoResponse for ApiError {
+    fn into_response(self) -> Response {
+        let Failure {
+            exit,
+            reason,
+            message,
+            hint,
+            lines: FileLines { shown, total },
+        } = *self.failure;
+        let error = ErrorDetails {
+            code: exit as u8,
+            reason: reason.into_owned(),
+            message,
+            hint,
+            field: self.field,
+            lines: (total > 0).then_some(shown),
+            lines_total: (total > 0).then_some(total),
+        };
+        let mut response = (self.status, axum::Json(ErrorBody { error })).into_response();
+        if let Some(since) = self.since {
+            response.headers_mut().insert(REQUEST_SINCE, since.into());
+        }
+        if self.status == StatusCode::UNAUTHORIZED {
+            response
+                .headers_mut()
+                .insert(header::WWW_AUTHENTICATE, HeaderValue::from_static("Bearer"));
+        }
+        response
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use tonic::Code;
+
+    #[test]
+    fn the_exit_status_selects_the_http_status() {
+        for (reason, status) in [
+            ("OLD_MEMBER", 422),
+            ("INVALID_ARGUMENT", 400),
+            ("DUPLICATE", 409),
+            ("NOT_FOUND", 404),
+            ("NO_QUORUM", 503),
+            ("PERMISSION_DENIED", 403),
+            ("OUTCOME_UNKNOWN", 504),
+            ("VERSION_MISMATCH", 412),
+            ("COMPACTED", 410),
+            ("TOO_LARGE", 413),
+            ("INTERNAL", 500),
+        ] {
+            let error = ApiError::from(Failure::answered(Code::Unknown, Some(reason), "m"));
+            assert_eq!(error.status, status, "{reason}");
+        }
+    }
+
+    #[test]
+    fn an_error_names_the_field_of_an_invalid_message() {
+        let cause = hosts::Hostname::parse("a..b").unwrap_err();
+        assert_eq!(
+            field(&chain(&InvalidMessage::Alias { index: 2, cause })),
+            Some("aliases")
+        );
+        assert_eq!(
+            field("missing field `hostname` at line 1"),
+            Some("hostname")
+        );
+        assert_eq!(field("the body is not valid: expected value"), None);
+    }
+}

@@ -1,0 +1,139 @@
+//! The connections of the port: their limits, TLS, and HTTP/1.1 or HTTP/2.
+
+use crate::App;
+use axum::Router;
+use futures::StreamExt as _;
+use futures::stream::BoxStream;
+use hyper::Request;
+use hyper::body::Incoming;
+use hyper::service::service_fn;
+use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
+use hyper_util::server::conn::auto::Builder;
+use std::io;
+use std::net::{IpAddr, SocketAddr};
+use std::pin::pin;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::io::{AsyncBufReadExt as _, AsyncRead, AsyncWrite, BufReader};
+use tokio::task::{AbortHandle, JoinSet};
+use tokio::time::{sleep, timeout};
+use tokio_rustls::TlsAcceptor;
+use tower::ServiceExt as _;
+
+/// A connected stream of bytes.
+pub trait Io: AsyncRead + AsyncWrite + Send + Unpin {}
+
+impl<T: AsyncRead + AsyncWrite + Send + Unpin> Io for T {}
+
+/// The other side of a connection, in the extensions of its requests.
+#[derive(Copy, Clone, Debug)]
+pub(crate) struct Peer {
+    pub(crate) remote: SocketAddr,
+    pub(crate) has_tls: bool,
+}
+
+/// The most open connections. Further ones are closed at once.
+const CONNECTIONS_MAX: usize = 64;
+
+/// The same for one address. A browser needs one or two.
+const PER_ADDRESS_MAX: usize = 16;
+
+/// The most open requests of an HTTP/2 connection.
+const STREAMS_MAX: u32 = 32;
+
+/// The most bytes that a connection holds of requests that are not read yet.
+const RECEIVED_BYTES_MAX: u32 = 128 * 1024;
+
+/// The most bytes of the headers of a request, and of a response that is not sent yet. Browsers also send the cookies
+/// of other ports.
+const BUFFER_BYTES_MAX: u32 = 32 * 1024;
+
+/// Time for the TLS handshake, for the headers of a request, and for the answer to a ping.
+const PATIENCE: Duration = Duration::from_secs(10);
+
+/// After this time a connection takes no new requests, so idle ones do not keep their places.
+const CONNECTION_TIME: Duration = Duration::from_secs(300);
+
+/// Time for open requests when the node stops.
+const END_TIME: Duration = Duration::from_secs(2);
+
+/// The first byte of a TLS connection: a handshake record (RFC 8446, section 5.1).
+const HANDSHAKE: u8 = 22;
+
+/// Answers connections until the node stops.
+pub(crate) async fn serve(
+    app: &Arc<App>,
+    router: Router,
+    mut incoming: BoxStream<'static, (Box<dyn Io>, SocketAddr)>,
+) {
+    let mut tasks = JoinSet::new();
+    let mut open: Vec<(IpAddr, AbortHandle)> = Vec::new();
+    while let Some(Some((stream, remote))) = app.closing.run_until_cancelled(incoming.next()).await
+    {
+        while tasks.try_join_next().is_some() {}
+        open.retain(|(_, task)| !task.is_finished());
+        let of_address = open.iter().filter(|(ip, _)| *ip == remote.ip()).count();
+        if open.len() >= CONNECTIONS_MAX || of_address >= PER_ADDRESS_MAX {
+            tracing::debug!(%remote, "too many connections to the page");
+            continue;
+        }
+        let served = connection(Arc::clone(app), router.clone(), stream, remote);
+        let task = tasks.spawn(async move {
+            if let Err(error) = served.await {
+                tracing::debug!(%remote, %error, "a connection to the page failed");
+            }
+        });
+        open.push((remote.ip(), task));
+    }
+    drop(incoming);
+    let ended = async { while tasks.join_next().await.is_some() {} };
+    if timeout(END_TIME, ended).await.is_err() {
+        tracing::debug!("requests to the page did not end in time and are aborted");
+    }
+}
+
+async fn connection(
+    app: Arc<App>,
+    router: Router,
+    stream: Box<dyn Io>,
+    remote: SocketAddr,
+) -> io::Result<()> {
+    let (stream, has_tls) = timeout(PATIENCE, handshake(&app, stream)).await??;
+    let service = service_fn(move |mut request: Request<Incoming>| {
+        request.extensions_mut().insert(Peer { remote, has_tls });
+        router.clone().oneshot(request)
+    });
+    let mut http = Builder::new(TokioExecutor::new());
+    http.http1()
+        .timer(TokioTimer::new())
+        .header_read_timeout(PATIENCE)
+        .max_buf_size(BUFFER_BYTES_MAX as usize);
+    http.http2()
+        .timer(TokioTimer::new())
+        .keep_alive_interval(2 * PATIENCE)
+        .keep_alive_timeout(PATIENCE)
+        .max_concurrent_streams(STREAMS_MAX)
+        .initial_connection_window_size(RECEIVED_BYTES_MAX)
+        .initial_stream_window_size(RECEIVED_BYTES_MAX / 2)
+        .max_header_list_size(BUFFER_BYTES_MAX)
+        .max_send_buf_size(BUFFER_BYTES_MAX as usize);
+    let mut served = pin!(http.serve_connection(TokioIo::new(stream), service));
+    tokio::select! {
+        ended = &mut served => return ended.map_err(io::Error::other),
+        () = sleep(CONNECTION_TIME) => {}
+        () = app.closing.cancelled() => {}
+    }
+    served.as_mut().graceful_shutdown();
+    served.await.map_err(io::Error::other)
+}
+
+/// Completes the TLS handshake, if the client begins one, and returns whether it has.
+async fn handshake(app: &App, stream: Box<dyn Io>) -> io::Result<(Box<dyn Io>, bool)> {
+    // Longer reads bypass this buffer.
+    let mut stream = BufReader::with_capacity(1, stream);
+    if stream.fill_buf().await? != [HANDSHAKE] {
+        return Ok((Box::new(stream), false));
+    }
+    let stream = TlsAcceptor::from(app.node.tls()).accept(stream).await?;
+    Ok((Box::new(stream), true))
+}

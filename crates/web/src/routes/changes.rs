@@ -1,0 +1,143 @@
+//! The change log, and the edit sessions of the command line.
+
+use super::hosts::host_ref;
+use crate::call::{Call, required};
+use crate::error::ApiError;
+use crate::extract::{Consistency, NoOptions, Path, Query, parsed};
+use crate::reply::Reply;
+use axum::http::Uri;
+use futures::{StreamExt as _, stream};
+use hosts::{HostRef, SessionState};
+use proto::convert::ReceivedChange;
+use proto::{history, session};
+use reports::history::ChangeView;
+use reports::session::{SessionEnded, SessionView};
+use serde::Deserialize;
+use std::collections::VecDeque;
+use tokio::task::yield_now;
+use utoipa::IntoParams;
+
+#[derive(Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct LogOptions {
+    /// Only changes after this revision.
+    after: Option<u64>,
+    /// Only changes before this revision.
+    before: Option<u64>,
+    /// The most changes, counted from the newest; 0: all. Default: 50, and all with `after`. The header `Link` has the
+    /// older ones.
+    limit: Option<u32>,
+    /// Only changes of the host with this id or name.
+    host: Option<String>,
+    /// Only verdicts and moves of this name; empty: of any name.
+    failover: Option<String>,
+    #[serde(default)]
+    #[param(inline)]
+    consistency: Consistency,
+}
+
+/// The default of `limit`, as for `log`.
+const LISTED: u32 = 50;
+
+/// List changes
+#[utoipa::path(get, path = "/changes", tag = "history", params(LogOptions),
+    responses((status = 200, description = "As `log`: the oldest first.", body = Vec<ChangeView>)))]
+pub(crate) async fn list_changes(
+    call: Call,
+    uri: Uri,
+    Query(options): Query<LogOptions>,
+) -> Result<Reply, ApiError> {
+    let LogOptions {
+        after,
+        before,
+        limit,
+        host,
+        failover,
+        consistency,
+    } = options;
+    let limit = limit
+        .or(after.is_none().then_some(LISTED))
+        .filter(|limit| *limit > 0);
+    let (id, name) = match host.as_deref().map(host_ref).transpose()? {
+        None => (String::new(), String::new()),
+        Some(HostRef::Id(id)) => (id.to_string(), String::new()),
+        Some(HostRef::Name(name)) => (String::new(), name.to_string()),
+    };
+    let message = history::ListChangesRequest {
+        after,
+        // One more shows whether there is a next page.
+        limit: limit
+            .filter(|_| before.is_none())
+            .map_or(0, |limit| limit.saturating_add(1)),
+        id,
+        name,
+        consistency: consistency.to_wire(),
+        failover,
+    };
+    let (answer, mut pieces, _) = call.history().list_changes(message).await?.into_parts();
+    let (mut partial, mut changes, mut has_older) = (None, VecDeque::new(), false);
+    while let Some(piece) = pieces.message().await? {
+        let piece = required(piece.change)?;
+        if before.is_some_and(|before| piece.revision >= before) {
+            break;
+        }
+        changes.extend(join(&mut partial, piece)?);
+        if limit.is_some_and(|limit| changes.len() > limit as usize) {
+            has_older = changes.pop_front().is_some();
+        }
+        yield_now().await;
+    }
+    let next = changes
+        .front()
+        .filter(|_| has_older)
+        .map(|oldest| oldest.revision.get());
+    let reply =
+        Reply::array(stream::iter(changes).map(|change| Ok(ChangeView::from(&change)))).at(&answer);
+    Ok(match next {
+        Some(before) => reply.next_page(&uri, &[("before", before)]),
+        None => reply,
+    })
+}
+
+/// Adds a message to the `partial` change, and returns the change if it is complete.
+pub(crate) fn join(
+    partial: &mut Option<ReceivedChange>,
+    piece: history::Change,
+) -> Result<Option<ReceivedChange>, ApiError> {
+    let mut change = ReceivedChange::try_from(piece)?;
+    if let Some(mut begun) = partial.take() {
+        begun.differences.append(&mut change.differences);
+        change.differences = begun.differences;
+    }
+    *partial = Some(change);
+    Ok(partial.take_if(|change| !change.more))
+}
+
+/// List the open edit sessions
+#[utoipa::path(get, path = "/edit-sessions", tag = "history",
+    responses((status = 200, description = "As `session list`.", body = Vec<SessionView>)))]
+pub(crate) async fn list_edit_sessions(call: Call, _: Query<NoOptions>) -> Result<Reply, ApiError> {
+    let listed = call
+        .sessions()
+        .list_sessions(session::ListSessionsRequest {})
+        .await?;
+    let view = |session| SessionState::try_from(session).map(|state| SessionView::from(&state));
+    let sessions: Result<Vec<_>, _> = listed.into_inner().sessions.into_iter().map(view).collect();
+    Ok(Reply::json(&sessions?))
+}
+
+/// End an edit session, and drop its changes
+#[utoipa::path(delete, path = "/edit-sessions/{id}", tag = "history", params(("id" = String, Path)),
+    responses((status = 200, description = "As `session break`.", body = SessionEnded)))]
+pub(crate) async fn break_edit_session(
+    call: Call,
+    Path(id): Path,
+    _: Query<NoOptions>,
+) -> Result<Reply, ApiError> {
+    let report = SessionEnded::new(parsed("id", &id)?);
+    call.sessions()
+        .break_session(session::BreakSessionRequest { id })
+        .await?;
+    Ok(Reply::json(&report))
+}

@@ -1,0 +1,185 @@
+//! Server-sent events: changes, the status and the failover names.
+//!
+//! A stream holds a position in the history and no queue. It reads only this node, so it goes on without a majority.
+
+use super::changes::join;
+use crate::auth::identify;
+use crate::call::Call;
+use crate::error::{ApiError, Refusal};
+use crate::extract::{Consistency, Query, parsed, text_of};
+use crate::live::Shared;
+use axum::response::sse::{Event, KeepAlive, Sse};
+use axum::response::{IntoResponse as _, Response};
+use futures::{StreamExt as _, stream};
+use proto::convert::ReceivedChange;
+use proto::history::{WatchChangesRequest, WatchChangesResponse};
+use reports::history::ChangeView;
+use serde::Deserialize;
+use std::collections::VecDeque;
+use std::convert::Infallible;
+use std::time::Duration;
+use tokio::sync::watch::Receiver;
+use tonic::Streaming;
+use utoipa::IntoParams;
+
+#[derive(Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct EventOptions {
+    /// Begin after this revision; default: now. The header `Last-Event-ID` takes precedence.
+    after: Option<u64>,
+}
+
+/// The most open streams of a node. Each may have a connection of its own, and other requests need some, too.
+const STREAMS_MAX: usize = 48;
+
+/// Proxies close a connection that is silent for long.
+const COMMENT_INTERVAL: Duration = Duration::from_secs(15);
+
+/// Stream changes and the status
+///
+/// `change` has an element of `/changes`, and its revision as the id. `status` has `/cluster`, and `failover` has
+/// `/failover`. `reset` says that changes are missing, because the history no longer reaches back.
+#[utoipa::path(get, path = "/events", tag = "stream", params(EventOptions),
+    responses((status = 200, description = "Server-sent events.", body = String, content_type = "text/event-stream")))]
+pub(crate) async fn events(
+    call: Call,
+    Query(EventOptions { after }): Query<EventOptions>,
+) -> Result<Response, ApiError> {
+    let resumed = text_of(&call.headers, "last-event-id");
+    let after = resumed
+        .map(|id| parsed("Last-Event-ID", &id))
+        .transpose()?
+        .or(after);
+    let Some([status, failover]) = call.app.live.subscribe(STREAMS_MAX) else {
+        let message = format!("this node has {STREAMS_MAX} open event streams");
+        return Err(ApiError::of(Refusal::TOO_MANY_STREAMS, message));
+    };
+    let (changes, ready) = match watch(&call, after).await {
+        Err(error) if is_gap(&error) => (watch(&call, None).await?, [reset()].into()),
+        changes => (changes?, VecDeque::new()),
+    };
+    let closing = call.app.closing.clone().cancelled_owned();
+    let reader = Reader {
+        call,
+        changes,
+        partial: None,
+        status,
+        failover,
+        ready,
+    };
+    let events = stream::unfold(reader, |mut reader| async move {
+        let event = reader
+            .next()
+            .await
+            .inspect_err(|error| tracing::debug!(?error, "an event stream ends"));
+        Some((Ok::<_, Infallible>(event.ok()?), reader))
+    });
+    let events = Sse::new(events.take_until(closing).boxed())
+        .keep_alive(KeepAlive::new().interval(COMMENT_INTERVAL));
+    // nginx would collect the events.
+    Ok(([("x-accel-buffering", "no")], events).into_response())
+}
+
+struct Reader {
+    call: Call,
+    changes: Streaming<WatchChangesResponse>,
+    /// A large change, of which only some messages have arrived.
+    partial: Option<ReceivedChange>,
+    status: Receiver<Shared>,
+    failover: Receiver<Shared>,
+    /// The events of the last message.
+    ready: VecDeque<Event>,
+}
+
+impl Reader {
+    /// The next event, if the credentials of the stream still count.
+    async fn next(&mut self) -> Result<Event, ApiError> {
+        loop {
+            if let Some(event) = self.ready.pop_front() {
+                let (app, caller) = (&self.call.app, &self.call.caller);
+                return match identify(app, &self.call.headers, caller.remote)
+                    .await?
+                    .actor
+                    == caller.actor
+                {
+                    true => Ok(event),
+                    false => Err(ApiError::of(
+                        Refusal::UNAUTHENTICATED,
+                        "the role has changed",
+                    )),
+                };
+            }
+            tokio::select! {
+                message = self.changes.message() => match message.map_err(ApiError::from) {
+                    Err(error) if is_gap(&error) => {
+                        let changes = self.call.history().watch_changes(request(None)).await?;
+                        (self.changes, self.partial) = (changes.into_inner(), None);
+                        self.ready.push_back(reset());
+                    }
+                    message => self.take(message?.ok_or_else(|| ApiError::internal("the changes have ended"))?)?,
+                },
+                Ok(()) = self.status.changed() => self.ready.extend(shared("status", &mut self.status)),
+                Ok(()) = self.failover.changed() => self.ready.extend(shared("failover", &mut self.failover)),
+            }
+        }
+    }
+
+    fn take(
+        &mut self,
+        WatchChangesResponse { changes, through }: WatchChangesResponse,
+    ) -> Result<(), ApiError> {
+        if changes.is_empty() {
+            // A client that has seen no change yet must also resume without a gap.
+            self.ready
+                .push_back(Event::default().id(through.to_string()));
+        }
+        for piece in changes {
+            if let Some(change) = join(&mut self.partial, piece)? {
+                let json = serde_json::to_string(&ChangeView::from(&change))
+                    .map_err(ApiError::internal)?;
+                self.ready.push_back(
+                    Event::default()
+                        .event("change")
+                        .id(change.revision.to_string())
+                        .data(json),
+                );
+                self.call.app.live.hurry();
+            }
+        }
+        Ok(())
+    }
+}
+
+async fn watch(
+    call: &Call,
+    after: Option<u64>,
+) -> Result<Streaming<WatchChangesResponse>, ApiError> {
+    Ok(call
+        .history()
+        .watch_changes(request(after))
+        .await?
+        .into_inner())
+}
+
+fn request(after: Option<u64>) -> WatchChangesRequest {
+    WatchChangesRequest {
+        after,
+        consistency: Consistency::Local.to_wire(),
+        failover: None,
+    }
+}
+
+/// Whether the history does not have the position of a client: it is too old, or of a cluster that was created again.
+fn is_gap(error: &ApiError) -> bool {
+    error.has_reason("COMPACTED") || error.has_reason("FUTURE_REVISION")
+}
+
+fn reset() -> Event {
+    Event::default().event("reset").data("{}")
+}
+
+fn shared(kind: &str, receiver: &mut Receiver<Shared>) -> Option<Event> {
+    let json = receiver.borrow_and_update().clone()?;
+    Some(Event::default().event(kind).data(json))
+}

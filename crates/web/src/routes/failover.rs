@@ -1,0 +1,228 @@
+//! Failover names, and the answer of each node for a name.
+
+use crate::call::Call;
+use crate::error::ApiError;
+use crate::extract::{ChangeOptions, Consistency, Json, Path, Query, ReadOptions, Wait, parsed};
+use crate::reply::Reply;
+use hosts::failover::FailoverCommand;
+use proto::convert::InvalidMessage;
+use proto::{failover as pb, v1};
+use reports::failover::{Effect, Explanation, FailoverChanged, Names};
+use reports::failure::chain;
+use serde::Deserialize;
+use tonic::Response;
+use utoipa::{IntoParams, ToSchema};
+
+/// Show the answer of each node for a name, and why
+#[utoipa::path(get, path = "/explain/{name}", tag = "hosts", params(("name" = String, Path), ReadOptions),
+    responses((status = 200, description = "As `explain`.", body = Explanation)))]
+pub(crate) async fn explain(
+    call: Call,
+    Path(name): Path,
+    Query(options): Query<ReadOptions>,
+) -> Result<Reply, ApiError> {
+    let hostname = parsed("name", &name)?;
+    let consistency = options.consistency.to_wire();
+    let message = pb::ExplainRequest { name, consistency };
+    let (answer, explained, _) = call.failover().explain(message).await?.into_parts();
+    Ok(Reply::json(&Explanation::new(&hostname, explained)).at(&answer))
+}
+
+/// List the failover names
+#[utoipa::path(get, path = "/failover", tag = "failover", params(ReadOptions),
+    responses((status = 200, description = "As `failover show`.", body = Names)))]
+pub(crate) async fn list_failover(
+    call: Call,
+    Query(options): Query<ReadOptions>,
+) -> Result<Reply, ApiError> {
+    let (answer, names, _) = show(&call, String::new(), options.consistency)
+        .await?
+        .into_parts();
+    Ok(Reply::json(&names).at(&answer))
+}
+
+/// Get a failover name
+#[utoipa::path(get, path = "/failover/{name}", tag = "failover", params(("name" = String, Path), ReadOptions),
+    responses((status = 200, description = "As `failover show NAME`.", body = Names)))]
+pub(crate) async fn get_failover(
+    call: Call,
+    Path(name): Path,
+    Query(options): Query<ReadOptions>,
+) -> Result<Reply, ApiError> {
+    let (answer, names, _) = show(&call, name, options.consistency).await?.into_parts();
+    Ok(Reply::json(&names).at(&answer))
+}
+
+async fn show(
+    call: &Call,
+    name: String,
+    consistency: Consistency,
+) -> Result<Response<Names>, ApiError> {
+    let consistency = consistency.to_wire();
+    let message = pb::ShowFailoverRequest { name, consistency };
+    Ok(call
+        .failover()
+        .show_failover(message)
+        .await?
+        .map(Names::from))
+}
+
+/// The addresses of a name, their order and their check.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct FailoverSettings {
+    /// Groups of addresses, the preferred one first. The healthy addresses of a group are answered together.
+    addresses: Vec<Vec<String>>,
+    /// `tcp:PORT`, `http:PORT/path` or `https:PORT/path`. A new target needs the role admin.
+    check: Option<String>,
+    /// The time between two probes; default: 1,000.
+    interval_ms: Option<u32>,
+    /// The time for one probe; default: the interval.
+    timeout_ms: Option<u32>,
+    #[serde(default)]
+    mode: FailoverMode,
+    /// Only the nodes of this site publish these addresses.
+    site: Option<String>,
+}
+
+/// Whether the name returns to a preferred address that has recovered, stays, or follows the elected instance.
+#[derive(Deserialize, ToSchema, Copy, Clone, Default)]
+#[serde(rename_all = "lowercase")]
+enum FailoverMode {
+    #[default]
+    Failback,
+    Stay,
+    Elected,
+}
+
+/// Set the addresses of a failover name
+#[utoipa::path(put, path = "/failover/{name}", tag = "checks", params(("name" = String, Path), ChangeOptions),
+    request_body = FailoverSettings,
+    responses((status = 200, description = "As `failover set`.", body = FailoverChanged)))]
+pub(crate) async fn set_failover(
+    call: Call,
+    Path(name): Path,
+    Query(ChangeOptions { wait }): Query<ChangeOptions>,
+    Json(settings): Json<FailoverSettings>,
+) -> Result<Reply, ApiError> {
+    let FailoverSettings {
+        addresses,
+        check,
+        interval_ms,
+        timeout_ms,
+        mode,
+        site,
+    } = settings;
+    if check.is_none() && interval_ms.or(timeout_ms).is_some() {
+        return Err(ApiError::invalid_field(
+            "check",
+            "interval_ms and timeout_ms need one",
+        ));
+    }
+    let mode = match mode {
+        FailoverMode::Failback => v1::failover::Mode::Failback,
+        FailoverMode::Stay => v1::failover::Mode::Stay,
+        FailoverMode::Elected => v1::failover::Mode::Elected,
+    };
+    let message = pb::SetFailoverRequest {
+        name,
+        site: site.unwrap_or_default(),
+        pools: addresses
+            .into_iter()
+            .map(|addresses| pb::Pool { addresses })
+            .collect(),
+        check: check.map(|probe| v1::Check {
+            probe,
+            interval_ms: interval_ms.unwrap_or(0),
+            timeout_ms: timeout_ms.unwrap_or(0),
+        }),
+        mode: mode.into(),
+    };
+    let command = command(message.clone())?;
+    let answer = call.failover().set_failover(call.change(message)).await?;
+    changed(&call, command, answer, wait).await
+}
+
+#[derive(Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct DeleteOptions {
+    /// Only the hosts of this site.
+    #[serde(default)]
+    site: String,
+    #[serde(default)]
+    #[param(inline)]
+    wait: Wait,
+}
+
+/// End the failover of a name, and keep its present answer
+#[utoipa::path(delete, path = "/failover/{name}", tag = "failover", params(("name" = String, Path), DeleteOptions),
+    responses((status = 200, description = "As `failover delete`.", body = FailoverChanged)))]
+pub(crate) async fn delete_failover(
+    call: Call,
+    Path(name): Path,
+    Query(DeleteOptions { site, wait }): Query<DeleteOptions>,
+) -> Result<Reply, ApiError> {
+    let message = pb::DeleteFailoverRequest { name, site };
+    let command = command(message.clone())?;
+    let answer = call
+        .failover()
+        .delete_failover(call.change(message))
+        .await?;
+    changed(&call, command, answer, wait).await
+}
+
+/// Move a name back to its first healthy address
+#[utoipa::path(post, path = "/failover/{name}/return", tag = "failover", params(("name" = String, Path), ChangeOptions),
+    responses((status = 200, description = "As `failover return`.", body = FailoverChanged)))]
+pub(crate) async fn return_failover(
+    call: Call,
+    Path(name): Path,
+    Query(ChangeOptions { wait }): Query<ChangeOptions>,
+) -> Result<Reply, ApiError> {
+    let message = pb::ReturnFailoverRequest { name };
+    let command = command(message.clone())?;
+    let answer = call
+        .failover()
+        .return_failover(call.change(message))
+        .await?;
+    changed(&call, command, answer, wait).await
+}
+
+fn command(
+    message: impl TryInto<FailoverCommand, Error = InvalidMessage>,
+) -> Result<FailoverCommand, ApiError> {
+    message
+        .try_into()
+        .map_err(|fault| ApiError::invalid(chain(&fault)))
+}
+
+async fn changed(
+    call: &Call,
+    command: FailoverCommand,
+    answer: Response<pb::ChangeFailoverResponse>,
+    wait: Wait,
+) -> Result<Reply, ApiError> {
+    let (answer, effect, _) = answer.into_parts();
+    let (mut effect, done) = (Effect::from(effect), call.commit(&answer, wait).await?);
+    if let FailoverCommand::Set(set) = &command
+        && set.check().is_some()
+    {
+        // The name would never leave an address that no node probes.
+        match show(call, set.name().to_string(), Consistency::Local).await {
+            Ok(names) => effect.warnings.extend(names.into_inner().unprobed()),
+            Err(error) => {
+                let cause = error.failure.message;
+                effect.warnings.push(format!(
+                    "cannot tell whether the nodes probe the addresses: {cause}"
+                ));
+            }
+        }
+    }
+    Ok(Reply::json(&FailoverChanged {
+        command,
+        effect,
+        done,
+    })
+    .at(&answer))
+}

@@ -1,0 +1,356 @@
+//! Reads and changes single hosts.
+
+use crate::call::{Call, required, revision};
+use crate::error::ApiError;
+use crate::extract::{ChangeOptions, Consistency, Json, Path, Query, Wait, null_as_empty, parsed};
+use crate::reply::Reply;
+use axum::http::Uri;
+use futures::StreamExt as _;
+use hosts::{Host, HostRef, Hostname};
+use proto::v1;
+use reports::change::{Changed, Deleted, Outcome};
+use reports::failure::{Exit, Failure, reasons};
+use reports::host::HostView;
+use serde::Deserialize;
+use tonic::metadata::MetadataMap;
+use utoipa::{IntoParams, ToSchema};
+
+#[derive(Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct ListOptions {
+    /// Search terms, as for `host search`.
+    query: Option<String>,
+    /// The most hosts to return. If there are more, the header `Link` has the next page.
+    #[param(minimum = 1)]
+    limit: Option<i32>,
+    /// The number of hosts to skip.
+    #[param(minimum = 0)]
+    offset: Option<i32>,
+    /// The state after this revision.
+    at: Option<u64>,
+    #[serde(default)]
+    #[param(inline)]
+    consistency: Consistency,
+}
+
+/// List or search hosts
+#[utoipa::path(get, path = "/hosts", tag = "hosts", params(ListOptions),
+    responses((status = 200, description = "As `host list`: by address, then by name.", body = Vec<HostView>)))]
+pub(crate) async fn list_hosts(
+    call: Call,
+    uri: Uri,
+    Query(options): Query<ListOptions>,
+) -> Result<Reply, ApiError> {
+    let ListOptions {
+        query,
+        limit,
+        offset,
+        at,
+        consistency,
+    } = options;
+    if limit == Some(0) {
+        return Err(ApiError::invalid_field("limit", "it is 0"));
+    }
+    let message = v1::ListHostsRequest {
+        filter: query,
+        limit,
+        offset,
+        edit_token: None,
+        consistency: consistency.to_wire(),
+        at_revision: at,
+    };
+    let (answer, hosts, _) = call.hosts().list_hosts(message.clone()).await?.into_parts();
+    let reply = Reply::array(hosts.map(|one| Ok(HostView::from(&host(one?.entry)?)))).at(&answer);
+    let Some(next) = limit.and_then(|limit| limit.checked_add(offset.unwrap_or(0))) else {
+        return Ok(reply);
+    };
+    let at = revision(&answer)?;
+    let further = v1::ListHostsRequest {
+        limit: Some(1),
+        offset: Some(next),
+        consistency: Consistency::Local.to_wire(),
+        at_revision: Some(at),
+        ..message
+    };
+    Ok(
+        match call
+            .hosts()
+            .list_hosts(further)
+            .await?
+            .into_inner()
+            .message()
+            .await?
+        {
+            Some(_) => reply.next_page(&uri, &[("offset", next.unsigned_abs().into()), ("at", at)]),
+            None => reply,
+        },
+    )
+}
+
+#[derive(Deserialize, IntoParams, Default)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct GetOptions {
+    /// The state after this revision.
+    at: Option<u64>,
+    #[serde(default)]
+    #[param(inline)]
+    consistency: Consistency,
+}
+
+/// Get a host
+#[utoipa::path(get, path = "/hosts/{host}", tag = "hosts",
+    params(("host" = String, Path, description = "Its id, or a name that only it has."), GetOptions),
+    responses((status = 200, description = "As `host get`. The header `ETag` has its version.", body = HostView)))]
+pub(crate) async fn get_host(
+    call: Call,
+    Path(named): Path,
+    Query(options): Query<GetOptions>,
+) -> Result<Reply, ApiError> {
+    let (answer, host) = find(&call, &host_ref(&named)?, options).await?;
+    Ok(Reply::json(&HostView::from(&host))
+        .at(&answer)
+        .version(host.version))
+}
+
+/// A new host.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct NewHost {
+    /// An IPv4 or IPv6 address.
+    #[schema(example = "10.0.0.7")]
+    ip_address: String,
+    #[schema(example = "nas.lan")]
+    hostname: String,
+    #[serde(default)]
+    aliases: Vec<String>,
+    #[serde(default)]
+    tags: Vec<String>,
+    comment: Option<String>,
+    /// Only the nodes of this site publish it.
+    site: Option<String>,
+}
+
+impl From<NewHost> for v1::AddHostRequest {
+    fn from(
+        NewHost {
+            ip_address,
+            hostname,
+            aliases,
+            tags,
+            comment,
+            site,
+        }: NewHost,
+    ) -> Self {
+        Self {
+            ip_address,
+            hostname,
+            aliases,
+            tags,
+            comment,
+            site: site.unwrap_or_default(),
+            ..Self::default()
+        }
+    }
+}
+
+/// Add a host
+#[utoipa::path(post, path = "/hosts", tag = "hosts", params(ChangeOptions), request_body = NewHost,
+    responses((status = 201, description = "As `host add`.", body = Changed)))]
+pub(crate) async fn add_host(
+    call: Call,
+    Query(ChangeOptions { wait }): Query<ChangeOptions>,
+    Json(new): Json<NewHost>,
+) -> Result<Reply, ApiError> {
+    let request = call.change(v1::AddHostRequest::from(new));
+    let (answer, added, _) = call.hosts().add_host(request).await?.into_parts();
+    let reply = changed(
+        &call,
+        &answer,
+        Outcome::Added,
+        &host(added.entry)?,
+        added.warnings,
+        wait,
+    )
+    .await?;
+    Ok(reply.created())
+}
+
+/// The fields to change. A list replaces the old one; `""` or `null` clears a text.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct HostPatch {
+    ip_address: Option<String>,
+    hostname: Option<String>,
+    aliases: Option<Vec<String>>,
+    tags: Option<Vec<String>>,
+    #[serde(default, deserialize_with = "null_as_empty")]
+    comment: Option<String>,
+    disabled: Option<bool>,
+    #[serde(default, deserialize_with = "null_as_empty")]
+    site: Option<String>,
+}
+
+impl From<HostPatch> for v1::UpdateHostRequest {
+    fn from(
+        HostPatch {
+            ip_address,
+            hostname,
+            aliases,
+            tags,
+            comment,
+            disabled,
+            site,
+        }: HostPatch,
+    ) -> Self {
+        Self {
+            ip_address,
+            hostname,
+            aliases: aliases.map(|values| v1::AliasesUpdate { values }),
+            tags: tags.map(|values| v1::TagsUpdate { values }),
+            comment,
+            disabled,
+            site,
+            ..Self::default()
+        }
+    }
+}
+
+/// Change a host
+#[utoipa::path(patch, path = "/hosts/{host}", tag = "hosts", request_body = HostPatch,
+    params(("host" = String, Path, description = "Its id, or a name that only it has."), ChangeOptions,
+        ("If-Match" = Option<String>, Header, description = "Only if it has this version.")),
+    responses((status = 200, description = "As `host update`.", body = Changed)))]
+pub(crate) async fn update_host(
+    call: Call,
+    Path(named): Path,
+    Query(ChangeOptions { wait }): Query<ChangeOptions>,
+    Json(patch): Json<HostPatch>,
+) -> Result<Reply, ApiError> {
+    let (named, expected) = (host_ref(&named)?, call.if_match()?);
+    let before = match (expected, call.since) {
+        (None, None) => match find(&call, &named, GetOptions::default()).await {
+            // An earlier attempt may have renamed it.
+            Err(error) if matches!(error.failure.exit, Exit::NotFound | Exit::Usage) => None,
+            found => Some(found?.1.version),
+        },
+        // Before a retry, the host may already have the change, so its version proves nothing.
+        _ => expected,
+    };
+    let v1::DeleteHostRequest { id, name, .. } = (&named).into();
+    let request = call.change(v1::UpdateHostRequest {
+        id,
+        name,
+        expected_version: expected.map(|version| version.to_string()),
+        ..patch.into()
+    });
+    let (answer, updated, _) = call.hosts().update_host(request).await?.into_parts();
+    let host = host(updated.entry)?;
+    let outcome = match before == Some(host.version) {
+        true => Outcome::Unchanged,
+        false => Outcome::Updated,
+    };
+    changed(&call, &answer, outcome, &host, updated.warnings, wait).await
+}
+
+/// Delete a host
+#[utoipa::path(delete, path = "/hosts/{host}", tag = "hosts",
+    params(("host" = String, Path, description = "Its id, or a name that only it has."), ChangeOptions,
+        ("If-Match" = Option<String>, Header, description = "Only if it has this version.")),
+    responses((status = 200, description = "As `host delete`.", body = Deleted)))]
+pub(crate) async fn delete_host(
+    call: Call,
+    Path(named): Path,
+    Query(ChangeOptions { wait }): Query<ChangeOptions>,
+) -> Result<Reply, ApiError> {
+    let request = call.change(v1::DeleteHostRequest {
+        expected_version: call.if_match()?.map(|version| version.to_string()),
+        ..(&host_ref(&named)?).into()
+    });
+    let (answer, deleted, _) = call.hosts().delete_host(request).await?.into_parts();
+    let report = Deleted {
+        id: Some(deleted.id),
+        named,
+        deleted: true,
+        done: Some(call.commit(&answer, wait).await?),
+    };
+    Ok(Reply::json(&report).at(&answer))
+}
+
+async fn changed(
+    call: &Call,
+    answer: &MetadataMap,
+    outcome: Outcome,
+    host: &Host,
+    warnings: Vec<v1::Warning>,
+    wait: Wait,
+) -> Result<Reply, ApiError> {
+    let report = Changed {
+        warnings: warnings
+            .into_iter()
+            .map(|warning| warning.message)
+            .collect(),
+        ..Changed::new(outcome, host.into(), call.commit(answer, wait).await?)
+    };
+    Ok(Reply::json(&report).at(answer).version(host.version))
+}
+
+/// The host in an answer.
+pub(crate) fn host(entry: Option<v1::HostEntry>) -> Result<Host, ApiError> {
+    Ok(Host::try_from(required(entry)?)?)
+}
+
+/// A text that is both an id and a name counts as an id; with a final dot it is a name.
+pub(crate) fn host_ref(text: &str) -> Result<HostRef, ApiError> {
+    match text.parse() {
+        Ok(id) => Ok(HostRef::Id(id)),
+        Err(_) => parsed::<Hostname>("host", text).map(HostRef::Name),
+    }
+}
+
+async fn find(
+    call: &Call,
+    named: &HostRef,
+    GetOptions { at, consistency }: GetOptions,
+) -> Result<(MetadataMap, Host), ApiError> {
+    let name = match named {
+        HostRef::Name(name) => name,
+        HostRef::Id(id) => {
+            let message = v1::GetHostRequest {
+                id: id.to_string(),
+                edit_token: None,
+                consistency: consistency.to_wire(),
+                at_revision: at,
+            };
+            let (answer, found, _) = call.hosts().get_host(message).await?.into_parts();
+            return Ok((answer, host(found.entry)?));
+        }
+    };
+    let message = v1::SearchHostsRequest {
+        query: format!("name:{name}"),
+        edit_token: None,
+        consistency: consistency.to_wire(),
+        at_revision: at,
+    };
+    let (answer, mut candidates, _) = call.hosts().search_hosts(message).await?.into_parts();
+    let mut found: Option<Host> = None;
+    while let Some(candidate) = candidates.message().await? {
+        let candidate = host(candidate.entry)?;
+        // The search also finds parts of names.
+        if candidate.names().all(|held| held != name) {
+            continue;
+        }
+        if let Some(first) = &found {
+            let message = format!(
+                "several hosts are named {name}, such as {} and {}",
+                first.id, candidate.id
+            );
+            return Err(Failure::of(reasons::AMBIGUOUS, message).into());
+        }
+        found = Some(candidate);
+    }
+    let found =
+        found.ok_or_else(|| Failure::of(reasons::NOT_FOUND, format!("no host is named {name}")))?;
+    Ok((answer, found))
+}

@@ -1,0 +1,330 @@
+//! Imports and exports files.
+
+use super::hosts::host;
+use crate::call::{Call, required, revision};
+use crate::error::ApiError;
+use crate::extract::{Consistency, Query, Wait, read_body};
+use crate::reply::Reply;
+use axum::body::{Body, Bytes};
+use axum::http::header::CONTENT_DISPOSITION;
+use futures::{StreamExt as _, TryStreamExt as _, stream};
+use hosts::format::Invalid;
+use hosts::{ConflictMode, Difference, Host};
+use migrate::{Content, ContentError, ImportFormat, Options};
+use proto::convert::conflict_mode_name;
+use proto::v1;
+use reports::failure::{Failure, FileLines, escaped};
+use reports::import::{Changes, Imported, Imports, not_imported};
+use serde::Deserialize;
+use std::mem;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::OwnedSemaphorePermit;
+use tokio::task::spawn_blocking;
+use tokio::time::timeout;
+use tonic::metadata::MetadataMap;
+use tonic::{Code, Request};
+use utoipa::{IntoParams, ToSchema};
+
+#[derive(Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct ImportOptions {
+    /// The name of the file, for messages. Its suffix helps to recognise the format.
+    name: Option<String>,
+    /// The format, as for `host import --from`; default: by the content.
+    from: Option<String>,
+    #[serde(default)]
+    #[param(inline)]
+    conflict: Conflict,
+    /// Also delete the hosts that are not in the file.
+    #[serde(default)]
+    exact: bool,
+    /// Permit an exact import that deletes all hosts.
+    #[serde(default)]
+    delete_all: bool,
+    #[serde(default)]
+    #[param(inline)]
+    invalid: InvalidLines,
+    /// Return the result and the first 2,000 changed hosts, without changing anything.
+    #[serde(default)]
+    dry_run: bool,
+    #[serde(default)]
+    #[param(inline)]
+    wait: Wait,
+}
+
+/// What to do with a host that exists: keep it, replace it, or reject the file.
+#[derive(Deserialize, ToSchema, Copy, Clone, Default)]
+#[serde(rename_all = "lowercase")]
+enum Conflict {
+    #[default]
+    Skip,
+    Replace,
+    Strict,
+}
+
+/// What to do with invalid lines.
+#[derive(Deserialize, ToSchema, Copy, Clone, Default)]
+#[serde(rename_all = "lowercase")]
+enum InvalidLines {
+    #[default]
+    Reject,
+    Skip,
+}
+
+/// How long an import waits for its turn.
+const TURN_TIME: Duration = Duration::from_secs(30);
+
+/// Time for the upload.
+const UPLOAD_TIME: Duration = Duration::from_secs(300);
+
+/// Bytes of the file in one message.
+const CHUNK_BYTES: usize = 64 * 1024;
+
+/// The most changed hosts that a dry run lists. Each needs about 1 KiB.
+const CHANGES_MAX: usize = 2000;
+
+/// Import a file as one change
+///
+/// The file has any format that `host import` reads.
+#[utoipa::path(post, path = "/import", tag = "hosts",
+    params(ImportOptions, ("If-Match" = Option<String>, Header,
+        description = "The revision of a dry run: only if no host has changed since.")),
+    request_body(content = String, content_type = "application/octet-stream"),
+    responses((status = 200, description = "As `host import`.", body = Imported)))]
+pub(crate) async fn import(
+    call: Call,
+    Query(options): Query<ImportOptions>,
+    body: Body,
+) -> Result<Reply, ApiError> {
+    let mode = match (options.exact, options.conflict) {
+        (true, _) => ConflictMode::Exact,
+        (_, Conflict::Skip) => ConflictMode::Skip,
+        (_, Conflict::Replace) => ConflictMode::Replace,
+        (_, Conflict::Strict) => ConflictMode::Strict,
+    };
+    let Ok(Ok(turn)) = timeout(TURN_TIME, Arc::clone(&call.app.imports).acquire_owned()).await
+    else {
+        let message = "this node is busy with other imports; nothing was imported";
+        return Err(Failure::answered(Code::Unavailable, Some("BUSY"), message).into());
+    };
+    let turn = Arc::new(turn);
+    let mut content = read(&call, &options, mode, body, &turn).await?;
+    let first = v1::ImportHostsRequest {
+        format: Some(content.format.to_string()),
+        conflict_mode: Some(conflict_mode_name(mode).to_owned()),
+        skip_invalid: Some(content.summary.invalid.total > 0),
+        delete_all: Some(options.delete_all),
+        dry_run: Some(options.dry_run),
+        list_changes: Some(options.dry_run),
+        ..Default::default()
+    };
+    let messages = messages(first, mem::take(&mut content.bytes).into());
+    let request = match options.dry_run {
+        true => Request::new(stream::iter(messages)),
+        false => call.change(stream::iter(messages)),
+    };
+    let (answer, replies, _) = call.hosts().import_hosts(request).await?.into_parts();
+    let (summary, changes) = receive(replies, &content).await?;
+    drop(turn);
+    let report = report(&call, &answer, &options, &content, summary, changes).await?;
+    Ok(Reply::json(&report).at(&answer))
+}
+
+/// Receives the file, and converts it to a format that the nodes read.
+async fn read(
+    call: &Call,
+    options: &ImportOptions,
+    mode: ConflictMode,
+    body: Body,
+    turn: &Arc<OwnedSemaphorePermit>,
+) -> Result<Content, ApiError> {
+    let from = options
+        .from
+        .as_deref()
+        .map(str::parse::<ImportFormat>)
+        .transpose();
+    let reading = Options {
+        from: from.map_err(|cause| ApiError::invalid_field("from", cause))?,
+        invalid: match options.invalid {
+            InvalidLines::Reject => Invalid::Reject,
+            InvalidLines::Skip => Invalid::Skip,
+        },
+    };
+    let file = read_body(
+        &call.headers,
+        body,
+        call.app.settings.import_bytes_max,
+        UPLOAD_TIME,
+    )
+    .await?;
+    let name = options.name.clone().unwrap_or_else(|| "the file".into());
+    let shown = escaped(&name);
+    let content = convert(&shown, turn, move || Content::read(&name, file, reading)).await?;
+    // An exact import deletes the hosts that are not in the file.
+    if !content.has_unknown_targets() || options.exact {
+        return Ok(content);
+    }
+    let listed = call
+        .hosts()
+        .list_hosts(v1::ListHostsRequest::default())
+        .await?
+        .into_inner();
+    let existing: Vec<Host> = listed.map(|one| host(one?.entry)).try_collect().await?;
+    convert(&shown, turn, move || content.beside(&existing, mode)).await
+}
+
+/// Runs `job` on another thread, which keeps the turn if the request is cancelled meanwhile.
+async fn convert(
+    name: &str,
+    turn: &Arc<OwnedSemaphorePermit>,
+    job: impl FnOnce() -> Result<Content, ContentError> + Send + 'static,
+) -> Result<Content, ApiError> {
+    let turn = Arc::clone(turn);
+    let (converted, _) = spawn_blocking(move || (job(), turn))
+        .await
+        .map_err(ApiError::internal)?;
+    Ok(converted.map_err(|error| not_imported(name, &error))?)
+}
+
+/// The options, the file in chunks, and its end.
+fn messages(first: v1::ImportHostsRequest, mut file: Bytes) -> Vec<v1::ImportHostsRequest> {
+    let mut messages = vec![first];
+    loop {
+        let (chunk, last_chunk) = (file.split_to(file.len().min(CHUNK_BYTES)), file.is_empty());
+        messages.push(v1::ImportHostsRequest {
+            chunk,
+            last_chunk,
+            ..Default::default()
+        });
+        if last_chunk {
+            return messages;
+        }
+    }
+}
+
+/// Reads the summary and the first changes. An error gets the lines that the node has sent before it.
+async fn receive(
+    mut replies: tonic::Streaming<v1::ImportHostsResponse>,
+    content: &Content,
+) -> Result<(v1::ImportHostsResponse, Vec<Difference>), ApiError> {
+    let (mut summary, mut changes) = (None, Vec::new());
+    loop {
+        match replies.message().await {
+            Ok(None) => return Ok((required(summary)?, changes)),
+            Ok(Some(reply)) if reply.changes.is_empty() => summary = Some(reply),
+            Ok(Some(reply)) => {
+                for change in reply.changes.into_iter().take(CHANGES_MAX - changes.len()) {
+                    changes.push(Difference::try_from(change)?);
+                }
+                tokio::task::yield_now().await;
+            }
+            Err(status) => {
+                let mut error = ApiError::from(status);
+                if let Some(v1::ImportHostsResponse {
+                    lines,
+                    lines_total,
+                    error: Some(message),
+                    ..
+                }) = summary
+                {
+                    error.failure.lines =
+                        FileLines::from_wire(lines, lines_total).in_original(content);
+                    error.failure.message = message;
+                }
+                return Err(error);
+            }
+        }
+    }
+}
+
+async fn report(
+    call: &Call,
+    answer: &MetadataMap,
+    options: &ImportOptions,
+    content: &Content,
+    summary: v1::ImportHostsResponse,
+    changes: Vec<Difference>,
+) -> Result<Imported, ApiError> {
+    let at = match options.dry_run {
+        true => Imports::DryRun {
+            revision: revision(answer)?,
+        },
+        false => Imports::Done(call.commit(answer, options.wait).await?),
+    };
+    let left_out = FileLines::from_wire(summary.lines, summary.lines_total).in_original(content);
+    let warnings =
+        FileLines::from_wire(summary.warnings, summary.warnings_total).in_original(content);
+    let warnings = warnings.without_invalid(content);
+    let report = Imported {
+        dry_run: options.dry_run,
+        processed: summary.processed,
+        created: summary.created,
+        updated: summary.updated,
+        skipped: summary.skipped,
+        deleted: summary.deleted,
+        left_out: left_out.shown,
+        left_out_total: left_out.total,
+        at,
+        warnings: warnings.shown,
+        warnings_total: warnings.total,
+        content: (&content.summary).into(),
+        changes: options.dry_run.then_some(Changes(changes)),
+    };
+    Ok(report.with_warnings(&(&content.warnings).into()))
+}
+
+#[derive(Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct ExportOptions {
+    #[serde(default)]
+    #[param(inline)]
+    format: ExportFormat,
+    /// The state after this revision.
+    at: Option<u64>,
+    #[serde(default)]
+    #[param(inline)]
+    consistency: Consistency,
+}
+
+/// The format of the file. Only JSON and CSV have all fields.
+#[derive(Deserialize, ToSchema, Copy, Clone, Default)]
+#[serde(rename_all = "lowercase")]
+enum ExportFormat {
+    #[default]
+    Hosts,
+    Json,
+    Csv,
+}
+
+/// Export all hosts as a file
+#[utoipa::path(get, path = "/export", tag = "hosts", params(ExportOptions),
+    responses((status = 200, description = "As `host export`, as an attachment.",
+        content((String = "text/plain"), (String = "text/csv"), (Vec<Object> = "application/json")))))]
+pub(crate) async fn export(
+    call: Call,
+    Query(options): Query<ExportOptions>,
+) -> Result<Reply, ApiError> {
+    let (format, kind) = match options.format {
+        ExportFormat::Hosts => ("hosts", "text/plain; charset=utf-8"),
+        ExportFormat::Json => ("json", "application/json"),
+        ExportFormat::Csv => ("csv", "text/csv; charset=utf-8"),
+    };
+    let message = v1::ExportHostsRequest {
+        format: format.into(),
+        edit_token: None,
+        consistency: options.consistency.to_wire(),
+        at_revision: options.at,
+    };
+    let (answer, chunks, _) = call.hosts().export_hosts(message).await?.into_parts();
+    let attachment = format!(
+        "attachment; filename=\"router-hosts-{}.{format}\"",
+        revision(&answer)?
+    );
+    let chunks = chunks.map(|one| Ok(one?.chunk.into()));
+    Ok(Reply::stream(kind, chunks.boxed())
+        .at(&answer)
+        .header(CONTENT_DISPOSITION, &attachment))
+}

@@ -1,0 +1,408 @@
+//! The routes of the JSON API: roles, bodies, retries and invalid requests.
+
+use super::curl::Web;
+use super::nas;
+use crate::support::{Cluster, wait_for};
+use serde_json::{Value, json};
+use std::fs;
+
+#[test]
+fn every_route_needs_the_role_that_its_description_names() {
+    let cluster = Cluster::of(1);
+    let roles = ["viewer", "editor", "admin"];
+    let callers = roles.map(|role| Web::as_role(&cluster, role));
+    let nobody = Web::of(&cluster, "n1").without_token();
+    let wrong = nobody.with(&format!("authorization: Bearer {:x<32}", "wrong"));
+    let document = nobody.get("/openapi.json").json(200);
+    let mut public = Vec::new();
+    for (path, operations) in document["paths"].as_object().unwrap() {
+        for (method, operation) in operations.as_object().unwrap() {
+            let Some(least) = roles.iter().position(|role| operation["x-role"] == *role) else {
+                public.push(path.as_str());
+                continue;
+            };
+            let is_for_admins = ["/certificates", "/cluster/"]
+                .iter()
+                .any(|start| path.starts_with(start));
+            let may_view = method == "get" || path == "/qr" || path.ends_with("/password");
+            assert!(
+                least
+                    >= if is_for_admins {
+                        2
+                    } else {
+                        usize::from(!may_view)
+                    },
+                "{method} {path}"
+            );
+
+            // The parameter is refused after the role is checked, so no request has an effect.
+            let (method, path) = (
+                method.to_uppercase(),
+                path.replace(['{', '}'], "") + "?unknown=1",
+            );
+            let status = |caller: &Web| caller.call(&method, &path, &[]).status;
+            assert_eq!(status(&nobody), 401, "{method} {path}");
+            for (rank, caller) in callers.iter().enumerate() {
+                assert_eq!(
+                    status(caller),
+                    if rank < least { 403 } else { 400 },
+                    "{method} {path} as {}",
+                    roles[rank]
+                );
+            }
+        }
+    }
+    assert_eq!(public, ["/login", "/logout", "/me", "/openapi.json"]);
+    wrong.get("/hosts").refused(401, "UNAUTHENTICATED");
+    // The services decide what depends on the request: only an admin may add a check.
+    let checked = json!({ "addresses": [["127.0.0.1"], ["127.0.0.2"]], "check": "tcp:1" });
+    callers[1]
+        .send("PUT", "/failover/db.lan", &checked)
+        .refused(403, "PERMISSION_DENIED");
+}
+
+/// The keys of an object.
+fn keys(value: &Value) -> Vec<&String> {
+    value.as_object().unwrap().keys().collect()
+}
+
+#[test]
+fn bodies_equal_the_json_of_the_commands() {
+    let cluster = Cluster::of(1);
+    let (web, cli) = (Web::of(&cluster, "n1"), cluster.via("n1"));
+    let run = |line: &str| cli.run(&line.split(' ').collect::<Vec<_>>()).json();
+    // A command with the same request id gets the first answer again.
+    let same = |id: &str, method, path: &str, body: Value, status, line: &str| {
+        let answer = web
+            .with(&format!("idempotency-key: {id}"))
+            .send(method, path, &body)
+            .json(status);
+        assert_eq!(
+            answer,
+            run(&format!("{line} --request-id {id} --request-since 0")),
+            "{method} {path}"
+        );
+        answer
+    };
+    let host = json!({ "ip_address": "10.0.0.7", "hostname": "nas.lan", "tags": ["lab"], "comment": "<b>&amp;" });
+    same(
+        "a",
+        "POST",
+        "/hosts?wait=published",
+        host,
+        201,
+        "host add nas.lan 10.0.0.7 --tag lab --comment <b>&amp; --wait=published",
+    );
+    let snapshot = same(
+        "b",
+        "POST",
+        "/snapshots",
+        json!({ "name": "one" }),
+        201,
+        "snapshot create --name one",
+    );
+    let id = snapshot["snapshot_id"].as_str().unwrap();
+    same(
+        "c",
+        "PATCH",
+        "/hosts/nas.lan",
+        json!({ "ip_address": "10.0.0.8" }),
+        200,
+        "host update nas.lan --ip 10.0.0.8",
+    );
+    let pools = json!({ "addresses": [["10.0.1.1"], ["10.0.1.2"]] });
+    same(
+        "d",
+        "PUT",
+        "/failover/db.lan",
+        pools,
+        200,
+        "failover set db.lan --to 10.0.1.1 --to 10.0.1.2",
+    );
+    run("session start");
+    let invitation = web
+        .post(
+            "/cluster/invitations",
+            &json!({ "role": "viewer", "name": "bob" }),
+        )
+        .json(201);
+    assert_eq!(
+        keys(&invitation),
+        keys(&run("cluster invite --role viewer carol"))
+    );
+    cluster.until_settled();
+
+    for (path, line) in [
+        ("/hosts", "host list"),
+        ("/hosts?query=tag:lab", "host search tag:lab"),
+        ("/hosts/nas.lan", "host get nas.lan"),
+        ("/explain/db.lan", "explain db.lan"),
+        ("/failover", "failover show"),
+        ("/failover/db.lan", "failover show db.lan"),
+        ("/changes", "log"),
+        ("/changes?host=nas.lan", "host history nas.lan"),
+        ("/snapshots", "snapshot list"),
+        (&format!("/snapshots/{id}/diff"), "snapshot diff one"),
+        ("/certificates", "cert list"),
+    ] {
+        assert_eq!(web.get(path).json(200), run(line), "{path}");
+    }
+    let status = web.get("/cluster").json(200);
+    assert_eq!(keys(&status), keys(&run("cluster status")));
+    assert_eq!(
+        (
+            &status["spare_voters"],
+            &status["queued"],
+            &status["nodes"][0]["behind"]
+        ),
+        (&json!(0), &json!(0), &json!(0))
+    );
+    assert!(status["leader_since"].is_string(), "{status}");
+    let export = web.get("/export?format=csv");
+    assert_eq!(
+        export.body,
+        cli.run(&["host", "export", "--to", "csv"]).stdout
+    );
+    assert!(
+        export
+            .header("content-disposition")
+            .starts_with("attachment;")
+    );
+
+    let session = &web.get("/edit-sessions").json(200)[0];
+    assert_eq!(keys(session), keys(&run("session list")[0]));
+    web.call(
+        "DELETE",
+        &format!("/edit-sessions/{}", session["session_id"].as_str().unwrap()),
+        &[],
+    )
+    .json(200);
+    assert_eq!(run("session list"), json!([]));
+    let open = &web.get("/cluster/invitations").json(200)[0];
+    let path = format!("/cluster/invitations/{}", open["id"].as_str().unwrap());
+    assert_eq!(
+        web.call("DELETE", &path, &[]).json(200)["cancelled"]["name"],
+        "bob"
+    );
+    web.call("DELETE", &path, &[])
+        .refused(404, "INVITATION_UNKNOWN");
+
+    let file = cluster.scratch("new.hosts");
+    fs::write(&file, "\u{feff}10.0.2.1 a.lan\r\nnonsense\r\n").unwrap();
+    let (upload, file) = (format!("@{}", file.display()), file.display());
+    let import = |options: &str| {
+        web.with("idempotency-key: e").call(
+            "POST",
+            &format!("/import?{options}"),
+            &["--data-binary", &upload],
+        )
+    };
+    assert_eq!(
+        import("").refused(400, "INVALID_FILE")["lines"][0]["line"],
+        2
+    );
+    assert_eq!(
+        keys(&import("invalid=skip&dry_run=true").json(200)),
+        keys(&run(&format!(
+            "host import {file} --invalid skip --dry-run"
+        )))
+    );
+    assert_eq!(
+        import("invalid=skip").json(200),
+        run(&format!("host import {file} --invalid skip --request-id e"))
+    );
+
+    same(
+        "f",
+        "DELETE",
+        "/hosts/a.lan",
+        json!({}),
+        200,
+        "host delete a.lan",
+    );
+    same(
+        "g",
+        "DELETE",
+        "/failover/db.lan",
+        json!({}),
+        200,
+        "failover delete db.lan",
+    );
+    let rollback = format!("/snapshots/{id}/rollback");
+    assert_eq!(
+        web.call("POST", &format!("{rollback}?dry_run=true"), &[])
+            .json(200),
+        run("snapshot rollback one --dry-run")
+    );
+    same(
+        "h",
+        "POST",
+        &rollback,
+        json!({}),
+        200,
+        "snapshot rollback one",
+    );
+    same(
+        "i",
+        "DELETE",
+        &format!("/snapshots/{id}"),
+        json!({}),
+        200,
+        &format!("snapshot delete {id}"),
+    );
+}
+
+#[test]
+fn pages_of_a_list_are_of_one_revision() {
+    let cluster = Cluster::of(1);
+    let (web, cli) = (Web::of(&cluster, "n1"), cluster.via("n1"));
+    for (name, ip) in [
+        ("b.lan", "10.0.0.2"),
+        ("c.lan", "10.0.0.3"),
+        ("d.lan", "10.0.0.4"),
+    ] {
+        cli.add(name, ip);
+    }
+    let next = |link: &str| {
+        let path = link
+            .strip_prefix('<')
+            .unwrap()
+            .strip_suffix(">; rel=\"next\"")
+            .unwrap();
+        web.fetch(path, &[])
+    };
+    let first = web.get("/hosts?query=lan&limit=2");
+    cli.add("a.lan", "10.0.0.1");
+    let last = next(first.header("link"));
+    assert_eq!(first.json(200).as_array().unwrap().len(), 2);
+    assert_eq!(
+        (&last.json(200)[0]["hostname"], last.header("link")),
+        (&json!("d.lan"), "")
+    );
+
+    let older = next(web.get("/changes?limit=2").header("link")).json(200);
+    assert_eq!(older[1]["differences"][0]["after"]["hostname"], "c.lan");
+}
+
+#[test]
+fn an_invalid_request_names_its_field_and_changes_nothing() {
+    let cluster = Cluster::of(1);
+    let web = Web::of(&cluster, "n1");
+    for (body, field) in [
+        (
+            json!({ "ip_address": "10.0.0.300", "hostname": "a.lan" }),
+            "ip_address",
+        ),
+        (
+            json!({ "ip_address": "10.0.0.1", "hostname": "a.lan", "aliases": ["a..b"] }),
+            "aliases",
+        ),
+        (
+            json!({ "ip_address": "10.0.0.1", "hostname": "a.lan", "tag": "x" }),
+            "tag",
+        ),
+        (json!({ "ip_address": "10.0.0.1" }), "hostname"),
+    ] {
+        assert_eq!(
+            web.post("/hosts", &body).refused(400, "INVALID_ARGUMENT")["field"],
+            field
+        );
+    }
+    web.post("/hosts?dry_run=true", &nas())
+        .refused(400, "INVALID_ARGUMENT");
+    web.call("POST", "/hosts", &["--json", "{"])
+        .refused(400, "INVALID_ARGUMENT");
+    web.call("POST", "/hosts", &["--data", &nas().to_string()])
+        .refused(415, "NOT_JSON");
+    web.call("PUT", "/hosts", &[]).refused(405, "WRONG_METHOD");
+    web.get("/hosts/%ff").refused(400, "INVALID_ARGUMENT");
+    web.get("/hosts/nas.lan").refused(404, "NOT_FOUND");
+
+    let large = cluster.scratch("large");
+    fs::File::create(&large).unwrap().set_len(1 << 30).unwrap();
+    let before = cluster.memory("n1");
+    let upload = [
+        "--upload-file",
+        large.to_str().unwrap(),
+        "--header",
+        "content-type: application/json",
+    ];
+    for path in ["/hosts", "/import", "/login"] {
+        web.call("POST", path, &upload).refused(413, "TOO_LARGE");
+    }
+    // Without a length.
+    web.with("content-length:")
+        .call("POST", "/hosts", &upload)
+        .refused(413, "TOO_LARGE");
+    assert!(cluster.memory("n1") < before + (8 << 20));
+    assert_eq!(web.get("/hosts").json(200), json!([]));
+
+    // The second of two people who edit one host.
+    let seen = format!("if-match: {}", web.post("/hosts", &nas()).header("etag"));
+    let edit = |comment| {
+        web.with(&seen)
+            .send("PATCH", "/hosts/nas.lan", &json!({ "comment": comment }))
+    };
+    assert_eq!(edit("first").json(200)["changed"], true);
+    edit("second").refused(412, "VERSION_MISMATCH");
+    web.with(&seen)
+        .call("DELETE", "/hosts/nas.lan", &[])
+        .refused(412, "VERSION_MISMATCH");
+    let clear = || {
+        web.send("PATCH", "/hosts/nas.lan", &json!({ "comment": null }))
+            .json(200)
+    };
+    assert_eq!([&clear()["changed"], &clear()["changed"]], [true, false]);
+}
+
+#[test]
+fn a_change_is_applied_once_across_leaders_and_refused_without_a_majority() {
+    let cluster = Cluster::of(3);
+    let leader = cluster.leader();
+    let [other, last] = <[String; 2]>::try_from(cluster.others(&leader)).unwrap();
+    let (first, second) = (Web::of(&cluster, &leader), Web::of(&cluster, &other));
+    let since = format!(
+        "router-hosts-request-since: {}",
+        first.get("/hosts").header("router-hosts-applied")
+    );
+    let added = first
+        .with("idempotency-key: save")
+        .post("/hosts", &nas())
+        .json(201);
+    cluster.kill([&leader]);
+    let retry = second.with("idempotency-key: save").with(&since);
+    let again = wait_for("the retry is answered", || {
+        match retry.post("/hosts", &nas()) {
+            answer if matches!(answer.status, 503 | 504) => Err(answer.body),
+            answer => Ok(answer.json(201)),
+        }
+    });
+    assert_eq!(again, added);
+
+    cluster.kill([&last]);
+    wait_for("the node knows that it is alone", || {
+        match second.get("/hosts") {
+            answer if answer.body.contains("NO_QUORUM") => Ok(()),
+            answer => Err(answer.body),
+        }
+    });
+    second
+        .call("DELETE", "/hosts/nas.lan", &[])
+        .refused(503, "NO_QUORUM");
+    assert_eq!(
+        second
+            .get("/hosts?consistency=local")
+            .json(200)
+            .as_array()
+            .unwrap()
+            .len(),
+        1
+    );
+    let link = cluster.via(&other).run(&["web"]).json();
+    let (_, code) = link["url"].as_str().unwrap().split_once('=').unwrap();
+    second.post("/login", &json!({ "link": code })).json(200);
+    assert_eq!(
+        super::events::Events::open(&second).next("status").1["verdict"],
+        "no quorum"
+    );
+}
