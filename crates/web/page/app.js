@@ -97,6 +97,7 @@ async function arrive() {
     await call('/login', { method: 'POST', body: { link: login } }).then(() => (arrival = {}), (error) => (arrival = { error }));
   }
   if (login || state.me === undefined) await connect();
+  if (state.me) delete arrival.error;
   update();
 }
 

@@ -11,16 +11,28 @@ import { ownNode, state, update } from './state.js';
 let stream;
 let [silence, retry, majority, frame, heardAt] = [0, 0, 0, 0, Date.now()];
 
-/** Finds out who is signed in, and opens the stream. Repeats that until the node answers. */
-export async function connect() {
+/**
+ * Finds out who is signed in, and opens the stream. Repeats that until the node answers.
+ * @param {boolean} [mustPoll] the last stream had no event: the node has too many, or a proxy holds them back
+ */
+export async function connect(mustPoll = false) {
   disconnect();
+  const doubt = setTimeout(() => update({ lostAt: heardAt }), ANSWER_MS_MAX);
   try {
-    const { data } = await call('/me?optional=true');
-    update({ me: data });
-    if (data) listen();
-    else update({ lostAt: undefined });
+    const { data: me } = await call('/me?optional=true');
+    clearTimeout(doubt);
+    update(me ? { me } : { me, lostAt: undefined, dialog: undefined });
+    if (me && mustPoll) {
+      takeStatus((await call('/cluster')).data);
+      update({ failover: (await call(local('/failover'))).data });
+    }
+    if (me) listen();
   } catch (error) {
-    if (!(error instanceof ApiError && error.status === 401)) lose();
+    clearTimeout(doubt);
+    if (error instanceof ApiError && error.status === 401) return;
+    disconnect();
+    retry = setTimeout(connect, RECONNECT_MS);
+    update({ lostAt: heardAt });
   }
 }
 
@@ -30,11 +42,20 @@ function listen() {
   if (document.hidden) return;
   const isFirst = !state.status;
   const source = (stream = new EventSource(`${API}/events`));
+  let hasEvents = false;
+  // The end of a stream may also mean a new role, or the end of the session.
+  function reconnect() {
+    disconnect();
+    retry = setTimeout(() => connect(!hasEvents), hasEvents ? 0 : RECONNECT_MS);
+  }
   /** @param {string} name @param {(data: any) => void} handle */
   const on = (name, handle) =>
     source.addEventListener(name, (event) => {
-      expectEvent();
-      heardAt = Date.now();
+      // Changes may have been missed, and a new cluster has lower revisions.
+      if (!hasEvents && !isFirst) Object.assign(state, { epoch: state.epoch + 1, revision: 0 });
+      hasEvents = true;
+      clearTimeout(silence);
+      silence = setTimeout(reconnect, SILENCE_MS_MAX);
       handle(JSON.parse(event.data));
       // One rendering for a burst of events.
       frame ||= requestAnimationFrame(() => {
@@ -46,9 +67,8 @@ function listen() {
   on('change', takeChange);
   on('failover', (failover) => (state.failover = failover));
   on('reset', () => state.epoch++);
-  source.onopen = () => update({ epoch: state.epoch + Number(!isFirst) });
-  source.onerror = lose;
-  expectEvent();
+  source.onerror = reconnect;
+  silence = setTimeout(reconnect, SILENCE_MS_MAX);
 }
 
 function disconnect() {
@@ -57,26 +77,16 @@ function disconnect() {
   clearTimeout(retry);
 }
 
-function expectEvent() {
-  clearTimeout(silence);
-  silence = setTimeout(lose, SILENCE_MS_MAX);
-}
-
-function lose() {
-  disconnect();
-  retry = setTimeout(connect, state.lostAt ? RECONNECT_MS : 0);
-  update({ lostAt: heardAt });
-}
-
 /** @param {Status} status */
 function takeStatus(status) {
   state.status = status;
-  state.lostAt = undefined;
+  [state.lostAt, heardAt] = [undefined, Date.now()];
   state.revision = Math.max(state.revision, ownNode()?.revision ?? 0);
   state.applied = Math.max(state.applied, ownNode()?.applied ?? 0);
   if (status.verdict === 'no quorum') {
     majority ||= setTimeout(() => update({ noMajority: true }), ELECTION_MS_MAX);
   } else {
+    if (state.noMajority) state.epoch++;
     clearTimeout(majority);
     [majority, state.noMajority] = [0, false];
   }
@@ -154,7 +164,8 @@ export function useRead(path, { method, keep, tick } = {}) {
 }
 
 /** The node repeats its status every 6 s. */
-const SILENCE_MS_MAX = 10_000;
+const SILENCE_MS_MAX = 8000;
+const ANSWER_MS_MAX = 2000;
 const RECONNECT_MS = 1500;
 const ELECTION_MS_MAX = 3000;
 const PAUSE_MS_MAX = 2000;

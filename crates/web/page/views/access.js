@@ -21,7 +21,7 @@ export default function Access() {
       <${Action} needs="viewer" onClick=${() => signOut(true)}>Sign out everywhere<//>`}
     ${credential !== 'proxy' && html`<button onClick=${() => signOut()}>Sign out</button>`}`;
   return html`
-    <section>
+    <section class="access">
       <${Head} title="Access" about=${may('admin') ? 'Who may see and change names' : 'An admin manages accounts and tokens'} />
       <${Card} title="You are ${name}" about="${capital(role)}: ${RIGHTS[role]}. Signed in on ${node} with a ${credential}." actions=${actions} />
       ${may('admin') && html`<${Accounts} /><${Tokens} /><${Certificates} />`}

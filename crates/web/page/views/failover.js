@@ -64,7 +64,7 @@ function Detail({ name }) {
         <thead><tr><th>Target</th>${observers.map((it) => html`<th>Seen from ${it.name}</th>`)}<th>Verdict</th></tr></thead>
         <tbody>${name.candidates.map((target) => html`
           <tr key=${target.id}>
-            <th scope="row"><code>${target.address}</code><small>${rank(name, target)}${STANDINGS[target.standing]}</small></th>
+            <th scope="row"><a href="#/host/${target.id}"><code>${target.address}</code></a><small>${rank(name, target)}${STANDINGS[target.standing]}</small></th>
             ${observers.map((observer) => {
               const [tone, text] = opinion(target.observations.find((it) => it.observer === observer.name), target, observer.problem);
               return html`<td class="seen ${tone}" data-node=${observer.name} title=${observer.problem}><${State} tone=${tone}>${text}<//></td>`;

@@ -47,7 +47,7 @@ function Changes({ chosen, kind, text }) {
     [it.changed_by, ...(it.moves ?? []).map((move) => move.name), ...it.differences.map((one) => subject(one).hostname)].some((name) => name.includes(wanted));
   const changes = all.filter((it) => (['all', 'failover'].includes(kind) || summary(it).kind === kind) && mentions(it));
   const listedOne = all.find((it) => it.revision === chosen);
-  const isOlder = Number.isInteger(chosen) && chosen > 0 && Boolean(data) && !listedOne && chosen <= state.revision;
+  const isOlder = Number.isInteger(chosen) && chosen > 0 && Boolean(data) && !listedOne;
   const older = useRead(isOlder && local(`/changes?limit=1&before=${chosen + 1}`));
   // Without a choice, the newest change stays open, so that a later one does not slip under *Undo*.
   const [pinned] = useState(/** @type {{ revision?: number }} */ ({}));

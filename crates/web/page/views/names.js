@@ -177,7 +177,7 @@ function NameRow({ row, index, isPicked, toggle, draft, setDraft }) {
   const isOff = hosts.every((it) => it.disabled);
   const isFresh = hosts.some((it) => Date.now() - (state.fresh.get(it.id) ?? 0) < FRESH_MS);
   const type = host.type && (/^A+$/.test(host.type) ? 'Wildcard' : host.type);
-  const shown = isFailover ? failover?.addresses.join(', ') : answer(host);
+  const shown = isFailover ? failover?.addresses.join(', ') : answer(host).replace(/\.$/, '').replace(/^\d+ \d+ (\d+) (\S+)$/, host.type === 'SRV' ? '$2:$1' : '$&');
 
   /** A cell that a click turns into a field. @param {Draft['field']} field @param {unknown} content */
   function editable(field, content) {
@@ -197,7 +197,7 @@ function NameRow({ row, index, isPicked, toggle, draft, setDraft }) {
       </th>
       <td class="answer">${editable('ip_address', html`<code title=${shown}>${shown}</code>`)}</td>
       <td class="note">
-        ${failover && html`<${State} tone=${tone}>${where}${tone !== 'ok' && failover.since && ` since ${moment(failover.since)}`}<//> `}
+        ${failover && html`<${State} tone=${tone}><span>${where}${tone !== 'ok' && failover.since && html`<span class="wide"> since ${moment(failover.since)}</span>`}</span><//> `}
         ${host.expires_at && html`<${State} tone="wait">Expires in ${remaining(host.expires_at)}<//> `}
         ${host.tags.map((tag) => html`<span class="tag">${tag}</span>`)}${editable('comment', host.comment)}
       </td>
