@@ -1,0 +1,96 @@
+// Signing in, accounts, tokens, and what each role sees.
+
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { act, button, errorAt, field, link, open, row, scenario, sees, signIn } from './browser.js';
+import { addHost, api, cli, fetchText } from './cluster.js';
+
+const PASSWORD = 'correct horse battery';
+
+scenario('a link signs in once, also after a preview has fetched it', async ({ page, allow }) => {
+  const { url } = await cli('web');
+  assert.equal((await fetchText(url)).status, 200);
+  await page.goto(url);
+  await page.getByRole('heading', { name: 'Names', exact: true }).waitFor();
+  assert.doesNotMatch(page.url(), /login/);
+
+  await link(page, 'Access').click();
+  await button(page.getByRole('main'), 'Sign out').click();
+  await button(page, 'Sign in').waitFor();
+  allow(/status of 401.*login/);
+  await page.goto(url);
+  await sees(page.getByRole('alert'), /link was used/);
+});
+
+scenario('a new account chooses a password, signs in, and gets the controls of its role', async ({ page, allow }) => {
+  await addHost('seen.access.lan', '10.1.0.1');
+  await signIn(page, 'access');
+  await button(page, 'New account').click();
+  await field(page, 'Name').fill('guest');
+  await field(page, 'Role').selectOption('admin');
+  await sees(page, /key of the certificate authority/);
+  await field(page, 'Role').selectOption('viewer');
+  await button(page, 'Save').click();
+  const url = await page.locator('.secret code').innerText();
+  await page.getByRole('img', { name: /QR code/ }).locator('path[d^=M]').waitFor();
+
+  allow(/status of 40[01].*login/);
+  await page.goto(url);
+  await field(page, 'Password').fill('short');
+  await button(page, 'Sign in').click();
+  assert.match(await errorAt(page, 'Password'), /12/);
+  await field(page, 'Password').fill(PASSWORD);
+  await button(page, 'Sign in').click();
+  await page.getByRole('button', { name: /^guest/ }).click();
+  await button(page, 'Sign out').click();
+
+  await field(page, 'Name').fill('guest');
+  await field(page, 'Password').fill('not the password');
+  await button(page, 'Sign in').click();
+  assert.match(await errorAt(page, 'Password'), /wrong/i);
+  await field(page, 'Password').fill(PASSWORD);
+  await button(page, 'Sign in').click();
+  await row(page, 'seen.access.lan').waitFor();
+  const changing = page.getByRole('main').getByRole('button', { name: /New|Add|Undo|Transfer|Select|Invite|Actions for .*lan/ });
+  for (const [view, text] of [['names', 'seen.access.lan'], ['nodes', 'Leader'], ['history', /^Revision/], ['access', 'You are guest']]) {
+    await open(page, view);
+    await sees(page.getByRole('main'), text);
+    assert.deepEqual(await changing.allInnerTexts(), [], view);
+  }
+
+  // The stream ends with the role, and the page asks again who it is.
+  allow(/status of 401/);
+  await open(page, 'names');
+  await api('PATCH', '/users/guest', { role: 'editor' });
+  await button(page, 'New name').waitFor();
+  await api('DELETE', '/users/guest');
+  await button(page, 'Sign in').waitFor();
+});
+
+scenario('a token is shown once, works, and ends when it is revoked', async ({ page }) => {
+  await signIn(page, 'access');
+  await button(page, 'New token').click();
+  await field(page, 'Name').fill('deploy');
+  await button(page, 'Save').click();
+  const headers = { Authorization: `Bearer ${await page.locator('.secret code').innerText()}` };
+  const status = async () => (await fetchText(`${process.env.ROUTER_HOSTS_WEB}/api/v1/hosts?limit=1`, { headers })).status;
+  assert.equal(await status(), 200);
+  await button(page, 'Done').click();
+
+  await act(page, 'deploy', 'Change role');
+  await field(page, 'Role').selectOption('viewer');
+  await button(page, 'Save').click();
+  await sees(row(page, 'deploy'), 'Viewer');
+  await act(page, 'deploy', 'Revoke');
+  await button(page.getByRole('dialog'), 'Revoke').click();
+  await row(page, 'deploy').waitFor({ state: 'detached' });
+  assert.equal(await status(), 401);
+});
+
+scenario('the curl example of the manual adds a name, which an open page shows', async ({ page }) => {
+  await signIn(page);
+  const [, script] = /```sh\n(curl.*?)```/s.exec(readFileSync(new URL('../../docs/web.md', import.meta.url), 'utf8'));
+  assert.match(execFileSync('sh', ['-ec', script], { encoding: 'utf8' }), /\[\s*\{[^\]]*scanner\.lan/);
+  await sees(row(page, 'scanner.lan'), '10.0.0.23');
+});

@@ -1,0 +1,152 @@
+// The page under faults: dead nodes, lost answers, reloads, hidden tabs and upgrades.
+
+import assert from 'node:assert/strict';
+import { button, field, link, row, scenario, sees, signIn, slowScenario, typeNewName } from './browser.js';
+import { addHost, cli, fetchText, hostsNamed, members } from './cluster.js';
+
+const NO_ANSWER = /net::ERR_|status of 50[34]/;
+const isSave = (request) => request.method() === 'POST' && request.url().endsWith('/hosts');
+
+/** Records the headers of each attempt to add a host. */
+function attempts(page) {
+  const seen = [];
+  page.on('request', (request) => isSave(request) && seen.push(request.headers()));
+  return seen;
+}
+
+/** Does work that kills nodes, and starts them again. */
+async function healing(work) {
+  try {
+    await work();
+  } finally {
+    await cli('chaos', 'heal');
+    await members();
+  }
+}
+
+scenario('a save whose leader is killed is applied once, with one request id', async ({ page, allow }) => {
+  const { leader, followers: [own] } = await members();
+  await signIn(page, 'names', own.name);
+  const sent = attempts(page);
+  allow(NO_ANSWER);
+  await healing(async () => {
+    // The leader applies the change, and dies before the page has the answer.
+    await page.route('**/api/v1/hosts', async (route) => {
+      assert.equal((await route.fetch()).status(), 201);
+      await cli('chaos', 'kill', leader.name);
+      await route.abort();
+    }, { times: 1 });
+    await typeNewName(page, 'once.fault.lan', '10.6.0.1');
+    await button(page, 'Save').click();
+    await sees(page, 'once.fault.lan saved');
+    await page.getByTitle(`${leader.name} does not answer`).waitFor();
+    assert.equal((await hostsNamed('once.fault.lan', own.web_url)).length, 1);
+  });
+  const [first, ...retries] = sent;
+  assert.equal(first['router-hosts-request-since'], undefined);
+  assert(retries.length > 0);
+  for (const retry of retries) {
+    assert.equal(retry['idempotency-key'], first['idempotency-key']);
+    assert(Number(retry['router-hosts-request-since']) >= own.applied);
+  }
+});
+
+scenario('a save that a reload interrupts is completed, once', async ({ page, allow }) => {
+  await signIn(page);
+  const sent = attempts(page);
+  allow(NO_ANSWER);
+  const applied = new Promise((resolve) => page.route('**/api/v1/hosts', (route) => route.fetch().then(resolve), { times: 1 }));
+  await typeNewName(page, 'reload.fault.lan', '10.6.0.2');
+  await button(page, 'Save').click();
+  assert.equal((await applied).status(), 201);
+  await sees(page, 'Waiting for the cluster');
+  await page.reload();
+  await sees(page, 'reload.fault.lan saved');
+  assert.deepEqual(sent.map((headers) => headers['idempotency-key']), Array(2).fill(sent[0]['idempotency-key']));
+  assert.equal((await hostsNamed('reload.fault.lan')).length, 1);
+});
+
+scenario('without a majority the page reads and says why it cannot save; without its node it shows old data', async ({ page, allow }) => {
+  await addHost('kept.fault.lan', '10.6.0.3');
+  const { leader, followers: [own, other] } = await members();
+  await signIn(page, 'names', own.name);
+  allow(NO_ANSWER);
+  await healing(async () => {
+    for (const node of [leader, other]) await cli('chaos', 'kill', node.name);
+    await page.reload();
+    await field(page, 'Search names').fill('fault.lan');
+    await row(page, 'kept.fault.lan').waitFor();
+    await sees(page.getByRole('alert'), /no majority, so nothing can be saved/);
+    assert(await button(page, 'New name').isDisabled());
+    assert.match(await button(page, 'New name').getAttribute('title'), /no majority/);
+
+    await cli('chaos', 'kill', own.name);
+    await sees(page.getByRole('alert'), /This data is old/);
+    await sees(row(page, 'kept.fault.lan'), '10.6.0.3');
+    assert((await link(page, `Open ${other.name}`).getAttribute('href')).startsWith(other.web_url));
+  });
+  await page.getByRole('alert').waitFor({ state: 'detached' });
+  await typeNewName(page, 'again.fault.lan', '10.6.0.4');
+  await button(page, 'Save').click();
+  await row(page, 'again.fault.lan').waitFor();
+});
+
+scenario('a hidden tab closes its stream, and catches up', async ({ page }) => {
+  const setHidden = (value) => page.evaluate((hidden) => {
+    Object.defineProperty(document, 'hidden', { value: hidden, configurable: true });
+    document.dispatchEvent(new Event('visibilitychange'));
+  }, value);
+  await signIn(page);
+  await field(page, 'Search names').fill('hidden.fault.lan');
+  await Promise.all([page.waitForEvent('requestfailed', (request) => request.url().endsWith('/events')), setHidden(true)]);
+  await addHost('hidden.fault.lan', '10.6.0.5');
+  await setHidden(false);
+  await row(page, 'hidden.fault.lan').waitFor();
+});
+
+scenario('without a stream the page polls, and can save', async ({ page, allow }) => {
+  allow(/status of 429/);
+  await page.route('**/api/v1/events', (route) => route.fulfill({ status: 429 }));
+  await signIn(page);
+  await field(page, 'Search names').fill('polled.fault.lan');
+  await addHost('polled.fault.lan', '10.6.0.7');
+  await row(page, 'polled.fault.lan').waitFor();
+  assert(await button(page, 'New name').isEnabled());
+});
+
+slowScenario('a node that hangs is noticed', async ({ page, allow }) => {
+  await signIn(page);
+  allow(NO_ANSWER);
+  await healing(async () => {
+    await cli('chaos', 'pause', 'n1');
+    await page.getByText(/This data is old/).waitFor({ timeout: 15_000 });
+  });
+  await page.getByRole('alert').waitFor({ state: 'detached' });
+});
+
+slowScenario('ten tabs are all live', async ({ page }) => {
+  await signIn(page);
+  const tabs = [];
+  while (tabs.length < 10) {
+    tabs.push(await page.context().newPage());
+    await tabs.at(-1).goto(page.url());
+    await field(tabs.at(-1), 'Search names').fill('tabs.fault.lan');
+  }
+  await addHost('tabs.fault.lan', '10.6.0.6');
+  for (const tab of tabs) await row(tab, 'tabs.fault.lan').waitFor();
+});
+
+scenario('after an upgrade the page offers a reload, which asks for its files again', async ({ page }) => {
+  const { headers } = await fetchText(`${process.env.ROUTER_HOSTS_WEB}/app.js`);
+  assert.match(headers['cache-control'], /no-cache/);
+  await signIn(page);
+  assert.equal(await button(page, 'Reload').count(), 0);
+  await page.route('**/api/v1/changes?*', async (route) => {
+    const response = await route.fetch();
+    await route.fulfill({ response, headers: { ...response.headers(), 'router-hosts-version': 'another' } });
+  }, { times: 1 });
+  await link(page, 'History').click();
+  await Promise.all([page.waitForEvent('load'), button(page, 'Reload').click()]);
+  await page.getByRole('heading', { name: 'History' }).waitFor();
+  assert.equal(await button(page, 'Reload').count(), 0);
+});

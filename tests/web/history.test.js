@@ -1,0 +1,39 @@
+// History: undo with its preview, snapshots and edit sessions.
+
+import assert from 'node:assert/strict';
+import { button, field, scenario, sees, signIn } from './browser.js';
+import { addHost, api, cli, hostsNamed } from './cluster.js';
+
+scenario('an undo shows what it would do, and leaves later changes alone', async ({ page }) => {
+  const { id } = await addHost('wiki.undo.lan', '10.4.0.1');
+  const edits = [{ update: { id, ip_address: '10.4.0.2' } }, { add: { hostname: 'git.undo.lan', ip_address: '10.4.0.3' } }];
+  const { revision } = await api('POST', '/edits', { edits });
+  await signIn(page, `history/${revision}`);
+  await sees(page, 'wiki.undo.lan changes back: 10.4.0.2 → 10.4.0.1');
+
+  await api('PATCH', `/hosts/${id}`, { ip_address: '10.4.0.4' });
+  await sees(page, /wiki\.undo\.lan stays as it is: dev changed it/);
+  await button(page, 'Undo 1 of 2').click();
+  await sees(page, `Revision ${revision} undone`);
+  assert.deepEqual(await hostsNamed('git.undo.lan'), []);
+  assert.equal((await hostsNamed('wiki.undo.lan'))[0].ip_address, '10.4.0.4');
+});
+
+scenario('a snapshot is compared and rolled back, and an edit session is ended', async ({ page }) => {
+  const { session_id } = await cli('session', 'start');
+  await signIn(page, 'history');
+  await button(page, 'End it').click();
+  await button(page, 'End the session').click();
+  await sees(page, 'Edit session ended');
+  assert(!(await cli('session', 'list')).some((session) => session.session_id === session_id));
+
+  await button(page, 'New snapshot').click();
+  await field(page, 'Name').fill('before');
+  await button(page, 'Save').click();
+  await sees(page, 'No difference.');
+  await addHost('later.undo.lan', '10.4.1.1');
+  await sees(page, 'It deletes 1 name.');
+  await button(page, 'Roll back').click();
+  await sees(page, 'No difference.');
+  assert.deepEqual(await hostsNamed('later.undo.lan'), []);
+});

@@ -1,0 +1,72 @@
+// Every view at three widths, in light and dark: no violation that axe finds, and no sideways scrolling.
+
+import assert from 'node:assert/strict';
+import axe from 'axe-core';
+import { button, field, isNightly, open, scenario, screenshot, sees, signIn, typeNewName } from './browser.js';
+import { addHost, api, failoverTargets, untilProbed } from './cluster.js';
+
+const LOOKS = [1440, 390, 320].flatMap((width) => ['light', 'dark'].map((colorScheme) => ({ width, colorScheme })));
+const LONG = `${'a-very-long-label'.repeat(3)}.layout.lan`;
+
+/** Checks the present view in each look, and returns the problems. axe is slow, so it sees two looks except at night. */
+async function inspect(page, name) {
+  await page.locator('.loading, .progress').first().waitFor({ state: 'detached' });
+  if (!(await page.evaluate(() => 'axe' in window))) await page.evaluate(axe.source);
+  const problems = [];
+  for (const { width, colorScheme } of LOOKS) {
+    await page.setViewportSize({ width, height: width > 400 ? 900 : 844 });
+    await page.emulateMedia({ colorScheme });
+    const look = `${name} ${width} ${colorScheme}`;
+    const wide = await page.evaluate(() => [document.documentElement, ...document.querySelectorAll('dialog, .card')].filter((it) => it.scrollWidth > it.clientWidth + 1).map((it) => it.className || it.tagName));
+    problems.push(...wide.map((part) => `${look}: ${part} is too wide`));
+    if (isNightly || ['1440 light', '320 dark'].includes(`${width} ${colorScheme}`)) {
+      const { violations } = await page.evaluate(() => window.axe.run({ resultTypes: ['violations'], rules: { 'target-size': { enabled: true } } }));
+      problems.push(...violations.map(({ id, nodes }) => `${look}: ${id} at ${nodes[0].target}: ${nodes[0].failureSummary}`));
+    }
+    await screenshot(page, look);
+  }
+  await page.setViewportSize({ width: 1440, height: 900 });
+  return problems;
+}
+
+scenario('every view fits each width, in light and dark, without a violation', async ({ page }) => {
+  const { addresses, port, servers } = await failoverTargets(31);
+  await api('PUT', '/failover/db.layout.lan', { addresses: addresses.map((it) => [it]), check: `tcp:${port}`, mode: 'stay', interval_ms: 500 });
+  await api('POST', '/snapshots', { name: 'layout' });
+  await api('POST', '/users', { name: 'layout-family', role: 'editor' });
+  await api('POST', '/tokens', { name: 'layout-ci', role: 'editor', domain: 'ci.lan', expires: '90d' });
+  await api('POST', '/trust');
+  await addHost(LONG, 'fd00:1234:5678:9abc:def0:1234:5678:9abc', { comment: 'x'.repeat(120), tags: ['one', 'two', 'three'], aliases: ['long.layout.lan'] });
+  const { id } = await addHost('nas.layout.lan', '10.7.0.1', { tags: ['storage'], comment: 'In the cellar' });
+  const { revision } = await api('PATCH', `/hosts/${id}`, { ip_address: '10.7.0.2' });
+  await untilProbed('db.layout.lan');
+  servers[0].close();
+
+  const problems = [];
+  const check = async (name, text) => {
+    await sees(page, text);
+    problems.push(...(await inspect(page, name)));
+  };
+  await page.goto(process.env.ROUTER_HOSTS_WEB);
+  await check('sign-in', 'Password');
+  await signIn(page);
+  await field(page, 'Search names').fill('layout');
+  await field(page, 'Select nas.layout.lan').check();
+  await check('names', /On the standby/);
+  await typeNewName(page, 'nas.layout.lan', '10.7.0.3');
+  await check('new name', /already has/);
+  await button(page, 'Cancel').click();
+  const views = [
+    ['one name', `host/${id}`, 'What each node answers'], ['failover', 'failover/db.layout.lan', 'Moved to the standby'], ['nodes', 'nodes', 'Follower'],
+    ['history', 'history', 'If you undo|cannot be undone'], ['change', `history/${revision}`, 'changes back'], ['snapshots', 'snapshots', 'If you roll back'],
+    ['access', 'access', 'Download the root'], ['import', 'import', 'Drop a file'],
+  ];
+  for (const [name, view, text] of views) {
+    await open(page, view);
+    await check(name, new RegExp(text));
+  }
+  await field(page, 'File').setInputFiles({ name: 'home.hosts', mimeType: 'text/plain', buffer: Buffer.from(`10.7.0.300 bad.lan\n10.7.0.9 new.${LONG}\n10.7.0.8 tv.lan\n`) });
+  await check('preview', 'Import 2, skip 1');
+  await api('DELETE', '/failover/db.layout.lan');
+  assert.deepEqual(problems, []);
+});

@@ -1,0 +1,175 @@
+// Names and One name.
+
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { act, button, errorAt, field, link, row, scenario, sees, signIn, slowScenario, typeNewName } from './browser.js';
+import { addHost, api, cli, hostsNamed, until } from './cluster.js';
+
+const search = (page, text) => field(page, 'Search names').fill(text);
+const shownNames = (page) => page.locator('.names tbody .name').allInnerTexts();
+
+scenario('a name is added by keyboard, arrives on every node, and is undone', async ({ page, allow }) => {
+  await signIn(page);
+  await button(page, 'New name').waitFor();
+  await page.keyboard.press('n');
+  await page.keyboard.type('printer.add.lan');
+  await page.keyboard.press('Tab');
+  await page.keyboard.type('10.2.0.300');
+  allow(/status of 400.*hosts/);
+  await page.keyboard.press('Enter');
+  assert.match(await errorAt(page, 'Address'), /not an IP address/);
+  assert.equal(await field(page, 'Name').inputValue(), 'printer.add.lan');
+
+  await page.keyboard.press('Backspace');
+  await page.keyboard.press('Enter');
+  await sees(row(page, 'printer.add.lan'), '10.2.0.30');
+  for (const node of ['n1', 'n2', 'n3']) {
+    await page.getByTitle(`${node} has written it`).waitFor();
+    assert.match(readFileSync(`${process.env.ROUTER_HOSTS_DEV}/${node}/hosts`, 'utf8'), /10\.2\.0\.30\s+printer\.add\.lan/);
+  }
+  await page.keyboard.press('/');
+  assert(await field(page, 'Search names').evaluate((input) => input === document.activeElement));
+  await button(page, 'Undo').click();
+  await row(page, 'printer.add.lan').waitFor({ state: 'detached' });
+  assert.deepEqual(await hostsNamed('printer.add.lan'), []);
+});
+
+scenario('a second address is pointed out while typing, and can replace the first', async ({ page }) => {
+  await addHost('twice.lan', '10.2.1.1');
+  await signIn(page);
+  await typeNewName(page, 'Twice.lan', '10.2.1.2');
+  await sees(page, /already has 10\.2\.1\.1/);
+  await button(page, 'Replace it').click();
+  await button(page, 'Save').click();
+  await sees(row(page, 'twice.lan'), '10.2.1.2');
+  assert.equal((await hostsNamed('twice.lan')).length, 1);
+});
+
+scenario('the second of two editors sees both versions, and keeps what was typed', async ({ page, allow }) => {
+  const { id } = await addHost('shared.lan', '10.2.2.1');
+  await signIn(page, `host/${id}`);
+  await sees(row(page, 'n3'), '10.2.2.1');
+  await field(page, 'Address').fill('10.2.2.2');
+  await api('PATCH', `/hosts/${id}`, { ip_address: '10.2.2.3', comment: 'theirs' });
+  await sees(row(page, 'n3'), '10.2.2.3');
+  assert.equal(await field(page, 'Address').inputValue(), '10.2.2.2');
+  assert(await field(page, 'Address').evaluate((input) => input === document.activeElement));
+
+  allow(/status of 412/);
+  await button(page, 'Save').click();
+  await sees(page, /Not saved: somebody else/);
+  assert.deepEqual(await row(page, 'Address').getByRole('cell').allInnerTexts(), ['10.2.2.3', '10.2.2.2']);
+  assert.equal((await hostsNamed('shared.lan'))[0].ip_address, '10.2.2.3');
+  await button(page, 'Keep mine').click();
+  await sees(page, 'shared.lan saved');
+  const [host] = await hostsNamed('shared.lan');
+  assert.deepEqual([host.ip_address, host.comment], ['10.2.2.2', 'theirs']);
+});
+
+scenario('an address is edited in place, and a selection is changed as one', async ({ page, allow }) => {
+  for (const n of [1, 2, 10]) await addHost(`pc${n}.bulk.lan`, `10.2.3.${20 - n}`);
+  await signIn(page);
+  await search(page, 'bulk.lan');
+  await button(page, '10.2.3.19').click();
+  await field(page, 'Address').fill('10.2.3.99');
+  await api('PATCH', '/hosts/pc1.bulk.lan', { ip_address: '10.2.3.50' });
+  allow(/status of 412/);
+  await page.keyboard.press('Enter');
+  await sees(page.getByRole('alert'), /10\.2\.3\.50/);
+  await page.keyboard.press('Enter');
+  await button(page, '10.2.3.99').waitFor();
+  assert.deepEqual(await shownNames(page), ['pc1.bulk.lan', 'pc2.bulk.lan', 'pc10.bulk.lan']);
+  await button(page, 'Answer').click();
+  assert.deepEqual(await shownNames(page), ['pc10.bulk.lan', 'pc2.bulk.lan', 'pc1.bulk.lan']);
+
+  const selection = page.getByRole('group', { name: 'Selection' });
+  await field(page, 'Select all').check();
+  await button(selection, 'Tag').click();
+  await field(page, 'Add tags').fill('desk');
+  await button(page, 'Save').click();
+  await sees(page, '3 names tagged');
+  await page.getByTitle('n2 has written it').waitFor();
+  await button(selection, 'Disable').click();
+  await sees(page, '3 names disabled');
+  assert.equal((await cli('host', 'search', 'tag:desk is:disabled')).length, 3);
+  await sees(row(page, 'pc2.bulk.lan'), 'Disabled');
+  await button(selection, 'Delete').click();
+  await sees(page, 'No name matches');
+  await sees(page, '3 names deleted');
+  await button(page, 'Undo').click();
+  await row(page, 'pc10.bulk.lan').waitFor();
+});
+
+scenario('records are added, edited and deleted', async ({ page, allow }) => {
+  await addHost('nas.records.lan', '10.2.4.1');
+  await signIn(page);
+  await search(page, 'records.lan');
+  await typeNewName(page, '*.records.lan', '10.2.4.9');
+  await button(page, 'Save').click();
+  await sees(row(page, '*.records.lan'), 'Wildcard');
+
+  await button(page, 'New name').click();
+  await button(page, 'CNAME').click();
+  await field(page, 'Name').fill('nas.records.lan');
+  await field(page, 'Target').fill('other.lan');
+  allow(/status of 409.*records/);
+  await button(page, 'Save').click();
+  assert.match(await errorAt(page, 'Name'), /CNAME/);
+  await button(page, 'SRV').click();
+  await field(page, 'Name').fill('_smb._tcp.records.lan');
+  await field(page, 'Port').fill('445');
+  await button(page, 'Save').click();
+  await sees(row(page, '_smb._tcp.records.lan'), '0 0 445 other.lan');
+
+  await act(page, '*.records.lan', 'Delete');
+  await row(page, '*.records.lan').waitFor({ state: 'detached' });
+  await link(page, '_smb._tcp.records.lan').click();
+  await field(page, 'Comment').fill('file server');
+  await button(page, 'Save').click();
+  await sees(page, 'Comment: none → file server');
+});
+
+scenario('the search in the browser finds what the node finds', async ({ page }) => {
+  await addHost('nas.find.lan', '10.3.0.1', { tags: ['Media'], comment: 'Große Kiste', aliases: ['store.find.lan'] });
+  await addHost('nas2.find.lan', '10.3.1.10', { tags: ['media'] });
+  await addHost('küche.find.lan', 'fd00:3::1');
+  await api('PATCH', '/hosts/nas2.find.lan', { disabled: true });
+  await signIn(page);
+  await row(page, 'nas2.find.lan').waitFor();
+  const queries = ['NAS', 'tag:media', 'tag:Media', 'name:store', 'comment:GROßE', '10.3.0.1', '10.3.1.1', '10.3.', 'ip:10.3.0.0/23', '10.3.1.77/24',
+    'fd00:3::/32', 'FD00:3:0::1', 'is:disabled', 'n*2*lan', '*.lan', 'find.lan.', 'nas.', 'küche', 'media kiste', 'other:key'];
+  for (const query of queries.map((it) => `find.lan ${it}`)) {
+    await search(page, query);
+    const wanted = (await api('GET', `/hosts?query=${encodeURIComponent(query)}`)).map((host) => host.hostname);
+    assert.deepEqual((await shownNames(page)).sort(), wanted.sort(), query);
+  }
+  await search(page, '10.3.0.0/33');
+  assert.match(await errorAt(page, 'Search names'), /not a network/);
+});
+
+scenario('markup stays text, and an export is a download', async ({ page }) => {
+  const comment = '<img src=x onerror=alert(1)><b>bold</b>';
+  const { id } = await addHost('markup.lan', '10.2.5.1', { comment });
+  await signIn(page);
+  await search(page, 'markup');
+  await sees(row(page, 'markup.lan'), comment);
+  await button(page, 'Export').click();
+  const [download] = await Promise.all([page.waitForEvent('download'), link(page, 'Export as JSON').click()]);
+  assert(readFileSync(await download.path(), 'utf8').includes(id));
+  await link(page, 'History').click();
+  await sees(page.locator('.diff'), comment);
+  assert.equal(await page.locator('main img').count(), 0);
+});
+
+slowScenario('with more than 2,000 hosts, few rows are rendered and the node searches', async ({ page }) => {
+  const lines = Array.from({ length: 2100 }, (_, n) => `10.200.${n >> 8}.${n & 255} h${n}.many.lan\n`);
+  const { revision } = await api('POST', '/import', lines.join(''));
+  await signIn(page);
+  await sees(page, /first 2,000 hosts/);
+  assert((await shownNames(page)).length < 60);
+  await page.mouse.wheel(0, 46 * 1000);
+  await until('rows in the middle are shown', async () => (await shownNames(page)).includes('h990.many.lan'));
+  await search(page, 'h2099.many');
+  await row(page, 'h2099.many.lan').waitFor();
+  await api('POST', `/changes/${revision}/undo`);
+});

@@ -1,0 +1,64 @@
+// Failover and Nodes.
+
+import assert from 'node:assert/strict';
+import { act, button, errorAt, field, link, row, scenario, sees, signIn, slowScenario } from './browser.js';
+import { api, cli, failoverTargets, members, untilProbed } from './cluster.js';
+
+async function failOver(page, name, first) {
+  const { addresses: [primary, standby], port, servers } = await failoverTargets(first);
+  await signIn(page, `failover/${name}`);
+  await button(page, 'New failover name').click();
+  await field(page, 'Name').fill(name);
+  await field(page, 'Primary').fill(primary);
+  await field(page, 'Standbys').fill('nonsense');
+  await field(page, 'Check').fill(`tcp:${port}`);
+  await field(page, 'When the primary recovers').selectOption('stay');
+  await button(page, 'Save').click();
+  assert.match(await errorAt(page, 'Standbys'), /not an IP address/);
+  await field(page, 'Standbys').fill(standby);
+  await button(page, 'Save').click();
+  await sees(row(page, primary), 'Primary, in use');
+  await untilProbed(name);
+
+  servers[0].close();
+  await sees(row(page, standby), 'Standby, in use');
+  await row(page, primary).getByRole('cell', { name: 'Refused' }).nth(2).waitFor();
+  await sees(page, 'Moved to the standby');
+  await page.locator('.timeline .down').waitFor();
+  return () => servers[0].listen(port, primary);
+}
+
+scenario('a failover appears with the observation of each node, and in the timeline', async ({ page }) => {
+  await failOver(page, 'db.move.lan', 21);
+  assert(await button(page, 'Return to primary').isDisabled());
+  await link(page, 'Names').click();
+  await field(page, 'Search names').fill('move.lan');
+  await sees(row(page, 'db.move.lan'), /On the standby since/);
+  await link(page, 'db.move.lan').click();
+  await act(page, 'db.move.lan', 'End the failover, and keep the answer');
+  await sees(page, 'db.move.lan is an ordinary name now');
+});
+
+slowScenario('a name that stays is returned to its recovered primary', async ({ page }) => {
+  const recover = await failOver(page, 'mail.move.lan', 23);
+  recover();
+  await button(page, 'Return to primary').click({ timeout: 90_000 });
+  await sees(page, 'Returned to the primary');
+  await api('DELETE', '/failover/mail.move.lan');
+});
+
+scenario('leadership is transferred, and a removal asks twice for the last spare voter', async ({ page, allow }) => {
+  const { followers: [next] } = await members();
+  await signIn(page, 'nodes');
+  await sees(page, 'Any one voter may fail');
+  await button(page, 'Transfer leadership').click();
+  await field(page, 'New leader').selectOption(next.name);
+  await button(page, 'Transfer').click();
+  await sees(page.getByRole('article', { name: next.name }), 'Leader');
+  assert.equal((await cli('cluster', 'status')).nodes.find((node) => node.role === 'leader').name, next.name);
+
+  allow(/status of 400.*nodes\/n3/);
+  await act(page, 'n3', 'Remove');
+  await button(page.getByRole('dialog'), 'Remove').click();
+  await page.getByRole('checkbox', { name: /no voter may fail/ }).waitFor();
+});

@@ -1,0 +1,27 @@
+// The browser tests. They need a test cluster, and Chromium in PATH:
+//
+//   router-hosts dev --chaos --run npm --prefix tests/web test [-- WORDS IN THE NAME OF A TEST]
+//
+// ROUTER_HOSTS_WEB_TESTS=all adds the slow tests and all combinations of width and colour scheme.
+// ROUTER_HOSTS_WEB_SCREENSHOTS=DIR keeps a picture of each view, and of the page after a failure.
+// ROUTER_HOSTS_REQUIRE_BROWSER_TESTS=1 makes a missing tool a failure.
+
+import { existsSync } from 'node:fs';
+import { chromiumPath } from './cluster.js';
+
+const missing = [
+  !chromiumPath && 'chromium is not in PATH',
+  !existsSync(new URL('node_modules/playwright-core', import.meta.url)) && 'run `npm --prefix tests/web ci` first',
+].filter(Boolean);
+
+if (missing.length) {
+  console.log(`not run: ${missing.join('; ')}`);
+  process.exit(process.env.ROUTER_HOSTS_REQUIRE_BROWSER_TESTS ? 1 : 0);
+}
+if (!process.env.ROUTER_HOSTS_WEB) {
+  console.error('there is no cluster: run `router-hosts dev --chaos --run npm --prefix tests/web test`');
+  process.exit(2);
+}
+
+for (const file of ['access', 'names', 'history', 'import', 'nodes', 'layout', 'faults']) await import(`./${file}.test.js`);
+await (await import('./browser.js')).runScenarios(process.argv.slice(2));
