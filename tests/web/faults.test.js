@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { button, field, link, row, scenario, sees, signIn, slowScenario, typeNewName } from './browser.js';
-import { addHost, cli, fetchText, hostsNamed, members } from './cluster.js';
+import { addHost, api, cli, fetchText, hostsNamed, members } from './cluster.js';
 
 const NO_ANSWER = /net::ERR_|status of 50[34]/;
 const isSave = (request) => request.method() === 'POST' && request.url().endsWith('/hosts');
@@ -67,16 +67,16 @@ scenario('a save that a reload interrupts is completed, once', async ({ page, al
 });
 
 scenario('without a majority the page reads and says why it cannot save; without its node it shows old data', async ({ page, allow }) => {
-  await addHost('kept.fault.lan', '10.6.0.3');
   const { leader, followers: [own, other] } = await members();
-  await signIn(page, 'names', own.name);
+  await signIn(page, 'nodes', own.name);
+  await api('POST', '/hosts?wait=published', { hostname: 'kept.fault.lan', ip_address: '10.6.0.3' });
   allow(NO_ANSWER);
   await healing(async () => {
     for (const node of [leader, other]) await cli('chaos', 'kill', node.name);
-    await page.reload();
+    await sees(page.getByRole('alert'), /no majority, so nothing can be saved/);
+    await link(page, 'Names').click();
     await field(page, 'Search names').fill('fault.lan');
     await row(page, 'kept.fault.lan').waitFor();
-    await sees(page.getByRole('alert'), /no majority, so nothing can be saved/);
     assert(await button(page, 'New name').isDisabled());
     assert.match(await button(page, 'New name').getAttribute('title'), /no majority/);
 

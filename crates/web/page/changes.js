@@ -108,6 +108,8 @@ const VERBS = { import: 'Imported', rollback: 'Rolled back', undo: 'Undid a chan
 const TITLES = {
   'create snapshot': 'Created a snapshot', 'delete snapshot': 'Deleted a snapshot', 'add authority': 'Added a certificate authority',
   invite: 'Created an invitation', join: 'Joined the cluster', 'renew certificate': 'Renewed a certificate', revoke: 'Revoked access',
-  'cancel invitation': 'Cancelled an invitation',
+  'cancel invitation': 'Cancelled an invitation', 'add web root': 'Created the root certificate', 'add user': 'Added an account',
+  'update user': 'Changed an account', 'remove user': 'Removed an account', 'create token': 'Created a token', 'update token': 'Changed a token',
+  'revoke token': 'Revoked a token', 'reset password': 'Reset a password', 'set password': 'Set a password', 'sign out': 'Signed out everywhere',
 };
 const DIFFERENCES_MAX = 50;

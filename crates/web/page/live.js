@@ -79,6 +79,8 @@ function disconnect() {
 
 /** @param {Status} status */
 function takeStatus(status) {
+  // The status has no URL for a node that does not answer, which may be back when this one is gone.
+  for (const node of status.nodes) if (!node.reachable) node.web_url ??= state.status?.nodes.find((it) => it.name === node.name)?.web_url;
   state.status = status;
   [state.lostAt, heardAt] = [undefined, Date.now()];
   state.revision = Math.max(state.revision, ownNode()?.revision ?? 0);

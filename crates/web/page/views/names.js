@@ -255,7 +255,10 @@ function Changes({ rows }) {
 }
 
 /** @param {string} text @param {object[]} edits */
-const edit = (text, edits) => save(text, '/edits', { method: 'POST', body: { edits } });
+const edit = (text, edits) =>
+  save(text, '/edits', { method: 'POST', body: { edits } }).catch((error) => {
+    throw error.status === 413 ? new ApiError(413, { message: 'the selection is too large for one change', hint: 'choose at most 1,000 names' }) : error;
+  });
 
 /** @param {{ hosts: Host[], what: string }} props */
 function Tags({ hosts, what }) {
