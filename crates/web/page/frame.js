@@ -23,8 +23,8 @@ export function Side({ current }) {
           ${view === 'failover' && moved > 0 && html`<b aria-hidden="true" title="${count(moved, 'name')} not on the primary">${moved}</b>`}
         </a>`)}
       </nav>
-      <a class="health" href="#/nodes" aria-label="Cluster: ${verdict}">
-        <b><${State} tone=${tone}>${verdict}<//></b>
+      <a class="health" href="#/nodes">
+        <span class="hidden">Cluster: </span><b><${State} tone=${tone}>${verdict}<//></b>
         <span class="wide">${!state.lostAt && state.status?.nodes.slice(0, 7).map((member) => html`
           <span key=${member.name}><i class="dot ${standing(member)[0]}" />${member.name}<small>${standing(member)[1]}</small></span>`)}
         </span>

@@ -52,7 +52,7 @@ function listen() {
   const on = (name, handle) =>
     source.addEventListener(name, (event) => {
       // Changes may have been missed, and a new cluster has lower revisions.
-      if (!hasEvents && !isFirst) Object.assign(state, { epoch: state.epoch + 1, revision: 0 });
+      if (!hasEvents && !isFirst) Object.assign(state, { epoch: state.epoch + 1, revision: 0, changes: [] });
       hasEvents = true;
       clearTimeout(silence);
       silence = setTimeout(reconnect, SILENCE_MS_MAX);
@@ -95,10 +95,9 @@ function takeStatus(status) {
 }
 
 /** @param {Change} change */
-function takeChange({ revision, differences }) {
-  state.revision = Math.max(state.revision, revision);
-  if (state.fresh.size > FRESH_MAX) state.fresh.clear();
-  for (const { after } of differences.slice(0, FRESH_MAX)) if (after) state.fresh.set(after.id, Date.now());
+function takeChange(change) {
+  state.revision = Math.max(state.revision, change.revision);
+  state.changes = [...state.changes.slice(1 - CHANGES_MAX), { ...change, arrived: Date.now() }];
 }
 
 document.addEventListener('visibilitychange', () => (document.hidden ? disconnect() : connect()));
@@ -107,7 +106,7 @@ document.addEventListener('visibilitychange', () => (document.hidden ? disconnec
 export function forget() {
   disconnect();
   cache.clear();
-  update({ status: undefined, failover: undefined, lostAt: undefined });
+  update({ status: undefined, failover: undefined, changes: [], lostAt: undefined });
 }
 
 /** The last answer for each path: a view opens at once, and also while the node is gone. @type {Map<string, Read>} */
@@ -119,11 +118,12 @@ export const local = (path) => withQuery(path, { consistency: 'local' });
 /**
  * Reads a path, and again after each change. One read is under way at a time, and slow ones are repeated less often.
  * @param {string | undefined | false} path nothing is read without one
- * @param {{ method?: string, keep?: boolean, tick?: unknown }} [options] `keep` shows the data of the previous path
- *   meanwhile; a new `tick` reads again
+ * @param {{ method?: string, keep?: boolean, tick?: unknown, apply?: (data: any, change: Change) => any }} [options]
+ *   `keep` shows the data of the previous path meanwhile; a new `tick` reads again; `apply` saves a read if it returns
+ *   the data after the change
  * @returns {{ data: any, more: boolean, error: ApiError | undefined, loading: boolean }} `more`: there is a next page
  */
-export function useRead(path, { method, keep, tick } = {}) {
+export function useRead(path, { method, keep, tick, apply } = {}) {
   const [, render] = useReducer((/** @type {number} */ count) => count + 1, 0);
   const reader = useRef({
     path, wanted: '', revision: 0, busy: false,
@@ -135,6 +135,12 @@ export function useRead(path, { method, keep, tick } = {}) {
   }
   const it = reader.current;
   it.read = (path && cache.get(path)) || it.read;
+  for (const change of state.changes) {
+    const data = path && it.read?.revision === change.previous && !it.read.more && apply?.(it.read.data, change);
+    if (!data) continue;
+    cache.set(path, (it.read = { data, more: false, revision: change.revision }));
+    it.revision = Math.max(it.revision, change.revision);
+  }
   const wanted = `${state.epoch} ${tick}`;
   const isDue = Boolean(path) && !it.busy && (it.wanted !== wanted || it.revision < state.revision);
 
@@ -171,5 +177,5 @@ const ANSWER_MS_MAX = 2000;
 const RECONNECT_MS = 1500;
 const ELECTION_MS_MAX = 3000;
 const PAUSE_MS_MAX = 2000;
-const FRESH_MAX = 50;
+const CHANGES_MAX = 20;
 const CACHED_MAX = 24;

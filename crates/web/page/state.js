@@ -1,7 +1,7 @@
 // The state that all views share. Each update renders the whole page again; Preact keeps focus and typed text.
 
 /** @import { ComponentChild } from 'preact' */
-/** @import { Failover, Me, Member, Role, Status } from './types.js' */
+/** @import { Change, Failover, Me, Member, Role, Status } from './types.js' */
 /** @typedef {{ text: string, detail?: string, tone?: 'wait' | 'bad', revision?: number, undo?: boolean }} Message */
 
 export const state = {
@@ -23,8 +23,8 @@ export const state = {
   noMajority: false,
   /** Whether the node now runs another version than the one that served this page. */
   outdated: false,
-  /** The ids of the hosts and records in the latest changes, with the time of their arrival. @type {Map<string, number>} */
-  fresh: new Map(),
+  /** The latest changes, the oldest first, with the time of their arrival. @type {(Change & { arrived: number })[]} */
+  changes: [],
   /** @type {Message | undefined} */
   message: undefined,
   /** @type {ComponentChild} */

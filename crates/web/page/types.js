@@ -25,7 +25,7 @@
  * @typedef {{ names: FailoverName[], observers: { name: string, site: string | null, problem: string | null }[] }} Failover
  * @typedef {{ address: string, check: string, site: string | null, verdict: string, observations: Observation[] }} Verdict
  * @typedef {{ name: string, site: string | null, before: string[], after: string[] }} Move
- * @typedef {{ revision: number, changed_at: string, changed_by: string, changed_from: string | null, action: string,
+ * @typedef {{ revision: number, previous: number, changed_at: string, changed_by: string, changed_from: string | null, action: string,
  *   hosts: number, differences: Difference[], verdicts?: Verdict[], moves?: Move[] }} Change
  * @typedef {{ snapshot_id: string, name: string | null, trigger: string, created_at: string, created_by: string,
  *   revision: number, entry_count: number }} Snapshot

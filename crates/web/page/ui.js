@@ -67,17 +67,20 @@ export function Action({ needs = 'editor', icon, disabled, title, children, ...r
 export function Menu({ label, face, look = 'icon', children }) {
   const id = useId();
   const button = useRef(/** @type {HTMLElement | null} */ (null));
+  // A table has many menus: their items are rendered when they are first needed.
+  const [wasOpened, setOpened] = useState(false);
   /** @param {Event & { currentTarget: HTMLElement }} event */
   function place({ currentTarget: menu }) {
     const { top, bottom, right } = /** @type {HTMLElement} */ (button.current).getBoundingClientRect();
-    const opensUp = bottom + 48 * menu.childElementCount + 80 > innerHeight && top > innerHeight / 2;
+    const opensUp = innerHeight - bottom < Math.min(top, 300);
+    setOpened(true);
     menu.style.top = `${scrollY + (opensUp ? top - 4 : bottom + 4)}px`;
     menu.style.left = `${Math.max(right, 200)}px`;
     menu.style.translate = `-100% ${opensUp ? '-100%' : '0'}`;
   }
   return html`
     <button type="button" ref=${button} class=${look} popovertarget=${id} aria-label=${face ? undefined : label}>${face ?? html`<${Icon} name="more" />`}</button>
-    <div id=${id} class="menu" popover="auto" onbeforetoggle=${place} onClick=${(event) => event.currentTarget.hidePopover()}>${children}</div>`;
+    <div id=${id} class="menu" popover="auto" onbeforetoggle=${place} onClick=${(event) => event.currentTarget.hidePopover()}>${wasOpened && children}</div>`;
 }
 
 /** A choice of one. @param {{ label: string, options: [string, ComponentChildren][], value: string, onChange: (value: string) => void }} props */
@@ -130,7 +133,7 @@ export function Progress({ after = 0, children }) {
 }
 
 /** A value that follows another once that has rested. @template T @param {T} value @returns {T} */
-export function useRested(value, milliseconds = 150) {
+export function useRested(value, milliseconds = 100) {
   const [rested, setRested] = useState(value);
   useEffect(() => {
     const timer = setTimeout(() => setRested(value), milliseconds);

@@ -3,7 +3,7 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { ApiError, call, withQuery } from '../api.js';
 import { inBrief, subject } from '../changes.js';
-import { capital, count } from '../format.js';
+import { capital, count, grouped } from '../format.js';
 import { useForm } from '../forms.js';
 import { answer } from '../query.js';
 import { may, obstacle } from '../state.js';
@@ -119,7 +119,7 @@ export default function Import() {
 /** @param {{ numbers: number[] }} props */
 const Totals = ({ numbers }) => html`
   <dl class="totals">${[['New', 'ok'], ['Changed', 'accent'], ['Deleted', 'bad'], ['Unchanged', ''], ['Not imported', 'warn']].map(([label, tone], index) => html`
-    <div><dt>${label}</dt><dd class=${numbers[index] ? tone : ''}>${numbers[index].toLocaleString('en')}</dd></div>`)}
+    <div><dt>${label}</dt><dd class=${numbers[index] ? tone : ''}>${grouped(numbers[index])}</dd></div>`)}
   </dl>`;
 
 /** @param {{ preview: Imported, changed: number }} props */

@@ -2,7 +2,7 @@
 
 import { useState } from 'preact/hooks';
 import { url } from '../api.js';
-import { listed, seconds, words } from '../format.js';
+import { grouped, listed, seconds, words } from '../format.js';
 import { closeDialog, Dialog, Field, invalid, useForm } from '../forms.js';
 import { local, useRead } from '../live.js';
 import { bits, storedName } from '../query.js';
@@ -153,7 +153,7 @@ const some = (value) => (value.length ? value : undefined);
 
 /** @param {Record<string, string>} values @param {string} field */
 function whole(values, field, max = 1_000_000_000) {
-  if (!/^\d+$/.test(values[field].trim()) || Number(values[field]) > max) throw invalid(field, `enter a whole number up to ${max.toLocaleString('en')}`);
+  if (!/^\d+$/.test(values[field].trim()) || Number(values[field]) > max) throw invalid(field, `enter a whole number up to ${grouped(max)}`);
   return Number(values[field]);
 }
 

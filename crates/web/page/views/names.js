@@ -3,7 +3,7 @@
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { API, ApiError, withQuery } from '../api.js';
 import { failoverLink, failoverNames, position } from '../cluster.js';
-import { ago, count, moment, remaining, words } from '../format.js';
+import { ago, count, grouped, moment, remaining, words } from '../format.js';
 import { closeDialog, Dialog, Field, FieldError, invalid, openDialog, useForm, Waiting } from '../forms.js';
 import { local, useRead } from '../live.js';
 import { answer, bits, parseQuery } from '../query.js';
@@ -12,7 +12,7 @@ import { attempt, save } from '../toast.js';
 import { Action, Empty, Failure, Head, html, Icon, Menu, Missing, Name, Notice, Prose, Search, Segments, State, useRested } from '../ui.js';
 import { asHost, NewName, pathOf } from './name-form.js';
 
-/** @import { Host } from '../types.js' */
+/** @import { Change, Host } from '../types.js' */
 /** @typedef {{ key: string, kind: string, host: Host, hosts: Host[], changed: string }} Row a failover name has several hosts */
 /** @typedef {{ host: Host, field: 'ip_address' | 'comment', text: string }} Draft */
 
@@ -25,7 +25,7 @@ export default function Names() {
   const [picked, setPicked] = useState(/** @type {Set<string>} */ (new Set()));
   const { text, kind, by, isDescending } = choice;
 
-  const first = useRead(local(`/hosts?limit=${LOADED_MAX}`));
+  const first = useRead(local(`/hosts?limit=${LOADED_MAX}`), { apply: afterChange });
   const records = useRead(local('/records'));
   const rested = useRested(text.trim());
   const isRemote = first.more && Boolean(rested) && !parseQuery(rested).problem;
@@ -40,7 +40,7 @@ export default function Names() {
   const isSearching = first.more && (text.trim() !== rested || found.loading);
   const total = first.more ? (ownNode()?.hosts ?? 0) + (records.data?.length ?? 0) : all.length;
   const onNodes = state.status ? ` on ${count(state.status.nodes.length, 'node')}` : '';
-  const kinds = KINDS.map(([key, label]) => [key, html`${label} <b>${matching.filter((row) => key === 'all' || row.kind === key).length.toLocaleString('en')}</b>`]);
+  const kinds = KINDS.map(([key, label]) => [key, html`${label} <b>${grouped(matching.filter((row) => key === 'all' || row.kind === key).length)}</b>`]);
   const error = first.error ?? found.error ?? records.error;
   const exports = EXPORTS.map(([format, label]) => html`<a class="button" href=${API + local(`/export?format=${format}`)} download><${Icon} name="down" />${label}</a>`);
   const importing = may('editor') && html`<a class="button" href="#/import"><${Icon} name="up" />Import</a>`;
@@ -77,12 +77,19 @@ export default function Names() {
       <div class="card">${content()}</div>
       ${selection.length > 0 && html`
         <div class="selection" role="group" aria-label="Selection">
-          <b>${selection.length.toLocaleString('en')} selected</b>
+          <b>${grouped(selection.length)} selected</b>
           <div class="actions">
             <${Changes} rows=${selection} /><button class="icon" aria-label="Clear the selection" onClick=${() => setPicked(new Set())}><${Icon} name="x" /></button>
           </div>
         </div>`}
     </section>`;
+}
+
+/** The hosts after a change; undefined if they must be read again. @param {Host[]} hosts @param {Change} change */
+function afterChange(hosts, { hosts: changed, differences }) {
+  const ids = new Set(differences.map(({ before }) => before?.id));
+  const next = hosts.filter(({ id }) => !ids.has(id)).concat(differences.flatMap(({ after }) => (after && !after.type ? [after] : [])));
+  return differences.length >= changed && next.length <= LOADED_MAX ? next : undefined;
 }
 
 /** @param {Host[]} hosts */
@@ -175,7 +182,7 @@ function NameRow({ row, index, isPicked, toggle, draft, setDraft }) {
   const [tone, where] = failover ? position(failover) : [];
   const href = isFailover ? failoverLink({ name: hostname, site }) : `#/${host.type ? 'record' : 'host'}/${host.id}`;
   const isOff = hosts.every((it) => it.disabled);
-  const isFresh = hosts.some((it) => Date.now() - (state.fresh.get(it.id) ?? 0) < FRESH_MS);
+  const isFresh = state.changes.some(({ revision, arrived }) => Date.now() - arrived < FRESH_MS && hosts.some(({ version }) => Number(version) === revision));
   const type = host.type && (/^A+$/.test(host.type) ? 'Wildcard' : host.type);
   const shown = isFailover ? failover?.addresses.join(', ') : answer(host).replace(/\.$/, '').replace(/^\d+ \d+ (\d+) (\S+)$/, host.type === 'SRV' ? '$2:$1' : '$&');
 
@@ -183,7 +190,7 @@ function NameRow({ row, index, isPicked, toggle, draft, setDraft }) {
   function editable(field, content) {
     if (draft?.field === field) return html`<${Cell} draft=${draft} current=${host} setDraft=${setDraft} />`;
     if (!may('editor') || isFailover || !host[field] || obstacle()) return content;
-    return html`<button class="plain edit" title="Edit in place" onClick=${() => setDraft({ host, field, text: host[field] ?? '' })}>${content ?? ''}</button>`;
+    return html`<button class="plain edit" title="Edit in place" onClick=${() => setDraft({ host, field, text: host[field] ?? '' })}>${content}</button>`;
   }
 
   return html`
@@ -196,11 +203,11 @@ function NameRow({ row, index, isPicked, toggle, draft, setDraft }) {
         ${host.aliases.length > 0 && html`<small title=${host.aliases.join(', ')}>+${count(host.aliases.length, 'alias', 'aliases')}</small>`}
       </th>
       <td class="answer">${editable('ip_address', html`<code title=${shown}>${shown}</code>`)}</td>
-      <td class="note">
-        ${failover && html`<${State} tone=${tone}><span>${where}${tone !== 'ok' && failover.since && html`<span class="wide"> since ${moment(failover.since)}</span>`}</span><//> `}
-        ${host.expires_at && html`<${State} tone="wait">Expires in ${remaining(host.expires_at)}<//> `}
-        ${host.tags.map((tag) => html`<span class="tag">${tag}</span>`)}${editable('comment', host.comment)}
-      </td>
+      <td class="note"><div class="line">
+        ${failover && html`<${State} tone=${tone}><span>${where}${tone !== 'ok' && failover.since && html`<span class="wide"> since ${moment(failover.since)}</span>`}</span><//>`}
+        ${host.expires_at && html`<${State} tone="wait">Expires in ${remaining(host.expires_at)}<//>`}
+        ${host.tags.map((tag) => html`<span class="tag">${tag}</span>`)}${editable('comment', host.comment && html`<span>${host.comment}</span>`)}
+      </div></td>
       <td class="when">${ago(row.changed)}</td>
       <td class="end">${may('editor') && html`
         <${Menu} label="Actions for ${hostname}"><a class="button" href=${href}><${Icon} name="pen" />Edit</a><${Changes} rows=${[row]} /><//>`}</td>
@@ -255,10 +262,10 @@ function Changes({ rows }) {
 }
 
 /** @param {string} text @param {object[]} edits */
-const edit = (text, edits) =>
-  save(text, '/edits', { method: 'POST', body: { edits } }).catch((error) => {
-    throw error.status === 413 ? new ApiError(413, { message: 'the selection is too large for one change', hint: 'choose at most 1,000 names' }) : error;
-  });
+async function edit(text, edits) {
+  if (edits.length > EDITS_MAX) throw new ApiError(413, { message: 'the selection is too large for one change', hint: `choose at most ${count(EDITS_MAX, 'name')}` });
+  await save(text, '/edits', { method: 'POST', body: { edits } });
+}
 
 /** @param {{ hosts: Host[], what: string }} props */
 function Tags({ hosts, what }) {
@@ -280,6 +287,7 @@ function Tags({ hosts, what }) {
 }
 
 const LOADED_MAX = 2000;
+const EDITS_MAX = 1000;
 const MARGIN_ROWS = 6;
 const FRESH_MS = 6000;
 const KINDS = [['all', 'All'], ['hosts', 'Hosts'], ['failover', 'Failover'], ['records', 'Records']];

@@ -3,7 +3,7 @@
 import { useState } from 'preact/hooks';
 import { ApiError, changeOnce, url, withQuery } from '../api.js';
 import { behind, hasFailed, leader, standing } from '../cluster.js';
-import { ago, capital, count, elapsed, remaining } from '../format.js';
+import { ago, capital, count, elapsed, grouped, remaining } from '../format.js';
 import { Check, closeDialog, Dialog, Field, openDialog, useForm } from '../forms.js';
 import { useRead } from '../live.js';
 import { may, obstacle, ownNode, state } from '../state.js';
@@ -115,14 +115,14 @@ function MemberBox({ node }) {
 /** @param {Member} node */
 function facts(node) {
   const { name, reachable, version, memory, flush_ms, hosts, hooks, certificate_expires_at: end, web_url } = node;
-  const mebibytes = (/** @type {number} */ bytes) => Math.ceil(bytes / 2 ** 20).toLocaleString('en');
+  const size = (/** @type {number} */ bytes) => (bytes < 2 ** 30 ? `${Math.ceil(bytes / 2 ** 20)} MiB` : `${(bytes / 2 ** 30).toFixed(1)} GiB`);
   const share = memory?.limit_bytes && { width: `${Math.max(2, (100 * memory.needed_bytes) / memory.limit_bytes)}%` };
   const failed = hooks.filter(hasFailed).length;
   const cells = [
     version,
-    memory && html`${share && html`<span class="meter" aria-hidden="true"><i style=${share} /></span>`}${mebibytes(memory.needed_bytes)}${memory.limit_bytes && ` of ${mebibytes(memory.limit_bytes)}`} MiB`,
+    memory && html`${share && html`<span class="meter" aria-hidden="true"><i style=${share} /></span>`}${size(memory.needed_bytes)}${memory.limit_bytes && ` of ${size(memory.limit_bytes)}`}`,
     flush_ms === undefined ? '–' : `${flush_ms || '<1'} ms`,
-    hosts.toLocaleString('en'),
+    grouped(hosts),
     hooks.length ? html`<${State} tone=${failed ? 'warn' : 'ok'}>${failed || hooks.length} of ${hooks.length}${failed > 0 && ' failed'}<//>` : 'None',
     end && (Date.parse(end) > Date.now() ? `Valid for ${remaining(end)}` : html`<${State} tone="bad">Expired<//>`),
   ];
