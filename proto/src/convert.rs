@@ -9,6 +9,7 @@ mod host;
 mod import;
 mod policy;
 mod read;
+mod record;
 mod session;
 mod sink;
 mod snapshot;
@@ -18,8 +19,11 @@ use thiserror::Error;
 
 pub use change::{FindRevision, ListChanges, ReceivedChange, WatchChanges, change_to_wire};
 pub use failover::{Explain, FailoverFilter, ShowFailover, names_to_wire};
-pub use import::{ImportOptions, change_messages, conflict_mode_name, file_format, import_line};
+pub use import::{
+    ImportOptions, ImportScope, change_messages, conflict_mode_name, file_format, import_line,
+};
 pub use read::{Consistency, Get, List, Search};
+pub use record::{ListRecords, records_from_wire};
 pub use session::{SessionUse, edit_token, has_token};
 pub use sink::SinkState;
 pub use snapshot::{
@@ -134,6 +138,18 @@ pub enum InvalidMessage {
     /// There are too many `tags`.
     #[error("tags are too many")]
     Tags(#[source] hosts::TooMany),
+    /// The name, type or data of a record is invalid.
+    #[error("the record is not valid")]
+    Record(#[source] hosts::InvalidRecord),
+    /// An import has records or a file that its scope does not include.
+    #[error("records need the scope `records` or `all`, and a file needs `hosts` or `all`")]
+    Scope,
+    /// `ttl` is out of range.
+    #[error("ttl is not valid")]
+    Ttl(#[source] hosts::InvalidTtl),
+    /// The deletion of a record names the address of a host.
+    #[error("A and AAAA of a name without a wildcard are a host: use `host delete`")]
+    HostAsRecord,
     /// `comment` is not a comment.
     #[error("comment is not valid")]
     Comment(#[source] hosts::InvalidText),

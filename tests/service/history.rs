@@ -218,6 +218,7 @@ async fn a_stream_from_a_newer_node_waits_until_this_node_has_caught_up() {
         after: Some(host.version.parse().unwrap()),
         consistency: v1::Consistency::Local.into(),
         failover: None,
+        records: false,
     };
     let mut histories = histories(&cluster, behind);
     let (watched, ()) = tokio::join!(histories.watch_changes(request), async {

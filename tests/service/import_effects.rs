@@ -370,6 +370,7 @@ async fn a_dry_run_reports_a_change_that_is_too_long_for_the_log() {
     import(client, staged).await.unwrap();
     let diff = DiffSessionRequest {
         edit_token: edit_token.clone(),
+        records: false,
     };
     let mut sessions = SessionServiceClient::new(cluster.channel(1, EDITOR));
     is_too_long(sessions.diff_session(diff).await.map(drop));

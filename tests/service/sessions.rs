@@ -71,7 +71,10 @@ async fn open(client: &mut Sessions) -> Vec<Session> {
 
 async fn difference(client: &mut Sessions, token: &str) -> Vec<DiffSnapshotResponse> {
     let edit_token = token.into();
-    let request = DiffSessionRequest { edit_token };
+    let request = DiffSessionRequest {
+        edit_token,
+        records: false,
+    };
     all(client.diff_session(request).await.unwrap()).await
 }
 

@@ -16,6 +16,7 @@ pub(crate) mod history;
 pub(crate) mod host;
 mod host_ref;
 pub(crate) mod import_format;
+pub(crate) mod record;
 pub(crate) mod session;
 pub(crate) mod short_form;
 pub(crate) mod snapshot;
@@ -86,6 +87,9 @@ pub(crate) enum Command {
   router-hosts host list --filter tag:lab"
     )]
     Host(Box<Host>),
+    /// Show and change wildcards and other DNS records
+    #[command(subcommand, after_help = record::HELP)]
+    Record(Box<record::Record>),
     /// Edit all hosts in your editor as one change
     Edit(edit::Edit),
     /// Stage changes and commit them together
@@ -188,6 +192,10 @@ impl Command {
             },
             Self::Failover(command) => match command.as_ref() {
                 failover::Failover::Show { read, .. } => read,
+                _ => return false,
+            },
+            Self::Record(command) => match command.as_ref() {
+                record::Record::List { read, .. } => read,
                 _ => return false,
             },
             Self::Explain(explain) => &explain.read,

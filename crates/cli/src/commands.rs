@@ -22,6 +22,7 @@ mod new_node;
 #[cfg(feature = "node")]
 mod own_node;
 mod prompt;
+mod record;
 #[cfg(feature = "node")]
 mod root_access;
 #[cfg(feature = "node")]
@@ -89,6 +90,9 @@ pub(crate) fn run(Cli { global, command }: Cli) -> ExitCode {
         }
         Command::Host(command) => with_client(&global, is_read, async |client, output| {
             host::run(*command, client, output).await
+        }),
+        Command::Record(command) => with_client(&global, is_read, async |client, output| {
+            record::run(*command, client, output).await
         }),
         Command::Edit(command) => with_client(&global, is_read, async |client, output| {
             edit::run(command, client, output).await

@@ -157,6 +157,7 @@ impl Changes<'_> {
                 after: after.map(Revision::get),
                 consistency: consistency.to_wire(),
                 failover: failover.clone(),
+                records: true,
             };
             let request = request(message, None, attempt)?;
             history_service(channel).watch_changes(request).await

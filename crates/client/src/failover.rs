@@ -99,7 +99,16 @@ impl Client {
     /// # Errors
     /// `OLD_MEMBER`, with the names of the members that are not known to support policies.
     pub async fn require_policies(&mut self) -> Result<(), Failure> {
-        old_members(&self.status_without_hashes().await?).map_or(Ok(()), Err)
+        self.require_format(FormatLevel::FAILOVER, "sites and failover")
+            .await
+    }
+
+    /// Checks that all members read a record format. `subject` is what needs it, in the plural.
+    ///
+    /// # Errors
+    /// `OLD_MEMBER`, with the names of the members that are not known to read it.
+    pub async fn require_format(&mut self, format: u32, subject: &str) -> Result<(), Failure> {
+        old_members(&self.status_without_hashes().await?, format, subject).map_or(Ok(()), Err)
     }
 
     /// Whether all members report the same record format; false if that cannot be found out.
@@ -132,9 +141,8 @@ fn operation(command: &FailoverCommand) -> String {
     }
 }
 
-/// The failure for a cluster that cannot store policies.
-fn old_members(status: &Status) -> Option<Failure> {
-    let needed = FormatLevel::FAILOVER;
+/// The failure for a cluster that cannot store records of the format `needed`.
+fn old_members(status: &Status, needed: u32, subject: &str) -> Option<Failure> {
     let old = status
         .nodes
         .iter()
@@ -150,7 +158,7 @@ fn old_members(status: &Status) -> Option<Failure> {
         .collect();
     (status.usable_format < needed && !old.is_empty()).then(|| {
         let message = format!(
-            "sites and failover need a newer version on {}: upgrade and start it, or remove it from the cluster",
+            "{subject} need a newer version on {}: upgrade and start it, or remove it from the cluster",
             old.join(", ")
         );
         Failure::of(reasons::OLD_MEMBER, message)

@@ -35,7 +35,7 @@ pub struct View {
 }
 
 impl View {
-    fn at_revision(self) -> Option<u64> {
+    pub(super) fn at_revision(self) -> Option<u64> {
         self.at.map(Revision::get)
     }
 }
@@ -56,10 +56,12 @@ impl Client {
         host: &NewHost,
         key: &RequestKey,
     ) -> Result<Answer<ChangedHost>, Failure> {
-        if host.policy.is_some() {
+        if host.ttl.is_some() || host.expires.is_some() {
+            self.require_records().await?;
+        } else if host.policy.is_some() {
             self.require_policies().await?;
         }
-        let what = format!("add {} {}", host.address, host.hostname);
+        let what = format!("add {} {}", host.data, host.hostname);
         let mut message = v1::AddHostRequest::from(host);
         message.edit_token = self.edit_token();
         let answer = self
@@ -112,7 +114,9 @@ impl Client {
         expected: Option<Revision>,
         key: &RequestKey,
     ) -> Result<Answer<ChangedHost>, Failure> {
-        if patch.site.is_some() {
+        if patch.ttl.is_some() {
+            self.require_records().await?;
+        } else if patch.site.is_some() {
             self.require_policies().await?;
         }
         let what = format!("update {host}");
@@ -284,7 +288,7 @@ fn one<M>(
     })
 }
 
-fn changed<M>(
+pub(super) fn changed<M>(
     answer: Response<M>,
     parts: impl Fn(M) -> (Option<v1::HostEntry>, Vec<v1::Warning>),
 ) -> Result<Answer<ChangedHost>, Failure> {
@@ -306,7 +310,7 @@ fn changed<M>(
 }
 
 /// Collects the hosts of a stream. Each message is converted at once, because messages need several times the memory.
-async fn many<M>(
+pub(super) async fn many<M>(
     answer: Response<Streaming<M>>,
     entry: impl Fn(M) -> Option<v1::HostEntry>,
 ) -> Result<Result<Answer<Vec<Host>>, Failure>, Status> {

@@ -5,8 +5,8 @@ use super::{Answer, Client, IMPORT_TRY, RequestKey, request, revision_of};
 use crate::failure::{Failure, FileLines, reasons};
 use bytes::Bytes;
 use hosts::format::FileFormat;
-use hosts::{ConflictMode, Difference};
-use proto::convert::conflict_mode_name;
+use hosts::{ConflictMode, Difference, RecordCounts, RecordImport};
+use proto::convert::{ImportScope, conflict_mode_name};
 use proto::v1;
 use std::cell::RefCell;
 use std::sync::Arc;
@@ -27,6 +27,8 @@ pub struct ImportFile {
     pub skip_invalid: bool,
     /// Whether an exact import may delete all hosts.
     pub delete_all: bool,
+    /// The records to import in the same change. With [`RecordImport::only`], the file is empty.
+    pub records: Option<RecordImport>,
 }
 
 /// The result of an import, or of its dry run.
@@ -42,6 +44,8 @@ pub struct Import {
     pub deleted: i32,
     /// Hosts that were not imported.
     pub skipped: i32,
+    /// The changed records.
+    pub records: RecordCounts,
     /// Skipped lines whose content differs from the existing host.
     pub left_out: FileLines,
     /// Invalid lines that were skipped, names that have several addresses now, and reverse names that are not those of
@@ -67,6 +71,9 @@ pub enum Send<'a> {
 /// Bytes of the file in one message, as in clients of the earlier server.
 const CHUNK: usize = 64 * 1024;
 
+/// Records in one message: each has up to 20 KiB as text.
+const CHUNK_RECORDS: usize = 32;
+
 impl Client {
     /// Imports a file as one change. `sent` is called with the number of bytes sent so far; it restarts at 0 when the
     /// client tries another node.
@@ -76,6 +83,9 @@ impl Client {
         send: Send<'_>,
         sent: impl Fn(u64) + std::marker::Send + Sync + 'static,
     ) -> Result<Answer<Import>, Failure> {
+        if file.records.is_some() {
+            self.require_records().await?;
+        }
         let mut chunks = import_chunks(file);
         let (key, changes_max) = match send {
             Send::Change(key) => (Some(key), 0),
@@ -183,6 +193,7 @@ fn import_chunks(file: ImportFile) -> Vec<v1::ImportHostsRequest> {
         mode,
         skip_invalid,
         delete_all,
+        records,
     } = file;
     // The chunks share one buffer.
     let mut rest = Bytes::from(bytes);
@@ -190,6 +201,12 @@ fn import_chunks(file: ImportFile) -> Vec<v1::ImportHostsRequest> {
     while !rest.is_empty() {
         chunks.push(v1::ImportHostsRequest {
             chunk: rest.split_to(rest.len().min(CHUNK)),
+            ..Default::default()
+        });
+    }
+    for records in records.iter().flat_map(|it| it.rows.chunks(CHUNK_RECORDS)) {
+        chunks.push(v1::ImportHostsRequest {
+            records: records.iter().map(Into::into).collect(),
             ..Default::default()
         });
     }
@@ -201,6 +218,12 @@ fn import_chunks(file: ImportFile) -> Vec<v1::ImportHostsRequest> {
         first.conflict_mode = Some(conflict_mode_name(mode).to_owned());
         first.skip_invalid = skip_invalid.then_some(true);
         first.delete_all = delete_all.then_some(true);
+        let scope = match records {
+            None => ImportScope::Hosts,
+            Some(RecordImport { only: true, .. }) => ImportScope::Records,
+            Some(_) => ImportScope::All,
+        };
+        scope.name().clone_into(&mut first.scope);
     }
     if let Some(last) = chunks.last_mut() {
         last.last_chunk = true;
@@ -256,6 +279,7 @@ fn imported(
         warnings,
         warnings_total,
         changes: _,
+        records,
     } = summary.ok_or_else(|| malformed("the summary is missing"))?;
     if dry_run && !was_dry_run {
         return Err(malformed(
@@ -274,7 +298,8 @@ fn imported(
         return Err(Failure::of(reasons::IMPORT_FAILED, message).lines(lines));
     }
     let changed = [created, updated, deleted].map(|count| usize::try_from(count).unwrap_or(0));
-    let changed: usize = changed.iter().sum();
+    let records = RecordCounts::from(records.unwrap_or_default());
+    let changed = changed.iter().sum::<usize>() + records.total() as usize;
     if listed > 0 && listed != changed {
         return Err(malformed("the list of changes is incomplete"));
     }
@@ -285,6 +310,7 @@ fn imported(
             updated,
             deleted,
             skipped,
+            records,
             left_out: lines,
             warnings: FileLines::from_wire(warnings, warnings_total),
             changes: (listed == changed).then_some(changes),
@@ -308,6 +334,7 @@ mod tests {
                 mode: ConflictMode::Strict,
                 skip_invalid: true,
                 delete_all: false,
+                records: None,
             };
             let chunks = import_chunks(file);
             let joined: Vec<u8> = chunks.iter().flat_map(|part| part.chunk.to_vec()).collect();

@@ -27,6 +27,7 @@ mod learned;
 mod members;
 mod node_client;
 pub mod output;
+mod records;
 mod retry;
 mod session;
 pub mod settings;

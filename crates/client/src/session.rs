@@ -101,7 +101,14 @@ impl Client {
         let edit_token = self.required_token()?;
         let call = async |channel, attempt| {
             let edit_token = edit_token.clone();
-            let request = request(session::DiffSessionRequest { edit_token }, None, attempt)?;
+            let request = request(
+                session::DiffSessionRequest {
+                    records: true,
+                    edit_token,
+                },
+                None,
+                attempt,
+            )?;
             let answer = session_service(channel).diff_session(request).await?;
             let mut found = Vec::new();
             each(answer, |difference| {

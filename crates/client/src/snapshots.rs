@@ -57,7 +57,7 @@ impl Client {
         snapshots.into_iter().collect()
     }
 
-    /// A snapshot and its hosts, by address and then by name.
+    /// A snapshot, its hosts by address and then by name, and its records.
     pub async fn show_snapshot(
         &mut self,
         id: SnapshotId,
@@ -67,6 +67,7 @@ impl Client {
             let message = history::ShowSnapshotRequest {
                 snapshot_id: id.to_string(),
                 consistency: consistency.to_wire(),
+                records: true,
             };
             let request = request(message, None, attempt)?;
             let answer = history_service(channel).show_snapshot(request).await?;
@@ -104,6 +105,7 @@ impl Client {
             let message = history::DiffSnapshotRequest {
                 from: from.to_string(),
                 to: to.map(|to| to.to_string()),
+                records: true,
                 consistency: consistency.to_wire(),
             };
             let request = request(message, None, attempt)?;

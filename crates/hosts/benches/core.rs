@@ -172,13 +172,15 @@ fn core(c: &mut Criterion) {
     group.finish();
 
     let add = Command::AddHost(NewHost {
-        address: Address::parse("192.0.2.7").unwrap(),
+        data: Address::parse("192.0.2.7").unwrap().into(),
         hostname: Hostname::parse("nas.example.net").unwrap(),
         aliases: Default::default(),
         tags: Default::default(),
         comment: None,
         enabled: true,
         policy: None,
+        ttl: None,
+        expires: None,
     });
     for (name, hosts) in [("add to none", &empty), ("add to 100,000", &full)] {
         c.bench_function(name, |b| {

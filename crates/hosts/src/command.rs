@@ -8,6 +8,7 @@ use crate::event::{Change, Event};
 use crate::failover::{FailoverCommand, Judgement, Policy, Site, policy_bytes, with_site};
 use crate::host::{Host, HostId};
 use crate::name::{Aliases, Hostname};
+use crate::record::{Data, Record, RecordCommand, RecordCounts, RecordImport, RecordName, Ttl};
 use crate::snapshot::SnapshotId;
 use crate::snapshot_label::Label;
 use crate::stamp::Revision;
@@ -18,7 +19,7 @@ use crate::trust::{TrustCommand, TrustOutcome};
 /// A requested change, parsed and validated.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Command {
-    /// Add one host.
+    /// Add one host or record.
     AddHost(NewHost),
     /// Change some fields of one host.
     UpdateHost {
@@ -44,6 +45,8 @@ pub enum Command {
         mode: ConflictMode,
         /// Whether an exact import may delete all hosts.
         delete_all: bool,
+        /// The records to import in the same change; `None` leaves all records alone.
+        records: Option<RecordImport>,
     },
     /// Create a snapshot of all hosts. Snapshots that exceed the leader's retention are deleted in the same change.
     CreateSnapshot {
@@ -71,6 +74,8 @@ pub enum Command {
     Failover(FailoverCommand),
     /// Change verdicts. Only the leader itself sends it.
     Judge(Vec<Judgement>),
+    /// Change or delete records.
+    Record(RecordCommand),
 }
 
 /// A host of an imported file.
@@ -131,8 +136,8 @@ impl From<NewHost> for ImportRow {
 /// The fields of a host that a user sets: all but id, version and times.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct NewHost {
-    /// The address that the names resolve to.
-    pub address: Address,
+    /// The address that the names resolve to, or a DNS record.
+    pub data: Data,
     /// The first name, called the canonical name in hosts files.
     pub hostname: Hostname,
     /// Further names. A repetition of the hostname is dropped.
@@ -145,20 +150,53 @@ pub struct NewHost {
     pub enabled: bool,
     /// Its site and its place in a failover name.
     pub policy: Option<Arc<Policy>>,
+    /// How long resolvers may keep its answers; `None` for the default.
+    pub ttl: Option<Ttl>,
+    /// When the leader deletes it.
+    pub expires: Option<Timestamp>,
 }
 
 impl NewHost {
-    /// An enabled host without aliases, tags, comment and policy.
+    /// An enabled host or record without the optional fields.
     #[must_use]
-    pub fn new(address: Address, hostname: Hostname) -> Self {
+    pub fn new(data: impl Into<Data>, hostname: Hostname) -> Self {
         Self {
-            address,
+            data: data.into(),
             hostname,
             aliases: Aliases::default(),
             tags: Tags::default(),
             comment: None,
             enabled: true,
             policy: None,
+            ttl: None,
+            expires: None,
+        }
+    }
+
+    /// The address, unless it is a record.
+    #[must_use]
+    pub const fn address(&self) -> Option<Address> {
+        self.data.address()
+    }
+
+    /// The record, unless it is a host.
+    #[must_use]
+    pub const fn record(&self) -> Option<&Record> {
+        self.data.record()
+    }
+
+    /// Whether it is a record, and so in no hosts file.
+    #[must_use]
+    pub const fn is_record(&self) -> bool {
+        self.record().is_some()
+    }
+
+    /// The hostname, with the wildcard of a record.
+    #[must_use]
+    pub fn name(&self) -> RecordName {
+        RecordName {
+            hostname: self.hostname.clone(),
+            wildcard: self.data.is_wildcard(),
         }
     }
 
@@ -172,7 +210,7 @@ impl NewHost {
         let tags = self.tags.iter().map(|tag| tag.as_str().len());
         let comment = self.comment.iter().map(|text| text.as_str().len());
         let texts = names.chain(tags).chain(comment).sum::<usize>();
-        size_of::<Self>() + texts + policy_bytes(self.policy.as_deref())
+        size_of::<Self>() + texts + self.data.heap_bytes() + policy_bytes(self.policy.as_deref())
     }
 
     /// The same fields, without the hostname among the aliases.
@@ -185,23 +223,27 @@ impl NewHost {
 
     pub(crate) fn created_as(&self, id: HostId) -> Event {
         let Self {
-            address,
+            data,
             hostname,
             aliases,
             tags,
             comment,
             enabled,
             policy,
+            ttl,
+            expires,
         } = self.clone();
         Event::HostCreated {
             id,
-            address,
+            data,
             hostname,
             aliases,
             tags,
             comment,
             enabled,
             policy,
+            ttl,
+            expires,
         }
     }
 }
@@ -223,6 +265,10 @@ pub struct HostPatch {
     pub enabled: Option<bool>,
     /// A new site; `Some(None)` clears it. The rest of a policy is changed with [`Command::Failover`].
     pub site: Option<Option<Site>>,
+    /// A new TTL; `Some(None)` clears it.
+    pub ttl: Option<Option<Ttl>>,
+    /// A new end; `Some(None)` clears it.
+    pub expires: Option<Option<Timestamp>>,
 }
 
 impl HostPatch {
@@ -237,10 +283,12 @@ impl HostPatch {
             comment,
             enabled,
             site,
+            ttl,
+            expires,
         } = self.clone();
         let old = host.facts();
         NewHost {
-            address: address.unwrap_or(old.address),
+            data: address.map_or(old.data, Data::Address),
             hostname: hostname.unwrap_or(old.hostname),
             aliases: aliases.unwrap_or(old.aliases),
             tags: tags.unwrap_or(old.tags),
@@ -250,6 +298,8 @@ impl HostPatch {
                 Some(site) => with_site(old.policy.as_deref(), site),
                 None => old.policy,
             },
+            ttl: ttl.unwrap_or(old.ttl),
+            expires: expires.unwrap_or(old.expires),
         }
     }
 }
@@ -340,6 +390,8 @@ pub struct EditCounts {
     pub deleted: u32,
     /// Hosts that others changed during the session, and that keep those changes.
     pub left_out: u32,
+    /// The records that it changed. The other numbers are those of hosts.
+    pub records: RecordCounts,
 }
 
 impl Outcome {
@@ -403,6 +455,8 @@ pub struct RollbackCounts {
     pub updated: u32,
     /// Hosts deleted because they were added after the snapshot.
     pub deleted: u32,
+    /// The records that it changed.
+    pub records: RecordCounts,
 }
 
 /// The result of an import: `processed` is the sum of `created`, `updated` and `skipped`.
@@ -420,6 +474,8 @@ pub struct ImportCounts {
     pub left_out: LeftOut,
     /// Hosts that an exact import deleted. They are no rows, so `processed` does not include them.
     pub deleted: u32,
+    /// The records that it changed. They are no rows either.
+    pub records: RecordCounts,
 }
 
 /// Skipped rows whose information is lost: one of their names does not exist now, or the host with their names has
@@ -440,6 +496,7 @@ impl Command {
             rows: hosts.into_iter().map(ImportRow::from).collect(),
             mode,
             delete_all: false,
+            records: None,
         }
     }
 
@@ -448,8 +505,15 @@ impl Command {
     pub fn bytes(&self) -> usize {
         match self {
             Self::AddHost(host) => host.bytes(),
-            Self::ImportHosts { rows, .. } => rows.iter().map(|row| row.host.bytes()).sum(),
-            Self::UpdateHost { patch, .. } => {
+            Self::ImportHosts { rows, records, .. } => {
+                let records = records.iter().flat_map(|records| &records.rows);
+                rows.iter()
+                    .map(|row| &row.host)
+                    .chain(records)
+                    .map(NewHost::bytes)
+                    .sum()
+            }
+            Self::UpdateHost { patch, .. } | Self::Record(RecordCommand::Update { patch, .. }) => {
                 let HostPatch {
                     address: _,
                     hostname: _,
@@ -458,6 +522,8 @@ impl Command {
                     comment,
                     enabled: _,
                     site: _,
+                    ttl: _,
+                    expires: _,
                 } = patch;
                 let aliases = aliases.iter().flatten().map(|name| name.as_str().len());
                 let tags = tags.iter().flatten().map(|tag| tag.as_str().len());
@@ -469,6 +535,7 @@ impl Command {
             | Self::DeleteSnapshot { .. }
             | Self::RollBack { .. }
             | Self::Failover(_)
+            | Self::Record(_)
             | Self::Withdraw => size_of::<Self>(),
             Self::Trust(command) => command.bytes(),
             Self::Judge(judgements) => judgements.iter().map(Judgement::bytes).sum(),
@@ -510,7 +577,18 @@ impl Command {
                 }),
             // Without the ids: an older leader ignores them, and must recognise a retry. Without the permission to delete
             // all: it does not change what is requested.
-            Self::ImportHosts { rows, mode, .. } => {
+            Self::ImportHosts {
+                rows,
+                mode,
+                records,
+                ..
+            } => {
+                if let Some(RecordImport { rows, only }) = records {
+                    canon
+                        .byte(60)
+                        .byte(u8::from(*only))
+                        .list(rows, Canon::facts);
+                }
                 canon.byte(4).byte(match mode {
                     ConflictMode::Skip => 1,
                     // Both have one code: older versions had only `Replace`, and must recognise a retry.
@@ -536,6 +614,7 @@ impl Command {
             Self::Trust(command) => command.add_to(canon.byte(9)),
             Self::Failover(command) => command.add_to(canon.byte(10)),
             Self::Judge(judgements) => canon.byte(11).list(judgements, Canon::judgement),
+            Self::Record(command) => command.add_to(canon.byte(61)),
         };
         canon.fingerprint()
     }

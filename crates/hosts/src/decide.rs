@@ -13,6 +13,7 @@ use crate::host::{Host, HostId};
 use crate::import::import;
 use crate::plan::{check_version, plan};
 use crate::projection::Projection;
+use crate::record;
 use crate::rejection::Rejection;
 use crate::retention::Retention;
 use crate::rollback::roll_back;
@@ -108,13 +109,14 @@ fn draft(
             id,
             patch,
             expected,
-        } => update(hosts, *id, patch, *expected, stamp)?,
-        Command::DeleteHost { id, expected } => delete(hosts, *id, *expected)?,
+        } => update(find(hosts, *id)?, patch, *expected, stamp)?,
+        Command::DeleteHost { id, expected } => delete(find(hosts, *id)?, *expected)?,
         Command::ImportHosts {
             rows,
             mode,
             delete_all,
-        } => import(hosts, rows, *mode, *delete_all, stamp)?,
+            records,
+        } => import(hosts, rows, records.as_ref(), *mode, *delete_all, stamp)?,
         Command::CreateSnapshot { name, trigger } => {
             let id = new_snapshot_id(hosts, stamp);
             let mut events = retention.retire_snapshots(hosts, stamp.at, None);
@@ -139,6 +141,7 @@ fn draft(
         Command::Trust(command) => trust::draft(hosts, command, &MemberNames::new(), stamp)?,
         Command::Failover(command) => failover::draft(hosts, command, stamp)?,
         Command::Judge(judgements) => failover::judge(hosts, judgements, stamp)?,
+        Command::Record(command) => record::draft(hosts, command, stamp)?,
     })
 }
 
@@ -181,14 +184,14 @@ fn add(hosts: &Projection, host: &NewHost, stamp: &Stamp) -> Drafted {
     })
 }
 
-fn update(
-    hosts: &Projection,
-    id: HostId,
+pub(crate) fn update(
+    host: &Arc<Host>,
     patch: &HostPatch,
     expected: Option<Revision>,
     stamp: &Stamp,
 ) -> Result<Drafted, Rejection> {
-    let host = find(hosts, id, expected)?;
+    let id = host.id;
+    expected.map_or(Ok(()), |version| check_version(host, version))?;
     let mut facts = patch.applied_to(host).normalised();
     if let Some(place) = host.failover().filter(|_| facts.enabled && !host.enabled) {
         let place = Some(place.healthy_from(stamp.at));
@@ -210,12 +213,9 @@ fn update(
     }))
 }
 
-fn delete(
-    hosts: &Projection,
-    id: HostId,
-    expected: Option<Revision>,
-) -> Result<Drafted, Rejection> {
-    let host = find(hosts, id, expected)?;
+pub(crate) fn delete(host: &Arc<Host>, expected: Option<Revision>) -> Result<Drafted, Rejection> {
+    let id = host.id;
+    expected.map_or(Ok(()), |version| check_version(host, version))?;
     Ok(Drafted::Change(Draft {
         events: vec![Event::HostDeleted {
             id,
@@ -227,16 +227,10 @@ fn delete(
     }))
 }
 
-fn find(
-    hosts: &Projection,
-    id: HostId,
-    expected: Option<Revision>,
-) -> Result<&Arc<Host>, Rejection> {
-    let host = hosts.host(id).ok_or(Rejection::NotFound { id })?;
-    if let Some(version) = expected {
-        check_version(host, version)?;
-    }
-    Ok(host)
+/// The host with this id. Records have commands of their own, so that earlier clients never get one.
+fn find(hosts: &Projection, id: HostId) -> Result<&Arc<Host>, Rejection> {
+    let host = hosts.host(id).filter(|host| !host.is_record());
+    host.ok_or(Rejection::NotFound { id })
 }
 
 fn expectation(id: HostId, expected: Option<Revision>) -> Vec<Expected> {
@@ -265,21 +259,22 @@ pub(crate) fn difference_events(
 pub(crate) fn update_events(host: &Host, wanted: &NewHost) -> Vec<Event> {
     let id = host.id;
     let NewHost {
-        address,
+        data,
         hostname,
         aliases,
         tags,
         comment,
         enabled,
         policy,
+        ttl,
+        expires,
     } = wanted.clone();
     let mut events = Vec::new();
-    if host.address != address {
-        events.push(Event::IpAddressChanged {
-            id,
-            old: host.address,
-            new: address,
-        });
+    // The data of a record never changes.
+    if let (Some(old), Some(new)) = (host.address(), data.address())
+        && old != new
+    {
+        events.push(Event::IpAddressChanged { id, old, new });
     }
     if host.hostname != hostname {
         events.push(Event::HostnameChanged {
@@ -315,6 +310,14 @@ pub(crate) fn update_events(host: &Host, wanted: &NewHost) -> Vec<Event> {
             old: host.policy.clone(),
             new: policy,
         });
+    }
+    if host.ttl != ttl {
+        let (old, new) = (host.ttl, ttl);
+        events.push(Event::TtlChanged { id, old, new });
+    }
+    if host.expires != expires {
+        let (old, new) = (host.expires, expires);
+        events.push(Event::ExpiryChanged { id, old, new });
     }
     match (host.enabled, enabled) {
         (false, true) => events.push(Event::HostEnabled { id }),

@@ -13,7 +13,9 @@ use crate::command::{HostPatch, NewHost};
 use crate::failover::Policy;
 use crate::host::{Host, HostId};
 use crate::name::Aliases;
+use crate::record::{Data, Ttl};
 use crate::tags::{Comment, Tags};
+use crate::time::Timestamp;
 
 /// The SHA-256 of `bytes` (FIPS 180-4).
 #[must_use]
@@ -238,20 +240,46 @@ impl Canon {
 
     pub(crate) fn facts(&mut self, facts: &NewHost) -> &mut Self {
         let NewHost {
-            address,
+            data,
             hostname,
             aliases,
             tags,
             comment,
             enabled,
             policy,
+            ttl,
+            expires,
         } = facts;
-        self.address(*address)
+        self.data(data)
             .text(hostname.as_str())
             .aliases(aliases)
             .tags(tags)
             .comment(comment)
+            .lifetime(*ttl, *expires)
             .state(*enabled, policy.as_deref())
+    }
+
+    /// An address, or a record, which begins with a length that no address has.
+    fn data(&mut self, data: &Data) -> &mut Self {
+        match data {
+            Data::Address(address) => self.address(*address),
+            Data::Record(record) => self
+                .number(0)
+                .byte(u8::from(record.is_wildcard()))
+                .number(record.kind().number().into())
+                .bytes(record.rdata()),
+        }
+    }
+
+    /// The TTL and the end of a host. Without them, the encoding is that of earlier versions, in which a byte below 4 follows.
+    fn lifetime(&mut self, ttl: Option<Ttl>, expires: Option<Timestamp>) -> &mut Self {
+        if let Some(ttl) = ttl {
+            self.byte(4).number(ttl.seconds().into());
+        }
+        if let Some(expires) = expires {
+            self.byte(5).number(expires.as_millis());
+        }
+        self
     }
 
     /// Whether a host is enabled, and its policy. Without one, the encoding is that of earlier versions.
@@ -271,8 +299,16 @@ impl Canon {
             comment,
             enabled,
             site,
+            ttl,
+            expires,
         } = patch;
-        // Without a site, the encoding is that of earlier versions, which begins with 0 or 1.
+        // Without these three, the encoding is that of earlier versions, which begins with 0 or 1.
+        if ttl.is_some() || expires.is_some() {
+            self.byte(3)
+                .byte(u8::from(ttl.is_some()))
+                .byte(u8::from(expires.is_some()))
+                .lifetime(ttl.flatten(), expires.flatten());
+        }
         if let Some(site) = site {
             self.byte(2).site(site.as_ref());
         }
@@ -287,23 +323,26 @@ impl Canon {
     pub(crate) fn host(&mut self, host: &Host) -> &mut Self {
         let Host {
             id,
-            address,
+            data,
             hostname,
             aliases,
             tags,
             comment,
             enabled,
             policy,
+            ttl,
+            expires,
             version,
             created,
             updated,
         } = host;
         self.id(*id)
-            .address(*address)
+            .data(data)
             .text(hostname.as_str())
             .aliases(aliases)
             .tags(tags)
             .comment(comment)
+            .lifetime(*ttl, *expires)
             .state(*enabled, policy.as_deref())
             .number(version.get())
             .number(created.as_millis())

@@ -15,13 +15,13 @@ use std::sync::Arc;
 
 use thiserror::Error;
 
-use crate::address::Address;
 use crate::command::NewHost;
 use crate::format::ParseFault;
 use crate::format::text::{BYTE_ORDER_MARK, convert_utf16, decode, line_ranges, lines};
 use crate::host::Host;
 use crate::limits::LISTED_MAX;
 use crate::name::Hostname;
+use crate::record::Data;
 
 pub use commands::commands;
 pub use line::line;
@@ -83,7 +83,7 @@ pub enum EditFault {
     #[error("duplicate of an earlier line: {address} {name}")]
     Duplicate {
         /// The address.
-        address: Address,
+        address: Data,
         /// The name.
         name: Hostname,
     },
@@ -128,10 +128,12 @@ impl EditableText {
     /// [`EditErrors`] with all lines that cannot be read.
     pub fn read(&self, text: &[u8]) -> Result<Vec<Edit>, EditErrors> {
         let new = read_lines(text)?;
-        // As their lines are read: another form of a stored tag is no edit, and a line has no policy.
+        // As their lines are read: another form of a stored tag is no edit, and a line has no policy, TTL or end.
         let old = self.hosts.iter().map(|host| NewHost {
             tags: host.tags.composed(),
             policy: None,
+            ttl: None,
+            expires: None,
             ..host.facts()
         });
         let old: Vec<_> = old.collect();
@@ -149,7 +151,12 @@ impl EditableText {
             }
             if *facts != new {
                 let (old, policy) = (host.clone(), host.policy.clone());
-                let new = NewHost { policy, ..new };
+                let new = NewHost {
+                    policy,
+                    ttl: old.ttl,
+                    expires: old.expires,
+                    ..new
+                };
                 edits.push(Edit::Update { old, new });
             }
         }
@@ -182,12 +189,12 @@ impl EditableText {
 
 impl Edit {
     /// Its position in a list: by address, then by name.
-    fn place(&self) -> (Address, Hostname) {
+    fn place(&self) -> (Data, Hostname) {
         match self {
             Self::Add(host) | Self::Update { new: host, .. } => {
-                (host.address, host.hostname.clone())
+                (host.data.clone(), host.hostname.clone())
             }
-            Self::Delete(host) => (host.address, host.hostname.clone()),
+            Self::Delete(host) => (host.data.clone(), host.hostname.clone()),
         }
     }
 
@@ -256,7 +263,7 @@ fn read_lines(text: &[u8]) -> Result<Vec<NewHost>, EditErrors> {
         };
         let names: Vec<_> = host
             .names()
-            .map(|name| (host.address, name.clone()))
+            .map(|name| (host.data.clone(), name.clone()))
             .collect();
         match names.iter().find(|name| taken.contains(*name)).cloned() {
             Some((address, name)) => errors.add(number, EditFault::Duplicate { address, name }),

@@ -11,10 +11,12 @@ use crate::command::{EditCounts, ImportCounts, RollbackCounts};
 use crate::failover::{Judgement, Policy, Verdict};
 use crate::host::{Host, HostId};
 use crate::name::{Aliases, Hostname};
+use crate::record::{Data, Ttl};
 use crate::snapshot::SnapshotId;
 use crate::snapshot_label::Label;
 use crate::stamp::{Revision, Stamp};
 use crate::tags::{Comment, Tags};
+use crate::time::Timestamp;
 use crate::trust::{TrustEvent, TrustReply};
 
 /// Events that take effect together, as one log entry, or not at all.
@@ -48,8 +50,8 @@ pub enum Event {
     HostCreated {
         /// The new host.
         id: HostId,
-        /// Its address.
-        address: Address,
+        /// Its address, or the record.
+        data: Data,
         /// The hostname.
         hostname: Hostname,
         /// The aliases.
@@ -62,6 +64,10 @@ pub enum Event {
         enabled: bool,
         /// The policy.
         policy: Option<Arc<Policy>>,
+        /// The TTL.
+        ttl: Option<Ttl>,
+        /// When it ends.
+        expires: Option<Timestamp>,
     },
     /// A new address.
     IpAddressChanged {
@@ -116,6 +122,24 @@ pub enum Event {
         old: Option<Arc<Policy>>,
         /// After.
         new: Option<Arc<Policy>>,
+    },
+    /// The TTL was set, changed or cleared.
+    TtlChanged {
+        /// The host.
+        id: HostId,
+        /// Before.
+        old: Option<Ttl>,
+        /// After.
+        new: Option<Ttl>,
+    },
+    /// The end was set, changed or cleared.
+    ExpiryChanged {
+        /// The host.
+        id: HostId,
+        /// Before.
+        old: Option<Timestamp>,
+        /// After.
+        new: Option<Timestamp>,
     },
     /// The host is written to the hosts file again.
     HostEnabled {
@@ -198,6 +222,8 @@ impl Event {
             | Self::CommentUpdated { id, .. }
             | Self::TagsModified { id, .. }
             | Self::PolicyChanged { id, .. }
+            | Self::TtlChanged { id, .. }
+            | Self::ExpiryChanged { id, .. }
             | Self::HostEnabled { id }
             | Self::HostDisabled { id }
             | Self::HostDeleted { id, .. } => *id,

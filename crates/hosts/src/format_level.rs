@@ -24,6 +24,9 @@ impl FormatLevel {
     /// The first format with policies and verdicts.
     pub const FAILOVER: u32 = 10;
 
+    /// The first format with DNS records, and with the TTL and the end of a host.
+    pub const RECORDS: u32 = 11;
+
     /// The level after a change at `now` has raised it to `format`. It never decreases.
     pub(crate) fn raised(before: Option<Self>, format: u32, now: Timestamp) -> Self {
         let Self { format: old, since } = before.unwrap_or(Self { format, since: now });

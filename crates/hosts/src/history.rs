@@ -39,7 +39,7 @@ pub struct HistoryEntry {
     pub previous_at: Timestamp,
     /// The time of the change.
     pub at: Timestamp,
-    /// How many hosts it added, changed or deleted.
+    /// How many hosts and records it added, changed or deleted.
     pub hosts: u32,
     /// Each of these hosts before and after the change, by id; `None` if the change was too large to keep them.
     pub differences: Option<Arc<[Difference]>>,
@@ -341,7 +341,7 @@ pub(crate) fn host_bytes(host: &Host) -> usize {
     let comment = host.comment.iter().map(|comment| comment.as_str());
     let texts = names.chain(tags).chain(comment);
     let texts: usize = texts.map(|text| TEXT_BYTES + text.len()).sum();
-    HOST_BYTES + texts + policy_bytes(host.policy.as_deref())
+    HOST_BYTES + texts + host.data.heap_bytes() + policy_bytes(host.policy.as_deref())
 }
 
 impl Projection {
@@ -402,7 +402,7 @@ impl Projection {
     pub fn last_named(&self, name: &Hostname) -> Option<HostId> {
         let named = |difference: &&Difference| {
             let mut hosts = difference.before.iter().chain(&difference.after);
-            hosts.any(|host| host.names().any(|held| held == name))
+            hosts.any(|host| !host.is_record() && host.names().any(|held| held == name))
         };
         let newest_first = self.history().rev();
         let mut differences = newest_first.filter_map(|change| change.differences.as_deref());

@@ -6,18 +6,20 @@ use crate::address::Address;
 use crate::command::NewHost;
 use crate::failover::Policy;
 use crate::name::{Aliases, Hostname};
+use crate::record::{Data, Record, RecordName, Ttl};
 use crate::stamp::Revision;
 use crate::tags::{Comment, Tags};
 use crate::time::Timestamp;
 use crate::ulid::ulid_type;
 
-/// A host record. No two hosts, disabled ones included, may have the same address together with the same name.
+/// A row of the hosts table: a host, or a DNS record. No two rows, disabled ones included, may have the same data
+/// together with the same name.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Host {
     /// Unique, never reused.
     pub id: HostId,
-    /// The address that the names resolve to.
-    pub address: Address,
+    /// The address that the names resolve to, or a DNS record.
+    pub data: Data,
     /// The first name on its line.
     pub hostname: Hostname,
     /// Further names, without the hostname.
@@ -30,6 +32,10 @@ pub struct Host {
     pub enabled: bool,
     /// Its site and its place in a failover name.
     pub policy: Option<Arc<Policy>>,
+    /// How long resolvers may keep its answers; `None` for the default.
+    pub ttl: Option<Ttl>,
+    /// When the leader deletes it.
+    pub expires: Option<Timestamp>,
     /// The revision that last changed it.
     pub version: Revision,
     /// When it was created.
@@ -39,6 +45,33 @@ pub struct Host {
 }
 
 impl Host {
+    /// The address, unless it is a record.
+    #[must_use]
+    pub const fn address(&self) -> Option<Address> {
+        self.data.address()
+    }
+
+    /// The record, unless it is a host.
+    #[must_use]
+    pub const fn record(&self) -> Option<&Record> {
+        self.data.record()
+    }
+
+    /// Whether it is a record, and so in no hosts file.
+    #[must_use]
+    pub const fn is_record(&self) -> bool {
+        self.record().is_some()
+    }
+
+    /// The hostname, with the wildcard of a record.
+    #[must_use]
+    pub fn name(&self) -> RecordName {
+        RecordName {
+            hostname: self.hostname.clone(),
+            wildcard: self.data.is_wildcard(),
+        }
+    }
+
     /// All its names: the hostname, then the aliases in their order.
     pub fn names(&self) -> impl Iterator<Item = &Hostname> {
         std::iter::once(&self.hostname).chain(&self.aliases)
@@ -47,22 +80,26 @@ impl Host {
     /// The same host with these fields.
     pub(crate) fn with_facts(&self, facts: &NewHost) -> Self {
         let NewHost {
-            address,
+            data,
             hostname,
             aliases,
             tags,
             comment,
             enabled,
             policy,
+            ttl,
+            expires,
         } = facts.clone();
         Self {
-            address,
+            data,
             hostname,
             aliases,
             tags,
             comment,
             enabled,
             policy,
+            ttl,
+            expires,
             ..*self
         }
     }
@@ -71,13 +108,15 @@ impl Host {
     #[must_use]
     pub fn facts(&self) -> NewHost {
         NewHost {
-            address: self.address,
+            data: self.data.clone(),
             hostname: self.hostname.clone(),
             aliases: self.aliases.clone(),
             tags: self.tags.clone(),
             comment: self.comment.clone(),
             enabled: self.enabled,
             policy: self.policy.clone(),
+            ttl: self.ttl,
+            expires: self.expires,
         }
     }
 }

@@ -106,7 +106,7 @@ const LINES_MAX: usize = 10;
 impl fmt::Display for Lines<'_> {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         for host in self.0.iter().take(LINES_MAX) {
-            write!(out, "\n  {}  {}  {}", host.id, host.address, host.hostname)?;
+            write!(out, "\n  {}  {}  {}", host.id, host.data, host.hostname)?;
         }
         match self.0.len().checked_sub(LINES_MAX) {
             Some(more @ 1..) => write!(out, "\n  and {more} more"),

@@ -10,7 +10,6 @@ mod policies;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use crate::address::Address;
 use crate::command::{ConflictMode, ImportCounts, ImportRow, LeftOut, NewHost, Outcome};
 use crate::decide::{Draft, Drafted, NewIds, update_events};
 use crate::event::{DeleteReason, Event, Expected, Reply};
@@ -20,7 +19,8 @@ use crate::limits::{IMPORT_ROWS_MAX, LISTED_MAX};
 use crate::name::Hostname;
 use crate::plan::count;
 use crate::projection::Projection;
-use crate::rejection::{Holder, ImportConflict, Rejection};
+use crate::record::{self, Data, RecordImport, RecordRejection};
+use crate::rejection::{Holder, Rejection};
 use crate::stamp::Stamp;
 use conflicts::Conflicts;
 use known_ids::KnownIds;
@@ -44,18 +44,23 @@ use policies::{merged_policy, sets_other_policy};
 ///   no enabled host would remain; only a single host can be replaced by others. `ExactLine` also keeps the hosts of
 ///   names with a policy, because a hosts file has only the selected ones.
 ///
-/// In every mode, a host keeps the parts of its policy for which its row has no fields.
+/// In every mode, a host keeps the parts of its policy for which its row has no fields. It also keeps a TTL and an end
+/// that its row lacks, except in `Exact`. `records` are part of the same change.
 ///
 /// The caller ensures that no other change takes effect between the decision on an exact import and its commit: the
 /// import would not delete hosts that it does not know.
 pub(crate) fn import(
     hosts: &Projection,
     rows: &[ImportRow],
+    records: Option<&RecordImport>,
     mode: ConflictMode,
     delete_all: bool,
     stamp: &Stamp,
 ) -> Result<Drafted, Rejection> {
     within_rows(rows.len())?;
+    if rows.iter().any(|row| row.host.is_record()) {
+        return Err(RecordRejection::HostField.into());
+    }
     let mut conflicts = Conflicts::default();
     let facts: Vec<NewHost> = rows.iter().map(|row| row.host.normalised()).collect();
     let mut known = KnownIds::find(hosts, rows, &facts, &mut conflicts);
@@ -87,7 +92,7 @@ pub(crate) fn import(
             import.take(index, row);
         }
     }
-    import.finish(delete_all, stamp)
+    import.finish(records, delete_all, stamp)
 }
 
 /// The fields of a host after a line of a hosts file replaced it. Fields that a line cannot have are kept, and so is a
@@ -114,7 +119,7 @@ struct Import<'a> {
     /// The hosts that result from the rows so far.
     entries: Vec<Entry<'a>>,
     /// The index of the entry that has an address and name.
-    claims: BTreeMap<(Address, &'a Hostname), usize>,
+    claims: BTreeMap<(&'a Data, &'a Hostname), usize>,
     /// Existing hosts that an entry replaces. Their names are free unless the entry has them.
     replaced: BTreeSet<HostId>,
     /// Existing hosts that a row was skipped for or compared with: they must be unchanged when the change is applied.
@@ -167,7 +172,7 @@ impl<'a> Import<'a> {
         if let Some(row) = self.rows.get(index) {
             let owners = row
                 .names()
-                .filter_map(|name| self.hosts.owner(row.address, name));
+                .filter_map(|name| self.hosts.owner_of(&row.data, name));
             self.relied_on.extend(owners);
         }
     }
@@ -203,12 +208,7 @@ impl<'a> Import<'a> {
     }
 
     fn conflict(&mut self, index: usize, row: &NewHost, name: &Hostname, held_by: Holder) {
-        self.conflicts.note(ImportConflict {
-            row: index + 1,
-            address: row.address,
-            name: name.clone(),
-            held_by,
-        });
+        self.conflicts.note(index, row, name, held_by);
     }
 
     fn holder(&self, owner: Owner) -> Holder {
@@ -221,7 +221,7 @@ impl<'a> Import<'a> {
     /// The owners of the row's names. In an exact import, existing hosts stand back: behind the rows of the file, and
     /// behind the first host that the row matches.
     fn owners(&self, row: &'a NewHost) -> Vec<(&'a Hostname, Owner)> {
-        let owned = |name| Some((name, self.owner(row.address, name)?));
+        let owned = |name| Some((name, self.owner(&row.data, name)?));
         let mut owners: Vec<_> = row.names().filter_map(owned).collect();
         if self.mode.is_exact() {
             let of_file = |(_, owner): &(_, Owner)| matches!(owner, Owner::Entry(_));
@@ -247,11 +247,11 @@ impl<'a> Import<'a> {
         true
     }
 
-    fn owner(&self, address: Address, name: &Hostname) -> Option<Owner> {
-        if let Some(&entry) = self.claims.get(&(address, name)) {
+    fn owner(&self, data: &Data, name: &Hostname) -> Option<Owner> {
+        if let Some(&entry) = self.claims.get(&(data, name)) {
             return Some(Owner::Entry(entry));
         }
-        let id = self.hosts.owner(address, name)?;
+        let id = self.hosts.owner_of(data, name)?;
         (!self.replaced.contains(&id)).then_some(Owner::Host(id))
     }
 
@@ -278,7 +278,7 @@ impl<'a> Import<'a> {
             }
             self.skipped.push((old.row, Owner::Entry(entry)));
             for name in old.facts.names() {
-                self.claims.remove(&(old.facts.address, name));
+                self.claims.remove(&(&old.facts.data, name));
             }
             old.row = row;
             old.facts = facts;
@@ -288,7 +288,7 @@ impl<'a> Import<'a> {
 
     fn claim(&mut self, entry: usize, facts: &'a NewHost) {
         for name in facts.names() {
-            self.claims.insert((facts.address, name), entry);
+            self.claims.insert((&facts.data, name), entry);
         }
     }
 
@@ -327,7 +327,7 @@ impl<'a> Import<'a> {
             Owner::Entry(entry) => self.facts(entry).is_some_and(differs),
             Owner::Host(id) => self.hosts.host(id).is_some_and(|it| differs(&it.facts())),
         };
-        let gone = |name| match self.owner(row.address, name) {
+        let gone = |name| match self.owner(&row.data, name) {
             Some(Owner::Entry(_)) => false,
             Some(Owner::Host(_)) => self.mode.is_exact(),
             None => true,
@@ -340,7 +340,7 @@ impl<'a> Import<'a> {
         let is_deleted = |host: &&Arc<Host>| {
             let named = || {
                 let mut names = host.names();
-                names.any(|name| self.claims.contains_key(&(host.address, name)))
+                names.any(|name| self.claims.contains_key(&(&host.data, name)))
             };
             let has_line = || host.enabled && !self.hosts.has_policy(&host.hostname);
             let listed = self.mode == ConflictMode::Exact || has_line() || named();
@@ -352,10 +352,18 @@ impl<'a> Import<'a> {
         }
     }
 
-    fn finish(mut self, delete_all: bool, stamp: &Stamp) -> Result<Drafted, Rejection> {
+    fn finish(
+        mut self,
+        records: Option<&RecordImport>,
+        delete_all: bool,
+        stamp: &Stamp,
+    ) -> Result<Drafted, Rejection> {
         std::mem::take(&mut self.conflicts).refuse()?;
         let mut ids = NewIds::new(self.hosts, stamp);
-        let deleted = self.deleted();
+        let deleted = match records {
+            Some(RecordImport { only: true, .. }) => Vec::new(),
+            _ => self.deleted(),
+        };
         // Disabled hosts may remain: nothing is published then.
         let deletes_all = !deleted.is_empty() && self.replaced.is_empty();
         let replaces_one = deleted.len() == 1 && !self.entries.is_empty();
@@ -373,7 +381,10 @@ impl<'a> Import<'a> {
         for entry in &self.entries {
             let cleared = self.given.get(entry.row).map(|row| row.cleared);
             let old = entry.replaces.and_then(|host| host.policy.as_deref());
+            let kept = entry.replaces.filter(|_| self.mode != ConflictMode::Exact);
             let facts = &NewHost {
+                ttl: entry.facts.ttl.or_else(|| kept?.ttl),
+                expires: entry.facts.expires.or_else(|| kept?.expires),
                 policy: merged_policy(entry.facts, cleared.unwrap_or_default(), old, stamp.at),
                 ..entry.facts.clone()
             };
@@ -398,6 +409,10 @@ impl<'a> Import<'a> {
                 }
             }
         }
+        let records =
+            records.map(|it| record::import(self.hosts, it, self.mode, delete_all, &mut ids));
+        let records = records.transpose()?.unwrap_or_default();
+        events.extend(records.events);
         let processed = u32::try_from(self.rows.len())
             .expect("the number of rows was checked against its bound");
         let counts = ImportCounts {
@@ -407,6 +422,7 @@ impl<'a> Import<'a> {
             skipped: processed - created - updated,
             left_out: self.left_out(),
             deleted: count(deleted.len()),
+            records: records.counts,
         };
         if events.is_empty() {
             return Ok(Drafted::Nothing(Outcome::Imported(counts)));
@@ -417,6 +433,7 @@ impl<'a> Import<'a> {
                 id: host.id,
                 version: host.version,
             })
+            .chain(records.expected)
             .collect();
         Ok(Drafted::Change(Draft {
             events,

@@ -35,6 +35,7 @@ mod plan;
 mod preview;
 mod projection;
 mod query;
+mod record;
 mod records_touched;
 mod rejection;
 mod render_options;
@@ -72,8 +73,12 @@ pub use id_seeds::IdSeeds;
 pub use name::{Aliases, Hostname, HostnameFault, InvalidHostname};
 pub use network::{InvalidNetwork, Network};
 pub use preview::{Preview, preview};
-pub use projection::{AppliedChange, Names, Position, Projection};
+pub use projection::{AppliedChange, Lookup, Names, Position, Projection};
 pub use query::{InvalidQuery, Query};
+pub use record::{
+    Data, InvalidRecord, InvalidTtl, Record, RecordCommand, RecordCounts, RecordImport, RecordName,
+    RecordRejection, RecordType, RecordWarning, Ttl,
+};
 pub use rejection::{Holder, ImportConflict, Rejection};
 pub use render_options::RenderOptions;
 pub use requests::{RequestRow, shrink_request_tables};

@@ -6,6 +6,15 @@ use std::time::Duration;
 /// records still fit into the memory of a small server.
 pub const HOSTS_MAX: usize = 1_000_000;
 
+/// Records in one projection, disabled ones included. dnsmasq searches the lines of its servers file for every query.
+pub const RECORDS_MAX: usize = 10_000;
+
+/// Bytes of the data of one record: a DKIM key of 4,096 bits fits twice.
+pub const RECORD_BYTES_MAX: usize = 2048;
+
+/// Bytes of that data as text, in which a byte takes up to four characters.
+pub const RECORD_TEXT_BYTES_MAX: usize = 5 * RECORD_BYTES_MAX;
+
 /// Aliases of one host. More names belong into a DNS zone, and would spread one host over too many lines.
 pub const ALIASES_MAX: usize = 64;
 

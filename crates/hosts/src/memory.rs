@@ -67,7 +67,7 @@ pub const REMEDY: &str = "delete hosts or snapshots, or give it more memory";
 
 /// The sums on which an estimate depends.
 #[derive(Copy, Clone, PartialEq, Eq, Debug, Default)]
-pub struct RecordCounts {
+pub struct RowCounts {
     /// Hosts, disabled ones included.
     pub hosts: u64,
     /// Their hostnames and aliases.
@@ -141,7 +141,7 @@ const fn within(needed: u64, most: u64, limit: u64) -> Result<(), OverMemory> {
     Ok(())
 }
 
-impl RecordCounts {
+impl RowCounts {
     /// Hosts with one name each.
     #[must_use]
     pub const fn of_hosts(hosts: u64) -> Self {
@@ -195,13 +195,14 @@ impl Projection {
         self.memory_bytes() - EMPTY_BYTES - self.unused_table_bytes()
     }
 
-    fn record_counts(&self) -> RecordCounts {
+    fn record_counts(&self) -> RowCounts {
         // Only a history that is configured to be longer has such bytes.
         let history = self.kept_history().bytes();
         let long_history = history.saturating_sub(HISTORY_BYTES_KEPT + HISTORY_SLACK_BYTES);
-        RecordCounts {
-            hosts: self.len() as u64,
-            names: self.names_len() as u64,
+        RowCounts {
+            // A record needs less than a host, apart from its data.
+            hosts: self.by_id().len() as u64,
+            names: (self.names_len() + self.records_len()) as u64,
             old_bytes: self.snapshot_bytes() as u64,
             long_bytes: self.long_bytes() + long_history as u64,
         }
@@ -215,7 +216,7 @@ impl Projection {
     /// The memory that `change` needs.
     #[must_use]
     pub fn memory_for(&self, change: &Change) -> ChangeMemory {
-        let (mut added, mut removed) = (RecordCounts::default(), RecordCounts::default());
+        let (mut added, mut removed) = (RowCounts::default(), RowCounts::default());
         let (mut written, mut last) = (0, Texts::default());
         // The events of one host follow each other.
         for events in change.events.chunk_by(|a, b| a.host() == b.host()) {
@@ -261,13 +262,16 @@ impl Projection {
     /// it before it decodes the events, which need memory, too.
     #[must_use]
     pub fn memory_for_reply(&self, reply: &Reply) -> ChangeMemory {
-        let (created, updated, deleted) = match reply {
-            Reply::Imported(counts) => (counts.created, counts.updated, counts.deleted),
-            Reply::RolledBack(counts) => (counts.created, counts.updated, counts.deleted),
-            Reply::Edited(counts) => (counts.created, counts.updated, counts.deleted),
-            _ => (0, 0, 0),
+        let (created, updated, deleted, records) = match reply {
+            Reply::Imported(it) => (it.created, it.updated, it.deleted, it.records),
+            Reply::RolledBack(it) => (it.created, it.updated, it.deleted, it.records),
+            Reply::Edited(it) => (it.created, it.updated, it.deleted, it.records),
+            _ => Default::default(),
         };
-        let of = |hosts: u32| RecordCounts::of_hosts(hosts.into());
+        let created = created.saturating_add(records.created);
+        let updated = updated.saturating_add(records.updated);
+        let deleted = deleted.saturating_add(records.deleted);
+        let of = |hosts: u32| RowCounts::of_hosts(hosts.into());
         let mut removed = of(deleted);
         if updated > 0 || deleted > 0 {
             // These may be the hosts with all aliases and long texts.
@@ -279,14 +283,9 @@ impl Projection {
         self.memory_with(of(created), removed, written)
     }
 
-    fn memory_with(
-        &self,
-        added: RecordCounts,
-        removed: RecordCounts,
-        written: u64,
-    ) -> ChangeMemory {
+    fn memory_with(&self, added: RowCounts, removed: RowCounts, written: u64) -> ChangeMemory {
         let before = self.record_counts();
-        let after = RecordCounts {
+        let after = RowCounts {
             hosts: (before.hosts + added.hosts).saturating_sub(removed.hosts),
             names: (before.names + added.names).saturating_sub(removed.names),
             old_bytes: before.old_bytes + added.old_bytes,
@@ -361,7 +360,7 @@ mod tests {
     #[test]
     fn the_estimate_without_the_tables_matches_the_measurements() {
         for (hosts, measured) in [(0, 14.1), (1_000, 16.0), (100_000, 99.5)] {
-            let bytes = RecordCounts::of_hosts(hosts).memory_bytes() - TABLES_BYTES;
+            let bytes = RowCounts::of_hosts(hosts).memory_bytes() - TABLES_BYTES;
             let ratio = bytes as f64 / MIB as f64 / measured;
             assert!((0.9..1.1).contains(&ratio), "{hosts} hosts: {ratio}");
         }
@@ -432,7 +431,7 @@ mod tests {
         assert!(hosts > 2000, "{hosts}");
         assert_eq!(hosts_within(LIMIT_WITH_TABLES), hosts);
         assert!(hosts_within(LIMIT_WITH_TABLES + MIB) > hosts);
-        let needed = RecordCounts::of_hosts(hosts).memory_bytes();
+        let needed = RowCounts::of_hosts(hosts).memory_bytes();
         assert_eq!(check(needed, LIMIT_MIN), Ok(()));
     }
 

@@ -70,6 +70,11 @@ impl Hostname {
         self.0.contains('_')
     }
 
+    /// Any text as a bound for index ranges; it is never stored.
+    pub(crate) fn bound(text: &str) -> Self {
+        Self(text.into())
+    }
+
     /// The first value in sort order: a bound for index ranges, never stored.
     pub(crate) fn before_all() -> Self {
         Self(Arc::default())
@@ -243,7 +248,9 @@ pub enum HostnameFault {
     #[error("a label begins or ends with `-`")]
     Hyphen,
     /// It contains `*`: hosts files have no wildcards, and readers would interpret them differently.
-    #[error("hosts files have no wildcards")]
+    #[error(
+        "hosts files have no wildcards; add one with `router-hosts record add '*.DOMAIN' A IP`"
+    )]
     Wildcard,
     /// It contains an invalid character.
     #[error("it may not contain {found:?}")]

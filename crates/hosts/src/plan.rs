@@ -13,6 +13,7 @@ use crate::host::{Host, HostId};
 use crate::limits::{CHANGE_EVENTS_MAX, HOSTS_MAX, SNAPSHOTS_MAX};
 use crate::name::Hostname;
 use crate::projection::Projection;
+use crate::record::{self, Data};
 use crate::rejection::Rejection;
 use crate::snapshot::{Snapshot, SnapshotId};
 use crate::stamp::{Revision, Stamp};
@@ -82,6 +83,7 @@ pub(crate) fn plan(hosts: &Projection, at: Revision, change: &Change) -> Result<
     }
     plan.check_count(hosts)?;
     plan.check_claims(hosts)?;
+    record::check(hosts, &plan.touched)?;
     plan.failover = FailoverPlan::new(hosts, &change.events, &plan.touched, plan.now)?;
     plan.check_reply(hosts, &change.reply)?;
     Ok(plan)
@@ -214,12 +216,16 @@ impl Plan {
             | Event::FormatRaised { .. }
             | Event::Judged { .. }
             | Event::Trust(_) => false,
-            Event::IpAddressChanged { old, new, .. } => replace(&mut host.address, old, new),
+            Event::IpAddressChanged { old, new, .. } => {
+                replace(&mut host.data, &Data::Address(*old), &Data::Address(*new))
+            }
             Event::HostnameChanged { old, new, .. } => replace(&mut host.hostname, old, new),
             Event::AliasesModified { old, new, .. } => replace(&mut host.aliases, old, new),
             Event::CommentUpdated { old, new, .. } => replace(&mut host.comment, old, new),
             Event::TagsModified { old, new, .. } => replace(&mut host.tags, old, new),
             Event::PolicyChanged { old, new, .. } => replace(&mut host.policy, old, new),
+            Event::TtlChanged { old, new, .. } => replace(&mut host.ttl, old, new),
+            Event::ExpiryChanged { old, new, .. } => replace(&mut host.expires, old, new),
             Event::HostEnabled { .. } => replace(&mut host.enabled, &false, &true),
             Event::HostDisabled { .. } => replace(&mut host.enabled, &true, &false),
             Event::HostDeleted { old, .. } => is_unchanged(host, old, at),
@@ -237,8 +243,17 @@ impl Plan {
     }
 
     fn check_count(&self, hosts: &Projection) -> Result<(), Rejection> {
-        let before = self.touched.values().filter(|t| t.before.is_some()).count();
-        let after = self.touched.values().filter(|t| t.after.is_some()).count();
+        let is_host = |row: Option<&Host>| row.is_some_and(|row| !row.is_record());
+        let before = self
+            .touched
+            .values()
+            .filter(|t| is_host(t.before.as_deref()))
+            .count();
+        let after = self
+            .touched
+            .values()
+            .filter(|t| is_host(t.after.as_ref()))
+            .count();
         within_hosts(hosts.len() - before + after)?;
         let snapshots = hosts.snapshots_len() - self.dropped.len();
         within_snapshots(snapshots + usize::from(self.snapshot.is_some()))?;
@@ -254,7 +269,8 @@ impl Plan {
             .touched
             .values()
             .filter_map(|touched| touched.after.as_ref())
-            .flat_map(|host| host.names().map(|name| (host.address, name, host.id)))
+            .filter_map(|host| Some((host.address()?, host)))
+            .flat_map(|(address, host)| host.names().map(move |name| (address, name, host.id)))
             .collect();
         claims.sort_unstable();
         let mut previous: Option<(Address, &Hostname, HostId)> = None;
@@ -302,26 +318,30 @@ impl Plan {
 fn created(event: &Event, at: Revision, now: Timestamp) -> Option<Host> {
     let Event::HostCreated {
         id,
-        address,
+        data,
         hostname,
         aliases,
         tags,
         comment,
         enabled,
         policy,
+        ttl,
+        expires,
     } = event
     else {
         return None;
     };
     Some(Host {
         id: *id,
-        address: *address,
+        data: data.clone(),
         hostname: hostname.clone(),
         aliases: aliases.clone(),
         tags: tags.clone(),
         comment: comment.clone(),
         enabled: *enabled,
         policy: policy.clone(),
+        ttl: *ttl,
+        expires: *expires,
         version: at,
         created: now,
         updated: now,

@@ -3,9 +3,12 @@
 //! It is stored in persistent ordered maps, so a consistent copy is a clone of a few pointers. `apply` is atomic and
 //! deterministic: equal changes at equal revisions give equal projections on every node.
 
+mod dns;
 mod lookup;
+mod name_index;
 mod names;
 
+pub use dns::Lookup;
 pub use names::Names;
 
 use std::collections::BTreeSet;
@@ -13,6 +16,7 @@ use std::sync::Arc;
 
 use imbl::OrdMap;
 
+use self::name_index::NameIndex;
 use crate::actor::Actor;
 use crate::address::Address;
 use crate::command::{Answer, Outcome, SnapshotMade};
@@ -37,11 +41,14 @@ use crate::trust::Trust;
 /// The replicated state; the default is empty.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Projection {
+    /// All hosts and records.
     hosts: OrdMap<HostId, Arc<Host>>,
     /// The host of each address and name. As map keys, the pairs are unique; their order is the order of lists.
     by_address: OrdMap<(Address, Hostname), Arc<Host>>,
     /// The same hosts, indexed by name.
-    by_name: OrdMap<(Hostname, Address), Arc<Host>>,
+    by_name: NameIndex,
+    /// The records, which are in no other index: lists and files of hosts do not have them.
+    records: NameIndex,
     requests: Requests,
     snapshots: Snapshots,
     history: History,
@@ -157,13 +164,13 @@ impl Projection {
     /// How many hosts there are, disabled ones included.
     #[must_use]
     pub fn len(&self) -> usize {
-        self.hosts.len()
+        self.hosts.len() - self.records_len()
     }
 
     /// Whether there are no hosts.
     #[must_use]
     pub fn is_empty(&self) -> bool {
-        self.hosts.is_empty()
+        self.by_address.is_empty()
     }
 
     /// How many hostnames and aliases the hosts have together.
@@ -449,13 +456,15 @@ impl Projection {
         &mut self.snapshots
     }
 
+    /// Records and TTLs are in no hosts file, but count: its header changes, so hooks run and resolvers drop their caches.
     fn update_rendered(&mut self, at: Revision, before: Option<&Host>, after: Option<&Host>) {
         let policy = |host: Option<&Host>| host.and_then(|h| h.policy.clone());
         let selects = policy(before) != policy(after);
         let [before, after] = [before, after].map(|host| host.filter(|host| host.enabled));
-        let lines =
-            |host: Option<&Host>| host.map(|h| (h.address, h.hostname.clone(), h.aliases.clone()));
-        let comment = |host: Option<&Host>| host.and_then(|h| h.comment.clone());
+        let lines = |host: Option<&Host>| {
+            host.map(|h| (h.data.clone(), h.hostname.clone(), h.aliases.clone(), h.ttl))
+        };
+        let comment = |host: Option<&Host>| host.filter(|h| !h.is_record())?.comment.clone();
         if selects || lines(before) != lines(after) {
             self.position.rendered = at;
             self.position.rendered_with_comments = at;
@@ -505,6 +514,11 @@ impl Projection {
         let sum = host_sum(&host);
         self.hosts_sum.add(sum);
         self.long_bytes += Texts::of(&host).long_host_bytes();
+        let Some(address) = host.address() else {
+            let owner = self.records.insert(&host.hostname, &host);
+            self.hosts.insert(host.id, host);
+            return owner.map(|owner| (owner.hostname.clone(), owner.id));
+        };
         if host.enabled {
             self.enabled_sum.add(sum);
             self.enabled += 1;
@@ -512,12 +526,11 @@ impl Projection {
         self.failover.insert(&host);
         let mut taken = None;
         for name in host.names() {
-            let at_name = (host.address, name.clone());
+            let at_name = (address, name.clone());
             if let Some(owner) = self.by_address.insert(at_name, Arc::clone(&host)) {
                 taken = Some((name.clone(), owner.id));
             }
-            self.by_name
-                .insert((name.clone(), host.address), Arc::clone(&host));
+            self.by_name.insert(name, &host);
         }
         self.hosts.insert(host.id, host);
         taken
@@ -531,9 +544,14 @@ impl Projection {
     /// Removes a host, exactly as given, and its names.
     pub(crate) fn remove(&mut self, host: &Host) {
         self.subtract(host);
-        for name in host.names() {
-            self.by_address.remove(&(host.address, name.clone()));
-            self.by_name.remove(&(name.clone(), host.address));
+        match host.address() {
+            Some(address) => {
+                for name in host.names() {
+                    self.by_address.remove(&(address, name.clone()));
+                    self.by_name.remove(name, &host.data);
+                }
+            }
+            None => self.records.remove(&host.hostname, &host.data),
         }
         self.hosts.remove(&host.id);
     }
@@ -544,7 +562,7 @@ impl Projection {
         let sum = host_sum(host);
         self.hosts_sum.remove(sum);
         self.long_bytes -= Texts::of(host).long_host_bytes();
-        if host.enabled {
+        if host.enabled && !host.is_record() {
             self.enabled_sum.remove(sum);
             self.enabled -= 1;
         }
@@ -553,7 +571,7 @@ impl Projection {
 
 /// Whether two records of a host have the same address and names, and thus the same keys in all maps.
 fn has_same_names(before: &Host, after: &Host) -> bool {
-    before.address == after.address && before.names().eq(after.names())
+    before.data == after.data && before.names().eq(after.names())
 }
 
 impl Position {

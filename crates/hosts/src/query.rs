@@ -163,7 +163,7 @@ impl Term {
             Self::Tag(tag) => host.tags.iter().any(|other| other.is(tag)),
             Self::Name(needle) => needle.in_names(host),
             Self::Comment(needle) => needle.in_comment(host),
-            Self::Address(network) => network.contains(host.address),
+            Self::Address(network) => host.address().is_some_and(|it| network.contains(it)),
             Self::Enabled(enabled) => host.enabled == *enabled,
             Self::Anywhere(needle) => {
                 needle.in_names(host)
@@ -232,7 +232,7 @@ impl Needle {
     }
 
     fn in_address(&self, host: &Host) -> bool {
-        self.may_be_in_an_address && text_matches(&host.address.to_string(), &self.lower)
+        self.may_be_in_an_address && text_matches(&host.data.to_string(), &self.lower)
     }
 }
 

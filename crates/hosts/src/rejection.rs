@@ -9,6 +9,7 @@ use crate::failover::FailoverRejection;
 use crate::host::HostId;
 use crate::limits::REQUESTS_MAX;
 use crate::name::Hostname;
+use crate::record::RecordRejection;
 use crate::snapshot::SnapshotId;
 use crate::stamp::{RequestId, Revision};
 use crate::trust::TrustRejection;
@@ -161,6 +162,9 @@ pub enum Rejection {
     /// The rules for policies and verdicts do not allow it.
     #[error(transparent)]
     Failover(#[from] FailoverRejection),
+    /// The rules for records do not allow it.
+    #[error(transparent)]
+    Record(#[from] RecordRejection),
 }
 
 impl Rejection {
@@ -200,6 +204,7 @@ impl Rejection {
             Self::RevisionBehind { .. } => "REVISION_BEHIND",
             Self::Trust(rejection) => rejection.reason(),
             Self::Failover(rejection) => rejection.reason(),
+            Self::Record(rejection) => rejection.reason(),
         }
     }
 }

@@ -199,6 +199,7 @@ fn row_sum(row: &RequestRow) -> Sum {
             left_out: LeftOut { rows, total },
             // Older versions do not store it, and the sum must be equal on all nodes.
             deleted: _,
+            records,
         }) => canon
             .byte(4)
             .number(u64::from(*processed))
@@ -206,7 +207,8 @@ fn row_sum(row: &RequestRow) -> Sum {
             .number(u64::from(*updated))
             .number(u64::from(*skipped))
             .number(u64::from(*total))
-            .list(rows, |canon, row| canon.number(u64::from(*row))),
+            .list(rows, |canon, row| canon.number(u64::from(*row)))
+            .record_counts(*records),
         Outcome::SnapshotCreated(SnapshotMade { id, created, hosts }) => canon
             .byte(5)
             .bytes(&id.as_u128().to_le_bytes())
@@ -219,6 +221,7 @@ fn row_sum(row: &RequestRow) -> Sum {
             created,
             updated,
             deleted,
+            records,
         }) => canon
             .byte(7)
             .option(backup.as_ref(), |canon, id| {
@@ -227,18 +230,21 @@ fn row_sum(row: &RequestRow) -> Sum {
             .number(u64::from(*hosts))
             .number(u64::from(*created))
             .number(u64::from(*updated))
-            .number(u64::from(*deleted)),
+            .number(u64::from(*deleted))
+            .record_counts(*records),
         Outcome::Edited(EditCounts {
             created,
             updated,
             deleted,
             left_out,
+            records,
         }) => canon
             .byte(8)
             .number(u64::from(*created))
             .number(u64::from(*updated))
             .number(u64::from(*deleted))
-            .number(u64::from(*left_out)),
+            .number(u64::from(*left_out))
+            .record_counts(*records),
         Outcome::Withdrawn => canon.byte(10),
         Outcome::Trust(outcome) => outcome.add_to(canon.byte(11)),
         Outcome::Judged(verdicts) => canon.byte(12).number((*verdicts).into()),

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use thiserror::Error;
 
 use crate::actor::Actor;
-use crate::address::Address;
+
 use crate::command::Outcome;
 use crate::failover::Target;
 use crate::host::{Host, HostId};
@@ -15,6 +15,7 @@ use crate::limits::{HOSTS_MAX, REQUESTS_MAX, SNAPSHOTS_MAX};
 use crate::name::Hostname;
 use crate::plan::within_hosts;
 use crate::projection::{Position, Projection};
+use crate::record::Data;
 use crate::requests::RequestRow;
 use crate::row::{OldRow, PastRow, Row};
 use crate::snapshot::{Snapshot, SnapshotId};
@@ -38,7 +39,7 @@ pub enum RestoreError {
     #[error("{address} {name} belongs to host {first} and to host {second}")]
     Shared {
         /// The address.
-        address: Address,
+        address: Data,
         /// The name.
         name: Hostname,
         /// One of the hosts.
@@ -149,7 +150,7 @@ impl Projection {
             match row {
                 Row::Host(host) => {
                     check_host(&projection, &host)?;
-                    let (address, second) = (host.address, host.id);
+                    let (address, second) = (host.data.clone(), host.id);
                     if let Some((name, first)) = projection.insert(host) {
                         return Err(RestoreError::Shared {
                             address,
@@ -285,7 +286,8 @@ fn check_host(projection: &Projection, host: &Host) -> Result<(), RestoreError> 
     if projection.host(id).is_some() {
         return Err(RestoreError::HostTwice { id });
     }
-    within_hosts(projection.len() + 1).map_err(|_| RestoreError::TooManyHosts)?;
+    within_hosts(projection.len() + usize::from(!host.is_record()))
+        .map_err(|_| RestoreError::TooManyHosts)?;
     let position = projection.position();
     if host.version > position.revision
         || host.updated > position.last_stamp

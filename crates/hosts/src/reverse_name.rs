@@ -47,7 +47,7 @@ impl ReverseName {
     /// first line of the file.
     fn kept(before: &Projection, after: &Projection, rows: &[NumberedRow<'_>]) -> Option<Self> {
         let (_, first_row) = rows.first()?;
-        let address = first_row.host.address;
+        let address = first_row.host.address()?;
         let owner = |row: &ImportRow| after.owner(address, &row.host.hostname);
         let first = first_line(after, address)?;
         let intended = after.host(owner(first_row)?)?;
@@ -66,7 +66,7 @@ impl ReverseName {
     fn sorted(before: &Projection, after: &Projection, rows: &[NumberedRow<'_>]) -> Option<Self> {
         let with_id = rows.iter().filter_map(|(_, row)| Some((row.id?, *row)));
         let (_, oldest) = with_id.min_by_key(|(id, _)| *id)?;
-        let address = oldest.host.address;
+        let address = oldest.host.address()?;
         let first = first_line(after, address)?;
         let is_new = before.host(first.id).is_none();
         (is_new && first.hostname != oldest.host.hostname).then(|| Self {
@@ -90,11 +90,11 @@ impl ReverseNames {
     ) -> Self {
         let numbered = rows.iter().enumerate();
         let mut rows: Vec<NumberedRow<'_>> = numbered
-            .filter(|(_, row)| row.host.enabled && has_reverse_name(row.host.address))
+            .filter(|(_, row)| row.host.enabled && row.host.address().is_some_and(has_reverse_name))
             .collect();
         // The rows of an address stay in the order of the file.
-        rows.sort_by_key(|(_, row)| row.host.address);
-        let of_addresses = rows.chunk_by(|(_, a), (_, b)| a.host.address == b.host.address);
+        rows.sort_by_key(|(_, row)| row.host.address());
+        let of_addresses = rows.chunk_by(|(_, a), (_, b)| a.host.data == b.host.data);
         let found = of_addresses
             .filter(|rows| rows.len() > 1)
             .filter_map(|rows| {
@@ -120,7 +120,7 @@ const fn has_reverse_name(address: Address) -> bool {
 
 /// The host on the first line of an address in the hosts file. Those that are older than the order of lines come first,
 /// sorted by name.
-fn first_line(hosts: &Projection, address: Address) -> Option<&Arc<Host>> {
+pub(crate) fn first_line(hosts: &Projection, address: Address) -> Option<&Arc<Host>> {
     let level = hosts.position().level;
     let key = |host: &&Arc<Host>| {
         let is_ordered = level.is_some_and(|level| host.created >= level.since);

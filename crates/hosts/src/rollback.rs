@@ -5,6 +5,7 @@ use crate::decide::{Drafted, difference_events, new_snapshot_id, unconditional};
 use crate::event::{Event, Reply};
 use crate::plan::count;
 use crate::projection::Projection;
+use crate::record::RecordCounts;
 use crate::rejection::Rejection;
 use crate::retention::Retention;
 use crate::snapshot::{BEFORE_ROLLBACK, Point, SnapshotId};
@@ -31,6 +32,7 @@ pub(crate) fn roll_back(
         created: 0,
         updated: 0,
         deleted: 0,
+        records: RecordCounts::default(),
     };
     if all.is_empty() {
         return Ok(Drafted::Nothing(Outcome::RolledBack(counts)));
@@ -48,11 +50,14 @@ pub(crate) fn roll_back(
         base: hosts.revision(),
     });
     for difference in all {
-        difference.count([
-            &mut counts.created,
-            &mut counts.updated,
-            &mut counts.deleted,
-        ]);
+        difference.count(
+            [
+                &mut counts.created,
+                &mut counts.updated,
+                &mut counts.deleted,
+            ],
+            &mut counts.records,
+        );
         events.extend(difference_events(difference, |host| Event::HostRestored {
             host,
         }));

@@ -130,9 +130,9 @@ impl Projection {
         }
     }
 
-    /// All rows: hosts in the order of lists, then the others by key.
+    /// All rows: hosts in the order of lists, then records, then the others by key.
     pub fn rows(&self) -> impl Iterator<Item = Row> {
-        let hosts = self.hosts().cloned().map(Row::Host);
+        let hosts = self.hosts().chain(self.records()).cloned().map(Row::Host);
         hosts.chain(self.other_rows())
     }
 

@@ -50,13 +50,13 @@ impl SecondAddress {
             Some(current) => current.version > host.version,
             None => after.revision() >= host.version,
         };
-        if !host.enabled || has_changed {
+        let Some(address) = host.address().filter(|_| host.enabled && !has_changed) else {
             return Vec::new();
-        }
-        let is_new = |name: &&Hostname| !has(before, host.address, name);
+        };
+        let is_new = |name: &&Hostname| !has(before, address, name);
         let names = host.names().filter(is_new);
         names
-            .filter_map(|name| Self::find(after, name, host.address, Some(host.id)))
+            .filter_map(|name| Self::find(after, name, address, Some(host.id)))
             .collect()
     }
 
@@ -71,14 +71,12 @@ impl SecondAddress {
             return None;
         }
         let same_family = |address: Address| address.ip().is_ipv4() == new.ip().is_ipv4();
-        let others = hosts.named(name).into_iter().filter(|host| {
-            host.enabled
-                && host.policy.is_none()
-                && host.address != new
-                && same_family(host.address)
-                && Some(host.id) != own
-        });
-        let mut others = others.map(|host| host.address);
+        let others = hosts
+            .named(name)
+            .into_iter()
+            .filter(|host| host.enabled && host.policy.is_none() && Some(host.id) != own);
+        let others = others.filter_map(|host| host.address());
+        let mut others = others.filter(|other| *other != new && same_family(*other));
         let other = others.next()?;
         Some(Self {
             name: name.clone(),
@@ -96,16 +94,17 @@ impl SecondAddresses {
         let mut found = Self::default();
         let mut names: BTreeSet<&Hostname> = BTreeSet::new();
         for (index, ImportRow { host, .. }) in rows.iter().enumerate() {
+            let Some(address) = host.address() else {
+                continue;
+            };
             for name in host.names() {
                 // First, because a name may have thousands of addresses, each with a row, and `find` reads them all. The row
                 // may have been skipped.
-                if names.contains(name)
-                    || has(before, host.address, name)
-                    || !has(after, host.address, name)
+                if names.contains(name) || has(before, address, name) || !has(after, address, name)
                 {
                     continue;
                 }
-                if let Some(second) = SecondAddress::find(after, name, host.address, None) {
+                if let Some(second) = SecondAddress::find(after, name, address, None) {
                     names.insert(name);
                     found.total += 1;
                     if found.shown.len() < LISTED_MAX {

@@ -16,6 +16,7 @@ use crate::digest::{Canon, Sum};
 use crate::history::host_bytes;
 use crate::host::{Host, HostId};
 use crate::projection::Projection;
+use crate::record::RecordCounts;
 use crate::row::RowKey;
 use crate::snapshot_label::Label;
 use crate::stamp::Revision;
@@ -390,8 +391,25 @@ impl Difference {
         host.map(|host| host.id)
     }
 
-    /// Increments the counter that applies: created, updated or deleted.
-    pub(crate) const fn count(&self, [created, updated, deleted]: [&mut u32; 3]) {
+    /// Whether it is about a record.
+    #[must_use]
+    pub fn is_record(&self) -> bool {
+        self.before
+            .iter()
+            .chain(&self.after)
+            .any(|row| row.is_record())
+    }
+
+    /// Increments the counter that applies: that of created, updated or deleted hosts, or one of `records`.
+    pub(crate) fn count(&self, hosts: [&mut u32; 3], records: &mut RecordCounts) {
+        let [created, updated, deleted] = match self.is_record() {
+            true => [
+                &mut records.created,
+                &mut records.updated,
+                &mut records.deleted,
+            ],
+            false => hosts,
+        };
         let count = match (&self.before, &self.after) {
             (None, _) => created,
             (Some(_), Some(_)) => updated,
@@ -407,7 +425,7 @@ impl Difference {
             return None;
         }
         let host = self.after.as_ref().or(self.before.as_ref())?;
-        Some((host.address, host.hostname.clone(), host.id))
+        Some((host.data.clone(), host.hostname.clone(), host.id))
     }
 }
 

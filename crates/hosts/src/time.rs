@@ -2,6 +2,7 @@
 //!
 //! Nothing here reads a clock: the leader does, once per change, and puts the [`Timestamp`] into the log entry.
 
+use std::cmp::Ordering;
 use std::fmt;
 use std::time::Duration;
 
@@ -26,6 +27,21 @@ impl Timestamp {
     pub(crate) fn plus(self, later: Duration) -> Self {
         let millis = u64::try_from(later.as_millis()).unwrap_or(u64::MAX);
         Self(self.0.saturating_add(millis))
+    }
+
+    /// The time that is displayed as this text.
+    pub(crate) fn from_display(text: &str) -> Option<Self> {
+        // Up to the year 9999, the texts have the order of their times.
+        let (mut low, mut high) = (0, 253_402_300_800_000_u64);
+        while low < high && text.len() == "1970-01-01T00:00:00.000Z".len() {
+            let middle = Self(low.midpoint(high));
+            match middle.to_string().as_str().cmp(text) {
+                Ordering::Equal => return Some(middle),
+                Ordering::Less => low = middle.0 + 1,
+                Ordering::Greater => high = middle.0,
+            }
+        }
+        None
     }
 }
 
@@ -81,6 +97,7 @@ mod tests {
             (253_402_300_799_999, "9999-12-31T23:59:59.999Z"),
         ] {
             assert_eq!(Timestamp::from_millis(millis).to_string(), text);
+            assert_eq!(Timestamp::from_display(text), Some(Timestamp(millis)));
         }
     }
 

@@ -81,6 +81,8 @@ pub struct Content {
     unresolved: Option<(Program, Vec<u8>)>,
     /// Whether a host has a site or failover.
     pub has_policies: bool,
+    /// Whether a host has a TTL or an end.
+    pub has_lifetimes: bool,
     /// Warnings about accepted lines.
     pub warnings: Notes,
     /// What the file contains.
@@ -157,6 +159,10 @@ impl Content {
             lines: None,
             unresolved: None,
             has_policies: parsed.rows.iter().any(|row| row.host.policy.is_some()),
+            has_lifetimes: parsed
+                .rows
+                .iter()
+                .any(|row| row.host.ttl.is_some() || row.host.expires.is_some()),
             warnings: Notes {
                 shown: warnings.collect(),
                 total: parsed.warnings_total,
@@ -308,7 +314,7 @@ struct JsonRecord<'a> {
 fn json_record(Row { id, host, .. }: &Row) -> String {
     let record = serde_json::to_string(&JsonRecord {
         hostname: host.hostname.as_str(),
-        ip_address: host.address.to_string(),
+        ip_address: host.data.to_string(),
         aliases: host.aliases.iter().map(Hostname::as_str).collect(),
         tags: host.tags.iter().map(Tag::as_str).collect(),
         comment: host.comment.as_ref().map(Comment::as_str),

@@ -28,7 +28,7 @@ impl Existing<'_> {
     pub(crate) fn resolve(self, aliases_of: &mut AliasesOf, records: &mut Records) -> Vec<Row> {
         let mut taken = BTreeSet::new();
         for host in self.hosts {
-            taken.extend(host.names().map(|name| (host.address, name)));
+            taken.extend(host.names().map(|name| (&host.data, name)));
         }
         let mut used = BTreeSet::new();
         let mut changed = Vec::new();
@@ -43,11 +43,11 @@ impl Existing<'_> {
                 break;
             };
             steps_left = left;
-            let address = host.address.to_string();
+            let address = host.data.to_string();
             let mut aliases: Vec<Hostname> = host.aliases.iter().cloned().collect();
             for Alias { line, name, target } in found {
                 used.insert(target.clone());
-                if !taken.insert((host.address, name)) || records.has(&address, name.as_str()) {
+                if !taken.insert((&host.data, name)) || records.has(&address, name.as_str()) {
                     continue;
                 }
                 if self.may_change && aliases.len() < ALIASES_MAX {

@@ -136,7 +136,7 @@ fn migrated(sample: &str) -> (String, Vec<String>) {
     let mut all = Vec::new();
     for row in &hosts {
         let names: Vec<_> = row.host.names().map(ToString::to_string).collect();
-        text += &format!("{} {}\n", row.host.address, names.join(" "));
+        text += &format!("{} {}\n", row.host.data, names.join(" "));
         all.extend(names);
     }
     (text, all)

@@ -284,7 +284,7 @@ impl StatusCollector {
         own.include(header, |name| {
             let records = applied.projection.named(name);
             let in_use = records.iter().filter(|record| record.enabled);
-            in_use.map(|record| record.address).collect()
+            in_use.filter_map(|record| record.address()).collect()
         })
     }
 

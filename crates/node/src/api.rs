@@ -20,6 +20,7 @@ pub mod leader_proxy;
 mod metadata;
 pub mod peer;
 mod read_view;
+pub mod records;
 pub mod sessions;
 pub mod sign_in_links;
 mod snapshots;

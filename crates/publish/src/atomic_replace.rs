@@ -154,6 +154,18 @@ impl Files for RealFiles {
         }
     }
 
+    fn rewrite(&self, path: &Path, bytes: &[u8]) -> Result<(), ReplaceError> {
+        let (resolved, overwrite) = (resolve(path)?, Overwrite::Anything);
+        if resolved.old()?.is_none() {
+            return self.replace(path, &[bytes], overwrite).map(drop);
+        }
+        let file = resolved
+            .open_old()
+            .map_err(|cause| resolved.write_error(cause))?;
+        let because = io::Error::other("the file must keep its inode");
+        write_in_place(&resolved, &file, &[bytes], overwrite, because).map(drop)
+    }
+
     fn copy_of(&self, path: &Path) -> io::Result<Option<PathBuf>> {
         let copy = TargetPath::of(path)?.copy();
         Ok(absent_is_none(fs::symlink_metadata(&copy))?.map(|_| copy))

@@ -23,6 +23,10 @@ pub trait Files: fmt::Debug + Send + Sync + 'static {
         parts: &[&[u8]],
         overwrite: Overwrite,
     ) -> Result<Replaced, ReplaceError>;
+    /// Overwrites the file at `path` in place, or creates it. Durable on return.
+    fn rewrite(&self, path: &Path, bytes: &[u8]) -> Result<(), ReplaceError> {
+        self.replace(path, &[bytes], Overwrite::Anything).map(drop)
+    }
     /// Returns the path of the copy that [`Files::keep_copy`] made, if it still exists.
     fn copy_of(&self, path: &Path) -> io::Result<Option<PathBuf>>;
     /// Stores `bytes`, the present content of the file at `path`, as a copy beside it, and returns the copy's path.

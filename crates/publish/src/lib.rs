@@ -40,6 +40,7 @@ pub mod hooks;
 pub mod limits;
 pub mod memory;
 mod output;
+pub mod servers_file;
 mod target_path;
 mod wait;
 mod withdraw;
@@ -153,6 +154,8 @@ pub struct PublishOptions {
     pub durations: Arc<Histogram>,
     /// Gets the content of the file after each successful attempt, and each later revision that renders the same.
     pub written: Option<watch::Sender<Option<Written>>>,
+    /// The servers file of dnsmasq, if the node writes one.
+    pub servers_file: Option<servers_file::ServersFile>,
 }
 
 impl PublishOptions {
@@ -172,6 +175,7 @@ impl PublishOptions {
             outdated: Arc::default(),
             durations: Arc::default(),
             written: None,
+            servers_file: None,
         }
     }
 }

@@ -46,6 +46,8 @@ pub(super) struct Output {
     in_place: Option<String>,
     /// The warning about the last write, if its directory could not be flushed.
     not_flushed: Option<String>,
+    /// The warning about the last attempt, if it could not write the servers file.
+    servers_failure: Option<String>,
 }
 
 /// What is known of the file.
@@ -86,6 +88,7 @@ impl Output {
             had_block: false,
             in_place: None,
             not_flushed: None,
+            servers_failure: None,
             options,
         }
     }
@@ -231,8 +234,8 @@ impl Output {
         .await?;
         let path = self.options.path.display();
         self.state = Some(match found {
-            Found::Untouched => state,
-            Found::Touched => FileState {
+            Found::Untouched if self.servers_failure.is_none() => state,
+            Found::Untouched | Found::Touched => FileState {
                 rendering: None,
                 ..state
             },
@@ -334,16 +337,20 @@ impl Output {
         let site = self.options.site.clone();
         // Without a reader, names that a large change has replaced would be freed on this thread.
         let has_reader = self.options.written.is_some();
+        let servers_file = self.options.servers_file.clone();
         let job = move || {
+            let servers = servers_file.map(|it| it.update(&*attempt.files, &attempt.projection));
             if attempt.projection.has_policies() {
                 attempt.projection = Arc::new(attempt.projection.visible(site.as_ref()));
             }
             let result = attempt.run(&mut last);
             let names = has_reader.then(|| attempt.names());
-            (attempt.entries(), names, last, result)
+            (attempt.entries(), names, last, result, servers)
         };
-        let (entries, names, last, result) = blocking(self.options.work, job).await?;
+        let (entries, names, last, result, servers) = blocking(self.options.work, job).await?;
         self.rendering = last;
+        // The hosts file is the main output, so this failure does not hold it back.
+        self.servers_failure = servers.and_then(Result::err);
         // Without a notification: the result of the attempt follows at once.
         self.published.send_if_modified(|now| {
             now.entries = Some(entries);
@@ -426,6 +433,7 @@ impl Output {
         }
         let warnings = self.in_place.clone().into_iter();
         let warnings = warnings.chain(self.not_flushed.clone());
+        let warnings = warnings.chain(self.servers_failure.clone());
         let warnings: Vec<_> = warnings.chain(shadowed(&shadows)).collect();
         self.published.send_modify(|now| {
             now.revision = now.revision.max(revision);

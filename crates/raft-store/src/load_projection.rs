@@ -1,6 +1,6 @@
 //! Builds and verifies a projection from stored rows.
 
-use hosts::memory::{OverMemory, RecordCounts};
+use hosts::memory::{OverMemory, RowCounts};
 use hosts::{Digest, Projection, RestoreError, Row};
 
 use crate::memory_limit::MemoryLimit;
@@ -14,8 +14,8 @@ pub(crate) fn assemble(
     rows: impl Iterator<Item = Row>,
 ) -> Result<Projection, AssembleError> {
     // Most states that are too large are recognised without reading a row.
-    memory.check(RecordCounts::of_hosts(expected.hosts).memory_bytes())?;
-    let mut counts = RecordCounts::default();
+    memory.check(RowCounts::of_hosts(expected.hosts).memory_bytes())?;
+    let mut counts = RowCounts::default();
     let mut over = None;
     let rows = rows.map_while(|row| {
         counts.count(&row);

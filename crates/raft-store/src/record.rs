@@ -8,6 +8,7 @@
 mod answer;
 mod change;
 mod command;
+mod dns;
 mod entry;
 mod event;
 mod failover;
@@ -61,7 +62,7 @@ pub(crate) use self::wire::is_newer;
 /// The newest record format that this version reads; newer records are rejected. A record is
 /// written in the oldest format that supports its content, so that older versions can still read
 /// it.
-pub const FORMAT: u32 = 10;
+pub const FORMAT: u32 = 11;
 
 /// The first format.
 const FIRST: u32 = 1;
@@ -96,6 +97,9 @@ const PASS_ENDS: u32 = FormatLevel::PASS_ENDS;
 
 /// Adds policies of hosts, and verdicts.
 pub const FAILOVER: u32 = FormatLevel::FAILOVER;
+
+/// Adds DNS records, and the TTL and the end of a host.
+pub const RECORDS: u32 = FormatLevel::RECORDS;
 
 /// What a node reads that does not say it: versions before the level.
 pub const UNREPORTED: u32 = LINES;

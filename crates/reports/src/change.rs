@@ -144,7 +144,7 @@ impl Report for Changed {
     }
 
     fn csv(&self) -> Vec<Vec<String>> {
-        let mut fields = HostView::fields(self.host.policy.is_some());
+        let mut fields = HostView::fields(&[&self.host]);
         fields.push("changed");
         commit_records(&fields, self)
     }

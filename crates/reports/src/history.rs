@@ -7,6 +7,7 @@ use crate::table::{Columns, columns, header};
 use crate::{Page, Report};
 use proto::convert::ReceivedChange;
 use serde::Serialize;
+use std::num::NonZeroU32;
 
 /// A change, with the field names of the API.
 #[derive(Serialize, Clone, PartialEq, Eq, Debug, utoipa::ToSchema)]
@@ -27,7 +28,10 @@ pub struct ChangeView {
     pub action: String,
     /// Number of changed hosts. For thousands of them, the cluster does not keep the differences.
     pub hosts: u32,
-    /// Each host before and after the change.
+    /// Number of changed DNS records.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub records: Option<NonZeroU32>,
+    /// Each host and record before and after the change.
     pub differences: Differences,
     /// The verdicts that it changed.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -48,6 +52,7 @@ impl From<&ReceivedChange> for ChangeView {
             request,
             action,
             hosts,
+            records,
             differences,
             more: _,
             verdicts,
@@ -62,6 +67,7 @@ impl From<&ReceivedChange> for ChangeView {
             request_id: request.to_string(),
             action: escaped(action),
             hosts: *hosts,
+            records: NonZeroU32::new(*records),
             differences: Differences::of(differences),
             verdicts: verdicts.iter().map(VerdictView::from).collect(),
             moves: moves.iter().map(MoveView::from).collect(),
@@ -126,7 +132,10 @@ impl ChangeView {
         ];
         let named = self.differences.0.iter().take(NAMED_MAX);
         let mut parts: Vec<String> = named.map(describe).collect();
-        match (parts.len(), self.hosts as usize) {
+        let all = self
+            .hosts
+            .saturating_add(self.records.map_or(0, NonZeroU32::get));
+        match (parts.len(), all as usize) {
             (0, 0) => {}
             (0, all) => parts.push(format!("{all} hosts")),
             (named, all) if named < all => parts.push(format!("{} more", all - named)),
@@ -152,7 +161,10 @@ fn describe(difference: &DifferenceView) -> String {
     let (Some(before), Some(after)) = (before, after) else {
         let sign = if *change == Kind::Added { "+" } else { "-" };
         let host = before.iter().chain(after).next();
-        let host = host.map(|host| format!("{sign} {} {}", host.ip_address, host.hostname));
+        let host = host.map(|host| match host.kind {
+            Some(_) => format!("{sign} {} {}", host.hostname, host.value()),
+            None => format!("{sign} {} {}", host.ip_address, host.hostname),
+        });
         return host.unwrap_or_default();
     };
     let text = |comment: &Option<String>| comment.clone().unwrap_or_default();
@@ -168,6 +180,8 @@ fn describe(difference: &DifferenceView) -> String {
         ("comment ", text(&before.comment), text(&after.comment)),
         ("", before.state().to_owned(), after.state().to_owned()),
         ("policy ", before.policy_summary(), after.policy_summary()),
+        ("TTL ", before.ttl_text(), after.ttl_text()),
+        ("end ", text(&before.expires_at), text(&after.expires_at)),
     ];
     let changed = fields.into_iter().filter(|(_, old, new)| old != new);
     let some = |text: String| match text.is_empty() {

@@ -1,10 +1,10 @@
 //! Reports of hosts. JSON and CSV use the field names of the API and always have all fields; those of a
-//! policy only if a host has one.
+//! policy, a TTL or an end only if a host has one.
 
 use crate::table::{Columns, columns, pairs, records};
 use crate::{Page, Report, failover};
-use hosts::Host;
 use hosts::format::PolicyRecord;
+use hosts::{Host, Ttl};
 use serde::{Serialize, Serializer};
 
 /// A host, with the field names of the API.
@@ -34,14 +34,26 @@ pub struct HostView {
     #[serde(flatten)]
     #[schema(value_type = crate::schemas::Policy)]
     pub policy: Option<PolicyRecord>,
+    /// Its own TTL in seconds.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub ttl: Option<u32>,
+    /// The time of its deletion, RFC 3339.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub expires_at: Option<String>,
+    /// The type, if it is a DNS record in a list of differences. The address is empty then.
+    #[serde(rename = "type", skip_serializing_if = "Option::is_none")]
+    pub kind: Option<String>,
+    /// The data of that record.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub data: Option<String>,
 }
 
 impl From<&Host> for HostView {
     fn from(host: &Host) -> Self {
         let Host {
             id,
-            address,
-            hostname,
+            data,
+            hostname: _,
             aliases,
             tags,
             comment,
@@ -50,11 +62,13 @@ impl From<&Host> for HostView {
             created,
             updated,
             policy,
+            ttl,
+            expires,
         } = host;
         Self {
             id: id.to_string(),
-            ip_address: address.to_string(),
-            hostname: hostname.to_string(),
+            ip_address: data.address().map(|it| it.to_string()).unwrap_or_default(),
+            hostname: host.name().to_string(),
             aliases: aliases.iter().map(ToString::to_string).collect(),
             tags: tags.iter().map(ToString::to_string).collect(),
             comment: comment.as_ref().map(ToString::to_string),
@@ -63,15 +77,41 @@ impl From<&Host> for HostView {
             created_at: created.to_string(),
             updated_at: updated.to_string(),
             policy: policy.is_some().then(|| host.into()),
+            ttl: ttl.map(Ttl::seconds),
+            expires_at: expires.map(|time| time.to_string()),
+            kind: data.record().map(|record| record.kind().to_string()),
+            data: data.record().map(ToString::to_string),
         }
     }
 }
 
 impl HostView {
-    /// The columns of CSV, with or without those of a policy.
-    pub fn fields(with_policy: bool) -> Vec<&'static str> {
-        let policy = with_policy.then(PolicyRecord::names).into_iter().flatten();
-        Self::FIELDS.into_iter().chain(policy).collect()
+    /// The columns of CSV for these hosts: the optional ones only if a host needs them.
+    pub fn fields(hosts: &[&Self]) -> Vec<&'static str> {
+        let any = |has: fn(&Self) -> bool| hosts.iter().any(|host| has(host));
+        let mut fields = Self::FIELDS.to_vec();
+        if any(|host| host.policy.is_some()) {
+            fields.extend(PolicyRecord::names());
+        }
+        fields.extend(any(|host| host.ttl.is_some()).then_some("ttl"));
+        fields.extend(any(|host| host.expires_at.is_some()).then_some("expires_at"));
+        if any(|host| host.kind.is_some()) {
+            fields.extend(["type", "data"]);
+        }
+        fields
+    }
+
+    /// The address of a host, or the type and data of a record.
+    pub fn value(&self) -> String {
+        match self.kind.as_ref().zip(self.data.as_ref()) {
+            Some((kind, data)) => format!("{kind} {data}"),
+            None => self.ip_address.clone(),
+        }
+    }
+
+    /// Its own TTL as text; empty without one.
+    pub fn ttl_text(&self) -> String {
+        self.ttl.map(|ttl| format!("{ttl} s")).unwrap_or_default()
     }
 
     const FIELDS: [&'static str; 10] = [
@@ -101,6 +141,10 @@ impl HostView {
             created_at,
             updated_at,
             policy,
+            ttl,
+            expires_at,
+            kind: _,
+            data: _,
         } = self.clone();
         let mut pairs = vec![
             ("id", id),
@@ -115,6 +159,8 @@ impl HostView {
             ("updated", updated_at),
         ];
         pairs.extend(policy.map(|policy| ("policy", failover::summary(&policy))));
+        pairs.extend(ttl.map(|_| ("ttl", self.ttl_text())));
+        pairs.extend(expires_at.map(|time| ("expires", time)));
         pairs
     }
 }
@@ -131,16 +177,17 @@ impl HostView {
         policy.map(failover::summary).unwrap_or_default()
     }
 
-    /// The cell STATE of a table: the state, then the policy.
+    /// The cell STATE of a table: the state, then the policy, the TTL and the end.
     pub(crate) fn state_cell(&self) -> String {
-        match &self.policy {
-            Some(policy) => format!("{}, {}", self.state(), failover::summary(policy)),
-            None => self.state().to_owned(),
-        }
+        let mut parts = vec![self.state().to_owned()];
+        parts.extend(self.policy.as_ref().map(failover::summary));
+        parts.extend(self.ttl.map(|_| format!("TTL {}", self.ttl_text())));
+        parts.extend(self.expires_at.as_ref().map(|time| format!("until {time}")));
+        parts.join(", ")
     }
 }
 
-fn state(disabled: bool) -> &'static str {
+pub(crate) fn state(disabled: bool) -> &'static str {
     if disabled { "disabled" } else { "enabled" }
 }
 
@@ -155,7 +202,7 @@ impl Report for OneHost {
     }
 
     fn csv(&self) -> Vec<Vec<String>> {
-        records(&HostView::fields(self.0.policy.is_some()), [self])
+        records(&HostView::fields(&[&self.0]), [self])
     }
 }
 
@@ -208,7 +255,14 @@ impl Report for Hosts {
     }
 
     fn csv(&self) -> Vec<Vec<String>> {
-        let with_policy = self.0.iter().any(|host| host.policy.is_some());
-        records(&HostView::fields(with_policy), self.views())
+        // One host for each optional field.
+        let optional: [fn(&&Host) -> bool; 3] = [
+            |host| host.policy.is_some(),
+            |host| host.ttl.is_some(),
+            |host| host.expires.is_some(),
+        ];
+        let examples = optional.map(|has| self.0.iter().find(has).map(HostView::from));
+        let examples: Vec<_> = examples.iter().flatten().collect();
+        records(&HostView::fields(&examples), self.views())
     }
 }

@@ -101,7 +101,12 @@ impl Serialize for Changes {
 impl Changes {
     /// The hosts as lines; `total` is the number of all changed hosts.
     pub fn lines(&self, total: usize, color: bool) -> String {
-        let line = |host: &Option<Arc<Host>>| host.as_ref().map(|host| edit::line(&host.facts()));
+        let line = |host: &Option<Arc<Host>>| {
+            host.as_ref().map(|host| match host.record() {
+                Some(record) => format!("{} {} {record}", host.name(), record.kind()),
+                None => edit::line(&host.facts()),
+            })
+        };
         let hosts = self
             .0
             .iter()

@@ -15,6 +15,7 @@ pub mod import;
 mod json;
 pub mod members;
 pub mod schemas;
+pub mod record;
 pub mod session;
 pub mod snapshot;
 pub mod status;

@@ -1,6 +1,7 @@
 //! Reports of edit sessions.
 
 use crate::change::{CommitInfo, commit_records};
+use crate::record::ChangedRecords;
 use crate::table::{Columns, columns, pairs, record, records};
 use crate::{Page, Report};
 use hosts::{EditCounts, EditToken, SessionId, SessionState};
@@ -152,6 +153,9 @@ pub struct SessionFinished {
     pub deleted: u32,
     /// Hosts that `--rebase` did not change, because others had changed them.
     pub left_out: u32,
+    /// The changed DNS records, if any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub records: Option<ChangedRecords>,
     /// The commit of the change.
     #[serde(flatten)]
     pub done: CommitInfo,
@@ -165,12 +169,14 @@ impl SessionFinished {
             updated,
             deleted,
             left_out,
+            records,
         } = counts;
         Self {
             created,
             updated,
             deleted,
             left_out,
+            records: ChangedRecords::of(records),
             done,
         }
     }
@@ -187,6 +193,7 @@ impl Report for SessionFinished {
             updated,
             deleted,
             left_out,
+            records,
             done,
         } = self;
         let left_out = match left_out {
@@ -194,9 +201,10 @@ impl Report for SessionFinished {
             many => format!(", {many} left out because others changed them"),
         };
         match created + updated + deleted {
-            0 => "finished: no changes\n".to_owned(),
+            0 if records.is_none() => "finished: no changes\n".to_owned(),
             _ => format!(
-                "finished: {created} created, {updated} updated, {deleted} deleted{left_out}{}",
+                "finished: {created} created, {updated} updated, {deleted} deleted{left_out}{}{}",
+                ChangedRecords::clause(*records),
                 done.tail()
             ),
         }

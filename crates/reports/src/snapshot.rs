@@ -3,6 +3,7 @@
 use crate::change::{CommitInfo, commit_records};
 use crate::host::HostView;
 use crate::host::Hosts;
+use crate::record::{ChangedRecords, RecordList};
 use crate::table::{Columns, columns, pairs, record, records};
 use crate::{Page, Report};
 use hosts::{Difference, RollbackCounts, Snapshot, SnapshotId, SnapshotMade};
@@ -98,6 +99,9 @@ pub struct ShownSnapshot {
     pub snapshot: SnapshotView,
     /// Its hosts.
     pub hosts: Hosts,
+    /// Its DNS records.
+    #[serde(skip_serializing_if = "RecordList::is_empty")]
+    pub records: RecordList,
 }
 
 impl Report for ShownSnapshot {
@@ -107,7 +111,10 @@ impl Report for ShownSnapshot {
         ];
         let values = record(&SnapshotView::FIELDS, &self.snapshot);
         let rows = names.into_iter().zip(values).collect();
-        let hosts = self.hosts.table(page);
+        let mut hosts = self.hosts.table(page);
+        if !self.records.is_empty() {
+            hosts = format!("{hosts}\n{}", self.records.table(page));
+        }
         format!("{}\n{hosts}", pairs(page, rows))
     }
 
@@ -211,6 +218,9 @@ pub struct Counts {
     pub updated: u32,
     /// Number of hosts that are deleted.
     pub deleted: u32,
+    /// The changed DNS records, if any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub records: Option<ChangedRecords>,
 }
 
 impl From<&RollbackCounts> for Counts {
@@ -221,12 +231,14 @@ impl From<&RollbackCounts> for Counts {
             created,
             updated,
             deleted,
+            records,
         } = counts;
         Self {
             restored_entry_count: *hosts,
             created: *created,
             updated: *updated,
             deleted: *deleted,
+            records: ChangedRecords::of(*records),
         }
     }
 }
@@ -238,9 +250,11 @@ impl Counts {
             created,
             updated,
             deleted,
+            records,
         } = self;
+        let records = ChangedRecords::clause(*records);
         format!(
-            "{created} restored, {updated} changed back, {deleted} removed; {restored_entry_count} hosts"
+            "{created} restored, {updated} changed back, {deleted} removed; {restored_entry_count} hosts{records}"
         )
     }
 }
@@ -417,7 +431,7 @@ impl Report for Differences {
         let rows = self.sides().map(|(sign, host)| {
             vec![
                 sign.to_owned(),
-                host.ip_address.clone(),
+                host.value(),
                 host.hostname.clone(),
                 host.aliases.join(" "),
                 host.tags.join(" "),
@@ -440,11 +454,8 @@ impl Report for Differences {
     }
 
     fn csv(&self) -> Vec<Vec<String>> {
-        let with_policy = self.sides().any(|(_, host)| host.policy.is_some());
-        let mut rows = records(
-            &HostView::fields(with_policy),
-            self.sides().map(|(_, host)| host),
-        );
+        let hosts: Vec<_> = self.sides().map(|(_, host)| host).collect();
+        let mut rows = records(&HostView::fields(&hosts), hosts);
         let sides = self.sides().map(|(sign, _)| match sign {
             "-" => "before",
             _ => "after",

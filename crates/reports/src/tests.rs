@@ -17,7 +17,7 @@ fn nas() -> Host {
     let created = Timestamp::from_millis(1_795_197_600_000);
     Host {
         id: "01ARYZ6S41TSV4RRFFQ69G5FAV".parse().unwrap(),
-        address: "10.0.0.7".parse().unwrap(),
+        data: "10.0.0.7".parse().unwrap().into(),
         hostname: "nas.lan".parse().unwrap(),
         aliases: Aliases::new(names.into()).unwrap(),
         tags: Tags::new(vec![Tag::parse("home").unwrap()]).unwrap(),
@@ -27,13 +27,15 @@ fn nas() -> Host {
         created,
         updated: Timestamp::from_millis(created.as_millis() + 123),
         policy: None,
+        ttl: None,
+        expires: None,
     }
 }
 
 fn printer() -> Host {
     Host {
         id: "01ARYZ6S41TSV4RRFFQ69G5FAW".parse().unwrap(),
-        address: "fd00::9".parse().unwrap(),
+        data: "fd00::9".parse().unwrap().into(),
         hostname: "printer.lan".parse().unwrap(),
         aliases: Aliases::default(),
         tags: Tags::default(),

@@ -4,7 +4,8 @@ use super::{Consistency, FailoverFilter, InvalidMessage, timestamp_from_wire, ti
 use crate::{history, v1};
 use hosts::failover::{Judgement, Move};
 use hosts::{
-    Actor, Difference, HistoryEntry, Host, HostRef, RequestId, RequestRow, Revision, Timestamp,
+    Actor, Difference, HistoryEntry, Host, HostRef, RecordCounts, RequestId, RequestRow, Revision,
+    Timestamp,
 };
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -22,6 +23,8 @@ pub struct ListChanges {
     pub failover: Option<FailoverFilter>,
     /// The consistency of the read.
     pub consistency: Consistency,
+    /// Whether records are sent, too.
+    pub records: bool,
 }
 
 impl TryFrom<history::ListChangesRequest> for ListChanges {
@@ -35,6 +38,7 @@ impl TryFrom<history::ListChangesRequest> for ListChanges {
             name,
             consistency,
             failover,
+            records,
         }: history::ListChangesRequest,
     ) -> Result<Self, InvalidMessage> {
         let host = match (id.as_str(), name.as_str()) {
@@ -51,6 +55,7 @@ impl TryFrom<history::ListChangesRequest> for ListChanges {
             limit: usize::try_from(limit).ok().filter(|&limit| limit > 0),
             host,
             failover: FailoverFilter::from_wire(failover.as_deref())?,
+            records,
             consistency: Consistency::from_wire(consistency)?,
         })
     }
@@ -64,6 +69,7 @@ impl From<&ListChanges> for history::ListChangesRequest {
             host,
             failover,
             consistency,
+            records,
         } = request;
         let (id, name) = match host {
             None => (String::new(), String::new()),
@@ -77,6 +83,7 @@ impl From<&ListChanges> for history::ListChangesRequest {
             name,
             consistency: consistency.to_wire(),
             failover: failover.as_ref().map(FailoverFilter::to_wire),
+            records: *records,
         }
     }
 }
@@ -90,6 +97,8 @@ pub struct WatchChanges {
     pub failover: Option<FailoverFilter>,
     /// The consistency of the start.
     pub consistency: Consistency,
+    /// Whether records are sent, too.
+    pub records: bool,
 }
 
 impl TryFrom<history::WatchChangesRequest> for WatchChanges {
@@ -100,11 +109,13 @@ impl TryFrom<history::WatchChangesRequest> for WatchChanges {
             after,
             consistency,
             failover,
+            records,
         }: history::WatchChangesRequest,
     ) -> Result<Self, InvalidMessage> {
         Ok(Self {
             after: after.map(Revision::new),
             failover: FailoverFilter::from_wire(failover.as_deref())?,
+            records,
             consistency: Consistency::from_wire(consistency)?,
         })
     }
@@ -147,7 +158,7 @@ pub fn change_to_wire(
         previous_at: _,
         at,
         hosts,
-        differences: _,
+        differences: all,
         verdicts,
         moves,
     } = change;
@@ -155,6 +166,9 @@ pub fn change_to_wire(
         true => (&[], &[]),
         false => (verdicts, moves),
     };
+    let records = all
+        .as_deref()
+        .map_or(0, |all| RecordCounts::of(all).total());
     history::Change {
         revision: revision.get(),
         previous: previous.get(),
@@ -163,7 +177,8 @@ pub fn change_to_wire(
         changed_from: request.from.map(|ip| ip.to_string()).unwrap_or_default(),
         request_id: request.request.to_string(),
         action: request.answer.outcome.action().to_owned(),
-        hosts: *hosts,
+        hosts: hosts.saturating_sub(records),
+        records,
         differences: differences.iter().map(Into::into).collect(),
         more,
         verdicts: verdicts.iter().map(Into::into).collect(),
@@ -190,7 +205,9 @@ pub struct ReceivedChange {
     pub action: String,
     /// How many hosts it affected.
     pub hosts: u32,
-    /// These hosts before and after the change; empty if there were too many.
+    /// How many records it affected.
+    pub records: u32,
+    /// These hosts and, on request, records before and after the change; empty if there were too many.
     pub differences: Vec<Difference>,
     /// Whether the next message has more differences.
     pub more: bool,
@@ -217,6 +234,7 @@ impl TryFrom<history::Change> for ReceivedChange {
             changed_from,
             verdicts,
             moves,
+            records,
         }: history::Change,
     ) -> Result<Self, InvalidMessage> {
         let differences = differences.into_iter().map(Difference::try_from);
@@ -234,6 +252,7 @@ impl TryFrom<history::Change> for ReceivedChange {
             request: RequestId::parse(&request_id).map_err(InvalidMessage::RequestId)?,
             action,
             hosts,
+            records,
             differences: differences.collect::<Result<_, _>>()?,
             more,
             verdicts: verdicts.collect::<Result<_, _>>()?,
@@ -303,7 +322,7 @@ mod tests {
         let at = Timestamp::from_millis(1_795_197_600_000);
         Arc::new(Host {
             id: hosts::HostId::from_u128(id),
-            address: host.address,
+            data: host.data,
             hostname: host.hostname,
             aliases: host.aliases,
             tags: host.tags,
@@ -313,6 +332,8 @@ mod tests {
             created: at,
             updated: at,
             policy: None,
+            ttl: None,
+            expires: None,
         })
     }
 
@@ -371,6 +392,7 @@ mod tests {
                     from: request.from,
                     request: request.request.clone(),
                     action: "delete".to_owned(),
+                    records: 0,
                     hosts: 3,
                     differences: piece.to_vec(),
                     more: left > 0,
@@ -426,6 +448,7 @@ mod tests {
                 host,
                 consistency: Consistency::Local,
                 failover: None,
+                records: true,
             };
             let message = history::ListChangesRequest::from(&request);
             assert_eq!(ListChanges::try_from(message), Ok(request));

@@ -211,7 +211,7 @@ impl From<&Candidate> for wire::Candidate {
         } = candidate;
         Self {
             host_id: host.id.to_string(),
-            address: host.address.to_string(),
+            address: host.data.to_string(),
             policy: host.policy.as_deref().map(Into::into),
             standing: standing.as_str().to_owned(),
             target: host.target().as_ref().map(Into::into),

@@ -5,29 +5,34 @@ use super::{InvalidMessage, timestamp_from_wire, timestamp_to_wire};
 use crate::v1;
 use hosts::failover::{Policy, Site};
 use hosts::{
-    Address, Aliases, Comment, Host, HostId, HostPatch, HostRef, Hostname, NewHost, Revision, Tag,
-    Tags,
+    Address, Aliases, Comment, Data, Host, HostId, HostPatch, HostRef, Hostname, InvalidRecord,
+    NewHost, RecordName, Revision, Tag, Tags, Timestamp, Ttl,
 };
 
 impl From<&Host> for v1::HostEntry {
     fn from(host: &Host) -> Self {
         let Host {
             id,
-            address,
+            data,
             hostname,
             aliases,
             tags,
             comment,
             enabled,
             policy,
+            ttl,
+            expires,
             version,
             created,
             updated,
         } = host;
         Self {
             id: id.to_string(),
-            ip_address: address.to_string(),
-            hostname: hostname.to_string(),
+            ip_address: data.address().map(|it| it.to_string()).unwrap_or_default(),
+            hostname: match data.is_wildcard() {
+                true => host.name().to_string(),
+                false => hostname.to_string(),
+            },
             comment: comment.as_ref().map(Comment::to_string),
             tags: texts(tags),
             created_at: Some(timestamp_to_wire(*created)),
@@ -36,6 +41,12 @@ impl From<&Host> for v1::HostEntry {
             aliases: texts(aliases),
             disabled: !enabled,
             policy: policy.as_deref().map(Into::into),
+            ttl: ttl.map(Ttl::seconds),
+            expires_at: expires.map(timestamp_to_wire),
+            record: data.record().map(|record| v1::RecordData {
+                r#type: record.kind().to_string(),
+                data: record.to_string(),
+            }),
         }
     }
 }
@@ -56,13 +67,23 @@ impl TryFrom<v1::HostEntry> for Host {
             aliases,
             disabled,
             policy,
+            ttl,
+            expires_at,
+            record,
         }: v1::HostEntry,
     ) -> Result<Self, InvalidMessage> {
         let policy = policy.map(Policy::try_from).transpose()?;
+        let id = host_id(&id)?;
+        let (data, hostname) = match record {
+            None => (address(&ip_address)?.into(), name(&hostname)?),
+            Some(record) => record_of(&hostname, &record).map_err(InvalidMessage::Record)?,
+        };
         Ok(Self {
-            id: host_id(&id)?,
-            address: address(&ip_address)?,
-            hostname: name(&hostname)?,
+            id,
+            data,
+            hostname,
+            ttl: ttl_from_wire(ttl)?,
+            expires: end_from_wire(expires_at)?,
             aliases: alias_list(&aliases)?,
             tags: tag_list(&tags)?,
             comment: comment.as_deref().map_or(Ok(None), remark)?,
@@ -87,16 +108,20 @@ impl TryFrom<v1::AddHostRequest> for NewHost {
             aliases,
             edit_token: _,
             site,
+            ttl,
+            expires_at,
         }: v1::AddHostRequest,
     ) -> Result<Self, InvalidMessage> {
         Ok(Self {
-            address: address(&ip_address)?,
+            data: address(&ip_address)?.into(),
             hostname: name(&hostname)?,
             aliases: alias_list(&aliases)?,
             tags: tag_list(&tags)?,
             comment: comment.as_deref().map_or(Ok(None), remark)?,
             enabled: true,
             policy: Policy::new(site_from_wire(&site)?, None),
+            ttl: ttl_from_wire(ttl)?,
+            expires: end_from_wire(expires_at)?,
         })
     }
 }
@@ -122,6 +147,8 @@ impl From<v1::BulkAddHostsRequest> for v1::AddHostRequest {
             aliases,
             edit_token,
             site,
+            ttl: None,
+            expires_at: None,
         }
     }
 }
@@ -130,22 +157,26 @@ impl From<&NewHost> for v1::AddHostRequest {
     /// The message has no field for the enabled state: new hosts are always enabled. Of a policy it has only the site.
     fn from(host: &NewHost) -> Self {
         let NewHost {
-            address,
+            data,
             hostname,
             aliases,
             tags,
             comment,
             enabled: _,
             policy,
+            ttl,
+            expires,
         } = host;
         Self {
-            ip_address: address.to_string(),
+            ip_address: data.to_string(),
             hostname: hostname.to_string(),
             comment: comment.as_ref().map(Comment::to_string),
             tags: texts(tags),
             aliases: texts(aliases),
             edit_token: None,
             site: Site::text_of(policy.as_ref().and_then(|policy| policy.site.as_ref())),
+            ttl: ttl.map(Ttl::seconds),
+            expires_at: expires.map(timestamp_to_wire),
         }
     }
 }
@@ -167,6 +198,7 @@ impl TryFrom<v1::UpdateHostRequest> for (HostRef, HostPatch, Option<Revision>) {
             name: by_name,
             edit_token: _,
             site,
+            ttl,
         }: v1::UpdateHostRequest,
     ) -> Result<Self, InvalidMessage> {
         let patch = HostPatch {
@@ -181,6 +213,8 @@ impl TryFrom<v1::UpdateHostRequest> for (HostRef, HostPatch, Option<Revision>) {
             comment: comment.as_deref().map(remark).transpose()?,
             enabled: disabled.map(|disabled| !disabled),
             site: site.as_deref().map(site_from_wire).transpose()?,
+            ttl: ttl.map(|it| ttl_from_wire(it.seconds)).transpose()?,
+            expires: None,
         };
         let host = host_ref(&id, by_name.as_deref())?;
         Ok((host, patch, expected_version.map(expected)))
@@ -198,6 +232,8 @@ impl From<(&HostRef, &HostPatch)> for v1::UpdateHostRequest {
             comment,
             enabled,
             site,
+            ttl,
+            expires: _,
         } = patch;
         let (id, name) = host_texts(host);
         Self {
@@ -217,6 +253,9 @@ impl From<(&HostRef, &HostPatch)> for v1::UpdateHostRequest {
             }),
             disabled: enabled.map(|enabled| !enabled),
             site: site.as_ref().map(|site| Site::text_of(site.as_ref())),
+            ttl: ttl.map(|ttl| v1::TtlUpdate {
+                seconds: ttl.map(Ttl::seconds),
+            }),
             edit_token: None,
         }
     }
@@ -270,8 +309,28 @@ fn host_texts(host: &HostRef) -> (String, Option<String>) {
     }
 }
 
-fn host_id(text: &str) -> Result<HostId, InvalidMessage> {
+pub(super) fn host_id(text: &str) -> Result<HostId, InvalidMessage> {
     text.parse().map_err(InvalidMessage::Id)
+}
+
+pub(super) fn ttl_from_wire(seconds: Option<u32>) -> Result<Option<Ttl>, InvalidMessage> {
+    seconds
+        .map(Ttl::try_from)
+        .transpose()
+        .map_err(InvalidMessage::Ttl)
+}
+
+fn end_from_wire(
+    time: Option<prost_types::Timestamp>,
+) -> Result<Option<Timestamp>, InvalidMessage> {
+    time.map(|time| timestamp_from_wire("expires_at", Some(time)))
+        .transpose()
+}
+
+fn record_of(name: &str, record: &v1::RecordData) -> Result<(Data, Hostname), InvalidRecord> {
+    let RecordName { hostname, wildcard } = name.parse()?;
+    let data = Data::parse(record.r#type.parse()?, wildcard, &record.data)?;
+    Ok((data, hostname))
 }
 
 fn address(text: &str) -> Result<Address, InvalidMessage> {
@@ -282,7 +341,7 @@ fn name(text: &str) -> Result<Hostname, InvalidMessage> {
     Hostname::parse(text).map_err(InvalidMessage::Hostname)
 }
 
-fn remark(text: &str) -> Result<Option<Comment>, InvalidMessage> {
+pub(super) fn remark(text: &str) -> Result<Option<Comment>, InvalidMessage> {
     Comment::parse_optional(text).map_err(InvalidMessage::Comment)
 }
 
@@ -296,7 +355,7 @@ fn alias_list(texts: &[String]) -> Result<Aliases, InvalidMessage> {
     Aliases::new(names?).map_err(InvalidMessage::Aliases)
 }
 
-fn tag_list(texts: &[String]) -> Result<Tags, InvalidMessage> {
+pub(super) fn tag_list(texts: &[String]) -> Result<Tags, InvalidMessage> {
     let tags: Result<Vec<_>, _> = (0..)
         .zip(texts)
         .map(|(index, text)| Tag::parse(text).map_err(|cause| InvalidMessage::Tag { index, cause }))
@@ -306,7 +365,7 @@ fn tag_list(texts: &[String]) -> Result<Tags, InvalidMessage> {
 
 /// Versions are opaque and compared only for equality. A text that is not the display form of a revision is valid, but
 /// never matches.
-fn expected(version: String) -> Revision {
+pub(super) fn expected(version: String) -> Revision {
     match version.parse::<Revision>() {
         Ok(revision) if revision.to_string() == version => revision,
         _ => NEVER,
@@ -316,7 +375,7 @@ fn expected(version: String) -> Revision {
 /// No log reaches this index, so no host has this version.
 const NEVER: Revision = Revision::new(u64::MAX);
 
-fn texts<T: ToString>(values: impl IntoIterator<Item = T>) -> Vec<String> {
+pub(super) fn texts<T: ToString>(values: impl IntoIterator<Item = T>) -> Vec<String> {
     values.into_iter().map(|value| value.to_string()).collect()
 }
 

@@ -20,6 +20,30 @@ pub fn file_format(name: &str) -> Result<FileFormat, InvalidMessage> {
     })
 }
 
+/// What an import is about, and so what an exact one deletes.
+#[derive(Copy, Clone, PartialEq, Eq, Debug, Default)]
+pub enum ImportScope {
+    /// The hosts of its file.
+    #[default]
+    Hosts,
+    /// Its records.
+    Records,
+    /// Both.
+    All,
+}
+
+impl ImportScope {
+    /// Its name on the wire.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Hosts => "",
+            Self::Records => "records",
+            Self::All => "all",
+        }
+    }
+}
+
 /// The options of an import, from its first message.
 #[derive(Copy, Clone, PartialEq, Eq, Debug, Default)]
 pub struct ImportOptions {
@@ -35,6 +59,8 @@ pub struct ImportOptions {
     pub dry_run: bool,
     /// Whether a dry run lists the changes.
     pub list_changes: bool,
+    /// Whether it has hosts, records or both.
+    pub scope: ImportScope,
 }
 
 impl TryFrom<&v1::ImportHostsRequest> for ImportOptions {
@@ -54,6 +80,8 @@ impl TryFrom<&v1::ImportHostsRequest> for ImportOptions {
             skip_invalid,
             list_changes,
             delete_all,
+            records: _,
+            scope,
         }: &v1::ImportHostsRequest,
     ) -> Result<Self, InvalidMessage> {
         let mode = match conflict_mode.as_deref() {
@@ -85,6 +113,17 @@ impl TryFrom<&v1::ImportHostsRequest> for ImportOptions {
             delete_all: *delete_all == Some(true),
             dry_run: *dry_run == Some(true),
             list_changes: *list_changes == Some(true),
+            scope: match scope.as_str() {
+                "" | "hosts" => ImportScope::Hosts,
+                "records" => ImportScope::Records,
+                "all" => ImportScope::All,
+                _ => {
+                    return Err(InvalidMessage::Unknown {
+                        field: "scope",
+                        known: "hosts, records, all",
+                    });
+                }
+            },
         })
     }
 }
@@ -110,6 +149,7 @@ impl From<&ImportCounts> for v1::ImportHostsResponse {
             skipped,
             left_out: LeftOut { rows: _, total },
             deleted,
+            records,
         }: &ImportCounts,
     ) -> Self {
         // Rows of one import are far fewer than `i32::MAX`.
@@ -128,6 +168,7 @@ impl From<&ImportCounts> for v1::ImportHostsResponse {
             warnings: Vec::new(),
             warnings_total: 0,
             changes: Vec::new(),
+            records: v1::RecordCounts::of(*records),
         }
     }
 }
@@ -179,7 +220,7 @@ mod tests {
     fn each_change_is_in_one_message_of_bounded_size() {
         let host = |n: u8| Host {
             id: HostId::from_u128(n.into()),
-            address: Address::new([10, 0, 0, n].into()),
+            data: Address::new([10, 0, 0, n].into()).into(),
             hostname: Hostname::parse("nas.lan").unwrap(),
             aliases: Aliases::default(),
             tags: Tags::default(),
@@ -189,6 +230,8 @@ mod tests {
             created: Timestamp::default(),
             updated: Timestamp::default(),
             policy: None,
+            ttl: None,
+            expires: None,
         };
         let differences: Vec<_> = (0..200)
             .map(|n| Difference {

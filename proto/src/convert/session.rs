@@ -37,6 +37,7 @@ impl SessionUse {
     pub fn method(path: &str) -> Self {
         const HOSTS: &str = "/router_hosts.v1.HostsService/";
         const SESSIONS: &str = "/router_hosts.session.v1.SessionService/";
+        const RECORDS: &str = "/router_hosts.records.v1.RecordService/";
         match path.strip_prefix(HOSTS) {
             Some("StartEdit" | "FinishEdit" | "CancelEdit") => Self::Always,
             Some(
@@ -46,6 +47,7 @@ impl SessionUse {
             // The rows of a bulk call are separate changes outside of sessions.
             Some(_) => Self::Never,
             None if path.starts_with(SESSIONS) => Self::Always,
+            None if path.starts_with(RECORDS) => Self::WithToken,
             None => Self::Never,
         }
     }
@@ -132,6 +134,7 @@ impl v1::FinishEditResponse {
             updated,
             deleted,
             left_out,
+            records,
         } = counts;
         Self {
             success: true,
@@ -141,6 +144,7 @@ impl v1::FinishEditResponse {
             updated: count_to_wire(updated),
             deleted: count_to_wire(deleted),
             left_out: count_to_wire(left_out),
+            records: v1::RecordCounts::of(records),
         }
     }
 }
@@ -157,6 +161,7 @@ impl TryFrom<v1::FinishEditResponse> for EditCounts {
             updated,
             deleted,
             left_out,
+            records,
         }: v1::FinishEditResponse,
     ) -> Result<Self, InvalidMessage> {
         Ok(Self {
@@ -164,6 +169,7 @@ impl TryFrom<v1::FinishEditResponse> for EditCounts {
             updated: count_from_wire("updated", updated)?,
             deleted: count_from_wire("deleted", deleted)?,
             left_out: count_from_wire("left_out", left_out)?,
+            records: records.unwrap_or_default().into(),
         })
     }
 }
@@ -231,6 +237,7 @@ mod tests {
             updated: 3,
             deleted: 2,
             left_out: 1,
+            records: hosts::RecordCounts::default(),
         };
         let message = v1::FinishEditResponse::of(counts, Revision::new(42));
         assert_eq!((message.entries_changed, message.revision), (9, 42));

@@ -199,6 +199,7 @@ impl v1::RollbackToSnapshotResponse {
             created,
             updated,
             deleted,
+            records,
         } = counts;
         let backup = backup.filter(|_| !dry_run);
         Self {
@@ -208,6 +209,7 @@ impl v1::RollbackToSnapshotResponse {
             created: count_to_wire(*created),
             updated: count_to_wire(*updated),
             deleted: count_to_wire(*deleted),
+            records: v1::RecordCounts::of(*records),
             dry_run,
         }
     }
@@ -225,6 +227,7 @@ impl TryFrom<v1::RollbackToSnapshotResponse> for RollbackCounts {
             updated,
             deleted,
             dry_run: _,
+            records,
         }: v1::RollbackToSnapshotResponse,
     ) -> Result<Self, InvalidMessage> {
         let backup = Some(new_snapshot_id).filter(|id| !id.is_empty());
@@ -235,6 +238,7 @@ impl TryFrom<v1::RollbackToSnapshotResponse> for RollbackCounts {
             created: count_from_wire("created", created)?,
             updated: count_from_wire("updated", updated)?,
             deleted: count_from_wire("deleted", deleted)?,
+            records: records.unwrap_or_default().into(),
         })
     }
 }
@@ -256,6 +260,8 @@ pub struct ShowSnapshot {
     pub id: SnapshotId,
     /// The consistency of the read.
     pub consistency: Consistency,
+    /// Whether records are sent, too.
+    pub records: bool,
 }
 
 impl TryFrom<history::ShowSnapshotRequest> for ShowSnapshot {
@@ -265,9 +271,11 @@ impl TryFrom<history::ShowSnapshotRequest> for ShowSnapshot {
         history::ShowSnapshotRequest {
             snapshot_id: id,
             consistency,
+            records,
         }: history::ShowSnapshotRequest,
     ) -> Result<Self, InvalidMessage> {
         Ok(Self {
+            records,
             id: snapshot_id("snapshot_id", &id)?,
             consistency: Consistency::from_wire(consistency)?,
         })
@@ -281,6 +289,8 @@ pub struct DiffSnapshot {
     pub from: SnapshotId,
     /// The second state.
     pub to: Point,
+    /// Whether records are sent, too.
+    pub records: bool,
     /// The consistency of the read.
     pub consistency: Consistency,
 }
@@ -293,12 +303,14 @@ impl TryFrom<history::DiffSnapshotRequest> for DiffSnapshot {
             from,
             to,
             consistency,
+            records,
         }: history::DiffSnapshotRequest,
     ) -> Result<Self, InvalidMessage> {
         let to = to.map(|to| snapshot_id("to", &to).map(Point::Snapshot));
         Ok(Self {
             from: snapshot_id("from", &from)?,
             to: to.transpose()?.unwrap_or(Point::Now),
+            records,
             consistency: Consistency::from_wire(consistency)?,
         })
     }
@@ -366,6 +378,7 @@ mod tests {
             created: 3,
             updated: 2,
             deleted: 1,
+            records: hosts::RecordCounts::default(),
         };
         let back = v1::RollbackToSnapshotResponse::of(&counts, false).try_into();
         assert_eq!(back, Ok(counts));
@@ -406,6 +419,7 @@ mod tests {
             from: SnapshotId::from_u128(7).to_string(),
             to: Some(String::new()),
             consistency: 0,
+            records: false,
         });
         assert!(matches!(
             to,

@@ -124,6 +124,7 @@ impl Cluster {
             rows: rows.collect::<Result<_>>()?,
             mode: generators::mode(input)?,
             delete_all: bool::arbitrary(input)?,
+            records: None,
         })
     }
 
@@ -253,8 +254,8 @@ impl Cluster {
         let mut taken = BTreeSet::new();
         for host in self.leader.hosts() {
             for name in host.names() {
-                assert!(taken.insert((host.address, name.clone())), "{host:?}");
-                assert_eq!(self.leader.owner(host.address, name), Some(host.id));
+                assert!(taken.insert((host.data.clone(), name.clone())), "{host:?}");
+                assert_eq!(self.leader.owner_of(&host.data, name), Some(host.id));
             }
             assert!(host.version <= self.leader.revision());
         }
@@ -263,7 +264,7 @@ impl Cluster {
             let shown = self.leader.as_of_snapshot(snapshot.id).unwrap();
             assert_eq!(usize::try_from(snapshot.hosts), Ok(shown.len()));
             let names = shown.hosts().flat_map(|host| {
-                let own = host.names().map(|name| (host.address, name.clone()));
+                let own = host.names().map(|name| (host.data.clone(), name.clone()));
                 own.collect::<Vec<_>>()
             });
             let all: Vec<_> = names.collect();

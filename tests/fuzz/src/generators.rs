@@ -12,13 +12,15 @@ use hosts::{
 /// Generates a host with valid fields.
 pub(crate) fn host(input: &mut Unstructured<'_>) -> Result<NewHost> {
     Ok(NewHost {
-        address: address(input)?,
+        data: address(input)?.into(),
         hostname: name(input)?,
         aliases: aliases(input)?,
         tags: tags(input)?,
         comment: comment(input)?,
         enabled: input.ratio(7u8, 8u8)?,
         policy: None,
+        ttl: None,
+        expires: None,
     })
 }
 

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use hosts::format::{FileFormat, Invalid, Parsed, hosts_file, parse, render};
 use hosts::limits::{RENDERED_LINE_BYTES_MAX, RENDERED_NAMES_MAX};
-use hosts::{Address, Hostname, Projection, RenderOptions};
+use hosts::{Data, Hostname, Projection, RenderOptions};
 
 use crate::round_trip::{check_encodings, check_error, check_skipped, exported, imported};
 
@@ -43,7 +43,7 @@ fn check_names(parsed: &Parsed) {
     let mut names = BTreeSet::new();
     for row in &parsed.rows {
         for name in row.host.names() {
-            assert!(names.insert((row.host.address, name)), "{name}");
+            assert!(names.insert((row.host.data.clone(), name)), "{name}");
         }
     }
 }
@@ -94,9 +94,9 @@ fn reverse_names(text: &str) -> BTreeMap<&str, &str> {
 }
 
 /// All pairs of address and name of the enabled hosts.
-fn pairs(hosts: &Projection) -> BTreeSet<(Address, Hostname)> {
+fn pairs(hosts: &Projection) -> BTreeSet<(Data, Hostname)> {
     let enabled = hosts.hosts().filter(|host| host.enabled);
     enabled
-        .flat_map(|host| host.names().map(|name| (host.address, name.clone())))
+        .flat_map(|host| host.names().map(|name| (host.data.clone(), name.clone())))
         .collect()
 }

@@ -36,9 +36,9 @@ fn check(migrated: &Migrated) {
     let mut file = String::new();
     for row in &migrated.hosts {
         assert!(row.place.line >= 1);
-        file += &row.host.address.to_string();
+        file += &row.host.data.to_string();
         for name in row.host.names() {
-            assert!(defined.insert((row.host.address, name)), "{name}");
+            assert!(defined.insert((row.host.data.clone(), name)), "{name}");
             file += &format!(" {name}");
         }
         file += "\n";

@@ -346,13 +346,15 @@ impl HostView {
     /// A host with these fields, without id and version.
     pub(crate) fn of_facts(facts: &NewHost) -> Self {
         let NewHost {
-            address,
+            data: address,
             hostname,
             aliases,
             tags,
             comment,
             enabled,
             policy: _,
+            ttl: _,
+            expires: _,
         } = facts;
         Self {
             id: String::new(),

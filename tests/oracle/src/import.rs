@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use hosts::{
-    Address, Change, ConflictMode, DropReason, Event, HostId, Hostname, ImportCounts, ImportRow,
+    Change, ConflictMode, Data, DropReason, Event, HostId, Hostname, ImportCounts, ImportRow,
     LeftOut, NewHost, Projection,
 };
 
@@ -60,7 +60,7 @@ pub(crate) fn imported(
     }
 
     let mut entries: Vec<Entry> = Vec::new();
-    let mut claims: BTreeMap<(Address, Hostname), usize> = BTreeMap::new();
+    let mut claims: BTreeMap<(Data, Hostname), usize> = BTreeMap::new();
     let mut replaced: BTreeSet<HostId> = by_id.keys().copied().collect();
     let mut updates: Vec<(usize, Option<HostId>)> =
         by_id.iter().map(|(id, row)| (*row, Some(*id))).collect();
@@ -72,10 +72,10 @@ pub(crate) fn imported(
         .chain(others.map(|(row, _)| (row, None)))
     {
         let host = facts.get(row)?;
-        let keys = || host.names().map(|name| (host.address, name.clone()));
+        let keys = || host.names().map(|name| (host.data.clone(), name.clone()));
         let entry_of = |key| claims.get(&key).map(|entry| Owner::Entry(*entry));
-        let host_of = |(address, name): (Address, Hostname)| {
-            let owner = state.owner(address, &name)?;
+        let host_of = |(address, name): (Data, Hostname)| {
+            let owner = state.owner_of(&address, &name)?;
             (!replaced.contains(&owner)).then_some(Owner::Host(owner))
         };
         let mut holders: BTreeSet<Owner> = match mode.is_exact() {
@@ -136,7 +136,7 @@ pub(crate) fn imported(
     }
     let is_in_file = |host: &hosts::Host| {
         let mut names = host.names();
-        names.any(|name| claims.contains_key(&(host.address, name.clone())))
+        names.any(|name| claims.contains_key(&(host.data.clone(), name.clone())))
     };
     let deleted = state.hosts().filter(|host| {
         let is_listed = mode == ConflictMode::Exact || host.enabled || is_in_file(host);
@@ -161,7 +161,7 @@ fn remove_blocked(state: &Projection, facts: &[NewHost], by_id: &mut BTreeMap<Ho
     let all = by_id.clone();
     let shares = |one: &NewHost, other: &NewHost| {
         let mut names = one.names();
-        one.address == other.address && names.any(|name| other.names().any(|n| n == name))
+        one.data == other.data && names.any(|name| other.names().any(|n| n == name))
     };
     loop {
         let is_blocked = |row: usize| {
@@ -171,7 +171,7 @@ fn remove_blocked(state: &Projection, facts: &[NewHost], by_id: &mut BTreeMap<Ho
                 earlier.any(|other| facts.get(*other).is_some_and(|other| shares(other, host)));
             let mut owners = host
                 .names()
-                .filter_map(|name| state.owner(host.address, name));
+                .filter_map(|name| state.owner_of(&host.data, name));
             Some(after_another || owners.any(|owner| !by_id.contains_key(&owner)))
         };
         let blocked = by_id
@@ -199,6 +199,7 @@ impl Imported {
             skipped,
             left_out: LeftOut { rows: _, total },
             deleted,
+            records: _,
         } = returned;
         let same = |returned: &u32, found: usize| usize::try_from(*returned) == Ok(found);
         same(processed, self.processed)
@@ -226,7 +227,7 @@ impl Imported {
             replaces,
         } in &self.entries
         {
-            let Some(id) = after.owner(facts.address, &facts.hostname) else {
+            let Some(id) = after.owner_of(&facts.data, &facts.hostname) else {
                 return false;
             };
             let new = before.host(id).is_none();

@@ -240,7 +240,7 @@ fn steps(
                 Outcome::Added(own) => Some(own.id.to_string()),
                 _ => None,
             });
-            let taken = NameOperation::Taken(host.address.to_string(), own);
+            let taken = NameOperation::Taken(host.data.to_string(), own);
             one(host.hostname.as_str(), taken)
         }
         (
@@ -389,6 +389,8 @@ fn patched(host: &HostView, patch: &HostPatch) -> HostView {
         comment,
         enabled,
         site: _,
+        ttl: _,
+        expires: _,
     } = patch;
     if let Some(address) = address {
         host.address = address.to_string();

@@ -199,6 +199,7 @@ impl NodeClient {
                 let message = ShowSnapshotRequest {
                     snapshot_id: id.to_string(),
                     consistency,
+                    records: false,
                 };
                 let answer = self
                     .history
@@ -299,6 +300,7 @@ impl NodeClient {
             after,
             consistency: v1::Consistency::Linearizable.into(),
             failover: None,
+            records: false,
         };
         let mut answers = self.history.watch_changes(message).await?.into_inner();
         while let Some(one) = answers.message().await? {
@@ -395,6 +397,7 @@ fn counts(summary: &v1::ImportHostsResponse) -> Result<ImportCounts, Status> {
             total: count(summary.lines_total)?,
         },
         deleted: count(summary.deleted)?,
+        records: hosts::RecordCounts::default(),
     })
 }
 
@@ -419,6 +422,8 @@ fn row(host: &NewHost) -> v1::BulkAddHostsRequest {
         aliases,
         edit_token,
         site: _,
+        ttl: _,
+        expires_at: _,
     } = host.into();
     v1::BulkAddHostsRequest {
         edit_token,
@@ -446,7 +451,7 @@ fn without_repeated(counts: ImportCounts, rows: &[ImportRow]) -> Result<ImportCo
 fn chunks(rows: &[ImportRow], mode: ConflictMode) -> Vec<v1::ImportHostsRequest> {
     let mut text = String::new();
     for ImportRow { host: row, .. } in rows {
-        text.push_str(&row.address.to_string());
+        text.push_str(&row.data.to_string());
         for name in row.names() {
             text.push(' ');
             text.push_str(name.as_str());

@@ -110,6 +110,6 @@ const fn snapshot(call_kind: &CallKind) -> Option<SnapshotId> {
 fn taken(state: &Projection, facts: &NewHost, own: Option<HostId>) -> bool {
     facts
         .names()
-        .filter_map(|name| state.owner(facts.address, name))
+        .filter_map(|name| state.owner_of(&facts.data, name))
         .any(|owner| Some(owner) != own)
 }

@@ -46,6 +46,7 @@ pub(crate) fn is_rolled_back(
         created,
         updated,
         deleted,
+        records: _,
     } = counts;
     let same = |returned: &u32, found: usize| usize::try_from(*returned) == Ok(found);
     let back = then.keys().filter(|id| !before.contains_key(id));

@@ -7,7 +7,10 @@ use clap::{Arg, Command};
 
 /// The commands of the program, everyday ones first. A test checks that none is missing.
 pub(super) const GROUPS: &[Group] = &[
-    Group::described("Everyday", &["host", "edit", "status", "log", "snapshot"]),
+    Group::described(
+        "Everyday",
+        &["host", "record", "edit", "status", "log", "snapshot"],
+    ),
     Group::described("Setup", &["init", "join", "cluster"]),
     Group::named("Failover", &["failover", "explain"]),
     Group::named(
@@ -25,6 +28,7 @@ const RARE: &[&str] = &[
     "clear-aliases",
     "clear-site",
     "clear-tags",
+    "clear-ttl",
     "connections",
     "consistency",
     "delete-all",

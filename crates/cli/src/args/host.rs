@@ -8,7 +8,7 @@ use client::failure::escaped;
 use client::flags::Consistency;
 use hosts::failover::Site;
 use hosts::format::FileFormat;
-use hosts::{Address, Comment, ConflictMode, Hostname, InvalidText, RequestId, Revision, Tag};
+use hosts::{Address, Comment, ConflictMode, Hostname, InvalidText, RequestId, Revision, Tag, Ttl};
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
@@ -137,6 +137,9 @@ pub(crate) struct Add {
     /// Publish it only on the nodes of this site
     #[arg(long)]
     pub(crate) site: Option<Site>,
+    /// How long resolvers may keep its answers from the DNS port, such as 300 or 5m
+    #[arg(long, value_name = "TIME")]
+    pub(crate) ttl: Option<Ttl>,
     #[command(flatten)]
     pub(crate) change: Change,
 }
@@ -365,6 +368,12 @@ pub(crate) struct Fields {
     /// Publish it on all nodes
     #[arg(long, conflicts_with = "site")]
     pub(crate) clear_site: bool,
+    /// How long resolvers may keep its answers from the DNS port, such as 300 or 5m
+    #[arg(long, value_name = "TIME")]
+    pub(crate) ttl: Option<Ttl>,
+    /// Use the default TTL
+    #[arg(long, conflicts_with = "ttl")]
+    pub(crate) clear_ttl: bool,
     /// Enable the host
     #[arg(long, conflicts_with = "disable")]
     pub(crate) enable: bool,

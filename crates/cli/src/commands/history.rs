@@ -26,6 +26,7 @@ pub(super) async fn log(log: Log, client: &mut Client, output: &Output) -> Resul
     let consistency = consistency.into();
     let limit = limit.and_then(|limit| usize::try_from(limit).ok());
     let page = ListChanges {
+        records: true,
         after: since,
         limit: limit.or(since.is_none().then_some(LISTED)),
         host: None,
@@ -94,6 +95,7 @@ pub(super) async fn of_host(
     output: &Output,
 ) -> Result<(), Failure> {
     let mut query = ListChanges {
+        records: true,
         after: None,
         limit: None,
         host: None,

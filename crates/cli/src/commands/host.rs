@@ -81,7 +81,7 @@ async fn show_list(list: List, client: &mut Client, output: &Output) -> Result<(
 }
 
 /// The state to read. The cluster converts a time to a revision.
-async fn view(
+pub(super) async fn view(
     At { at }: At,
     Read { consistency }: Read,
     client: &mut Client,

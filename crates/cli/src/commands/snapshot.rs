@@ -34,8 +34,10 @@ pub(super) async fn run(
             read: Read { consistency },
         } => {
             let id = find(&snapshot, consistency.into(), client).await?;
-            let (snapshot, hosts) = client.show_snapshot(id, consistency.into()).await?;
+            let (snapshot, mut hosts) = client.show_snapshot(id, consistency.into()).await?;
+            let records = hosts.split_off(hosts.partition_point(|host| !host.is_record()));
             output.report(&ShownSnapshot {
+                records: reports::record::RecordList::of(&records),
                 snapshot: SnapshotView::from(&snapshot),
                 hosts: Hosts(hosts),
             })

@@ -4,7 +4,7 @@ use super::HostView;
 
 /// The changed fields of a host, as lines for people.
 pub(crate) struct UpdatedFields {
-    /// Aliases, tags, the comment and the site that the host no longer has.
+    /// Aliases, tags, the comment, the site and the TTL that the host no longer has.
     pub(crate) removed: Vec<String>,
     pub(crate) others: Vec<String>,
 }
@@ -43,6 +43,11 @@ impl UpdatedFields {
             (Some(old), None) => removed.push(format!("removed site {old}")),
             (None, Some(new)) => others.push(format!("added site {new}")),
             (Some(old), Some(new)) if old != new => others.push(format!("site: {old} → {new}")),
+            _ => {}
+        }
+        match (before.ttl, after.ttl) {
+            (Some(old), None) => removed.push(format!("removed TTL {old} s")),
+            (old, Some(new)) if old != Some(new) => others.push(format!("set TTL {new} s")),
             _ => {}
         }
         Self { removed, others }

@@ -79,8 +79,14 @@ pub(super) fn deletes_other_hosts(order: &WriteOperation) -> bool {
 /// Whether the decision on `command` takes so long that it would block other tasks.
 pub fn is_long(command: &Command) -> bool {
     match command {
-        Command::ImportHosts { rows, mode, .. } => {
-            mode.is_exact() || rows.len() > limits::ROWS_DECIDED_INLINE
+        Command::ImportHosts {
+            rows,
+            mode,
+            records,
+            ..
+        } => {
+            let records = records.as_ref().map_or(0, |records| records.rows.len());
+            mode.is_exact() || rows.len() + records > limits::ROWS_DECIDED_INLINE
         }
         Command::RollBack { .. } => true,
         Command::AddHost(_)
@@ -91,6 +97,7 @@ pub fn is_long(command: &Command) -> bool {
         | Command::Withdraw
         | Command::Trust(_)
         | Command::Failover(_)
+        | Command::Record(_)
         | Command::Judge(_) => false,
     }
 }

@@ -293,7 +293,11 @@ impl Stage {
 fn host(order: &WriteOperation) -> Option<HostId> {
     match order {
         WriteOperation::Command(command) => match **command {
-            Command::UpdateHost { id, .. } | Command::DeleteHost { id, .. } => Some(id),
+            Command::UpdateHost { id, .. }
+            | Command::DeleteHost { id, .. }
+            | Command::Record(
+                hosts::RecordCommand::Update { id, .. } | hosts::RecordCommand::Delete { id, .. },
+            ) => Some(id),
             _ => None,
         },
         WriteOperation::FinishEdit { .. } => None,

@@ -5,10 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::Edit;
-use crate::address::Address;
+
 use crate::command::{Command, HostPatch, NewHost};
 use crate::host::{Host, HostId};
 use crate::name::{Aliases, Hostname};
+use crate::record::Data;
 
 /// The commands for `edits`, which [`super::EditableText::read`] returned. A host that has changed since the text was
 /// created is rejected, not overwritten.
@@ -61,7 +62,7 @@ pub fn commands(edits: &[Edit]) -> Vec<Command> {
     }
     for (old, new) in &exchanging {
         let bare = NewHost {
-            address: new.address,
+            data: new.data.clone(),
             hostname: new.hostname.clone(),
             aliases: Aliases::default(),
             ..old.facts()
@@ -101,26 +102,26 @@ pub(super) fn patch(old: &NewHost, new: &NewHost) -> HostPatch {
         (old != new).then(|| new.clone())
     }
     HostPatch {
-        address: changed(&old.address, &new.address),
+        address: changed(&old.data, &new.data).and_then(|data| data.address()),
         hostname: changed(&old.hostname, &new.hostname),
         aliases: changed(&old.aliases, &new.aliases),
         tags: changed(&old.tags, &new.tags),
         comment: changed(&old.comment, &new.comment),
         enabled: changed(&old.enabled, &new.enabled),
-        site: None,
+        ..HostPatch::default()
     }
 }
 
 /// Hosts of which one takes over a name of another.
 fn exchanging_hosts(updates: &[(&Arc<Host>, &NewHost)]) -> BTreeSet<HostId> {
-    let mut holders = BTreeMap::<(Address, &Hostname), HostId>::new();
+    let mut holders = BTreeMap::<(&Data, &Hostname), HostId>::new();
     for (old, _) in updates {
-        holders.extend(old.names().map(|name| ((old.address, name), old.id)));
+        holders.extend(old.names().map(|name| ((&old.data, name), old.id)));
     }
     let mut exchanging = BTreeSet::new();
     for (old, new) in updates {
         for name in new.names() {
-            if let Some(holder) = holders.get(&(new.address, name))
+            if let Some(holder) = holders.get(&(&new.data, name))
                 && *holder != old.id
             {
                 exchanging.extend([old.id, *holder]);

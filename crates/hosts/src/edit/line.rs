@@ -12,21 +12,23 @@ use crate::tags::{Comment, Tag, Tags};
 /// The prefix of a tag, as in a query. No host name contains a colon.
 const TAG: &str = "tag:";
 
-/// Formats a host as a line, without the line end. It has all fields that a user can set, except for the policy.
+/// Formats a host as a line, without the line end. It has no policy, TTL or end.
 #[must_use]
 pub fn line(host: &NewHost) -> String {
     let NewHost {
-        address,
+        data,
         hostname: _,
         aliases: _,
         tags,
         comment,
         enabled,
         policy: _,
+        ttl: _,
+        expires: _,
     } = host;
     let off = if *enabled { "" } else { "#" };
     // The width of the longest IPv4 address, so that names are aligned.
-    let mut line = format!("{:<15}", format!("{off}{address}"));
+    let mut line = format!("{:<15}", format!("{off}{data}"));
     for name in host.names() {
         line.extend([" ", name.as_str()]);
     }
@@ -99,12 +101,14 @@ fn parse_host<'a>(
     let hostname = names.first().cloned();
     let hostname = hostname.ok_or(ParseFault::NoName(address))?;
     Ok(NewHost {
-        address,
+        data: address.into(),
         aliases: aliases_beside(&hostname, names)?,
         hostname,
         tags: Tags::new(tags)?,
         comment: Comment::parse_optional(comment)?,
         enabled,
         policy: None,
+        ttl: None,
+        expires: None,
     })
 }

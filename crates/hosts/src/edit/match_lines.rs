@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use crate::address::Address;
 use crate::command::NewHost;
 use crate::name::Hostname;
+use crate::record::Data;
 
 /// Returns for each new host the index of the old host that it was, or `None`.
 pub(super) fn match_lines(old: &[NewHost], new: &[NewHost]) -> Vec<Option<usize>> {
@@ -16,16 +16,16 @@ pub(super) fn match_lines(old: &[NewHost], new: &[NewHost]) -> Vec<Option<usize>
     };
     // This must be the first key: `commands` relies on a host keeping its identity while it has its address and first
     // name.
-    matcher.match_by(|host| vec![(host.address, host.hostname.clone())]);
+    matcher.match_by(|host| vec![(host.data.clone(), host.hostname.clone())]);
     matcher.match_by(|host| vec![host.hostname.clone()]);
     matcher.match_by(|host| host.names().cloned().collect());
-    let mut at = BTreeMap::<Address, usize>::new();
+    let mut at = BTreeMap::<&Data, usize>::new();
     for host in old {
-        *at.entry(host.address).or_default() += 1;
+        *at.entry(&host.data).or_default() += 1;
     }
     // An address counts only if one host has it: in block lists thousands of hosts share an address.
-    matcher.match_by(|host| match at.get(&host.address) {
-        Some(1) => vec![host.address],
+    matcher.match_by(|host| match at.get(&host.data) {
+        Some(1) => vec![host.data.clone()],
         _ => Vec::new(),
     });
     // The last key finds hosts whose network and domain were both changed.

@@ -21,7 +21,7 @@ pub fn reapply(edits: &[Edit], now: &EditableText) -> Vec<u8> {
     }
     for host in &now.hosts {
         let theirs = line(&host.facts());
-        let place = (host.address, host.hostname.clone());
+        let place = (host.data.clone(), host.hostname.clone());
         match by_host.remove(&host.id) {
             None => lines.push((place, theirs)),
             Some(Edit::Update { old, new }) => {

@@ -87,7 +87,7 @@ impl<'a> Edit<'a> {
         let mut result = Vec::new();
         for (priority, pool) in (1..).zip(set.pools()) {
             for &address in pool {
-                let old = listed.iter().find(|host| host.address == address);
+                let old = listed.iter().find(|host| host.data == address);
                 let failover = Failover {
                     priority,
                     check: set.check().cloned(),
@@ -127,7 +127,10 @@ impl<'a> Edit<'a> {
     fn delete_omitted(&mut self, set: &SetFailover) -> Result<SetHosts<'a>, FailoverRejection> {
         let (mut listed, mut fallbacks) = (Vec::new(), Vec::new());
         for host in self.hosts.named(set.name()) {
-            let (name, address) = (set.name().clone(), host.address);
+            let Some(address) = host.address() else {
+                continue;
+            };
+            let name = set.name().clone();
             let is_listed = set.pools().iter().flatten().any(|it| *it == address);
             if host.hostname != name {
                 if host.enabled {
@@ -245,7 +248,7 @@ impl<'a> Edit<'a> {
     /// The hosts of failover names at an address; at least one.
     fn members_at(&mut self, address: Address) -> Result<Members<'a>, FailoverRejection> {
         let hosts = self.hosts.policy_hosts();
-        let members = self.rely_on(hosts.filter(|host| host.address == address));
+        let members = self.rely_on(hosts.filter(|host| host.data == address));
         members.ok_or(FailoverRejection::UnknownAddress { address })
     }
 
@@ -329,10 +332,10 @@ fn check_result(result: &[NewHost]) -> Result<(), FailoverRejection> {
             let mut others = result.iter();
             others.any(|other| !other.aliases.as_slice().contains(alias))
         };
-        if let Some(alias) = host.aliases.iter().find(is_own) {
+        if let Some((alias, address)) = host.aliases.iter().find(is_own).zip(host.address()) {
             return Err(FailoverRejection::DifferentAliases {
                 name: host.hostname.clone(),
-                address: host.address,
+                address,
                 alias: alias.clone(),
             });
         }
@@ -341,11 +344,16 @@ fn check_result(result: &[NewHost]) -> Result<(), FailoverRejection> {
         let failover = host.policy.as_ref().and_then(|it| it.failover.as_ref());
         failover.is_some_and(|failover| failover.drained)
     };
-    match result.first() {
-        Some(first) if result.iter().all(is_drained) => Err(FailoverRejection::LastAddress {
-            name: first.hostname.clone(),
-            address: first.address,
-        }),
+    match result
+        .first()
+        .and_then(|first| Some((first, first.address()?)))
+    {
+        Some((first, address)) if result.iter().all(is_drained) => {
+            Err(FailoverRejection::LastAddress {
+                name: first.hostname.clone(),
+                address,
+            })
+        }
         _ => Ok(()),
     }
 }

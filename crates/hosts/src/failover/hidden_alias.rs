@@ -50,7 +50,7 @@ impl HiddenAlias {
         Some(Self {
             alias: alias.clone(),
             hostname: other.hostname.clone(),
-            other: other.address,
+            other: other.address()?,
         })
     }
 }

@@ -110,7 +110,7 @@ impl Projection {
                 why = selection.why;
             }
             let candidates = selection.candidates.into_iter();
-            by_address.extend(candidates.map(|it| (it.host.address, it)));
+            by_address.extend(candidates.map(|it| (it.host.address(), it)));
         }
         let candidates = by_address.into_values().collect();
         Selection { candidates, why }
@@ -192,7 +192,7 @@ impl Selection {
     /// The published addresses, in order.
     #[must_use]
     pub fn addresses(&self) -> Vec<Address> {
-        self.answer().map(|it| it.host.address).collect()
+        self.answer().filter_map(|it| it.host.address()).collect()
     }
 
     /// Whether there is an answer, and it is up.

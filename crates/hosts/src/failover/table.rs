@@ -45,15 +45,15 @@ impl TargetState {
 impl FailoverTable {
     /// Adds a host to the index if it has a policy.
     pub(crate) fn insert(&mut self, host: &Arc<Host>) {
-        if host.policy.is_some() {
-            let key = (host.hostname.clone(), host.address);
+        if let Some(address) = host.policy.as_ref().and(host.address()) {
+            let key = (host.hostname.clone(), address);
             self.hosts.insert(key, Arc::clone(host));
         }
     }
 
     pub(crate) fn remove(&mut self, host: &Host) {
-        if host.policy.is_some() {
-            self.hosts.remove(&(host.hostname.clone(), host.address));
+        if let Some(address) = host.policy.as_ref().and(host.address()) {
+            self.hosts.remove(&(host.hostname.clone(), address));
         }
     }
 

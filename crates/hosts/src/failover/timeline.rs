@@ -35,7 +35,9 @@ pub(crate) fn moves(old: &Projection, new: &Projection, names: &BTreeSet<Hostnam
             let [before, after] = [old, new].map(|hosts| {
                 let selection = hosts.select(name, site.as_ref());
                 let answer = selection.answer().take(POLICY_NAME_HOSTS_MAX);
-                answer.map(|it| it.host.address).collect::<Vec<_>>()
+                answer
+                    .filter_map(|it| it.host.address())
+                    .collect::<Vec<_>>()
             });
             if before != after {
                 moves.push(Move {

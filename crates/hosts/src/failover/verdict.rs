@@ -102,7 +102,7 @@ impl Host {
     pub fn target(&self) -> Option<Target> {
         let probe = &self.check()?.probe;
         Some(Target {
-            address: self.address,
+            address: self.address()?,
             probe: probe.clone(),
             site: self.site().cloned(),
             hostname: probe.path().map(|_| self.hostname.clone()),

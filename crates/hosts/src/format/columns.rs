@@ -24,6 +24,8 @@ pub(super) enum Column {
     /// The opposite of `Disabled`.
     Enabled,
     Policy(PolicyColumn),
+    Ttl,
+    Expires,
     /// Known, but without a meaning for the import: the cluster assigns its own versions and times.
     Ignored,
     /// It has no name; often a column at the end that is empty.
@@ -214,6 +216,8 @@ const NAMES: &[(&str, Column)] = &[
     ("policytimeoutms", Column::Policy(PolicyColumn::Timeout)),
     ("policymode", Column::Policy(PolicyColumn::Mode)),
     ("policydrained", Column::Policy(PolicyColumn::Drained)),
+    ("ttl", Column::Ttl),
+    ("expiresat", Column::Expires),
     ("version", Column::Ignored),
     ("createdat", Column::Ignored),
     ("updatedat", Column::Ignored),

@@ -23,7 +23,7 @@ mod records;
 mod write;
 
 pub use formula::escape_formula;
-pub(super) use write::{write, write_header};
+pub(super) use write::{OptionalColumns, write, write_header};
 
 /// Parses a CSV file.
 pub(super) fn parse(bytes: &[u8], invalid: Invalid) -> Result<Parsed, ParseErrors> {
@@ -157,6 +157,8 @@ impl Fields {
                 }
                 Some(Column::Policy(PolicyColumn::Check)) => check = Some(unescape_formula(field)),
                 Some(Column::Policy(column)) => host.policy.set(*column, field),
+                Some(Column::Ttl) => host.ttl = field,
+                Some(Column::Expires) => host.expires = field,
                 Some(Column::Unnamed) => has_unnamed |= !field.is_empty(),
                 Some(Column::Ignored) | None => {}
             }

@@ -14,7 +14,7 @@ use crate::projection::Projection;
 /// The pieces of an exported file, with the hosts in the order of the lines of a hosts file: an import of it into another
 /// cluster keeps this order.
 ///
-/// JSON and CSV contain all fields of all hosts; those of policies only if a host has one. A hosts file contains the
+/// JSON and CSV contain all fields of all hosts; policies, TTLs and ends only if a host has one. A hosts file contains the
 /// enabled hosts and their comments, so it should be made of [`Projection::visible`]. They are under a
 /// header with the revision and the digest; without hosts it is empty. Unlike in a published file, a line `#` follows a
 /// host that fills its last line: an import could take the next host for a part of it. Every piece has 64 KiB except the
@@ -26,6 +26,7 @@ pub struct Export {
     rest: LineOrder,
     format: FileFormat,
     state: State,
+    columns: csv::OptionalColumns,
     /// The lines of one host in a hosts file; kept for its memory.
     lines: String,
     /// Text that was not returned yet.
@@ -56,6 +57,7 @@ impl Export {
             hosts,
             format,
             state: State::Begin,
+            columns: csv::OptionalColumns::default(),
             lines: String::new(),
             text: Vec::new(),
             pieces: 0,
@@ -70,11 +72,16 @@ impl Export {
             rest,
             format,
             state,
+            columns,
             lines,
             text,
             ..
         } = self;
         if *state == State::Begin {
+            if *format == FileFormat::Csv {
+                *columns = csv::OptionalColumns::of(hosts);
+                csv::write_header(text, *columns);
+            }
             write_head(text, *format, hosts, rest);
         }
         let Some(host) = rest.next() else {
@@ -96,7 +103,7 @@ impl Export {
                 }
                 json::write(text, &host, hosts.has_policies());
             }
-            FileFormat::Csv => csv::write(text, &host, hosts.has_policies()),
+            FileFormat::Csv => csv::write(text, &host, *columns),
         }
         *state = State::Inside;
     }
@@ -145,7 +152,7 @@ fn write_head(text: &mut Vec<u8>, format: FileFormat, hosts: &Projection, rest: 
         }
         FileFormat::Json if hosts.is_empty() => text.extend_from_slice(json::NOTHING),
         FileFormat::Json => text.extend_from_slice(json::HEAD),
-        FileFormat::Csv => csv::write_header(text, hosts.has_policies()),
+        FileFormat::Csv => {}
     }
 }
 

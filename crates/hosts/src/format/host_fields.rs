@@ -14,7 +14,9 @@ use crate::composed::composed;
 use crate::host::{Host, HostId, InvalidHostId};
 use crate::idna2008::is_invisible;
 use crate::name::{Aliases, Hostname};
+use crate::record::Ttl;
 use crate::tags::{Comment, Tag, Tags, TooMany, breaks_a_line, shorten};
+use crate::time::Timestamp;
 
 pub(super) const ID: &str = "id";
 pub(super) const ADDRESS: &str = "ip_address";
@@ -24,6 +26,8 @@ pub(super) const TAGS: &str = "tags";
 pub(super) const ALIASES: &str = "aliases";
 pub(super) const DISABLED: &str = "disabled";
 pub(super) const ENABLED: &str = "enabled";
+pub(super) const TTL: &str = "ttl";
+pub(super) const EXPIRES: &str = "expires_at";
 
 /// The fields of a record as text. An absent field is empty.
 #[derive(Default)]
@@ -42,6 +46,8 @@ pub(super) struct HostFields<'a> {
     /// The opposite of `disabled`. A host is enabled if both say so.
     pub(super) enabled: &'a str,
     pub(super) policy: PolicyFields<'a>,
+    pub(super) ttl: &'a str,
+    pub(super) expires: &'a str,
 }
 
 impl HostFields<'_> {
@@ -61,6 +67,8 @@ impl HostFields<'_> {
             disabled,
             enabled,
             policy,
+            ttl,
+            expires,
         } = self;
         let mut warnings = Vec::new();
         let address = parse_address(required(ADDRESS, address)?).map_err(in_field(ADDRESS))?;
@@ -91,8 +99,17 @@ impl HostFields<'_> {
         warnings.extend(legacy);
         let comment = Comment::parse_optional(&on_one_line(&comment));
         let (policy, cleared) = policy.parse()?;
+        let id = parse_id(id).unwrap_or_else(|_| {
+            skipped.push(ID);
+            None
+        });
+        // Other programs have these columns, too. The end of one of their leases must not delete a host.
+        let (ttl, expires) = (trim(ttl), trim(expires));
+        let (own_ttl, own_end) = (ttl.parse().ok(), id.and(Timestamp::from_display(expires)));
+        skipped.extend((!ttl.is_empty() && own_ttl.is_none()).then_some(TTL));
+        skipped.extend((!expires.is_empty() && own_end.is_none()).then_some(EXPIRES));
         let host = NewHost {
-            address,
+            data: address.into(),
             aliases: aliases.map_err(in_field(ALIASES))?,
             hostname,
             tags,
@@ -100,11 +117,10 @@ impl HostFields<'_> {
             enabled: !parse_bool(DISABLED, disabled)?.unwrap_or(false)
                 && parse_bool(ENABLED, enabled)?.unwrap_or(true),
             policy,
+            ttl: own_ttl,
+            expires: own_end,
         };
-        let id = parse_id(id).unwrap_or_else(|_| {
-            skipped.push(ID);
-            None
-        });
+
         Ok(ParsedRecord {
             id,
             host,
@@ -319,26 +335,32 @@ pub(super) struct Record<'a> {
     /// Present in all records of a file in which any host has a policy.
     #[serde(flatten)]
     pub(super) policy: Option<PolicyRecord>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) ttl: Option<u32>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) expires_at: Option<String>,
 }
 
 impl<'a> Record<'a> {
     pub(super) fn new(host: &'a Host, with_policy: bool) -> Self {
         let Host {
             id,
-            address,
+            data,
             hostname,
             aliases,
             tags,
             comment,
             enabled,
             policy: _,
+            ttl,
+            expires,
             version,
             created,
             updated,
         } = host;
         Self {
             id: id.to_string(),
-            ip_address: address.to_string(),
+            ip_address: data.to_string(),
             hostname: hostname.as_str(),
             comment: comment.as_ref().map(Comment::as_str),
             tags: tags.iter().map(Tag::as_str).collect(),
@@ -348,6 +370,8 @@ impl<'a> Record<'a> {
             created_at: created.to_string(),
             updated_at: updated.to_string(),
             policy: with_policy.then(|| host.into()),
+            ttl: ttl.map(Ttl::seconds),
+            expires_at: expires.map(|time| time.to_string()),
         }
     }
 }

@@ -166,13 +166,15 @@ impl Parser {
         (comment, warning): (Option<Comment>, Option<WarningKind>),
     ) -> Result<(), ParseFault> {
         let host = NewHost {
-            address,
+            data: address.into(),
             aliases: aliases_beside(&hostname, aliases)?,
             hostname,
             tags: Tags::default(),
             comment,
             enabled: true,
             policy: None,
+            ttl: None,
+            expires: None,
         };
         if !self.collector.is_full(place) {
             self.names.add(&host);

@@ -8,6 +8,7 @@
 //! | `comment` | text |
 //! | `disabled` | Boolean, also as text |
 //! | `policy_site` and others | the policy, as in `policy_fields`; without these keys, a host keeps its own |
+//! | `ttl`, `expires_at` | seconds, and a time as in exports; without them, a host keeps its own |
 //! | `id` | the id of an exported host; those of other programs are ignored |
 //! | `version`, `created_at`, `updated_at` | ignored: the cluster assigns its own |
 //!
@@ -247,6 +248,8 @@ impl<'a> Records<'a> {
                 Some(Column::Disabled) => host.disabled = text()?,
                 Some(Column::Enabled) => host.enabled = text()?,
                 Some(Column::Policy(column)) => host.policy.set(*column, text()?),
+                Some(Column::Ttl) => host.ttl = value.text().unwrap_or(NOT_TEXT),
+                Some(Column::Expires) => host.expires = value.text().unwrap_or(NOT_TEXT),
                 Some(Column::Ignored | Column::Unnamed) | None => {}
             }
         }

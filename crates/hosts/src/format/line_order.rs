@@ -52,20 +52,20 @@ impl LineOrder {
         };
         let since = first_level(&self.hosts);
         let hosts = || self.hosts.hosts_between(next, Address::after_all(), None);
-        let first = hosts().next().map(|host| host.address);
+        let first = hosts().next().and_then(|host| host.address());
         let list = first
             .zip(since)
             .and_then(|(first, since)| self.long_list(first, since));
         let batch = list.unwrap_or_else(|| {
             let mut batch = next_addresses(hosts());
             if let Some(since) = since {
-                for of_address in batch.chunk_by_mut(|a, b| a.address == b.address) {
+                for of_address in batch.chunk_by_mut(|a, b| a.data == b.data) {
                     sort(of_address, since);
                 }
             }
             batch
         });
-        self.next = batch.last().and_then(|last| last.address.successor());
+        self.next = batch.last().and_then(|last| last.address()?.successor());
         self.batch = batch.into_iter();
     }
 
@@ -79,7 +79,7 @@ impl LineOrder {
             return None;
         }
         let hosts = self.hosts.by_id().values();
-        let hosts = hosts.filter(|host| host.address == address);
+        let hosts = hosts.filter(|host| host.data == address);
         let mut hosts: Vec<_> = hosts.cloned().collect();
         if hosts.iter().any(|host| host.created < since) {
             return None;
@@ -107,10 +107,7 @@ fn next_addresses<'a>(hosts: impl Iterator<Item = &'a Arc<Host>>) -> Vec<Arc<Hos
     // The number of hosts before those of the last address.
     let mut before = 0;
     for host in hosts {
-        if batch
-            .last()
-            .is_some_and(|last| last.address != host.address)
-        {
+        if batch.last().is_some_and(|last| last.data != host.data) {
             if batch.len() >= BATCH {
                 break;
             }
@@ -140,7 +137,7 @@ fn sort(hosts: &mut [Arc<Host>], since: Timestamp) {
 /// Compares two hosts by the places of their lines. `since` is the result of [`first_level`].
 pub(super) fn compare(a: &Host, b: &Host, since: Option<Timestamp>) -> Ordering {
     let is_new = |host: &Host| since.is_some_and(|since| host.created >= since);
-    let by_address = a.address.cmp(&b.address);
+    let by_address = a.data.cmp(&b.data);
     by_address.then_with(|| match (is_new(a), is_new(b)) {
         (false, false) => a.hostname.cmp(&b.hostname),
         (true, true) => (a.created, a.id).cmp(&(b.created, b.id)),

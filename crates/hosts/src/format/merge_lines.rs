@@ -58,8 +58,9 @@ pub(super) struct NameHashes(Vec<u64>);
 
 impl NameHashes {
     pub(super) fn add(&mut self, host: &NewHost) {
-        let names = host.names();
-        self.0.extend(names.map(|name| hash(host.address, name)));
+        if let Some(address) = host.address() {
+            self.0.extend(host.names().map(|name| hash(address, name)));
+        }
     }
 
     /// The hashes that occur more than once, sorted.
@@ -110,7 +111,9 @@ impl Merger {
             host,
             cleared,
         } = row;
-        let address = host.address;
+        let Some(address) = host.address() else {
+            return;
+        };
         let owner = |name: &Hostname| self.owners.get(&(address, name.clone())).copied();
         let first = owner(&host.hostname);
         let names = host.names().filter(|name| owner(name).is_none());

@@ -344,7 +344,7 @@ impl Collector {
             self.warn(place, WarningKind::Underscore(name));
         }
         // Block lists use loopback addresses, too, but their names contain a dot.
-        if host.address.ip().is_loopback() {
+        if host.address().is_some_and(|it| it.ip().is_loopback()) {
             let own = |name: &&Hostname| {
                 !name.as_str().contains('.') || name.as_str().starts_with("localhost.")
             };

@@ -103,13 +103,16 @@ fn unhex(text: &str) -> Option<[u8; 32]> {
     Some(bytes)
 }
 
-/// Appends the lines of one host.
+/// Appends the lines of one host. A record has none.
 pub(super) fn write_host(body: &mut String, host: &Host, options: &RenderOptions) {
+    let Some(address) = host.address() else {
+        return;
+    };
     let mut names = host.names().peekable();
     let mut canonical = true;
     while names.peek().is_some() {
         let start = body.len();
-        write_address(body, host.address);
+        write_address(body, address);
         for place in 0..RENDERED_NAMES_MAX {
             let space = RENDERED_LINE_BYTES_MAX - (body.len() - start);
             // The first name always fits: an address has at most 39 bytes, a name 253.

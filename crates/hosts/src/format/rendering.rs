@@ -186,7 +186,7 @@ fn differences_between<'a>(
     });
     let changed = changed.flat_map(|(old, new)| [(old, false), (new, true)]);
     changed.filter_map(|(host, appears)| {
-        let host = host.filter(|host| host.enabled)?;
+        let host = host.filter(|host| host.enabled && !host.is_record())?;
         Some(Difference { host, appears })
     })
 }

@@ -2,8 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use crate::command::NewHost;
 use crate::limits::LISTED_MAX;
-use crate::rejection::{ImportConflict, Rejection};
+use crate::name::Hostname;
+use crate::rejection::{Holder, ImportConflict, Rejection};
 
 /// The first conflicts in the order of the file, and the number of all. A row has one at most.
 #[derive(Default)]
@@ -13,7 +15,15 @@ pub(super) struct Conflicts {
 }
 
 impl Conflicts {
-    pub(super) fn note(&mut self, conflict: ImportConflict) {
+    /// Notes a conflict of the row at `index`. The rows of records have none.
+    pub(super) fn note(&mut self, index: usize, row: &NewHost, name: &Hostname, held_by: Holder) {
+        let Some(address) = row.address() else { return };
+        let conflict = ImportConflict {
+            row: index + 1,
+            address,
+            name: name.clone(),
+            held_by,
+        };
         self.total += 1;
         self.shown.insert(conflict.row, conflict);
         if self.shown.len() > LISTED_MAX {

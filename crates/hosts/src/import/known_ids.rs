@@ -4,12 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::conflicts::Conflicts;
-use crate::address::Address;
+
 use crate::command::{ImportRow, NewHost};
 use crate::host::{Host, HostId};
 use crate::name::Hostname;
 use crate::projection::Projection;
-use crate::rejection::{Holder, ImportConflict};
+use crate::record::Data;
+use crate::rejection::Holder;
 
 /// The rows with the id of an existing host, by their index.
 #[derive(Default)]
@@ -33,7 +34,8 @@ impl<'a> KnownIds<'a> {
         let mut known = Self::default();
         let mut first_rows = BTreeMap::new();
         for (index, (row, facts)) in rows.iter().zip(facts).enumerate() {
-            let Some(host) = row.id.and_then(|id| hosts.host(id)) else {
+            let host = row.id.and_then(|id| hosts.host(id));
+            let Some(host) = host.filter(|host| !host.is_record()) else {
                 continue;
             };
             let &mut (first, first_facts) = first_rows.entry(host.id).or_insert((index, facts));
@@ -44,12 +46,7 @@ impl<'a> KnownIds<'a> {
             }
             known.without_effect.insert(index);
             if facts != first_facts {
-                conflicts.note(ImportConflict {
-                    row: index + 1,
-                    address: facts.address,
-                    name: facts.hostname.clone(),
-                    held_by: Holder::RowWithId(first + 1),
-                });
+                conflicts.note(index, facts, &facts.hostname, Holder::RowWithId(first + 1));
             }
         }
         known
@@ -63,15 +60,15 @@ impl<'a> KnownIds<'a> {
         facts: &[NewHost],
     ) -> Vec<(usize, &'a Arc<Host>)> {
         // The first row that needs a name. Later ones are removed.
-        let mut needed: BTreeMap<(Address, &Hostname), usize> = BTreeMap::new();
+        let mut needed: BTreeMap<(&Data, &Hostname), usize> = BTreeMap::new();
         let mut conflicting = Vec::new();
         for &index in self.updates.keys() {
             let Some(row) = facts.get(index) else {
                 continue;
             };
             for name in row.names() {
-                let first = *needed.entry((row.address, name)).or_insert(index);
-                let owner = hosts.owner(row.address, name);
+                let first = *needed.entry((&row.data, name)).or_insert(index);
+                let owner = hosts.owner_of(&row.data, name);
                 if first != index || owner.is_some_and(|owner| !self.hosts.contains(&owner)) {
                     conflicting.push(index);
                 }
@@ -87,7 +84,7 @@ impl<'a> KnownIds<'a> {
             removed.push((index, host));
             let kept = host
                 .names()
-                .filter_map(|name| needed.get(&(host.address, name)));
+                .filter_map(|name| needed.get(&(&host.data, name)));
             conflicting.extend(kept.filter(|other| **other != index));
         }
         removed

@@ -1,4 +1,4 @@
-//! The memory of names, tags, comments and policies.
+//! The memory of names, tags, comments, policies and the data of records.
 //!
 //! The estimates of a host and of a request include ordinary texts. Longer ones are counted by their length: a record can
 //! have 26 KiB, and each of the last 16,384 requests can have a record of its own.
@@ -9,6 +9,7 @@ use crate::event::Event;
 use crate::failover::{Policy, policy_bytes};
 use crate::host::Host;
 use crate::name::{Aliases, Hostname};
+use crate::record::Data;
 use crate::requests::RequestRow;
 use crate::stamp::RequestId;
 use crate::tags::{Comment, Tags};
@@ -22,6 +23,7 @@ pub(crate) struct Texts {
     tags: u64,
     comment: u64,
     policy: u64,
+    record: u64,
 }
 
 impl Texts {
@@ -33,6 +35,7 @@ impl Texts {
             host.comment.as_ref(),
         )
         .with_policy(host.policy.as_deref())
+        .with_data(&host.data)
     }
 
     fn new(hostname: &Hostname, aliases: &Aliases, tags: &Tags, comment: Option<&Comment>) -> Self {
@@ -43,6 +46,7 @@ impl Texts {
             tags: tags_bytes(tags),
             comment: comment_bytes(comment),
             policy: 0,
+            record: 0,
         }
     }
 
@@ -51,19 +55,25 @@ impl Texts {
         Self { policy, ..self }
     }
 
+    fn with_data(self, data: &Data) -> Self {
+        let record = data.heap_bytes() as u64;
+        Self { record, ..self }
+    }
+
     /// The texts of a host after `event`; `None` if it does not exist.
     pub(super) fn after(before: Option<Self>, event: &Event) -> Option<Self> {
         let mut texts = match event {
             Event::HostCreated {
+                data,
                 hostname,
                 aliases,
                 tags,
                 comment,
                 policy,
                 ..
-            } => {
-                Self::new(hostname, aliases, tags, comment.as_ref()).with_policy(policy.as_deref())
-            }
+            } => Self::new(hostname, aliases, tags, comment.as_ref())
+                .with_policy(policy.as_deref())
+                .with_data(data),
             Event::HostRestored { host } => Self::of(host),
             Event::HostDeleted { .. } => return None,
             _ => before?,
@@ -100,7 +110,7 @@ impl Texts {
     }
 
     const fn bytes(self) -> u64 {
-        self.hostname + self.aliases + self.tags + self.comment + self.policy
+        self.hostname + self.aliases + self.tags + self.comment + self.policy + self.record
     }
 }
 

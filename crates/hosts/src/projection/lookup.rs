@@ -11,7 +11,7 @@ use crate::host::{Host, HostId};
 use crate::name::Hostname;
 
 impl Projection {
-    /// The host with this id.
+    /// The host or record with this id.
     #[must_use]
     pub fn host(&self, id: HostId) -> Option<&Arc<Host>> {
         self.hosts.get(&id)
@@ -31,7 +31,7 @@ impl Projection {
         after: Option<&Host>,
     ) -> impl Iterator<Item = &'a Arc<Host>> + use<'a> {
         let first = (first, Hostname::before_all());
-        let after = after.map(|host| (host.address, host.hostname.clone()));
+        let after = after.and_then(|host| Some((host.address()?, host.hostname.clone())));
         let from = match after.filter(|after| *after >= first) {
             Some(after) => Bound::Excluded(after),
             None => Bound::Included(first),
@@ -43,7 +43,7 @@ impl Projection {
         )
     }
 
-    /// All hosts by id, mostly in the order of their creation. A clone of the map costs a pointer.
+    /// All hosts and records by id, mostly in the order of their creation. A clone of the map costs a pointer.
     pub(crate) const fn by_id(&self) -> &OrdMap<HostId, Arc<Host>> {
         &self.hosts
     }
@@ -61,12 +61,7 @@ impl Projection {
     /// The hosts with this hostname or alias, by address.
     #[must_use]
     pub fn named(&self, name: &Hostname) -> Vec<&Arc<Host>> {
-        let from = (name.clone(), Address::before_all());
-        self.by_name
-            .range((Bound::Included(from), Bound::Unbounded))
-            .take_while(|((other, _), _)| other == name)
-            .map(|(_, host)| host)
-            .collect()
+        self.by_name.at(name).collect()
     }
 
     /// The host with this address and name.

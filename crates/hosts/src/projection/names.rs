@@ -2,20 +2,16 @@
 
 use std::collections::BTreeSet;
 use std::net::IpAddr;
-use std::ops::Bound;
-use std::sync::Arc;
 
-use imbl::OrdMap;
 use imbl::ordmap::DiffItem;
 
 use super::Projection;
-use crate::address::Address;
-use crate::host::Host;
+use super::name_index::{FromEnd, NameIndex};
 use crate::name::Hostname;
 
 /// The hostnames and aliases of the enabled hosts of a projection. A clone costs one pointer.
 #[derive(Clone, Debug, Default)]
-pub struct Names(OrdMap<(Hostname, Address), Arc<Host>>);
+pub struct Names(NameIndex);
 
 impl Names {
     /// The names of this projection.
@@ -27,26 +23,23 @@ impl Names {
     /// Whether one is a clone of the other. Equal names of two projections need not be.
     #[must_use]
     pub fn is_clone_of(&self, other: &Self) -> bool {
-        self.0.ptr_eq(&other.0)
+        self.0.0.ptr_eq(&other.0.0)
     }
 
     /// The addresses of a name.
     #[must_use]
     pub fn addresses(&self, name: &Hostname) -> BTreeSet<IpAddr> {
-        let from = (name.clone(), Address::before_all());
-        self.0
-            .range((Bound::Included(from), Bound::Unbounded))
-            .take_while(|((other, _), _)| other == name)
-            .filter(|(_, host)| host.enabled)
-            .map(|((_, address), _)| address.ip())
+        let enabled = self.0.at(name).filter(|host| host.enabled);
+        enabled
+            .filter_map(|host| Some(host.address()?.ip()))
             .collect()
     }
 
-    /// The names that have gained or lost an address since `before`, in order, once for each such address. The cost is
+    /// The names that have gained or lost an address since `before`, once for each such address in a row. The cost is
     /// that of the changes, unless one of the projections was restored from rows.
     pub fn changed_since<'a>(&'a self, before: &'a Self) -> impl Iterator<Item = &'a Hostname> {
-        before.0.diff(&self.0).filter_map(|item| {
-            let ((name, _), is_changed) = match item {
+        before.0.0.diff(&self.0.0).filter_map(|item| {
+            let ((FromEnd(name), _), is_changed) = match item {
                 DiffItem::Add(key, host) | DiffItem::Remove(key, host) => (key, host.enabled),
                 DiffItem::Update { old, new } => (new.0, old.1.enabled != new.1.enabled),
             };
@@ -57,7 +50,7 @@ impl Names {
     /// The hostname of the host that was changed last. Reads all names.
     #[must_use]
     pub fn newest(&self) -> Option<&Hostname> {
-        let enabled = self.0.values().filter(|host| host.enabled);
+        let enabled = self.0.0.values().filter(|host| host.enabled);
         enabled
             .max_by_key(|host| host.version)
             .map(|host| &host.hostname)

@@ -7,7 +7,6 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 
-use crate::address::Address;
 use crate::command::{Decision, EditCounts, NewHost, Outcome};
 use crate::decide::{Draft, Drafted, decide_with, difference_events};
 use crate::event::{Event, Expected, Reply};
@@ -16,6 +15,7 @@ use crate::host::{Host, HostId};
 use crate::limits::LISTED_MAX;
 use crate::name::Hostname;
 use crate::projection::Projection;
+use crate::record::Data;
 use crate::retention::Retention;
 use crate::session::{Session, SessionError};
 use crate::snapshot::Difference;
@@ -26,8 +26,8 @@ use crate::stamp::Stamp;
 pub struct SessionConflict {
     /// The host of the session.
     pub host: HostId,
-    /// Its address.
-    pub address: Address,
+    /// Its address, or the data of a record.
+    pub address: Data,
     /// Its hostname.
     pub hostname: Hostname,
     /// The cause of the conflict.
@@ -128,7 +128,7 @@ fn conflicts(live: &Projection, session: &Session, all: &[Difference]) -> Vec<Se
     let taken = all.iter().filter_map(|difference| {
         let host = difference.after.as_ref()?;
         let taken = |name: &Hostname| {
-            let by = live.owner(host.address, name)?;
+            let by = live.owner_of(&host.data, name)?;
             let name = name.clone();
             (!session.touches(by)).then_some(ConflictReason::Taken { name, by })
         };
@@ -140,7 +140,7 @@ fn conflicts(live: &Projection, session: &Session, all: &[Difference]) -> Vec<Se
 fn conflict(host: &Host, reason: ConflictReason) -> SessionConflict {
     SessionConflict {
         host: host.id,
-        address: host.address,
+        address: host.data.clone(),
         hostname: host.hostname.clone(),
         reason,
     }
@@ -169,8 +169,9 @@ impl Edit {
             updated,
             deleted,
             left_out: _,
+            records,
         } = &mut self.counts;
-        difference.count([created, updated, deleted]);
+        difference.count([created, updated, deleted], records);
         let events = difference_events(difference, |new| new.facts().created_as(new.id));
         self.events.extend(events);
     }
@@ -189,7 +190,7 @@ impl Edit {
         let mut unchanged = Vec::new();
         for (id, Difference { after, .. }) in &fits {
             let Some(new) = after else { continue };
-            let taken = |name| result.owner(new.address, name).is_some();
+            let taken = |name| result.owner_of(&new.data, name).is_some();
             match new.names().any(taken) {
                 true => unchanged.push(*id),
                 false => {
@@ -203,7 +204,7 @@ impl Edit {
                 continue;
             };
             for name in now.names() {
-                let holder = result.owner(now.address, name);
+                let holder = result.owner_of(&now.data, name);
                 if let Some(new) = holder.and_then(|id| result.host(id)).cloned() {
                     result.remove(&new);
                     unchanged.push(new.id);
@@ -255,12 +256,14 @@ fn merged(old: &NewHost, new: &NewHost, now: &NewHost) -> Option<NewHost> {
     let site = |host: &NewHost| host.policy.as_ref()?.site.clone();
     let failover = |host: &NewHost| host.policy.as_ref()?.failover.clone();
     let merged = NewHost {
-        address: field(&old.address, &new.address, &now.address)?,
+        data: field(&old.data, &new.data, &now.data)?,
         hostname: field(&old.hostname, &new.hostname, &now.hostname)?,
         aliases: field(&old.aliases, &new.aliases, &now.aliases)?,
         tags: field(&old.tags, &new.tags, &now.tags)?,
         comment: field(&old.comment, &new.comment, &now.comment)?,
         enabled: field(&old.enabled, &new.enabled, &now.enabled)?,
+        ttl: field(&old.ttl, &new.ttl, &now.ttl)?,
+        expires: field(&old.expires, &new.expires, &now.expires)?,
         policy: Policy::new(
             field(&site(old), &site(new), &site(now))?,
             field(&failover(old), &failover(new), &failover(now))?,

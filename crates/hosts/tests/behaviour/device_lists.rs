@@ -8,7 +8,7 @@ fn read(format: FileFormat, text: &str) -> (Vec<String>, Vec<String>) {
     let parsed = parse(format, text.as_bytes(), Invalid::Reject).unwrap();
     let hosts = parsed.rows.iter().map(|row| {
         let comment = row.host.comment.as_ref().map_or("", |text| text.as_str());
-        format!("{} {} {comment}", row.host.address, row.host.hostname)
+        format!("{} {} {comment}", row.host.data, row.host.hostname)
     });
     let warnings = parsed.warnings.iter().map(|one| one.kind.to_string());
     (hosts.collect(), warnings.collect())

@@ -101,7 +101,7 @@ fn a_line_is_matched_to_the_host_with_most_in_common() {
         let ids = after.lines().map(|edited| {
             let edited = edited.trim_start_matches('#');
             let address = address(edited.split(' ').next().unwrap());
-            let host = now.iter().find(|host| host.address == address).unwrap();
+            let host = now.iter().find(|host| host.data == address).unwrap();
             old.iter().position(|id| *id == host.id).unwrap_or(9)
         });
         assert_eq!(ids.collect::<Vec<_>>(), kept, "{after}");
@@ -368,7 +368,7 @@ fn together(hosts: Vec<NewHost>) -> Vec<NewHost> {
     let mut free = |host: &NewHost| {
         let names: Vec<_> = host
             .names()
-            .map(|name| (host.address, name.clone()))
+            .map(|name| (host.address().unwrap(), name.clone()))
             .collect();
         let free = names.iter().all(|name| !taken.contains(name));
         if free {

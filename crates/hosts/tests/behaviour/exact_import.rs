@@ -20,6 +20,7 @@ fn import(
         rows: lines.iter().map(|line| row(line).into()).collect(),
         mode,
         delete_all,
+        records: None,
     };
     match world.run(&command)?.outcome {
         Outcome::Imported(counts) => Ok(counts),
@@ -141,6 +142,7 @@ fn a_preview_lists_each_change_in_the_order_of_the_hosts_file() {
         .into(),
         mode: Exact,
         delete_all: false,
+        records: None,
     };
     let decision = world.decide(&command).unwrap();
     let seen = preview(&world.hosts, &decision).unwrap();
@@ -187,7 +189,7 @@ proptest! {
         let mut known = std::collections::BTreeSet::new();
         let mut file: Vec<ImportRow> = Vec::new();
         for (host, id) in rows {
-            let names: Vec<_> = host.names().map(|name| (host.address, name.clone())).collect();
+            let names: Vec<_> = host.names().map(|name| (host.address().unwrap(), name.clone())).collect();
             if names.iter().all(|name| !taken.contains(name)) {
                 taken.extend(names);
                 let id = ids.get(id).copied().filter(|id| known.insert(*id));
@@ -195,16 +197,16 @@ proptest! {
             }
         }
         let before = world.hosts.len();
-        let command = Command::ImportHosts { rows: file.clone(), mode: Exact, delete_all: true };
+        let command = Command::ImportHosts { rows: file.clone(), mode: Exact, delete_all: true, records: None, };
         let answer = world.run(&command).expect("rows without conflicts");
         let Outcome::Imported(counts) = answer.outcome else { panic!("not an import") };
         let mut expected: Vec<NewHost> = file.iter().map(|row| row.host.clone()).collect();
-        expected.sort_by_key(|host| (host.address, host.hostname.clone()));
+        expected.sort_by_key(|host| (host.address().unwrap(), host.hostname.clone()));
         let found: Vec<NewHost> = world.hosts.hosts().map(|host| host.facts()).collect();
         prop_assert_eq!(found, expected);
         for ImportRow { id, host, .. } in &file {
             if let Some(id) = id {
-                prop_assert_eq!(world.hosts.owner(host.address, &host.hostname), Some(*id));
+                prop_assert_eq!(world.hosts.owner(host.address().unwrap(), &host.hostname), Some(*id));
             }
         }
         let [created, deleted] = [counts.created, counts.deleted].map(|n| usize::try_from(n).unwrap());

@@ -103,6 +103,7 @@ fn import(format: FileFormat, text: &str, mode: ConflictMode) -> Command {
         rows: rows.into_iter().map(ImportRow::from).collect(),
         mode,
         delete_all: false,
+        records: None,
     }
 }
 
@@ -163,7 +164,9 @@ impl World {
     fn verdicts(&self, verdicts: &[(&str, bool)]) -> Command {
         let targets = self.hosts.targets().into_keys();
         let judgements = targets.filter_map(|target| {
-            let (_, up) = verdicts.iter().find(|it| address(it.0) == target.address)?;
+            let (_, up) = verdicts
+                .iter()
+                .find(|it| address(it.0) == target.address().unwrap())?;
             Some(judgement(target, *up))
         });
         Command::Judge(judgements.collect())

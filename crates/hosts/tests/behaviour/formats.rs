@@ -560,7 +560,7 @@ proptest! {
         let read = hosts_of(parse(FileFormat::Hosts, &file, Invalid::Reject).expect("a file of ours"));
         // A host with many names has several lines; their addresses and first names are kept.
         let names = |hosts: &mut dyn Iterator<Item = &NewHost>| -> std::collections::BTreeSet<String> {
-            hosts.flat_map(|host| host.names().map(|n| format!("{} {n}", host.address)).collect::<Vec<_>>()).collect()
+            hosts.flat_map(|host| host.names().map(|n| format!("{} {n}", host.data)).collect::<Vec<_>>()).collect()
         };
         prop_assert_eq!(names(&mut read.iter()), names(&mut visible.into_iter()));
     }

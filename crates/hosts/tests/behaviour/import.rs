@@ -282,7 +282,10 @@ fn replace_frees_the_old_names_of_a_host() {
     let lines = ["10.0.0.2 a.lan", "10.0.0.2 b.lan"];
     assert_eq!(world.import(&lines, Replace), Ok(counts(1, 1, 0)));
     assert_eq!(world.lines(), lines);
-    assert_eq!(world.hosts.owner(a.address, &a.hostname), Some(a.id));
+    assert_eq!(
+        world.hosts.owner(a.address().unwrap(), &a.hostname),
+        Some(a.id)
+    );
 }
 
 #[test]

@@ -25,6 +25,7 @@ fn import(
         rows,
         mode,
         delete_all: false,
+        records: None,
     };
     match world.run(&command)?.outcome {
         Outcome::Imported(counts) => Ok(counts),

@@ -1,6 +1,6 @@
 //! The estimated memory of hosts and changes.
 
-use hosts::memory::RecordCounts;
+use hosts::memory::RowCounts;
 use hosts::{Address, Command, Comment, ConflictMode, HostPatch, NewHost, Projection, Row};
 
 use crate::world::{World, delete, name, row, update};
@@ -64,7 +64,7 @@ fn the_rows_of_a_projection_have_its_estimate() {
     let new = world.add("10.0.0.9 new.lan");
     world.update(new.id, comment(1000, 0)).unwrap();
     assert_eq!(world.hosts.snapshot_rows(), 2);
-    let mut counts = RecordCounts::default();
+    let mut counts = RowCounts::default();
     for row in world.hosts.rows() {
         counts.count(&row);
     }
@@ -97,6 +97,7 @@ fn a_list_is_not_replaced_by_another_one_that_does_not_fit_beside_it() {
         rows: other.collect(),
         mode: ConflictMode::Exact,
         delete_all: true,
+        records: None,
     });
     let needed = world.hosts.memory_for(&replacement);
     assert_eq!(world.hosts.memory_for_reply(&replacement.reply), needed);
@@ -127,6 +128,7 @@ fn a_node_with_32_mib_prevents_the_import_of_a_block_list() {
         rows: vec![row("10.0.0.7 nas.lan").into()],
         mode: ConflictMode::Exact,
         delete_all: true,
+        records: None,
     };
     let deletion = world.change(&all);
     for limit in [16, 49, 64] {

@@ -19,7 +19,7 @@ fn line(host: &NewHost) -> String {
         .map(|text| format!(" # {}", text.as_str()));
     format!(
         "{} {}{}",
-        host.address,
+        host.data,
         names.join(" "),
         comment.collect::<String>()
     )
@@ -167,7 +167,7 @@ proptest! {
         let rows = parse(text.as_bytes()).expect("valid lines").rows;
         let found: Vec<String> = rows
             .iter()
-            .flat_map(|row| row.host.names().map(|name| format!("{} {name}", row.host.address)))
+            .flat_map(|row| row.host.names().map(|name| format!("{} {name}", row.host.data)))
             .collect();
         prop_assert_eq!(found.len(), expected.len());
         prop_assert_eq!(found.into_iter().collect::<BTreeSet<_>>(), expected);

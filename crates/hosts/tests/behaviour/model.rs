@@ -126,7 +126,9 @@ impl Model {
                 continue;
             }
             if mode == ConflictMode::Skip {
-                let taken = new.names().find_map(|name| self.holder(new.address, name));
+                let taken = new
+                    .names()
+                    .find_map(|name| self.holder(new.address().unwrap(), name));
                 passed.push((index, taken.expect("it has a holder").id));
                 continue;
             }
@@ -159,7 +161,7 @@ impl Model {
             let host = self.hosts.iter().find(|host| host.id == held);
             let host = host.expect("a holder stays");
             let mut names = row.names();
-            names.any(|name| self.holder(row.address, name).is_none())
+            names.any(|name| self.holder(row.address().unwrap(), name).is_none())
                 || (row.comment.is_some() && row.comment != host.comment)
                 || row
                     .tags
@@ -188,11 +190,12 @@ impl Model {
                 total: count(lost.len()),
             },
             deleted: 0,
+            records: hosts::RecordCounts::default(),
         }))
     }
 
     fn holder(&self, address: Address, name: &Hostname) -> Option<&Host> {
-        let holds = |host: &&Host| host.address == address && host.names().any(|n| n == name);
+        let holds = |host: &&Host| host.data == address && host.names().any(|n| n == name);
         self.hosts.iter().find(holds)
     }
 
@@ -216,7 +219,7 @@ impl Model {
 
     fn sorted(&self) -> Vec<Host> {
         let mut hosts = self.hosts.clone();
-        hosts.sort_by_key(|host| (host.address, host.hostname.clone()));
+        hosts.sort_by_key(|host| (host.address().unwrap(), host.hostname.clone()));
         hosts
     }
 
@@ -264,7 +267,7 @@ fn record(id: HostId, new: &NewHost) -> Host {
         .collect();
     Host {
         id,
-        address: new.address,
+        data: new.data.clone(),
         hostname: new.hostname.clone(),
         aliases: Aliases::new(aliases).expect("not more than before"),
         tags: new.tags.clone(),
@@ -274,11 +277,14 @@ fn record(id: HostId, new: &NewHost) -> Host {
         created: hosts::Timestamp::default(),
         updated: hosts::Timestamp::default(),
         policy: None,
+        ttl: None,
+        expires: None,
     }
 }
 
 fn shares(one: &Host, other: &Host) -> bool {
-    one.address == other.address && one.names().any(|name| other.names().any(|n| n == name))
+    one.address().unwrap() == other.address().unwrap()
+        && one.names().any(|name| other.names().any(|n| n == name))
 }
 
 /// A world and its model.
@@ -393,7 +399,7 @@ impl Pair {
         for host in &sorted {
             assert_eq!(hosts.host(host.id).map(Arc::as_ref), Some(host));
             for name in host.names() {
-                assert_eq!(hosts.owner(host.address, name), Some(host.id));
+                assert_eq!(hosts.owner(host.address().unwrap(), name), Some(host.id));
                 let named: Vec<&Host> = hosts.named(name).into_iter().map(Arc::as_ref).collect();
                 let all = sorted.iter().filter(|h| h.names().any(|n| n == name));
                 assert_eq!(named, all.collect::<Vec<_>>());

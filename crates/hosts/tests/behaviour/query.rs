@@ -26,7 +26,7 @@ fn found(text: &str) -> Vec<String> {
     let found: Vec<_> = world.hosts.search(&query).collect();
     let matching: Vec<_> = world.hosts.hosts().filter(|h| query.matches(h)).collect();
     assert_eq!(found, matching, "the index gives what a scan gives");
-    found.iter().map(|host| host.address.to_string()).collect()
+    found.iter().map(|host| host.data.to_string()).collect()
 }
 
 #[test]

@@ -65,7 +65,7 @@ fn import(world: &mut World, text: &str, mode: ConflictMode) -> hosts::ImportCou
         .map(|Row { host, .. }| {
             let names: Vec<_> = host.names().map(|name| name.as_str()).collect();
             let comment = host.comment.as_ref().map_or("", |comment| comment.as_str());
-            format!("{} {} # {comment}", host.address, names.join(" "))
+            format!("{} {} # {comment}", host.data, names.join(" "))
         })
         .collect();
     let lines: Vec<&str> = lines.iter().map(String::as_str).collect();

@@ -90,7 +90,7 @@ fn any_patch() -> impl Strategy<Value = HostPatch> {
     let other = || (0..10_000_u32).prop_map(host);
     prop_oneof![
         other().prop_map(|host| HostPatch {
-            address: Some(host.address),
+            address: host.address(),
             ..HostPatch::default()
         }),
         other().prop_map(|host| HostPatch {

@@ -23,6 +23,7 @@ fn import(
         rows: rows.to_vec(),
         mode,
         delete_all: false,
+        records: None,
     };
     match before.position().level {
         None => world.run_with_level(&command),

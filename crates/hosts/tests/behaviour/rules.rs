@@ -82,7 +82,10 @@ fn an_update_changes_the_fields_it_names() {
     assert_eq!(host.version, Revision::new(2));
     assert_eq!(host.created, nas.created);
     assert!(host.updated > nas.updated);
-    assert_eq!(world.hosts.owner(nas.address, &name("nas.lan")), None);
+    assert_eq!(
+        world.hosts.owner(nas.address().unwrap(), &name("nas.lan")),
+        None
+    );
     assert!(world.hosts.named(&name("files.lan")) == [&host]);
 }
 
@@ -284,7 +287,7 @@ fn a_change_may_swap_the_names_of_two_hosts() {
         rename(b.id, "b.lan", "a.lan"),
     ];
     world.apply(&change).unwrap();
-    let owner = |text| world.hosts.owner(a.address, &name(text));
+    let owner = |text| world.hosts.owner(a.address().unwrap(), &name(text));
     assert_eq!(owner("a.lan"), Some(b.id));
     assert_eq!(owner("b.lan"), Some(a.id));
 

@@ -33,7 +33,7 @@ impl Step {
             Self::Rename(at, n) => update(
                 host(*at),
                 HostPatch {
-                    address: Some(line(*n).address),
+                    address: line(*n).address(),
                     hostname: Some(line(*n).hostname),
                     ..HostPatch::default()
                 },
@@ -80,7 +80,7 @@ fn is_kept(was: Option<NewHost>, theirs: Option<NewHost>, now: Option<NewHost>) 
     let (Some(was), Some(theirs), Some(now)) = (&was, &theirs, &now) else {
         return was == theirs || now == theirs;
     };
-    (was.address == theirs.address || now.address == theirs.address)
+    (was.data == theirs.data || now.data == theirs.data)
         && (was.hostname == theirs.hostname || now.hostname == theirs.hostname)
         && (was.enabled == theirs.enabled || now.enabled == theirs.enabled)
 }

@@ -547,7 +547,7 @@ fn a_session_holds_32_mib() {
         Command::import(
             (0..hosts)
                 .map(|n| NewHost {
-                    address: address(&format!("10.1.{}.{}", n / 250, n % 250)),
+                    data: address(&format!("10.1.{}.{}", n / 250, n % 250)).into(),
                     ..largest.clone()
                 })
                 .collect(),

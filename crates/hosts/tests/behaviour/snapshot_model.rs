@@ -138,7 +138,7 @@ impl Model {
                 self.update(
                     id,
                     HostPatch {
-                        address: Some(line.address),
+                        address: line.address(),
                         hostname: Some(line.hostname),
                         ..HostPatch::default()
                     },
@@ -267,7 +267,7 @@ impl Model {
             assert_eq!(copy(&seen), *content, "versions and times too");
             for host in content.values() {
                 for name in host.names() {
-                    assert_eq!(seen.owner(host.address, name), Some(host.id));
+                    assert_eq!(seen.owner(host.address().unwrap(), name), Some(host.id));
                 }
             }
             self.compare_difference(Point::Snapshot(*id), content, Point::Now, &live);
@@ -357,7 +357,7 @@ impl Model {
             .collect();
         expected.sort_by_key(|(a, b)| {
             let host = b.or(*a).expect("one of them exists");
-            (host.address, host.hostname.clone(), host.id)
+            (host.address().unwrap(), host.hostname.clone(), host.id)
         });
         let found = self.world.hosts.differences(from, to).expect("both exist");
         let found: Vec<_> = found

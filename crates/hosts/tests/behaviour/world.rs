@@ -146,7 +146,7 @@ pub(crate) fn row(line: &str) -> NewHost {
 /// Formats a host so that [`row`] can parse it.
 pub(crate) fn line(host: &Host) -> String {
     let mut line = if host.enabled { "" } else { "!" }.to_owned();
-    line.push_str(&host.address.to_string());
+    line.push_str(&host.data.to_string());
     for name in host.names() {
         line.push(' ');
         line.push_str(name.as_str());

@@ -20,7 +20,7 @@ fn read(program: Program, file: impl AsRef<[u8]>) -> (Vec<String>, Vec<String>) 
         let comment = row.host.comment.as_ref();
         let comment = comment.map(|text| format!(" # {}", text.as_str()));
         let comment = comment.unwrap_or_default();
-        format!("{} {}{comment}", row.host.address, names.join(" "))
+        format!("{} {}{comment}", row.host.data, names.join(" "))
     });
     let left_out = migrated.left_out.iter();
     let left_out =

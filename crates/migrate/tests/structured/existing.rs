@@ -12,7 +12,7 @@ fn host(line: &str) -> Host {
     let mut names = words.map(|name| Hostname::parse(name).unwrap());
     Host {
         id: "01ARZ3NDEKTSV4RRFFQ69G5FAV".parse().unwrap(),
-        address,
+        data: address.into(),
         hostname: names.next().unwrap(),
         aliases: Aliases::new(names.collect()).unwrap(),
         tags: Tags::default(),
@@ -22,6 +22,8 @@ fn host(line: &str) -> Host {
         created: Timestamp::default(),
         updated: Timestamp::default(),
         policy: None,
+        ttl: None,
+        expires: None,
     }
 }
 

@@ -28,7 +28,7 @@ fn listed(migrated: &Migrated) -> (Vec<String>, Vec<String>) {
             .map(|text| format!(" # {}", text.as_str()));
         format!(
             "{} {}{}",
-            host.address,
+            host.data,
             names.join(" "),
             comment.unwrap_or_default()
         )

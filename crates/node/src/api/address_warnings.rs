@@ -1,5 +1,5 @@
 //! Warnings about names that a change has given a second address of the same family, about aliases that a selection
-//! can hide, and about reverse names that are not those of an imported file.
+//! can hide, about effects of DNS records, and about reverse names that are not those of an imported file.
 //!
 //! They are computed from the hosts that this node has applied, after the change has succeeded. So no error of this
 //! module may fail the call, and a node that is behind may miss a warning.
@@ -8,8 +8,8 @@ use super::hosts::HostsApi;
 use cluster::limits::CATCH_UP_TIME_MAX;
 use hosts::failover::HiddenAlias;
 use hosts::{
-    Actor, Command, EditToken, Host, Projection, ReverseName, ReverseNames, Revision,
-    SecondAddress, SecondAddresses,
+    Actor, Command, EditToken, Host, Projection, RecordWarning, ReverseName, ReverseNames,
+    Revision, SecondAddress, SecondAddresses,
 };
 use proto::convert::Consistency;
 use proto::v1;
@@ -74,7 +74,12 @@ impl HostsApi {
             reason: HiddenAlias::REASON.to_owned(),
             message: hidden.to_string(),
         });
-        warnings.chain(hidden).collect()
+        let of_dns = RecordWarning::of(&after.projection, host).into_iter();
+        let of_dns = of_dns.map(|warning| v1::Warning {
+            reason: warning.reason().to_owned(),
+            message: warning.to_string(),
+        });
+        warnings.chain(hidden).chain(of_dns).collect()
     }
 
     /// Waits until this node has applied a change, so that its effect is known: at most a quarter of the time until

@@ -14,7 +14,7 @@ use cluster::accept::Connection;
 use cluster::forward::{FirstAttempt, WriteRequest};
 use futures::future::{BoxFuture, Shared, join_all};
 use futures::{FutureExt as _, Stream, StreamExt as _, stream};
-use hosts::{Actor, Address, Command, Hostname, NewHost, Outcome, RequestId};
+use hosts::{Actor, Command, Data, Hostname, NewHost, Outcome, RequestId};
 use proto::metadata::{REQUEST_ID, REQUEST_SINCE};
 use proto::v1;
 use proto::v1::hosts_service_client::HostsServiceClient;
@@ -200,7 +200,7 @@ fn refused(status: &Status) -> v1::BulkAddHostsResponse {
 struct RowsInFlight(VecDeque<Row>);
 
 struct Row {
-    address: Address,
+    address: Data,
     names: BTreeSet<Hostname>,
     done: RowDone,
 }
@@ -212,7 +212,7 @@ impl RowsInFlight {
     /// Registers a row. Returns the earlier rows that it must wait for, and a guard to drop when it is finished.
     fn add(&mut self, host: &NewHost) -> (Vec<RowDone>, oneshot::Sender<()>) {
         let NewHost {
-            address,
+            data,
             hostname,
             aliases,
             ..
@@ -221,11 +221,11 @@ impl RowsInFlight {
         let related = self
             .0
             .iter()
-            .filter(|row| row.address == *address && !row.names.is_disjoint(&names));
+            .filter(|row| row.address == *data && !row.names.is_disjoint(&names));
         let earlier = related.map(|row| row.done.clone()).collect();
         let (done, waits) = oneshot::channel::<()>();
         self.0.push_back(Row {
-            address: *address,
+            address: data.clone(),
             names,
             // No value is sent: dropping the sender signals the end.
             done: waits.map(drop).boxed().shared(),

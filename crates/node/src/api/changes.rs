@@ -42,6 +42,7 @@ impl HostsApi {
             host,
             failover,
             consistency,
+            records,
         } = query;
         let permit = self.stream_permit(metadata, by).await?;
         let view = self.view(metadata, consistency).await?;
@@ -65,9 +66,12 @@ impl HostsApi {
         let answers = stream::iter(page).flat_map(move |change| {
             let messages = match request(&seen, &change) {
                 Ok(request) => match host {
-                    None => pieces(&change, request, 0).map(Ok).collect(),
+                    None => pieces(&change, request, 0, records).map(Ok).collect(),
                     Some(id) => {
-                        let touched = change.difference(id).map(slice::from_ref);
+                        let touched = change
+                            .difference(id)
+                            .filter(|it| records || !it.is_record());
+                        let touched = touched.map(slice::from_ref);
                         let one =
                             change_to_wire(&change, request, touched.unwrap_or_default(), false);
                         vec![Ok(one)]
@@ -107,6 +111,7 @@ impl HostsApi {
             after,
             failover,
             consistency,
+            records,
         }: WatchChanges,
     ) -> Result<Response<AnswerStream<WatchChangesResponse>>, Status> {
         let watch_stream = self.sinks.add_change_reader(by.clone());
@@ -122,6 +127,7 @@ impl HostsApi {
             applied: self.reads.follow(),
             consistency,
             failover,
+            records,
             first: Some(Arc::clone(&view)),
             through,
             pieces: 0,
@@ -143,6 +149,8 @@ struct ChangeReader {
     applied: watch::Receiver<Arc<Applied>>,
     consistency: Consistency,
     failover: Option<FailoverFilter>,
+    /// Whether the client asks for the differences of records.
+    records: bool,
     /// The view for the first message, which is sent immediately.
     first: Option<Arc<Applied>>,
     /// All changes up to this revision have been sent.
@@ -207,7 +215,7 @@ impl ChangeReader {
                 continue;
             }
             let request = request(view, change)?;
-            for piece in pieces(change, request, self.pieces) {
+            for piece in pieces(change, request, self.pieces, self.records) {
                 let more = piece.more;
                 messages.push(piece);
                 if more {
@@ -232,16 +240,21 @@ fn passes(filter: Option<&FailoverFilter>, change: &HistoryEntry, hosts: &Projec
     filter.is_none_or(|filter| change.is_about_failover(filter.name(), hosts))
 }
 
-/// The pieces of a change, without the first `sent` ones.
+/// The pieces of a change, without the first `sent` ones. Earlier clients cannot read `records`.
 fn pieces<'a>(
     change: &'a HistoryEntry,
     request: &'a RequestRow,
     sent: usize,
+    records: bool,
 ) -> impl Iterator<Item = Change> + 'a {
     let pieces = change.pieces();
     let last = pieces.len();
     let left = (1..).zip(pieces).skip(sent);
-    left.map(move |(number, piece)| change_to_wire(change, request, piece, number < last))
+    left.map(move |(number, piece)| {
+        let asked = piece.iter().filter(|it| records || !it.is_record());
+        let asked: Vec<_> = asked.cloned().collect();
+        change_to_wire(change, request, &asked, number < last)
+    })
 }
 
 /// The request of a change. Requests are stored at least as long as the history.

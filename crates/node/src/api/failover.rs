@@ -119,7 +119,7 @@ impl FailoverApi {
             created,
             updated,
             deleted,
-            left_out: _,
+            ..
         }) = answer.outcome
         else {
             return Err(unexpected_outcome("a change of failover names"));
@@ -161,7 +161,7 @@ fn names_of<'a>(command: &'a FailoverCommand, hosts: &'a Projection) -> Vec<&'a 
         FailoverCommand::Delete { name, .. } | FailoverCommand::Return { name } => vec![name],
         FailoverCommand::Drain { address } | FailoverCommand::Resume { address } => {
             let members = hosts.policy_hosts();
-            let members = members.filter(|it| it.address == *address && it.failover().is_some());
+            let members = members.filter(|it| it.data == *address && it.failover().is_some());
             members.map(|host| &host.hostname).collect()
         }
     }

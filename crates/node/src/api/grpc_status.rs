@@ -340,8 +340,19 @@ pub fn rejected(rejection: &Rejection) -> Status {
         Rejection::RequestForgotten { .. } => Code::DeadlineExceeded,
         Rejection::Trust(rejection) => trust_code(rejection),
         Rejection::Failover(rejection) => failover_code(rejection),
+        Rejection::Record(rejection) => record_code(rejection),
     };
     refused(code, rejection.reason(), rejection)
+}
+
+const fn record_code(rejection: &hosts::RecordRejection) -> Code {
+    use hosts::RecordRejection as Is;
+    match rejection {
+        Is::NotFound { .. } | Is::UnknownId { .. } => Code::NotFound,
+        Is::Duplicate { .. } | Is::CnameNotAlone { .. } => Code::AlreadyExists,
+        Is::TooMany => Code::ResourceExhausted,
+        Is::HostField => Code::InvalidArgument,
+    }
 }
 
 const fn failover_code(rejection: &FailoverRejection) -> Code {

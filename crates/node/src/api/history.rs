@@ -37,7 +37,11 @@ impl HistoryService for HistoryApi {
         let Self(api) = self;
         let by = caller(&request, Permission::Read)?;
         let (metadata, _, message) = request.into_parts();
-        let ShowSnapshot { id, consistency } = parsed(message.try_into())?;
+        let ShowSnapshot {
+            id,
+            consistency,
+            records,
+        } = parsed(message.try_into())?;
         let permit = api.stream_permit(&metadata, by).await?;
         let view = api.view(&metadata, consistency).await?;
         let base = Arc::clone(&view);
@@ -55,7 +59,13 @@ impl HistoryService for HistoryApi {
         let first = payload(Payload::Snapshot(snapshot.as_ref().into()));
         let entry = move |entry| payload(Payload::Entry(entry));
         let entries = api.streams.entries(Selection::of(&shown), entry);
-        let answers = stream::iter([Ok(first)]).chain(entries).boxed();
+        let records = shown.projection.records().take_while(|_| records);
+        let records = stream::iter(records.cloned().collect::<Vec<_>>());
+        let records = records.map(move |record| Ok(entry(record.as_ref().into())));
+        let answers = stream::iter([Ok(first)])
+            .chain(entries)
+            .chain(records)
+            .boxed();
         Ok(api.respond(with_permit(answers, permit), &view))
     }
 
@@ -69,6 +79,7 @@ impl HistoryService for HistoryApi {
         let DiffSnapshot {
             from,
             to,
+            records,
             consistency,
         } = parsed(message.try_into())?;
         let permit = api.stream_permit(&metadata, by).await?;
@@ -77,13 +88,14 @@ impl HistoryService for HistoryApi {
         let found = run_blocking(api.work, move || {
             base.projection.differences(Point::Snapshot(from), to)
         });
-        let Some(found) = found.await.map_err(grpc_status::internal)? else {
+        let Some(mut found) = found.await.map_err(grpc_status::internal)? else {
             let missing = match to {
                 Point::Snapshot(to) if view.projection.snapshot(from).is_some() => to,
                 _ => from,
             };
             return Err(grpc_status::no_snapshot(missing));
         };
+        found.retain(|difference| records || !difference.is_record());
         // These are pointers into the view; the messages are created as the client reads them.
         let answers = stream::iter(found).map(|difference| Ok((&difference).into()));
         Ok(api.respond(with_permit(answers.boxed(), permit), &view))

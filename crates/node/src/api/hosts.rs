@@ -224,6 +224,7 @@ impl HostsService for HostsApi {
         let host = view
             .projection
             .host(id)
+            .filter(|host| !host.is_record())
             .ok_or_else(|| grpc_status::not_found(id))?;
         let message = v1::GetHostResponse {
             entry: Some(host.as_ref().into()),

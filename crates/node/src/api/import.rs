@@ -10,12 +10,17 @@ use cluster::forward::WriteError;
 use futures::{StreamExt as _, stream};
 use hosts::error_chain::chain;
 use hosts::format::{self, ParseError, ParseErrors, ParseFault, Parsed, Place};
-use hosts::limits::LISTED_MAX;
+use hosts::limits::{LISTED_MAX, RECORDS_MAX};
 use hosts::{
     Actor, Answer, Change, Command, Decision, Difference, EditToken, Holder, ImportConflict,
-    ImportCounts, ImportRow, NewHost, Outcome, Preview, Rejection, Reply, preview,
+    ImportCounts, ImportRow, NewHost, Outcome, Preview, RecordImport, RecordRejection, Rejection,
+    Reply, preview,
 };
-use proto::convert::{Consistency, ImportOptions, change_messages, import_line};
+
+use proto::convert::{
+    Consistency, ImportOptions, ImportScope, InvalidMessage, change_messages, import_line,
+    records_from_wire,
+};
 use proto::v1;
 use raft_store::Applied;
 use raft_store::blocking::{drop_on_thread, run_blocking};
@@ -221,8 +226,8 @@ async fn receive(
         Ok(permit) => permit.map_err(grpc_status::internal)?,
         Err(_) => return Err(too_many_imports().into()),
     };
-    let mut file = Vec::new();
-    let collected = collect_file(chunks, bytes_max, &mut file);
+    let (mut file, mut records) = (Vec::new(), Vec::new());
+    let collected = collect_file(chunks, bytes_max, &mut file, &mut records);
     let (token, options) = match timeout_at(deadline, collected).await {
         Ok(gathered) => gathered?,
         Err(_) => return Err(truncated(file.len(), "was cut off by the deadline").into()),
@@ -234,7 +239,20 @@ async fn receive(
         delete_all,
         dry_run,
         list_changes,
+        scope,
     } = options;
+    let records = match scope {
+        ImportScope::Hosts if records.is_empty() => None,
+        ImportScope::Records if file.is_empty() => Some(RecordImport {
+            rows: records,
+            only: true,
+        }),
+        ImportScope::All => Some(RecordImport {
+            rows: records,
+            only: false,
+        }),
+        _ => return Err(grpc_status::invalid(&InvalidMessage::Scope).into()),
+    };
     // The job keeps the permit if the call is cancelled meanwhile.
     let parsed = run_blocking(work, move || {
         let parsed = format::parse(format, &file, invalid);
@@ -253,6 +271,7 @@ async fn receive(
             rows,
             mode,
             delete_all,
+            records,
         }),
         token,
         dry_run,
@@ -277,8 +296,9 @@ async fn collect_file(
     mut chunks: Streaming<v1::ImportHostsRequest>,
     bytes_max: usize,
     file: &mut Vec<u8>,
+    records: &mut Vec<NewHost>,
 ) -> Result<(Option<EditToken>, ImportOptions), Status> {
-    let mut options = None;
+    let (mut options, mut record_bytes) = (None, 0);
     loop {
         let message = match timeout(limits::IMPORT_SILENCE, chunks.message()).await {
             Ok(message) => message?,
@@ -301,11 +321,22 @@ async fn collect_file(
                 *options.insert((token, read.map_err(|error| grpc_status::invalid(&error))?))
             }
         };
-        if file.len() + message.chunk.len() > bytes_max {
+        let texts = message
+            .records
+            .iter()
+            .flat_map(|it| it.tags.iter().chain(&it.comment).chain([&it.data]));
+        record_bytes += texts.map(String::len).sum::<usize>();
+        if file.len() + message.chunk.len() + record_bytes > bytes_max {
             return Err(grpc_status::too_large(format!(
                 "an import may have at most {bytes_max} bytes; nothing was imported"
             )));
         }
+        if records.len() + message.records.len() > RECORDS_MAX {
+            return Err(grpc_status::rejected(&RecordRejection::TooMany.into()));
+        }
+        records.extend(
+            records_from_wire(message.records).map_err(|error| grpc_status::invalid(&error))?,
+        );
         file.extend_from_slice(&message.chunk);
         if message.last_chunk {
             return Ok(options);
@@ -409,7 +440,7 @@ impl ReceivedImport {
 
 fn left_out(host: &NewHost) -> String {
     let NewHost {
-        address,
+        data: address,
         hostname,
         aliases,
         ..

@@ -172,8 +172,9 @@ impl SessionService for SessionApi {
             checked.map(|()| session.differences())
         });
         let found = found.await.map_err(grpc_status::internal)?;
-        let found =
+        let mut found =
             found.map_err(|error| grpc_status::write_failed(&WriteError::TooLong(error)))?;
+        found.retain(|difference| message.records || !difference.is_record());
         // These are pointers into the session; the messages are created as the client reads them.
         let answers = stream::iter(found).map(|difference| Ok((&difference).into()));
         Ok(api.respond(with_permit(answers.boxed(), permit), &view))

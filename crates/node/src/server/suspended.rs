@@ -36,6 +36,7 @@ use proto::failover::failover_service_server::FailoverServiceServer;
 use proto::history::history_service_server::HistoryServiceServer;
 use proto::peer::PeerStatus;
 use proto::peer::peer_service_server::PeerServiceServer;
+use proto::records::record_service_server::RecordServiceServer;
 use proto::session::session_service_server::SessionServiceServer;
 use proto::v1::hosts_service_server::HostsServiceServer;
 use raft_store::blocking::run_blocking;
@@ -266,6 +267,7 @@ async fn serve(
         .add_service(Forwarded::<FailoverServiceServer<()>>::new(Arc::clone(
             &node,
         )))
+        .add_service(Forwarded::<RecordServiceServer<()>>::new(Arc::clone(&node)))
         .add_service(Forwarded::<SessionServiceServer<()>>::new(node))
         .serve_with_incoming_shutdown(
             accept::incoming(listener, tls, None, closing.clone()),

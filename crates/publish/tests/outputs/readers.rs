@@ -37,7 +37,7 @@ fn expected(history: &History) -> Answers {
     for host in history.projection.hosts().filter(|host| host.enabled) {
         for name in host.names() {
             let addresses = answers.entry(name.as_str().to_owned()).or_default();
-            addresses.insert(host.address.ip());
+            addresses.insert(host.address().unwrap().ip());
         }
     }
     answers
@@ -118,7 +118,7 @@ fn dnsmasq_answers_every_name_with_every_address() {
             // The canonical name of an address is that of its first host.
             let mut seen = BTreeSet::new();
             for host in history.projection.hosts() {
-                if let IpAddr::V4(address) = host.address.ip()
+                if let IpAddr::V4(address) = host.address().unwrap().ip()
                     && seen.insert(address)
                 {
                     let name = dnsmasq.name_of(address);
@@ -226,7 +226,7 @@ fn our_own_parser_reads_back_what_was_published() {
         for row in hosts_file::parse(inside).unwrap().rows {
             for name in row.host.names() {
                 let addresses = found.entry(name.as_str().to_owned()).or_default();
-                addresses.insert(row.host.address.ip());
+                addresses.insert(row.host.address().unwrap().ip());
             }
         }
         assert_eq!(found.len(), expected(&history).len());

@@ -7,12 +7,13 @@ use hosts::trust::TrustOutcome;
 use hosts::{Answer, Holder, ImportConflict, Outcome, Rejection, Revision};
 
 use super::change::request_from;
-use super::failover::{
-    FailoverRejectionShape, failover_rejection_from, failover_rejection_shape, policy_format,
+use super::dns::{
+    RecordRejectionShape, counts_format, record_rejection_from, record_rejection_shape,
 };
+use super::failover::{FailoverRejectionShape, failover_rejection_from, failover_rejection_shape};
 use super::host::{
-    HostShape, address_bytes, address_from, host_from, host_id_bytes, host_id_from, host_shape,
-    hostname_from,
+    HostShape, address_bytes, address_from, host_format, host_from, host_id_bytes, host_id_from,
+    host_shape, hostname_from,
 };
 use super::reply::{
     CountsShape, EditedShape, counts_from, counts_shape, edited_from, edited_shape,
@@ -26,19 +27,19 @@ use super::trust::{
     trust_rejection_from, trust_rejection_shape,
 };
 use super::wire::{DecodeError, FieldError, Nothing, encoded, required, versioned};
-use super::{EDITS, EXACT, FAILOVER, FIRST, SNAPSHOTS, TRUST, WITHDRAWN};
+use super::{EDITS, EXACT, FAILOVER, FIRST, RECORDS, SNAPSHOTS, TRUST, WITHDRAWN};
 use crate::limits::COMMAND_BYTES_MAX;
 
 /// Encodes an answer for a peer.
 pub fn encode_answer(answer: &Answer) -> Bytes {
     encoded(&AnswerRecord {
         format: match answer.outcome {
-            Outcome::Added(ref host) | Outcome::Updated(ref host) => policy_format(host),
-            Outcome::Deleted(_) | Outcome::Imported(_) => FIRST,
-            Outcome::SnapshotCreated(_) | Outcome::SnapshotDeleted(_) | Outcome::RolledBack(_) => {
-                SNAPSHOTS
-            }
-            Outcome::Edited(_) => EDITS,
+            Outcome::Added(ref host) | Outcome::Updated(ref host) => host_format(host),
+            Outcome::Deleted(_) => FIRST,
+            Outcome::Imported(ref counts) => counts_format(counts.records),
+            Outcome::SnapshotCreated(_) | Outcome::SnapshotDeleted(_) => SNAPSHOTS,
+            Outcome::RolledBack(counts) => counts_format(counts.records).max(SNAPSHOTS),
+            Outcome::Edited(counts) => counts_format(counts.records).max(EDITS),
             Outcome::Withdrawn => WITHDRAWN,
             Outcome::Trust(TrustOutcome::Revoked(ref pass)) => pass_format(pass),
             Outcome::Trust(_) => TRUST,
@@ -68,6 +69,7 @@ pub fn encode_rejection(rejection: &Rejection) -> Bytes {
             Rejection::RequestWithdrawn { .. } => WITHDRAWN,
             Rejection::Trust(_) => TRUST,
             Rejection::Failover(_) => FAILOVER,
+            Rejection::Record(_) => RECORDS,
             Rejection::DeletesAll { .. } => EXACT,
             Rejection::ImportConflicts { shown, .. } if shown.iter().any(is_about_id) => EXACT,
             _ => FIRST,
@@ -193,7 +195,7 @@ struct RejectionRecord {
     format: u32,
     #[prost(
         oneof = "RejectionShape",
-        tags = "2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 24, 25, 26, 27, 28, 29, 30"
+        tags = "2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 24, 25, 26, 27, 28, 29, 30, 60"
     )]
     rejection: Option<RejectionShape>,
 }
@@ -242,6 +244,8 @@ enum RejectionShape {
     Trust(TrustRejectionShape),
     #[prost(message, tag = "30")]
     Failover(FailoverRejectionShape),
+    #[prost(message, tag = "60")]
+    Record(RecordRejectionShape),
 }
 
 #[derive(Clone, PartialEq, prost::Message)]
@@ -386,6 +390,7 @@ fn rejection_shape(rejection: &Rejection) -> RejectionShape {
             current: current.get(),
         }),
         Rejection::Trust(rejection) => RejectionShape::Trust(trust_rejection_shape(rejection)),
+        Rejection::Record(rejection) => RejectionShape::Record(record_rejection_shape(rejection)),
         Rejection::Failover(rejection) => {
             RejectionShape::Failover(failover_rejection_shape(rejection))
         }
@@ -474,6 +479,9 @@ fn rejection_from(shape: RejectionShape) -> Result<Rejection, FieldError> {
             base: Revision::new(base),
             current: Revision::new(current),
         },
+        RejectionShape::Record(shape) => {
+            Rejection::Record(record_rejection_from(shape).map_err(|error| error.within("record"))?)
+        }
         RejectionShape::Failover(shape) => Rejection::Failover(
             failover_rejection_from(&shape).map_err(|error| error.within("failover"))?,
         ),

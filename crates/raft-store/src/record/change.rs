@@ -8,13 +8,13 @@ use hosts::{
     Actor, Change, Event, Expected, Fingerprint, Reply, RequestId, Revision, Stamp, Tags, Timestamp,
 };
 
+use super::dns::counts_format;
 use super::event::{EventShape, event_from, event_shape};
-use super::failover::policy_format;
-use super::host::{host_id_bytes, host_id_from};
+use super::host::{fields_format, host_format, host_id_bytes, host_id_from};
 use super::reply::{ReplyShape, reply_from, reply_shape};
 use super::trust::pass_format;
 use super::wire::{FieldError, array, id, id_bytes, required};
-use super::{EDITS, FAILOVER, FIRST, HISTORY, LEVEL, LINES, SNAPSHOTS, TRUST, WITHDRAWN};
+use super::{EDITS, FAILOVER, FIRST, HISTORY, LEVEL, LINES, RECORDS, SNAPSHOTS, TRUST, WITHDRAWN};
 
 /// A change: events that take effect together.
 #[derive(Clone, PartialEq, prost::Message)]
@@ -47,21 +47,27 @@ impl ReplyOnly {
 /// proposed before the level allows it.
 pub fn change_format(change: &Change) -> u32 {
     let reply_format = match change.reply {
-        Reply::Added(_) | Reply::Updated(_) | Reply::Deleted(_) | Reply::Imported(_) => FIRST,
-        Reply::SnapshotCreated(_) | Reply::SnapshotDeleted(_) | Reply::RolledBack(_) => SNAPSHOTS,
-        Reply::Edited(_) => EDITS,
+        Reply::Added(_) | Reply::Updated(_) | Reply::Deleted(_) => FIRST,
+        Reply::Imported(ref counts) => counts_format(counts.records),
+        Reply::SnapshotCreated(_) | Reply::SnapshotDeleted(_) => SNAPSHOTS,
+        Reply::RolledBack(counts) => counts_format(counts.records).max(SNAPSHOTS),
+        Reply::Edited(counts) => counts_format(counts.records).max(EDITS),
         Reply::Withdrawn => WITHDRAWN,
         Reply::Trust(_) => TRUST,
         Reply::Judged(_) => FAILOVER,
     };
     let of_event = |event: &Event| match event {
         Event::HostCreated {
-            policy: Some(_), ..
-        }
-        | Event::PolicyChanged { .. }
-        | Event::Judged { .. } => FAILOVER,
-        Event::HostDeleted { old, .. } => policy_format(old),
-        Event::HostRestored { host } => policy_format(host).max(SNAPSHOTS),
+            data,
+            policy,
+            ttl,
+            expires,
+            ..
+        } => fields_format(policy.is_some(), data, *ttl, *expires),
+        Event::TtlChanged { .. } | Event::ExpiryChanged { .. } => RECORDS,
+        Event::PolicyChanged { .. } | Event::Judged { .. } => FAILOVER,
+        Event::HostDeleted { old, .. } => host_format(old),
+        Event::HostRestored { host } => host_format(host).max(SNAPSHOTS),
         Event::SnapshotCreated { .. }
         | Event::SnapshotDeleted { .. }
         | Event::RolledBack { .. } => SNAPSHOTS,

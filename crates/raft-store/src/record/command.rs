@@ -1,27 +1,40 @@
 //! Commands that a follower forwards to the leader.
 
 use bytes::Bytes;
-use hosts::{Command, ConflictMode, HostId, ImportRow, PolicyParts, Revision};
+use hosts::{Command, ConflictMode, HostId, ImportRow, PolicyParts, RecordImport, Revision};
 
+use super::dns::{RecordCommandShape, record_command_from, record_command_shape};
 use super::failover::{
     FailoverCommandShape, JudgementShape, failover_command_from, failover_command_shape,
     judgement_from, judgement_shape,
 };
 use super::host::{
-    FactsShape, PatchShape, facts_from, facts_shape, host_id_bytes, host_id_from, patch_from,
-    patch_shape,
+    FactsShape, PatchShape, facts_format, facts_from, facts_shape, host_id_bytes, host_id_from,
+    patch_from, patch_shape,
 };
 use super::snapshot::{label_from, label_text, snapshot_id_bytes, snapshot_id_from};
 use super::trust::{TrustCommandShape, trust_command_from, trust_command_shape};
 use super::wire::{DecodeError, FieldError, Nothing, encoded, list, required, versioned};
-use super::{EXACT, FAILOVER, FIRST, LINES, SNAPSHOTS, TRUST, WITHDRAWN};
+use super::{EXACT, FAILOVER, FIRST, LINES, RECORDS, SNAPSHOTS, TRUST, WITHDRAWN};
 use crate::limits::COMMAND_BYTES_MAX;
 
 /// The oldest format that supports a command. A leader that does not read it rejects the command.
 pub fn command_format(command: &Command) -> u32 {
     match command {
         Command::Failover(_) | Command::Judge(_) => FAILOVER,
-        Command::AddHost(host) if host.policy.is_some() => FAILOVER,
+        Command::Record(_)
+        | Command::ImportHosts {
+            records: Some(_), ..
+        } => RECORDS,
+        Command::AddHost(host) => facts_format(host),
+        Command::UpdateHost { patch, .. } if patch.ttl.is_some() || patch.expires.is_some() => {
+            RECORDS
+        }
+        Command::ImportHosts { rows, .. }
+            if rows.iter().any(|row| facts_format(&row.host) == RECORDS) =>
+        {
+            RECORDS
+        }
         Command::UpdateHost { patch, .. } if patch.site.is_some() => FAILOVER,
         Command::ImportHosts { rows, .. } if rows.iter().any(ImportRow::has_policy) => FAILOVER,
         Command::ImportHosts {
@@ -32,10 +45,9 @@ pub fn command_format(command: &Command) -> u32 {
             mode: ConflictMode::Exact | ConflictMode::ExactLine,
             ..
         } => EXACT,
-        Command::AddHost(_)
-        | Command::UpdateHost { .. }
-        | Command::DeleteHost { .. }
-        | Command::ImportHosts { .. } => FIRST,
+        Command::UpdateHost { .. } | Command::DeleteHost { .. } | Command::ImportHosts { .. } => {
+            FIRST
+        }
         Command::CreateSnapshot { .. }
         | Command::DeleteSnapshot { .. }
         | Command::RollBack { .. } => SNAPSHOTS,
@@ -65,7 +77,14 @@ pub fn encode_command(command: &Command) -> Bytes {
             rows,
             mode,
             delete_all,
+            records,
         } => Kind::Import(ImportShape {
+            records: records
+                .as_ref()
+                .map(|RecordImport { rows, only }| RecordsShape {
+                    rows: rows.iter().map(facts_shape).collect(),
+                    only: *only,
+                }),
             mode: match mode {
                 ConflictMode::Skip => SKIP,
                 ConflictMode::Replace => REPLACE,
@@ -94,6 +113,7 @@ pub fn encode_command(command: &Command) -> Bytes {
         Command::Withdraw => Kind::Withdraw(Nothing {}),
         Command::Trust(command) => Kind::Trust(trust_command_shape(command)),
         Command::Failover(command) => Kind::Failover(failover_command_shape(command)),
+        Command::Record(command) => Kind::Record(record_command_shape(command)),
         Command::Judge(judgements) => Kind::Judge(JudgeShape {
             judgements: judgements.iter().map(judgement_shape).collect(),
         }),
@@ -139,7 +159,9 @@ fn command_from(kind: Kind) -> Result<Command, FieldError> {
             ids,
             delete_all,
             cleared,
+            records,
         }) => Command::ImportHosts {
+            records: records.map(records_from).transpose()?,
             rows: rows
                 .into_iter()
                 .zip(ids.into_iter().chain(std::iter::repeat(Bytes::new())))
@@ -180,10 +202,18 @@ fn command_from(kind: Kind) -> Result<Command, FieldError> {
             let command = failover_command_from(shape).map_err(|error| error.within("failover"));
             Command::Failover(command?)
         }
+        Kind::Record(shape) => {
+            Command::Record(record_command_from(shape).map_err(|error| error.within("record"))?)
+        }
         Kind::Judge(JudgeShape { judgements }) => {
             Command::Judge(list("judgements", judgements, judgement_from)?)
         }
     })
+}
+
+fn records_from(RecordsShape { rows, only }: RecordsShape) -> Result<RecordImport, FieldError> {
+    let rows = list("records", rows, facts_from)?;
+    Ok(RecordImport { rows, only })
 }
 
 /// Encodes an optional id; empty for none.
@@ -214,7 +244,7 @@ const REPLACE_ALL_LINES: u32 = 6;
 struct CommandShape {
     #[prost(uint32, tag = "1")]
     format: u32,
-    #[prost(oneof = "Kind", tags = "2, 3, 4, 5, 16, 17, 18, 19, 20, 21, 22")]
+    #[prost(oneof = "Kind", tags = "2, 3, 4, 5, 16, 17, 18, 19, 20, 21, 22, 60")]
     kind: Option<Kind>,
 }
 
@@ -242,6 +272,8 @@ enum Kind {
     Failover(FailoverCommandShape),
     #[prost(message, tag = "22")]
     Judge(JudgeShape),
+    #[prost(message, tag = "60")]
+    Record(RecordCommandShape),
 }
 
 #[derive(Clone, PartialEq, prost::Message)]
@@ -290,4 +322,14 @@ struct ImportShape {
     /// One byte for each row, with the parts of a policy that it clears; empty if no row is about a policy.
     #[prost(bytes = "bytes", tag = "5")]
     cleared: Bytes,
+    #[prost(message, optional, tag = "60")]
+    records: Option<RecordsShape>,
+}
+
+#[derive(Clone, PartialEq, prost::Message)]
+struct RecordsShape {
+    #[prost(message, repeated, tag = "1")]
+    rows: Vec<FactsShape>,
+    #[prost(bool, tag = "2")]
+    only: bool,
 }

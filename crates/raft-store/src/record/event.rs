@@ -3,15 +3,16 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use hosts::{DeleteReason, Event, NewHost, Revision};
+use hosts::{DeleteReason, Event, NewHost, Revision, Timestamp, Ttl};
 
+use super::dns::ttl_from;
 use super::failover::{
     JudgedShape, PolicyShape, judged_from, judged_shape, policy_from, policy_shape,
 };
 use super::host::{
-    FactsShape, HostShape, address_bytes, address_from, alias_texts, aliases_from, comment_from,
-    comment_text, facts_from, facts_shape, host_from, host_id_bytes, host_id_from, host_shape,
-    hostname_from, tag_texts, tags_from,
+    FactsShape, HostShape, TimeMove, TtlMove, address_bytes, address_from, alias_texts,
+    aliases_from, comment_from, comment_text, facts_from, facts_shape, host_from, host_id_bytes,
+    host_id_from, host_shape, hostname_from, tag_texts, tags_from,
 };
 use super::snapshot::{
     DropShape, NamedShape, RollbackShape, drop_from, drop_shape, named_from, named_shape,
@@ -28,7 +29,7 @@ pub(crate) struct EventShape {
     id: Bytes,
     #[prost(
         oneof = "EventKind",
-        tags = "2, 3, 4, 5, 6, 7, 8, 9, 10, 16, 17, 18, 19, 20, 21, 22, 23, 24"
+        tags = "2, 3, 4, 5, 6, 7, 8, 9, 10, 16, 17, 18, 19, 20, 21, 22, 23, 24, 60, 61"
     )]
     kind: Option<EventKind>,
 }
@@ -73,6 +74,10 @@ enum EventKind {
     Policy(PolicyMove),
     #[prost(message, boxed, tag = "24")]
     Judged(Box<JudgedShape>),
+    #[prost(message, tag = "60")]
+    Ttl(TtlMove),
+    #[prost(message, tag = "61")]
+    Expiry(TimeMove),
 }
 
 #[derive(Clone, PartialEq, prost::Message)]
@@ -123,21 +128,25 @@ pub(crate) fn event_shape(event: &Event) -> EventShape {
     let kind = match event {
         Event::HostCreated {
             id: _,
-            address,
+            data,
             hostname,
             aliases,
             tags,
             comment,
             enabled,
             policy,
+            ttl,
+            expires,
         } => EventKind::Created(facts_shape(&NewHost {
-            address: *address,
+            data: data.clone(),
             hostname: hostname.clone(),
             aliases: aliases.clone(),
             tags: tags.clone(),
             comment: comment.clone(),
             enabled: *enabled,
             policy: policy.clone(),
+            ttl: *ttl,
+            expires: *expires,
         })),
         Event::IpAddressChanged { id: _, old, new } => EventKind::Address(AddressMove {
             old: address_bytes(*old),
@@ -162,6 +171,14 @@ pub(crate) fn event_shape(event: &Event) -> EventShape {
         Event::PolicyChanged { id: _, old, new } => EventKind::Policy(PolicyMove {
             old: policy_shape(old.as_deref()),
             new: policy_shape(new.as_deref()),
+        }),
+        Event::TtlChanged { id: _, old, new } => EventKind::Ttl(TtlMove {
+            old: old.map(Ttl::seconds),
+            new: new.map(Ttl::seconds),
+        }),
+        Event::ExpiryChanged { id: _, old, new } => EventKind::Expiry(TimeMove {
+            old: old.map(Timestamp::as_millis),
+            new: new.map(Timestamp::as_millis),
         }),
         Event::HostEnabled { id: _ } => EventKind::Enabled(Nothing {}),
         Event::HostDisabled { id: _ } => EventKind::Disabled(Nothing {}),
@@ -254,23 +271,27 @@ pub(crate) fn event_from(EventShape { id, kind }: EventShape) -> Result<Event, F
         | EventKind::Restored(_) => return Err(FieldError::missing("kind")), // decoded above
         EventKind::Created(facts) => {
             let NewHost {
-                address,
+                data,
                 hostname,
                 aliases,
                 tags,
                 comment,
                 enabled,
                 policy,
+                ttl,
+                expires,
             } = facts_from(facts).map_err(|error| error.within("created"))?;
             Event::HostCreated {
                 id,
-                address,
+                data,
                 hostname,
                 aliases,
                 tags,
                 comment,
                 enabled,
                 policy,
+                ttl,
+                expires,
             }
         }
         EventKind::Address(AddressMove { old, new }) => Event::IpAddressChanged {
@@ -302,6 +323,16 @@ pub(crate) fn event_from(EventShape { id, kind }: EventShape) -> Result<Event, F
             id,
             old: policy_from("policy.old", old)?,
             new: policy_from("policy.new", new)?,
+        },
+        EventKind::Ttl(TtlMove { old, new }) => Event::TtlChanged {
+            id,
+            old: ttl_from("ttl.old", old)?,
+            new: ttl_from("ttl.new", new)?,
+        },
+        EventKind::Expiry(TimeMove { old, new }) => Event::ExpiryChanged {
+            id,
+            old: old.map(Timestamp::from_millis),
+            new: new.map(Timestamp::from_millis),
         },
         EventKind::Enabled(Nothing {}) => Event::HostEnabled { id },
         EventKind::Disabled(Nothing {}) => Event::HostDisabled { id },

@@ -1,7 +1,7 @@
 //! Policies, targets and verdicts, and the shapes that their commands, events and history rows share.
 //!
 //! An earlier version would drop a policy without an error, because the codec skips unknown fields. So every versioned
-//! record with one has the format [`FAILOVER`]. Rows have no format of their own: the position of their state has that of
+//! record with one has the format [`FAILOVER`](super::FAILOVER). Rows have no format of their own: the position of their state has that of
 //! the level, without which no change with a policy is proposed.
 
 mod command;
@@ -10,8 +10,8 @@ mod verdict;
 
 use std::sync::Arc;
 
+use hosts::Timestamp;
 use hosts::failover::{Check, Failover, InvalidPolicy, Mode, Policy, Probe, Site, Timing};
-use hosts::{Host, Timestamp};
 
 pub(crate) use self::command::{
     FailoverCommandShape, failover_command_from, failover_command_shape,
@@ -25,15 +25,6 @@ pub(crate) use self::verdict::{
 };
 pub use self::verdict::{decode_verdict_row, encode_verdict_row};
 use super::wire::{FieldError, required};
-use super::{FAILOVER, FIRST};
-
-/// The oldest format that supports the policy of a host.
-pub(crate) const fn policy_format(host: &Host) -> u32 {
-    match host.policy {
-        Some(_) => FAILOVER,
-        None => FIRST,
-    }
-}
 
 #[derive(Clone, PartialEq, prost::Message)]
 pub(crate) struct PolicyShape {

@@ -8,12 +8,37 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use bytes::Bytes;
 use hosts::failover::Site;
 use hosts::{
-    Address, Aliases, Comment, Host, HostId, HostPatch, Hostname, NewHost, Revision, Tag, Tags,
-    Timestamp,
+    Address, Aliases, Comment, Data, Host, HostId, HostPatch, Hostname, NewHost, Revision, Tag,
+    Tags, Timestamp, Ttl,
 };
 
+use super::dns::{RecordShape, record_from, record_shape, ttl_from};
 use super::failover::{PolicyShape, policy_from, policy_shape, site_from};
 use super::wire::{FieldError, array, id, id_bytes, required};
+use super::{FAILOVER, FIRST, RECORDS};
+
+/// The oldest format that supports the fields of a host or record.
+pub(crate) const fn host_format(host: &Host) -> u32 {
+    fields_format(host.policy.is_some(), &host.data, host.ttl, host.expires)
+}
+
+/// As [`host_format`].
+pub(crate) const fn facts_format(host: &NewHost) -> u32 {
+    fields_format(host.policy.is_some(), &host.data, host.ttl, host.expires)
+}
+
+pub(crate) const fn fields_format(
+    has_policy: bool,
+    data: &Data,
+    ttl: Option<Ttl>,
+    expires: Option<Timestamp>,
+) -> u32 {
+    match (has_policy, data, ttl, expires) {
+        (false, Data::Address(_), None, None) => FIRST,
+        (true, Data::Address(_), None, None) => FAILOVER,
+        _ => RECORDS,
+    }
+}
 
 /// The fields of a host that users set.
 #[derive(Clone, PartialEq, prost::Message)]
@@ -32,48 +57,68 @@ pub(crate) struct FactsShape {
     enabled: bool,
     #[prost(message, optional, boxed, tag = "7")]
     policy: Option<Box<PolicyShape>>,
+    /// Instead of the address.
+    #[prost(message, optional, boxed, tag = "8")]
+    record: Option<Box<RecordShape>>,
+    #[prost(uint32, optional, tag = "9")]
+    ttl: Option<u32>,
+    #[prost(uint64, optional, tag = "10")]
+    expires: Option<u64>,
 }
 
 pub(crate) fn facts_shape(facts: &NewHost) -> FactsShape {
     let NewHost {
-        address,
+        data,
         hostname,
         aliases,
         tags,
         comment,
         enabled,
         policy,
+        ttl,
+        expires,
     } = facts;
     FactsShape {
-        address: address_bytes(*address),
+        address: data.address().map(address_bytes).unwrap_or_default(),
+        record: data.record().map(|it| Box::new(record_shape(it))),
         hostname: hostname.as_str().to_owned(),
         aliases: alias_texts(aliases),
         tags: tag_texts(tags),
         comment: comment_text(comment.as_ref()),
         enabled: *enabled,
         policy: policy_shape(policy.as_deref()),
+        ttl: ttl.map(Ttl::seconds),
+        expires: expires.map(Timestamp::as_millis),
     }
 }
 
 pub(crate) fn facts_from(
     FactsShape {
         address,
+        record,
         hostname,
         aliases,
         tags,
         comment,
         enabled,
         policy,
+        ttl,
+        expires,
     }: FactsShape,
 ) -> Result<NewHost, FieldError> {
     Ok(NewHost {
-        address: address_from("address", &address)?,
+        data: match record {
+            Some(record) => record_from(&record)?.into(),
+            None => address_from("address", &address)?.into(),
+        },
         hostname: hostname_from("hostname", &hostname)?,
         aliases: aliases_from("aliases", &aliases)?,
         tags: tags_from("tags", &tags)?,
         comment: comment_from("comment", comment.as_deref())?,
         enabled,
         policy: policy_from("policy", policy)?,
+        ttl: ttl_from("ttl", ttl)?,
+        expires: expires.map(Timestamp::from_millis),
     })
 }
 
@@ -112,23 +157,27 @@ pub(crate) fn host_from(
     }: HostShape,
 ) -> Result<Host, FieldError> {
     let NewHost {
-        address,
+        data,
         hostname,
         aliases,
         tags,
         comment,
         enabled,
         policy,
+        ttl,
+        expires,
     } = facts_from(required("facts", facts)?)?;
     Ok(Host {
         id: host_id_from("id", &id)?,
-        address,
+        data,
         hostname,
         aliases,
         tags,
         comment,
         enabled,
         policy,
+        ttl,
+        expires,
         version: Revision::new(version),
         created: Timestamp::from_millis(created),
         updated: Timestamp::from_millis(updated),
@@ -154,6 +203,30 @@ pub(crate) struct PatchShape {
     /// An empty text removes the site.
     #[prost(string, optional, tag = "7")]
     site: Option<String>,
+    /// Without `new`, it removes the TTL.
+    #[prost(message, optional, tag = "8")]
+    ttl: Option<TtlMove>,
+    /// Without `new`, it removes the end.
+    #[prost(message, optional, tag = "9")]
+    expires: Option<TimeMove>,
+}
+
+/// The old and new value of an optional TTL.
+#[derive(Clone, Copy, PartialEq, prost::Message)]
+pub(crate) struct TtlMove {
+    #[prost(uint32, optional, tag = "1")]
+    pub(crate) old: Option<u32>,
+    #[prost(uint32, optional, tag = "2")]
+    pub(crate) new: Option<u32>,
+}
+
+/// The old and new value of an optional time.
+#[derive(Clone, Copy, PartialEq, prost::Message)]
+pub(crate) struct TimeMove {
+    #[prost(uint64, optional, tag = "1")]
+    pub(crate) old: Option<u64>,
+    #[prost(uint64, optional, tag = "2")]
+    pub(crate) new: Option<u64>,
 }
 
 /// A list that may be absent.
@@ -172,6 +245,8 @@ pub(crate) fn patch_shape(patch: &HostPatch) -> PatchShape {
         comment,
         enabled,
         site,
+        ttl,
+        expires,
     } = patch;
     PatchShape {
         address: address.map(address_bytes),
@@ -187,6 +262,14 @@ pub(crate) fn patch_shape(patch: &HostPatch) -> PatchShape {
             .map(|comment| comment_text(comment.as_ref()).unwrap_or_default()),
         enabled: *enabled,
         site: site.as_ref().map(|site| Site::text_of(site.as_ref())),
+        ttl: ttl.map(|new| TtlMove {
+            old: None,
+            new: new.map(Ttl::seconds),
+        }),
+        expires: expires.map(|new| TimeMove {
+            old: None,
+            new: new.map(Timestamp::as_millis),
+        }),
     }
 }
 
@@ -199,6 +282,8 @@ pub(crate) fn patch_from(
         comment,
         enabled,
         site,
+        ttl,
+        expires,
     }: PatchShape,
 ) -> Result<HostPatch, FieldError> {
     Ok(HostPatch {
@@ -222,6 +307,8 @@ pub(crate) fn patch_from(
             .transpose()?,
         enabled,
         site: site.as_deref().map(site_from).transpose()?,
+        ttl: ttl.map(|it| ttl_from("ttl", it.new)).transpose()?,
+        expires: expires.map(|it| it.new.map(Timestamp::from_millis)),
     })
 }
 

@@ -3,6 +3,7 @@
 use bytes::Bytes;
 use hosts::{EditCounts, ImportCounts, LeftOut, Reply};
 
+use super::dns::{RecordCountsShape, record_counts_from, record_counts_shape};
 use super::host::{host_id_bytes, host_id_from};
 use super::snapshot::{
     RolledBackShape, rolled_back_from, rolled_back_shape, snapshot_id_bytes, snapshot_id_from,
@@ -94,14 +95,17 @@ pub(crate) struct EditedShape {
     deleted: u32,
     #[prost(uint32, tag = "4")]
     left_out: u32,
+    #[prost(message, optional, tag = "60")]
+    records: Option<RecordCountsShape>,
 }
 
-pub(crate) const fn edited_shape(
+pub(crate) fn edited_shape(
     EditCounts {
         created,
         updated,
         deleted,
         left_out,
+        records,
     }: EditCounts,
 ) -> EditedShape {
     EditedShape {
@@ -109,18 +113,21 @@ pub(crate) const fn edited_shape(
         updated,
         deleted,
         left_out,
+        records: record_counts_shape(records),
     }
 }
 
-pub(crate) const fn edited_from(
+pub(crate) fn edited_from(
     EditedShape {
         created,
         updated,
         deleted,
         left_out,
+        records,
     }: EditedShape,
 ) -> EditCounts {
     EditCounts {
+        records: record_counts_from(records),
         created,
         updated,
         deleted,
@@ -148,6 +155,8 @@ pub(crate) struct CountsShape {
     /// Versions before format 7 drop it.
     #[prost(uint32, tag = "7")]
     deleted: u32,
+    #[prost(message, optional, tag = "60")]
+    records: Option<RecordCountsShape>,
 }
 
 pub(crate) fn counts_shape(
@@ -158,6 +167,7 @@ pub(crate) fn counts_shape(
         skipped,
         left_out: LeftOut { rows, total },
         deleted,
+        records,
     }: &ImportCounts,
 ) -> CountsShape {
     CountsShape {
@@ -168,6 +178,7 @@ pub(crate) fn counts_shape(
         left_out: rows.to_vec(),
         left_out_total: *total,
         deleted: *deleted,
+        records: record_counts_shape(*records),
     }
 }
 
@@ -180,6 +191,7 @@ pub(crate) fn counts_from(
         left_out,
         left_out_total: total,
         deleted,
+        records,
     }: CountsShape,
 ) -> ImportCounts {
     let rows = left_out.into();
@@ -190,5 +202,6 @@ pub(crate) fn counts_from(
         skipped,
         left_out: LeftOut { rows, total },
         deleted,
+        records: record_counts_from(records),
     }
 }

@@ -9,6 +9,7 @@ use hosts::{
 };
 
 use super::change::actor_from;
+use super::dns::{RecordCountsShape, record_counts_from, record_counts_shape};
 use super::host::{HostShape, host_from, host_id_bytes, host_id_from, host_shape};
 use super::wire::{DecodeError, FieldError, encoded, id, id_bytes, message};
 use crate::limits::ROW_BYTES_MAX;
@@ -254,6 +255,8 @@ pub(crate) struct RolledBackShape {
     updated: u32,
     #[prost(uint32, tag = "5")]
     deleted: u32,
+    #[prost(message, optional, tag = "60")]
+    records: Option<RecordCountsShape>,
 }
 
 pub(crate) fn rolled_back_shape(
@@ -263,6 +266,7 @@ pub(crate) fn rolled_back_shape(
         created,
         updated,
         deleted,
+        records,
     }: &RollbackCounts,
 ) -> RolledBackShape {
     RolledBackShape {
@@ -271,6 +275,7 @@ pub(crate) fn rolled_back_shape(
         created: *created,
         updated: *updated,
         deleted: *deleted,
+        records: record_counts_shape(*records),
     }
 }
 
@@ -281,6 +286,7 @@ pub(crate) fn rolled_back_from(
         created,
         updated,
         deleted,
+        records,
     }: &RolledBackShape,
 ) -> Result<RollbackCounts, FieldError> {
     let backup = backup.as_ref().map(|id| snapshot_id_from("backup", id));
@@ -290,6 +296,7 @@ pub(crate) fn rolled_back_from(
         created: *created,
         updated: *updated,
         deleted: *deleted,
+        records: record_counts_from(*records),
     })
 }
 

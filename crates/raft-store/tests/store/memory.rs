@@ -201,6 +201,7 @@ fn a_suspended_node_continues_from_a_later_snapshot() {
         rows: vec![host(1).into()],
         mode: ConflictMode::Exact,
         delete_all: true,
+        records: None,
     };
     history.command(&rest, 5000);
     let next = peer.applied().index();

@@ -81,11 +81,14 @@ impl AckLog {
         host: &NewHost,
         answer: &Answer<HostId>,
     ) -> Result<(), Failure> {
+        let address = host
+            .address()
+            .ok_or_else(|| Failure::usage("a record has no address"))?;
         let acked = AckedWrite {
             request: request.clone(),
             id: answer.value,
             hostname: host.hostname.clone(),
-            address: host.address,
+            address,
             revision: client::required(answer.revision)?,
         };
         (&self.file)

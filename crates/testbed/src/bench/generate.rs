@@ -69,7 +69,11 @@ mod tests {
         let hosts: Vec<_> = parsed.rows.iter().map(|row| &row.host).collect();
         let names: Vec<_> = hosts.iter().flat_map(|host| host.names()).collect();
         assert_eq!(names.iter().collect::<HashSet<_>>().len(), names.len());
-        assert!(hosts.iter().any(|host| host.address.ip().is_ipv6()));
+        assert!(
+            hosts
+                .iter()
+                .any(|host| host.address().unwrap().ip().is_ipv6())
+        );
         assert!(hosts.iter().any(|host| host.comment.is_some()));
         assert!(names.len() > hosts.len());
     }

@@ -69,7 +69,7 @@ impl Prefix {
             run.len() == RUN_CHARS
                 && run.bytes().all(|b| b.is_ascii_hexdigit())
                 && number.bytes().all(|b| b.is_ascii_digit())
-        }) && within_network(host.address)
+        }) && host.address().is_some_and(within_network)
     }
 }
 
@@ -114,15 +114,19 @@ impl Names {
         format!("{:08x}", self.run)
     }
 
-    /// The host with this number. Addresses repeat after 131,072 hosts; names never do.
+    /// The address of the host with this number. Addresses repeat after 131,072 hosts.
+    pub(crate) fn address(number: u64) -> Address {
+        let offset = u32::try_from(number % ADDRESSES).unwrap_or(0);
+        Address::new(Ipv4Addr::from_bits(NETWORK.to_bits() | offset).into())
+    }
+
+    /// The host with this number. Names never repeat.
     pub(crate) fn host(&self, number: u64) -> Result<NewHost, Failure> {
         let name = format!("{}-{}-{number}{DOMAIN}", self.prefix, self.run());
-        let offset = u32::try_from(number % ADDRESSES).unwrap_or(0);
-        let address = Ipv4Addr::from_bits(NETWORK.to_bits() | offset);
         Ok(NewHost {
             comment: self.comment("")?,
             ..NewHost::new(
-                Address::new(address.into()),
+                Self::address(number),
                 Hostname::parse(&name).map_err(Failure::usage)?,
             )
         })
@@ -176,7 +180,7 @@ mod tests {
     fn recorded(host: NewHost) -> Host {
         Host {
             id: HostId::from_u128(1),
-            address: host.address,
+            data: host.data.clone(),
             hostname: host.hostname,
             aliases: host.aliases,
             tags: host.tags,
@@ -186,6 +190,8 @@ mod tests {
             created: Timestamp::from_millis(0),
             updated: Timestamp::from_millis(0),
             policy: None,
+            ttl: None,
+            expires: None,
         }
     }
 
@@ -208,7 +214,7 @@ mod tests {
         ] {
             let other = Host {
                 hostname: Hostname::parse(name).unwrap(),
-                address: Address::parse(address).unwrap(),
+                data: Address::parse(address).unwrap().into(),
                 ..own.clone()
             };
             assert!(!prefix.has(&other), "{name} {address}");

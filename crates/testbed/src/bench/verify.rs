@@ -50,8 +50,8 @@ fn problem(acked: &AckedWrite, found: Option<&Host>) -> Option<String> {
     let Some(found) = found else {
         return Some("missing".to_owned());
     };
-    if (&found.hostname, found.address) != (&acked.hostname, acked.address) {
-        return Some(format!("is {} {}", found.address, found.hostname));
+    if found.hostname != acked.hostname || found.data != acked.address {
+        return Some(format!("is {} {}", found.data, found.hostname));
     }
     if found.version < acked.revision {
         return Some(format!("is at revision {}", found.version));
@@ -77,7 +77,7 @@ mod tests {
     fn found(acked: &AckedWrite) -> Host {
         Host {
             id: acked.id,
-            address: acked.address,
+            data: acked.address.into(),
             hostname: acked.hostname.clone(),
             aliases: Aliases::default(),
             tags: Tags::default(),
@@ -87,6 +87,8 @@ mod tests {
             created: Timestamp::from_millis(0),
             updated: Timestamp::from_millis(0),
             policy: None,
+            ttl: None,
+            expires: None,
         }
     }
 
@@ -96,7 +98,7 @@ mod tests {
         let mut there: Vec<Host> = writes.iter().map(found).collect();
         assert_eq!(compare(&writes, there.clone()).lost, []);
         there[0].version = Revision::new(77);
-        there[1].address = Address::parse("10.0.0.7").unwrap();
+        there[1].data = Address::parse("10.0.0.7").unwrap().into();
         there[2].version = Revision::new(1);
         there.remove(3);
         let verified = compare(&writes, there);

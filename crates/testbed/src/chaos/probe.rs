@@ -58,7 +58,7 @@ impl Probe {
             id: added.value.host.id,
             hostname: host.hostname,
             next: 1,
-            acknowledged: host.address,
+            acknowledged: Names::address(0),
             unknown: BTreeSet::new(),
             last: Instant::now(),
             lost: None,
@@ -94,9 +94,10 @@ impl Probe {
     async fn check(&mut self) -> Result<(), Failure> {
         let wrong = match self.client.host(self.id, View::default()).await {
             Ok(found) => {
-                let address = found.value.address;
+                let address = found.value.data;
                 let acknowledged = self.acknowledged;
-                let may_be = address == acknowledged || self.unknown.contains(&address);
+                let may_be =
+                    address == acknowledged || self.unknown.iter().any(|it| address == *it);
                 (!may_be).then(|| {
                     format!("an acknowledged write is lost: the address is {address}, not {acknowledged}")
                 })
@@ -114,7 +115,7 @@ impl Probe {
         let number = self.next;
         self.next += 1;
         // Changes the address, so that the hosts file changes as well.
-        let address = self.names.host(number)?.address;
+        let address = Names::address(number);
         let patch = HostPatch {
             address: Some(address),
             ..HostPatch::default()

@@ -8,7 +8,7 @@ const ID: &str = "01ARYZ6S41TSV4RRFFQ69G5FAV";
 fn nas() -> Host {
     Host {
         id: ID.parse().unwrap(),
-        address: Address::parse("10.0.0.7").unwrap(),
+        data: Address::parse("10.0.0.7").unwrap().into(),
         hostname: Hostname::parse("nas.lan").unwrap(),
         aliases: Aliases::new(vec![Hostname::parse("files.lan").unwrap()]).unwrap(),
         tags: Tags::new(vec![Tag::parse("lab").unwrap()]).unwrap(),
@@ -18,6 +18,8 @@ fn nas() -> Host {
         created: Timestamp::from_millis(1_795_197_600_123),
         updated: Timestamp::from_millis(1_795_197_600_124),
         policy: None,
+        ttl: None,
+        expires: None,
     }
 }
 
@@ -51,6 +53,9 @@ fn field_numbers_are_those_of_earlier_clients() {
         aliases: vec!["n".into()],
         disabled: true,
         policy: None,
+        ttl: None,
+        expires_at: None,
+        record: None,
     };
     assert_eq!(
         entry.encode_to_vec(),
@@ -116,13 +121,15 @@ fn a_patch_round_trips() {
             ..HostPatch::default()
         },
         HostPatch {
-            address: Some(nas().address),
+            address: nas().address(),
             hostname: Some(nas().hostname),
             aliases: Some(nas().aliases),
             tags: Some(nas().tags),
             comment: Some(nas().comment),
             enabled: Some(false),
             site: None,
+            ttl: None,
+            expires: None,
         },
     ];
     for patch in patches {
@@ -221,6 +228,8 @@ fn too_many_names_or_tags_are_rejected() {
         aliases: (0..aliases).map(|n| format!("n{n}.lan")).collect(),
         edit_token: None,
         site: String::new(),
+        ttl: None,
+        expires_at: None,
     };
     use hosts::limits::{ALIASES_MAX, TAGS_MAX};
     assert!(NewHost::try_from(message(ALIASES_MAX, TAGS_MAX)).is_ok());

@@ -65,6 +65,7 @@ fn random_imports_are_accepted_in_every_mode() {
                 rows: rows.clone(),
                 mode,
                 delete_all: true,
+                records: None,
             };
             let stamp = test.stamp(&request, command.fingerprint());
             let decided = decide_within(&test.state, &command, stamp, &test.retention);

@@ -78,6 +78,7 @@ fn correct_snapshots_and_rollbacks_are_accepted_by_both_checks() {
         created: 0,
         updated: 0,
         deleted: 0,
+        records: hosts::RecordCounts::default(),
     };
     let response = Response::Acknowledged {
         revision: 5,

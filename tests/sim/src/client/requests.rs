@@ -148,14 +148,14 @@ impl Client {
         let rows = (0..rows).map(|row| {
             let mut host = NewHost::new(self.address(), self.name());
             if large {
-                host.address = ip_address(&format!("10.8.{}.{}", row / 250, row % 250 + 1));
+                host.data = ip_address(&format!("10.8.{}.{}", row / 250, row % 250 + 1)).into();
                 host.comment = Comment::parse("long ".repeat(160).trim()).ok();
             }
             host
         });
         // The log has no repeated lines. `oracle::node_client` adds one to each file, and checks how it is counted.
         let mut names = BTreeSet::new();
-        let rows = rows.filter(|host| names.insert((host.address, host.hostname.clone())));
+        let rows = rows.filter(|host| names.insert((host.data.clone(), host.hostname.clone())));
         let rows = rows.map(Into::into).collect();
         // An exact import deletes most hosts, which other requests need.
         let mode = match self.rng.next() % 16 {

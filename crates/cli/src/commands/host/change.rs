@@ -21,6 +21,7 @@ pub(super) async fn add(add: Add, client: &mut Client, output: &Output) -> Resul
         tags: tags(add.tag)?,
         comment: add.comment.and_then(|Remark(comment)| comment),
         policy: Policy::new(add.site, None),
+        ttl: add.ttl,
         ..NewHost::new(address, hostname)
     };
     let request = Request::of(&add.change, client)?;
@@ -120,6 +121,7 @@ async fn note_fields_from_history(
         host: Some(hosts::HostRef::Id(after.id)),
         consistency: Consistency::Linearizable,
         failover: None,
+        records: false,
     };
     match client.list_changes(&query).await {
         Ok(Answer { value: changes, .. }) => {

@@ -57,7 +57,9 @@ pub(super) async fn run(
         let existing = client.list_hosts(&all).await?.value;
         content = content.beside(&existing, mode).map_err(refused)?;
     }
-    if content.has_policies {
+    if content.has_lifetimes {
+        client.require_records().await?;
+    } else if content.has_policies {
         client.require_policies().await?;
     }
     let warnings = FileLines::from(&content.warnings);
@@ -120,6 +122,7 @@ impl FileImport {
         let bytes = self.content.bytes.clone();
         let size = u64::try_from(bytes.len()).unwrap_or(u64::MAX);
         let file = ImportFile {
+            records: None,
             bytes,
             format: self.content.format,
             mode: self.mode,
@@ -207,6 +210,7 @@ impl FileImport {
 
     fn report(&self, import: Import, at: Imports) -> Imported {
         let Import {
+            records: _,
             processed,
             created,
             updated,

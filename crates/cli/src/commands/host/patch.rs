@@ -28,6 +28,8 @@ impl Patch {
             comment,
             site,
             clear_site,
+            ttl,
+            clear_ttl,
             enable,
             disable,
         } = fields;
@@ -43,6 +45,8 @@ impl Patch {
             comment: comment.map(|Remark(comment)| comment),
             enabled: (enable || disable).then_some(enable),
             site: (clear_site || site.is_some()).then_some(site),
+            ttl: (clear_ttl || ttl.is_some()).then_some(ttl),
+            expires: None,
         };
         Ok(Self {
             fields,

@@ -98,6 +98,7 @@ async fn earlier_attempt(
         return Ok(None);
     }
     let all = ListChanges {
+        records: false,
         after: None,
         limit: None,
         host: None,

@@ -29,7 +29,7 @@ pub(in crate::commands) fn selects(named: &HostRef, host: &Host) -> bool {
         HostRef::Id(id) => host.id == *id,
         HostRef::Name(name) => has(name),
         HostRef::Either(id, name) => host.id == *id || has(name),
-        HostRef::At(name, address) => host.address == *address && has(name),
+        HostRef::At(name, address) => host.data == *address && has(name),
     }
 }
 
@@ -113,7 +113,7 @@ async fn by_name(
     let (mut found, revision) = (answer.value, answer.revision);
     // The search also finds parts of names.
     found.retain(|host| host.names().any(|held| held == name));
-    let is_selected = |host: &&Host| address.is_none_or(|address| host.address == address);
+    let is_selected = |host: &&Host| address.is_none_or(|address| host.data == address);
     let mut selected = found.iter().filter(is_selected);
     match (selected.next(), selected.next(), address) {
         (Some(host), None, _) => Ok(Answer {
@@ -124,7 +124,7 @@ async fn by_name(
             let message = format!("{} hosts are named {name}:{}", found.len(), lines(&found));
             Err(Failure::of(reasons::AMBIGUOUS, message).hint(format!(
                 "select one by its address, as in {name}@{} or {name}@{}, or by its id",
-                first.address, second.address
+                first.data, second.data
             )))
         }
         (None, _, Some(address)) if !found.is_empty() => {
@@ -145,7 +145,7 @@ fn lines(found: &[Host]) -> String {
     for host in found.iter().take(limits::LISTED_MAX) {
         text.push_str(&format!(
             "\n  {}  {}  {}",
-            host.id, host.address, host.hostname
+            host.id, host.data, host.hostname
         ));
     }
     if let Some(more @ 1..) = found.len().checked_sub(limits::LISTED_MAX) {

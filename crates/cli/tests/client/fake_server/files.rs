@@ -40,6 +40,7 @@ impl Service {
             delete_all,
             dry_run,
             list_changes,
+            scope: _,
         } = options.unwrap();
         let parsed = parse(format, &file, skipped).map_err(|e| invalid(&e))?;
         let places: Vec<Place> = parsed.rows.iter().map(|row| row.place).collect();
@@ -49,6 +50,7 @@ impl Service {
             rows: rows.clone(),
             mode,
             delete_all,
+            records: None,
         };
         let line = |row: usize, reason: &str| import_line(places[row - 1], reason, "taken".into());
         let summary = |counts: &ImportCounts, before: &Projection, after: &Projection| {

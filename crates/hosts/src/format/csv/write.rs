@@ -6,13 +6,35 @@ use std::borrow::Cow;
 use csv_core::{Terminator, WriterBuilder};
 
 use super::formula::escape_formula;
-use crate::format::host_fields::{ADDRESS, ALIASES, COMMENT, DISABLED, HOSTNAME, ID, Record, TAGS};
+use crate::format::host_fields::{
+    ADDRESS, ALIASES, COMMENT, DISABLED, EXPIRES, HOSTNAME, ID, Record, TAGS, TTL,
+};
 use crate::format::policy_fields::PolicyRecord;
 use crate::host::Host;
+use crate::projection::Projection;
+
+/// The columns that a file has only if a host needs them.
+#[derive(Copy, Clone, Debug, Default)]
+pub(in crate::format) struct OptionalColumns {
+    policy: bool,
+    ttl: bool,
+    expires: bool,
+}
+
+impl OptionalColumns {
+    /// Reads all hosts.
+    pub(in crate::format) fn of(hosts: &Projection) -> Self {
+        Self {
+            policy: hosts.has_policies(),
+            ttl: hosts.hosts().any(|host| host.ttl.is_some()),
+            expires: hosts.hosts().any(|host| host.expires.is_some()),
+        }
+    }
+}
 
 /// Appends the header and a line end. The first six columns are those of earlier clients, some of which rely on the
 /// order.
-pub(in crate::format) fn write_header(out: &mut Vec<u8>, with_policy: bool) {
+pub(in crate::format) fn write_header(out: &mut Vec<u8>, with: OptionalColumns) {
     let names = [
         ID,
         ADDRESS,
@@ -25,13 +47,17 @@ pub(in crate::format) fn write_header(out: &mut Vec<u8>, with_policy: bool) {
         "created_at",
         "updated_at",
     ];
-    let policy = with_policy.then(PolicyRecord::names).into_iter().flatten();
-    let names: Vec<_> = names.into_iter().chain(policy).map(Cow::Borrowed).collect();
+    let policy = with.policy.then(PolicyRecord::names).into_iter().flatten();
+    let names = names.into_iter().chain(policy);
+    let names = names
+        .chain(with.ttl.then_some(TTL))
+        .chain(with.expires.then_some(EXPIRES));
+    let names: Vec<_> = names.map(Cow::Borrowed).collect();
     write_fields(out, &names);
 }
 
 /// Appends a record and a line end.
-pub(in crate::format) fn write(out: &mut Vec<u8>, host: &Host, with_policy: bool) {
+pub(in crate::format) fn write(out: &mut Vec<u8>, host: &Host, with: OptionalColumns) {
     let Record {
         id,
         ip_address,
@@ -44,7 +70,9 @@ pub(in crate::format) fn write(out: &mut Vec<u8>, host: &Host, with_policy: bool
         created_at,
         updated_at,
         policy,
-    } = Record::new(host, with_policy);
+        ttl,
+        expires_at,
+    } = Record::new(host, with.policy);
     // The other fields never begin like a formula.
     let mut fields: Vec<Cow<'_, str>> = vec![
         id.into(),
@@ -59,6 +87,10 @@ pub(in crate::format) fn write(out: &mut Vec<u8>, host: &Host, with_policy: bool
         updated_at.into(),
     ];
     fields.extend(policy.iter().flat_map(PolicyRecord::texts).map(Cow::Owned));
+    let ttl = ttl.map(|ttl| ttl.to_string());
+    for (text, is_column) in [(ttl, with.ttl), (expires_at, with.expires)] {
+        fields.extend(is_column.then(|| text.unwrap_or_default().into()));
+    }
     write_fields(out, &fields);
 }
 

@@ -69,7 +69,7 @@ fn expected(
     own: &str,
 ) -> String {
     let health = |host: &Host| {
-        let known = host.check().and(health.get(&host.address));
+        let known = host.check().and(health.get(&host.address().unwrap()));
         known.copied().unwrap_or_default()
     };
     let keep_lowest = |hosts: &mut Vec<&Host>, key: &dyn Fn(&Host) -> u64| {
@@ -98,7 +98,7 @@ fn expected(
         });
         keep_lowest(&mut left, &|host| host.failover().unwrap().priority.into());
     }
-    let addresses: Vec<_> = left.iter().map(|host| host.address.to_string()).collect();
+    let addresses: Vec<_> = left.iter().map(|host| host.data.to_string()).collect();
     addresses.join(",")
 }
 
@@ -133,7 +133,7 @@ fn take(world: &mut World, health: &mut BTreeMap<Address, Health>, step: &Step) 
         world
             .hosts
             .hosts()
-            .any(|it| it.address == *ip && it.check().is_some())
+            .any(|it| it.data == *ip && it.check().is_some())
     };
     health.retain(|ip, _| checked(ip));
 }

@@ -36,13 +36,15 @@ fn any_host() -> impl Strategy<Value = NewHost> {
     );
     parts.prop_map(
         |(address, hostname, aliases, tags, comment, enabled)| NewHost {
-            address,
+            data: address.into(),
             hostname,
             aliases,
             tags,
             comment,
             enabled,
             policy: None,
+            ttl: None,
+            expires: None,
         },
     )
 }
@@ -65,6 +67,8 @@ fn any_patch() -> impl Strategy<Value = HostPatch> {
                 comment,
                 enabled,
                 site: None,
+                ttl: None,
+                expires: None,
             },
         )
 }

@@ -25,6 +25,8 @@ fn commands_answers_and_rejections_keep_their_bytes() {
         comment: Some(None),
         enabled: Some(false),
         site: None,
+        ttl: None,
+        expires: None,
     };
     let update = |patch, expected| Command::UpdateHost {
         id: id(2),
@@ -173,6 +175,7 @@ fn import_with_ids() -> Command {
         ],
         mode: ConflictMode::Replace,
         delete_all: true,
+        records: None,
     }
 }
 

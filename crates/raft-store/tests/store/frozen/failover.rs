@@ -132,23 +132,27 @@ fn rows_with_policies_and_verdicts_keep_their_bytes() {
 #[test]
 fn every_change_with_a_policy_or_a_verdict_has_the_new_format() {
     let NewHost {
-        address,
+        data,
         hostname,
         aliases,
         tags,
         comment,
         enabled,
         policy: _,
+        ttl: _,
+        expires: _,
     } = facts();
     let created = Event::HostCreated {
         id: id(7),
-        address,
+        data,
         hostname,
         aliases,
         tags,
         comment,
         enabled,
         policy: Policy::new(berlin(), None),
+        ttl: None,
+        expires: None,
     };
     let changed = Event::PolicyChanged {
         id: id(7),
@@ -223,6 +227,7 @@ fn every_command_with_a_policy_has_the_new_format() {
         rows: vec![facts().into(), row],
         mode: ConflictMode::Replace,
         delete_all: false,
+        records: None,
     };
     let clearing = ImportRow {
         cleared: PolicyParts {

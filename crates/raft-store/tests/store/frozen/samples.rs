@@ -38,29 +38,33 @@ pub(super) fn tags(texts: &[&str]) -> Tags {
 
 pub(super) fn facts() -> NewHost {
     NewHost {
-        address: v4("10.0.0.7"),
+        data: v4("10.0.0.7").into(),
         hostname: name("nas.lan"),
         aliases: aliases(&["files.lan", "backup.lan"]),
         tags: tags(&["storage", "site/a"]),
         comment: Some(Comment::parse("under the stairs").unwrap()),
         enabled: true,
         policy: None,
+        ttl: None,
+        expires: None,
     }
 }
 
 pub(super) fn a_host() -> Host {
     let NewHost {
-        address,
+        data: address,
         hostname,
         aliases,
         tags,
         comment,
         enabled,
         policy: _,
+        ttl: _,
+        expires: _,
     } = facts();
     Host {
         id: id(0x0189_0000_0000_0000_0000_0000_0000_0020),
-        address,
+        data: address.into(),
         hostname,
         aliases,
         tags,
@@ -70,6 +74,8 @@ pub(super) fn a_host() -> Host {
         created: Timestamp::from_millis(1_795_197_600_000),
         updated: Timestamp::from_millis(1_795_197_600_123),
         policy: None,
+        ttl: None,
+        expires: None,
     }
 }
 
@@ -78,13 +84,15 @@ pub(super) fn change() -> Change {
     let events = vec![
         Event::HostCreated {
             id: id(1),
-            address: created.address,
+            data: created.data.clone(),
             hostname: created.hostname,
             aliases: created.aliases,
             tags: created.tags,
             comment: created.comment,
             enabled: created.enabled,
             policy: None,
+            ttl: None,
+            expires: None,
         },
         Event::IpAddressChanged {
             id: id(2),
@@ -161,6 +169,7 @@ pub(super) fn rollback_counts() -> RollbackCounts {
         created: 3,
         updated: 2,
         deleted: 1,
+        records: hosts::RecordCounts::default(),
     }
 }
 
@@ -170,6 +179,7 @@ pub(super) fn edit_counts() -> EditCounts {
         updated: 3,
         deleted: 2,
         left_out: 1,
+        records: hosts::RecordCounts::default(),
     }
 }
 

@@ -8,6 +8,7 @@ const SEE_LOG: &str = "look at the log of the node that answered; `-v` names it"
 const CERTIFICATE: &str = "see --cert and --key";
 const SEE_HOSTS: &str = "`router-hosts host search NAME` lists the hosts of the name";
 const SEE_NAMES: &str = "`router-hosts failover show` lists the names and their addresses";
+const SEE_RECORDS: &str = "`router-hosts record list NAME` lists the records of the name";
 const STAGE_AGAIN: &str =
     "open another one with `router-hosts session start`, and stage the changes again";
 
@@ -125,7 +126,12 @@ pub(in crate::failure) const ANSWERED: &[FailureReason] = &[
     row("LAST_ADDRESS", Exit::Conflict, SEE_NAMES).settled(),
     row("INVALID_TARGET", Exit::Usage, "").settled(),
     row("FAILOVER_LIMIT", Exit::Failed, SEE_NAMES).settled(),
-    SNAPSHOT_NOT_FOUND.settled(),
+    row("RECORD_NOT_FOUND", Exit::NotFound, SEE_RECORDS).settled(),
+row("DUPLICATE_RECORD", Exit::Conflict, SEE_RECORDS).settled(),
+row("CNAME_CONFLICT", Exit::Conflict, "delete one of them, or use another name: see `router-hosts record list NAME` and `router-hosts host search NAME`",).settled(),
+row("TOO_MANY_RECORDS", Exit::Failed, "delete records that are no longer needed").settled(),
+row("INVALID_RECORD", Exit::Usage, "delete the record and add another one").settled(),
+SNAPSHOT_NOT_FOUND.settled(),
     row(
         "COMPACTED",
         Exit::NotFound,

@@ -1,0 +1,95 @@
+//! Arguments of `router-hosts record`.
+
+use super::history::At;
+use super::host::{Change, Read, Remark};
+use clap::{Args, Subcommand};
+use hosts::{RecordName, RecordType, Tag, Ttl};
+
+/// Subcommands of `router-hosts record`.
+#[derive(Subcommand, Debug)]
+pub(crate) enum Record {
+    /// Add a record
+    #[command(after_help = ADD_HELP)]
+    Add(Add),
+    /// List records, by name
+    #[command(
+        visible_alias = "ls",
+        after_help = "Examples:
+  router-hosts record list
+  router-hosts record list apps.lan --type TXT"
+    )]
+    List {
+        /// Only the records of this name and of the names below it
+        name: Option<RecordName>,
+        /// Only records of this type
+        #[arg(long = "type", value_name = "TYPE")]
+        kind: Option<RecordType>,
+        #[command(flatten)]
+        at: At,
+        #[command(flatten)]
+        read: Read,
+    },
+    /// Delete the records of a name and type, or one of them
+    #[command(visible_aliases = ["rm", "remove"], after_help = "Examples:
+  router-hosts record delete files.lan CNAME
+  router-hosts record delete '*.apps.lan' A 10.0.0.9")]
+    Delete(Delete),
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct Add {
+    /// Name; '*.DOMAIN' stands for the names below the domain
+    pub(crate) name: RecordName,
+    /// A, AAAA, CNAME, TXT, SRV, MX or PTR
+    #[arg(value_name = "TYPE")]
+    pub(crate) kind: RecordType,
+    /// Data, as in a zone file
+    #[arg(required = true)]
+    pub(crate) data: Vec<String>,
+    /// How long resolvers may keep the answer, such as 300 or 5m [default: 60]
+    #[arg(long, value_name = "TIME")]
+    pub(crate) ttl: Option<Ttl>,
+    /// Tag; may be repeated
+    #[arg(long, value_parser = Tag::parse)]
+    pub(crate) tag: Vec<Tag>,
+    /// Comment
+    #[arg(long, value_name = "TEXT", allow_hyphen_values = true)]
+    pub(crate) comment: Option<Remark>,
+    #[command(flatten)]
+    pub(crate) change: Change,
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct Delete {
+    /// Name, as in `record list`
+    pub(crate) name: RecordName,
+    /// Type of the records
+    #[arg(value_name = "TYPE")]
+    pub(crate) kind: RecordType,
+    /// Only the record with this data
+    pub(crate) data: Vec<String>,
+    /// Exit with status 0 if there is no such record
+    #[arg(long)]
+    pub(crate) missing_ok: bool,
+    #[command(flatten)]
+    pub(crate) change: Change,
+}
+
+pub(crate) const HELP: &str = "\
+Records are what a hosts file cannot express. The DNS port of each node answers them,
+and `dns connect` makes the resolver ask it.
+
+Examples:
+  router-hosts record add '*.apps.lan' A 10.0.0.9
+  router-hosts record list";
+
+const ADD_HELP: &str = "\
+A and AAAA of a name without a wildcard add a host. A text needs no quotes of its own, and
+is split after 255 bytes; write `--` before one that begins with `-`. DHCID, CAA, SSHFP,
+TLSA, SVCB and HTTPS have the form of RFC 3597: '\\# LENGTH HEX'.
+
+Examples:
+  router-hosts record add '*.apps.lan' A 10.0.0.9
+  router-hosts record add files.lan CNAME nas.lan
+  router-hosts record add _smb._tcp.lan SRV 0 0 445 nas.lan --ttl 5m
+  router-hosts record add nas.lan TXT 'rack 2'";

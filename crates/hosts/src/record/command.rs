@@ -1,0 +1,110 @@
+//! Commands about existing records. [`Command::AddHost`](crate::Command::AddHost) adds one.
+
+use super::{Record, RecordName, RecordType};
+use crate::command::{HostPatch, NewHost};
+use crate::digest::Canon;
+use crate::host::HostId;
+use crate::snapshot::Difference;
+use crate::stamp::Revision;
+
+/// A requested change of records.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum RecordCommand {
+    /// Change the TTL, tags, comment or enabled state of one record. Other data is a deletion and an addition.
+    Update {
+        /// The record.
+        id: HostId,
+        /// The fields to change.
+        patch: HostPatch,
+        /// The version the caller has seen; `None` updates any version.
+        expected: Option<Revision>,
+    },
+    /// Delete one record.
+    Delete {
+        /// The record.
+        id: HostId,
+        /// The version the caller has seen; `None` deletes any version.
+        expected: Option<Revision>,
+    },
+    /// Delete the records of one name and type.
+    DeleteSet {
+        /// The name.
+        name: RecordName,
+        /// The type.
+        kind: RecordType,
+        /// Only the record with this data.
+        data: Option<Record>,
+    },
+}
+
+/// The records of an import.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct RecordImport {
+    /// The records. An exact import deletes all others.
+    pub rows: Vec<NewHost>,
+    /// Whether the import is only about records: an exact one then deletes no host.
+    pub only: bool,
+}
+
+/// The records that a change has affected.
+#[derive(Copy, Clone, PartialEq, Eq, Debug, Default)]
+pub struct RecordCounts {
+    /// Created or restored records.
+    pub created: u32,
+    /// Updated records.
+    pub updated: u32,
+    /// Deleted records.
+    pub deleted: u32,
+}
+
+impl RecordCounts {
+    /// Counts the records among these differences.
+    #[must_use]
+    pub fn of(differences: &[Difference]) -> Self {
+        let mut counts = Self::default();
+        for difference in differences {
+            difference.count([&mut 0, &mut 0, &mut 0], &mut counts);
+        }
+        counts
+    }
+
+    /// Their sum.
+    #[must_use]
+    pub const fn total(self) -> u32 {
+        let changed = self.created.saturating_add(self.updated);
+        changed.saturating_add(self.deleted)
+    }
+}
+
+impl Canon {
+    /// Without records, the encoding of an outcome is that of earlier versions.
+    pub(crate) fn record_counts(&mut self, counts: RecordCounts) -> &mut Self {
+        if counts.total() > 0 {
+            for count in [counts.created, counts.updated, counts.deleted] {
+                self.number(count.into());
+            }
+        }
+        self
+    }
+}
+
+impl RecordCommand {
+    pub(crate) fn add_to<'c>(&self, canon: &'c mut Canon) -> &'c mut Canon {
+        let (canon, expected) = match self {
+            Self::Update {
+                id,
+                patch,
+                expected,
+            } => (canon.byte(1).id(*id).patch(patch), expected),
+            Self::Delete { id, expected } => (canon.byte(2).id(*id), expected),
+            Self::DeleteSet { name, kind, data } => {
+                return canon
+                    .byte(3)
+                    .text(&name.to_string())
+                    .number(kind.number().into())
+                    .option(data.as_ref(), |canon, data| canon.bytes(data.rdata()));
+            }
+        };
+        canon.option(expected.as_ref(), |canon, it| canon.number(it.get()))
+    }
+}

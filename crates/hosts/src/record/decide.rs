@@ -1,0 +1,137 @@
+//! Decides commands about records, and the records of an import.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use super::{RecordCommand, RecordCounts, RecordImport, RecordRejection};
+use crate::command::{ConflictMode, EditCounts};
+use crate::decide::{
+    Drafted, NewIds, delete, difference_events, unconditional, update, update_events,
+};
+use crate::event::{Event, Expected, Reply};
+use crate::host::{Host, HostId};
+use crate::limits::RECORDS_MAX;
+use crate::projection::Projection;
+use crate::rejection::Rejection;
+use crate::snapshot::Difference;
+use crate::stamp::Stamp;
+
+pub(crate) fn draft(
+    hosts: &Projection,
+    command: &RecordCommand,
+    stamp: &Stamp,
+) -> Result<Drafted, Rejection> {
+    let find = |id: HostId| {
+        let record = hosts.host(id).filter(|row| row.is_record());
+        record.ok_or(RecordRejection::UnknownId { id })
+    };
+    match command {
+        RecordCommand::Update { patch, .. }
+            if patch.address.is_some() || patch.hostname.is_some() =>
+        {
+            Err(RecordRejection::HostField.into())
+        }
+        RecordCommand::Update {
+            id,
+            patch,
+            expected,
+        } => update(find(*id)?, patch, *expected, stamp),
+        RecordCommand::Delete { id, expected } => delete(find(*id)?, *expected),
+        RecordCommand::DeleteSet { name, kind, data } => {
+            let mut set = hosts.stored_at(name);
+            set.retain(|row| {
+                let record = row.record().filter(|record| record.kind() == *kind);
+                record.is_some_and(|record| data.as_ref().is_none_or(|data| data == record))
+            });
+            if set.is_empty() {
+                let (name, kind) = (name.clone(), *kind);
+                return Err(RecordRejection::NotFound { name, kind }.into());
+            }
+            let mut deletion = RecordEdit::default();
+            deletion.delete(set);
+            let counts = EditCounts {
+                records: deletion.counts,
+                ..EditCounts::default()
+            };
+            Ok(unconditional(deletion.events, Reply::Edited(counts)))
+        }
+    }
+}
+
+/// The part of a change that is about records.
+#[derive(Default)]
+pub(crate) struct RecordEdit {
+    pub(crate) events: Vec<Event>,
+    pub(crate) expected: Vec<Expected>,
+    pub(crate) counts: RecordCounts,
+}
+
+impl RecordEdit {
+    fn delete<'a>(&mut self, records: impl IntoIterator<Item = &'a Arc<Host>>) {
+        for record in records {
+            let (before, after) = (Some(Arc::clone(record)), None);
+            let restored = |host| Event::HostRestored { host };
+            let events = difference_events(Difference { before, after }, restored);
+            self.events.extend(events);
+            self.counts.deleted += 1;
+        }
+    }
+}
+
+/// Decides the records of an import. Rows with the same name, type and data are one record: the first counts in the mode
+/// `Skip`, otherwise the last. An existing record is skipped, rejected or replaced, as a host would be.
+pub(crate) fn import(
+    hosts: &Projection,
+    RecordImport { rows, only }: &RecordImport,
+    mode: ConflictMode,
+    delete_all: bool,
+    ids: &mut NewIds<'_>,
+) -> Result<RecordEdit, Rejection> {
+    if rows.len() > RECORDS_MAX {
+        return Err(RecordRejection::TooMany.into());
+    }
+    let mut distinct = BTreeMap::new();
+    for row in rows {
+        row.record().ok_or(RecordRejection::HostField)?;
+        let kept = distinct.entry((&row.hostname, &row.data)).or_insert(row);
+        if mode != ConflictMode::Skip {
+            *kept = row;
+        }
+    }
+    let (mut edit, mut listed) = (RecordEdit::default(), BTreeSet::new());
+    for row in distinct.into_values() {
+        let old = hosts.owner_of(&row.data, &row.hostname);
+        let Some(old) = old.and_then(|id| hosts.host(id)) else {
+            edit.events.push(row.created_as(ids.next_id()));
+            edit.counts.created += 1;
+            continue;
+        };
+        let (id, version) = (old.id, old.version);
+        listed.insert(id);
+        edit.expected.push(Expected { id, version });
+        let events = match mode {
+            ConflictMode::Skip => Vec::new(),
+            ConflictMode::Strict => return Err(super::plan::duplicate(old, id).into()),
+            ConflictMode::Replace | ConflictMode::Exact => update_events(old, row),
+            // A line of another program has no tags, and its comment is no field.
+            ConflictMode::ReplaceLine | ConflictMode::ExactLine => {
+                let mut facts = old.facts();
+                facts.ttl = row.ttl.or(facts.ttl);
+                facts.enabled |= mode.is_exact() && row.enabled;
+                update_events(old, &facts)
+            }
+        };
+        edit.counts.updated += u32::from(!events.is_empty());
+        edit.events.extend(events);
+    }
+    if mode.is_exact() {
+        let could_be_listed = |row: &Host| mode == ConflictMode::Exact || row.enabled;
+        let records = hosts.records();
+        edit.delete(records.filter(|row| could_be_listed(row) && !listed.contains(&row.id)));
+    }
+    let deleted = edit.counts.deleted as usize;
+    if *only && rows.is_empty() && deleted > 0 && !delete_all {
+        return Err(Rejection::DeletesAll { hosts: deleted });
+    }
+    Ok(edit)
+}
