@@ -39,6 +39,7 @@ mod pause;
 mod power_cut;
 mod python;
 mod quorum;
+mod records;
 mod resolver;
 mod restored_folder;
 mod session;

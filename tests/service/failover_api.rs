@@ -315,6 +315,7 @@ async fn files_sinks_and_exports_have_the_selection_of_their_node() {
     cluster.stop(2).await.unwrap();
     let mut viewer = failover(&cluster, 3, Role::Viewer);
     let request = |name: &str| ExplainRequest {
+        records: false,
         name: name.into(),
         ..Default::default()
     };

@@ -82,6 +82,7 @@ impl Client {
     ) -> Result<Explanation, Failure> {
         let call = async |channel, attempt| {
             let message = pb::ExplainRequest {
+                records: true,
                 name: name.to_string(),
                 consistency: consistency.to_wire(),
             };

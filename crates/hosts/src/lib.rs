@@ -76,8 +76,8 @@ pub use preview::{Preview, preview};
 pub use projection::{AppliedChange, Lookup, Names, Position, Projection};
 pub use query::{InvalidQuery, Query};
 pub use record::{
-    Data, InvalidRecord, InvalidTtl, Record, RecordCommand, RecordCounts, RecordImport, RecordName,
-    RecordRejection, RecordType, RecordWarning, Ttl,
+    Data, InvalidRecord, InvalidTtl, Record, RecordAnswer, RecordCommand, RecordCounts,
+    RecordImport, RecordName, RecordRejection, RecordType, RecordWarning, Ttl,
 };
 pub use rejection::{Holder, ImportConflict, Rejection};
 pub use render_options::RenderOptions;

@@ -5,6 +5,7 @@
 
 mod command;
 mod decide;
+mod explain;
 mod kind;
 mod plan;
 mod rejection;
@@ -20,6 +21,7 @@ use std::sync::Arc;
 
 pub use self::command::{RecordCommand, RecordCounts, RecordImport};
 pub(crate) use self::decide::{draft, import};
+pub use self::explain::RecordAnswer;
 pub use self::kind::RecordType;
 pub(crate) use self::plan::check;
 pub use self::rejection::{InvalidRecord, RecordRejection};

@@ -350,7 +350,12 @@ impl Output {
         let (entries, names, last, result, servers) = blocking(self.options.work, job).await?;
         self.rendering = last;
         // The hosts file is the main output, so this failure does not hold it back.
-        self.servers_failure = servers.and_then(Result::err);
+        let servers = servers.unwrap_or(Ok(false));
+        if servers == Ok(true) && result.as_ref().is_ok_and(|it| it.written.is_none()) {
+            // Hooks run for writes: dnsmasq must read the servers file, also if the hosts file is the same.
+            self.published.send_modify(|now| now.writes += 1);
+        }
+        self.servers_failure = servers.err();
         // Without a notification: the result of the attempt follows at once.
         self.published.send_if_modified(|now| {
             now.entries = Some(entries);

@@ -17,7 +17,7 @@ fn nas() -> Host {
     let created = Timestamp::from_millis(1_795_197_600_000);
     Host {
         id: "01ARYZ6S41TSV4RRFFQ69G5FAV".parse().unwrap(),
-        data: "10.0.0.7".parse().unwrap().into(),
+        data: "10.0.0.7".parse::<hosts::Address>().unwrap().into(),
         hostname: "nas.lan".parse().unwrap(),
         aliases: Aliases::new(names.into()).unwrap(),
         tags: Tags::new(vec![Tag::parse("home").unwrap()]).unwrap(),
@@ -35,7 +35,7 @@ fn nas() -> Host {
 fn printer() -> Host {
     Host {
         id: "01ARYZ6S41TSV4RRFFQ69G5FAW".parse().unwrap(),
-        data: "fd00::9".parse().unwrap().into(),
+        data: "fd00::9".parse::<hosts::Address>().unwrap().into(),
         hostname: "printer.lan".parse().unwrap(),
         aliases: Aliases::default(),
         tags: Tags::default(),

@@ -116,6 +116,8 @@ impl TryFrom<wire::ShowFailoverRequest> for ShowFailover {
 /// A request for the answers of all nodes for one name.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Explain {
+    /// Whether DNS records are explained, too.
+    pub records: bool,
     /// A hostname or an alias.
     pub name: Hostname,
     /// The consistency of the read.
@@ -126,9 +128,14 @@ impl TryFrom<wire::ExplainRequest> for Explain {
     type Error = InvalidMessage;
 
     fn try_from(
-        wire::ExplainRequest { name, consistency }: wire::ExplainRequest,
+        wire::ExplainRequest {
+            records,
+            name,
+            consistency,
+        }: wire::ExplainRequest,
     ) -> Result<Self, InvalidMessage> {
         Ok(Self {
+            records,
             name: hostname(&name)?,
             consistency: Consistency::from_wire(consistency)?,
         })

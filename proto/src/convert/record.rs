@@ -2,10 +2,10 @@
 
 use super::host::{expected, host_id, remark, tag_list, texts, ttl_from_wire};
 use super::{Consistency, InvalidMessage};
-use crate::{records, v1};
+use crate::{failover, records, v1};
 use hosts::{
-    Comment, Data, Host, HostId, HostPatch, NewHost, RecordCommand, RecordCounts, RecordName,
-    RecordType, Revision, Ttl,
+    Comment, Data, Host, HostId, HostPatch, NewHost, RecordAnswer, RecordCommand, RecordCounts,
+    RecordName, RecordType, Revision, Ttl,
 };
 
 impl TryFrom<v1::NewRecord> for NewHost {
@@ -175,6 +175,23 @@ impl TryFrom<records::ListRecordsRequest> for ListRecords {
             consistency: Consistency::from_wire(consistency)?,
             at: at_revision.map(Revision::new),
         })
+    }
+}
+
+impl From<&RecordAnswer> for failover::Answer {
+    /// The addresses are those of a wildcard.
+    fn from(
+        RecordAnswer {
+            records,
+            why,
+            explanation,
+        }: &RecordAnswer,
+    ) -> Self {
+        Self {
+            addresses: texts(records.iter().filter_map(|row| row.record()?.ip())),
+            why: (*why).to_owned(),
+            explanation: explanation.clone(),
+        }
     }
 }
 

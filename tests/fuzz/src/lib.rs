@@ -27,6 +27,7 @@ pub mod names;
 pub mod node_config;
 pub mod peer_messages;
 pub mod query;
+pub mod record_data;
 pub mod records;
 pub mod resolver;
 mod round_trip;
@@ -63,6 +64,7 @@ pub const TARGETS: &[Target] = &[
     target("node_config", node_config::run),
     target("peer_messages", peer_messages::run),
     target("query", query::run),
+    target("record_data", record_data::run),
     target("records", records::run),
     target("resolver", resolver::run),
     target("sessions", sessions::run),

@@ -120,7 +120,7 @@ pub(crate) struct OfAddress {
 
 #[derive(Args, Debug)]
 pub(crate) struct Explain {
-    /// A host name or an alias
+    /// A host name, an alias, or a name that has records or is below a wildcard
     pub(crate) name: Hostname,
     #[command(flatten)]
     pub(crate) read: Read,

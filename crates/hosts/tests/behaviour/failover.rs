@@ -164,9 +164,7 @@ impl World {
     fn verdicts(&self, verdicts: &[(&str, bool)]) -> Command {
         let targets = self.hosts.targets().into_keys();
         let judgements = targets.filter_map(|target| {
-            let (_, up) = verdicts
-                .iter()
-                .find(|it| address(it.0) == target.address().unwrap())?;
+            let (_, up) = verdicts.iter().find(|it| address(it.0) == target.address)?;
             Some(judgement(target, *up))
         });
         Command::Judge(judgements.collect())

@@ -24,6 +24,7 @@ mod memory;
 mod merged_lines;
 mod model;
 mod query;
+mod records;
 mod records_touched;
 mod render;
 mod rendered_lines;

@@ -79,6 +79,7 @@ impl Model {
             | Command::Withdraw
             | Command::Trust(_)
             | Command::Failover(_)
+            | Command::Record(_)
             | Command::Judge(_) => unreachable!("they have a model of their own"),
         }
     }

@@ -182,7 +182,9 @@ fn a_line_of_another_file_is_a_host_of_its_own() {
 #[test]
 fn local_names_that_were_added_on_purpose_are_kept() {
     let mut world = World::new();
-    let at = |address: &str, hostname| NewHost::new(address.parse().unwrap(), name(hostname));
+    let at = |address: &str, hostname| {
+        NewHost::new(address.parse::<hosts::Address>().unwrap(), name(hostname))
+    };
     for host in [
         at("127.0.0.1", "localhost"),
         at("127.0.1.1", "attic"),

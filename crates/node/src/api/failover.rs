@@ -88,17 +88,32 @@ impl FailoverService for FailoverApi {
     ) -> Result<Response<ExplainResponse>, Status> {
         caller(&request, Permission::Read)?;
         let (metadata, _, message) = request.into_parts();
-        let Explain { name, consistency } = parsed(message.try_into())?;
+        let Explain {
+            name,
+            consistency,
+            records,
+        } = parsed(message.try_into())?;
         let view = self.hosts.view(&metadata, consistency).await?;
         let hosts = &view.projection;
-        if hosts.named(&name).is_empty() {
+        let of_records = records.then(|| hosts.explain_records(&name)).flatten();
+        if hosts.named(&name).is_empty() && of_records.is_none() {
             let unknown = hosts::HostLookupError::Unknown { name };
             return Err(grpc_status::lookup_failed(&unknown));
         }
         let nodes = self.cluster.status(false).await.nodes.into_iter();
+        let mut nodes: Vec<_> = nodes.map(|node| answer_of(node, hosts, &name)).collect();
+        if let Some(found) = &of_records
+            && !hosts.named(&name).iter().any(|host| host.enabled)
+        {
+            for answer in nodes.iter_mut().filter_map(|node| node.answer.as_mut()) {
+                *answer = found.into();
+            }
+        }
+        let records = of_records.iter().flat_map(|found| &found.records);
         let message = ExplainResponse {
             revision: hosts.revision().get(),
-            nodes: nodes.map(|node| answer_of(node, hosts, &name)).collect(),
+            nodes,
+            records: records.map(|record| record.as_ref().into()).collect(),
         };
         Ok(self.hosts.respond(message, &view))
     }

@@ -17,5 +17,6 @@ mod mounts;
 mod readers;
 mod regressions;
 mod restart;
+mod servers_file;
 mod support;
 mod written;

@@ -71,7 +71,7 @@ pub fn encode_proposal(proposal: &Proposal) -> Bytes {
         Proposal::Part { format, .. } | Proposal::Commit { format, .. } => *format,
     };
     let body = match proposal {
-        Proposal::Change { term: _, change } => Body::Change(change_shape(change)),
+        Proposal::Change { term: _, change } => Body::Change(Box::new(change_shape(change))),
         Proposal::Part {
             term: _,
             format: _,
@@ -122,7 +122,7 @@ pub fn decode_proposal(bytes: &Bytes) -> Result<Proposal, DecodeError> {
         Ok(match required("body", body)? {
             Body::Change(change) => Proposal::Change {
                 term,
-                change: change_from(change).map_err(|error| error.within("change"))?,
+                change: change_from(*change).map_err(|error| error.within("change"))?,
             },
             Body::Part(PartShape {
                 id: part_of,
@@ -180,7 +180,7 @@ pub(crate) fn encode_change(
     let shape = change_record(change);
     let len = prost::Message::encoded_len(&shape);
     if len + OVERHEAD <= max {
-        let body = shape.change.map(Body::Change);
+        let body = shape.change.map(Box::new).map(Body::Change);
         return Ok(vec![encode_body(shape.format, term, body)]);
     }
     let proposals = split_record(term, id, &shape, len, max)?;
@@ -323,8 +323,8 @@ struct ProposalShape {
 
 #[derive(Clone, PartialEq, prost::Oneof)]
 enum Body {
-    #[prost(message, tag = "3")]
-    Change(ChangeShape),
+    #[prost(message, boxed, tag = "3")]
+    Change(Box<ChangeShape>),
     #[prost(message, tag = "4")]
     Part(PartShape),
     #[prost(message, tag = "5")]

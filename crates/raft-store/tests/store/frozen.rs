@@ -3,6 +3,7 @@
 //! `RAFT_STORE_FREEZE=1` creates the files of new records; existing files are never changed.
 
 mod commands;
+mod dns;
 mod failover;
 mod files;
 mod peer_messages;

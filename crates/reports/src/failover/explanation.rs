@@ -3,7 +3,7 @@
 use super::{Answer, cell};
 use crate::status::{self, NodeStatus, ResolverState};
 use crate::table::{Columns, columns, records};
-use crate::{Page, Report};
+use crate::{Page, Report, harmless};
 use hosts::Hostname;
 use proto::failover as pb;
 use serde::Serialize;
@@ -17,6 +17,9 @@ pub struct Explanation {
     pub revision: u64,
     /// By node id.
     pub nodes: Vec<NodeAnswer>,
+    /// Its DNS records, or those of the wildcard that covers it, as lines of a zone file.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub records: Vec<String>,
 }
 
 /// What one node publishes for a name.
@@ -42,8 +45,20 @@ impl Explanation {
     /// The report of this answer about `name`.
     pub fn new(
         name: &Hostname,
-        pb::ExplainResponse { revision, nodes }: pb::ExplainResponse,
+        pb::ExplainResponse {
+            revision,
+            nodes,
+            records,
+        }: pb::ExplainResponse,
     ) -> Self {
+        let records = records.into_iter().filter_map(|entry| {
+            let record = entry.record?;
+            Some(format!(
+                "{} {} {}",
+                entry.hostname, record.r#type, record.data
+            ))
+        });
+        let records: Vec<_> = records.collect();
         let nodes = nodes.into_iter().map(|pb::NodeAnswer { node, answer }| {
             let node = status::node(node.unwrap_or_default());
             NodeAnswer::new(node, answer.map(Answer::from), revision)
@@ -52,6 +67,7 @@ impl Explanation {
             name: name.to_string(),
             revision,
             nodes: nodes.collect(),
+            records,
         }
     }
 }
@@ -108,7 +124,8 @@ impl Report for Explanation {
             flowing: &["WHY"],
             spare: &[],
         };
-        columns(page, layout, rows)
+        let records = self.records.iter().map(|line| harmless(line) + "\n");
+        columns(page, layout, rows) + &records.collect::<String>()
     }
 
     fn csv(&self) -> Vec<Vec<String>> {

@@ -212,6 +212,7 @@ fn explain_tells_which_nodes_may_answer_otherwise() {
         node("shed", None, None),
     ];
     let message = pb::ExplainResponse {
+        records: Vec::new(),
         revision: 61,
         nodes,
     };

@@ -33,7 +33,7 @@ impl Draw {
         let is_line = matches!(mode, ConflictMode::ReplaceLine | ConflictMode::ExactLine);
         let mut name = || -> Hostname { format!("n{}.lan", self.below(5)).parse().unwrap() };
         let (hostname, aliases) = (name(), vec![name(), name()]);
-        let address = format!("10.0.0.{}", self.below(2)).parse().unwrap();
+        let address: hosts::Address = format!("10.0.0.{}", self.below(2)).parse().unwrap();
         let mut host = NewHost::new(address, hostname);
         if self.below(2) == 0 {
             host.aliases = Aliases::new(aliases).unwrap();

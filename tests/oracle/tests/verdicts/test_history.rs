@@ -138,7 +138,10 @@ impl TestHistory {
 }
 
 pub(crate) fn host(name: &str, address: &str) -> hosts::NewHost {
-    hosts::NewHost::new(address.parse().unwrap(), name.parse().unwrap())
+    hosts::NewHost::new(
+        address.parse::<hosts::Address>().unwrap(),
+        name.parse().unwrap(),
+    )
 }
 
 pub(crate) const fn read_all() -> CallKind {

@@ -182,7 +182,7 @@ impl Plan {
         // Block lists have names in every domain.
         let hosts = hosts
             .iter()
-            .filter(|host| !host.address.ip().is_unspecified());
+            .filter(|host| host.address().is_some_and(|it| !it.ip().is_unspecified()));
         let names = hosts.flat_map(|host| host.aliases.iter().chain([&host.hostname]));
         let served = upstream::served(&settings, self.address).await;
         for (domain, safety) in local_domain::examine(&settings, &served, names) {

@@ -200,10 +200,11 @@ async fn ask(hosts: &Path, address: SocketAddr) -> Result<Result<String, String>
     // A resolver may also answer 0.0.0.0 from a block list of its own.
     let host = all
         .iter()
-        .min_by_key(|host| host.address.ip().is_unspecified());
-    let query = host.map(|host| Ask {
+        .filter_map(|host| Some((host, host.address()?.ip())))
+        .min_by_key(|(_, ip)| ip.is_unspecified());
+    let query = host.map(|(host, ip)| Ask {
         name: host.hostname.clone(),
-        family: Family::of(host.address.ip()),
+        family: Family::of(ip),
         is_in_file: true,
     });
     let network = Seams::real().network;
@@ -211,7 +212,7 @@ async fn ask(hosts: &Path, address: SocketAddr) -> Result<Result<String, String>
         Ok(answers) => answers,
         Err(cause) => return Ok(Err(cause.to_string())),
     };
-    let Some(host) = host else {
+    let Some((host, ip)) = host else {
         return Ok(Ok(
             "accepts connections; the hosts file has no names yet".to_owned()
         ));
@@ -222,6 +223,6 @@ async fn ask(hosts: &Path, address: SocketAddr) -> Result<Result<String, String>
         host.hostname.as_str(),
         listed(&answer)
     );
-    let wrong = Mismatch::of(&host.hostname, answer, Addresses::from([host.address.ip()]));
+    let wrong = Mismatch::of(&host.hostname, answer, Addresses::from([ip]));
     Ok(wrong.map_or(Ok(right), |wrong| Err(wrong.to_string())))
 }

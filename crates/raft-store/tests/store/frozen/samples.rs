@@ -52,7 +52,7 @@ pub(super) fn facts() -> NewHost {
 
 pub(super) fn a_host() -> Host {
     let NewHost {
-        data: address,
+        data,
         hostname,
         aliases,
         tags,
@@ -64,7 +64,7 @@ pub(super) fn a_host() -> Host {
     } = facts();
     Host {
         id: id(0x0189_0000_0000_0000_0000_0000_0000_0020),
-        data: address.into(),
+        data,
         hostname,
         aliases,
         tags,

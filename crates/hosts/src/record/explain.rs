@@ -1,0 +1,71 @@
+//! Says which records answer for a name, or why a wildcard does not.
+
+use std::sync::Arc;
+
+use super::RecordName;
+use crate::host::Host;
+use crate::name::Hostname;
+use crate::projection::{Lookup, Projection};
+
+/// The records of a name, and why it has them.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct RecordAnswer {
+    /// Its enabled records, or those of the wildcard that covers it.
+    pub records: Vec<Arc<Host>>,
+    /// `record`, `wildcard` or `hidden_wildcard`; stable across versions.
+    pub why: &'static str,
+    /// The same as a phrase.
+    pub explanation: String,
+}
+
+impl Projection {
+    /// The part of the answer for a name that records decide; `None` if they have no part in it.
+    #[must_use]
+    pub fn explain_records(&self, name: &Hostname) -> Option<RecordAnswer> {
+        let (mut rows, why, explanation) = match self.lookup(name.as_str()) {
+            Lookup::Rows(rows) => (rows, "record", "its own records".to_owned()),
+            Lookup::Wildcard(rows) => {
+                let explanation = format!("the wildcard {}", rows.first()?.name());
+                (rows, "wildcard", explanation)
+            }
+            Lookup::Empty | Lookup::Absent => {
+                let explanation = self.hidden_wildcard(name.as_str())?;
+                let (records, why) = (Vec::new(), "hidden_wildcard");
+                return Some(RecordAnswer {
+                    records,
+                    why,
+                    explanation,
+                });
+            }
+        };
+        rows.retain(|row| row.is_record());
+        let records: Vec<_> = rows.into_iter().cloned().collect();
+        (!records.is_empty()).then_some(RecordAnswer {
+            records,
+            why,
+            explanation,
+        })
+    }
+
+    /// Names the nearest wildcard above a name that it does not cover, and the row that is the cause.
+    fn hidden_wildcard(&self, mut name: &str) -> Option<String> {
+        loop {
+            let (_, parent) = name.split_once('.')?;
+            let wildcard = RecordName {
+                hostname: Hostname::bound(parent),
+                wildcard: true,
+            };
+            if self.records_at(&wildcard).any(|row| row.enabled) {
+                let (hostname, row) = self.zone_rows(name).next()?;
+                let cause = RecordName {
+                    hostname: hostname.clone(),
+                    wildcard: row.data.is_wildcard(),
+                };
+                return Some(format!(
+                    "{wildcard} does not cover it, because {cause} exists"
+                ));
+            }
+            name = parent;
+        }
+    }
+}

@@ -1,0 +1,300 @@
+//! Records with the data of DNS records, TTLs and ends.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use hosts::{
+    Answer, Change, Command, ConflictMode, DeleteReason, EditCounts, Event, Host, HostPatch,
+    ImportCounts, NewHost, Outcome, RecordCommand, RecordCounts, RecordImport, RecordName,
+    RecordRejection, RecordType, Rejection, Reply, Revision, RollbackCounts, Timestamp, Ttl,
+};
+use raft_store::record::{self, Proposal};
+
+use super::frozen;
+use super::samples::{a_host, change, facts, id};
+
+const END: Option<Timestamp> = Some(Timestamp::from_millis(1_795_197_600_000));
+const RECORDS: RecordCounts = RecordCounts {
+    created: 1,
+    updated: 2,
+    deleted: 3,
+};
+
+fn wildcard() -> NewHost {
+    NewHost::parse_record("*.apps.lan", "SRV", "1 2 445 nas.lan").unwrap()
+}
+
+/// A record, a host with a TTL, and one with an end.
+fn rows() -> [(&'static str, Arc<Host>); 3] {
+    let host = a_host;
+    [
+        (
+            "record",
+            Host {
+                data: wildcard().data,
+                aliases: wildcard().aliases,
+                ..host()
+            },
+        ),
+        (
+            "ttl",
+            Host {
+                ttl: Ttl::new(0),
+                ..host()
+            },
+        ),
+        (
+            "end",
+            Host {
+                expires: END,
+                ..host()
+            },
+        ),
+    ]
+    .map(|(name, row)| (name, Arc::new(row)))
+}
+
+fn assert_new_format(name: &str, bytes: &Bytes, start: usize) {
+    assert_eq!(bytes[start..start + 2], [8, 11], "{name}");
+}
+
+#[test]
+fn every_change_and_row_with_a_record_a_ttl_or_an_end_has_the_new_format() {
+    let (old, new) = (Ttl::new(0), Ttl::new(300));
+    let mut events = vec![
+        (
+            "ttl_changed".to_owned(),
+            Event::TtlChanged {
+                id: id(7),
+                old,
+                new,
+            },
+        ),
+        (
+            "end_changed".to_owned(),
+            Event::ExpiryChanged {
+                id: id(7),
+                old: END,
+                new: None,
+            },
+        ),
+    ];
+    for (name, row) in rows() {
+        frozen(
+            &format!("row_host_{name}"),
+            &*row,
+            record::encode_host_row,
+            record::decode_host_row,
+        );
+        let NewHost {
+            data,
+            hostname,
+            aliases,
+            tags,
+            comment,
+            enabled,
+            policy,
+            ttl,
+            expires,
+        } = row.facts();
+        let (id, reason) = (row.id, DeleteReason::Requested);
+        events.extend([
+            (
+                format!("{name}_created"),
+                Event::HostCreated {
+                    id,
+                    data,
+                    hostname,
+                    aliases,
+                    tags,
+                    comment,
+                    enabled,
+                    policy,
+                    ttl,
+                    expires,
+                },
+            ),
+            (
+                format!("{name}_deleted"),
+                Event::HostDeleted {
+                    id,
+                    reason,
+                    old: row.clone(),
+                },
+            ),
+            (
+                format!("{name}_restored"),
+                Event::HostRestored { host: row },
+            ),
+        ]);
+    }
+    for (name, event) in events {
+        let change = Change {
+            events: vec![event],
+            reply: Reply::Updated(id(7)),
+            ..change()
+        };
+        let (name, proposal) = (
+            format!("proposal_{name}"),
+            Proposal::Change { term: 3, change },
+        );
+        assert_new_format(&name, &record::encode_proposal(&proposal), 1);
+        frozen(
+            &name,
+            &proposal,
+            record::encode_proposal,
+            record::decode_proposal,
+        );
+    }
+}
+
+#[test]
+fn every_command_with_a_record_a_ttl_or_an_end_has_the_new_format() {
+    let (id, expected) = (id(7), Some(Revision::new(41)));
+    let update = |ttl, expires| Command::UpdateHost {
+        id,
+        patch: HostPatch {
+            ttl,
+            expires,
+            ..HostPatch::default()
+        },
+        expected,
+    };
+    let import = |row: NewHost, records| Command::ImportHosts {
+        rows: vec![row.into()],
+        mode: ConflictMode::Replace,
+        delete_all: false,
+        records,
+    };
+    let patch = HostPatch {
+        enabled: Some(false),
+        ..HostPatch::default()
+    };
+    let (name, kind, data) = (
+        wildcard().name(),
+        RecordType::SRV,
+        wildcard().record().cloned(),
+    );
+    for (name, command) in [
+        ("add_record", Command::AddHost(wildcard())),
+        ("update_ttl", update(Some(Ttl::new(300)), None)),
+        ("update_no_ttl", update(Some(None), None)),
+        ("update_end", update(None, Some(END))),
+        (
+            "import_ttl",
+            import(
+                NewHost {
+                    ttl: Ttl::new(5),
+                    ..facts()
+                },
+                None,
+            ),
+        ),
+        (
+            "import_records",
+            import(
+                facts(),
+                Some(RecordImport {
+                    rows: vec![wildcard()],
+                    only: true,
+                }),
+            ),
+        ),
+        (
+            "record_update",
+            Command::Record(RecordCommand::Update {
+                id,
+                patch,
+                expected,
+            }),
+        ),
+        (
+            "record_delete",
+            Command::Record(RecordCommand::Delete { id, expected }),
+        ),
+        (
+            "record_delete_set",
+            Command::Record(RecordCommand::DeleteSet { name, kind, data }),
+        ),
+    ] {
+        let name = format!("command_{name}");
+        assert_new_format(&name, &record::encode_command(&command), 0);
+        frozen(
+            &name,
+            &command,
+            record::encode_command,
+            record::decode_command,
+        );
+    }
+}
+
+#[test]
+fn every_answer_and_rejection_about_records_has_the_new_format() {
+    use RecordRejection as Is;
+    let records = RECORDS;
+    let back = RollbackCounts {
+        backup: None,
+        hosts: 4,
+        created: 0,
+        updated: 0,
+        deleted: 0,
+        records,
+    };
+    let outcomes = [
+        (
+            "imported",
+            Outcome::Imported(ImportCounts {
+                records,
+                ..ImportCounts::default()
+            }),
+        ),
+        (
+            "edited",
+            Outcome::Edited(EditCounts {
+                records,
+                ..EditCounts::default()
+            }),
+        ),
+        ("rolled_back", Outcome::RolledBack(back)),
+    ];
+    for (name, outcome) in outcomes
+        .into_iter()
+        .chain(rows().map(|(name, row)| (name, Outcome::Added(row))))
+    {
+        let (name, revision) = (format!("answer_dns_{name}"), Revision::new(42));
+        let answer = Answer { revision, outcome };
+        assert_new_format(&name, &record::encode_answer(&answer), 0);
+        frozen(&name, &answer, record::encode_answer, record::decode_answer);
+    }
+    let (name, kind) = (
+        || "*.apps.lan".parse::<RecordName>().unwrap(),
+        RecordType::TXT,
+    );
+    for (file, rejection) in [
+        (
+            "duplicate",
+            Is::Duplicate {
+                name: name(),
+                kind,
+                existing: id(7),
+            },
+        ),
+        ("cname", Is::CnameNotAlone { name: name() }),
+        ("not_found", Is::NotFound { name: name(), kind }),
+        ("unknown_id", Is::UnknownId { id: id(7) }),
+        ("too_many", Is::TooMany),
+        ("host_field", Is::HostField),
+    ] {
+        let (file, rejection) = (
+            format!("rejection_record_{file}"),
+            Rejection::Record(rejection),
+        );
+        assert_new_format(&file, &record::encode_rejection(&rejection), 0);
+        frozen(
+            &file,
+            &rejection,
+            record::encode_rejection,
+            record::decode_rejection,
+        );
+    }
+}
