@@ -1,7 +1,10 @@
 //! Commands that change hosts, verdicts or the trust table, and their outcomes.
 
+mod import_row;
+
 use std::sync::Arc;
 
+pub use self::import_row::{ImportRow, PolicyParts};
 use crate::address::Address;
 use crate::digest::{Canon, Fingerprint};
 use crate::event::{Change, Event};
@@ -76,61 +79,6 @@ pub enum Command {
     Judge(Vec<Judgement>),
     /// Change or delete records.
     Record(RecordCommand),
-}
-
-/// A host of an imported file.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct ImportRow {
-    /// The host that it was exported from. If that exists, the row updates it.
-    pub id: Option<HostId>,
-    /// Its fields.
-    pub host: NewHost,
-    /// The parts of a policy that the row has as empty fields. An existing host keeps the other parts that `host` lacks.
-    pub cleared: PolicyParts,
-}
-
-/// A set of the parts of a policy.
-#[derive(Copy, Clone, PartialEq, Eq, Debug, Default)]
-pub struct PolicyParts {
-    /// The site.
-    pub site: bool,
-    /// The place in a failover name.
-    pub failover: bool,
-}
-
-impl PolicyParts {
-    /// The set as a number: 1 for the site plus 2 for the place.
-    #[must_use]
-    pub fn bits(self) -> u8 {
-        u8::from(self.site) | u8::from(self.failover) << 1
-    }
-
-    /// The reverse of [`PolicyParts::bits`].
-    #[must_use]
-    pub const fn from_bits(bits: u8) -> Self {
-        Self {
-            site: bits & 1 != 0,
-            failover: bits & 2 != 0,
-        }
-    }
-}
-
-impl ImportRow {
-    /// Whether it sets or clears a part of a policy, which earlier versions would ignore.
-    #[must_use]
-    pub fn has_policy(&self) -> bool {
-        self.host.policy.is_some() || self.cleared != PolicyParts::default()
-    }
-}
-
-impl From<NewHost> for ImportRow {
-    fn from(host: NewHost) -> Self {
-        Self {
-            id: None,
-            host,
-            cleared: PolicyParts::default(),
-        }
-    }
 }
 
 /// The fields of a host that a user sets: all but id, version and times.

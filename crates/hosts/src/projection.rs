@@ -7,9 +7,11 @@ mod dns;
 mod lookup;
 mod name_index;
 mod names;
+mod position;
 
 pub use dns::Lookup;
 pub use names::Names;
+pub use position::Position;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -61,21 +63,6 @@ pub struct Projection {
     enabled: usize,
     /// The memory of the hosts' texts beyond that of ordinary ones, in bytes.
     long_bytes: u64,
-}
-
-/// The revisions and the time up to which a projection is current.
-#[derive(Copy, Clone, PartialEq, Eq, Debug, Default)]
-pub struct Position {
-    /// The last accepted change.
-    pub revision: Revision,
-    /// The last change that affected a rendering without comments.
-    pub rendered: Revision,
-    /// The last change that affected a rendering with comments; never before `rendered`.
-    pub rendered_with_comments: Revision,
-    /// The time of the last accepted change; it never decreases.
-    pub last_stamp: Timestamp,
-    /// The newest record format that changes may use; `None` before the first was set.
-    pub level: Option<FormatLevel>,
 }
 
 /// The effect of an accepted change, for the state store.
@@ -572,29 +559,6 @@ impl Projection {
 /// Whether two records of a host have the same address and names, and thus the same keys in all maps.
 fn has_same_names(before: &Host, after: &Host) -> bool {
     before.data == after.data && before.names().eq(after.names())
-}
-
-impl Position {
-    fn sum(&self) -> Sum {
-        let Self {
-            revision,
-            rendered,
-            rendered_with_comments,
-            last_stamp,
-            level,
-        } = self;
-        let mut canon = Canon::new(b"position");
-        canon
-            .number(revision.get())
-            .number(rendered.get())
-            .number(rendered_with_comments.get())
-            .number(last_stamp.as_millis());
-        // Without a level the digest is that of earlier versions, with which nodes compare theirs.
-        if let Some(level) = level {
-            level.add_to(&mut canon);
-        }
-        canon.sum()
-    }
 }
 
 fn host_sum(host: &Host) -> Sum {

@@ -30,6 +30,7 @@ pub struct ChangeView {
     pub hosts: u32,
     /// Number of changed DNS records.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<u32>)]
     pub records: Option<NonZeroU32>,
     /// Each host and record before and after the change.
     pub differences: Differences,

@@ -7,7 +7,7 @@ use hosts::{Host, RecordCounts, Ttl};
 use serde::Serialize;
 
 /// A record, with the field names of the API.
-#[derive(Serialize, Clone, PartialEq, Eq, Debug)]
+#[derive(Serialize, Clone, PartialEq, Eq, Debug, utoipa::ToSchema)]
 pub struct RecordView {
     /// The id, a ULID.
     pub id: String,
@@ -68,7 +68,7 @@ impl From<&Host> for RecordView {
 }
 
 /// Report of `record list`.
-#[derive(Serialize, Clone, PartialEq, Eq, Debug, Default)]
+#[derive(Serialize, Clone, PartialEq, Eq, Debug, Default, utoipa::ToSchema)]
 #[serde(transparent)]
 pub struct RecordList(pub Vec<RecordView>);
 
@@ -117,7 +117,7 @@ impl Report for RecordList {
 }
 
 /// Report of `record add`.
-#[derive(Serialize, Clone, PartialEq, Debug)]
+#[derive(Serialize, Clone, PartialEq, Debug, utoipa::ToSchema)]
 pub struct RecordAdded {
     /// The new record.
     #[serde(flatten)]
@@ -152,7 +152,7 @@ impl Report for RecordAdded {
 }
 
 /// Report of `record delete`.
-#[derive(Serialize, Clone, PartialEq, Debug)]
+#[derive(Serialize, Clone, PartialEq, Debug, utoipa::ToSchema)]
 pub struct RecordsDeleted {
     /// The name.
     pub name: String,
@@ -194,7 +194,7 @@ impl Report for RecordsDeleted {
 }
 
 /// The records that an import, a rollback or a session has changed.
-#[derive(Serialize, Copy, Clone, PartialEq, Eq, Debug)]
+#[derive(Serialize, Copy, Clone, PartialEq, Eq, Debug, utoipa::ToSchema)]
 pub struct ChangedRecords {
     /// Number of new or restored records.
     pub created: u32,

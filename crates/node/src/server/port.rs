@@ -154,12 +154,16 @@ impl Apis {
             .max_decoding_message_size(limits::SMALL_REQUEST_BYTES_MAX);
         let certificates = CertificateServiceServer::new(self.certificates.clone())
             .max_decoding_message_size(limits::SMALL_REQUEST_BYTES_MAX);
+        let records = RecordServiceServer::new(RecordApi(self.hosts.clone()))
+            .max_decoding_message_size(limits::CLIENT_MESSAGE_BYTES_MAX);
+        let records = LeaderProxy::new(records, &self.hosts);
         Routes::new(hosts)
             .add_service(history)
             .add_service(sessions)
             .add_service(cluster)
             .add_service(certificates)
             .add_service(failover)
+            .add_service(records)
     }
 
     /// Spawns the port. Returns the token that closes it, and whether it is closed.

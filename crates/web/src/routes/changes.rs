@@ -65,6 +65,7 @@ pub(crate) async fn list_changes(
         Some(HostRef::Name(name)) => (String::new(), name.to_string()),
     };
     let message = history::ListChangesRequest {
+        records: true,
         after,
         // One more shows whether there is a next page.
         limit: limit

@@ -167,6 +167,7 @@ fn request(after: Option<u64>) -> WatchChangesRequest {
         after,
         consistency: Consistency::Local.to_wire(),
         failover: None,
+        records: true,
     }
 }
 

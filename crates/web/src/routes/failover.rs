@@ -23,7 +23,11 @@ pub(crate) async fn explain(
 ) -> Result<Reply, ApiError> {
     let hostname = parsed("name", &name)?;
     let consistency = options.consistency.to_wire();
-    let message = pb::ExplainRequest { name, consistency };
+    let message = pb::ExplainRequest {
+        name,
+        consistency,
+        records: true,
+    };
     let (answer, explained, _) = call.failover().explain(message).await?.into_parts();
     Ok(Reply::json(&Explanation::new(&hostname, explained)).at(&answer))
 }

@@ -168,6 +168,7 @@ async fn diff(
 ) -> Result<Response<Streaming<history::DiffSnapshotResponse>>, ApiError> {
     let consistency = consistency.to_wire();
     let message = history::DiffSnapshotRequest {
+        records: true,
         from,
         to,
         consistency,
