@@ -2,6 +2,8 @@
 //!
 //! | Module | Task |
 //! |---|---|
+//! | [`answer()`] | answers a request as an authoritative server, from a [`View`] |
+//! | [`Transfer`], [`notify`] | the messages for secondaries |
 //! | [`query`] | encodes a question, and decodes the reply |
 //! | [`check`] | selects the names to ask after a write of the hosts file, and judges the answers |
 //! | [`dnsmasq`] | parses the settings of dnsmasq |
@@ -9,7 +11,20 @@
 
 #![forbid(unsafe_code)]
 
+mod answer;
 pub mod check;
+mod codes;
 pub mod dnsmasq;
 pub mod local_domain;
 pub mod query;
+mod request;
+mod response;
+mod reverse;
+mod transfer;
+mod zone;
+
+pub use answer::{Asker, Outcome, Transport, answer, error_reply};
+pub use codes::rcode;
+pub use response::UDP_BYTES_MAX;
+pub use transfer::{Transfer, is_transfer, notified, notify};
+pub use zone::{View, Zone, Zones};

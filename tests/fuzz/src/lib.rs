@@ -15,6 +15,7 @@ pub mod checks;
 pub mod client_config;
 pub mod csv;
 pub mod decide_apply;
+pub mod dns_answer;
 pub mod edited_text;
 pub mod exports;
 mod generators;
@@ -53,6 +54,7 @@ pub const TARGETS: &[Target] = &[
     target("client_config", client_config::run),
     target("csv", csv::run),
     target("decide_apply", decide_apply::run),
+    target("dns_answer", dns_answer::run),
     target("edited_text", edited_text::run),
     target("exports", exports::run),
     target("hosts_file", hosts_file::run),

@@ -1,0 +1,277 @@
+//! Answers a request from a [`View`], as an authoritative server that never recurses (RFC 1034, section 4.3.2).
+//!
+//! | Request | Response |
+//! |---|---|
+//! | a response, less than a header, or unsigned from a sender that is not allowed | none |
+//! | malformed; another opcode; EDNS above version 0 | FORMERR; NOTIMP; BADVERS |
+//! | an update, or signed | deferred to the caller |
+//! | outside the zones, or another class | REFUSED |
+//! | no such name; no such type, or only names below it | NXDOMAIN; NOERROR; both with the SOA |
+//! | ANY | one set (RFC 8482) |
+//! | AXFR, IXFR | see [`Transfer`] |
+
+use crate::codes::{class, kind, opcode, rcode};
+use crate::request::{HEADER_BYTES, Header, NAME_BYTES_MAX, Request};
+use crate::response::{GENERATED_TTL, Owner, Rdata, Response, UDP_BYTES_MAX};
+use crate::reverse;
+use crate::transfer::{self, Transfer};
+use crate::zone::{View, Zone};
+use hosts::{Host, Hostname, Lookup};
+use std::sync::Arc;
+
+/// How a request has arrived.
+#[derive(Copy, Clone, PartialEq, Eq, Debug)]
+pub enum Transport {
+    /// A response has at most 512 bytes, or 1,232 with EDNS.
+    Udp,
+    /// A response has at most 65,535 bytes.
+    Tcp,
+}
+
+/// The sender of a request.
+#[derive(Copy, Clone, Debug)]
+pub struct Asker {
+    /// How the request has arrived.
+    pub transport: Transport,
+    /// Whether it may send unsigned queries.
+    pub is_allowed: bool,
+    /// Whether it is on this machine.
+    pub is_loopback: bool,
+    /// Whether it may transfer the zone.
+    pub may_transfer: bool,
+    /// If the caller has verified the signature: the bytes that each response leaves free for its own.
+    pub verified: Option<usize>,
+}
+
+/// What the caller of [`answer`] has to do.
+#[derive(Debug)]
+pub enum Outcome<'a> {
+    /// Send nothing.
+    Ignored,
+    /// Send the buffer, a response with this code.
+    Answered(u16),
+    /// Send the messages of a transfer. Only over TCP.
+    Transfer(Transfer<'a>),
+    /// Verify the signature, or apply the update: the request is well formed, and the buffer is empty.
+    Deferred,
+}
+
+/// The most CNAME records in one answer.
+const CNAMES_MAX: usize = 8;
+
+/// The largest response over UDP without EDNS.
+const PLAIN_UDP_BYTES_MAX: u16 = 512;
+
+/// Answers the request in `bytes`. Replaces the content of `out` with the response, if there is a single one.
+pub fn answer<'a>(bytes: &'a [u8], view: &'a View, asker: Asker, out: &mut Vec<u8>) -> Outcome<'a> {
+    out.clear();
+    let Some(header) = Header::read(bytes) else {
+        return Outcome::Ignored;
+    };
+    let request = Request::read(header, bytes);
+    if asker.verified.is_none() && request.is_some_and(|request| request.is_signed) {
+        return Outcome::Deferred;
+    }
+    if !asker.is_allowed {
+        return Outcome::Ignored;
+    }
+    let code = match (header.opcode(), request) {
+        (opcode::QUERY | opcode::UPDATE, None) => rcode::FORMERR,
+        (_, Some(request)) if request.edns.is_some_and(|edns| edns.version > 0) => rcode::BADVERS,
+        (opcode::UPDATE, Some(_)) => return Outcome::Deferred,
+        (opcode::QUERY, Some(request)) => match query(request, view, asker, out) {
+            Ok(outcome) => return outcome,
+            Err(code) => code,
+        },
+        _ => rcode::NOTIMP,
+    };
+    error_reply(bytes, code, out);
+    Outcome::Answered(code)
+}
+
+/// Replaces the content of `out` with a response that has only `rcode`, and the question and OPT record of a well-formed
+/// request. Returns false if `bytes` are no request.
+pub fn error_reply(bytes: &[u8], rcode: u16, out: &mut Vec<u8>) -> bool {
+    let Some(header) = Header::read(bytes) else {
+        return false;
+    };
+    match Request::read(header, bytes) {
+        Some(request) => Response::to(&request, usize::MAX, out).error(rcode),
+        None => Response::without_question(header, out).error(rcode),
+    }
+    true
+}
+
+/// # Errors
+/// The code of a response without records.
+fn query<'a>(
+    request: Request<'a>,
+    view: &'a View,
+    asker: Asker,
+    out: &mut Vec<u8>,
+) -> Result<Outcome<'a>, u16> {
+    if !matches!(request.class, class::IN | class::ANY) {
+        return Err(rcode::REFUSED);
+    }
+    let mut buffer = [0; NAME_BYTES_MAX];
+    let name = request.name(&mut buffer);
+    let mut wanted = request.kind;
+    if matches!(wanted, kind::AXFR | kind::IXFR) {
+        match transfer::begin(request, name, view, asker)? {
+            Some(transfer) => return Ok(Outcome::Transfer(transfer)),
+            None => wanted = kind::SOA,
+        }
+    }
+    let zone = view.zones().answering(name, asker.is_loopback);
+    let zone = zone.ok_or(rcode::REFUSED)?;
+    let bytes_max = match (asker.transport, request.edns) {
+        (Transport::Tcp, _) => u16::MAX,
+        (Transport::Udp, None) => PLAIN_UDP_BYTES_MAX,
+        (Transport::Udp, Some(edns)) => edns.udp_bytes.clamp(PLAIN_UDP_BYTES_MAX, UDP_BYTES_MAX),
+    };
+    let bytes_max = usize::from(bytes_max).saturating_sub(asker.verified.unwrap_or(0));
+    let mut search = Search {
+        view,
+        wanted,
+        is_loopback: asker.is_loopback,
+        response: Response::to(&request, bytes_max, out),
+    };
+    let code = search.follow(name, zone);
+    search.response.authoritative(code);
+    Ok(Outcome::Answered(code))
+}
+
+/// Collects the records for one question.
+struct Search<'a> {
+    view: &'a View,
+    wanted: u16,
+    is_loopback: bool,
+    response: Response<'a>,
+}
+
+/// What exists at a name.
+#[derive(Default)]
+struct Node<'a> {
+    /// Its own rows, or those of the wildcard that covers it.
+    rows: Vec<&'a Arc<Host>>,
+    /// The target of its generated PTR record.
+    reverse: Option<&'a Hostname>,
+}
+
+/// How the search at one name has ended.
+enum Step {
+    Done(u16),
+    /// At a CNAME, with its target and the offset of that in the response.
+    Alias(Hostname, usize),
+}
+
+impl<'a> Search<'a> {
+    /// Adds the records of `name`, and of the names that CNAME records lead to. Returns the response code, which is that
+    /// of the last name (RFC 6604).
+    fn follow(&mut self, name: &str, zone: &Zone) -> u16 {
+        let view = self.view;
+        let mut step = self.step(name, HEADER_BYTES, Some(zone), self.node(name));
+        let mut seen = Vec::new();
+        loop {
+            let (target, at) = match step {
+                Step::Done(code) => return code,
+                Step::Alias(target, at) => (target, at),
+            };
+            let is_loop = target.as_str() == name || seen.contains(&target);
+            let node = self.node(target.as_str());
+            let has_rows = node.as_ref().is_some_and(|node| !node.rows.is_empty());
+            let is_last = seen.len() + 1 == CNAMES_MAX && node.as_ref().is_some_and(Node::is_alias);
+            let zone = view.zones().answering(target.as_str(), self.is_loopback);
+            // The zone `.` has no authority over the names of the Internet.
+            let is_ours = has_rows || zone.is_some_and(|zone| !zone.is_root());
+            if is_loop || is_last || !is_ours {
+                return rcode::NOERROR;
+            }
+            step = self.step(target.as_str(), at, zone, node);
+            seen.push(target);
+        }
+    }
+
+    /// `None` if the name does not exist.
+    fn node(&self, name: &str) -> Option<Node<'a>> {
+        let visible = self.view.visible();
+        let (rows, exists) = match visible.lookup(name) {
+            Lookup::Rows(rows) => (rows, true),
+            Lookup::Wildcard(rows) => (rows, false),
+            Lookup::Empty => (Vec::new(), true),
+            Lookup::Absent => (Vec::new(), false),
+        };
+        let addresses = reverse::addresses(name);
+        let has_address =
+            addresses.is_some_and(|(first, last)| visible.has_address_in(first, last));
+        let mut node = Node {
+            rows,
+            reverse: None,
+        };
+        if !exists && (has_address || self.view.zones().has_within(name)) {
+            // The name exists without stored rows, so no wildcard covers it.
+            node.rows.clear();
+        } else if !exists && node.rows.is_empty() {
+            return None;
+        }
+        if let Some((address, _)) = addresses.filter(|(first, last)| first == last) {
+            let is_stored = node.rows.iter().any(|row| transfer::replaces_reverse(row));
+            node.reverse = visible.reverse(address).filter(|_| !is_stored);
+        }
+        Some(node)
+    }
+
+    /// Adds the records of one name, which the response has at the offset `at`.
+    fn step(&mut self, name: &str, at: usize, zone: Option<&Zone>, node: Option<Node<'_>>) -> Step {
+        let code = node.as_ref().map_or(rcode::NXDOMAIN, |_| rcode::NOERROR);
+        let node = node.unwrap_or_default();
+        let owner = Owner::within(name, name, at);
+        let is_apex = zone.is_some_and(|zone| zone.as_str() == name);
+        let generated = match self.wanted {
+            kind::SOA | kind::ANY if is_apex => Some(Rdata::Soa(self.view.serial())),
+            kind::NS if is_apex => Some(Rdata::Ns),
+            kind::PTR | kind::ANY => node.reverse.map(Rdata::Reverse),
+            _ => None,
+        };
+        if let Some(data) = generated {
+            self.response.answer(owner, GENERATED_TTL, data);
+            return Step::Done(code);
+        }
+        let kind_of = |row: &Host| row.data.kind().number();
+        let rows = node.rows.iter().map(|row| &***row);
+        let chosen = match self.wanted {
+            _ if node.is_alias() => kind::CNAME,
+            kind::ANY => rows.clone().map(kind_of).min().unwrap_or(kind::ANY),
+            wanted => wanted,
+        };
+        let set = rows.filter(|row| kind_of(row) == chosen);
+        let (ttl, mut last) = (self.view.ttl(set.clone()), None);
+        for row in set {
+            let data_at = self.response.answer(owner, ttl, Rdata::Stored(&row.data));
+            last = Some((row, data_at));
+        }
+        match (last, zone) {
+            (Some((row, data_at)), _) if self.wanted != chosen && self.wanted != kind::ANY => {
+                let target = row.record().and_then(|record| record.target());
+                return target.map_or(Step::Done(code), |target| Step::Alias(target, data_at));
+            }
+            (None, Some(zone)) => {
+                let apex = Owner::within(zone.as_str(), name, at);
+                self.response.negative(apex, self.view.serial());
+            }
+            _ => {}
+        }
+        Step::Done(code)
+    }
+}
+
+impl Node<'_> {
+    /// Whether it has a CNAME record, which is alone at its name.
+    fn is_alias(&self) -> bool {
+        let first = self.rows.first();
+        first.is_some_and(|row| row.data.kind().number() == kind::CNAME)
+    }
+}
+
+#[cfg(test)]
+pub(crate) mod tests;

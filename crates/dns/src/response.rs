@@ -1,0 +1,225 @@
+//! Writes a response directly into the buffer of the caller.
+//!
+//! Stored data is in wire form already, and an owner is a pointer to a name that the message has: the question, or the
+//! target of a CNAME. Names inside data are not compressed.
+
+use crate::codes::{class, kind};
+use crate::request::{Edns, HEADER_BYTES, Header, RESPONSE, Request};
+use hosts::{Data, Hostname};
+use std::net::IpAddr;
+
+/// A response that is being written.
+pub(crate) struct Response<'a> {
+    out: &'a mut Vec<u8>,
+    header: Header,
+    edns: Option<Edns>,
+    /// Where the question ends.
+    records_at: usize,
+    /// The most bytes before the OPT record.
+    limit: usize,
+    answers: u16,
+    authorities: u16,
+}
+
+/// The owner of a record: `labels`, and then the name at an offset of the message.
+#[derive(Copy, Clone, Debug)]
+pub(crate) struct Owner<'a> {
+    pub(crate) is_wildcard: bool,
+    pub(crate) labels: &'a str,
+    /// `None`: the root.
+    pub(crate) rest: Option<usize>,
+}
+
+/// The data of a record.
+#[derive(Copy, Clone, Debug)]
+pub(crate) enum Rdata<'a> {
+    Stored(&'a Data),
+    /// A PTR record that is derived from a host.
+    Reverse(&'a Hostname),
+    /// With its serial.
+    Soa(u32),
+    Ns,
+}
+
+/// The largest response over UDP with EDNS: it fits into the smallest packet of IPv6 (RFC 8200).
+pub const UDP_BYTES_MAX: u16 = 1232;
+
+/// The TTL of the generated records: SOA, NS and PTR.
+pub(crate) const GENERATED_TTL: u32 = 60;
+
+/// How long a resolver may keep a negative answer, in seconds.
+const NEGATIVE_TTL: u32 = 5;
+
+/// Refresh, retry and expiry of a secondary, in seconds, and the negative TTL.
+const SOA_TIMES: [u32; 4] = [60, 10, 30 * 24 * 3600, NEGATIVE_TTL];
+
+const SERVER: &[u8] = b"\x09localhost\0";
+const MAILBOX: &[u8] = b"\x0ahostmaster\x09localhost\0";
+
+const OPT_BYTES: usize = 11;
+const AUTHORITATIVE: u16 = 0x0400;
+const TRUNCATED: u16 = 0x0200;
+/// The opcode and RD. An authoritative server clears CD (RFC 4035, section 3.1.6).
+const COPIED: u16 = 0x7900;
+
+impl<'a> Response<'a> {
+    /// Begins the response to `request`, which will have at most `bytes_max`, unless the question alone is longer.
+    pub(crate) fn to(request: &Request<'_>, bytes_max: usize, out: &'a mut Vec<u8>) -> Self {
+        let mut response = Self::without_question(request.header, out);
+        response.out.extend_from_slice(request.question);
+        response.records_at = response.out.len();
+        response.edns = request.edns;
+        response.limit = bytes_max.saturating_sub(request.edns.map_or(0, |_| OPT_BYTES));
+        response
+    }
+
+    /// Begins the response to a malformed request.
+    pub(crate) fn without_question(header: Header, out: &'a mut Vec<u8>) -> Self {
+        out.clear();
+        out.extend_from_slice(&[0; HEADER_BYTES]);
+        Self {
+            out,
+            header,
+            edns: None,
+            records_at: HEADER_BYTES,
+            limit: HEADER_BYTES,
+            answers: 0,
+            authorities: 0,
+        }
+    }
+
+    /// The bytes so far.
+    pub(crate) fn len(&self) -> usize {
+        self.out.len()
+    }
+
+    /// Adds a record to the answer section, and returns the offset of its data.
+    pub(crate) fn answer(&mut self, owner: Owner<'_>, ttl: u32, data: Rdata<'_>) -> usize {
+        if self.is_too_long() {
+            return 0;
+        }
+        self.answers += 1;
+        record(self.out, owner, ttl, data)
+    }
+
+    /// Adds the SOA record of a negative answer (RFC 2308).
+    pub(crate) fn negative(&mut self, zone: Owner<'_>, serial: u32) {
+        self.authorities += 1;
+        record(self.out, zone, NEGATIVE_TTL, Rdata::Soa(serial));
+    }
+
+    /// Completes an authoritative response. If it is too long, it has no records and the flag TC.
+    pub(crate) fn authoritative(mut self, rcode: u16) {
+        let mut flags = AUTHORITATIVE;
+        if self.is_too_long() {
+            self.out.truncate(self.records_at);
+            (self.answers, self.authorities) = (0, 0);
+            flags |= TRUNCATED;
+        }
+        self.finish(flags, rcode);
+    }
+
+    /// Completes a response without records.
+    pub(crate) fn error(self, rcode: u16) {
+        self.finish(0, rcode);
+    }
+
+    fn is_too_long(&self) -> bool {
+        self.out.len() > self.limit
+    }
+
+    fn finish(self, flags: u16, rcode: u16) {
+        if let Some(edns) = self.edns {
+            let [_, high_rcode] = (rcode >> 4).to_be_bytes();
+            let dnssec_ok = u8::from(edns.is_dnssec_ok) << 7;
+            self.out.push(0);
+            self.out.extend(kind::OPT.to_be_bytes());
+            self.out.extend(UDP_BYTES_MAX.to_be_bytes());
+            self.out.extend([high_rcode, 0, dnssec_ok, 0, 0, 0]);
+        }
+        let header = [
+            self.header.id,
+            RESPONSE | self.header.flags & COPIED | flags | rcode & 0xf,
+            (self.records_at > HEADER_BYTES).into(),
+            self.answers,
+            self.authorities,
+            self.edns.is_some().into(),
+        ];
+        for (place, field) in self.out.chunks_exact_mut(2).zip(header) {
+            place.copy_from_slice(&field.to_be_bytes());
+        }
+    }
+}
+
+impl Owner<'_> {
+    /// `domain`, which is `name` or above it. The message has `name` at the offset `at`, without compression.
+    pub(crate) fn within(domain: &str, name: &str, at: usize) -> Self {
+        Self {
+            is_wildcard: false,
+            labels: "",
+            rest: (!domain.is_empty()).then(|| at + name.len() - domain.len()),
+        }
+    }
+}
+
+impl Rdata<'_> {
+    pub(crate) fn kind(self) -> u16 {
+        match self {
+            Self::Stored(data) => data.kind().number(),
+            Self::Reverse(_) => kind::PTR,
+            Self::Soa(_) => kind::SOA,
+            Self::Ns => kind::NS,
+        }
+    }
+}
+
+/// Appends a record, and returns the offset of its data.
+pub(crate) fn record(out: &mut Vec<u8>, owner: Owner<'_>, ttl: u32, data: Rdata<'_>) -> usize {
+    if owner.is_wildcard {
+        labels(out, "*");
+    }
+    labels(out, owner.labels);
+    match owner.rest {
+        Some(at) => {
+            let at = u16::try_from(at).expect("a name is among the first nine of its message");
+            out.extend((0xc000 | at).to_be_bytes());
+        }
+        None => out.push(0),
+    }
+    out.extend(data.kind().to_be_bytes());
+    out.extend(class::IN.to_be_bytes());
+    out.extend(ttl.to_be_bytes());
+    out.extend([0, 0]);
+    let at = out.len();
+    match data {
+        Rdata::Stored(Data::Address(address)) => match address.ip() {
+            IpAddr::V4(ip) => out.extend(ip.octets()),
+            IpAddr::V6(ip) => out.extend(ip.octets()),
+        },
+        Rdata::Stored(Data::Record(record)) => out.extend_from_slice(record.rdata()),
+        Rdata::Reverse(name) => {
+            labels(out, name.as_str());
+            out.push(0);
+        }
+        Rdata::Soa(serial) => {
+            out.extend_from_slice(SERVER);
+            out.extend_from_slice(MAILBOX);
+            out.extend(serial.to_be_bytes());
+            out.extend_from_slice(SOA_TIMES.map(u32::to_be_bytes).as_flattened());
+        }
+        Rdata::Ns => out.extend_from_slice(SERVER),
+    }
+    let length = u16::try_from(out.len() - at).expect("a record has at most 2 KiB");
+    if let Some(place) = out.get_mut(at - 2..at) {
+        place.copy_from_slice(&length.to_be_bytes());
+    }
+    at
+}
+
+/// Appends the labels of a valid name, without the root label.
+pub(crate) fn labels(out: &mut Vec<u8>, name: &str) {
+    for label in name.split_terminator('.') {
+        out.push(u8::try_from(label.len()).expect("a label has at most 63 bytes"));
+        out.extend_from_slice(label.as_bytes());
+    }
+}

@@ -1,0 +1,168 @@
+//! The zones of a node, and the state from which it answers.
+//!
+//! Names are text here: lower case, labels joined by dots, no final dot. The root is the empty text.
+
+use hosts::failover::Site;
+use hosts::{Host, Hostname, InvalidHostname, Projection, Revision};
+use std::fmt;
+use std::str::FromStr;
+use std::sync::Arc;
+
+/// The name of a zone. Displayed without the final dot; the root is `.`.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub struct Zone(Option<Hostname>);
+
+/// The zones of a node. A clone costs one pointer.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct Zones {
+    sorted: Arc<[Zone]>,
+    root_for_loopback: bool,
+}
+
+/// The zones of a node at one revision. A clone costs a few pointers.
+#[derive(Clone, Debug)]
+pub struct View {
+    zones: Zones,
+    /// The rows that the site of the node publishes.
+    visible: Projection,
+    /// All rows: the TTL of a name depends on the checks of its hidden hosts, too.
+    all: Projection,
+}
+
+impl Zone {
+    /// The zone `.`, which contains all names.
+    #[must_use]
+    pub const fn root() -> Self {
+        Self(None)
+    }
+
+    /// Whether this is the zone `.`.
+    #[must_use]
+    pub const fn is_root(&self) -> bool {
+        self.0.is_none()
+    }
+
+    /// The name; empty for the root.
+    #[must_use]
+    pub fn as_str(&self) -> &str {
+        self.0.as_ref().map_or("", Hostname::as_str)
+    }
+
+    /// Whether `name` is the zone's own name or one below it.
+    #[must_use]
+    pub fn contains(&self, name: &str) -> bool {
+        is_within(name, self.as_str())
+    }
+}
+
+fn is_within(name: &str, domain: &str) -> bool {
+    let rest = name.strip_suffix(domain);
+    domain.is_empty() || rest.is_some_and(|rest| rest.is_empty() || rest.ends_with('.'))
+}
+
+impl FromStr for Zone {
+    type Err = InvalidHostname;
+
+    fn from_str(text: &str) -> Result<Self, InvalidHostname> {
+        match text {
+            "." => Ok(Self::root()),
+            _ => Hostname::parse(text).map(Self::from),
+        }
+    }
+}
+
+impl From<Hostname> for Zone {
+    fn from(name: Hostname) -> Self {
+        Self(Some(name))
+    }
+}
+
+impl fmt::Display for Zone {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        out.write_str(self.0.as_ref().map_or(".", Hostname::as_str))
+    }
+}
+
+impl Zones {
+    /// With `root_for_loopback`, queries from loopback for names outside `zones` are answered from the zone `.`, which
+    /// is neither transferred nor updated.
+    #[must_use]
+    pub fn new(mut zones: Vec<Zone>, root_for_loopback: bool) -> Self {
+        zones.sort();
+        zones.dedup();
+        Self {
+            sorted: zones.into(),
+            root_for_loopback,
+        }
+    }
+
+    /// The configured zones, in order.
+    pub fn iter(&self) -> impl Iterator<Item = &Zone> {
+        self.sorted.iter()
+    }
+
+    /// The innermost configured zone that contains `name`.
+    #[must_use]
+    pub fn find(&self, name: &str) -> Option<&Zone> {
+        let around = self.iter().filter(|zone| zone.contains(name));
+        around.max_by_key(|zone| zone.as_str().len())
+    }
+
+    /// The configured zone with this name.
+    #[must_use]
+    pub fn exactly(&self, name: &str) -> Option<&Zone> {
+        self.iter().find(|zone| zone.as_str() == name)
+    }
+
+    /// The zone from which a query for `name` is answered.
+    pub(crate) fn answering(&self, name: &str, is_loopback: bool) -> Option<&Zone> {
+        static ROOT: Zone = Zone::root();
+        let root = (is_loopback && self.root_for_loopback).then_some(&ROOT);
+        self.find(name).or(root)
+    }
+
+    /// Whether a zone begins at or below `name`, which exists then.
+    pub(crate) fn has_within(&self, name: &str) -> bool {
+        name.is_empty() || self.iter().any(|zone| is_within(zone.as_str(), name))
+    }
+}
+
+impl View {
+    /// The view of a node of `site`. The cost grows with the names that have a policy, and not with the others.
+    #[must_use]
+    pub fn new(projection: &Projection, site: Option<&Site>, zones: Zones) -> Self {
+        Self {
+            zones,
+            visible: projection.visible(site),
+            all: projection.clone(),
+        }
+    }
+
+    /// The zones.
+    #[must_use]
+    pub const fn zones(&self) -> &Zones {
+        &self.zones
+    }
+
+    /// The serial of all zones. It is the same at all sites.
+    #[must_use]
+    pub fn serial(&self) -> u32 {
+        self.all.serial()
+    }
+
+    /// The last change that it contains.
+    #[must_use]
+    pub const fn revision(&self) -> Revision {
+        self.all.revision()
+    }
+
+    pub(crate) const fn visible(&self) -> &Projection {
+        &self.visible
+    }
+
+    /// The TTL of a set, in seconds: the lowest of its rows (RFC 2181, section 5.2).
+    pub(crate) fn ttl<'a>(&self, set: impl Iterator<Item = &'a Host>) -> u32 {
+        let lowest = set.map(|row| self.all.ttl(row)).min();
+        lowest.map_or(0, |ttl| ttl.seconds())
+    }
+}

@@ -1,0 +1,82 @@
+//! Requests to the DNS port: nothing panics, a response gets none, and each response is a message within its limit.
+
+use std::sync::LazyLock;
+
+use dns::{Asker, Outcome, Transport, UDP_BYTES_MAX, View, Zones};
+use hickory_proto::op::Message;
+use hosts::{Command, Decision, NewHost, Projection, Revision, Stamp, Timestamp, decide};
+
+/// Answers the bytes for several senders.
+pub fn run(bytes: &[u8]) {
+    for (transport, is_allowed, verified) in [
+        (Transport::Udp, false, None),
+        (Transport::Udp, true, None),
+        (Transport::Udp, true, Some(100)),
+        (Transport::Tcp, true, Some(100)),
+    ] {
+        let asker = Asker {
+            transport,
+            is_allowed,
+            is_loopback: true,
+            may_transfer: true,
+            verified,
+        };
+        let mut out = Vec::new();
+        match dns::answer(bytes, &VIEW, asker, &mut out) {
+            Outcome::Ignored | Outcome::Deferred => assert!(out.is_empty()),
+            Outcome::Answered(_) => check(bytes, asker, &out),
+            Outcome::Transfer(mut transfer) => {
+                assert_eq!(transport, Transport::Tcp);
+                while transfer.next(&mut out) {
+                    check(bytes, asker, &out);
+                }
+            }
+        }
+    }
+}
+
+fn check(request: &[u8], asker: Asker, response: &[u8]) {
+    assert!(asker.is_allowed && request.get(2).is_some_and(|flags| flags & 0x80 == 0));
+    assert_eq!(response.get(..2), request.get(..2));
+    let limit = match (asker.transport, Message::from_vec(response).unwrap().edns) {
+        (Transport::Tcp, _) => u16::MAX,
+        (Transport::Udp, Some(_)) => UDP_BYTES_MAX,
+        (Transport::Udp, None) => 512,
+    };
+    assert!(response.len() + asker.verified.unwrap_or(0) <= limit.into());
+    let mut out = Vec::new();
+    assert!(matches!(
+        dns::answer(response, &VIEW, asker, &mut out),
+        Outcome::Ignored
+    ));
+}
+
+static VIEW: LazyLock<View> = LazyLock::new(|| {
+    let rows = [
+        ("a.lan", "A", "10.0.0.7"),
+        ("a.lan", "AAAA", "fd00::7"),
+        ("a.lan", "TXT", &"t".repeat(1100)),
+        ("*.b.lan", "CNAME", "a.lan"),
+        ("*.c.lan", "CNAME", "c.c.lan"),
+        ("d.d.lan", "SRV", "0 0 1 a.lan"),
+        ("*.e", "CNAME", "x.lan"),
+    ];
+    let mut projection = Projection::new();
+    for (revision, (name, kind, data)) in (1..).zip(rows) {
+        let command = Command::AddHost(NewHost::parse_record(name, kind, data).unwrap());
+        let stamp = Stamp {
+            at: Timestamp::from_millis(revision),
+            by: "editor:alice".parse().unwrap(),
+            from: None,
+            request: format!("r{revision}").parse().unwrap(),
+            since: None,
+            fingerprint: command.fingerprint(),
+            seed: u128::from(revision) << 64,
+        };
+        if let Decision::Commit(change) = decide(&projection, &command, stamp).unwrap() {
+            projection.apply(Revision::new(revision), &change).unwrap();
+        }
+    }
+    let zones = ["lan", "arpa"].map(|name| name.parse().unwrap());
+    View::new(&projection, None, Zones::new(zones.into(), true))
+});
