@@ -21,6 +21,7 @@ mod degraded;
 mod dev;
 mod disk;
 mod dns_connect;
+mod dns_port;
 mod edit;
 mod examples;
 mod failover;

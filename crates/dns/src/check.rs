@@ -4,15 +4,13 @@
 //! stream of changes cannot keep a round from ending. If they change a name of the present round, the resolver may
 //! answer any of its states since the round began: hooks run at most once a second.
 
-use crate::query::Family;
-use hosts::{Hostname, Names, Revision};
+use hosts::{Data, Hostname, Names, RecordType, Revision};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::mem;
-use std::net::IpAddr;
 
-/// The addresses of one name.
-pub type Addresses = BTreeSet<IpAddr>;
+/// The addresses and other data of one name.
+pub type Answers = BTreeSet<Data>;
 
 /// The state of the check, from the first write of the hosts file on.
 #[derive(Debug)]
@@ -40,11 +38,11 @@ struct Round {
 struct Expected {
     name: Hostname,
     /// Its addresses before the round.
-    before: Addresses,
+    before: Answers,
     /// Its addresses in earlier files of the round, oldest first.
-    earlier: Vec<Addresses>,
+    earlier: Vec<Answers>,
     /// Its addresses in the present file.
-    now: Addresses,
+    now: Answers,
 }
 
 /// A query of a round.
@@ -52,9 +50,9 @@ struct Expected {
 pub struct Ask {
     /// The name.
     pub name: Hostname,
-    /// The kind of addresses.
-    pub family: Family,
-    /// Whether the file has such an address. If not, the resolver may forward the query, and never reply.
+    /// The type of the records.
+    pub kind: RecordType,
+    /// Whether the name has such data. If not, the resolver may forward the query, and never reply.
     pub is_in_file: bool,
 }
 
@@ -62,8 +60,8 @@ pub struct Ask {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Mismatch {
     name: Hostname,
-    answer: Addresses,
-    expected: Addresses,
+    answer: Answers,
+    expected: Answers,
 }
 
 /// The changed names of a round.
@@ -78,12 +76,15 @@ const REMOVED_MAX: usize = 256;
 /// The addresses that a message lists.
 const SHOWN_MAX: usize = 3;
 
+/// The characters of a record that a message shows.
+const SHOWN_CHARS_MAX: usize = 60;
+
 impl Check {
     /// Begins with a round for the name that was changed last: a resolver that has missed a change lacks it.
     #[must_use]
     pub fn new(revision: Revision, names: Names) -> Self {
         let mut check = Self {
-            sample: names.newest().cloned(),
+            sample: names.newest(),
             names,
             revision,
             round: None,
@@ -106,16 +107,16 @@ impl Check {
         self.revision = revision;
         let mut changed = Vec::new();
         for name in self.names.changed_since(&before) {
-            if changed.last() == Some(name) {
+            if changed.last() == Some(&name) {
                 continue;
             }
-            changed.push(name.clone());
+            changed.push(name);
             if changed.len() == NAMES_MAX {
                 break;
             }
         }
         for one in self.round.iter_mut().flat_map(|round| &mut round.names) {
-            let old = mem::replace(&mut one.now, self.names.addresses(&one.name));
+            let old = mem::replace(&mut one.now, self.names.data(&one.name));
             if old != one.now {
                 // The resolver may hang at the first state, or follow the last ones.
                 if one.earlier.len() == STATES_MAX {
@@ -125,7 +126,7 @@ impl Check {
             }
         }
         for one in &mut self.next {
-            let old = mem::replace(&mut one.now, self.names.addresses(&one.name));
+            let old = mem::replace(&mut one.now, self.names.data(&one.name));
             if one.before.len() < REMOVED_MAX {
                 one.before.extend(old);
             }
@@ -136,12 +137,12 @@ impl Check {
                 if self.next.len() == NAMES_MAX {
                     self.next.remove(0);
                 }
-                self.next.push(self.expected(name, before.addresses(name)));
+                self.next.push(self.expected(name, before.data(name)));
             }
         }
         let mut known = changed.iter().chain(&self.sample);
-        let known = known.find(|name| !self.names.addresses(name).is_empty());
-        self.sample = known.or_else(|| self.names.newest()).cloned();
+        let known = known.find(|name| !self.names.data(name).is_empty());
+        self.sample = known.cloned().or_else(|| self.names.newest());
         if self.round.is_none() {
             self.advance();
         }
@@ -157,7 +158,7 @@ impl Check {
         // A resolver that answers nothing at all would pass for deleted names.
         if names.iter().all(|one| one.now.is_empty()) {
             let sample = self.sample.iter();
-            names.extend(sample.map(|name| self.expected(name, Addresses::new())));
+            names.extend(sample.map(|name| self.expected(name, Answers::new())));
         }
         let revision = self.revision;
         self.round = Some(Round { revision, names });
@@ -176,16 +177,16 @@ impl Check {
         self.answered
     }
 
-    /// The queries of the open round: for each name, the families that it has or had. Others would only go upstream.
+    /// The queries of the open round: for each name, the types that it has or had. Others would only go upstream.
     #[must_use]
     pub fn queries(&self) -> Vec<Ask> {
         let mut queries = Vec::new();
         for one in self.round.iter().flat_map(|round| &round.names) {
-            let families: BTreeSet<_> = one.seen().map(Family::of).collect();
-            queries.extend(families.into_iter().map(|family| Ask {
+            let kinds: BTreeSet<_> = one.seen().map(Data::kind).collect();
+            queries.extend(kinds.into_iter().map(|kind| Ask {
                 name: one.name.clone(),
-                family,
-                is_in_file: one.now.iter().any(|ip| Family::of(*ip) == family),
+                kind,
+                is_in_file: one.now.iter().any(|data| data.kind() == kind),
             }));
         }
         queries
@@ -196,7 +197,7 @@ impl Check {
     ///
     /// # Errors
     /// An answer lacks an address, or has one that was removed. Further addresses may come from DHCP.
-    pub fn judge(&self, answers: &BTreeMap<Hostname, Addresses>) -> Result<(), Mismatch> {
+    pub fn judge(&self, answers: &BTreeMap<Hostname, Answers>) -> Result<(), Mismatch> {
         let names = self.round.iter().flat_map(|round| &round.names);
         let wrong = names.filter_map(|one| {
             let answer = answers.get(&one.name).cloned().unwrap_or_default();
@@ -224,28 +225,32 @@ impl Check {
         }
     }
 
-    fn expected(&self, name: &Hostname, before: Addresses) -> Expected {
+    fn expected(&self, name: &Hostname, before: Answers) -> Expected {
         Expected {
             name: name.clone(),
             before,
             earlier: Vec::new(),
-            now: self.names.addresses(name),
+            now: self.names.data(name),
         }
     }
 }
 
 impl Expected {
-    fn states(&self) -> impl Iterator<Item = &Addresses> {
+    fn states(&self) -> impl Iterator<Item = &Answers> {
         self.earlier.iter().chain([&self.now])
     }
 
     /// The addresses that the name has or had.
-    fn seen(&self) -> impl Iterator<Item = IpAddr> {
-        self.states().flatten().chain(&self.before).copied()
+    fn seen(&self) -> impl Iterator<Item = &Data> {
+        self.states().flatten().chain(&self.before)
     }
 
-    fn accepts(&self, answer: &Addresses) -> bool {
-        let ours: Addresses = self.seen().filter(|ip| answer.contains(ip)).collect();
+    fn accepts(&self, answer: &Answers) -> bool {
+        let ours: Answers = self
+            .seen()
+            .filter(|data| answer.contains(data))
+            .cloned()
+            .collect();
         self.states().any(|state| *state == ours)
     }
 }
@@ -253,7 +258,7 @@ impl Expected {
 impl Mismatch {
     /// Compares the answer for a name with addresses that it must have.
     #[must_use]
-    pub fn of(name: &Hostname, answer: Addresses, expected: Addresses) -> Option<Self> {
+    pub fn of(name: &Hostname, answer: Answers, expected: Answers) -> Option<Self> {
         (!expected.is_subset(&answer)).then(|| Self {
             name: name.clone(),
             answer,
@@ -290,13 +295,23 @@ impl fmt::Display for Mismatch {
 
 /// Addresses for a message.
 #[must_use]
-pub fn listed(addresses: &Addresses) -> String {
+pub fn listed(addresses: &Answers) -> String {
     let shown = addresses.iter().take(SHOWN_MAX);
-    let shown = shown.map(IpAddr::to_string).collect::<Vec<_>>().join(", ");
+    let shown = shown.map(text).collect::<Vec<_>>().join(", ");
     match addresses.len() {
         0 => "no address".to_owned(),
         1..=SHOWN_MAX => shown,
         all => format!("{shown} and {} more", all - SHOWN_MAX),
+    }
+}
+
+/// An address, or a record with its type and the start of its data.
+fn text(data: &Data) -> String {
+    match data {
+        Data::Address(address) => address.to_string(),
+        Data::Record(record) => {
+            format!("{} {:.SHOWN_CHARS_MAX$}", record.kind(), record.to_string())
+        }
     }
 }
 

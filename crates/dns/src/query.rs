@@ -2,7 +2,8 @@
 
 use hickory_proto::op::{Message, MessageType, OpCode, Query};
 use hickory_proto::rr::{Name, RData, RecordType};
-use hosts::Hostname;
+use hickory_proto::serialize::binary::BinEncodable as _;
+use hosts::{Data, Hostname};
 use std::collections::BTreeSet;
 use std::net::IpAddr;
 
@@ -52,13 +53,20 @@ impl Question {
     /// # Errors
     /// [`QueryError::Name`].
     pub fn addresses(id: u16, name: &Hostname, family: Family) -> Result<Self, QueryError> {
+        match family {
+            Family::V4 => Self::records(id, name, hosts::RecordType::A),
+            Family::V6 => Self::records(id, name, hosts::RecordType::AAAA),
+        }
+    }
+
+    /// Asks for the records of one type.
+    ///
+    /// # Errors
+    /// [`QueryError::Name`].
+    pub fn records(id: u16, name: &Hostname, kind: hosts::RecordType) -> Result<Self, QueryError> {
         let labels = name.as_str().split('.').map(str::as_bytes);
         let name = Name::from_labels(labels).map_err(|_| QueryError::Name)?;
-        let kind = match family {
-            Family::V4 => RecordType::A,
-            Family::V6 => RecordType::AAAA,
-        };
-        Self::new(id, Query::query(name, kind))
+        Self::new(id, Query::query(name, kind.number().into()))
     }
 
     /// Asks for the names of `address`.
@@ -89,13 +97,7 @@ impl Question {
     /// # Errors
     /// The bytes are not its reply.
     pub fn reply(&self, bytes: &[u8]) -> Result<Reply, QueryError> {
-        let message = Message::from_vec(bytes).map_err(|_| QueryError::Malformed)?;
-        let is_reply = message.metadata.message_type == MessageType::Response;
-        // A refusal may omit the question.
-        let is_same = message.queries.iter().all(|query| *query == self.query);
-        if !is_reply || message.metadata.id != self.id || !is_same {
-            return Err(QueryError::Foreign);
-        }
+        let message = self.message(bytes)?;
         let mut reply = Reply::default();
         for record in &message.answers {
             match (&record.data, self.query.query_type()) {
@@ -109,6 +111,34 @@ impl Question {
         }
         Ok(reply)
     }
+
+    /// The data of the asked type in the reply to this query, for addresses, CNAME, MX, SRV and TXT.
+    ///
+    /// # Errors
+    /// The bytes are not its reply.
+    pub fn data(&self, bytes: &[u8]) -> Result<BTreeSet<Data>, QueryError> {
+        let answers = self.message(bytes)?.answers.into_iter();
+        let asked = answers.filter(|record| record.record_type() == self.query.query_type());
+        Ok(asked.filter_map(|record| data(&record.data)).collect())
+    }
+
+    fn message(&self, bytes: &[u8]) -> Result<Message, QueryError> {
+        let message = Message::from_vec(bytes).map_err(|_| QueryError::Malformed)?;
+        let is_reply = message.metadata.message_type == MessageType::Response;
+        // A refusal may omit the question.
+        let is_same = message.queries.iter().all(|query| *query == self.query);
+        match is_reply && message.metadata.id == self.id && is_same {
+            true => Ok(message),
+            false => Err(QueryError::Foreign),
+        }
+    }
+}
+
+/// `None` for data that no row can have.
+fn data(rdata: &RData) -> Option<Data> {
+    let kind = hosts::RecordType::from_number(rdata.record_type().into())?;
+    // These types have at most one name, which nothing before it can compress.
+    Data::from_wire(kind, false, &rdata.to_bytes().ok()?).ok()
 }
 
 impl Family {

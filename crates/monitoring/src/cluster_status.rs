@@ -101,6 +101,8 @@ pub struct StatusCollector {
     pub web: watch::Sender<WebState>,
     /// The last term in which this node has led, and when a status first showed that.
     pub led_since: watch::Sender<Option<(u64, Timestamp)>>,
+    /// The settings and the state of the DNS port; `None` without `[dns]`.
+    pub dns_port: watch::Sender<Option<wire::DnsPort>>,
     /// The files with hosts that this node had before it took the leader's state.
     pub saved_hosts: watch::Receiver<Vec<String>>,
     /// The third vote of two nodes, as this node uses it.
@@ -260,6 +262,7 @@ impl StatusCollector {
             site: Site::text_of(self.site.as_ref()),
             newest_format: self.newest_format,
             resolver: self.resolver.as_ref().map(|state| state.borrow().to_wire()),
+            dns: self.dns_port.borrow().clone(),
         }
     }
 

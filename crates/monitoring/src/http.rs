@@ -14,6 +14,7 @@
 mod answer;
 mod calls;
 mod checks;
+mod dns;
 mod exposition;
 mod failover;
 mod file_lateness;
@@ -25,6 +26,7 @@ mod query;
 mod status;
 
 pub use calls::{Calls, CountCalls, CountedService};
+pub use dns::DnsCounts;
 pub use failover::CheckCounts;
 pub(crate) use host_header::OwnNames;
 
@@ -60,6 +62,8 @@ pub struct Sources {
     pub calls: Arc<Calls>,
     /// The probes and verdicts of this node.
     pub checks: Arc<CheckCounts>,
+    /// The responses of the DNS port.
+    pub dns: Arc<DnsCounts>,
 }
 
 /// The sources, and what is observed while the port is in use.

@@ -27,6 +27,7 @@ use publish::hooks::alarms::AlarmHook;
 
 mod check;
 mod checks;
+mod dns;
 mod env_vars;
 mod escape;
 mod file;
@@ -41,6 +42,7 @@ mod web;
 use check::Check;
 pub(crate) use check::{is_loopback, is_peer_address};
 pub use checks::AllowedNetworks;
+pub use dns::{DNS_LISTEN, DNS_ZONES_MAX, DnsConfig};
 pub use formed_cluster::FormedCluster;
 pub(crate) use member_file::more_cas;
 pub use member_file::{MemberFile, MemberFileError, Stage, member_tls};
@@ -78,6 +80,8 @@ pub struct Config {
     pub alarm_hooks: Vec<AlarmHook>,
     /// The resolver whose answers the node checks; `None`: there is no check.
     pub resolver: Option<SocketAddr>,
+    /// The DNS port; `None`: there is none.
+    pub dns: Option<DnsConfig>,
     /// The cluster this node belongs to.
     pub cluster: ClusterId,
     /// The initial members, in the order of the file. The first one initializes the cluster. For a node with a

@@ -10,6 +10,7 @@ mod certificates;
 pub mod chaos;
 pub mod config;
 pub mod data_dir;
+mod dns;
 pub mod formation;
 pub mod join;
 pub mod limits;

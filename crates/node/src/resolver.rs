@@ -42,6 +42,8 @@ pub(crate) struct ResolverCheck {
     pub(crate) network: Arc<dyn Network>,
     /// The content of the hosts file, from the publisher.
     pub(crate) written: watch::Receiver<Option<Written>>,
+    /// The domains whose records reach the resolver. The root is the empty text.
+    pub(crate) domains: Arc<[String]>,
     pub(crate) state: watch::Sender<ResolverState>,
     /// Makes the hooks for a written file run again.
     pub(crate) run_hooks: Arc<Notify>,
@@ -110,8 +112,9 @@ impl ResolverCheck {
     /// Waits for the next write. After the end of the publisher, the node is about to stop.
     async fn next_written(&mut self) -> Written {
         while self.written.changed().await.is_ok() {
-            if let Some(written) = self.written.borrow_and_update().clone() {
-                return written;
+            if let Some(Written { revision, names }) = self.written.borrow_and_update().clone() {
+                let names = names.with_records_in(Arc::clone(&self.domains));
+                return Written { revision, names };
             }
         }
         pending().await

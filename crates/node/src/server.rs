@@ -9,6 +9,7 @@
 //! state and starts again: see [`repair`].
 
 mod core;
+mod dns;
 mod error;
 mod failover;
 mod fetch;

@@ -9,6 +9,7 @@ use serde::{Serialize, Serializer};
 
 mod alarm;
 mod brief;
+mod dns_port;
 mod hook;
 mod resolver;
 mod sink;
@@ -17,6 +18,7 @@ mod third_vote;
 
 pub use alarm::Alarm;
 pub use brief::{Brief, Overview};
+pub use dns_port::DnsPort;
 pub use hook::{Hook, HookState};
 pub use resolver::{Resolver, ResolverState};
 pub use sink::{Sink, Sinks};
@@ -131,6 +133,9 @@ pub struct NodeStatus {
     /// The resolver check, if the node has one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub resolver: Option<Resolver>,
+    /// The DNS port, if the node has one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub dns: Option<DnsPort>,
 }
 
 /// The hosts file of a node.
@@ -306,6 +311,7 @@ pub(crate) fn node(message: pb::NodeStatus) -> NodeStatus {
         site,
         newest_format,
         resolver,
+        dns,
     } = message;
     NodeStatus {
         web_url: some(web_url),
@@ -394,6 +400,7 @@ pub(crate) fn node(message: pb::NodeStatus) -> NodeStatus {
         vote_folder: vote_folder.and_then(|folder| some(folder.path)),
         health_port_problem: some(health_port_problem),
         resolver: resolver.map(Resolver::from),
+        dns: dns.map(DnsPort::from),
     }
 }
 

@@ -26,7 +26,7 @@ pub(crate) struct Answer {
 }
 
 /// If 1, a test that lacks dnsmasq or dig fails.
-const REQUIRED: &str = "ROUTER_HOSTS_REQUIRE_ROOT_TESTS";
+pub(super) const REQUIRED: &str = "ROUTER_HOSTS_REQUIRE_ROOT_TESTS";
 
 /// The PID file of the example configuration.
 const PID_FILE: &str = "/run/dnsmasq/dnsmasq.pid";
@@ -66,6 +66,12 @@ impl Dnsmasq {
     /// Starts dnsmasq with the hosts file of `node`, and waits until it answers.
     #[track_caller]
     pub(crate) fn start(cluster: &Cluster, node: &str) -> Self {
+        Self::start_with(cluster, node, "")
+    }
+
+    /// The same, with further lines of configuration.
+    #[track_caller]
+    pub(crate) fn start_with(cluster: &Cluster, node: &str, lines: &str) -> Self {
         let dir = cluster.node_dir(node);
         let example = fs::read_to_string(deploy("dnsmasq.conf")).unwrap();
         for path in ["/tmp/hosts/router-hosts", PID_FILE] {
@@ -74,7 +80,7 @@ impl Dnsmasq {
         let text = example
             .replace("/tmp/hosts/router-hosts", &path(&dir, "hosts"))
             .replace(PID_FILE, &path(&dir, "dnsmasq.pid"));
-        fs::write(dir.join("dnsmasq.conf"), text).unwrap();
+        fs::write(dir.join("dnsmasq.conf"), text + lines).unwrap();
         // Another process may take the port before dnsmasq does, so this is repeated.
         wait_for(&format!("the resolver of {node} answers"), || {
             let mut resolver = Self::spawn(&dir, node);
@@ -195,7 +201,7 @@ fn path(dir: &Path, name: &str) -> String {
 }
 
 /// The path of a program. dnsmasq is in a directory that only root has in `PATH`.
-fn program(name: &str) -> PathBuf {
+pub(super) fn program(name: &str) -> PathBuf {
     let path = env::var_os("PATH").unwrap_or_default();
     let places = env::split_paths(&path).chain(["/usr/sbin".into(), "/sbin".into()]);
     let mut found = places

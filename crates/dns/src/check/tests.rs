@@ -42,7 +42,7 @@ fn after(first: &str, files: &[&str]) -> Check {
 fn judged(check: &Check, file: &str) -> String {
     let has = names(file);
     let queries = check.queries().into_iter();
-    let answers = queries.map(|query| (query.name.clone(), has.addresses(&query.name)));
+    let answers = queries.map(|query| (query.name.clone(), has.data(&query.name)));
     check
         .judge(&answers.collect())
         .err()
@@ -51,7 +51,7 @@ fn judged(check: &Check, file: &str) -> String {
 }
 
 fn asked(check: &Check) -> Vec<String> {
-    let text = |query: Ask| format!("{} {:?}", query.name.as_str(), query.family);
+    let text = |query: Ask| format!("{} {}", query.name.as_str(), query.kind);
     check.queries().into_iter().map(text).collect()
 }
 
@@ -84,7 +84,7 @@ fn only_changed_names_and_their_families_are_asked() {
     let check = after(before, &["10.0.0.1 same.lan alias.lan;fd00::2 moves.lan"]);
     assert_eq!(
         asked(&check),
-        ["alias.lan V4", "moves.lan V4", "moves.lan V6"]
+        ["alias.lan A", "moves.lan A", "moves.lan AAAA"]
     );
     let many: String = (1..99).map(|n| format!("10.0.0.{n} h{n}.lan;")).collect();
     assert_eq!(asked(&after("", &[&many])).len(), NAMES_MAX);
@@ -147,4 +147,35 @@ fn a_round_has_the_name_of_its_revision_however_many_have_waited() {
     assert_eq!(check.round(), Some(Revision::new(7)));
     assert!(judged(&check, &files[5]).contains("h7.lan"));
     assert_eq!(judged(&check, &files[6]), "");
+}
+
+#[test]
+fn changed_records_are_asked_if_they_reach_the_resolver() {
+    let state = |rows: &str, domain: &str| {
+        let projection = crate::answer::tests::projection(&format!("nas.lan A 10.0.0.7;{rows}"));
+        Names::of(&projection).with_records_in([domain.to_owned()].into())
+    };
+    let check_of = |rows, domain| {
+        let mut check = Check::new(Revision::new(1), state("", domain));
+        check.end();
+        check.written(Revision::new(2), state(rows, domain));
+        check
+    };
+    let rows = "*.apps.lan CNAME nas.lan; t.example TXT hello; 7.0.0.10.in-addr.arpa PTR nas.lan";
+    let wildcard = [
+        "router-hosts-check.apps.lan A",
+        "router-hosts-check.apps.lan CNAME",
+    ];
+    assert_eq!(asked(&check_of(rows, "lan")), wildcard);
+    assert_eq!(
+        asked(&check_of(rows, ""))[..],
+        [&["t.example TXT"], &wildcard[..]].concat()
+    );
+    assert_eq!(check_of(rows, "home").round(), None);
+    // Rebind protection removes the address.
+    assert_eq!(
+        judged(&check_of("*.apps.lan A 10.0.0.9", ""), "10.0.0.7 nas.lan"),
+        "answers router-hosts-check.apps.lan with no address instead of 10.0.0.9"
+    );
+    assert!(judged(&check_of("t.lan TXT hello", ""), "").ends_with("instead of TXT \"hello\""));
 }

@@ -37,6 +37,7 @@ pub(super) async fn page(node: &Node) -> String {
     write_names(&mut page, node, &own);
     let applied = node.sources.cluster.applied.borrow().clone();
     node.sources.checks.write(&mut page, &applied.projection);
+    node.sources.dns.write(&mut page);
     write_hooks(&mut page, &node.sources.cluster.hooks.borrow());
     let end = node.sources.cluster.tls.borrow().not_after();
     page.gauge(

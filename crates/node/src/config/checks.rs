@@ -68,13 +68,13 @@ impl Check<'_> {
     }
 }
 
-fn parsed(networks: &[&str]) -> impl Iterator<Item = Network> {
+pub(super) fn parsed(networks: &[&str]) -> impl Iterator<Item = Network> {
     let parse = |text: &&str| text.parse().expect("the constants below are networks");
     networks.iter().map(parse)
 }
 
 /// RFC 1918, RFC 4193, and the shared addresses of RFC 6598, which VPNs use.
-const PRIVATE: &[&str] = &[
+pub(super) const PRIVATE: &[&str] = &[
     "10.0.0.0/8",
     "172.16.0.0/12",
     "192.168.0.0/16",
@@ -82,7 +82,7 @@ const PRIVATE: &[&str] = &[
     "fc00::/7",
 ];
 
-const LOOPBACK: &[&str] = &["127.0.0.0/8", "::1"];
+pub(super) const LOOPBACK: &[&str] = &["127.0.0.0/8", "::1"];
 
 /// Where clouds give a machine its credentials.
 const METADATA: &[&str] = &[

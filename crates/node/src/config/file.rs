@@ -9,6 +9,7 @@ use raft_store::raft::RaftTimings;
 use serde::Deserialize;
 
 use super::checks::ChecksTable;
+use super::dns::DnsTable;
 use super::hooks::HooksTable;
 use super::resolver::ResolverTable;
 use super::web::WebTable;
@@ -25,6 +26,7 @@ pub(super) struct File {
     #[serde(default)]
     pub(super) hooks: HooksTable,
     pub(super) resolver: Option<ResolverTable>,
+    pub(super) dns: Option<DnsTable>,
     #[serde(default)]
     pub(super) sessions: SessionsTable,
     #[serde(default)]

@@ -4,7 +4,7 @@
 //! at its start.
 
 use cluster::network::{Io, Network};
-use dns::check::{Addresses, Ask};
+use dns::check::{Answers, Ask};
 use dns::query::{QueryError, Question};
 use futures::future::join_all;
 use hosts::Hostname;
@@ -38,7 +38,7 @@ const ANSWER_TIME: Duration = Duration::from_secs(2);
 /// The id of every query. It is the only one on its connection.
 const ID: u16 = 1;
 
-/// Sends all queries at once, and returns the addresses of each name. Without queries, it only connects.
+/// Sends all queries at once, and returns the data of each name. Without queries, it only connects.
 ///
 /// # Errors
 /// One of the queries has no answer.
@@ -46,14 +46,14 @@ pub async fn ask(
     network: &dyn Network,
     resolver: SocketAddr,
     queries: &[Ask],
-) -> Result<BTreeMap<Hostname, Addresses>, NoAnswer> {
+) -> Result<BTreeMap<Hostname, Answers>, NoAnswer> {
     if queries.is_empty() {
         connect(network, resolver).await?;
     }
     let replies = queries
         .iter()
         .map(|query| ask_one(network, resolver, query));
-    let mut answers = BTreeMap::<_, Addresses>::new();
+    let mut answers = BTreeMap::<_, Answers>::new();
     for (query, reply) in queries.iter().zip(join_all(replies).await) {
         answers
             .entry(query.name.clone())
@@ -67,17 +67,17 @@ async fn ask_one(
     network: &dyn Network,
     resolver: SocketAddr,
     query: &Ask,
-) -> Result<Addresses, NoAnswer> {
+) -> Result<Answers, NoAnswer> {
     let name = || query.name.clone();
     let unusable = |cause| NoAnswer::Unusable(name(), cause);
-    let question = Question::addresses(ID, &query.name, query.family).map_err(unusable)?;
+    let question = Question::records(ID, &query.name, query.kind).map_err(unusable)?;
     let connection = connect(network, resolver).await?;
     match timeout(ANSWER_TIME, exchange(connection, question.bytes())).await {
-        Ok(Ok(reply)) => Ok(question.reply(&reply).map_err(unusable)?.addresses),
+        Ok(Ok(reply)) => question.data(&reply).map_err(unusable),
         Ok(Err(_)) => Err(NoAnswer::Closed(name())),
         Err(_) if query.is_in_file => Err(NoAnswer::Silent(name())),
         // The resolver waits for its upstream server, so it no longer has the address itself.
-        Err(_) => Ok(Addresses::new()),
+        Err(_) => Ok(Answers::new()),
     }
 }
 

@@ -76,6 +76,7 @@ impl Lab {
         let check = ResolverCheck {
             network: lab.resolver.clone(),
             written: written.1,
+            domains: Arc::default(),
             state: state.0,
             run_hooks: Arc::clone(&lab.run_hooks),
             work: Work::Inline,

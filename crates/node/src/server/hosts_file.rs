@@ -18,6 +18,7 @@ use monitoring::resolver::ResolverState;
 use openraft::StorageHelper;
 use publish::hooks::alarms::{Alarm, AlarmFile, AlarmOptions};
 use publish::hooks::{self, Event, HookOptions, HookReport, LastNotified};
+use publish::servers_file::ServersFile;
 use publish::{PublishOptions, Published};
 use raft_store::blocking::run_blocking;
 use raft_store::raft::TypeConfig;
@@ -110,7 +111,9 @@ impl HostsFile {
 
 /// The options of the publisher.
 fn publish_options(config: &Config, seams: &Seams) -> PublishOptions {
+    let servers_file = config.dns.as_ref().and_then(|dns| dns.servers_file.clone());
     PublishOptions {
+        servers_file: servers_file.map(|(path, server)| ServersFile { path, server }),
         mode: config.hosts_mode,
         comments: config.comments,
         site: config.site.clone(),

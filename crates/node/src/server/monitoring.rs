@@ -51,6 +51,7 @@ pub(super) fn build(
         health_port_problem: watch::Sender::default(),
         web: watch::Sender::default(),
         led_since: watch::Sender::default(),
+        dns_port: watch::Sender::default(),
         saved_hosts: file.saved_hosts.subscribe(),
         third_vote: Arc::clone(&core.third_vote),
         work: core.work,
@@ -64,6 +65,7 @@ pub(super) fn build(
         publications: Arc::clone(&file.options.durations),
         calls: Arc::new(Calls::new()),
         checks: Arc::default(),
+        dns: Arc::default(),
     }
 }
 

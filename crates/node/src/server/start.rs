@@ -8,7 +8,9 @@ use super::core::Core;
 use super::failover::Checks;
 use super::hosts_file::{self, HostsFile};
 use super::port::Apis;
-use super::{Node, NodeError, NodeInternals, Serving, members, monitoring, replication, resolver};
+use super::{
+    Node, NodeError, NodeInternals, Serving, dns, members, monitoring, replication, resolver,
+};
 use crate::certificates::Certificates;
 use crate::config::Config;
 use crate::data_dir::refuse_removed;
@@ -55,6 +57,7 @@ impl Node {
         let enrolment = members::build(&core, &config, &seams);
         let membership = Arc::clone(&enrolment.membership);
         let checks = Checks::new(&core, &config, &seams, &sources);
+        let dns_port = dns::build(&config, &sources);
         let apis = Apis::new(&core, &config, &seams, &file, &sources, &enrolment, &checks);
         #[cfg(feature = "web")]
         let web = super::web::Page::new(&core, &config, &seams, &apis);
@@ -91,6 +94,7 @@ impl Node {
         if let Some(web) = web {
             tasks.spawn("web", |stop| web.run(stop));
         }
+        dns::spawn(&mut tasks, dns_port);
 
         let serving = Serving {
             name: config.name,

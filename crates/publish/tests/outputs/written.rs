@@ -46,8 +46,8 @@ async fn the_reported_names_follow_verdicts_and_the_site_of_the_node() {
             let now = written.borrow().clone().unwrap();
             assert_eq!(now.revision, history.projection.revision());
             assert_eq!(
-                now.names.addresses(&name),
-                [address.parse().unwrap()].into(),
+                now.names.data(&name),
+                [hosts::Address::parse(address).unwrap().into()].into(),
                 "{site}"
             );
             assert!(

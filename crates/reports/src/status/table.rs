@@ -113,6 +113,7 @@ impl Status {
             .iter()
             .flat_map(problems)
             .map(|(name, problem)| format!("{name}: {problem}\n"))
+            .chain(super::dns_port::different_zones(&self.nodes).map(|line| line + "\n"))
             .collect();
         if !problems.is_empty() {
             text.push('\n');
@@ -194,7 +195,9 @@ fn problems(node: &NodeStatus) -> impl Iterator<Item = (&str, String)> {
     let file = file.flat_map(|file| file.error.iter().chain(&file.warnings));
     let what = node.problem.iter().chain(file);
     let what = what.chain(&node.health_port_problem);
-    let what = what.chain(&node.web_problem).cloned();
+    let what = what.chain(&node.web_problem);
+    let dns_port = node.dns.iter().flat_map(|port| &port.problem);
+    let what = what.chain(dns_port).cloned();
     what.chain(hooks::problems(node))
         .chain(sinks::problems(node))
         .map(|problem| (node.name.as_str(), problem))

@@ -47,6 +47,21 @@ pub(super) fn check(path: &Path, output: &Output) -> Result<Checked, Failure> {
             "warning: the hosts file cannot be written on this machine: {report}"
         ));
     }
+    if let Some(dns) = &config.dns {
+        let folder = dns
+            .servers_file
+            .as_ref()
+            .and_then(|(path, _)| path.parent());
+        if let Some(folder) = folder.filter(|it| !it.as_os_str().is_empty() && !it.is_dir()) {
+            let folder = folder.display();
+            output.note(&format!(
+                "warning: dns.servers_file: the directory {folder} is not on this machine"
+            ));
+        }
+        if dns.servers_file.is_none() && dns.zones.iter().next().is_none() {
+            output.note("warning: the DNS port refuses every query: set `zones` in [dns]");
+        }
+    }
     let for_alarms = config.alarm_hooks.iter().map(|alarm| &alarm.hook);
     for hook in config.hooks.iter().chain(for_alarms) {
         if let Some(program) = hook.missing_program() {

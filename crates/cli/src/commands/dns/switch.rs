@@ -11,8 +11,7 @@ use crate::commands::new_node::readers;
 use crate::commands::service::{Service, run};
 use client::failure::{Failure, reasons};
 use client::signals::Interrupt;
-use dns::check::{Addresses, Ask, Mismatch, listed};
-use dns::query::Family;
+use dns::check::{Answers, Ask, Mismatch, listed};
 use node::Seams;
 use std::net::SocketAddr;
 use std::path::Path;
@@ -200,11 +199,10 @@ async fn ask(hosts: &Path, address: SocketAddr) -> Result<Result<String, String>
     // A resolver may also answer 0.0.0.0 from a block list of its own.
     let host = all
         .iter()
-        .filter_map(|host| Some((host, host.address()?.ip())))
-        .min_by_key(|(_, ip)| ip.is_unspecified());
-    let query = host.map(|(host, ip)| Ask {
+        .min_by_key(|host| host.address().is_none_or(|it| it.ip().is_unspecified()));
+    let query = host.map(|host| Ask {
         name: host.hostname.clone(),
-        family: Family::of(ip),
+        kind: host.data.kind(),
         is_in_file: true,
     });
     let network = Seams::real().network;
@@ -212,7 +210,7 @@ async fn ask(hosts: &Path, address: SocketAddr) -> Result<Result<String, String>
         Ok(answers) => answers,
         Err(cause) => return Ok(Err(cause.to_string())),
     };
-    let Some((host, ip)) = host else {
+    let Some(host) = host else {
         return Ok(Ok(
             "accepts connections; the hosts file has no names yet".to_owned()
         ));
@@ -223,6 +221,6 @@ async fn ask(hosts: &Path, address: SocketAddr) -> Result<Result<String, String>
         host.hostname.as_str(),
         listed(&answer)
     );
-    let wrong = Mismatch::of(&host.hostname, answer, Addresses::from([ip]));
+    let wrong = Mismatch::of(&host.hostname, answer, Answers::from([host.data.clone()]));
     Ok(wrong.map_or(Ok(right), |wrong| Err(wrong.to_string())))
 }

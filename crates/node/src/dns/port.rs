@@ -1,0 +1,259 @@
+//! Runs the thread of the DNS port, opens its addresses, and holds what its tasks share.
+
+use super::{Signed, notify, tcp, udp};
+use crate::config::{Config, DnsConfig};
+use cluster::tasks::PartResult;
+use dns::{Asker, Transport, View};
+use futures::future::{join, join_all, join3};
+use hosts::Address;
+use hosts::failover::Site;
+use monitoring::cluster_status::StatusCollector;
+use monitoring::http::DnsCounts;
+use proto::cluster::DnsPort;
+use raft_store::Applied;
+use raft_store::blocking::run_on_thread;
+use raft_store::disk::Work;
+use std::future::pending;
+use std::io;
+use std::net::{SocketAddr, UdpSocket};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+use tokio::net::TcpListener;
+use tokio::runtime;
+use tokio::sync::{Semaphore, watch};
+use tokio::time::{Instant, sleep};
+use tokio_util::sync::CancellationToken;
+
+/// The DNS port of a node.
+pub(crate) struct Port {
+    pub(super) config: DnsConfig,
+    pub(super) counts: Arc<DnsCounts>,
+    pub(super) signed: Signed,
+    /// The places of the transfers that run at once.
+    pub(super) transfers: Semaphore,
+    pub(super) connections: Mutex<tcp::Connections>,
+    id: u64,
+    site: Option<Site>,
+    applied: watch::Receiver<Arc<Applied>>,
+    status: watch::Sender<Option<DnsPort>>,
+    /// The state of each address of `config.listen`: where it is open, or why not. `None` before the first attempt.
+    addresses: watch::Sender<Vec<Option<Result<SocketAddr, String>>>>,
+    newest: Mutex<Newest>,
+    /// When the next refusal may be logged.
+    quiet_until: Mutex<Instant>,
+}
+
+/// The view of the last state that was asked for.
+struct Newest {
+    view: Arc<View>,
+    /// Dropped after the view, so that a large state is freed on another thread.
+    applied: Arc<Applied>,
+    changes: watch::Receiver<Arc<Applied>>,
+}
+
+/// The transfers that run at once. Each keeps one revision in memory.
+const TRANSFERS_MAX: usize = 2;
+
+/// Time between two attempts to open an address.
+const RETRY_INTERVAL: Duration = Duration::from_secs(5);
+
+/// The ports that are tried for port 0: one that is free for UDP may be taken for TCP.
+const FREE_PORT_ATTEMPTS: usize = 16;
+
+/// The least time between two log lines about refused requests.
+const LOG_INTERVAL: Duration = Duration::from_secs(10);
+
+const WAITING: &str =
+    "the DNS port is not open: this node has not received the state of its cluster yet";
+
+impl Port {
+    /// A port that is not open yet. It reports its settings in the status at once.
+    pub(crate) fn new(
+        node: &Config,
+        config: DnsConfig,
+        collector: &StatusCollector,
+        counts: Arc<DnsCounts>,
+        signed: Signed,
+    ) -> Self {
+        let permitted = config.permitted.iter().flatten();
+        collector.dns_port.send_replace(Some(DnsPort {
+            zones: config.zones.iter().map(ToString::to_string).collect(),
+            addresses: config.listen.iter().map(ToString::to_string).collect(),
+            listening: Vec::new(),
+            problem: WAITING.into(),
+            has_servers_file: config.servers_file.is_some(),
+            has_rebind_protection: config.permitted.is_some(),
+            permitted_domains: permitted.map(ToString::to_string).collect(),
+        }));
+        let applied = Arc::<Applied>::default();
+        let mut changes = collector.applied.clone();
+        changes.mark_changed();
+        let view = Arc::new(View::new(&applied.projection, None, config.zones.clone()));
+        Self {
+            counts,
+            signed,
+            transfers: Semaphore::new(TRANSFERS_MAX),
+            connections: Mutex::default(),
+            id: node.id,
+            site: node.site.clone(),
+            applied: collector.applied.clone(),
+            status: collector.dns_port.clone(),
+            addresses: watch::Sender::new(vec![None; config.listen.len()]),
+            newest: Mutex::new(Newest {
+                view,
+                applied,
+                changes,
+            }),
+            quiet_until: Mutex::new(Instant::now()),
+            config,
+        }
+    }
+
+    /// Answers requests until `stop`.
+    ///
+    /// # Errors
+    /// The thread or its runtime cannot be started, or the thread has panicked.
+    pub(crate) async fn run(self, stop: CancellationToken) -> PartResult {
+        let stop = stop.child_token();
+        // The thread also ends if this task is aborted.
+        let _guard = stop.clone().drop_guard();
+        let serve = move || {
+            let runtime = runtime::Builder::new_current_thread()
+                .enable_all()
+                .build()?;
+            runtime.block_on(stop.run_until_cancelled(Arc::new(self).serve()));
+            io::Result::Ok(())
+        };
+        Ok(run_on_thread(Work::Threads, "dns", serve).await??)
+    }
+
+    /// The view of the newest state that this node has applied.
+    pub(super) fn view(&self) -> Arc<View> {
+        let mut newest = lock(&self.newest);
+        if matches!(newest.changes.has_changed(), Ok(true)) {
+            let applied = Arc::clone(&newest.changes.borrow_and_update());
+            if !Arc::ptr_eq(&applied.projection, &newest.applied.projection) {
+                let zones = self.config.zones.clone();
+                newest.view = Arc::new(View::new(&applied.projection, self.site.as_ref(), zones));
+            }
+            newest.applied = applied;
+        }
+        Arc::clone(&newest.view)
+    }
+
+    /// What `source` may do without a signature.
+    pub(super) fn asker(&self, source: SocketAddr, transport: Transport) -> Asker {
+        let address = Address::new(source.ip());
+        let is_source = |secondary: &SocketAddr| Address::new(secondary.ip()) == address;
+        let may_transfer = self.config.transfer.iter().any(is_source);
+        let mut allowed = self.config.allow.iter();
+        Asker {
+            transport,
+            is_allowed: may_transfer || allowed.any(|network| network.contains(address)),
+            is_loopback: address.ip().is_loopback(),
+            may_transfer,
+            verified: None,
+        }
+    }
+
+    /// Whether a refused request may be logged now.
+    pub(super) fn may_log(&self) -> bool {
+        let (mut quiet_until, now) = (lock(&self.quiet_until), Instant::now());
+        let may = now >= *quiet_until;
+        if may {
+            *quiet_until = now + LOG_INTERVAL;
+        }
+        may
+    }
+
+    /// Never returns.
+    async fn serve(self: Arc<Self>) {
+        // A node that is joining would deny names that exist, and give a secondary an empty zone.
+        let is_member = |applied: &Arc<Applied>| applied.membership.get_node(&self.id).is_some();
+        if self.applied.clone().wait_for(is_member).await.is_err() {
+            return pending().await;
+        }
+        let listen = self.config.listen.iter().enumerate();
+        let addresses = listen.map(|(index, address)| self.listen(index, *address));
+        let serial = watch::Sender::new(self.view().serial());
+        let secondaries = async {
+            // A secondary asks for the zone as soon as it is notified.
+            let mut addresses = self.addresses.subscribe();
+            let is_open = |one: &Option<Result<_, _>>| matches!(one, Some(Ok(_)));
+            drop(addresses.wait_for(|all| all.iter().any(is_open)).await);
+            let all = self.config.transfer.iter();
+            join_all(all.map(|to| notify::follow(&self.config, *to, serial.subscribe()))).await;
+        };
+        join3(join_all(addresses), secondaries, self.follow(&serial)).await;
+    }
+
+    /// Reports each new serial, at most every 100 ms. This also frees the state that an idle port has answered from.
+    async fn follow(&self, serial: &watch::Sender<u32>) {
+        let mut applied = self.applied.clone();
+        while applied.changed().await.is_ok() {
+            let newest = self.view().serial();
+            serial.send_if_modified(|last| std::mem::replace(last, newest) != newest);
+            sleep(notify::INTERVAL).await;
+        }
+    }
+
+    /// Opens an address as soon as that is possible, and answers there. Never returns.
+    async fn listen(self: &Arc<Self>, index: usize, address: SocketAddr) {
+        loop {
+            match open(address).await {
+                Ok((socket, listener, address)) => {
+                    tracing::info!(%address, "the DNS port is open");
+                    self.report(index, Ok(address));
+                    join(udp::serve(self, socket), tcp::serve(self, listener)).await;
+                }
+                Err(cause) => {
+                    let problem = format!("the DNS port {address} is not open: {cause}");
+                    // Logged once, not at every attempt.
+                    if self.report(index, Err(problem.clone())) {
+                        tracing::warn!("{problem}");
+                    }
+                }
+            }
+            sleep(RETRY_INTERVAL).await;
+        }
+    }
+
+    /// Puts the state of an address into the status, and returns whether it is new.
+    fn report(&self, index: usize, state: Result<SocketAddr, String>) -> bool {
+        let is_new = self.addresses.send_if_modified(|all| {
+            let before = all
+                .get_mut(index)
+                .and_then(|one| one.replace(state.clone()));
+            before != Some(state)
+        });
+        let all = self.addresses.borrow().clone();
+        let open = all.iter().flatten().flatten();
+        let problems = all.iter().flatten().filter_map(|one| one.clone().err());
+        self.status.send_modify(|status| {
+            if let Some(status) = status {
+                status.listening = open.map(ToString::to_string).collect();
+                status.problem = problems.collect::<Vec<_>>().join("; ");
+            }
+        });
+        is_new
+    }
+}
+
+/// Binds UDP and TCP to one port, and returns their address.
+async fn open(address: SocketAddr) -> io::Result<(udp::Socket, TcpListener, SocketAddr)> {
+    let mut attempts = 1;
+    loop {
+        let socket = UdpSocket::bind(address)?;
+        let bound = socket.local_addr()?;
+        match TcpListener::bind(bound).await {
+            Ok(listener) => return Ok((udp::register(socket)?, listener, bound)),
+            Err(_) if address.port() == 0 && attempts < FREE_PORT_ATTEMPTS => attempts += 1,
+            Err(cause) => return Err(cause),
+        }
+    }
+}
+
+/// Only the thread of the port takes its locks, and no change under one can stop halfway.
+pub(super) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}

@@ -1,0 +1,133 @@
+//! Answers over TCP (RFC 7766), with a limited number of connections.
+//!
+//! A further connection replaces the one that has made no progress for longest, so slow clients lock nobody out. Those from
+//! outside `allow`, which may only send signed messages, are replaced first, and replace no others.
+
+use super::Port;
+use super::exchange::{Channel, Exchange};
+use super::port::lock;
+use dns::Transport;
+use std::io;
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::net::{TcpListener, TcpStream};
+use tokio::sync::watch;
+use tokio::task::{AbortHandle, JoinSet, yield_now};
+use tokio::time::{Instant, sleep, timeout};
+
+/// The open connections of all addresses.
+#[derive(Default)]
+pub(super) struct Connections(Vec<Open>);
+
+struct Open {
+    task: AbortHandle,
+    is_allowed: bool,
+    progress: watch::Receiver<Instant>,
+}
+
+/// A connection, which transfers messages after their length.
+pub(super) struct Stream {
+    stream: TcpStream,
+    /// When it was opened, or has last transferred a whole message.
+    progress: watch::Sender<Instant>,
+}
+
+/// The most open connections.
+const CONNECTIONS_MAX: usize = 32;
+
+/// How long a client may take to send or to read one message, and how long it may be idle.
+pub(super) const MESSAGE_TIME: Duration = Duration::from_secs(10);
+
+/// Pause after a connection that could not be accepted: there may be no file descriptors left.
+const ACCEPT_PAUSE: Duration = Duration::from_secs(1);
+
+/// Answers connections. Never returns.
+pub(super) async fn serve(port: &Arc<Port>, listener: TcpListener) {
+    let mut tasks = JoinSet::new();
+    loop {
+        match listener.accept().await {
+            Ok((stream, source)) => {
+                while tasks.try_join_next().is_some() {}
+                let is_allowed = port.asker(source, Transport::Tcp).is_allowed;
+                let mut connections = lock(&port.connections);
+                if connections.make_room(is_allowed) {
+                    let (sender, progress) = watch::channel(Instant::now());
+                    let stream = Stream {
+                        stream,
+                        progress: sender,
+                    };
+                    connections.0.push(Open {
+                        task: tasks.spawn(connection(Arc::clone(port), stream, source)),
+                        is_allowed,
+                        progress,
+                    });
+                }
+            }
+            Err(error) => {
+                tracing::debug!(%error, "cannot accept a DNS connection");
+                sleep(ACCEPT_PAUSE).await;
+            }
+        }
+        // The new connection gets its turn before further ones can replace it.
+        yield_now().await;
+    }
+}
+
+impl Connections {
+    /// Returns whether there is room for a connection, if need be after closing another.
+    fn make_room(&mut self, is_allowed: bool) -> bool {
+        self.0.retain(|open| !open.task.is_finished());
+        if self.0.len() < CONNECTIONS_MAX {
+            return true;
+        }
+        let all = self.0.iter().enumerate();
+        let slowest = all
+            .filter(|(_, open)| is_allowed || !open.is_allowed)
+            .min_by_key(|(_, open)| (open.is_allowed, *open.progress.borrow()));
+        let Some((index, _)) = slowest else {
+            return false;
+        };
+        self.0.swap_remove(index).task.abort();
+        true
+    }
+}
+
+async fn connection(port: Arc<Port>, stream: Stream, source: SocketAddr) {
+    let nodelay = stream.stream.set_nodelay(true);
+    let mut exchange = Exchange::new(port, source, Channel::Tcp(stream));
+    let ended = match nodelay {
+        Ok(()) => exchange.converse().await,
+        failed => failed,
+    };
+    if let Err(error) = ended {
+        tracing::debug!(%source, %error, "a DNS connection has failed");
+    }
+}
+
+impl Stream {
+    /// Reads the next message; `None` if the client has closed the connection.
+    pub(super) async fn receive(&mut self) -> io::Result<Option<Vec<u8>>> {
+        let read = async {
+            let mut message = vec![0; self.stream.read_u16().await?.into()];
+            self.stream.read_exact(&mut message).await?;
+            io::Result::Ok(message)
+        };
+        match timeout(MESSAGE_TIME, read).await? {
+            Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => Ok(None),
+            message => {
+                self.progress.send_replace(Instant::now());
+                message.map(Some)
+            }
+        }
+    }
+
+    pub(super) async fn send(&mut self, message: &[u8]) -> io::Result<()> {
+        let length = u16::try_from(message.len()).map_err(io::Error::other)?;
+        let framed = [&length.to_be_bytes(), message].concat();
+        timeout(MESSAGE_TIME, self.stream.write_all(&framed)).await??;
+        self.progress.send_replace(Instant::now());
+        Ok(())
+    }
+}

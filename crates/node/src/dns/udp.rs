@@ -1,0 +1,148 @@
+//! Answers datagrams.
+//!
+//! The waiting queries are read and answered first, and the responses are then sent with one system call: the client wakes
+//! up once for all of them. The buffers are used again.
+
+use super::Port;
+use super::exchange::{Channel, Exchange};
+use dns::{Outcome, Transport, rcode};
+use std::io::{self, ErrorKind};
+use std::net::{SocketAddr, UdpSocket};
+use std::sync::Arc;
+use tokio::io::Interest;
+use tokio::io::unix::AsyncFd;
+use tokio::task::{JoinSet, yield_now};
+
+/// A socket that the runtime watches for requests only. With tokio's own, each response would wake the thread again.
+pub(super) type Socket = Arc<AsyncFd<UdpSocket>>;
+
+/// The most datagrams between two turns of the other tasks.
+const BATCH: usize = 32;
+
+/// The longest request. A longer one is cut, and so is malformed.
+const REQUEST_BYTES_MAX: usize = 4096;
+
+/// The most updates and signed requests of one address in progress. Further ones get SERVFAIL.
+const DEFERRED_MAX: usize = 64;
+
+#[expect(
+    deprecated,
+    reason = "the replacement is `unsafe`; its condition holds, because the socket owns its descriptor"
+)]
+pub(super) fn register(socket: UdpSocket) -> io::Result<Socket> {
+    socket.set_nonblocking(true)?;
+    AsyncFd::with_interest(socket, Interest::READABLE).map(Arc::new)
+}
+
+/// Answers requests until the runtime ends.
+pub(super) async fn serve(port: &Arc<Port>, socket: Socket) {
+    let mut server = Server {
+        port,
+        socket: &socket,
+        deferred: JoinSet::new(),
+    };
+    let mut request = vec![0; REQUEST_BYTES_MAX];
+    let mut responses = vec![Vec::new(); BATCH];
+    let mut receivers = Vec::with_capacity(BATCH);
+    while let Ok(mut ready) = socket.readable().await {
+        let mut is_drained = false;
+        for _ in 0..BATCH {
+            match socket.get_ref().recv_from(&mut request) {
+                Ok((length, source)) => {
+                    let room = request
+                        .get(..length)
+                        .zip(responses.get_mut(receivers.len()));
+                    if room.is_some_and(|(bytes, out)| server.answer(bytes, source, out)) {
+                        receivers.push(source);
+                    }
+                }
+                Err(error) if error.kind() == ErrorKind::WouldBlock => {
+                    is_drained = true;
+                    break;
+                }
+                Err(error) => tracing::debug!(%error, "cannot receive a DNS request"),
+            }
+        }
+        send(socket.get_ref(), &receivers, &responses);
+        receivers.clear();
+        match is_drained {
+            true => ready.clear_ready(),
+            false => yield_now().await,
+        }
+    }
+}
+
+struct Server<'a> {
+    port: &'a Arc<Port>,
+    socket: &'a Socket,
+    deferred: JoinSet<()>,
+}
+
+impl Server<'_> {
+    /// Returns whether `out` has a response.
+    fn answer(&mut self, bytes: &[u8], source: SocketAddr, out: &mut Vec<u8>) -> bool {
+        let (view, asker) = (self.port.view(), self.port.asker(source, Transport::Udp));
+        let code = match dns::answer(bytes, &view, asker, out) {
+            Outcome::Answered(code) => code,
+            Outcome::Ignored | Outcome::Transfer(_) => return false,
+            Outcome::Deferred => {
+                if self.defer(bytes, source) || !asker.is_allowed {
+                    return false;
+                }
+                dns::error_reply(bytes, rcode::SERVFAIL, out);
+                rcode::SERVFAIL
+            }
+        };
+        self.port.counts.query(code);
+        true
+    }
+
+    /// Starts the task for an update or a signed request, unless there are too many.
+    fn defer(&mut self, bytes: &[u8], source: SocketAddr) -> bool {
+        while self.deferred.try_join_next().is_some() {}
+        if self.deferred.len() >= DEFERRED_MAX {
+            return false;
+        }
+        let (port, bytes) = (Arc::clone(self.port), bytes.to_vec());
+        let channel = Channel::Udp(Arc::clone(self.socket));
+        self.deferred.spawn(async move {
+            let mut exchange = Exchange::new(Arc::clone(&port), source, channel);
+            if let Err(error) = port.signed.handle(&bytes, &mut exchange).await {
+                tracing::debug!(%source, %error, "cannot send a DNS response");
+            }
+        });
+        true
+    }
+}
+
+/// Sends each response to its receiver. One that cannot be sent is dropped: the client asks again.
+#[cfg(target_os = "linux")]
+fn send(socket: &UdpSocket, receivers: &[SocketAddr], responses: &[Vec<u8>]) {
+    use rustix::net::{MMsgHdr, SendAncillaryBuffer, SendFlags, SocketAddrAny, sendmmsg};
+    use std::io::IoSlice;
+
+    let parts = receivers.iter().zip(responses).map(|(to, bytes)| {
+        let control = SendAncillaryBuffer::default();
+        (SocketAddrAny::from(*to), [IoSlice::new(bytes)], control)
+    });
+    let mut parts: Vec<_> = parts.collect();
+    let messages = parts.iter_mut();
+    let messages = messages.map(|(to, bytes, control)| MMsgHdr::new_with_addr(to, bytes, control));
+    let mut messages: Vec<_> = messages.collect();
+    let mut done = 0;
+    while let Some(rest) = messages.get_mut(done..).filter(|rest| !rest.is_empty()) {
+        done += sendmmsg(socket, rest, SendFlags::empty()).unwrap_or_else(|error| {
+            tracing::debug!(%error, "cannot send a DNS response");
+            1
+        });
+    }
+}
+
+#[cfg(not(target_os = "linux"))]
+fn send(socket: &UdpSocket, receivers: &[SocketAddr], responses: &[Vec<u8>]) {
+    for (to, bytes) in receivers.iter().zip(responses) {
+        if let Err(error) = socket.send_to(bytes, to) {
+            tracing::debug!(%error, "cannot send a DNS response");
+        }
+    }
+}

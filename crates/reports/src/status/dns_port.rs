@@ -1,0 +1,71 @@
+//! The DNS port of a node.
+
+use super::{NodeStatus, some};
+use proto::cluster as pb;
+use serde::Serialize;
+use std::collections::BTreeMap;
+
+/// The settings and the state of the DNS port of a node.
+#[derive(Serialize, Clone, PartialEq, Eq, Debug, Default, utoipa::ToSchema)]
+pub struct DnsPort {
+    /// The zones, in order; the root is `.`.
+    pub zones: Vec<String>,
+    /// The configured addresses, `IP:PORT`.
+    pub addresses: Vec<String>,
+    /// The addresses that are open.
+    pub listening: Vec<String>,
+    /// Why an address is not open.
+    pub problem: Option<String>,
+    /// Whether the node writes a servers file, with which records outside the zones reach dnsmasq, too.
+    pub has_servers_file: bool,
+    /// Whether the resolver of the node passes private addresses only for `permitted_domains`.
+    pub has_rebind_protection: bool,
+    /// The domains that the rebind protection lets pass.
+    pub permitted_domains: Vec<String>,
+}
+
+impl From<pb::DnsPort> for DnsPort {
+    fn from(message: pb::DnsPort) -> Self {
+        let pb::DnsPort {
+            zones,
+            addresses,
+            listening,
+            problem,
+            has_servers_file,
+            has_rebind_protection,
+            permitted_domains,
+        } = message;
+        Self {
+            zones,
+            addresses,
+            listening,
+            problem: some(problem),
+            has_servers_file,
+            has_rebind_protection,
+            permitted_domains,
+        }
+    }
+}
+
+/// The warning for nodes whose ports have different zones: a client that tries the next node would be refused.
+pub(super) fn different_zones(nodes: &[NodeStatus]) -> Option<String> {
+    let mut by_zones = BTreeMap::<_, Vec<_>>::new();
+    for node in nodes.iter().filter(|node| node.reachable) {
+        if let Some(port) = &node.dns {
+            by_zones.entry(&port.zones).or_default().push(&*node.name);
+        }
+    }
+    let groups = by_zones
+        .iter()
+        .map(|(zones, names)| match zones.is_empty() {
+            true => format!("none on {}", names.join(", ")),
+            false => format!("{} on {}", zones.join(" "), names.join(", ")),
+        });
+    let groups: Vec<_> = groups.collect();
+    (groups.len() > 1).then(|| {
+        format!(
+            "the DNS zones differ ({}): set the same `zones` in [dns] on these nodes",
+            groups.join("; ")
+        )
+    })
+}

@@ -1,0 +1,340 @@
+//! Generated zones and queries get the same responses from a node and from Knot, except for a [`Difference`].
+//!
+//! The zone files for Knot come from the generator, not from the node. Names have few different labels, so that wildcards,
+//! empty names and chains of CNAME records meet often.
+
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+
+use hickory_proto::op::{Edns, Message, OpCode, ResponseCode};
+use hickory_proto::rr::{DNSClass, RData, RecordType};
+
+use super::address;
+use crate::support::{Cluster, Knot, SeededRng, wire};
+
+const REVERSE: &str = "10.in-addr.arpa";
+
+#[test]
+fn generated_queries_get_the_responses_of_knot() {
+    compare(1, 500);
+}
+
+#[test]
+fn fifty_thousand_queries_get_the_responses_of_knot() {
+    compare(10, 50_000);
+}
+
+fn compare(zone_count: usize, queries: usize) {
+    if !Knot::can_run() {
+        return;
+    }
+    let mut rng = SeededRng::new();
+    eprintln!("CLUSTER_SEED={}", rng.seed);
+    let mut origins: Vec<_> = (0..zone_count).map(|n| format!("z{n}.lan")).collect();
+    let rows: Vec<_> = (0..zone_count)
+        .flat_map(|n| rows(&mut rng, &origins[n], n))
+        .collect();
+    origins.push(REVERSE.to_owned());
+    let secondary = wire::free_port();
+    let table = format!(
+        "[dns]\nzones = {origins:?}\nlisten = ['127.0.0.1:0']\ntransfer = ['{secondary}']\n"
+    );
+    let cluster = Cluster::with(1, &table);
+    for Row {
+        name,
+        kind,
+        data,
+        ttl,
+    } in &rows
+    {
+        let (kind, ttl) = (kind.to_string(), ttl.to_string());
+        let add = match kind.starts_with('A') && !name.starts_with('*') {
+            true => vec!["host", "add", name, data],
+            false => ["record", "add", name, &kind]
+                .into_iter()
+                .chain(data.split(' '))
+                .collect(),
+        };
+        cluster
+            .via("n1")
+            .run(&[&add[..], &["--ttl", &ttl]].concat())
+            .json();
+    }
+    let files: Vec<_> = origins
+        .iter()
+        .map(|origin| (&**origin, file(origin, &rows)))
+        .collect();
+    let knot = Knot::start(&cluster.scratch("knot"), &files, None);
+    let node = address(&cluster, "n1");
+    for origin in &origins {
+        assert_eq!(
+            wire::transfer(node, origin),
+            wire::transfer(knot.address, origin)
+        );
+    }
+    let mut counts = BTreeMap::<String, usize>::new();
+    for _ in 0..queries {
+        let (query, is_tcp) = (query(&mut rng, &origins, &rows), rng.below(20) == 0);
+        let [ours, knots] = [node, knot.address].map(|server| Response::of(server, &query, is_tcp));
+        let outcome = match Difference::between(&query, &ours, &knots) {
+            _ if ours == knots => format!(
+                "equal, {:?}, {} answers",
+                ours.code,
+                ours.answers.len().min(2)
+            ),
+            Some(difference) => format!("{difference:?}"),
+            None => panic!("{query:?}\nours: {ours:#?}\nKnot: {knots:#?}"),
+        };
+        *counts.entry(outcome).or_default() += 1;
+    }
+    eprintln!("{counts:#?}");
+    let equal = counts
+        .iter()
+        .filter(|(outcome, _)| outcome.starts_with("equal"));
+    assert!(equal.map(|(_, count)| count).sum::<usize>() > queries * 3 / 4);
+}
+
+/// What is compared. The additional section is not: Knot adds the addresses of MX and SRV targets, and a node does not.
+#[derive(PartialEq, Eq, Debug)]
+struct Response {
+    code: ResponseCode,
+    /// AA, TC, RD, RA and CD.
+    flags: [bool; 5],
+    /// Version, and the flag DO.
+    edns: Option<(u8, bool)>,
+    /// With its letter case.
+    question: Vec<String>,
+    answers: Vec<String>,
+    authorities: Vec<String>,
+    /// The targets of the CNAME records, in their order.
+    chain: Vec<String>,
+}
+
+/// The known differences; docs/dns-port.md lists them.
+#[derive(Debug)]
+enum Difference {
+    /// Both answer ANY with one set, but not with the same.
+    OtherSetForAny,
+    /// Knot ends a chain after five CNAME records, and a node after eight.
+    LongerChain,
+    /// A node follows a CNAME record into its other zones.
+    ChainIntoOtherZone,
+}
+
+impl Difference {
+    fn between(query: &Message, ours: &Response, knots: &Response) -> Option<Self> {
+        let question = &query.queries[0];
+        if (ours.edns, &ours.question) != (knots.edns, &knots.question)
+            || knots.code != ResponseCode::NoError
+        {
+            return None;
+        }
+        if question.query_type() == RecordType::ANY {
+            let has_set = |one: &Response| !one.answers.is_empty() || one.flags[1];
+            return (has_set(ours) && has_set(knots)).then_some(Self::OtherSetForAny);
+        }
+        let is_truncated = ours.flags[1];
+        if !is_truncated && !ours.chain.starts_with(&knots.chain) {
+            return None;
+        }
+        let zone = question.name().to_lowercase().trim_to(2).to_string();
+        match knots.chain.last()? {
+            last if last.ends_with(".lan.") && !last.ends_with(&zone) => {
+                Some(Self::ChainIntoOtherZone)
+            }
+            _ if knots.chain.len() == 5 => Some(Self::LongerChain),
+            _ => None,
+        }
+    }
+}
+
+impl Response {
+    fn of(server: SocketAddr, query: &Message, is_tcp: bool) -> Self {
+        let request = query.to_vec().unwrap();
+        let bytes = match is_tcp {
+            true => wire::tcp(server, &request),
+            false => wire::udp(server, &request).unwrap(),
+        };
+        let message = Message::from_vec(&bytes).unwrap();
+        let head = &message.metadata;
+        // A client discards the records of a truncated response.
+        let kept = |records| if head.truncation { &[][..] } else { records };
+        let chain = kept(&message.answers)
+            .iter()
+            .filter_map(|record| match &record.data {
+                RData::CNAME(target) => Some(target.0.to_lowercase().to_string()),
+                _ => None,
+            });
+        Self {
+            code: head.response_code,
+            flags: [
+                head.authoritative,
+                head.truncation,
+                head.recursion_desired,
+                head.recursion_available,
+                head.checking_disabled,
+            ],
+            edns: message
+                .edns
+                .as_ref()
+                .map(|edns| (edns.version(), edns.flags().dnssec_ok)),
+            question: message
+                .queries
+                .iter()
+                .map(|it| it.name().to_ascii())
+                .collect(),
+            answers: wire::lines(kept(&message.answers)),
+            authorities: wire::lines(kept(&message.authorities)),
+            chain: chain.collect(),
+        }
+    }
+}
+
+struct Row {
+    name: String,
+    kind: RecordType,
+    data: String,
+    ttl: u32,
+}
+
+fn pick<T: Clone>(rng: &mut SeededRng, all: &[T]) -> T {
+    all[rng.below(all.len())].clone()
+}
+
+/// `origin`, after up to `depth` of these labels.
+fn name(rng: &mut SeededRng, labels: &[&str], depth: usize, origin: &str) -> String {
+    let labels = (0..rng.below(depth + 1)).map(|_| format!("{}.", pick(rng, labels)));
+    labels.collect::<String>() + origin
+}
+
+/// The rows of the zone with this number.
+fn rows(rng: &mut SeededRng, origin: &str, number: usize) -> Vec<Row> {
+    use RecordType::{A, AAAA, CNAME, MX, SRV, TXT};
+    let mut rows = Vec::<Row>::new();
+    while rows.len() < 25 {
+        let owner = pick(rng, &["", "", "*."]).to_owned() + &name(rng, &["a", "b", "c"], 3, origin);
+        let domain = pick(
+            rng,
+            &[origin, origin, origin, origin, "z0.lan", "example.com"],
+        );
+        let target = name(rng, &["a", "b", "c", "x"], 2, domain);
+        let kind = pick(rng, &[A, A, A, AAAA, CNAME, CNAME, CNAME, MX, SRV, TXT]);
+        let data = match kind {
+            A => format!("10.{number}.{}.{}", rng.below(2), rng.below(4)),
+            AAAA => format!("fd00::{}", 1 + rng.below(4)),
+            CNAME => format!("{target}."),
+            MX => format!("{} {target}.", rng.below(3)),
+            SRV => format!("0 0 {} {target}.", rng.below(3)),
+            _ => "t".repeat(pick(rng, &[1, 200, 700, 1500])),
+        };
+        let mut others = rows.iter().filter(|row| row.name == owner);
+        let conflicts = others.any(|row| {
+            kind == CNAME || row.kind == CNAME || (row.kind, &row.data) == (kind, &data)
+        });
+        if !conflicts && (kind, &*owner) != (CNAME, origin) {
+            let ttl = pick(rng, &[0, 60, 300]);
+            rows.push(Row {
+                name: owner,
+                kind,
+                data,
+                ttl,
+            });
+        }
+    }
+    rows
+}
+
+/// The zone file: each set has its lowest TTL, and an address has the reverse name of its first host.
+fn file(origin: &str, rows: &[Row]) -> String {
+    let mut text = Knot::APEX.to_owned();
+    let mut reverse = BTreeMap::new();
+    for Row {
+        name, kind, data, ..
+    } in rows
+    {
+        if *kind == RecordType::A && !name.starts_with('*') {
+            reverse.entry(reverse_name(data)).or_insert(name);
+        }
+        let set = rows
+            .iter()
+            .filter(|row| (&row.name, row.kind) == (name, *kind));
+        let ttl = set.map(|row| row.ttl).min().unwrap();
+        let strings = data
+            .as_bytes()
+            .chunks(255)
+            .map(|it| str::from_utf8(it).unwrap());
+        if name.ends_with(origin) {
+            text += &format!(
+                "{name}. {ttl} {kind} {}\n",
+                strings.collect::<Vec<_>>().join(" ")
+            );
+        }
+    }
+    for (owner, name) in reverse.iter().filter(|_| origin == REVERSE) {
+        text += &format!("{owner}. 60 PTR {name}.\n");
+    }
+    text
+}
+
+fn reverse_name(address: &str) -> String {
+    address.rsplit('.').collect::<Vec<_>>().join(".") + ".in-addr.arpa"
+}
+
+fn query(rng: &mut SeededRng, origins: &[String], rows: &[Row]) -> Message {
+    use RecordType::{A, AAAA, ANY, CNAME, HTTPS, MX, NS, PTR, SOA, SRV, TXT, Unknown};
+    let (origin, row) = (pick(rng, origins), &rows[rng.below(rows.len())]);
+    let kind = pick(
+        rng,
+        &[
+            A,
+            A,
+            A,
+            AAAA,
+            ANY,
+            CNAME,
+            HTTPS,
+            MX,
+            NS,
+            PTR,
+            SOA,
+            SRV,
+            TXT,
+            Unknown(999),
+        ],
+    );
+    let (name, kind) = match rng.below(20) {
+        0 => (name(rng, &["a", "lan"], 2, ""), kind),
+        1 | 2 => (
+            name(rng, &["0", "0", "1", "2", "01"], 4, REVERSE),
+            pick(rng, &[PTR, PTR, kind]),
+        ),
+        3..9 => (
+            row.name.replace('*', pick(rng, &["*", "x", "x.x"])),
+            pick(rng, &[row.kind, kind]),
+        ),
+        _ => (
+            name(rng, &["a", "b", "c", "x", "*", "A", "é"], 4, &origin),
+            kind,
+        ),
+    };
+    let name = if rng.below(4) == 0 {
+        name.to_ascii_uppercase()
+    } else {
+        name
+    };
+    let mut message = wire::query(&name, kind);
+    message.metadata.recursion_desired = rng.below(2) == 0;
+    message.metadata.checking_disabled = rng.below(10) == 0;
+    if rng.below(2) == 0 {
+        let edns = message.edns.insert(Edns::new());
+        edns.set_max_payload(pick(rng, &[512, 1000, 1232, 4096]));
+        edns.set_dnssec_ok(rng.below(4) == 0);
+        edns.set_version(u8::from(rng.below(50) == 0));
+    }
+    match rng.below(100) {
+        0 => message.metadata.op_code = OpCode::Status,
+        1 => _ = message.queries[0].set_query_class(DNSClass::HS),
+        _ => {}
+    }
+    message
+}
