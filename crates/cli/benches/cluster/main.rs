@@ -14,6 +14,7 @@
 
 mod channel;
 mod deleted;
+mod dns_port;
 mod elections;
 mod etcd;
 mod gaps;
@@ -30,7 +31,7 @@ mod watching;
 
 type Section = (&'static str, fn());
 
-const SECTIONS: [Section; 18] = [
+const SECTIONS: [Section; 19] = [
     ("load", reading::load),
     ("one", reading::one),
     ("many", reading::many),
@@ -48,6 +49,7 @@ const SECTIONS: [Section; 18] = [
     ("router", joined::router),
     ("witness", joined::witness),
     ("deleted", deleted::deleted),
+    ("dns", dns_port::dns),
     ("idle", quiet::idle),
 ];
 

@@ -126,7 +126,7 @@ async fn many(ours: &Ours) {
     assert_eq!(finished.load(Ordering::Relaxed), WATCHERS);
 }
 
-fn host(net: &str, number: usize) -> v1::AddHostRequest {
+pub(crate) fn host(net: &str, number: usize) -> v1::AddHostRequest {
     v1::AddHostRequest {
         ip_address: format!("{net}.{}.{}", number / 250, number % 250 + 1),
         hostname: format!("watched-{number}.test"),
@@ -135,7 +135,7 @@ fn host(net: &str, number: usize) -> v1::AddHostRequest {
 }
 
 /// A connection to a node, with the certificate of a client or of another node.
-async fn channel(ours: &Ours, node: &str, identity: &str) -> Channel {
+pub(crate) async fn channel(ours: &Ours, node: &str, identity: &str) -> Channel {
     let dir = ours.dir();
     connect(
         &ours.address(node),
