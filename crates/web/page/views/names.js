@@ -12,6 +12,7 @@ import { attempt, save } from '../toast.js';
 import { Action, Empty, Failure, Head, html, Icon, Menu, Missing, Name, Notice, Prose, Search, Segments, State, useRested } from '../ui.js';
 import { asHost, NewName, pathOf } from './name-form.js';
 
+/** @import { ComponentChildren } from 'preact' */
 /** @import { Change, Host } from '../types.js' */
 /** @typedef {{ key: string, kind: string, host: Host, hosts: Host[], changed: string }} Row a failover name has several hosts */
 /** @typedef {{ host: Host, field: 'ip_address' | 'comment', text: string }} Draft */
@@ -186,7 +187,7 @@ function NameRow({ row, index, isPicked, toggle, draft, setDraft }) {
   const type = host.type && (/^A+$/.test(host.type) ? 'Wildcard' : host.type);
   const shown = isFailover ? failover?.addresses.join(', ') : answer(host).replace(/\.$/, '').replace(/^\d+ \d+ (\d+) (\S+)$/, host.type === 'SRV' ? '$2:$1' : '$&');
 
-  /** A cell that a click turns into a field. @param {Draft['field']} field @param {unknown} content */
+  /** A cell that a click turns into a field. @param {Draft['field']} field @param {ComponentChildren} content */
   function editable(field, content) {
     if (draft?.field === field) return html`<${Cell} draft=${draft} current=${host} setDraft=${setDraft} />`;
     if (!may('editor') || isFailover || !host[field] || obstacle()) return content;
