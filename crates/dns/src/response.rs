@@ -139,7 +139,7 @@ impl<'a> Response<'a> {
         }
         let header = [
             self.header.id,
-            RESPONSE | self.header.flags & COPIED | flags | rcode & 0xf,
+            RESPONSE | (self.header.flags & COPIED) | flags | (rcode & 0xf),
             (self.records_at > HEADER_BYTES).into(),
             self.answers,
             self.authorities,

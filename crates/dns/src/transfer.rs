@@ -165,7 +165,7 @@ pub(crate) fn replaces_reverse(row: &Host) -> bool {
 }
 
 /// The flags of a NOTIFY request: its opcode, and AA.
-const NOTIFY: u16 = opcode::NOTIFY << 11 | 0x0400;
+const NOTIFY: u16 = (opcode::NOTIFY << 11) | 0x0400;
 
 /// The NOTIFY request for a zone, with its SOA record.
 #[must_use]
@@ -185,6 +185,6 @@ pub fn notify(id: u16, zone: &Zone, serial: u32) -> Vec<u8> {
 pub fn notified(bytes: &[u8]) -> Option<(u16, u16)> {
     let &[id_high, id_low, high, low, ..] = bytes.first_chunk::<HEADER_BYTES>()?;
     let flags = u16::from_be_bytes([high, low]);
-    let is_response = flags & 0xf800 == RESPONSE | opcode::NOTIFY << 11;
+    let is_response = (flags & 0xf800) == RESPONSE | (opcode::NOTIFY << 11);
     is_response.then_some((u16::from_be_bytes([id_high, id_low]), flags & 0xf))
 }

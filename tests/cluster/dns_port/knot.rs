@@ -83,6 +83,10 @@ fn compare(zone_count: usize, queries: usize) {
                 ours.answers.len().min(2)
             ),
             Some(difference) => format!("{difference:?}"),
+            // A node does not compress the target of a CNAME record, and so may truncate a few bytes earlier.
+            None if !knots.chain.is_empty() && Response::of(node, &query, true) == knots => {
+                "TruncatedEarlier".to_owned()
+            }
             None => panic!("{query:?}\nours: {ours:#?}\nKnot: {knots:#?}"),
         };
         *counts.entry(outcome).or_default() += 1;
@@ -210,8 +214,16 @@ fn name(rng: &mut SeededRng, labels: &[&str], depth: usize, origin: &str) -> Str
 /// The rows of the zone with this number.
 fn rows(rng: &mut SeededRng, origin: &str, number: usize) -> Vec<Row> {
     use RecordType::{A, AAAA, CNAME, MX, SRV, TXT};
-    let mut rows = Vec::<Row>::new();
-    while rows.len() < 25 {
+    // Chance seldom makes a long chain.
+    let chain = (0..7).filter(|_| number == 0).map(|n| Row {
+        name: format!("c{n}.chain.{origin}"),
+        kind: CNAME,
+        data: format!("c{}.chain.{origin}.", n + 1),
+        ttl: 60,
+    });
+    let mut rows: Vec<_> = chain.collect();
+    let count = rows.len() + 25;
+    while rows.len() < count {
         let owner = pick(rng, &["", "", "*."]).to_owned() + &name(rng, &["a", "b", "c"], 3, origin);
         let domain = pick(
             rng,

@@ -100,7 +100,12 @@ fn write_files(ours: &Ours, names: usize) {
         "$TTL 60\n@ SOA localhost. hostmaster.localhost. 1 60 10 2592000 5\n@ NS localhost.\n"
             .to_owned();
     for number in 0..names {
-        let address = format!("10.{}.{}.{}", number >> 16, number >> 8 & 255, number & 255);
+        let address = format!(
+            "10.{}.{}.{}",
+            number >> 16,
+            (number >> 8) & 255,
+            number & 255
+        );
         hosts += &format!("{address} host-{number}.test\n");
         zone += &format!("host-{number} A {address}\n");
         queries += &format!("host-{}.test A\n", number * 7919 % names);

@@ -131,3 +131,29 @@ impl Stream {
         Ok(())
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn connections_from_outside_allow_are_replaced_first_and_replace_no_others() {
+        let (mut tasks, mut connections) = (JoinSet::<()>::new(), Connections::default());
+        let mut open = |connections: &mut Connections, is_allowed| {
+            let has_room = connections.make_room(is_allowed);
+            connections.0.extend(has_room.then(|| Open {
+                task: tasks.spawn(std::future::pending()),
+                is_allowed,
+                progress: watch::channel(Instant::now()).1,
+            }));
+            has_room
+        };
+        for number in 1..=CONNECTIONS_MAX {
+            assert!(open(&mut connections, number < CONNECTIONS_MAX));
+        }
+        assert!(open(&mut connections, false));
+        assert!(open(&mut connections, true));
+        assert!(!open(&mut connections, false));
+        assert_eq!(connections.0.len(), CONNECTIONS_MAX);
+    }
+}
