@@ -59,6 +59,16 @@ scenario('a new account chooses a password, signs in, and gets the controls of i
     assert.deepEqual(await changing.allInnerTexts(), [], view);
   }
 
+  allow(/status of 403.*password/);
+  await button(page, 'Change password').click();
+  await field(page, 'Current password').fill('not the password');
+  await field(page, 'New password').fill(`${PASSWORD} staple`);
+  await button(page, 'Save').click();
+  assert.match(await errorAt(page, 'Current password'), /wrong/i);
+  await field(page, 'Current password').fill(PASSWORD);
+  await button(page, 'Save').click();
+  await sees(page, 'Password changed');
+
   // The stream ends with the role, and the page asks again who it is.
   allow(/status of 401/);
   await open(page, 'names');

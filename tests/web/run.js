@@ -23,5 +23,6 @@ if (!process.env.ROUTER_HOSTS_WEB) {
   process.exit(2);
 }
 
-for (const file of ['access', 'names', 'history', 'import', 'nodes', 'layout', 'faults']) await import(`./${file}.test.js`);
+// No name moves in the first minute after a restart, and the first invitation adds an authority: hence this order.
+for (const file of ['access', 'names', 'history', 'import', 'nodes', 'layout', 'faults', 'invitation']) await import(`./${file}.test.js`);
 await (await import('./browser.js')).runScenarios(process.argv.slice(2));

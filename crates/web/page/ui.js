@@ -3,7 +3,7 @@
 import htm from 'htm';
 import { h } from 'preact';
 import { useEffect, useId, useRef, useState } from 'preact/hooks';
-import { sentence } from './format.js';
+import { moment, sentence } from './format.js';
 import { may, obstacle, reload } from './state.js';
 
 /** @import { ComponentChildren } from 'preact' */
@@ -101,8 +101,10 @@ export const Search = ({ label, placeholder, value, problem, onInput }) => html`
 export const Notice = ({ tone = 'warn', title, action, role, children }) => html`
   <div class="notice ${tone}" role=${role}><${Icon} name=${tone === 'accent' ? 'info' : 'warn'} /><div><b>${title}</b>${children}</div>${action}</div>`;
 
-/** A message of the API as a sentence, with its `quoted` parts as code. @param {{ text: string }} props */
-export const Prose = ({ text }) => sentence(text).split(/`([^`]*)`/).map((part, index) => (index % 2 ? html`<code>${part}</code>` : part));
+/** A message of the API as a sentence, with its `quoted` parts as code and its times in local time. @param {{ text: string }} props */
+export const Prose = ({ text }) => sentence(text).split(/`([^`]*)`/).map((part, index) => (index % 2 ? html`<code>${part}</code>` : part.replace(TIME, moment)));
+
+const TIME = /\d{4}-\d\d-\d\dT[\d:.]+Z/g;
 
 /** @param {{ error: ApiError }} props */
 export const Failure = ({ error }) => html`

@@ -175,8 +175,13 @@ function Invite() {
   async function onSubmit() {
     const { name, role, replaces } = form.values;
     const { token } = await changeOnce('/cluster/invitations', { method: 'POST', body: { role, name: name.trim() || undefined, replaces: replaces || undefined } });
+    // The second of two nodes needs the folder of the third vote.
+    const staying = state.status?.nodes.filter((node) => node.name !== replaces) ?? [];
+    const folder = role === 'voter' && staying.length === 1 && staying[0].vote_folder;
     openDialog(html`
-      <${Secret} title="The invitation" text="router-hosts cluster join ${token}" withQr>Run this on the new machine, as root, within 15 minutes. It works once. Keep it secret.<//>`);
+      <${Secret} title="The invitation" text="router-hosts cluster join ${token}${folder ? ` --vote '${folder.replaceAll("'", "'\\''")}'` : ''}" withQr>
+        Run this on the new machine, as root, within 15 minutes. It works once. Keep it secret.${folder && ' Change the folder of --vote if that machine has another path.'}
+      <//>`);
   }
   const replaceable = state.status?.nodes.map(({ name }) => [name, name]) ?? [];
   return html`
