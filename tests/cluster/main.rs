@@ -19,6 +19,7 @@ mod copies;
 mod damage;
 mod degraded;
 mod dev;
+mod dev_dns;
 mod disk;
 mod dns_connect;
 mod dns_port;

@@ -4,6 +4,7 @@
 
 mod cluster_view;
 pub(crate) mod junit;
+pub(crate) mod resolves;
 
 use crate::bench;
 use crate::output::{AssertionReport, VerifyReport};
@@ -25,6 +26,8 @@ pub(crate) enum Assertion {
     Equal,
     /// Every acknowledged write in this file exists.
     NoLostWrites(PathBuf),
+    /// A DNS server answers these addresses.
+    Resolves(resolves::Resolves),
 }
 
 /// Checks an assertion, repeatedly for up to `within`. `local` is the directory of a `dev` cluster, whose hosts files
@@ -36,34 +39,36 @@ pub(crate) async fn check(
     assertion: &Assertion,
     within: Duration,
     local: Option<&Path>,
-    settings: &Settings,
+    settings: Result<&Settings, Failure>,
     timeout: Option<Duration>,
 ) -> Result<AssertionReport, Failure> {
     let began = Instant::now();
     let (detail, problems) = match assertion {
         Assertion::NoLostWrites(file) => {
-            let mut client = Client::new(settings, timeout)?;
+            let mut client = Client::new(settings?, timeout)?;
             compare_writes(&bench::verify::run(file, &mut client).await?)
         }
         Assertion::Converged | Assertion::Equal => {
-            let mut interrupt = Interrupt::watch();
-            tokio::select! {
-                biased;
-                () = interrupt.comes() => {
-                    let message = "interrupted before a result";
-                    return Err(Failure::of(reasons::INTERRUPTED, message));
-                }
-                found = compare_nodes(assertion, within, local, settings, timeout) => found?,
-            }
+            interruptible(compare_nodes(assertion, within, local, settings?, timeout)).await?
         }
+        Assertion::Resolves(resolves) => interruptible(resolves.compare(within, timeout)).await?,
     };
     Ok(AssertionReport {
-        assertion: assertion.to_string(),
+        assertion: assertion.command().to_owned(),
         holds: problems.is_empty(),
         took_ms: u64::try_from(began.elapsed().as_millis()).unwrap_or(u64::MAX),
         detail,
         problems,
     })
+}
+
+async fn interruptible<T>(work: impl Future<Output = Result<T, Failure>>) -> Result<T, Failure> {
+    let mut interrupt = Interrupt::watch();
+    tokio::select! {
+        biased;
+        () = interrupt.comes() => Err(Failure::of(reasons::INTERRUPTED, "interrupted before a result")),
+        found = work => found,
+    }
 }
 
 /// Polls all nodes until the assertion holds or the next poll would begin after `within`. Returns a summary and the
@@ -120,12 +125,24 @@ fn compare_writes(verified: &VerifyReport) -> (String, Vec<String>) {
     (detail, problems.collect())
 }
 
+impl Assertion {
+    const fn command(&self) -> &'static str {
+        match self {
+            Self::Converged => "converged",
+            Self::Equal => "equal",
+            Self::NoLostWrites(_) => "no-lost-writes",
+            Self::Resolves(_) => "resolves",
+        }
+    }
+}
+
+/// Its name in a JUnit file.
 impl fmt::Display for Assertion {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        out.write_str(self.command())?;
         match self {
-            Self::Converged => out.write_str("converged"),
-            Self::Equal => out.write_str("equal"),
-            Self::NoLostWrites(_) => out.write_str("no-lost-writes"),
+            Self::Resolves(resolves) => write!(out, " {}", resolves.name.as_str()),
+            _ => Ok(()),
         }
     }
 }

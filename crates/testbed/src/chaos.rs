@@ -71,6 +71,11 @@ fn failure(FaultRejection { kind, message }: FaultRejection) -> Failure {
         RejectionKind::NotFound => reasons::CHAOS_NOT_FOUND,
         RejectionKind::NoLeader => reasons::CHAOS_NO_LEADER,
         RejectionKind::NoChaos => reasons::NO_CHAOS,
+        RejectionKind::NoDns => {
+            let hint = "start it again with `router-hosts dev --dns 127.0.0.1:0`";
+            return Failure::usage(message).hint(hint);
+        }
+        RejectionKind::Unclean => reasons::NODE_ENDED,
         RejectionKind::Failed => reasons::CHAOS,
     };
     Failure::of(row, message)

@@ -11,6 +11,9 @@ mod certificates;
 mod cluster;
 pub(crate) mod control;
 mod data_dir;
+mod detach;
+pub(crate) mod dns;
+mod example;
 mod failure;
 mod fault_flags;
 mod fault_runner;
@@ -22,7 +25,9 @@ pub(crate) mod node_selector;
 mod nodes;
 mod ports;
 pub(crate) mod process;
+mod ready;
 mod role_faults;
+mod run_settings;
 mod script;
 mod signals;
 pub(crate) mod sites;
@@ -41,18 +46,22 @@ use std::time::Duration;
 use tokio::process::Command;
 use tokio::time::{sleep, timeout};
 
+use self::dns::{DnsOptions, DnsPorts};
+use crate::ready_file::Ready;
 use active_faults::StartTimes;
 use client::failure::{Exit, Failure, reasons};
 use client::output::{Output, shell_word};
 use cluster::ClusterClient;
-use control::{Control, FaultRequest};
+use control::{Answer, Control, FaultRejection, FaultReply, FaultRequest, RejectionKind};
 use data_dir::ClusterDir;
 use failure::{exit_failure, io_failure};
 use fault_flags::Flag;
 use fault_runner::FaultRunner;
 use layout::{ClusterOptions, Layout};
 use live_table::{LiveTable, overview};
+use node_selector::NodeAction;
 use process::{Down, Node, NodeError, State};
+use ready::ReadyFiles;
 use role_faults::RoleFaults;
 use script::Script;
 use signals::{Signals, StopSignal};
@@ -72,6 +81,12 @@ pub(crate) struct DevOptions {
     pub(crate) chaos: bool,
     /// The networks in which the nodes probe targets, beside loopback.
     pub(crate) allow_checks: Vec<hosts::Network>,
+    pub(crate) dns: Option<DnsOptions>,
+    /// Commands that each node runs after it has written its hosts file.
+    pub(crate) hooks: Vec<String>,
+    /// Whether example names are added.
+    pub(crate) example: bool,
+    pub(crate) ready_file: Option<PathBuf>,
     pub(crate) then: WhenReady,
 }
 
@@ -80,6 +95,10 @@ pub(crate) struct DevOptions {
 pub(crate) enum WhenReady {
     /// Displays the nodes until a signal arrives.
     Watch,
+    /// Leaves the cluster to a process in the background.
+    Detach,
+    /// This is that process, with the directory that the first one has chosen.
+    Detached(PathBuf),
     /// Compares the hosts files and stops.
     Once,
     /// Runs a program and stops when it ends.
@@ -104,10 +123,26 @@ pub(crate) async fn run(options: DevOptions, output: &Output) -> Result<u8, Fail
             &cause,
         )
     })?;
-    let dir = ClusterDir::open(options.dir.as_deref())?;
+    let dir = match &options.then {
+        WhenReady::Detach => return detach::start(&options, &program, signals, output).await,
+        WhenReady::Detached(root) => {
+            rustix::process::setsid().map_err(|cause| {
+                io_failure(reasons::SIGNALS, "cannot leave the terminal", &cause.into())
+            })?;
+            ClusterDir::lock(root.clone(), options.dir.is_none())?
+        }
+        _ => ClusterDir::open(options.dir.as_deref())?,
+    };
+    let ready_files = ReadyFiles::new(dir.path(), options.ready_file.as_deref())?;
     let layout = start::prepare_files(dir.path(), options.cluster, output).await?;
     sites::set(&layout, &options.sites)?;
     let web = WebAccess::prepare(&layout)?;
+    let dns = match &options.dns {
+        Some(dns) => Some(DnsPorts::open(dns, &layout).await?),
+        None => None,
+    };
+    run_settings::set(&layout, dns.as_ref(), &options.hooks)?;
+    let ready = ready::describe(&layout, web, dns.as_ref());
     let (nodes, links) = start::create_nodes(&layout, options.chaos, output).await?;
     let nodes = nodes.allowing_checks(&options.allow_checks);
     let control = Control::listen(layout.root())?;
@@ -119,16 +154,19 @@ pub(crate) async fn run(options: DevOptions, output: &Output) -> Result<u8, Fail
             cluster: ClusterClient::of(&layout),
             program,
             links,
+            dns,
             start_times: StartTimes::default(),
             role_faults: RoleFaults::default(),
         },
         layout,
-        web,
+        ready,
+        stop_requests: Vec::new(),
         control,
         signals,
         output,
     };
-    let ran = cluster.run_to_end(&options).await;
+    let ran = cluster.run_to_end(&options, &ready_files).await;
+    drop(ready_files);
     let stopped = cluster.stop(ran.is_ok()).await;
     let ended = match (ran, stopped) {
         (Ok(0), Err(failure)) => Err(failure),
@@ -140,13 +178,30 @@ pub(crate) async fn run(options: DevOptions, output: &Output) -> Result<u8, Fail
             ran
         }
     };
+    // After `dev stop`, the ports and the directory are free.
+    let stop_requests = std::mem::take(&mut cluster.stop_requests);
+    drop(cluster);
     if let Some(kept) = dir.release(keeps_data(&ended)) {
         output.note(&format!(
             "dev: logs and data are kept in {}",
             kept.display()
         ));
     }
+    for request in stop_requests {
+        request.answer(&stop_answer(&ended)).await;
+    }
     ended
+}
+
+/// The answer to `dev stop`: the failure of a detached `dev` has no other reader.
+fn stop_answer(ended: &Result<u8, Failure>) -> Answer {
+    match ended {
+        Ok(_) => Answer::Done(FaultReply::default()),
+        Err(failure) => Answer::Refused(FaultRejection {
+            kind: RejectionKind::Unclean,
+            message: format!("the cluster has stopped, but {}", failure.message),
+        }),
+    }
 }
 
 /// Whether logs and data are kept: after failures, but not after usage errors and signals.
@@ -187,7 +242,9 @@ fn check_readable(file: Option<&Path>) -> Result<(), Failure> {
 /// A cluster whose nodes run.
 struct RunningCluster<'a> {
     layout: Layout,
-    web: Option<WebAccess>,
+    ready: Ready,
+    /// Those of `dev stop`, which are answered at the end.
+    stop_requests: Vec<FaultRequest>,
     runner: FaultRunner,
     control: Control,
     signals: Signals,
@@ -211,7 +268,11 @@ enum Stopped {
 
 impl RunningCluster<'_> {
     /// Starts the nodes and does what the options say. The nodes still run when this returns.
-    async fn run_to_end(&mut self, options: &DevOptions) -> Result<u8, Failure> {
+    async fn run_to_end(
+        &mut self,
+        options: &DevOptions,
+        files: &ReadyFiles,
+    ) -> Result<u8, Failure> {
         let Self {
             runner,
             signals,
@@ -219,17 +280,35 @@ impl RunningCluster<'_> {
             output,
             ..
         } = self;
-        let copies = tokio::select! {
-            up = start::start_nodes(runner, layout, options, output) => up?,
+        let start = async {
+            let copies = start::start_nodes(runner, layout, options, output).await?;
+            let targets = match options.example {
+                true => Some(example::fill(&runner.program, layout, output).await?),
+                false => None,
+            };
+            Ok::<_, Failure>((copies, targets))
+        };
+        let (copies, _targets) = tokio::select! {
+            up = start => up?,
             signal = signals.next() => return Ok(signal.status()),
         };
         if let Some(copies) = &copies {
             output.report(copies)?;
         }
-        if self.web.is_some() && !matches!(options.then, WhenReady::Once) {
+        if self.ready.web.is_some() && !matches!(options.then, WhenReady::Once) {
             web::note_link(&self.runner.program, &self.layout, self.output).await;
         }
+        if let Some(address) = self.ready.dns {
+            self.output.note(&format!("dev: DNS at {address}"));
+        }
+        files.write(&self.ready)?;
         match &options.then {
+            WhenReady::Detach | WhenReady::Detached(_) => loop {
+                let event = self.event().await;
+                if self.handle(event).await.is_some() {
+                    return Ok(0);
+                }
+            },
             WhenReady::Once => Ok(0),
             WhenReady::Run { program, args } => self.run(program, args).await,
             WhenReady::Watch => self.watch().await,
@@ -289,14 +368,11 @@ impl RunningCluster<'_> {
         for name in OTHER_CLUSTERS {
             command.env_remove(name);
         }
-        command
-            .env("ROUTER_HOSTS_CONFIG", self.layout.client_config())
-            .env("ROUTER_HOSTS_DEV", self.layout.root());
-        if let Some(WebAccess { url, token, ca }) = &self.web {
-            command
-                .env("ROUTER_HOSTS_WEB", url)
-                .env("ROUTER_HOSTS_WEB_TOKEN", token)
-                .env("ROUTER_HOSTS_WEB_CA", ca);
+        for (name, value) in self.ready.variables() {
+            match value {
+                Some(value) => command.env(name, value),
+                None => command.env_remove(name),
+            };
         }
         if let Some(path) = path_with_program(&self.runner.program) {
             command.env("PATH", path);
@@ -367,6 +443,10 @@ impl RunningCluster<'_> {
                     self.output.failure(&failure);
                 }
                 None
+            }
+            Event::Fault(stop) if stop.request.verb == NodeAction::Stop => {
+                self.stop_requests.push(stop);
+                Some(StopSignal::Terminate)
             }
             Event::Fault(fault) => tokio::select! {
                 answer = self.runner.apply(&fault.request) => {

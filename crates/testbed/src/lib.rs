@@ -12,9 +12,11 @@ mod chaos;
 mod commands;
 #[cfg(feature = "dev")]
 mod dev;
+mod dns_transport;
 #[cfg(feature = "dev")]
 mod health_ports;
 mod output;
+mod ready_file;
 mod seeded_rng;
 
 pub use commands::assert::{AssertArgs, run as run_assert};

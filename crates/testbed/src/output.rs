@@ -8,6 +8,8 @@ pub(crate) mod chaos;
 pub(crate) mod chaos_run;
 #[cfg(feature = "dev")]
 pub(crate) mod dev;
+#[cfg(feature = "dev")]
+mod ready;
 
 pub(crate) use assertions::AssertionReport;
 pub(crate) use bench::{

@@ -26,6 +26,9 @@ const NOT_RUN: &[(&str, &str)] = &[
         "router-hosts dev",
         "each is a cluster of its own; tests/cluster/dev.rs has three of them",
     ),
+    ("router-hosts dev stop", DEV_DNS),
+    ("router-hosts chaos dns", DEV_DNS),
+    ("router-hosts assert resolves", DEV_DNS),
     ("router-hosts chaos", "they are run below"),
     ("router-hosts session", "they are run below"),
     ("router-hosts chaos run", "it takes a minute"),
@@ -53,6 +56,7 @@ const NOT_RUN: &[(&str, &str)] = &[
 
 const SETS_UP: &str = "tests/cluster/joining.rs sets up machines";
 const CONNECTS: &str = "it changes services; tests/cluster/dns_connect.rs runs it";
+const DEV_DNS: &str = "it needs a cluster of its own; tests/cluster/dev_dns.rs runs it";
 const NEEDS_TWO: &str = "it needs two nodes; tests/cluster/two_boxes.rs has them";
 
 fn reference() -> String {

@@ -146,6 +146,7 @@ impl Step {
         let links = |verb, way, kind| Request {
             verb,
             nodes: vec![self.on.to_owned()],
+            dns: None,
             links: Some(LinkFault {
                 from: Vec::new(),
                 way,

@@ -188,7 +188,7 @@ async fn wait_converged(
     settings: &Settings,
 ) -> Result<(Option<u64>, Vec<String>), Failure> {
     let wanted = Assertion::Converged;
-    match assertions::check(&wanted, CONVERGED_LIMIT, Some(dir), settings, None).await {
+    match assertions::check(&wanted, CONVERGED_LIMIT, Some(dir), Ok(settings), None).await {
         Ok(found) => Ok((found.holds.then_some(found.took_ms), found.problems)),
         Err(failure) if failure.exit == Exit::Interrupted => Err(failure),
         Err(failure) => Ok((None, vec![failure.message])),

@@ -1,6 +1,7 @@
 //! The command `assert`: checks a cluster and exits with the result.
 
 use crate::assertions::junit::{self, Case};
+use crate::assertions::resolves::{Resolves, Server};
 use crate::assertions::{self, Assertion};
 use crate::output::AssertionReport;
 use clap::{Args, Subcommand};
@@ -10,6 +11,8 @@ use client::flags::{Global, parse_duration};
 use client::output::Output;
 use client::settings::Settings;
 use client::signals;
+use hosts::Hostname;
+use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::thread;
@@ -76,6 +79,25 @@ Example:
         /// File that `bench --acked` wrote
         file: PathBuf,
     },
+    /// A DNS server answers a name with exactly these addresses
+    #[command(after_help = "\
+The server is that of `dev --dns`, or the one that --server names as IP[:PORT]; it need not be a
+node. Only the address families of the given addresses are compared.
+
+Examples:
+  router-hosts assert resolves app.lan 10.0.0.9 --within 5s
+  router-hosts assert resolves nas.lan 192.168.1.10 fd00::10 --server 192.168.1.1")]
+    Resolves {
+        /// The name
+        #[arg(value_name = "NAME", value_parser = Hostname::parse)]
+        hostname: Hostname,
+        /// All its IPv4 addresses, all its IPv6 addresses, or both
+        #[arg(required = true, value_name = "IP", value_delimiter = ',')]
+        addresses: Vec<IpAddr>,
+        /// Repeat the check for up to this time [default: check once]
+        #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
+        within: Option<Duration>,
+    },
 }
 
 /// Runs `router-hosts assert` and returns its exit status.
@@ -97,20 +119,35 @@ pub fn run(global: &Global, args: AssertArgs) -> ExitCode {
     let environment =
         |name: &str| variable(name).filter(|_| !dir_wins || name == "ROUTER_HOSTS_FORMAT");
     let began = Instant::now();
+    // `resolves` needs no settings, and its --server is no node.
+    let is_dns = matches!(args.command, AssertCommand::Resolves { .. });
+    if is_dns {
+        flags.server.clear();
+    }
     let settings = loop {
         let settings = Settings::load(&flags, &environment);
         let last = began.elapsed() + INTERVAL > args.command.within();
-        if settings.is_ok() || last || !is_starting(local.as_deref()) {
+        if settings.is_ok() || is_dns || last || !is_starting(local.as_deref()) {
             break settings;
         }
         thread::sleep(INTERVAL);
     };
     let settings = settings.map_err(|error| Failure::of(reasons::CONFIG, chain(&error)));
     let output = output(global, &settings);
-    let result = settings.and_then(|settings| {
-        let evaluated = evaluate(args, began, local.as_deref(), &settings, global, &output);
-        in_one_thread(evaluated)
-    });
+    let result = match settings {
+        Err(failure) if !is_dns => Err(failure),
+        settings => {
+            let settings = settings.as_ref().map_err(Failure::clone);
+            in_one_thread(evaluate(
+                args,
+                began,
+                local.as_deref(),
+                settings,
+                global,
+                &output,
+            ))
+        }
+    };
     ended(&output, result)
 }
 
@@ -128,7 +165,7 @@ impl AssertCommand {
     fn within(&self) -> Duration {
         match self {
             Self::Converged { within } => *within,
-            Self::Equal { within } => within.unwrap_or_default(),
+            Self::Equal { within } | Self::Resolves { within, .. } => within.unwrap_or_default(),
             Self::NoLostWrites { .. } => Duration::ZERO,
         }
     }
@@ -139,12 +176,12 @@ async fn evaluate(
     args: AssertArgs,
     began: Instant,
     local: Option<&Path>,
-    settings: &Settings,
+    settings: Result<&Settings, Failure>,
     global: &Global,
     output: &Output,
 ) -> Result<(), Failure> {
     let AssertArgs {
-        dir: _,
+        dir,
         junit,
         name,
         command,
@@ -154,6 +191,15 @@ async fn evaluate(
         AssertCommand::Converged { .. } => Assertion::Converged,
         AssertCommand::Equal { .. } => Assertion::Equal,
         AssertCommand::NoLostWrites { file } => Assertion::NoLostWrites(file),
+        AssertCommand::Resolves {
+            hostname,
+            addresses,
+            ..
+        } => Assertion::Resolves(Resolves {
+            name: hostname,
+            addresses: addresses.into_iter().collect(),
+            server: dns_server(&global.server, dir, local)?,
+        }),
     };
     junit.as_deref().map(junit::check).transpose()?;
     let report = assertions::check(&assertion, within, local, settings, global.timeout).await;
@@ -176,6 +222,29 @@ async fn evaluate(
         output.report(report)?;
     }
     verdict
+}
+
+/// The server of --server, else that of --dir, else that of the environment.
+fn dns_server(
+    typed: &[String],
+    dir: Option<PathBuf>,
+    local: Option<&Path>,
+) -> Result<Server, Failure> {
+    let variable = std::env::var("ROUTER_HOSTS_DNS")
+        .ok()
+        .filter(|address| !address.is_empty());
+    match (typed, dir, variable, local) {
+        ([address], ..) => Server::parse(address),
+        ([_, _, ..], ..) => Err(Failure::usage(
+            "`assert resolves` asks one DNS server: name only one with --server",
+        )),
+        ([], Some(dir), ..) => Ok(Server::OfDev(dir)),
+        ([], None, Some(address), _) => Server::parse(&address),
+        ([], None, None, Some(dir)) => Ok(Server::OfDev(dir.to_owned())),
+        ([], None, None, None) => Err(Failure::usage(
+            "no DNS server is named: use --server, or --dir with the directory of `dev --dns`",
+        )),
+    }
 }
 
 fn verdict(report: &AssertionReport) -> Result<(), Failure> {

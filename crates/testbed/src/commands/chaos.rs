@@ -1,5 +1,7 @@
 //! The command `chaos`: faults on the nodes of a running `dev`, and on the links between them.
 
+mod dns;
+
 use crate::assertions::junit::{self, Case};
 use crate::chaos;
 use crate::dev::control::{Direction, FaultReply, LinkFault, LinkFaultKind, Request};
@@ -130,10 +132,12 @@ Every node of `dev --chaos` has this hook. It runs after the next change of the 
 Example:
   router-hosts chaos hook-fail all")]
     HookFail(NodeArgs),
+    /// Break the DNS answers for a name
+    Dns(dns::DnsArgs),
     /// End all faults of nodes and their links; start or resume nodes that do not run
     #[command(after_help = "Examples:\n  router-hosts chaos heal\n  router-hosts chaos heal n2")]
     Heal {
-        /// Name, `leader`, `follower` or `all` [default: all]
+        /// Name, `leader`, `follower`, `all`, or the name of a DNS fault [default: all]
         #[arg(value_name = "NODE")]
         nodes: Vec<String>,
     },
@@ -381,6 +385,7 @@ impl ChaosCommand {
             Self::HookFail(NodeArgs { nodes }) => {
                 ("hook-fail", Request::of(NodeAction::HookFail, nodes))
             }
+            Self::Dns(fault) => ("dns", fault.request()?),
             Self::Heal { nodes } => ("heal", Request::of(NodeAction::Heal, nodes)),
             // `execute` handles runs before.
             Self::Status | Self::Run { .. } => {
@@ -432,6 +437,7 @@ impl LinkArgs {
         Request {
             verb,
             nodes,
+            dns: None,
             links: Some(LinkFault {
                 from,
                 way: match one_way {

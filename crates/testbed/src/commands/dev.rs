@@ -1,15 +1,21 @@
 //! The command `dev`: runs a test cluster on this machine.
 
+use crate::chaos;
+use crate::dev::control::Request;
+use crate::dev::dns::DnsOptions;
 use crate::dev::layout::ClusterOptions;
+use crate::dev::node_selector::NodeAction;
 use crate::dev::sites::NodeSite;
 use crate::dev::{self, DevOptions, WhenReady};
-use clap::Args;
+use clap::{Args, Subcommand};
 use client::command::{ended, in_one_thread};
 use client::failure::Failure;
 use client::flags::Global;
 use client::output::{Format, Output};
+use hosts::Hostname;
 use hosts::Network;
 use std::ffi::OsString;
+use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
@@ -17,15 +23,18 @@ use std::process::ExitCode;
 #[derive(Args, Debug)]
 #[command(after_help = "\
 Examples:
+  router-hosts dev --example
   router-hosts dev --import examples/home.hosts --once
   router-hosts dev --dir lab --import home.hosts
   router-hosts dev --sites berlin,berlin,paris
   router-hosts dev --nodes 5 --run sh examples/failover.sh
   router-hosts dev --chaos --run sh examples/chaos.sh
+  router-hosts dev --dns 127.0.0.1:0 --detach --ready-file ready.json --dir lab
 
 The command of --run inherits ROUTER_HOSTS_CONFIG and ROUTER_HOSTS_DEV, which select this cluster,
 and finds this program first in PATH. `dev` exits with its status. ROUTER_HOSTS_WEB,
-ROUTER_HOSTS_WEB_TOKEN and ROUTER_HOSTS_WEB_CA are the URL, a token and the CA for the JSON API.
+ROUTER_HOSTS_WEB_TOKEN and ROUTER_HOSTS_WEB_CA are the URL, a token and the CA for the JSON API, and
+ROUTER_HOSTS_DNS is the address of --dns. --detach prints these variables for `eval`.
 
 `dev` prints tables also in a pipe, because people read the logs of CI jobs. For programs, use
 --format json.
@@ -33,37 +42,14 @@ ROUTER_HOSTS_WEB_TOKEN and ROUTER_HOSTS_WEB_CA are the URL, a token and the CA f
 While `dev` runs, `router-hosts chaos` can kill, restart and pause nodes. With --chaos it can also
 cut, delay and drop traffic between nodes, and fail their disk writes and hooks.")]
 pub struct DevArgs {
-    /// Number of nodes, 1 to 9 [default: 3, or one for each of --sites]
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u8).range(1..=9))]
-    nodes: Option<u8>,
-    /// A site for each node, in order; an empty one for none [default: those of the first start]
-    #[arg(long, value_name = "SITE,…", value_delimiter = ',')]
-    sites: Vec<NodeSite>,
     /// Directory of the cluster; a second start continues with its data [default: a temporary one,
     /// removed after a clean end]
     #[arg(long)]
     dir: Option<PathBuf>,
-    /// Import a hosts file through a follower and compare the hosts files of all nodes; `-` for
-    /// standard input
-    #[arg(long, value_name = "FILE")]
-    import: Option<PathBuf>,
-    /// Connect the nodes through this process, which `chaos` needs for faults of links, disks and hooks;
-    /// this costs some speed
-    #[arg(long)]
-    chaos: bool,
-    /// Also probe the targets of failover checks in this network, such as 10.1.0.0/24; repeatable
-    /// [default: only loopback]
-    #[arg(long, value_name = "NETWORK")]
-    allow_checks: Vec<Network>,
-    /// Port of the first node; the others use the following ports [default: free ports]
-    #[arg(long, value_name = "PORT", value_parser = clap::value_parser!(u16).range(1..))]
-    base_port: Option<u16>,
-    /// Stop once the cluster is ready, and the import and the comparison are done
-    #[arg(long, conflicts_with = "run")]
-    once: bool,
-    /// Run a command once the cluster is ready, and stop when it ends; takes the rest of the line
-    #[arg(long, value_name = "CMD", num_args = 1.., allow_hyphen_values = true)]
-    run: Vec<OsString>,
+    #[command(flatten)]
+    start: StartArgs,
+    #[command(subcommand)]
+    command: Option<DevCommand>,
     // Replaces the global flag, whose help has another default. Both get the same value.
     /// Output format [default: table]
     #[arg(
@@ -76,27 +62,114 @@ pub struct DevArgs {
     format: Option<Format>,
 }
 
+#[derive(Subcommand, Debug)]
+enum DevCommand {
+    /// Stop a running cluster, and wait until its nodes have ended
+    #[command(after_help = "\
+The command fails if a node has exited by itself, or does not shut down cleanly.
+
+Example:
+  router-hosts dev stop --dir lab")]
+    Stop {
+        /// Directory of the running `dev` [env: ROUTER_HOSTS_DEV]
+        #[arg(long)]
+        dir: Option<PathBuf>,
+    },
+}
+
+#[derive(Args, Default, PartialEq, Debug)]
+struct StartArgs {
+    /// Number of nodes, 1 to 9 [default: 3, or one for each of --sites]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u8).range(1..=9))]
+    nodes: Option<u8>,
+    /// A site for each node, in order; an empty one for none [default: those of the first start]
+    #[arg(long, value_name = "SITE,…", value_delimiter = ',')]
+    sites: Vec<NodeSite>,
+    /// Import a hosts file through a follower and compare the hosts files of all nodes; `-` for
+    /// standard input
+    #[arg(long, value_name = "FILE")]
+    import: Option<PathBuf>,
+    /// Add the names of an example household
+    #[arg(long, conflicts_with_all = ["import", "once"])]
+    example: bool,
+    /// Answer DNS queries at this address, such as 127.0.0.1:5353; port 0 selects a free port
+    #[arg(long, value_name = "IP:PORT")]
+    dns: Option<SocketAddr>,
+    /// A further zone for updates and transfers, beside `lan` and `.`; repeatable
+    #[arg(long, value_name = "ZONE", requires = "dns", value_parser = Hostname::parse)]
+    zone: Vec<Hostname>,
+    /// A shell command that each node runs after it has written its hosts file; repeatable
+    #[arg(long, value_name = "CMD")]
+    hook: Vec<String>,
+    /// Connect the nodes through this process, which `chaos` needs for faults of links, disks and hooks;
+    /// this costs some speed
+    #[arg(long)]
+    chaos: bool,
+    /// Also probe the targets of failover checks in this network, such as 10.1.0.0/24; repeatable
+    /// [default: only loopback]
+    #[arg(long, value_name = "NETWORK")]
+    allow_checks: Vec<Network>,
+    /// Port of the first node; the others use the following ports [default: free ports]
+    #[arg(long, value_name = "PORT", value_parser = clap::value_parser!(u16).range(1..))]
+    base_port: Option<u16>,
+    /// Write the addresses of the cluster to this file as JSON once it is ready
+    #[arg(long, value_name = "FILE", conflicts_with = "once")]
+    ready_file: Option<PathBuf>,
+    /// Return once the cluster is ready, and leave it running until `dev stop`
+    #[arg(long, conflicts_with_all = ["once", "run"])]
+    detach: bool,
+    /// Marks the process that --detach has started
+    #[arg(long, hide = true, requires = "detach")]
+    detached_in: Option<PathBuf>,
+    /// Stop once the cluster is ready, and the import and the comparison are done
+    #[arg(long, conflicts_with = "run")]
+    once: bool,
+    /// Run a command once the cluster is ready, and stop when it ends; takes the rest of the line
+    #[arg(long, value_name = "CMD", num_args = 1.., allow_hyphen_values = true)]
+    run: Vec<OsString>,
+}
+
 /// Runs `router-hosts dev` and returns its exit status.
 pub fn run(global: &Global, args: DevArgs) -> ExitCode {
     let output = Output::new(args.format.or(Some(Format::Table)), global.notes());
-    match options(args).and_then(|options| in_one_thread(dev::run(options, &output))) {
+    let result = match args.command {
+        None => options(args.dir, args.start)
+            .and_then(|options| in_one_thread(dev::run(options, &output))),
+        Some(_) if args.start != StartArgs::default() => Err(Failure::usage(
+            "`dev stop` has no options of a start: name only --dir",
+        )),
+        Some(DevCommand::Stop { dir }) => in_one_thread(stop(dir.or(args.dir), &output)),
+    };
+    match result {
         Ok(status) => ExitCode::from(status),
         Err(failure) => ended(&output, Err(failure)),
     }
 }
 
-fn options(args: DevArgs) -> Result<DevOptions, Failure> {
-    let DevArgs {
+async fn stop(dir: Option<PathBuf>, output: &Output) -> Result<u8, Failure> {
+    let request = Request::of(NodeAction::Stop, Vec::new());
+    chaos::send(&chaos::directory(dir)?, &request).await?;
+    output.note("dev: all nodes stopped");
+    Ok(0)
+}
+
+fn options(dir: Option<PathBuf>, args: StartArgs) -> Result<DevOptions, Failure> {
+    let StartArgs {
         nodes,
         sites,
-        dir,
         import,
+        example,
+        dns,
+        zone,
+        hook,
+        ready_file,
+        detach,
+        detached_in,
         base_port,
         chaos,
         allow_checks,
         once,
         run,
-        format: _,
     } = args;
     let nodes = match (nodes, u8::try_from(sites.len())) {
         (nodes, Ok(0)) => nodes,
@@ -113,6 +186,7 @@ fn options(args: DevArgs) -> Result<DevOptions, Failure> {
             args: words.collect(),
         },
         None if once => WhenReady::Once,
+        None if detach => detached_in.map_or(WhenReady::Detach, WhenReady::Detached),
         None => WhenReady::Watch,
     };
     Ok(DevOptions {
@@ -122,6 +196,13 @@ fn options(args: DevArgs) -> Result<DevOptions, Failure> {
         import,
         chaos,
         allow_checks,
+        dns: dns.map(|address| DnsOptions {
+            address,
+            zones: zone,
+        }),
+        hooks: hook,
+        example,
+        ready_file,
         then,
     })
 }

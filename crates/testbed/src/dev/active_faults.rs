@@ -166,7 +166,7 @@ impl StartTimes {
     }
 }
 
-fn counted(count: u64, one: &str, many: &str) -> Option<String> {
+pub(super) fn counted(count: u64, one: &str, many: &str) -> Option<String> {
     match count {
         0 => None,
         1 => Some(format!("1 {one}")),

@@ -19,6 +19,7 @@ use tokio::net::{UnixListener, UnixStream};
 use tokio::time::timeout;
 
 use super::data_dir::temporary;
+use super::dns::DnsFault;
 use super::layout::PRIVATE;
 use super::node_selector::NodeAction;
 use crate::output::{FaultReport, NodeReport};
@@ -34,6 +35,8 @@ pub(crate) struct Request {
     /// For link faults: the links of these nodes, and the fault.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) links: Option<LinkFault>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) dns: Option<DnsFault>,
 }
 
 impl Request {
@@ -43,6 +46,7 @@ impl Request {
             verb,
             nodes,
             links: None,
+            dns: None,
         }
     }
 }
@@ -126,6 +130,10 @@ pub(crate) enum RejectionKind {
     NoLeader,
     /// `dev` was started without `--chaos`.
     NoChaos,
+    /// `dev` was started without `--dns`.
+    NoDns,
+    /// `dev` has stopped with a failure.
+    Unclean,
     /// The state of the node does not allow it, or the fault could not be started.
     Failed,
 }

@@ -19,7 +19,8 @@ use super::layout::{CLUSTER, PASSABLE, make_directory};
 #[derive(Debug)]
 pub(crate) struct ClusterDir {
     path: PathBuf,
-    temporary: Option<TempDir>,
+    /// Whether it is removed when this is dropped.
+    is_temporary: bool,
     _lock: File,
 }
 
@@ -51,17 +52,18 @@ impl ClusterDir {
     pub(crate) fn open(dir: Option<&Path>) -> Result<Self, ClusterDirError> {
         remove_abandoned(&env::temp_dir());
         if let Some(dir) = dir {
-            return Self::lock(dir.to_owned(), None);
+            return Self::lock(dir.to_owned(), false);
         }
         let made = temporary(TEMPORARY_PREFIX, PASSABLE);
         let made = made.map_err(|cause| ClusterDirError::Directory {
             path: env::temp_dir(),
             cause,
         })?;
-        Self::lock(made.path().to_owned(), Some(made))
+        Self::lock(made.keep(), true)
     }
 
-    fn lock(root: PathBuf, temporary: Option<TempDir>) -> Result<Self, ClusterDirError> {
+    /// Locks this directory, which is created if necessary.
+    pub(super) fn lock(root: PathBuf, is_temporary: bool) -> Result<Self, ClusterDirError> {
         let unusable = |cause| ClusterDirError::Directory {
             path: root.clone(),
             cause,
@@ -99,15 +101,15 @@ impl ClusterDir {
         file.set_len(0).map_err(unusable)?;
         writeln!(file, "{}", std::process::id()).map_err(unusable)?;
         // Only while the lock is held: a marker with a free lock means that the directory is abandoned.
-        let marked = match &temporary {
-            Some(_) => File::create(root.join(MARKER)).map(drop),
-            None => remove_marker(&root),
+        let marked = match is_temporary {
+            true => File::create(root.join(MARKER)).map(drop),
+            false => remove_marker(&root),
         };
         marked.map_err(unusable)?;
         Ok(Self {
             // Nodes run in other working directories, so they need an absolute path.
             path: fs::canonicalize(&root).map_err(unusable)?,
-            temporary,
+            is_temporary,
             _lock: file,
         })
     }
@@ -118,13 +120,22 @@ impl ClusterDir {
     }
 
     /// Releases the directory. A temporary one is removed, unless `kept`: then its path is returned.
-    pub(crate) fn release(self, kept: bool) -> Option<PathBuf> {
-        let temporary = self.temporary?;
-        kept.then(|| {
+    pub(crate) fn release(mut self, kept: bool) -> Option<PathBuf> {
+        (self.is_temporary && kept).then(|| {
             // With the marker, the next `dev` would remove the directory.
             remove_marker(&self.path).ok();
-            temporary.keep()
+            self.is_temporary = false;
+            self.path.clone()
         })
+    }
+}
+
+impl Drop for ClusterDir {
+    fn drop(&mut self) {
+        if self.is_temporary {
+            // The next `dev` removes a directory that remains.
+            fs::remove_dir_all(&self.path).ok();
+        }
     }
 }
 

@@ -13,6 +13,7 @@ use super::cluster::{self, ClusterClient};
 use super::control::{
     Answer, Direction, FaultRejection, FaultReply, LinkFault, LinkFaultKind, RejectionKind, Request,
 };
+use super::dns::{DnsFault, DnsPorts};
 use super::fault_flags::Flag;
 use super::links::{Delay, Link, LinkFaults, Links, Loss};
 use super::node_selector::{self, Candidate, NodeAction, SelectionError};
@@ -31,6 +32,7 @@ pub(crate) struct FaultRunner {
     /// The program to start as a node: the running one.
     pub(crate) program: PathBuf,
     pub(crate) links: Option<Links>,
+    pub(crate) dns: Option<DnsPorts>,
     pub(crate) start_times: StartTimes,
     pub(crate) role_faults: RoleFaults,
 }
@@ -38,7 +40,11 @@ pub(crate) struct FaultRunner {
 impl FaultRunner {
     /// Executes a request. If it fails, some of the selected nodes may already be affected.
     pub(crate) async fn apply(&mut self, request: &Request) -> Answer {
-        let performed = self.execute(request).await;
+        let performed = match &request.dns {
+            Some(fault) => self.break_dns(fault).await,
+            None if request.verb == NodeAction::Heal => self.heal_with_dns(request).await,
+            None => self.execute(request).await,
+        };
         self.update_faults();
         match performed {
             Ok(reply) => Answer::Done(reply),
@@ -46,9 +52,52 @@ impl FaultRunner {
         }
     }
 
+    async fn break_dns(&self, fault: &DnsFault) -> Result<FaultReply, FaultRejection> {
+        let dns = self.dns.as_ref().ok_or_else(|| FaultRejection {
+            kind: RejectionKind::NoDns,
+            message: "this `dev` was started without --dns".to_owned(),
+        })?;
+        let begun = dns.proxy.begin(fault).await;
+        let kind = RejectionKind::Failed;
+        let faults = vec![begun.map_err(|message| FaultRejection { kind, message })?];
+        Ok(FaultReply {
+            faults,
+            ..FaultReply::default()
+        })
+    }
+
+    /// Heals nodes and names. A selector is a name if that has a DNS fault.
+    async fn heal_with_dns(&mut self, request: &Request) -> Result<FaultReply, FaultRejection> {
+        let is_all = request.nodes.is_empty() || request.nodes.iter().any(|one| one == "all");
+        let (mut rest, mut ended) = (request.clone(), Vec::new());
+        for FaultReport { node: name, .. } in self.dns_faults() {
+            let is_name =
+                |selector: &String| selector.trim_end_matches('.').eq_ignore_ascii_case(&name);
+            if is_all || request.nodes.iter().any(is_name) {
+                rest.nodes.retain(|selector| !is_name(selector));
+                ended.extend(self.dns.as_ref().and_then(|dns| dns.proxy.end(&name)));
+            }
+        }
+        let mut reply = match is_all || !rest.nodes.is_empty() {
+            true => self.execute(&rest).await?,
+            false => FaultReply::default(),
+        };
+        reply.faults.extend(ended);
+        Ok(reply)
+    }
+
+    fn dns_faults(&self) -> Vec<FaultReport> {
+        self.dns.iter().flat_map(|dns| dns.proxy.faults()).collect()
+    }
+
     async fn execute(&mut self, request: &Request) -> Result<FaultReply, FaultRejection> {
         self.update_faults();
-        let Request { verb, nodes, links } = request;
+        let Request {
+            verb,
+            nodes,
+            links,
+            dns: _,
+        } = request;
         let nodes: Vec<_> = nodes
             .iter()
             .map(|selector| self.node_of_fault(selector, *verb))
@@ -80,7 +129,8 @@ impl FaultRunner {
                 };
                 self.change(&chosen, &far, fault)?
             }
-            (NodeAction::Partition | NodeAction::Delay | NodeAction::Drop, None) => {
+            (NodeAction::Partition | NodeAction::Delay | NodeAction::Drop, None)
+            | (NodeAction::Dns | NodeAction::Stop, _) => {
                 return Err(invalid("the request names no fault"));
             }
             (NodeAction::DiskFull, _) => self.set(Flag::DiskFull, &chosen)?,
@@ -90,7 +140,7 @@ impl FaultRunner {
                 self.heal(&chosen).await?;
                 healed
             }
-            (NodeAction::Status, _) => self.affecting(&chosen),
+            (NodeAction::Status, _) => [self.affecting(&chosen), self.dns_faults()].concat(),
             (
                 NodeAction::Kill | NodeAction::Pause | NodeAction::Resume | NodeAction::Restart,
                 _,
@@ -244,6 +294,17 @@ impl FaultRunner {
         let now = active_faults::list(&self.nodes, self.links.as_ref());
         self.start_times.update(&now);
         self.role_faults.update(&now);
+        if let Some(dns) = &self.dns {
+            let running = self
+                .nodes
+                .iter()
+                .enumerate()
+                .filter(|(_, node)| node.state() == State::Running);
+            let ports: Vec<_> = running
+                .filter_map(|(index, _)| dns.of_node(index))
+                .collect();
+            dns.proxy.set_nodes(&ports);
+        }
     }
 
     fn affecting(&self, chosen: &[usize]) -> Vec<FaultReport> {

@@ -8,6 +8,8 @@
 //! DIR/web-token      the token of `admin:dev` for the JSON API
 //! DIR/n1/ …          config.toml, cert.pem, key.pem, data/, hosts, log, pid, chaos/
 //! DIR/dev.lock       locked while a `dev` runs in DIR
+//! DIR/dev.log        output of `dev --detach`
+//! DIR/ready.json     addresses of the cluster, while it is ready
 //! DIR/dev.temporary  exists if DIR is temporary and is to be removed
 //! DIR/dev.sock       control socket for `router-hosts chaos`
 //! DIR/chaos.lock     locked during a `chaos run`
@@ -285,19 +287,26 @@ impl Layout {
     /// Adds the hook for `chaos hook-fail` to the configuration of every node, or removes it. Other settings are kept.
     pub(crate) fn set_hook(&self, wanted: bool) -> Result<(), LayoutError> {
         for member in &self.members {
-            let path = self.node(member).join("config.toml");
-            let text = fs::read_to_string(&path).map_err(|cause| LayoutError::Read {
-                path: path.clone(),
-                cause,
-            })?;
-            let without = text.replace(HOOK, "");
-            let new = match wanted {
-                true => without + HOOK,
-                false => without,
-            };
-            if new != text {
-                write_private(&path, &new)?;
-            }
+            let hook = if wanted { HOOK } else { "" };
+            self.edit_config(member, |text| text.replace(HOOK, "") + hook)?;
+        }
+        Ok(())
+    }
+
+    /// Changes the configuration of a node.
+    pub(super) fn edit_config(
+        &self,
+        member: &Member,
+        edit: impl FnOnce(&str) -> String,
+    ) -> Result<(), LayoutError> {
+        let path = self.node(member).join("config.toml");
+        let text = fs::read_to_string(&path).map_err(|cause| LayoutError::Read {
+            path: path.clone(),
+            cause,
+        })?;
+        let new = edit(&text);
+        if new != text {
+            write_private(&path, &new)?;
         }
         Ok(())
     }

@@ -20,8 +20,12 @@ pub(crate) enum NodeAction {
     Drop,
     DiskFull,
     HookFail,
+    /// A fault of the DNS proxy, which concerns no node.
+    Dns,
     Heal,
     Status,
+    /// Ends `dev` itself.
+    Stop,
 }
 
 /// The name and the state of a node.
@@ -62,6 +66,8 @@ impl NodeAction {
             Self::Drop => "drop packets of",
             Self::DiskFull => "fill the disk of",
             Self::HookFail => "fail the hook of",
+            Self::Dns => "break the answers for",
+            Self::Stop => "stop",
             Self::Heal => "heal",
             Self::Status => "show",
         }
@@ -79,6 +85,8 @@ impl NodeAction {
             Self::Drop => "dropping packets of",
             Self::DiskFull => "filled the disk of",
             Self::HookFail => "failed the hook of",
+            Self::Dns => "broke the answers for",
+            Self::Stop => "stopped",
             Self::Heal => "healed",
             Self::Status => "shown",
         }

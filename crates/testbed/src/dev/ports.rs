@@ -5,7 +5,7 @@
 //! 32768 on Linux and at 49152 elsewhere (RFC 6335).
 
 use std::io;
-use std::net::{Ipv4Addr, TcpListener};
+use std::net::{Ipv4Addr, TcpListener, UdpSocket};
 use std::time::Duration;
 
 use tokio::time::{Instant, sleep};
@@ -39,7 +39,10 @@ pub(crate) fn free(count: u8, seed: u128) -> Result<Vec<u16>, NoPort> {
         if held.len() == usize::from(count) {
             break;
         }
-        if let Ok(listener) = TcpListener::bind((Ipv4Addr::LOCALHOST, port)) {
+        // A DNS port needs UDP, too.
+        if let Ok(listener) = TcpListener::bind((Ipv4Addr::LOCALHOST, port))
+            && UdpSocket::bind((Ipv4Addr::LOCALHOST, port)).is_ok()
+        {
             held.push((port, listener));
         }
     }

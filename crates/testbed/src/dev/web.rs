@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
 use identity::issue::write_private;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 use super::failure::io_failure;
 use super::layout::{Layout, LayoutError, Member};
@@ -15,7 +15,7 @@ use client::failure::{Failure, reasons};
 use client::output::Output;
 
 /// What a program needs to call the JSON API.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Debug)]
 pub(super) struct WebAccess {
     /// That of the first node, without a final slash.
     pub(super) url: String,

@@ -20,10 +20,10 @@ pub(crate) struct ChaosReport {
 /// An active fault and the evidence that it took effect.
 #[derive(Serialize, Deserialize, Clone, PartialEq, Eq, Debug)]
 pub(crate) struct FaultReport {
-    /// `kill`, `pause`, `partition`, `delay`, `drop`, `disk-full` or `hook-fail`; `ended` for a node that exited
+    /// `kill`, `pause`, `partition`, `delay`, `drop`, `disk-full`, `hook-fail` or `dns`; `ended` for a node that exited
     /// without a fault.
     pub(crate) fault: String,
-    /// The affected node, or the sender on a link.
+    /// The affected node, the sender on a link, or the name of a DNS fault.
     pub(crate) node: String,
     /// The receiver on a link.
     pub(crate) to: Option<String>,
@@ -129,6 +129,11 @@ impl Report for ChaosReport {
                 healed => format!("healed:\n{}", faults(page, healed)),
             };
         }
+        if self.verb == "dns" {
+            let line =
+                |fault: &FaultReport| format!("{done} {}: {}\n", fault.node, fault.description());
+            return self.faults.iter().map(line).collect();
+        }
         let line = |node: &NodeReport| {
             let role = node
                 .role
@@ -148,7 +153,15 @@ impl Report for ChaosReport {
             row.push(active.collect::<Vec<_>>().join("; "));
             row
         });
-        std::iter::once(names).chain(rows).collect()
+        let of_names = self
+            .faults
+            .iter()
+            .filter(|fault| fault.fault == "dns")
+            .map(|fault| {
+                let row = [fault.node.as_str(), "", "", "", "", &fault.description()];
+                row.map(str::to_owned).to_vec()
+            });
+        std::iter::once(names).chain(rows).chain(of_names).collect()
     }
 }
 

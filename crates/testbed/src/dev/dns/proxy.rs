@@ -1,0 +1,341 @@
+//! The DNS proxy of `dev`: forwards each message unchanged to a running node, unless a fault affects it.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::net::SocketAddr;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use hickory_proto::op::{Message, MessageType, OpCode, Query, ResponseCode};
+use hickory_proto::rr::{Name, RecordType};
+use tokio::io::copy_bidirectional;
+use tokio::net::{TcpListener, TcpStream, UdpSocket};
+use tokio::task::JoinSet;
+use tokio::time::{sleep, timeout};
+
+use super::fault::{ActiveFault, DnsFault, DnsFaultKind, Effect, patterns, reply_to};
+use crate::dns_transport::{
+    DATAGRAM_BYTES_MAX, ask_by_tcp, ask_by_udp, read_message, write_message,
+};
+use crate::output::FaultReport;
+
+/// The state that the tasks of the proxy share.
+#[derive(Debug)]
+pub(crate) struct Proxy(Mutex<State>);
+
+#[derive(Debug)]
+struct State {
+    /// The DNS ports of the nodes that run, in the order in which they are asked.
+    nodes: Vec<SocketAddr>,
+    /// By their names.
+    faults: BTreeMap<String, ActiveFault>,
+}
+
+#[derive(Copy, Clone, PartialEq, Eq)]
+enum Transport {
+    Udp,
+    Tcp,
+}
+
+/// A reply, and the connection to the node if more messages follow there.
+type Reply = (Vec<u8>, Option<TcpStream>);
+
+impl Proxy {
+    pub(super) fn new(nodes: Vec<SocketAddr>) -> Self {
+        let faults = BTreeMap::new();
+        Self(Mutex::new(State { nodes, faults }))
+    }
+
+    /// Sets the nodes that run. Those that have just started are asked last.
+    pub(crate) fn set_nodes(&self, running: &[SocketAddr]) {
+        let nodes = &mut self.state().nodes;
+        nodes.retain(|node| running.contains(node));
+        for node in running {
+            if !nodes.contains(node) {
+                nodes.push(*node);
+            }
+        }
+    }
+
+    /// Begins a fault, in place of an earlier one of the same name.
+    ///
+    /// # Errors
+    /// The reason why it cannot begin.
+    pub(crate) async fn begin(
+        &self,
+        DnsFault { name, kind }: &DnsFault,
+    ) -> Result<FaultReport, String> {
+        let mut answers = Vec::new();
+        if *kind == DnsFaultKind::Stale {
+            for asked in STALE_TYPES {
+                let answer = self.present_answer(name, asked).await;
+                answers.push(answer.ok_or_else(|| format!("no node answers for {name}"))?);
+            }
+        }
+        let fault = ActiveFault::new(kind.clone(), answers);
+        let report = fault.report(name);
+        let faults = &mut self.state().faults;
+        if faults.len() == FAULTS_MAX && !faults.contains_key(name) {
+            return Err(format!("{FAULTS_MAX} names have a fault already"));
+        }
+        faults.insert(name.clone(), fault);
+        Ok(report)
+    }
+
+    /// The active faults.
+    pub(crate) fn faults(&self) -> Vec<FaultReport> {
+        let state = self.state();
+        state
+            .faults
+            .iter()
+            .map(|(name, fault)| fault.report(name))
+            .collect()
+    }
+
+    /// Ends the fault of this name, if there is one.
+    pub(crate) fn end(&self, name: &str) -> Option<FaultReport> {
+        Some(self.state().faults.remove(name)?.report(name))
+    }
+
+    pub(super) async fn serve_udp(self: Arc<Self>, socket: UdpSocket) {
+        let (socket, mut queries) = (Arc::new(socket), JoinSet::new());
+        let mut buffer = vec![0; DATAGRAM_BYTES_MAX];
+        loop {
+            tokio::select! {
+                received = socket.recv_from(&mut buffer), if queries.len() < PENDING_MAX => {
+                    // Such an error concerns one datagram, which its sender repeats.
+                    let Ok((length, client)) = received else { continue };
+                    let query = buffer.get(..length).unwrap_or_default().to_vec();
+                    let (proxy, socket) = (Arc::clone(&self), Arc::clone(&socket));
+                    queries.spawn(async move {
+                        if let Some((reply, _)) = proxy.answer(&query, Transport::Udp).await {
+                            socket.send_to(&reply, client).await.ok();
+                        }
+                    });
+                }
+                Some(_) = queries.join_next() => {}
+            }
+        }
+    }
+
+    pub(super) async fn serve_tcp(self: Arc<Self>, listener: TcpListener) {
+        let mut connections = JoinSet::new();
+        loop {
+            tokio::select! {
+                accepted = listener.accept(), if connections.len() < PENDING_MAX => match accepted {
+                    Ok((client, _)) => _ = connections.spawn(Arc::clone(&self).converse(client)),
+                    // This process may have no free file descriptor.
+                    Err(_) => sleep(ACCEPT_PAUSE).await,
+                },
+                // An error ends only its connection, which the client notices.
+                Some(_) = connections.join_next() => {}
+            }
+        }
+    }
+
+    async fn converse(self: Arc<Self>, mut client: TcpStream) -> io::Result<()> {
+        loop {
+            let query = timeout(IDLE_LIMIT, read_message(&mut client)).await??;
+            let Some((reply, node)) = self.answer(&query, Transport::Tcp).await else {
+                continue;
+            };
+            timeout(IDLE_LIMIT, write_message(&mut client, &reply)).await??;
+            if let Some(mut node) = node {
+                return timeout(IDLE_LIMIT, copy_bidirectional(&mut client, &mut node))
+                    .await?
+                    .map(drop);
+            }
+        }
+    }
+
+    /// The reply to a message; `None` if it gets none.
+    async fn answer(&self, bytes: &[u8], transport: Transport) -> Option<Reply> {
+        // The QR bit: an answer to an answer could start a loop.
+        if bytes.len() < HEADER_BYTES || bytes.get(2)? & 0x80 != 0 {
+            return None;
+        }
+        // A node answers the messages that cannot be parsed.
+        let query = Message::from_vec(bytes).ok();
+        let reply = match query.as_ref().and_then(|query| self.effect(query)) {
+            Some(Effect::Ignore) => return None,
+            Some(Effect::Reply(reply)) => reply,
+            effect => {
+                if let Some(Effect::Forward { after_ms }) = effect {
+                    sleep(Duration::from_millis(after_ms)).await;
+                }
+                let questions = query.iter().flat_map(|query| &query.queries);
+                let mut types = questions.map(Query::query_type);
+                let is_transfer =
+                    types.any(|asked| matches!(asked, RecordType::AXFR | RecordType::IXFR));
+                match self.forward(bytes, transport).await {
+                    Some((reply, node)) => return Some((reply, node.filter(|_| is_transfer))),
+                    None => reply_to(query.as_ref()?, ResponseCode::ServFail),
+                }
+            }
+        };
+        let encoded = reply.to_vec().ok()?;
+        match transport == Transport::Udp && encoded.len() > query?.max_payload().into() {
+            true => Some((reply.truncate().to_vec().ok()?, None)),
+            false => Some((encoded, None)),
+        }
+    }
+
+    /// The effect of the closest fault that covers the name of a query.
+    fn effect(&self, query: &Message) -> Option<Effect> {
+        let question = query
+            .queries
+            .first()
+            .filter(|_| query.metadata.op_code == OpCode::Query)?;
+        let name = question.name().to_lowercase().to_ascii();
+        let faults = &mut self.state().faults;
+        let found = patterns(name.trim_end_matches('.')).find(|name| faults.contains_key(name))?;
+        faults.get_mut(&found)?.apply(query)
+    }
+
+    /// Asks one node after the other.
+    async fn forward(&self, query: &[u8], transport: Transport) -> Option<Reply> {
+        let nodes = self.state().nodes.clone();
+        for node in nodes {
+            let asked = async {
+                match transport {
+                    Transport::Udp => ask_by_udp(node, query).await.map(|reply| (reply, None)),
+                    Transport::Tcp => ask_by_tcp(node, query)
+                        .await
+                        .map(|(reply, stream)| (reply, Some(stream))),
+                }
+            };
+            if let Ok(Ok(reply)) = timeout(NODE_LIMIT, asked).await {
+                return Some(reply);
+            }
+        }
+        None
+    }
+
+    async fn present_answer(&self, name: &str, asked: RecordType) -> Option<Message> {
+        let name = Name::from_labels(name.split('.').map(str::as_bytes)).ok()?;
+        let mut query = Message::new(0, MessageType::Query, OpCode::Query);
+        query.add_query(Query::query(name, asked));
+        let (reply, _) = self.forward(&query.to_vec().ok()?, Transport::Tcp).await?;
+        Message::from_vec(&reply).ok()
+    }
+
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// The types whose answers `--stale` repeats.
+const STALE_TYPES: [RecordType; 7] = [
+    RecordType::A,
+    RecordType::AAAA,
+    RecordType::CNAME,
+    RecordType::MX,
+    RecordType::PTR,
+    RecordType::SRV,
+    RecordType::TXT,
+];
+
+/// The report of all faults must fit into one answer of the control socket.
+const FAULTS_MAX: usize = 100;
+
+/// Datagrams without a reply yet, and connections. Each needs a socket to a node.
+const PENDING_MAX: usize = 256;
+
+/// For a node's reply. It answers an update within 3 s.
+const NODE_LIMIT: Duration = Duration::from_secs(4);
+
+/// For a client's next message, and for a zone transfer. Longer than clients wait, so `--timeout` is one for them.
+const IDLE_LIMIT: Duration = Duration::from_secs(60);
+
+const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
+
+/// RFC 1035, section 4.1.1.
+const HEADER_BYTES: usize = 12;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::net::{IpAddr, Ipv4Addr};
+
+    fn query(name: &str, asked: RecordType) -> Vec<u8> {
+        let mut query = Message::new(7, MessageType::Query, OpCode::Query);
+        query.add_query(Query::query(Name::from_ascii(name).unwrap(), asked));
+        query.to_vec().unwrap()
+    }
+
+    /// A proxy without a running node, which answers SERVFAIL where no fault applies.
+    async fn with(faults: &[(&str, DnsFaultKind)]) -> Proxy {
+        let proxy = Proxy::new(Vec::new());
+        for (name, kind) in faults {
+            let (name, kind) = ((*name).to_owned(), kind.clone());
+            proxy.begin(&DnsFault { name, kind }).await.unwrap();
+        }
+        proxy
+    }
+
+    async fn ask(
+        proxy: &Proxy,
+        name: &str,
+        asked: RecordType,
+        transport: Transport,
+    ) -> Option<Message> {
+        let (reply, _) = proxy.answer(&query(name, asked), transport).await?;
+        Some(Message::from_vec(&reply).unwrap())
+    }
+
+    #[tokio::test]
+    async fn the_closest_fault_applies_in_any_letter_case() {
+        let proxy = with(&[
+            ("*.lan", DnsFaultKind::NxDomain),
+            ("a.lan", DnsFaultKind::Timeout),
+        ])
+        .await;
+        for (name, code) in [
+            ("A.Lan.", None),
+            ("b.a.lan.", Some(ResponseCode::NXDomain)),
+            ("lan.", Some(ResponseCode::ServFail)),
+            ("a.plan.", Some(ResponseCode::ServFail)),
+        ] {
+            let reply = ask(&proxy, name, RecordType::A, Transport::Udp).await;
+            assert_eq!(
+                reply.map(|reply| reply.metadata.response_code),
+                code,
+                "{name}"
+            );
+        }
+        assert_eq!(proxy.end("a.lan").unwrap().seen.unwrap(), "1 query");
+        assert_eq!(proxy.faults().len(), 1);
+    }
+
+    #[tokio::test]
+    async fn a_long_answer_is_truncated_only_over_udp() {
+        let addresses = (0..40).map(|last| IpAddr::from(Ipv4Addr::new(10, 0, 0, last)));
+        let proxy = with(&[("a.lan", DnsFaultKind::Answer(addresses.collect()))]).await;
+        for (asked, transport, expected) in [
+            (RecordType::A, Transport::Udp, (true, 0)),
+            (RecordType::A, Transport::Tcp, (false, 40)),
+            (RecordType::AAAA, Transport::Udp, (false, 0)),
+        ] {
+            let reply = ask(&proxy, "a.lan.", asked, transport).await.unwrap();
+            assert_eq!((reply.metadata.truncation, reply.answers.len()), expected);
+        }
+    }
+
+    #[tokio::test]
+    async fn answers_and_short_messages_get_no_reply() {
+        let proxy = with(&[("a.lan", DnsFaultKind::NxDomain)]).await;
+        let mut bytes = query("a.lan.", RecordType::A);
+        assert!(proxy.answer(&bytes[..5], Transport::Udp).await.is_none());
+        bytes[2] |= 0x80;
+        assert!(proxy.answer(&bytes, Transport::Udp).await.is_none());
+    }
+
+    #[test]
+    fn a_restarted_node_is_asked_last() {
+        let [a, b] = [1, 2].map(|port| SocketAddr::from((Ipv4Addr::LOCALHOST, port)));
+        let proxy = Proxy::new(vec![a, b]);
+        proxy.set_nodes(&[b]);
+        proxy.set_nodes(&[a, b]);
+        assert_eq!(proxy.state().nodes, [b, a]);
+    }
+}

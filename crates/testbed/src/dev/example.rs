@@ -1,0 +1,78 @@
+//! `dev --example`: the names of a household, and a failover name whose targets this process serves.
+
+use std::net::Ipv4Addr;
+use std::path::Path;
+use std::process::Stdio;
+
+use tokio::io::AsyncWriteExt as _;
+use tokio::net::TcpListener;
+use tokio::task::JoinSet;
+
+use super::failure::io_failure;
+use super::layout::Layout;
+use super::start::own_command;
+use client::failure::{Failure, reasons};
+use client::output::Output;
+
+const NAMES: &str = include_str!("../../../../examples/household.json");
+
+const FAILOVER_NAME: &str = "proxy.lan";
+
+/// Its addresses, the preferred one first. `dev` probes only loopback.
+const TARGETS: [Ipv4Addr; 2] = [Ipv4Addr::new(127, 0, 0, 2), Ipv4Addr::new(127, 0, 0, 3)];
+
+/// Adds the names that are missing. The targets accept connections until the result is dropped.
+pub(super) async fn fill(
+    program: &Path,
+    layout: &Layout,
+    output: &Output,
+) -> Result<JoinSet<()>, Failure> {
+    let (mut targets, mut port) = (JoinSet::new(), 0);
+    for ip in TARGETS {
+        let cannot = |cause| {
+            io_failure(reasons::PORT, &format!("cannot listen at {ip}"), &cause)
+                .hint("omit --example")
+        };
+        let listener = TcpListener::bind((ip, port)).await.map_err(cannot)?;
+        port = listener.local_addr().map_err(cannot)?.port();
+        targets.spawn(async move {
+            // After an error the target is down, which the cluster reports.
+            while listener.accept().await.is_ok() {}
+        });
+    }
+    let [first, second] = TARGETS;
+    let failover =
+        format!("failover set {FAILOVER_NAME} --to {first} --to {second} --check tcp:{port}");
+    run(program, layout, &failover, "").await?;
+    run(
+        program,
+        layout,
+        "host import - --from json --wait=published",
+        NAMES,
+    )
+    .await?;
+    output.note("dev: added the names of an example household");
+    Ok(targets)
+}
+
+/// Runs a command of this program, and shows its output only if it fails.
+async fn run(program: &Path, layout: &Layout, words: &str, input: &str) -> Result<(), Failure> {
+    let cannot = |cause| io_failure(reasons::PROGRAM, "cannot add the example names", &cause);
+    let mut command = own_command(program, layout);
+    command.args(["--format", "table"]).args(words.split(' '));
+    command
+        .stdin(Stdio::piped())
+        .stdout(Stdio::null())
+        .stderr(Stdio::piped());
+    let mut child = command.spawn().map_err(cannot)?;
+    if let Some(mut stdin) = child.stdin.take() {
+        stdin.write_all(input.as_bytes()).await.map_err(cannot)?;
+    }
+    let ended = child.wait_with_output().await.map_err(cannot)?;
+    if ended.status.success() {
+        return Ok(());
+    }
+    let why = String::from_utf8_lossy(&ended.stderr);
+    let message = format!("cannot add the example names: {}", why.trim_end());
+    Err(Failure::of(reasons::IMPORT, message).hint("use --example with a new cluster"))
+}
