@@ -288,7 +288,11 @@ impl Reader {
                     continue;
                 }
             };
+            let is_wildcard = why == WhyLeftOut::Wildcard && !rewrite.is_exception();
             records.leave_out(line, &format!("{domain} {answer}"), why);
+            if let Some(domain) = domain.strip_prefix("*.").filter(|_| is_wildcard) {
+                records.wildcard_instead(domain, answer);
+            }
         }
         records
     }

@@ -17,6 +17,7 @@ use self::dhcp::LeaseDomains;
 use self::elements::{child, is_disabled, is_set, items, joined, prose, text};
 use crate::limits::{XML_ATTRIBUTES_MAX, XML_NAMESPACES_MAX, XML_NODES_MAX};
 use crate::lines::Lines;
+use crate::records::dns::quoted;
 use crate::records::{Records, WhyLeftOut};
 use crate::unreadable;
 
@@ -223,7 +224,7 @@ impl Reader<'_> {
             return self.leave_out(node, WhyLeftOut::Disabled);
         }
         if !matches!(record_type, "" | "A" | "AAAA") {
-            return self.leave_out(node, WhyLeftOut::OtherRecord);
+            return self.other_record(node, text(node, "host"));
         }
         let mut names = Vec::new();
         let mut add = |host: &str, domain: &str| {
@@ -281,7 +282,7 @@ impl Reader<'_> {
                 continue;
             }
             if !matches!(text(host, "rr"), "" | "A" | "AAAA") {
-                self.leave_out(host, WhyLeftOut::OtherRecord);
+                self.other_record(host, text(host, "hostname"));
                 continue;
             }
             let (name, domain) = (text(host, "hostname"), text(host, "domain"));
@@ -319,6 +320,10 @@ impl Reader<'_> {
             let record = format!("{addresses} {zone}");
             self.records
                 .leave_out(line, &record, WhyLeftOut::Subdomains);
+            for address in items(addresses) {
+                self.records
+                    .wildcard_instead(zone.trim_start_matches("*."), address);
+            }
         }
         // They come last, because they are not reverse names.
         let zones = zones.iter().filter_map(|zone| zone.strip_prefix("*."));
@@ -337,6 +342,18 @@ impl Reader<'_> {
                 self.records.host(line, address, &names, Some(&comment));
             }
         }
+    }
+
+    /// Lists an override that is no address, and adds its DNS record.
+    fn other_record(&mut self, node: Node<'_, '_>, host: &str) {
+        self.leave_out(node, WhyLeftOut::OtherRecord);
+        let (name, kind) = (joined(host, text(node, "domain")), text(node, "rr"));
+        let data = match kind {
+            "MX" => format!("{} {}", text(node, "mxprio"), text(node, "mx")),
+            "TXT" => quoted(text(node, "txtdata")),
+            _ => return,
+        };
+        self.records.instead(&name, kind, &data);
     }
 
     /// Lists an element with the values that describe it.

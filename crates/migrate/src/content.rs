@@ -5,6 +5,7 @@
 //! a record with an id changes such a host.
 
 mod format;
+mod json;
 mod notes;
 
 use std::path::Path;
@@ -14,11 +15,10 @@ use hosts::format::{
     FileFormat, Invalid, ParseError, ParseErrors, ParseFault, Parsed, Place, Row, parse,
 };
 use hosts::limits::{LISTED_MAX, TEXT_BYTES_MAX};
-use hosts::{Comment, ConflictMode, Host, Hostname, NewHost, Tag, Tags, edit};
-use serde::Serialize;
+use hosts::{Comment, ConflictMode, Host, HostId, Hostname, NewHost, Tag, Tags, edit};
 use thiserror::Error;
 
-use crate::{Existing, LeftOut, Program, WhyLeftOut};
+use crate::{Existing, LeftOut, Migrated, Program, WhyLeftOut, text, zone_file};
 pub use format::ImportFormat;
 use format::{detect, json_or_csv};
 use notes::Origin;
@@ -31,6 +31,20 @@ pub struct Options {
     pub from: Option<ImportFormat>,
     /// What happens if it has invalid lines.
     pub invalid: Invalid,
+    /// What is imported of it.
+    pub take: Take,
+}
+
+/// The part of a file that is imported.
+#[derive(Copy, Clone, PartialEq, Eq, Debug, Default)]
+pub enum Take {
+    /// Its hosts.
+    #[default]
+    Hosts,
+    /// Its DNS records: what a hosts file cannot express.
+    Records,
+    /// Both.
+    All,
 }
 
 /// Why a file is not imported.
@@ -60,6 +74,10 @@ pub struct Summary {
     pub detected: Option<&'static str>,
     /// The number of hosts.
     pub hosts: usize,
+    /// The number of DNS records; `None` if only hosts are imported.
+    pub records: Option<usize>,
+    /// Whether it has DNS records that are left out, because only hosts are imported.
+    pub leaves_records: bool,
     /// Invalid lines that were skipped.
     pub invalid: Notes,
     /// Records of another program that cannot be imported, or only in part.
@@ -75,10 +93,12 @@ pub struct Content {
     pub bytes: Vec<u8>,
     /// The format of `bytes`.
     pub format: FileFormat,
+    /// The DNS records that are imported.
+    pub records: Vec<NewHost>,
     /// The original position of each sent line, if the file was converted.
     lines: Option<Vec<Place>>,
     /// The original file, if it has aliases whose targets are not in it.
-    unresolved: Option<(Program, Vec<u8>)>,
+    unresolved: Option<(Program, Vec<u8>, Options)>,
     /// Whether a host has a site or failover.
     pub has_policies: bool,
     /// Whether a host has a TTL or an end.
@@ -95,7 +115,40 @@ impl Content {
     /// # Errors
     /// It has invalid lines and they are not skipped, or it cannot be read at all.
     pub fn read(name: &str, file: Vec<u8>, options: Options) -> Result<Self, ContentError> {
-        let Options { from, invalid } = options;
+        let may_be_json = options
+            .from
+            .is_none_or(|from| from == ImportFormat::File(FileFormat::Json));
+        let split = match options.take != Take::Hosts && may_be_json {
+            true => json::split(&file)?,
+            false => None,
+        };
+        let mut content = match split {
+            None => Self::read_whole(name, file, options)?,
+            Some(json::Split {
+                hosts,
+                records,
+                invalid,
+            }) => {
+                let Notes { shown, total } = skipped(invalid, options)?;
+                let from = Some(ImportFormat::File(FileFormat::Json));
+                let mut content =
+                    Self::read_whole(name, hosts.into_bytes(), Options { from, ..options })?;
+                content.records = records;
+                content.summary.invalid.shown.extend(shown);
+                content.summary.invalid.total += total;
+                content
+            }
+        };
+        content.summary.records = (options.take != Take::Hosts).then_some(content.records.len());
+        Ok(content)
+    }
+
+    fn read_whole(name: &str, file: Vec<u8>, options: Options) -> Result<Self, ContentError> {
+        let Options {
+            from,
+            invalid,
+            take,
+        } = options;
         let suffix = Path::new(name)
             .extension()
             .and_then(|suffix| suffix.to_str());
@@ -115,7 +168,13 @@ impl Content {
                 Ok(parsed) => (ImportFormat::File(by_suffix), Some(parsed)),
                 Err(errors) => {
                     let expected = ImportFormat::File(by_suffix);
-                    let format = detect(&file, by_suffix).unwrap_or(expected);
+                    let is_zone = || {
+                        take != Take::Hosts
+                            && text::decode(&file)
+                                .is_ok_and(|text| zone_file::begins_with_record(&text))
+                    };
+                    let zone = || is_zone().then_some(ImportFormat::Program(Program::Zone));
+                    let format = detect(&file, by_suffix).or_else(zone).unwrap_or(expected);
                     let is_final =
                         matches!(invalid, Invalid::Reject) || has_too_many_hosts(&errors);
                     if format == expected && is_final {
@@ -128,7 +187,7 @@ impl Content {
         };
         let mut content = match format {
             ImportFormat::Program(program) => {
-                Self::convert(file, program, &[], ConflictMode::Skip)?
+                Self::convert(file, program, &[], ConflictMode::Skip, options)?
             }
             ImportFormat::File(format) => {
                 let parsed = match parsed {
@@ -156,6 +215,7 @@ impl Content {
         Self {
             bytes,
             format,
+            records: Vec::new(),
             lines: None,
             unresolved: None,
             has_policies: parsed.rows.iter().any(|row| row.host.policy.is_some()),
@@ -187,10 +247,10 @@ impl Content {
     /// # Errors
     /// It has too many names with them.
     pub fn beside(mut self, existing: &[Host], mode: ConflictMode) -> Result<Self, ContentError> {
-        let Some((program, file)) = self.unresolved.take() else {
+        let Some((program, file, options)) = self.unresolved.take() else {
             return Ok(self);
         };
-        let mut content = Self::convert(file, program, existing, mode)?;
+        let mut content = Self::convert(file, program, existing, mode, options)?;
         content.summary.format = self.summary.format;
         content.summary.detected = self.summary.detected;
         Ok(content)
@@ -202,6 +262,7 @@ impl Content {
         program: Program,
         existing: &[Host],
         mode: ConflictMode,
+        options: Options,
     ) -> Result<Self, ContentError> {
         if file.len() > TEXT_BYTES_MAX {
             return Err(ContentError::TooLarge);
@@ -210,11 +271,23 @@ impl Content {
             hosts: existing,
             may_change: mode != ConflictMode::Strict,
         };
-        let migrated = crate::read_beside(program, &file, existing).map_err(|(line, fault)| {
+        let unreadable = |(line, fault)| {
             let format = ImportFormat::Program(program).words();
             let note = Note::of_fault(Place { line, record: None }, &fault);
             invalid(format!("it cannot be read as {format}"), note.into())
-        })?;
+        };
+        let mut migrated = crate::read_beside(program, &file, existing).map_err(unreadable)?;
+        // Without its hosts, the aliases of a file do not become names of existing hosts either.
+        let is_unresolved = migrated.has_unknown_targets() && options.take != Take::Records;
+        let records = match options.take {
+            Take::Hosts => Vec::new(),
+            Take::Records | Take::All => migrated.take_records().map_err(unreadable)?,
+        };
+        // This is the format of `record export`, in which no line is foreign.
+        let invalid_records = match (options.take, program) {
+            (Take::Records, Program::Zone) => skipped(invalid_lines(&mut migrated), options)?,
+            _ => Notes::default(),
+        };
         let (by_id, by_line) = match mode {
             ConflictMode::Skip => (migrated.changed.as_slice(), [].as_slice()),
             _ => ([].as_slice(), migrated.changed.as_slice()),
@@ -238,18 +311,30 @@ impl Content {
         })?;
         let mut content = Self::new(text.into_bytes(), FileFormat::Hosts, &parsed);
         content.warnings = origin.translate(content.warnings);
-        content.summary.omitted.shown = migrated.first_left_out(LISTED_MAX).map(omitted).collect();
+        content.summary.omitted.shown = migrated
+            .first_left_out(LISTED_MAX)
+            .map(|record| omitted(record, options.take))
+            .collect();
         content.summary.omitted.total = migrated.left_out_total;
+        content.summary.invalid = invalid_records;
+        content.summary.leaves_records = migrated.has_records();
+        content.summary.records = (options.take != Take::Hosts).then_some(records.len());
+        content.records = records;
         if !by_id.is_empty() {
             let place = |row: &Row| origin.of(row.place.line).unwrap_or(row.place);
             let places = parsed.rows.iter().map(place);
             lines = places.chain(by_id.iter().map(|row| row.place)).collect();
-            let records: String = parsed.rows.iter().chain(by_id).map(json_record).collect();
+            let records: String = parsed
+                .rows
+                .iter()
+                .chain(by_id)
+                .map(|row: &Row| json_record(row.id, &row.host) + "\n")
+                .collect();
             (content.bytes, content.format) = (records.into_bytes(), FileFormat::Json);
             content.summary.hosts += by_id.len();
         }
         content.lines = Some(lines);
-        content.unresolved = migrated.has_unknown_targets().then_some((program, file));
+        content.unresolved = is_unresolved.then_some((program, file, options));
         Ok(content)
     }
 
@@ -300,165 +385,76 @@ const fn invalid(why: String, lines: Notes) -> ContentError {
     }
 }
 
-/// An enabled host as a record of JSON.
-#[derive(Serialize)]
-struct JsonRecord<'a> {
-    hostname: &'a str,
-    ip_address: String,
-    aliases: Vec<&'a str>,
-    tags: Vec<&'a str>,
-    comment: Option<&'a str>,
-    id: Option<String>,
-}
-
-fn json_record(Row { id, host, .. }: &Row) -> String {
-    let record = serde_json::to_string(&JsonRecord {
-        hostname: host.hostname.as_str(),
-        ip_address: host.data.to_string(),
-        aliases: host.aliases.iter().map(Hostname::as_str).collect(),
-        tags: host.tags.iter().map(Tag::as_str).collect(),
-        comment: host.comment.as_ref().map(Comment::as_str),
-        id: id.map(|id| id.to_string()),
+/// A host as an object of JSON, without a line end.
+fn json_record(id: Option<HostId>, host: &NewHost) -> String {
+    let mut object = serde_json::json!({
+        "hostname": host.hostname.as_str(),
+        "ip_address": host.data.to_string(),
+        "aliases": host.aliases.iter().map(Hostname::as_str).collect::<Vec<_>>(),
+        "tags": host.tags.iter().map(Tag::as_str).collect::<Vec<_>>(),
+        "comment": host.comment.as_ref().map(Comment::as_str),
+        "id": id.map(|id| id.to_string()),
+        "disabled": !host.enabled,
     });
-    record.expect("the keys are strings") + "\n"
+    if let (Some(ttl), Some(keys)) = (host.ttl, object.as_object_mut()) {
+        keys.insert("ttl".to_owned(), ttl.seconds().into());
+    }
+    object.to_string()
 }
 
 /// A record of another program that is not imported, or only in part.
-fn omitted(LeftOut { line, record, why }: &LeftOut) -> Note {
+fn omitted(LeftOut { line, record, why }: &LeftOut, take: Take) -> Note {
     let reason = match why {
         WhyLeftOut::Invalid(fault) => fault.reason(),
+        WhyLeftOut::InvalidRecord(_) => "INVALID_RECORD",
+        WhyLeftOut::NotAlone(_) => "CNAME_CONFLICT",
         WhyLeftOut::Disabled => "DISABLED",
         _ => "NOT_SUPPORTED",
     };
-    let place = Place {
-        line: *line,
-        record: None,
+    let why = match take {
+        Take::Hosts => chain(why),
+        Take::Records | Take::All => why.beside_records(),
     };
-    Note::new(place, reason, format!("`{record}`: {}", chain(why)))
+    Note::new(
+        Place {
+            line: *line,
+            record: None,
+        },
+        reason,
+        format!("`{record}`: {why}"),
+    )
+}
+
+/// Takes the invalid lines out of those that are left out.
+fn invalid_lines(migrated: &mut Migrated) -> Notes {
+    let is_invalid = |one: &mut LeftOut| {
+        matches!(
+            one.why,
+            WhyLeftOut::Invalid(_) | WhyLeftOut::InvalidRecord(_) | WhyLeftOut::Syntax(_)
+        )
+    };
+    let lines: Vec<_> = migrated.left_out.extract_if(.., is_invalid).collect();
+    migrated.left_out_total -= lines.len();
+    let shown = lines
+        .iter()
+        .take(LISTED_MAX)
+        .map(|line| omitted(line, Take::Records));
+    Notes {
+        shown: shown.collect(),
+        total: lines.len(),
+    }
+}
+
+/// Rejects a file with invalid records, unless they are skipped.
+fn skipped(lines: Notes, options: Options) -> Result<Notes, ContentError> {
+    match (lines.total, options.invalid) {
+        (0, _) | (_, Invalid::Skip) => Ok(lines),
+        (1, Invalid::Reject) => Err(invalid("1 record is not valid".to_owned(), lines)),
+        (total, Invalid::Reject) => Err(invalid(format!("{total} records are not valid"), lines)),
+    }
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-    use hosts::limits::IMPORT_ROWS_MAX;
-
-    const CSV: &str = "ip_address,hostname\n10.0.0.7,nas.lan\n";
-    const JSON: &str = "[{\"ip_address\": \"10.0.0.7\", \"hostname\": \"nas.lan\"}]";
-    const HOSTS: &str = "10.0.0.7 nas.lan\n";
-    const DNSMASQ: &str = "# LAN\nhost-record=nas.lan,10.0.0.7,fd00::7\n\ncname=files.lan,nas.lan\n\
-                           address=/ads.example/0.0.0.0\n";
-
-    fn read(name: &str, text: &str, from: Option<&str>) -> Result<Content, ContentError> {
-        let from = from.map(|from| from.parse().unwrap());
-        Content::read(
-            name,
-            text.into(),
-            Options {
-                from,
-                ..Options::default()
-            },
-        )
-    }
-
-    /// Skips the invalid lines.
-    fn read_valid(name: &str, text: &str) -> Result<Content, ContentError> {
-        let invalid = Invalid::Skip;
-        Content::read(
-            name,
-            text.into(),
-            Options {
-                invalid,
-                ..Options::default()
-            },
-        )
-    }
-
-    fn invalid_lines(result: Result<Content, ContentError>) -> Notes {
-        match result {
-            Err(ContentError::Invalid { lines, .. }) => lines,
-            other => panic!("{other:?}"),
-        }
-    }
-
-    #[test]
-    fn the_content_decides_about_the_format_if_the_suffix_is_wrong() {
-        for (text, format) in [
-            (CSV, "csv"),
-            (JSON, "json"),
-            (HOSTS, "hosts"),
-            (DNSMASQ, "dnsmasq"),
-        ] {
-            for name in ["-", "a", "a.hosts", "a.txt", "a.csv", "a.json", "a.conf"] {
-                let content = read(name, text, None).unwrap();
-                assert_eq!(content.summary.format, format, "{name}");
-                let by_suffix = FileFormat::of_suffix(name.strip_prefix("a."));
-                let is_detected = content.summary.detected.is_some();
-                assert_eq!(is_detected, by_suffix.as_str() != format, "{name} {format}");
-            }
-        }
-        // A named format is never changed.
-        assert!(read("a.csv", CSV, Some("hosts")).is_err());
-    }
-
-    #[test]
-    fn a_hosts_file_with_errors_stays_a_hosts_file() {
-        for wrong in [
-            "10.0.0.300 tv.lan",
-            "[",
-            "{",
-            "ip_address",
-            "nas.lan,10.0.0.7",
-        ] {
-            let lines = invalid_lines(read("-", &format!("{HOSTS}{wrong}\n{HOSTS}"), None));
-            assert_eq!(lines.total, 1, "{wrong}");
-            assert_eq!(lines.shown[0].place.line, 2, "{wrong}");
-        }
-    }
-
-    #[test]
-    fn invalid_records_do_not_change_the_format_of_the_suffix() {
-        for (name, text) in [
-            ("a.csv", format!("{CSV}10.0.0.300,tv.lan\n")),
-            ("a.json", JSON.replace(']', ",{\"ip\": \"10.0.0.300\"}]")),
-        ] {
-            let lines = invalid_lines(read(name, &text, None));
-            assert_eq!(lines.total, 1, "{name}");
-            let skipped = read_valid(name, &text).unwrap().summary;
-            assert_eq!((skipped.hosts, skipped.invalid.total), (1, 1), "{name}");
-            assert_eq!(skipped.detected, None, "{name}");
-        }
-    }
-
-    #[test]
-    fn too_many_hosts_are_rejected_even_if_invalid_lines_are_skipped() {
-        let text = format!("x\n{}", HOSTS.repeat(IMPORT_ROWS_MAX + 1));
-        let lines = invalid_lines(read_valid("a.hosts", &text));
-        let found: Vec<_> = lines.shown.iter().map(|line| &*line.reason).collect();
-        assert_eq!(found, ["INVALID_ADDRESS", "TOO_MANY_ROWS"]);
-    }
-
-    #[test]
-    fn messages_about_a_converted_file_name_its_original_lines() {
-        let content = read("dnsmasq.conf", DNSMASQ, None).unwrap();
-        let sent = String::from_utf8(content.bytes.clone()).unwrap();
-        assert_eq!(sent.lines().count(), content.summary.hosts);
-        let line = |line, message: &str| {
-            Note::new(Place { line, record: None }, "REPEATED", message.to_owned())
-        };
-        let answer = Notes {
-            shown: vec![
-                line(1, "10.0.0.7 nas.lan is already on line 2"),
-                line(900, "no such line"),
-            ],
-            total: 7,
-        };
-        let expected = Notes {
-            shown: vec![
-                line(2, "10.0.0.7 nas.lan is already on line 2"),
-                line(900, "no such line"),
-            ],
-            total: 7,
-        };
-        assert_eq!(content.original(answer), expected);
-    }
-}
+mod record_tests;
+#[cfg(test)]
+mod tests;

@@ -3,15 +3,18 @@
 //! If several settings define a name, dnsmasq answers from the first kind of these: `host-record`, `dhcp-host` (while
 //! the device has a lease), `address`. The records are added in this order, so that the reverse names are the same, too.
 
+mod dns;
+mod domains;
 mod options;
 
 use std::borrow::Cow;
-use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
+use std::collections::{BTreeMap, HashMap, HashSet};
+use std::net::IpAddr;
 
 use hosts::format::ParseFault;
 use hosts::limits::{FILE_LINE_BYTES_MAX, IMPORT_ROWS_MAX};
 
+use self::domains::Domains;
 use crate::leases;
 use crate::limits::NAMES_MAX;
 use crate::records::{Records, WhyLeftOut, completed};
@@ -317,6 +320,7 @@ impl Reader {
         };
         for name in names {
             let record = format!("/{name}/{address}");
+            let domain = name.trim_start_matches(['*', '.']);
             let (name, why) = match name.strip_prefix('.').unwrap_or(name) {
                 "#" | "" => (None, WhyLeftOut::Wildcard),
                 name => match name.strip_prefix('*') {
@@ -326,6 +330,9 @@ impl Reader {
                 },
             };
             self.records.leave_out(setting.line, &record, why);
+            for address in addresses.iter().filter(|_| !matches!(domain, "#" | "")) {
+                self.records.wildcard_instead(domain, address);
+            }
             for address in addresses.iter().filter(|_| name.is_some()) {
                 self.host(setting.line, address, name.as_slice(), Kind::Address);
             }
@@ -365,7 +372,11 @@ impl Reader {
             name if !options::is_name(name) => WhyLeftOut::Syntax("it is not `OPTION=VALUE`"),
             _ => return,
         };
+        let is_record = why == WhyLeftOut::OtherRecord;
         self.leave_out(setting, why);
+        if is_record {
+            dns::add(&mut self.records, setting, self.domains.default.as_deref());
+        }
     }
 
     /// Adds domains that are not forwarded.
@@ -476,77 +487,4 @@ fn is_lease_time(word: &str) -> bool {
     let number = word.strip_suffix(['s', 'm', 'h', 'd', 'w', 'S', 'M', 'H', 'D', 'W']);
     let number = number.unwrap_or(word);
     word == "infinite" || !number.is_empty() && number.bytes().all(|b| b.is_ascii_digit())
-}
-
-/// The domains that complete the names of devices.
-#[derive(Default)]
-struct Domains {
-    default: Option<String>,
-    /// Domains of address ranges, by the first address.
-    ranges: BTreeMap<IpAddr, (IpAddr, String)>,
-    all: BTreeSet<String>,
-}
-
-impl Domains {
-    fn new<'a>(settings: impl Iterator<Item = Setting<'a>>) -> Self {
-        let mut domains = Self::default();
-        for setting in settings {
-            let mut words = setting.words();
-            // `#` stands for the domain of the machine.
-            let Some(domain) = words.next().filter(|domain| *domain != "#") else {
-                continue;
-            };
-            domains.all.insert(canonical(domain));
-            match (words.next(), words.next()) {
-                (None, _) => domains.default = Some(canonical(domain)),
-                (Some(from), to) => {
-                    if let Some((from, to)) = range(from, to) {
-                        domains.ranges.insert(from, (to, canonical(domain)));
-                    }
-                }
-            }
-        }
-        domains
-    }
-
-    /// The domain of an address.
-    fn of(&self, address: &str) -> Option<&str> {
-        let address: IpAddr = address.parse().ok()?;
-        let before = self.ranges.range(..=address).next_back();
-        let range = before.filter(|(_, (to, _))| address <= *to);
-        range
-            .map(|(_, (_, domain))| domain)
-            .or(self.default.as_ref())
-            .map(String::as_str)
-    }
-
-    fn contains(&self, name: &str) -> bool {
-        self.all.contains(&canonical(name))
-    }
-}
-
-/// The first and the last address of `10.0.0.0/24` or `10.0.0.1,10.0.0.9`.
-fn range(from: &str, to: Option<&str>) -> Option<(IpAddr, IpAddr)> {
-    let Some((network, bits)) = from.split_once('/') else {
-        return Some((from.parse().ok()?, to?.parse().ok()?));
-    };
-    let bits: u32 = bits.parse().ok()?;
-    match network.parse().ok()? {
-        IpAddr::V4(ip) => {
-            let host = u32::MAX.checked_shr(bits).unwrap_or(0);
-            let ip = ip.to_bits();
-            Some((
-                Ipv4Addr::from_bits(ip & !host).into(),
-                Ipv4Addr::from_bits(ip | host).into(),
-            ))
-        }
-        IpAddr::V6(ip) => {
-            let host = u128::MAX.checked_shr(bits).unwrap_or(0);
-            let ip = ip.to_bits();
-            Some((
-                Ipv6Addr::from_bits(ip & !host).into(),
-                Ipv6Addr::from_bits(ip | host).into(),
-            ))
-        }
-    }
 }

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use hosts::PolicyParts;
 use hosts::format::{Place, Row};
 use hosts::limits::ALIASES_MAX;
-use hosts::{Aliases, Host, Hostname, NewHost};
+use hosts::{Aliases, Host, Hostname, NewHost, RecordType};
 
 use crate::limits::ALIAS_NAMES_MAX;
 use crate::records::{Alias, AliasesOf, Records};
@@ -14,7 +14,8 @@ use crate::records::{Alias, AliasesOf, Records};
 /// The hosts that exist before an import.
 #[derive(Copy, Clone, Debug, Default)]
 pub struct Existing<'a> {
-    /// The hosts. Disabled ones are not targets of aliases.
+    /// The hosts, and the records if these are imported, too. Disabled hosts are not targets of aliases, and the name of a
+    /// CNAME does not become an alias.
     pub hosts: &'a [Host],
     /// Whether they may get further aliases. If not, the aliases become new hosts with the same address.
     pub may_change: bool,
@@ -30,10 +31,24 @@ impl Existing<'_> {
         for host in self.hosts {
             taken.extend(host.names().map(|name| (&host.data, name)));
         }
+        let cnames = self
+            .hosts
+            .iter()
+            .filter(|row| row.data.kind() == RecordType::CNAME && !row.data.is_wildcard());
+        let cnames: BTreeSet<_> = cnames.map(|row| &row.hostname).collect();
+        let is_cname = |alias: &mut Alias| cnames.contains(&alias.name);
+        let kept: Vec<_> = aliases_of
+            .values_mut()
+            .flat_map(|all| all.extract_if(.., is_cname))
+            .collect();
         let mut used = BTreeSet::new();
         let mut changed = Vec::new();
         let mut steps_left = ALIAS_NAMES_MAX;
-        for host in self.hosts.iter().filter(|host| host.enabled) {
+        for host in self
+            .hosts
+            .iter()
+            .filter(|host| host.enabled && !host.is_record())
+        {
             let found = leading_to(host, aliases_of);
             let Some(line) = found.iter().map(|alias| alias.line).min() else {
                 continue;
@@ -45,7 +60,10 @@ impl Existing<'_> {
             steps_left = left;
             let address = host.data.to_string();
             let mut aliases: Vec<Hostname> = host.aliases.iter().cloned().collect();
-            for Alias { line, name, target } in found {
+            for Alias {
+                line, name, target, ..
+            } in found
+            {
                 used.insert(target.clone());
                 if !taken.insert((&host.data, name)) || records.has(&address, name.as_str()) {
                     continue;
@@ -70,6 +88,12 @@ impl Existing<'_> {
             }
         }
         aliases_of.retain(|target, _| !used.contains(target));
+        for alias in kept {
+            aliases_of
+                .entry(alias.target.clone())
+                .or_default()
+                .push(alias);
+        }
         changed
     }
 }

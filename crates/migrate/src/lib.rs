@@ -3,7 +3,8 @@
 //! [`Content`] finds out the format of a file, and converts it to one that the nodes read.
 //!
 //! Each program has a module, which adds the records of a file to `records::Records`. That resolves aliases and makes
-//! hosts of them. Records that a hosts file cannot represent are listed in the result.
+//! hosts of them. Records that a hosts file cannot represent are listed in the result, which also has them as DNS records
+//! where that is possible.
 #![forbid(unsafe_code)]
 
 mod adguard;
@@ -13,6 +14,7 @@ mod content;
 mod dnsmasq;
 mod existing;
 mod leases;
+mod left_out;
 pub mod limits;
 mod lines;
 mod mikrotik;
@@ -24,13 +26,14 @@ mod text;
 mod unbound;
 mod zone_file;
 
-pub use content::{Content, ContentError, ImportFormat, Note, Notes, Options, Summary};
+pub use content::{Content, ContentError, ImportFormat, Note, Notes, Options, Summary, Take};
 pub use existing::Existing;
 use hosts::format::ParseFault;
 use hosts::limits::{FILE_LINE_BYTES_MAX, PARSER_WORDS_CHARS_MAX};
+pub use left_out::{LeftOut, WhyLeftOut};
 use limits::DETECTED_BYTES_MAX;
 pub use program::{Program, UnknownProgram};
-pub use records::{LeftOut, Migrated, WhyLeftOut};
+pub use records::Migrated;
 
 /// The program that a file belongs to, by its first [`DETECTED_BYTES_MAX`]; `None` for a hosts file, CSV, JSON and
 /// unknown content.

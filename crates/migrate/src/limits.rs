@@ -1,7 +1,7 @@
 //! All limits of this crate, each with its reason. The size of a file and the number of hosts are limited as for every
 //! import (`hosts::limits`).
 
-use hosts::limits::{IMPORT_ROWS_MAX, TEXT_BYTES_MAX};
+use hosts::limits::{IMPORT_ROWS_MAX, RECORD_BYTES_MAX, TEXT_BYTES_MAX};
 
 /// Names of all hosts together, and of aliases: five for each host. Also the lines of files that are read several times.
 pub const NAMES_MAX: usize = 5 * IMPORT_ROWS_MAX;
@@ -55,8 +55,8 @@ pub const ARCHIVE_FILES_MAX: usize = 1000;
 /// Bytes of all files of an archive that are unpacked.
 pub const UNPACKED_BYTES_MAX: usize = TEXT_BYTES_MAX;
 
-/// Words of a record in a zone file. The others, such as those of long keys, are not needed.
-pub(crate) const ZONE_WORDS_MAX: usize = 16;
+/// Words of a record in a zone file. With more, its data is too long in any case.
+pub(crate) const ZONE_WORDS_MAX: usize = RECORD_BYTES_MAX + 16;
 
 /// Name servers of a zone that are compared with its addresses: four times those of the root zone.
 pub(crate) const ZONE_SERVERS_MAX: usize = 52;

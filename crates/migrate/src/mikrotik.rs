@@ -8,7 +8,8 @@ use std::net::IpAddr;
 use hosts::format::ParseFault;
 use hosts::limits::FILE_LINE_BYTES_MAX;
 
-use crate::records::{Records, WhyLeftOut};
+use crate::records::dns::{Attributes, quoted};
+use crate::records::{Records, WhyLeftOut, one_line};
 use crate::text::{Fit, fits, statements};
 
 /// The menus with which exports begin.
@@ -107,7 +108,7 @@ fn add(records: &mut Records, line: u32, command: &str, entry: &str, disabled: b
     let mut kind = String::new();
     let mut disabled = disabled;
     let mut subdomains = false;
-    let mut pattern = false;
+    let mut pattern = String::new();
     for (key, value) in fields(entry) {
         match key {
             "name" => name = Some(value),
@@ -117,22 +118,32 @@ fn add(records: &mut Records, line: u32, command: &str, entry: &str, disabled: b
             "type" => kind = value.to_ascii_uppercase(),
             "disabled" => disabled = value == "yes" || value == "true",
             "match-subdomain" => subdomains = value == "yes" || value == "true",
-            "regexp" => pattern = !value.is_empty(),
+            "regexp" => pattern = value,
             _ => {}
         }
     }
-    let why = match (name, kind.as_str()) {
+    let field = |wanted| {
+        fields(entry)
+            .find(|(key, _)| *key == wanted)
+            .map(|(_, value)| value)
+    };
+    let is_host = address.is_some() && !subdomains && pattern.is_empty();
+    records.attributes = Attributes {
+        ttl: (!is_host).then(|| field("ttl")?.parse().ok()).flatten(),
+        comment: comment.as_deref().and_then(one_line),
+    };
+    let why = match (&name, kind.as_str()) {
         _ if disabled => WhyLeftOut::Disabled,
-        _ if pattern => WhyLeftOut::Wildcard,
+        _ if !pattern.is_empty() => WhyLeftOut::Wildcard,
         (None, _) => WhyLeftOut::NoName,
         (_, "NXDOMAIN") => WhyLeftOut::Blocked,
         (_, "FWD") => WhyLeftOut::Forwarder,
         (Some(name), "" | "A" | "AAAA" | "CNAME") => {
-            match (address, target) {
+            match (&address, &target) {
                 (Some(address), _) => {
-                    records.host(line, &address, &[&name], comment.as_deref());
+                    records.host(line, address, &[name], comment.as_deref());
                 }
-                (None, Some(target)) => records.alias(line, &name, &target),
+                (None, Some(target)) => records.alias(line, name, target),
                 (None, None) => records.leave_out(line, command, WhyLeftOut::NoAddress),
             }
             if !subdomains {
@@ -142,7 +153,44 @@ fn add(records: &mut Records, line: u32, command: &str, entry: &str, disabled: b
         }
         _ => WhyLeftOut::OtherRecord,
     };
+    let (is_pattern, is_other) = (why == WhyLeftOut::Wildcard, why == WhyLeftOut::OtherRecord);
+    let is_below = why == WhyLeftOut::Subdomains;
     records.leave_out(line, command, why);
+    let domain = match is_pattern {
+        true => domain_of(&pattern),
+        false => name.clone().filter(|_| is_below),
+    };
+    if let (Some(domain), Some(answer)) = (domain, address.or(target)) {
+        records.wildcard_instead(&domain, &answer);
+    }
+    let number = |key| field(key).unwrap_or_else(|| "0".to_owned());
+    let text = |key| field(key).unwrap_or_default();
+    let data = match kind.as_str() {
+        "TXT" => quoted(&text("text")),
+        "MX" => format!("{} {}", number("mx-preference"), text("mx-exchange")),
+        "SRV" => format!(
+            "{} {}",
+            ["srv-priority", "srv-weight", "srv-port"]
+                .map(number)
+                .join(" "),
+            text("srv-target")
+        ),
+        _ => return,
+    };
+    if let Some(name) = name.filter(|_| is_other) {
+        records.instead(&name, &kind, &data);
+    }
+}
+
+/// The domain of a regular expression for the names below one, such as `.*\.apps\.lan$`.
+fn domain_of(pattern: &str) -> Option<String> {
+    let pattern = pattern.strip_prefix('^').unwrap_or(pattern);
+    let rest = [r".*\.", r".+\."]
+        .iter()
+        .find_map(|any| pattern.strip_prefix(any))?;
+    let domain = rest.strip_suffix('$').unwrap_or(rest).replace(r"\.", ".");
+    let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_.".contains(c);
+    domain.chars().all(is_plain).then_some(domain)
 }
 
 /// Whether a text is the table of `print`.

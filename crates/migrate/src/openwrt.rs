@@ -145,6 +145,17 @@ fn settings(section: &Section, expanded: Option<&str>) -> Vec<Setting<'static>> 
         words.join(",")
     };
     let one = |name: &'static str, value: String| vec![setting(line, name, &value)];
+    // The first options are shown, and the others have their defaults here.
+    let record = |name: &'static str, shown: &[&str], others: &[(&str, &str)]| {
+        let mut setting = setting(line, name, &joined(shown));
+        let shown = shown.iter().map(|option| (*option, ""));
+        let all = shown.chain(others.iter().copied());
+        let values: Vec<_> = all
+            .map(|(option, default)| section.get(option).unwrap_or(default))
+            .collect();
+        setting.value = values.join(",").into();
+        vec![setting]
+    };
     match section.kind.as_str() {
         "dnsmasq" => [
             list("address", "address"),
@@ -176,9 +187,13 @@ fn settings(section: &Section, expanded: Option<&str>) -> Vec<Setting<'static>> 
         "host" => one("dhcp-host", device(section)),
         "hostrecord" => one("host-record", joined(&["name", "ip"])),
         "cname" => one("cname", joined(&["cname", "target"])),
-        "srvhost" => one("srv-host", joined(&["srv", "target", "port"])),
-        "mxhost" => one("mx-host", joined(&["domain", "relay"])),
-        "dnsrr" => one("dns-rr", joined(&["rrname", "rrnumber"])),
+        "srvhost" => record(
+            "srv-host",
+            &["srv", "target", "port"],
+            &[("class", "0"), ("weight", "0")],
+        ),
+        "mxhost" => record("mx-host", &["domain", "relay"], &[("pref", "0")]),
+        "dnsrr" => record("dns-rr", &["rrname", "rrnumber"], &[("hexdata", "")]),
         "dhcp" => list("interface_name", "interface-name"),
         _ => Vec::new(),
     }

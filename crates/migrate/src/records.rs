@@ -3,6 +3,8 @@
 //! Hosts keep the order of the file, because the first name of an address is its reverse name. An alias becomes a
 //! further name of every host that has its target, which may come later in the file or be an alias itself.
 
+pub(crate) mod dns;
+
 use std::collections::{BTreeMap, BTreeSet, HashMap, btree_map, hash_map};
 use std::mem::{Discriminant, discriminant};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
@@ -10,10 +12,11 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use hosts::PolicyParts;
 use hosts::format::{ParseFault, Place, Row};
 use hosts::limits::{ALIASES_MAX, COMMENT_BYTES_MAX, IMPORT_ROWS_MAX};
-use hosts::{Address, Aliases, Comment, Hostname, HostnameFault, InvalidHostname, NewHost};
-use thiserror::Error;
+use hosts::{Address, Aliases, Comment, Hostname, NewHost};
 
+use self::dns::{Attributes, Candidate, Entry};
 use crate::existing::Existing;
+pub(crate) use crate::left_out::{LeftOut, WhyLeftOut};
 use crate::limits::{ALIAS_NAMES_MAX, INVALID_MAX, LEFT_OUT_MAX, NAMES_MAX, RECORD_CHARS_MAX};
 use crate::unreadable;
 
@@ -28,6 +31,7 @@ pub struct Migrated {
     pub left_out: Vec<LeftOut>,
     /// The number of all such records.
     pub left_out_total: usize,
+    candidates: Vec<Candidate>,
 }
 
 impl Migrated {
@@ -59,82 +63,6 @@ impl Kinds {
     }
 }
 
-/// A record that a hosts file cannot represent, or only in part, or that is invalid.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct LeftOut {
-    /// Its line, counted from 1.
-    pub line: u32,
-    /// Its text, shortened.
-    pub record: String,
-    /// The reason.
-    pub why: WhyLeftOut,
-}
-
-/// Why a record is left out.
-#[derive(Clone, PartialEq, Eq, Debug, Error)]
-pub enum WhyLeftOut {
-    /// It matches more names than it spells out.
-    #[error("a hosts file has no wildcards")]
-    Wildcard,
-    /// Its name is imported, and the program also answers for all names below it.
-    #[error("only the name itself was imported: a hosts file has no wildcards for its subdomains")]
-    Subdomains,
-    /// Its name is imported, and the program also answers for names that contain it.
-    #[error("only the name itself was imported: the rule also matches longer names")]
-    LongerNames,
-    /// It sends the queries for a domain to another server.
-    #[error("a hosts file has only names and addresses: another server answers for this domain")]
-    Forwarder,
-    /// It is of a type such as MX, or names an upstream server.
-    #[error("a hosts file has only names and addresses")]
-    OtherRecord,
-    /// It says that a name does not exist.
-    #[error("it blocks a name, and a hosts file cannot say that a name does not exist")]
-    Blocked,
-    /// It is disabled in the program.
-    #[error("it is disabled")]
-    Disabled,
-    /// It is a static mapping of a DHCP server, and the DNS server does not answer for them.
-    #[error("the program uses the name for DHCP only, not for DNS")]
-    Unregistered,
-    /// It has no address.
-    #[error("it has no address")]
-    NoAddress,
-    /// It has no name.
-    #[error("it has no name")]
-    NoName,
-    /// Another record of the file defines the same name, and the program answers only from that.
-    #[error("the program answers from another record of the same name")]
-    Overridden,
-    /// It refers to a file that may define further hosts.
-    #[error("it refers to other files: import the hosts in them, too")]
-    OtherFile,
-    /// The program answers it only to some clients.
-    #[error("the program answers it only to some clients")]
-    SomeClients,
-    /// Its address is only known to the program, for example because it depends on an interface.
-    #[error("its address is not in the file: the program determines it")]
-    UnknownAddress,
-    /// The target of an alias has no address in the file, and is not a host that exists after the import.
-    #[error("`{0}` has no address in this file, and no other enabled host has this name")]
-    UnknownTarget(String),
-    /// An address or a name is invalid.
-    #[error(transparent)]
-    Invalid(#[from] ParseFault),
-    /// It does not follow the format.
-    #[error("it cannot be read: {0}")]
-    Syntax(&'static str),
-}
-
-impl From<InvalidHostname> for WhyLeftOut {
-    fn from(invalid: InvalidHostname) -> Self {
-        match invalid.why {
-            HostnameFault::Wildcard => Self::Wildcard,
-            _ => Self::Invalid(invalid.into()),
-        }
-    }
-}
-
 /// A name, completed with `domain` if it has no dot: `nas` becomes `nas.lan`.
 pub(crate) fn completed(name: &str, domain: Option<&str>) -> String {
     match domain.map(|domain| domain.trim_matches('.')) {
@@ -159,6 +87,13 @@ pub(crate) struct Records {
     local_domains: Vec<(u32, String)>,
     left_out: Vec<LeftOut>,
     left_out_total: usize,
+    last_left_out: Entry,
+    /// The DNS records that can replace those left out; one more than the maximum.
+    candidates: Vec<Candidate>,
+    /// Domains whose subdomains have the same answers.
+    redirects: BTreeMap<Hostname, Entry>,
+    /// For the DNS records and aliases that are added next.
+    pub(crate) attributes: Attributes,
     kinds: Kinds,
     /// The number of invalid records among those left out.
     invalid: usize,
@@ -179,6 +114,8 @@ pub(crate) struct Alias {
     pub(crate) line: u32,
     pub(crate) name: Hostname,
     pub(crate) target: Hostname,
+    /// For the CNAME that it becomes if no host has its target.
+    attributes: Attributes,
 }
 
 /// Aliases by their target.
@@ -230,7 +167,12 @@ impl Records {
         for name in names {
             match Hostname::parse(name) {
                 Ok(name) => valid.push(name),
-                Err(fault) => self.leave_out(line, &format!("{address} {name}"), fault.into()),
+                Err(fault) => {
+                    self.leave_out(line, &format!("{address} {name}"), fault.into());
+                    if let Some(domain) = name.strip_prefix("*.") {
+                        self.wildcard_instead(domain, &address.to_string());
+                    }
+                }
             }
             if self.is_rejected() {
                 return;
@@ -263,9 +205,17 @@ impl Records {
     pub(crate) fn alias(&mut self, line: u32, name: &str, target: &str) {
         match (Hostname::parse(name), Hostname::parse(target)) {
             (Ok(_), Ok(_)) if self.aliases.len() == NAMES_MAX => self.reject_names_from(line),
-            (Ok(name), Ok(target)) => self.aliases.push(Alias { line, name, target }),
+            (Ok(name), Ok(target)) => self.aliases.push(Alias {
+                line,
+                name,
+                target,
+                attributes: self.attributes.clone(),
+            }),
             (Err(fault), _) | (_, Err(fault)) => {
                 self.leave_out(line, &format!("{name} {target}"), fault.into());
+                if name.starts_with("*.") {
+                    self.instead(name, "CNAME", target);
+                }
             }
         }
     }
@@ -288,7 +238,13 @@ impl Records {
                     self.leave_out(line, &record, WhyLeftOut::OtherRecord)
                 }
             },
-            (Err(fault), _) => self.leave_out(line, &record, fault.into()),
+            // As in service discovery (RFC 6763).
+            (Err(fault), _) => {
+                self.leave_out(line, &record, fault.into());
+                if Hostname::parse(address).is_ok() {
+                    self.instead(address, "PTR", name);
+                }
+            }
             (_, Err(fault)) => self.leave_out(line, &record, fault.into()),
         }
     }
@@ -334,7 +290,13 @@ impl Records {
             }
         }
         self.left_out_total += 1;
-        if self.kinds.count(&why) <= LEFT_OUT_MAX {
+        let is_listed = self.kinds.count(&why) <= LEFT_OUT_MAX;
+        self.last_left_out = Entry {
+            number: self.left_out_total,
+            line,
+            listed: is_listed.then_some(self.left_out.len()),
+        };
+        if is_listed {
             // Control characters could change the terminal that shows the record.
             let shown = record.trim().chars().take(RECORD_CHARS_MAX);
             let record = shown.map(|c| if c.is_control() { ' ' } else { c });
@@ -354,12 +316,16 @@ impl Records {
             let record = format!("{} {}", alias.name, alias.target);
             let why = WhyLeftOut::UnknownTarget(alias.target.to_string());
             self.leave_out(alias.line, &record, why);
+            self.attributes = alias.attributes;
+            self.instead(alias.name.as_str(), "CNAME", alias.target.as_str());
         }
+        self.attributes = Attributes::default();
         if let Some(rejected) = self.rejected.take() {
             return Err(rejected);
         }
         self.check_local_domains();
         self.order_reverse_names();
+        let candidates = self.finish_records();
         let mut hosts = Vec::with_capacity(self.hosts.len());
         for host in std::mem::take(&mut self.hosts) {
             for names in host.names.chunks(1 + ALIASES_MAX) {
@@ -387,13 +353,15 @@ impl Records {
                 }
             }
         }
-        self.left_out.sort_by_key(|record| record.line);
-        Ok(Migrated {
+        let mut migrated = Migrated {
             hosts,
             changed,
             left_out: self.left_out,
             left_out_total: self.left_out_total,
-        })
+            candidates,
+        };
+        dns::sort_by_line(&mut migrated);
+        Ok(migrated)
     }
 
     /// Adds a name to a host, unless a host with the same address has it.
@@ -445,6 +413,7 @@ impl Records {
             let (Some(&index), Some(&first)) = (owner, first) else {
                 let record = format!("{} {}", key.0, key.1);
                 self.leave_out(line, &record, WhyLeftOut::OtherRecord);
+                self.instead(&dns::reverse_name(address.ip()), "PTR", key.1.as_str());
                 continue;
             };
             if let Some(host) = self.hosts.get_mut(index) {
@@ -478,7 +447,10 @@ impl Records {
         let mut steps_left = ALIAS_NAMES_MAX;
         while !known.is_empty() {
             let mut next = Vec::new();
-            for Alias { line, name, target } in known {
+            for Alias {
+                line, name, target, ..
+            } in known
+            {
                 let steps = hosts_of.get(&target).map_or(0, Vec::len);
                 let Some(left) = steps_left.checked_sub(steps) else {
                     self.reject_names_from(line);
@@ -517,7 +489,7 @@ fn reverse_address(name: &str) -> Option<Address> {
 }
 
 /// A comment on one line, shortened to the maximum length; `None` without text.
-fn one_line(text: &str) -> Option<Comment> {
+pub(crate) fn one_line(text: &str) -> Option<Comment> {
     let breaks = |c: char| c.is_whitespace() || c.is_control();
     let words: Vec<_> = text.split(breaks).filter(|word| !word.is_empty()).collect();
     let text = words.join(" ");

@@ -3,8 +3,10 @@
 use hosts::format::ParseFault;
 use hosts::limits::FILE_LINE_BYTES_MAX;
 
+use crate::records::dns::Attributes;
 use crate::records::{Records, WhyLeftOut};
 use crate::text::{Fit, fits, statements};
+use crate::zone_file;
 
 /// The parts of a file.
 const CLAUSES: [&str; 13] = [
@@ -145,7 +147,11 @@ impl<'a> Reader<'a> {
                 return self.records.reverse(line, address, name);
             }
             "local-zone" => match plain.next().unwrap_or_default() {
-                "redirect" | "inform_redirect" => WhyLeftOut::Subdomains,
+                "redirect" | "inform_redirect" => {
+                    self.records
+                        .leave_out(line, &text(), WhyLeftOut::Subdomains);
+                    return self.records.redirect_instead(value);
+                }
                 "static" => return self.records.local_domain(line, value),
                 kind if blocks(kind) => WhyLeftOut::Blocked,
                 _ => return,
@@ -166,11 +172,20 @@ impl<'a> Reader<'a> {
         let is_ttl = |word: &str| word.starts_with(|c: char| c.is_ascii_digit());
         let kind = words.find(|word| !is_ttl(word) && !word.eq_ignore_ascii_case("IN"));
         let data = words.next().unwrap_or_default();
-        match kind.unwrap_or_default().to_ascii_uppercase().as_str() {
+        let kind = kind.unwrap_or_default().to_ascii_uppercase();
+        // Most lines are hosts, which take no TTL from this file.
+        self.records.attributes = match kind.as_str() {
+            "A" | "AAAA" => Attributes::default(),
+            _ => zone_file::attributes_of_line(record),
+        };
+        match kind.as_str() {
             "A" | "AAAA" => self.records.host(line, data, &[name], None),
             "CNAME" => self.records.alias(line, name, data),
             "PTR" => self.records.reverse(line, name, data),
-            _ => self.records.leave_out(line, text, WhyLeftOut::OtherRecord),
+            _ => {
+                self.records.leave_out(line, text, WhyLeftOut::OtherRecord);
+                zone_file::add_line(&mut self.records, record);
+            }
         }
     }
 }
@@ -216,5 +231,12 @@ fn value(text: &str) -> Option<(&str, &str)> {
 }
 
 fn without_quotes(value: &str) -> &str {
-    value.trim_matches(['"', '\''])
+    // The data of a TXT record has quotes of the other kind.
+    let inner = |quote| {
+        value
+            .strip_prefix(quote)?
+            .strip_suffix(quote)
+            .filter(|inner| inner.contains(' '))
+    };
+    inner('\'').unwrap_or_else(|| value.trim_matches(['"', '\'']))
 }

@@ -1,15 +1,17 @@
 //! Zone files (RFC 1035, section 5), as BIND, NSD, Knot and `CoreDNS` read them.
 //!
 //! The parsers of `domain` and `hickory-proto` stop at the first entry that they do not know, such as `$TTL 1h` or
-//! `$GENERATE`. This one splits a file into words and reads only the types that a hosts file can represent.
+//! `$GENERATE`. This one splits a file into words and leaves the data of each type to `hosts`.
 
 use std::collections::BTreeSet;
 use std::net::{Ipv4Addr, Ipv6Addr};
 
+use hosts::RecordType;
 use hosts::format::ParseFault;
 
 use crate::limits::{ZONE_SERVERS_MAX, ZONE_WORDS_MAX};
-use crate::records::{Records, WhyLeftOut};
+use crate::records::dns::{Attributes, caa};
+use crate::records::{Records, WhyLeftOut, one_line};
 use crate::unreadable;
 
 /// Whether one of the first entries is a directive or an address record.
@@ -26,6 +28,17 @@ pub(crate) fn recognises(text: &str) -> bool {
             "SOA" => record.data.len() > 2,
             _ => false,
         }
+    })
+}
+
+/// Whether the first entry is a record of a supported type. A file without addresses has nothing more distinctive.
+pub(crate) fn begins_with_record(text: &str) -> bool {
+    let first = Entries::of(text).next().and_then(|entry| entry.record());
+    first.is_some_and(|record| {
+        let is_name = record
+            .owner
+            .is_some_and(|owner| hosts::Address::parse(owner).is_err());
+        is_name && !record.data.is_empty() && record.kind.parse::<RecordType>().is_ok()
     })
 }
 
@@ -60,6 +73,7 @@ pub(crate) fn records(text: &str) -> Result<Records, (u32, ParseFault)> {
         if let Some(owner) = record.owner {
             last_owner = Some(absolute(line, owner, origin.as_deref()));
         }
+        records.attributes = record.attributes(entry.comment);
         match (record.kind.as_str(), record.data.as_slice()) {
             // It describes the zone.
             ("SOA", _) => {}
@@ -75,7 +89,14 @@ pub(crate) fn records(text: &str) -> Result<Records, (u32, ParseFault)> {
                     _ => records.host(line, data, &[&owner], entry.comment),
                 }
             }
-            _ => records.leave_out(line, entry.text, WhyLeftOut::OtherRecord),
+            _ => {
+                records.leave_out(line, entry.text, WhyLeftOut::OtherRecord);
+                match &last_owner {
+                    Some(Ok(owner)) => record.add(&mut records, owner, origin.as_deref()),
+                    _ if record.kind == "NS" => {}
+                    _ => records.candidate(Err(WhyLeftOut::Syntax(NO_ORIGIN))),
+                }
+            }
         }
     }
     Ok(records)
@@ -90,11 +111,63 @@ fn absolute(line: u32, name: &str, origin: Option<&str>) -> Result<String, (u32,
         Some(origin) if name == "@" => Ok(origin.to_owned()),
         Some("") => Ok(name.to_owned()),
         Some(origin) => Ok(format!("{name}.{origin}")),
-        None => {
-            let why = "the name of the zone is not in the file: add the line `$ORIGIN home.lan.`, with its name, at \
-                       the beginning";
-            Err(unreadable(line, why))
+        None => Err(unreadable(line, NO_ORIGIN)),
+    }
+}
+
+const NO_ORIGIN: &str = "the name of the zone is not in the file: add the line `$ORIGIN home.lan.`, with its name, at the beginning";
+
+/// The TTL of a record on one line.
+pub(crate) fn attributes_of_line(line: &str) -> Attributes {
+    let record = Entries::of(line.trim_start())
+        .next()
+        .and_then(|entry| entry.record());
+    record
+        .map(|record| record.attributes(None))
+        .unwrap_or_default()
+}
+
+/// Adds a record on one line, whose names are absolute, for the entry that was just left out.
+pub(crate) fn add_line(records: &mut Records, line: &str) {
+    let record = Entries::of(line.trim_start())
+        .next()
+        .and_then(|entry| entry.record());
+    if let Some(record) = record {
+        record.add(records, record.owner.unwrap_or_default(), Some(""));
+    }
+}
+
+impl Record<'_> {
+    /// Only its own TTL counts: without one, the default of the cluster applies.
+    fn attributes(&self, comment: Option<&str>) -> Attributes {
+        Attributes {
+            ttl: self.ttl.and_then(|ttl| ttl.parse().ok()),
+            comment: comment.and_then(one_line),
         }
+    }
+
+    /// Adds it for the entry that was just left out, if its type is supported.
+    fn add(&self, records: &mut Records, owner: &str, origin: Option<&str>) {
+        let Some(kind) = self.kind.parse().ok().filter(|_| self.is_internet) else {
+            return;
+        };
+        let data = match (kind, self.data.as_slice()) {
+            (_, [r"\#", ..] | []) => self.data.join(" "),
+            (RecordType::TXT, strings) => {
+                strings.iter().map(|text| format!("\"{text}\" ")).collect()
+            }
+            (RecordType::CAA, [flags, tag, value]) => {
+                caa(flags, tag, value).unwrap_or_else(|| self.data.join(" "))
+            }
+            (RecordType::MX | RecordType::SRV, [numbers @ .., target]) if *target != "." => {
+                let Ok(target) = absolute(0, target, origin) else {
+                    return records.candidate(Err(WhyLeftOut::Syntax(NO_ORIGIN)));
+                };
+                format!("{} {target}", numbers.join(" "))
+            }
+            _ => self.data.join(" "),
+        };
+        records.instead(owner, &self.kind, &data);
     }
 }
 
@@ -205,6 +278,7 @@ struct Entry<'a> {
 
 struct Record<'a> {
     owner: Option<&'a str>,
+    ttl: Option<&'a str>,
     /// Whether its class is IN.
     is_internet: bool,
     /// Its type, in capitals.
@@ -230,19 +304,24 @@ impl<'a> Entry<'a> {
         if owner.is_some_and(|owner| owner.starts_with(['$', '#'])) {
             return None;
         }
-        let mut is_internet = true;
+        let (mut is_internet, mut ttl) = (true, None);
         let kind = words.find(|word| match word.to_ascii_uppercase().as_str() {
             "IN" => false,
             "CH" | "HS" | "CS" => {
                 is_internet = false;
                 false
             }
-            _ => !is_ttl(word) && !word.starts_with("[AGE:"),
+            _ if is_ttl(word) => {
+                ttl = Some(*word);
+                false
+            }
+            _ => !word.starts_with("[AGE:"),
         })?;
         let is_kind = |c: char| c.is_ascii_alphanumeric() || c == '-';
         (kind.starts_with(|c: char| c.is_ascii_alphabetic()) && kind.chars().all(is_kind)).then(
             || Record {
                 owner,
+                ttl,
                 is_internet,
                 kind: kind.to_ascii_uppercase(),
                 data: words.collect(),

@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
+use crate::records::dns::quoted;
 use crate::records::{Records, WhyLeftOut};
 
 /// Whether a rule defines or exempts names. Comments and rules that only block names are not records.
@@ -54,8 +55,47 @@ pub(super) fn add<'a>(
             Err(why) => Some(why),
         };
         if let Some(why) = why {
-            records.leave_out(*line, text, why);
+            records.leave_out(*line, text, why.clone());
+            add_records(records, text, &why, &exceptions);
         }
+    }
+}
+
+/// Adds the DNS records of a rule that was just left out.
+fn add_records(records: &mut Records, text: &str, why: &WhyLeftOut, exceptions: &Exceptions<'_>) {
+    // `||*.apps.lan^` matches the names below, and not the domain itself.
+    let below = text.trim_start_matches('|').strip_prefix("*.");
+    let Ok(rule) = Rule::parse(below.unwrap_or(text)) else {
+        return;
+    };
+    let is_expressed = matches!(
+        why,
+        WhyLeftOut::Wildcard | WhyLeftOut::Subdomains | WhyLeftOut::OtherRecord
+    );
+    if !is_expressed || !rule.is_positive() || exceptions.cancel(&rule) {
+        return;
+    }
+    let has_subdomains = below.is_some() || rule.reach == Reach::Subdomains;
+    match rule.answer {
+        Answer::Address(answer) | Answer::Name(answer) if has_subdomains => {
+            records.wildcard_instead(rule.name, answer)
+        }
+        Answer::Other { kind, value } => {
+            let own = below.is_none().then(|| rule.name.to_owned());
+            let is_text = kind.eq_ignore_ascii_case("TXT");
+            let data = if is_text {
+                quoted(value)
+            } else {
+                value.to_owned()
+            };
+            for name in own
+                .into_iter()
+                .chain(has_subdomains.then(|| format!("*.{}", rule.name)))
+            {
+                records.instead(&name, kind, &data);
+            }
+        }
+        _ => {}
     }
 }
 
@@ -100,7 +140,10 @@ enum Answer<'a> {
     Reverse(&'a str),
     /// An error code, or no record.
     Nothing,
-    Other,
+    Other {
+        kind: &'a str,
+        value: &'a str,
+    },
 }
 
 impl<'a> Rule<'a> {
@@ -165,7 +208,7 @@ impl<'a> Rule<'a> {
                 return None;
             }
             Answer::Any | Answer::Nothing => return Some(WhyLeftOut::Blocked),
-            Answer::Other => return Some(WhyLeftOut::OtherRecord),
+            Answer::Other { .. } => return Some(WhyLeftOut::OtherRecord),
         }
         match self.reach {
             Reach::Name => None,
@@ -193,7 +236,7 @@ impl<'a> Answer<'a> {
             "A" | "AAAA" => Self::Address(value),
             "CNAME" => Self::Name(value),
             "PTR" => Self::Reverse(value),
-            _ => Self::Other,
+            _ => Self::Other { kind, value },
         }
     }
 

@@ -33,10 +33,9 @@ fn read(text: &str, hosts: &[Host], may_change: bool) -> [Vec<String>; 3] {
     let existing = Existing { hosts, may_change };
     let migrated = migrate::read_beside(program, text.as_bytes(), existing).unwrap();
     let (new, left_out) = listed(&migrated);
-    let (changed, _) = listed(&Migrated {
-        hosts: migrated.changed,
-        ..Migrated::default()
-    });
+    let mut only_changed = Migrated::default();
+    only_changed.hosts = migrated.changed;
+    let (changed, _) = listed(&only_changed);
     [changed, new, left_out]
 }
 

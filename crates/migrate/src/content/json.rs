@@ -1,0 +1,166 @@
+//! Takes the DNS records out of a JSON file: the objects with `name`, `type` and `data`, as `record export` writes them.
+
+use hosts::error_chain::chain;
+use hosts::format::{Place, plain_text};
+use hosts::limits::{FILE_RECORD_BYTES_MAX, LISTED_MAX, RECORDS_MAX};
+use hosts::{Comment, NewHost, Tag, Tags, Ttl};
+use serde::Deserialize;
+use serde::de::IgnoredAny;
+use serde_json::Value;
+use serde_json::value::RawValue;
+
+use super::{ContentError, Note, Notes, invalid, json_record};
+use crate::lines::Lines;
+
+/// A file with records.
+#[derive(Default)]
+pub(super) struct Split {
+    /// Its other objects, each on its line of the file.
+    pub(super) hosts: String,
+    pub(super) records: Vec<NewHost>,
+    pub(super) invalid: Notes,
+}
+
+/// The keys that make an object a record.
+#[derive(Deserialize)]
+struct Marks {
+    #[serde(rename = "type")]
+    _kind: IgnoredAny,
+    #[serde(rename = "data")]
+    _data: IgnoredAny,
+}
+
+/// The cluster assigns the id, the version and the times.
+#[derive(Deserialize)]
+struct Fields {
+    name: String,
+    #[serde(rename = "type")]
+    kind: String,
+    data: String,
+    /// A number, or a text such as `5m`.
+    ttl: Option<Value>,
+    comment: Option<String>,
+    tags: Option<Vec<String>>,
+    enabled: Option<bool>,
+    disabled: Option<bool>,
+}
+
+/// Splits an array of objects, or objects one after the other; `None` if the file is no JSON with a record.
+///
+/// # Errors
+/// It has too many records, or stops being JSON after one.
+pub(super) fn split(file: &[u8]) -> Result<Option<Split>, ContentError> {
+    let Some(text) = plain_text(file)
+        .ok()
+        .filter(|text| text.contains("\"data\""))
+    else {
+        return Ok(None);
+    };
+    let list = text.trim_start().strip_prefix('[');
+    let (lines, mut split) = (Lines::of(&text), Split::default());
+    let (mut rest, mut hosts_line, mut records) = (list.unwrap_or(&text), 1, 0);
+    for number in 1.. {
+        rest = rest.trim_start_matches(|c: char| c == ',' || c.is_whitespace());
+        if rest.trim_end() == list.map_or("", |_| "]") {
+            break;
+        }
+        let line = lines.at(text.len() - rest.len());
+        let note = |message| {
+            Note::new(
+                Place {
+                    line,
+                    record: Some(number),
+                },
+                "INVALID_RECORD",
+                message,
+            )
+        };
+        let mut values = serde_json::Deserializer::from_str(rest).into_iter::<&RawValue>();
+        let raw = match values.next() {
+            Some(Ok(raw)) if raw.get().starts_with('{') => raw.get(),
+            _ if records == 0 => return Ok(None),
+            _ => {
+                let note = note(
+                    "a complete JSON object, or the `]` of the list, must follow here".to_owned(),
+                );
+                return Err(invalid("it cannot be read as JSON".to_owned(), note.into()));
+            }
+        };
+        rest = rest.get(values.byte_offset()..).unwrap_or_default();
+        let is_record =
+            raw.len() <= FILE_RECORD_BYTES_MAX && serde_json::from_str::<Marks>(raw).is_ok();
+        records += usize::from(is_record);
+        let host = match is_record.then(|| record(raw)) {
+            _ if records > RECORDS_MAX => {
+                let why = format!("it has more than {RECORDS_MAX} records");
+                return Err(invalid(why.clone(), note(why).into()));
+            }
+            None => raw.to_owned(),
+            Some(Ok(host)) if !host.is_record() => json_record(None, &host),
+            Some(Ok(record)) => {
+                split.records.push(record);
+                continue;
+            }
+            Some(Err(why)) => {
+                split.invalid.total += 1;
+                split
+                    .invalid
+                    .shown
+                    .extend((split.invalid.total <= LISTED_MAX).then(|| note(why)));
+                continue;
+            }
+        };
+        split.hosts.extend((hosts_line..line).map(|_| '\n'));
+        split.hosts.push_str(&host);
+        hosts_line = line + u32::try_from(host.matches('\n').count()).unwrap_or(0);
+    }
+    if split.hosts.is_empty() {
+        split.hosts.push_str("[]");
+    }
+    Ok((records > 0).then_some(split))
+}
+
+fn record(raw: &str) -> Result<NewHost, String> {
+    let Fields {
+        name,
+        kind,
+        data,
+        ttl,
+        comment,
+        tags,
+        enabled,
+        disabled,
+    } = serde_json::from_str(raw).map_err(|error| {
+        // The parser counts lines from the start of the object.
+        let words = error.to_string();
+        let words = words.split(" at line ").next().unwrap_or_default();
+        words
+            .chars()
+            .take(hosts::limits::PARSER_WORDS_CHARS_MAX)
+            .collect::<String>()
+    })?;
+    let record =
+        NewHost::parse_record(name.trim(), kind.trim(), &data).map_err(|why| chain(&why))?;
+    let ttl = ttl.map(|ttl| match ttl {
+        Value::String(text) => text.trim().to_owned(),
+        // Some programs write every number with a point.
+        other => other.to_string().trim_end_matches(".0").to_owned(),
+    });
+    let comment = comment.filter(|text| !text.is_empty());
+    let tags: Result<Vec<_>, _> = tags.iter().flatten().map(|tag| Tag::parse(tag)).collect();
+    Ok(NewHost {
+        ttl: ttl
+            .as_deref()
+            .map(str::parse::<Ttl>)
+            .transpose()
+            .map_err(|why| chain(&why))?,
+        comment: comment
+            .as_deref()
+            .map(Comment::parse)
+            .transpose()
+            .map_err(|why| chain(&why))?,
+        tags: Tags::new(tags.map_err(|why| chain(&why))?).map_err(|why| chain(&why))?,
+        enabled: enabled.unwrap_or(true) && disabled != Some(true),
+        ..record
+    })
+}

@@ -1,0 +1,105 @@
+//! The entries of a file that are not imported, and the reasons.
+
+use hosts::error_chain::chain;
+use hosts::format::ParseFault;
+use hosts::{Hostname, HostnameFault, InvalidHostname, InvalidRecord};
+use thiserror::Error;
+
+/// A record that a hosts file cannot represent, or only in part, or that is invalid.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct LeftOut {
+    /// Its line, counted from 1.
+    pub line: u32,
+    /// Its text, shortened.
+    pub record: String,
+    /// The reason.
+    pub why: WhyLeftOut,
+}
+
+/// Why a record is left out.
+#[derive(Clone, PartialEq, Eq, Debug, Error)]
+pub enum WhyLeftOut {
+    /// It matches more names than it spells out.
+    #[error("a hosts file has no wildcards")]
+    Wildcard,
+    /// Its name is imported, and the program also answers for all names below it.
+    #[error("only the name itself was imported: a hosts file has no wildcards for its subdomains")]
+    Subdomains,
+    /// Its name is imported, and the program also answers for names that contain it.
+    #[error("only the name itself was imported: the rule also matches longer names")]
+    LongerNames,
+    /// It sends the queries for a domain to another server.
+    #[error("a hosts file has only names and addresses: another server answers for this domain")]
+    Forwarder,
+    /// It is of a type such as MX, or names an upstream server.
+    #[error("a hosts file has only names and addresses")]
+    OtherRecord,
+    /// It says that a name does not exist.
+    #[error("it blocks a name, and a hosts file cannot say that a name does not exist")]
+    Blocked,
+    /// It is disabled in the program.
+    #[error("it is disabled")]
+    Disabled,
+    /// It is a static mapping of a DHCP server, and the DNS server does not answer for them.
+    #[error("the program uses the name for DHCP only, not for DNS")]
+    Unregistered,
+    /// It has no address.
+    #[error("it has no address")]
+    NoAddress,
+    /// It has no name.
+    #[error("it has no name")]
+    NoName,
+    /// Another record of the file defines the same name, and the program answers only from that.
+    #[error("the program answers from another record of the same name")]
+    Overridden,
+    /// It refers to a file that may define further hosts.
+    #[error("it refers to other files: import the hosts in them, too")]
+    OtherFile,
+    /// The program answers it only to some clients.
+    #[error("the program answers it only to some clients")]
+    SomeClients,
+    /// Its address is only known to the program, for example because it depends on an interface.
+    #[error("its address is not in the file: the program determines it")]
+    UnknownAddress,
+    /// The target of an alias has no address in the file, and is not a host that exists after the import.
+    #[error("`{0}` has no address in this file, and no other enabled host has this name")]
+    UnknownTarget(String),
+    /// An address or a name is invalid.
+    #[error(transparent)]
+    Invalid(#[from] ParseFault),
+    /// It would be a DNS record, and is not a valid one.
+    #[error(transparent)]
+    InvalidRecord(#[from] InvalidRecord),
+    /// It would be a CNAME at a name that has other data.
+    #[error("the file has another record or host for {0}, and a CNAME must be alone at its name")]
+    NotAlone(Hostname),
+    /// It does not follow the format.
+    #[error("it cannot be read: {0}")]
+    Syntax(&'static str),
+}
+
+impl From<InvalidHostname> for WhyLeftOut {
+    fn from(invalid: InvalidHostname) -> Self {
+        match invalid.why {
+            HostnameFault::Wildcard => Self::Wildcard,
+            _ => Self::Invalid(invalid.into()),
+        }
+    }
+}
+
+impl WhyLeftOut {
+    /// The reason if DNS records are imported, too, so that the limits of a hosts file are not the cause.
+    pub(crate) fn beside_records(&self) -> String {
+        let words = match self {
+            Self::Wildcard => "it is a pattern, and only `*.DOMAIN` is a wildcard",
+            Self::Subdomains => "the file has no address for its subdomains",
+            Self::Forwarder => {
+                "another server answers for this domain: keep this setting in the resolver"
+            }
+            Self::OtherRecord => "no supported record expresses it",
+            Self::Blocked => "it blocks a name: keep this setting in the resolver",
+            _ => return chain(self),
+        };
+        words.to_owned()
+    }
+}

@@ -1,0 +1,232 @@
+//! The DNS records of a file: entries that are left out of its hosts, and that a record expresses.
+//!
+//! A reader lists such an entry as left out, and then names its records with [`Records::instead`]. So the hosts of a file
+//! do not depend on whether its records are imported. If they are, these entries leave the list.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::IpAddr;
+
+use hosts::format::ParseFault;
+use hosts::limits::RECORDS_MAX;
+use hosts::{Comment, Hostname, NewHost, RecordName, RecordType, Ttl, hex};
+
+use super::{Migrated, Records};
+use crate::{WhyLeftOut, unreadable};
+
+/// The optional fields of the entry that is being read.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Attributes {
+    pub(crate) ttl: Option<Ttl>,
+    pub(crate) comment: Option<Comment>,
+}
+
+/// An entry that is left out.
+#[derive(Copy, Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
+pub(super) struct Entry {
+    /// Among all entries that are left out.
+    pub(super) number: usize,
+    pub(super) line: u32,
+    /// Its index in the list, if it is listed.
+    pub(super) listed: Option<usize>,
+}
+
+/// A record that can take the place of an entry.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(super) struct Candidate {
+    entry: Entry,
+    record: Result<NewHost, WhyLeftOut>,
+}
+
+impl Records {
+    /// Adds a record for the entry that was left out last. `data` has the form of a zone file.
+    pub(crate) fn instead(&mut self, name: &str, kind: &str, data: &str) {
+        if self.candidates.len() <= RECORDS_MAX {
+            let record = NewHost::parse_record(name, kind, data).map_err(WhyLeftOut::from);
+            let Attributes { ttl, comment } = self.attributes.clone();
+            self.candidate(record.map(|record| NewHost {
+                ttl,
+                comment,
+                ..record
+            }));
+        }
+    }
+
+    /// Adds a wildcard for the names below `domain`; `answer` is an address or a name.
+    pub(crate) fn wildcard_instead(&mut self, domain: &str, answer: &str) {
+        let is_ipv4 = answer
+            .bytes()
+            .all(|byte| byte.is_ascii_digit() || byte == b'.');
+        let kind = match answer.contains(':') {
+            true => "AAAA",
+            false if is_ipv4 => "A",
+            false => "CNAME",
+        };
+        self.instead(&format!("*.{domain}"), kind, answer);
+    }
+
+    /// Adds wildcards with the answers for `domain` itself, which may come later in the file.
+    pub(crate) fn redirect_instead(&mut self, domain: &str) {
+        if let Ok(domain) = Hostname::parse(domain)
+            && self.redirects.len() <= RECORDS_MAX
+        {
+            self.redirects.insert(domain, self.last_left_out);
+        }
+    }
+
+    /// Adds a record, or the reason why the entry that was left out last is none.
+    pub(crate) fn candidate(&mut self, record: Result<NewHost, WhyLeftOut>) {
+        // An address of a plain name, as with the type `TYPE1`, is no record.
+        if self.candidates.len() <= RECORDS_MAX && record.as_ref().map_or(true, NewHost::is_record)
+        {
+            let entry = self.last_left_out;
+            self.candidates.push(Candidate { entry, record });
+        }
+    }
+
+    /// Completes the records, once all hosts and aliases are known.
+    pub(super) fn finish_records(&mut self) -> Vec<Candidate> {
+        if !self.redirects.is_empty() {
+            self.add_redirects();
+        }
+        let mut data = BTreeMap::<RecordName, BTreeSet<_>>::new();
+        for record in self.candidates.iter().flat_map(|one| &one.record) {
+            data.entry(record.name())
+                .or_default()
+                .insert(record.data.clone());
+        }
+        let mut candidates = std::mem::take(&mut self.candidates);
+        let is_alias = |record: &NewHost| record.data.kind() == RecordType::CNAME;
+        if candidates.iter().flat_map(|one| &one.record).any(is_alias) {
+            for (address, name) in self.owners.keys() {
+                let set = data.get_mut(&name.clone().into());
+                set.map(|set| set.insert((*address).into()));
+            }
+        }
+        for candidate in &mut candidates {
+            if let Ok(record) = &candidate.record
+                && is_alias(record)
+                && data.get(&record.name()).is_some_and(|set| set.len() > 1)
+            {
+                candidate.record = Err(WhyLeftOut::NotAlone(record.hostname.clone()));
+            }
+        }
+        candidates
+    }
+
+    fn add_redirects(&mut self) {
+        let addresses = self
+            .hosts
+            .iter()
+            .flat_map(|host| host.names.iter().map(|name| (name, host.address.into())));
+        let aliases = self.candidates.iter().flat_map(|one| &one.record);
+        let aliases = aliases.filter(|record| record.data.kind() == RecordType::CNAME);
+        let answers =
+            addresses.chain(aliases.map(|record| (&record.hostname, record.data.clone())));
+        let redirected = answers.filter_map(|(name, answer): (&Hostname, hosts::Data)| {
+            Some((*self.redirects.get(name)?, name.clone(), answer.to_string()))
+        });
+        for (entry, domain, answer) in redirected.take(RECORDS_MAX + 1).collect::<Vec<_>>() {
+            self.last_left_out = entry;
+            self.wildcard_instead(domain.as_str(), &answer);
+        }
+    }
+}
+
+impl Migrated {
+    /// Whether some entries that are left out are valid records.
+    #[must_use]
+    pub fn has_records(&self) -> bool {
+        self.candidates.iter().any(|one| one.record.is_ok())
+    }
+
+    /// Takes the records, in the order of the file. Their entries are no longer left out, unless a part is invalid.
+    ///
+    /// # Errors
+    /// The file has too many.
+    pub fn take_records(&mut self) -> Result<Vec<NewHost>, (u32, ParseFault)> {
+        let mut candidates = std::mem::take(&mut self.candidates);
+        if let Some(Candidate { entry, .. }) = candidates.get(RECORDS_MAX) {
+            let why = format!(
+                "it has more than {RECORDS_MAX} records beside its hosts: `host import` takes the hosts alone"
+            );
+            return Err(unreadable(entry.line, &why));
+        }
+        candidates.sort_by_key(|one| one.entry.line);
+        let (mut records, mut seen, mut faults) = (Vec::new(), BTreeSet::new(), BTreeMap::new());
+        for Candidate { entry, record } in candidates {
+            let fault = faults.entry(entry).or_insert(None);
+            match record {
+                Ok(record) if seen.insert((record.hostname.clone(), record.data.clone())) => {
+                    records.push(record)
+                }
+                Ok(_) => {}
+                Err(why) => *fault = Some(why),
+            }
+        }
+        let mut taken = BTreeSet::new();
+        for (Entry { listed, .. }, fault) in faults {
+            match (fault, listed.and_then(|index| self.left_out.get_mut(index))) {
+                (Some(why), Some(left_out)) => left_out.why = why,
+                (Some(_), None) => {}
+                (None, _) => {
+                    taken.extend(listed);
+                    self.left_out_total -= 1;
+                }
+            }
+        }
+        let mut indexes = 0..;
+        self.left_out
+            .retain(|_| indexes.next().is_some_and(|index| !taken.contains(&index)));
+        Ok(records)
+    }
+}
+
+/// Sorts the list by line, and keeps the candidates with their entries.
+pub(super) fn sort_by_line(migrated: &mut Migrated) {
+    let mut numbered: Vec<_> = migrated.left_out.drain(..).enumerate().collect();
+    numbered.sort_by_key(|(_, record)| record.line);
+    let moved: BTreeMap<_, _> = numbered.iter().map(|(old, _)| *old).zip(0..).collect();
+    for Candidate { entry, .. } in &mut migrated.candidates {
+        entry.listed = entry.listed.and_then(|old| moved.get(&old).copied());
+    }
+    migrated.left_out = numbered.into_iter().map(|(_, record)| record).collect();
+}
+
+/// The name of the PTR record of an address.
+pub(super) fn reverse_name(address: IpAddr) -> String {
+    match address {
+        IpAddr::V4(ip) => {
+            let [a, b, c, d] = ip.octets();
+            format!("{d}.{c}.{b}.{a}.in-addr.arpa")
+        }
+        IpAddr::V6(ip) => {
+            let digits: String = hex(&ip.octets())
+                .chars()
+                .rev()
+                .flat_map(|digit| [digit, '.'])
+                .collect();
+            digits + "ip6.arpa"
+        }
+    }
+}
+
+/// A text as one string of a TXT record.
+pub(crate) fn quoted(text: &str) -> String {
+    format!("\"{}\"", text.replace('\\', r"\\").replace('"', "\\\""))
+}
+
+/// Data in the form of RFC 3597.
+pub(crate) fn generic(digits: &str) -> String {
+    format!(r"\# {} {digits}", digits.len() / 2)
+}
+
+/// The data of a CAA record (RFC 8659); `None` if the flags or the tag do not fit.
+pub(crate) fn caa(flags: &str, tag: &str, value: &str) -> Option<String> {
+    let head = [flags.parse().ok()?, u8::try_from(tag.len()).ok()?];
+    Some(generic(&hex(&[
+        &head[..],
+        tag.as_bytes(),
+        value.as_bytes(),
+    ]
+    .concat())))
+}
