@@ -38,7 +38,7 @@ impl Lab {
             .args(words)
             .current_dir(self.dir.path())
             .env("ROUTER_HOSTS_DEV", "lab");
-        if words[0] == "host" || words[0] == "failover" || words[0] == "record" {
+        if words[0] == "host" || words[0] == "failover" {
             command.env("ROUTER_HOSTS_CONFIG", "lab/client.toml");
         }
         CommandOutput::of(output_within(&mut command, LIMIT))
@@ -195,7 +195,7 @@ fn the_example_household_has_a_failover_name_that_is_up() {
         });
         match dns {
             "" => lab.fails("chaos dns nas.lan --stale", 2, "without --dns"),
-            _ => _ = lab.ok("assert resolves proxy.lan 127.0.0.2 --within 30s"),
+            _ => _ = lab.ok("assert resolves wiki.apps.lan 127.0.0.2 --within 30s"),
         }
         lab.ok("dev stop");
     }

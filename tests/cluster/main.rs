@@ -31,6 +31,7 @@ mod failpoints;
 mod formats;
 mod history;
 mod hooks;
+mod import;
 mod joining;
 mod kill;
 mod large;

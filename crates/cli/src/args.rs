@@ -90,6 +90,9 @@ pub(crate) enum Command {
     /// Show and change wildcards and other DNS records
     #[command(subcommand, after_help = record::HELP)]
     Record(Box<record::Record>),
+    /// Import the hosts and records of a file as one change
+    #[command(after_help = record::IMPORT_ALL_HELP)]
+    Import(Box<host::Import>),
     /// Edit all hosts in your editor as one change
     Edit(edit::Edit),
     /// Stage changes and commit them together
@@ -195,7 +198,7 @@ impl Command {
                 _ => return false,
             },
             Self::Record(command) => match command.as_ref() {
-                record::Record::List { read, .. } => read,
+                record::Record::List { read, .. } | record::Record::Export { read, .. } => read,
                 _ => return false,
             },
             Self::Explain(explain) => &explain.read,

@@ -94,6 +94,9 @@ pub(crate) fn run(Cli { global, command }: Cli) -> ExitCode {
         Command::Record(command) => with_client(&global, is_read, async |client, output| {
             record::run(*command, client, output).await
         }),
+        Command::Import(arguments) => with_client(&global, is_read, async |client, output| {
+            host::import::run(*arguments, migrate::Take::All, client, output).await
+        }),
         Command::Edit(command) => with_client(&global, is_read, async |client, output| {
             edit::run(command, client, output).await
         }),

@@ -15,7 +15,9 @@ use hosts::format::{
     FileFormat, Invalid, ParseError, ParseErrors, ParseFault, Parsed, Place, Row, parse,
 };
 use hosts::limits::{LISTED_MAX, TEXT_BYTES_MAX};
-use hosts::{Comment, ConflictMode, Host, HostId, Hostname, NewHost, Tag, Tags, edit};
+use hosts::{
+    Comment, ConflictMode, Host, HostId, Hostname, NewHost, RecordImport, Tag, Tags, edit,
+};
 use thiserror::Error;
 
 use crate::{Existing, LeftOut, Migrated, Program, WhyLeftOut, text, zone_file};
@@ -95,6 +97,8 @@ pub struct Content {
     pub format: FileFormat,
     /// The DNS records that are imported.
     pub records: Vec<NewHost>,
+    /// The part of the file that is imported.
+    pub take: Take,
     /// The original position of each sent line, if the file was converted.
     lines: Option<Vec<Place>>,
     /// The original file, if it has aliases whose targets are not in it.
@@ -140,7 +144,29 @@ impl Content {
             }
         };
         content.summary.records = (options.take != Take::Hosts).then_some(content.records.len());
+        content.take = options.take;
+        if options.take == Take::Records {
+            content.bytes.clear();
+            content.warnings = Notes::default();
+        }
         Ok(content)
+    }
+
+    /// The records for the request; `None` if the import leaves records alone.
+    ///
+    /// An exact import of both deletes records only if the file could have some: a hosts file says nothing about them.
+    #[must_use]
+    pub fn record_import(&self, mode: ConflictMode) -> Option<RecordImport> {
+        let is_converted = self.lines.is_some();
+        let is_sent = match self.take {
+            Take::Hosts => false,
+            Take::Records => true,
+            Take::All => !self.records.is_empty() || (mode.is_exact() && is_converted),
+        };
+        is_sent.then(|| RecordImport {
+            rows: self.records.clone(),
+            only: self.take == Take::Records,
+        })
     }
 
     fn read_whole(name: &str, file: Vec<u8>, options: Options) -> Result<Self, ContentError> {
@@ -216,6 +242,7 @@ impl Content {
             bytes,
             format,
             records: Vec::new(),
+            take: Take::Hosts,
             lines: None,
             unresolved: None,
             has_policies: parsed.rows.iter().any(|row| row.host.policy.is_some()),
@@ -251,6 +278,7 @@ impl Content {
             return Ok(self);
         };
         let mut content = Self::convert(file, program, existing, mode, options)?;
+        content.take = self.take;
         content.summary.format = self.summary.format;
         content.summary.detected = self.summary.detected;
         Ok(content)

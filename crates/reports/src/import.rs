@@ -1,8 +1,10 @@
 //! Reports of imported and written files.
 
 mod file;
+mod records;
 
 pub use file::not_imported;
+pub use records::ImportedRecords;
 
 use crate::change::{CommitInfo, commit_records};
 use crate::difference_lines::difference_lines;
@@ -42,6 +44,12 @@ pub struct Imported {
     pub warnings: Vec<FileLine>,
     /// Number of all warnings.
     pub warnings_total: usize,
+    /// The DNS records of `import`. For `record import`, the numbers above are those of the records instead.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub records: Option<ImportedRecords>,
+    /// Whether the numbers above count records.
+    #[serde(skip)]
+    pub are_records: bool,
     /// What the file contained.
     #[serde(flatten)]
     pub content: FileContent,
@@ -62,6 +70,9 @@ pub struct FileContent {
     /// Hosts in the file.
     #[serde(skip)]
     pub hosts: usize,
+    /// DNS records in the file; `None` if only hosts are imported.
+    #[serde(skip)]
+    pub records: Option<usize>,
     /// The first invalid lines that `--invalid skip` left out.
     pub invalid: Vec<FileLine>,
     /// Number of all such lines.
@@ -122,6 +133,7 @@ impl FileContent {
             format: _,
             detected,
             hosts,
+            records,
             invalid: _, // listed on standard error, before the import
             invalid_total: _,
             omitted,
@@ -131,8 +143,13 @@ impl FileContent {
         let mut text = String::new();
         if let Some(detected) = detected {
             text.push_str(&format!("read as {detected}: {}", count(*hosts, "host")));
-            if *omitted_total > 0 {
-                text.push_str(&format!(", {} left out", count(*omitted_total, "record")));
+            match (records, *omitted_total) {
+                (None, 0) => {}
+                (None, left) => text.push_str(&format!(", {} left out", count(left, "record"))),
+                (Some(records), 0) => text.push_str(&format!(", {}", count(*records, "record"))),
+                (Some(records), left) => {
+                    text.push_str(&format!(", {}, {left} left out", count(*records, "record")))
+                }
             }
             text.push('\n');
         }
@@ -166,11 +183,15 @@ impl Imported {
         self
     }
 
-    /// Number of all changed hosts.
+    /// Number of all changed hosts and records.
     pub fn changed(&self) -> usize {
         let counts = [self.created, self.updated, self.deleted];
         let counts = counts.map(|count| usize::try_from(count).unwrap_or(0));
-        counts.iter().sum()
+        let records = self
+            .records
+            .iter()
+            .map(|it| it.created + it.updated + it.deleted);
+        counts.iter().copied().chain(records).sum()
     }
 }
 
@@ -195,22 +216,29 @@ impl Report for Imported {
             deleted,
             warnings: _, // on standard error
             warnings_total: _,
+            records,
+            are_records,
             content,
             changes: _, // on standard error, as those of `edit`
         } = self;
         let mut text = content.table();
+        let rows = if *are_records { "records" } else { "hosts" };
+        let records = records
+            .as_ref()
+            .map(|records| records.words(at))
+            .unwrap_or_default();
         let deleted = match deleted {
             0 => String::new(),
             deleted => format!(", {deleted} deleted"),
         };
         text.push_str(&match at {
             Imports::Done(done) => format!(
-                "imported {processed} hosts: {created} created, {updated} updated{deleted}, {skipped} skipped{}",
+                "imported {processed} {rows}: {created} created, {updated} updated{deleted}, {skipped} skipped{records}{}",
                 done.tail()
             ),
             Imports::DryRun { revision } => format!(
-                "dry run at revision {revision}: of {processed} hosts, {created} would be created, \
-                 {updated} updated{deleted}, {skipped} skipped\n"
+                "dry run at revision {revision}: of {processed} {rows}, {created} would be created, \
+                 {updated} updated{deleted}, {skipped} skipped{records}\n"
             ),
         });
         let (shown, total) = (left_out.clone(), *left_out_total);
@@ -257,6 +285,11 @@ impl Report for Imported {
         ];
         for (row, last) in rows.iter_mut().zip(last) {
             row.extend(last);
+        }
+        if let Some(records) = &self.records {
+            for (row, more) in rows.iter_mut().zip(records.csv()) {
+                row.extend(more);
+            }
         }
         rows
     }

@@ -349,6 +349,8 @@ fn reports_are_valid_json_and_csv_rows_have_equal_lengths() {
     }
     for at in [Imports::Done(done()), Imports::DryRun { revision: 41 }] {
         check(&Imported {
+            records: None,
+            are_records: false,
             dry_run: matches!(at, Imports::DryRun { .. }),
             processed: 3,
             created: 1,

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use hosts::Hostname;
 use hosts::format::{hosts_file, plain_text};
+use hosts::{Hostname, NewHost};
 use migrate::limits::LEFT_OUT_MAX;
-use migrate::{Migrated, Program};
+use migrate::{Content, Migrated, Options, Program, Take};
 
 use crate::round_trip::check_error;
 
@@ -14,10 +14,19 @@ pub fn run(bytes: &[u8]) {
     if let Some(program) = migrate::detect(bytes) {
         assert_eq!(program.as_str().parse(), Ok(program));
     }
+    let options = Options {
+        take: Take::All,
+        ..Options::default()
+    };
+    match Content::read("-", bytes.to_vec(), options) {
+        Ok(content) => assert!(content.records.iter().all(NewHost::is_record)),
+        Err(error) => check_error(&error),
+    }
     for program in Program::ALL {
         match migrate::read(program, bytes) {
             Ok(migrated) => {
                 check(&migrated);
+                check_records(migrated.clone());
                 if program == Program::Dnsmasq {
                     check_host_records(bytes, &migrated);
                 }
@@ -53,6 +62,21 @@ fn check(migrated: &Migrated) {
         assert!(!left_out.record.contains(char::is_control), "{left_out:?}");
         check_error(&left_out.why);
     }
+}
+
+/// Checks that each record takes the place of an entry that was left out, and that its text gives it again.
+fn check_records(mut migrated: Migrated) {
+    let before = migrated.left_out_total;
+    let Ok(records) = migrated.take_records() else {
+        return;
+    };
+    assert!(migrated.left_out_total <= before && (records.is_empty() || before > 0));
+    for record in records {
+        let (name, kind) = (record.name().to_string(), record.data.kind().to_string());
+        let again = NewHost::parse_record(&name, &kind, &record.data.to_string());
+        assert_eq!(again.unwrap().data, record.data);
+    }
+    check(&migrated);
 }
 
 /// Checks that no name of a `host-record` is lost.

@@ -11,7 +11,7 @@ pub(super) const GROUPS: &[Group] = &[
         "Everyday",
         &["host", "record", "edit", "status", "log", "snapshot"],
     ),
-    Group::described("Setup", &["init", "join", "cluster"]),
+    Group::described("Setup", &["init", "join", "cluster", "import"]),
     Group::named("Failover", &["failover", "explain"]),
     Group::named(
         "Operation",

@@ -291,6 +291,7 @@ existing host changes that host. The cluster sets version and times.
 
 A file of another program becomes hosts; the report lists the records that a hosts
 file cannot represent. It also lists skipped lines that differ from the existing host.
+`router-hosts import` takes wildcards and other records, too.
 
 If --exact deletes all hosts, the command asks first.
 Without a terminal it fails, unless --delete-all is given.

@@ -1,9 +1,10 @@
 //! Arguments of `router-hosts record`.
 
 use super::history::At;
-use super::host::{Change, Read, Remark};
-use clap::{Args, Subcommand};
+use super::host::{Change, Import, Read, Remark};
+use clap::{Args, Subcommand, ValueEnum};
 use hosts::{RecordName, RecordType, Tag, Ttl};
+use std::path::PathBuf;
 
 /// Subcommands of `router-hosts record`.
 #[derive(Subcommand, Debug)]
@@ -34,6 +35,37 @@ pub(crate) enum Record {
   router-hosts record delete files.lan CNAME
   router-hosts record delete '*.apps.lan' A 10.0.0.9")]
     Delete(Delete),
+    /// Import the records of a file as one change
+    #[command(
+        after_help = IMPORT_HELP,
+        mut_arg("exact", |arg| arg.help(EXACT)),
+        mut_arg("conflict", |arg| arg.help(CONFLICT)),
+        mut_arg("delete_all", |arg| arg.help(DELETE_ALL))
+    )]
+    Import(Import),
+    /// Export all records as a file
+    #[command(after_help = EXPORT_HELP)]
+    Export {
+        /// Format of the file [default: json for a FILE that ends with .json, else zone]
+        #[arg(long, value_enum, value_name = "FORMAT")]
+        to: Option<RecordFile>,
+        /// Replace this file atomically, instead of writing to standard output
+        #[arg(short, long, value_name = "FILE")]
+        output: Option<PathBuf>,
+        #[command(flatten)]
+        at: At,
+        #[command(flatten)]
+        read: Read,
+    },
+}
+
+/// The value of `--to`.
+#[derive(ValueEnum, Copy, Clone, PartialEq, Eq, Debug)]
+pub(crate) enum RecordFile {
+    /// Lines of a zone file, without tags and disabled records
+    Zone,
+    /// A list of objects with all fields
+    Json,
 }
 
 #[derive(Args, Debug)]
@@ -82,6 +114,35 @@ and `dns connect` makes the resolver ask it.
 Examples:
   router-hosts record add '*.apps.lan' A 10.0.0.9
   router-hosts record list";
+
+const EXACT: &str = "Also delete all records that the file does not contain";
+const CONFLICT: &str = "What to do if the same record exists";
+const DELETE_ALL: &str = "Do not ask before --exact deletes all records";
+
+const IMPORT_HELP: &str = "\
+The file has lines of a zone file or JSON, as `record export` writes them, or is that of another
+program. Its hosts are not imported: `router-hosts import` takes both.
+
+Examples:
+  router-hosts record export | router-hosts record import - --dry-run
+  router-hosts record export --to json | router-hosts record import - --exact";
+
+const EXPORT_HELP: &str = "\
+Examples:
+  router-hosts record export
+  router-hosts record export -o records.json";
+
+pub(crate) const IMPORT_ALL_HELP: &str = "\
+The file is one that `host import` or `record import` reads. Of a file of another program, names
+with an address and their aliases become hosts; wildcards, other aliases, TXT, MX and SRV become
+records. The report lists the rest.
+
+--exact also deletes the records that the file does not contain, except with a hosts file, CSV,
+and JSON without records.
+
+Examples:
+  router-hosts import home.hosts --dry-run
+  curl -s https://example.com/dnsmasq.conf | router-hosts import -";
 
 const ADD_HELP: &str = "\
 A and AAAA of a name without a wildcard add a host. A text needs no quotes of its own, and

@@ -125,13 +125,15 @@ async fn edit(
         };
         let deleted = draft.all_deleted(&edits).filter(|_| !may_delete_all);
         if let Some(hosts) = deleted {
-            confirmation.can_ask_to_delete_all("the edited text", hosts)?;
+            confirmation.can_ask_to_delete_all("the edited text", hosts, "host")?;
         }
         loop {
             difference(output, &edits, confirmation.is_interactive());
             let mut decision = confirmation.ask(interrupt).await?;
             if let (Decision::Commit, Some(hosts)) = (decision, deleted) {
-                decision = confirmation.ask_to_delete_all(hosts, interrupt).await?;
+                decision = confirmation
+                    .ask_to_delete_all(hosts, "host", interrupt)
+                    .await?;
             }
             match decision {
                 Decision::Commit => {}

@@ -1,8 +1,8 @@
 //! Runs `router-hosts host`.
 
 mod change;
-mod export;
-mod import;
+pub(super) mod export;
+pub(super) mod import;
 mod patch;
 mod read_first;
 pub(super) mod resolve;
@@ -14,6 +14,7 @@ use client::failure::{Failure, chain, reasons};
 use client::output::Output;
 use client::{Client, Listing, View};
 use hosts::Query;
+use migrate::Take;
 
 pub(super) async fn run(
     command: Host,
@@ -44,7 +45,7 @@ pub(super) async fn run(
             let found = client.search_hosts(&query, view).await?;
             output.report(&Hosts(found.value))
         }
-        Host::Import(import) => import::run(import, client, output).await,
+        Host::Import(import) => import::run(import, Take::Hosts, client, output).await,
         Host::Export {
             to,
             output: file,

@@ -64,7 +64,7 @@ impl Confirmation {
         }
     }
 
-    /// Checks that the deletion of all `count` hosts by `text` can be confirmed.
+    /// Checks that the deletion of all `count` hosts or records by `text` can be confirmed.
     ///
     /// # Errors
     /// There is no terminal.
@@ -72,23 +72,25 @@ impl Confirmation {
         self,
         text: impl fmt::Display,
         count: usize,
+        noun: &str,
     ) -> Result<(), Failure> {
         match self.has_terminal() {
             true => Ok(()),
             false => Err(Failure::of(
                 reasons::DELETES_ALL,
-                format!("{text} deletes {}", all_hosts(count)),
+                format!("{text} deletes {}", all(count, noun)),
             )),
         }
     }
 
-    /// Asks whether to delete all `count` hosts, also with `--yes`.
+    /// Asks whether to delete all `count` hosts or records, also with `--yes`.
     pub(super) async fn ask_to_delete_all(
         self,
         count: usize,
+        noun: &str,
         interrupt: &mut Interrupt,
     ) -> Result<Decision, Failure> {
-        let question = format!("This deletes {}. Continue?", all_hosts(count));
+        let question = format!("This deletes {}. Continue?", all(count, noun));
         self.answer(&question, interrupt).await
     }
 
@@ -168,9 +170,9 @@ async fn read_line(interrupt: &mut Interrupt) -> Result<Option<String>, Failure>
 /// A longer line is read in parts.
 const LINE_BYTES_MAX: u64 = 4096;
 
-fn all_hosts(count: usize) -> String {
+fn all(count: usize, noun: &str) -> String {
     match count {
-        1 => "the only host".to_owned(),
-        _ => format!("all {count} hosts"),
+        1 => format!("the only {noun}"),
+        _ => format!("all {count} {noun}s"),
     }
 }

@@ -1,6 +1,8 @@
 //! Runs `router-hosts record`.
 
-use super::host::view;
+mod export;
+
+use super::host::{import, view};
 use super::wait::Request;
 use crate::args::host::Remark;
 use crate::args::record::{Add, Delete, Record};
@@ -19,6 +21,18 @@ pub(super) async fn run(
     match command {
         Record::Add(arguments) => add(arguments, client, output).await,
         Record::Delete(arguments) => delete(arguments, client, output).await,
+        Record::Import(arguments) => {
+            import::run(arguments, migrate::Take::Records, client, output).await
+        }
+        Record::Export {
+            to,
+            output: file,
+            at,
+            read,
+        } => {
+            let view = view(at, read, client).await?;
+            export::run(file.as_deref(), to, view, client, output).await
+        }
         Record::List {
             name,
             kind,

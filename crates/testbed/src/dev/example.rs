@@ -47,7 +47,7 @@ pub(super) async fn fill(
     run(
         program,
         layout,
-        "host import - --from json --wait=published",
+        "import - --from json --wait=published",
         NAMES,
     )
     .await?;

@@ -151,6 +151,7 @@ async fn read(
             InvalidLines::Reject => Invalid::Reject,
             InvalidLines::Skip => Invalid::Skip,
         },
+        ..Options::default()
     };
     let file = read_body(
         &call.headers,
@@ -258,6 +259,8 @@ async fn report(
         FileLines::from_wire(summary.warnings, summary.warnings_total).in_original(content);
     let warnings = warnings.without_invalid(content);
     let report = Imported {
+        records: None,
+        are_records: false,
         dry_run: options.dry_run,
         processed: summary.processed,
         created: summary.created,

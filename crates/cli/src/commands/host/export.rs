@@ -28,11 +28,21 @@ pub(super) async fn run(
              files that each begin with its first line, and import them one after the other\n"
         ));
     }
+    write(file, &bytes, revision, output)?;
+    left_out(format, view, client, output).await
+}
+
+/// Replaces a file atomically and reports that, or writes to standard output.
+pub(in crate::commands) fn write(
+    file: Option<&Path>,
+    bytes: &[u8],
+    revision: Option<hosts::Revision>,
+    output: &Output,
+) -> Result<(), Failure> {
     let Some(path) = file.filter(|path| *path != Path::new("-")) else {
-        client::output::bytes(&bytes)?;
-        return left_out(format, view, client, output).await;
+        return client::output::bytes(bytes);
     };
-    let flushed = replace(path, &bytes).map_err(|cause| {
+    let flushed = replace(path, bytes).map_err(|cause| {
         Failure::of(
             reasons::OUTPUT_FILE,
             format!("cannot write {}: {cause}", path.display()),
@@ -51,8 +61,7 @@ pub(super) async fn run(
         path: path.display().to_string(),
         bytes: bytes.len(),
         revision: revision.map(hosts::Revision::get),
-    })?;
-    left_out(format, view, client, output).await
+    })
 }
 
 /// The limit of an import that this export exceeds.

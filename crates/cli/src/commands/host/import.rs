@@ -1,4 +1,4 @@
-//! Runs `host import`: checks a file locally, then imports it as one change.
+//! Runs `import`, `host import` and `record import`: checks a file locally, then imports it as one change.
 //!
 //! If lines are invalid and not skipped, the command lists them and sends nothing.
 //!
@@ -13,16 +13,17 @@ use crate::commands::request_id;
 use crate::commands::wait::Request;
 use crate::output::{FileContent, ImportChanges, Imported, Imports, SHOWN_MAX};
 use client::failure::{Failure, FileLines, reasons};
-use client::output::{Format, Output, lines_table, to_stderr};
+use client::output::{Format, Output, harmless, lines_table, shell_word, to_stderr};
 use client::signals::Interrupt;
 use client::{Answer, Client, Import, ImportFile, Listing, RequestKey, Send, View, required};
-use hosts::ConflictMode;
 use hosts::limits::IMPORT_ROWS_MAX;
-use migrate::{Content, Options};
+use hosts::{ConflictMode, RecordType};
+use migrate::{Content, Options, Take};
 use reports::import::not_imported;
 
-pub(super) async fn run(
+pub(in crate::commands) async fn run(
     arguments: Arguments,
+    take: Take,
     client: &mut Client,
     output: &Output,
 ) -> Result<(), Failure> {
@@ -41,7 +42,16 @@ pub(super) async fn run(
     let name = path.display().to_string();
     let refused = |error| not_imported(&name, &error);
     let invalid = invalid.into();
-    let mut content = Content::read(&name, bytes, Options { from, invalid }).map_err(refused)?;
+    let mut content = Content::read(
+        &name,
+        bytes,
+        Options {
+            from,
+            invalid,
+            take,
+        },
+    )
+    .map_err(refused)?;
     let mode = match exact {
         true => ConflictMode::Exact,
         false => conflict.into(),
@@ -54,7 +64,15 @@ pub(super) async fn run(
             offset: None,
             view: View::default(),
         };
-        let existing = client.list_hosts(&all).await?.value;
+        let mut existing = client.list_hosts(&all).await?.value;
+        if take == Take::All {
+            existing.extend(
+                client
+                    .list_records(None, Some(RecordType::CNAME), View::default())
+                    .await?
+                    .value,
+            );
+        }
         content = content.beside(&existing, mode).map_err(refused)?;
     }
     if content.has_lifetimes {
@@ -66,6 +84,17 @@ pub(super) async fn run(
     note_lines("warnings", &warnings, output);
     let skipped = FileLines::from(&content.summary.invalid);
     note_lines("skipped lines that are not valid", &skipped, output);
+    let other = match take {
+        Take::Hosts if content.summary.leaves_records => Some("wildcards or other records"),
+        Take::Records if content.summary.hosts > 0 => Some("hosts"),
+        _ => None,
+    };
+    if let Some(other) = other {
+        let file = harmless(&shell_word(&name));
+        output.note(&format!(
+            "note: the file also has {other}; `router-hosts import {file}` imports these, too"
+        ));
+    }
     let import = FileImport {
         name,
         skip_invalid: skipped.total > 0,
@@ -92,7 +121,7 @@ pub(super) async fn run(
     let report = import.report(value, Imports::Done(done));
     note_lines("warnings", &report.warnings(), output);
     output.report(&report.with_warnings(&warnings))?;
-    if path.ends_with("etc/hosts") {
+    if path.ends_with("etc/hosts") && take != Take::Records {
         output.note(
             "note: delete the imported lines from /etc/hosts on the nodes: after a change, a resolver would answer with \
              the old address, too",
@@ -122,7 +151,7 @@ impl FileImport {
         let bytes = self.content.bytes.clone();
         let size = u64::try_from(bytes.len()).unwrap_or(u64::MAX);
         let file = ImportFile {
-            records: None,
+            records: self.content.record_import(self.mode),
             bytes,
             format: self.content.format,
             mode: self.mode,
@@ -191,14 +220,15 @@ impl FileImport {
         let tried = self.send(true, Send::DryRun { changes_max }, client, output);
         let report = self.report(tried.await?.value, Imports::DryRun { revision: 0 });
         let hosts = usize::try_from(report.deleted).unwrap_or(0);
+        let noun = if report.are_records { "record" } else { "host" };
         let confirmation = Confirmation::given();
-        confirmation.can_ask_to_delete_all(&self.name, hosts)?;
+        confirmation.can_ask_to_delete_all(&self.name, hosts, noun)?;
         if let Some(changes) = &report.changes {
             to_stderr(&changes.lines(report.changed(), output.colors_errors()));
         }
         let mut interrupt = Interrupt::watch();
         match confirmation
-            .ask_to_delete_all(hosts, &mut interrupt)
+            .ask_to_delete_all(hosts, noun, &mut interrupt)
             .await?
         {
             Decision::Commit => Ok(()),
@@ -210,7 +240,7 @@ impl FileImport {
 
     fn report(&self, import: Import, at: Imports) -> Imported {
         let Import {
-            records: _,
+            records,
             processed,
             created,
             updated,
@@ -237,9 +267,12 @@ impl FileImport {
             deleted,
             warnings: warnings.shown,
             warnings_total: warnings.total,
+            records: None,
+            are_records: false,
             content,
             changes: changes.map(ImportChanges),
         }
+        .with_records(&self.content, records)
     }
 }
 

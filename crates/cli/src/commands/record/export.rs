@@ -1,0 +1,69 @@
+//! Runs `record export`: writes all records as lines of a zone file, or as JSON.
+
+use crate::args::record::RecordFile;
+use crate::commands::host::export::write;
+use client::failure::Failure;
+use client::output::Output;
+use client::{Answer, Client, View};
+use hosts::{Host, Ttl};
+use reports::record::RecordList;
+use std::path::Path;
+
+pub(super) async fn run(
+    file: Option<&Path>,
+    to: Option<RecordFile>,
+    view: View,
+    client: &mut Client,
+    output: &Output,
+) -> Result<(), Failure> {
+    let Answer {
+        value: records,
+        revision,
+    } = client.list_records(None, None, view).await?;
+    let is_json = file
+        .and_then(Path::extension)
+        .is_some_and(|suffix| suffix.eq_ignore_ascii_case("json"));
+    if to.map_or(is_json, |to| to == RecordFile::Json) {
+        return write(
+            file,
+            reports::json(&RecordList::of(&records)).as_bytes(),
+            revision,
+            output,
+        );
+    }
+    write(file, zone_lines(&records).as_bytes(), revision, output)?;
+    let lost = records
+        .iter()
+        .filter(|record| !record.enabled || !record.tags.is_empty())
+        .count();
+    if lost > 0 {
+        output.note(&format!(
+            "records that are disabled or have tags: {lost}; a zone file has neither; use .json"
+        ));
+    }
+    Ok(())
+}
+
+/// Names are absolute, and only a record with a TTL of its own has one.
+fn zone_lines(records: &[Host]) -> String {
+    let line = |record: &Host| {
+        let ttl = record.ttl.map(|ttl| format!(" {ttl}")).unwrap_or_default();
+        let comment = record
+            .comment
+            .as_ref()
+            .map(|text| format!(" ; {}", text.as_str()));
+        format!(
+            "{}.{ttl} IN {} {}{}\n",
+            record.name(),
+            record.data.kind(),
+            record.data,
+            comment.unwrap_or_default()
+        )
+    };
+    let lines: String = records
+        .iter()
+        .filter(|record| record.enabled)
+        .map(line)
+        .collect();
+    format!("$TTL {}\n{lines}", Ttl::DEFAULT)
+}

@@ -1,0 +1,110 @@
+//! `import`, `record import` and `record export` on a real cluster.
+
+use std::fs;
+
+use serde_json::{Value, json};
+
+use crate::support::Cluster;
+
+const DNSMASQ: &str = "host-record=nas.lan,10.0.0.7\ncname=files.lan,nas.lan\naddress=/apps.lan/10.0.0.9\n\
+                       txt-record=nas.lan,\"a \\\"b\\\"; c\",Küche\nserver=/corp/10.1.1.1\n";
+
+#[test]
+fn hosts_and_records_are_one_change_and_an_export_restores_the_records() {
+    let cluster = Cluster::of(1);
+    let cli = cluster.via_any();
+    let path = |name: &str| cluster.scratch(name).to_str().unwrap().to_owned();
+    let run = |words: &[&str]| cli.run(words).json();
+    let (config, hosts) = (path("dnsmasq.conf"), path("home.hosts"));
+    fs::write(&config, DNSMASQ).unwrap();
+    let records = || -> Vec<Value> {
+        let fields = |record: &Value| {
+            json!(["name", "type", "data", "ttl", "comment"].map(|key| &record[key]))
+        };
+        run(&["record", "list"])
+            .as_array()
+            .unwrap()
+            .iter()
+            .map(fields)
+            .collect()
+    };
+
+    let only_hosts = cli.run(&["host", "import", &config, "--dry-run"]);
+    assert!(
+        only_hosts.stderr.contains("`router-hosts import "),
+        "{only_hosts:?}"
+    );
+    let tried = run(&["import", &config, "--dry-run"]);
+    assert_eq!(
+        (tried["changes"].as_array().unwrap().len(), records().len()),
+        (4, 0)
+    );
+    let done = run(&["import", &config]);
+    assert_eq!(
+        [
+            &done["created"],
+            &done["records"]["created"],
+            &done["omitted_total"]
+        ],
+        [2, 2, 1]
+    );
+    for record in run(&["record", "list"]).as_array().unwrap() {
+        assert_eq!(
+            record["version"],
+            run(&["host", "get", "files.lan"])["version"]
+        );
+    }
+    assert_eq!(run(&["import", &config])["records"]["skipped"], 2);
+
+    run(&[
+        "record",
+        "add",
+        "www.lan",
+        "CNAME",
+        "nas.lan",
+        "--ttl",
+        "5m",
+        "--comment",
+        "a; b",
+        "--tag",
+        "web",
+    ]);
+    let all = records();
+    for file in [path("records.zone"), path("records.json")] {
+        run(&["record", "export", "-o", &file]);
+        // The CNAME stays one, although a host has its target.
+        assert_eq!(run(&["import", &file])["records"]["skipped"], 3);
+    }
+    fs::write(path("none"), "").unwrap();
+    cli.run(&["record", "import", &path("none"), "--exact"])
+        .refused(2, "DELETES_ALL");
+    for file in [path("records.zone"), path("records.json")] {
+        assert_eq!(
+            run(&["record", "import", &path("none"), "--exact", "--delete-all"])["deleted"],
+            3
+        );
+        assert_eq!(run(&["record", "import", &file])["created"], 3);
+        assert_eq!(records(), all);
+    }
+    assert_eq!(
+        run(&["record", "list", "www.lan"])[0]["tags"],
+        json!(["web"])
+    );
+
+    // A rejected record keeps the hosts of its file out, too.
+    fs::write(
+        &config,
+        "host-record=tv.lan,10.0.0.8\ntxt-record=www.lan,x\n",
+    )
+    .unwrap();
+    cli.run(&["import", &config]).refused(3, "CNAME_CONFLICT");
+    cli.get("tv.lan").refused(4, "NOT_FOUND");
+    fs::write(&hosts, "10.0.0.7 nas.lan\n").unwrap();
+    assert_eq!(run(&["import", &hosts, "--exact"])["deleted"], 1);
+    assert_eq!(records(), all);
+    fs::write(&config, "host-record=nas.lan,10.0.0.7\n").unwrap();
+    assert_eq!(
+        run(&["import", &config, "--exact"])["records"]["deleted"],
+        3
+    );
+}
