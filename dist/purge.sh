@@ -11,8 +11,9 @@ rm -rf /etc/router-hosts /var/lib/router-hosts
 # `router-hosts cluster init` and `join` write these.
 rm -rf /etc/systemd/system/router-hosts.service /etc/systemd/system/router-hosts.service.d
 rm -f /etc/systemd/system/multi-user.target.wants/router-hosts.service
-# `router-hosts dns connect` writes this.
-rm -f /etc/dnsmasq.d/router-hosts-connect.conf
+# `router-hosts dns connect` writes these.
+rm -f /etc/dnsmasq.d/router-hosts-connect.conf /etc/dnsmasq.router-hosts
+rm -f /etc/unbound/unbound.conf.d/router-hosts-connect.conf /var/lib/unbound/router-hosts-*.zone
 rm -f /tmp/hosts/router-hosts /etc/.hosts.before-router-hosts /lib/upgrade/router-hosts-kept.sh
 # The names of the cluster would stay as they are now.
 if grep -qs '^# BEGIN router-hosts' /etc/hosts && grep -q '^# END router-hosts' /etc/hosts; then

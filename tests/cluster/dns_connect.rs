@@ -3,6 +3,7 @@
 //! Scripts take the place of systemd, procd, `uci` and Pi-hole's own commands.
 
 mod machine;
+mod records;
 
 use machine::Machine;
 
@@ -13,7 +14,8 @@ const UNDO: &str = "router-hosts dns connect --undo -f table";
 const LINES: &str = "/etc/dnsmasq.d/router-hosts-connect.conf";
 
 /// Prints all files that the command may change.
-const FILES: &str = "cd /etc; grep -r '' router-hosts/node.toml dnsmasq.d systemd/system/router-hosts.service.d | sort";
+const FILES: &str = "cd /etc; grep -r '' router-hosts/node.toml dnsmasq.d systemd/system/router-hosts.service.d | sort
+    find dnsmasq.* unbound -name '*router-hosts*' 2>/dev/null || true";
 
 /// A machine on which dnsmasq runs with these settings, and a node with one host.
 fn with_dnsmasq(settings: &str, flags: &str) -> Option<Machine> {
@@ -37,6 +39,13 @@ fn follows_changes(machine: &Machine) {
     machine.until("dig @127.0.0.1 +short nas.lan | grep -x 192.168.1.8");
 }
 
+/// Adds a wildcard, and waits until the resolver answers a name below it.
+#[track_caller]
+fn serves_wildcards(machine: &Machine) {
+    machine.run("router-hosts record add '*.apps.lan' A 10.0.0.9");
+    machine.until("dig @127.0.0.1 +short wiki.apps.lan | grep -x 10.0.0.9");
+}
+
 #[track_caller]
 fn has(text: &str, words: &[&str]) {
     assert!(
@@ -53,7 +62,7 @@ fn dnsmasq_is_connected_once_and_disconnected_completely() {
     // The address of systemd-resolved, which answers from /etc/hosts by itself.
     machine.run("echo nameserver 127.0.0.53 >/etc/resolv.conf; echo no-resolv >/etc/dnsmasq.conf");
     let before = machine.run(FILES);
-    for (flags, steps) in [("", 4), ("--no-local", 3)] {
+    for (flags, steps) in [("", 8), ("--no-local", 7)] {
         let plan = machine.json(&format!("router-hosts dns connect {flags}"));
         assert_eq!(plan["steps"].as_array().unwrap().len(), steps, "{plan}");
     }
@@ -187,7 +196,7 @@ fn the_names_of_an_upstream_server_are_hidden_only_on_request() {
     );
     assert_eq!(
         machine.run(&format!("grep -v '#' {LINES}; {phone}")),
-        "addn-hosts=/var/lib/names\n192.168.1.50\n"
+        "addn-hosts=/var/lib/names\nservers-file=/etc/dnsmasq.router-hosts\n192.168.1.50\n"
     );
     follows_changes(&machine);
     machine.run(&format!("{APPLY} --local lan"));
@@ -229,10 +238,11 @@ fn the_setup_asks_in_a_terminal_and_flags_answer_for_scripts() {
         );
         if is_connected {
             follows_changes(&machine);
+            serves_wildcards(&machine);
         }
         machine.run(leave);
         machine.run(&format!(
-            "test ! -e {LINES} -a ! -e /etc/systemd/system/router-hosts.service.d"
+            "test ! -e {LINES} -a ! -e /etc/dnsmasq.router-hosts -a ! -e /etc/systemd/system/router-hosts.service.d"
         ));
     }
 }
@@ -262,8 +272,9 @@ END
     has(&machine.run(APPLY), &["No step is missing."]);
     assert_eq!(
         machine.run(lines),
-        "dnsmasq_lines = [\"no-resolv\",\"local=/lan/\"]\n"
+        "dnsmasq_lines = [\"no-resolv\",\"servers-file=/etc/dnsmasq.router-hosts\",\"local=/lan/\"]\n"
     );
+    serves_wildcards(&machine);
     follows_changes(&machine);
     machine.run(UNDO);
     assert_eq!(machine.run(lines), "dnsmasq_lines = [\"no-resolv\"]\n");
@@ -288,13 +299,19 @@ fn other_resolvers_are_found_by_their_processes() {
     assert_eq!(machine.json("router-hosts dns connect")["state"], "manual");
     machine.fails(APPLY, &["Pi-hole runs in a container"]);
     start("unbound", "");
-    machine.fails(APPLY, &["Unbound is not supported"]);
+    machine.run("rm -rf /etc/unbound");
+    machine.fails(APPLY, &["includes unbound.conf.d"]);
     assert_eq!(machine.run(FILES), before);
 
     machine.run("cp \"$(command -v dnsmasq)\" /run/AdGuardHome; /run/AdGuardHome -C /dev/null -x /run/a.pid -u nobody -p 54");
     has(
         &machine.run(&format!("{APPLY} --address 127.0.0.1:54")),
-        &["10 s", "filtering", "Restarted router-hosts."],
+        &[
+            "10 s",
+            "filtering",
+            "`[/lan/]127.0.0.1:5300`",
+            "Restarted router-hosts.",
+        ],
     );
     let after = machine.run(FILES);
     assert!(
@@ -315,7 +332,7 @@ touch /run/layer/procd /etc/openwrt_release
 mount -t overlay overlay -o "lowerdir=/run/layer:$sbin" "$sbin"
 rmdir /run/systemd/system
 mkdir -p /etc/init.d /tmp/hosts /run/upgrade
-touch /run/upgrade/router-hosts.sh /run/servers /run/options
+touch /run/upgrade/router-hosts.sh /run/server /run/rebind_domain /run/serversfile /run/options
 lib=$(readlink -f /lib)
 mkdir /run/lib-layer
 mv /run/upgrade /run/lib-layer
@@ -327,7 +344,15 @@ exec systemctl "$1" router-hosts
 END
 cat >/etc/init.d/dnsmasq <<'END'
 #!/bin/sh
-{ echo addn-hosts=/tmp/hosts; echo local=/lan/; sed s/^/server=/ /run/servers; } >/etc/dnsmasq.conf
+{
+    printf '%s\n' addn-hosts=/tmp/hosts local=/lan/ stop-dns-rebind
+    sed s/^/server=/ /run/server
+    sed s/^/rebind-domain-ok=/ /run/rebind_domain
+    sed s/^/servers-file=/ /run/serversfile
+} >/etc/dnsmasq.conf
+# Its jail has the file that exists at the start.
+[ ! -s /run/serversfile ] || ln -f "$(cat /run/serversfile)" /etc/jailed || exit
+sed -i 's,^servers-file=.*,servers-file=/etc/jailed,' /etc/dnsmasq.conf
 exec systemctl "$1" dnsmasq
 END
 cat >/run/tools/ubus <<'END'
@@ -336,20 +361,26 @@ cat >/run/tools/ubus <<'END'
 END
 cat >/run/tools/uci <<'END'
 #!/bin/sh
-list='dhcp.@dnsmasq[0].server'
+section='dhcp.@dnsmasq[0]'
+setting=${2#"$section".}
 case $* in
 "show dhcp")
-    printf '%s\n' 'dhcp.@dnsmasq[0]=dnsmasq' "dhcp.@dnsmasq[0].local='/lan/'" "$list=$(sed "s/.*/'&'/" /run/servers | tr '\n' ' ')"
+    printf '%s\n' "$section=dnsmasq" "$section.local='/lan/'"
+    for name in server rebind_domain serversfile; do
+        echo "$section.$name=$(sed "s/.*/'&'/" "/run/$name" | tr '\n' ' ')"
+    done
     cat /run/options ;;
-"-q get $list") tr '\n' ' ' </run/servers ;;
-"add_list $list="*) echo "${2#*=}" >>/run/servers ;;
-"del_list $list="*) sed -i "\,^${2#*=}$,d" /run/servers ;;
-"commit dhcp") cp /run/servers /run/committed ;;
+"-q get $section."*) tr '\n' ' ' <"/run/${3##*.}" ;;
+"add_list $section."*) echo "${2#*=}" >>"/run/${setting%%=*}" ;;
+"del_list $section."*) sed -i "\,^${2#*=}$,d" "/run/${setting%%=*}" ;;
+"set $section.serversfile="*) echo "${2#*=}" >/run/serversfile ;;
+"delete $section.serversfile") : >/run/serversfile ;;
+"commit dhcp") cat /run/server /run/rebind_domain /run/serversfile >/run/committed ;;
 *) exit 1 ;;
 esac
 END
 chmod +x /etc/init.d/router-hosts /etc/init.d/dnsmasq /run/tools/ubus /run/tools/uci
-echo /corp/127.0.0.9 >/run/servers
+echo /corp/127.0.0.9 >/run/server
 /etc/init.d/dnsmasq restart"#;
 
 #[test]
@@ -377,8 +408,9 @@ fn openwrt_gets_options_and_the_safe_hook() {
     has(&machine.run(APPLY), &["No step is missing."]);
     assert_eq!(
         machine.run("cat /run/committed"),
-        "/corp/127.0.0.9\n/home.arpa/\n"
+        "/corp/127.0.0.9\n/home.arpa/\n/lan/\n/home.arpa/\n/etc/dnsmasq.router-hosts\n"
     );
+    serves_wildcards(&machine);
     has(
         &machine.run("dig @127.0.0.1 tv.home.arpa AAAA"),
         &["status: NOERROR"],

@@ -68,7 +68,7 @@ impl Settings {
     #[must_use]
     pub fn of_uci(text: &str) -> Self {
         let section = text.lines().find_map(|line| line.strip_suffix("=dnsmasq"));
-        let mut settings = Self::default();
+        let (mut settings, mut is_protected) = (Self::default(), true);
         for line in text.lines() {
             let option = section.and_then(|section| line.strip_prefix(section)?.strip_prefix('.'));
             let Some((key, values)) = option.and_then(|option| option.split_once('=')) else {
@@ -79,13 +79,18 @@ impl Settings {
                 let found = names.iter().find(|(name, _)| *name == key);
                 found.map(|(_, long)| *long)
             };
-            if let Some(long) = long(&UCI_VALUES) {
+            if key == "rebind_protection" {
+                is_protected = values.any(|value| UCI_TRUE.contains(&value));
+            } else if let Some(long) = long(&UCI_VALUES) {
                 values.for_each(|value| settings.push(long, value));
             } else if let Some(long) = long(&UCI_SWITCHES)
                 && values.any(|value| UCI_TRUE.contains(&value))
             {
                 settings.push(long, "");
             }
+        }
+        if is_protected {
+            settings.push("stop-dns-rebind", "");
         }
         if !settings.has("ignore_hosts_dir") {
             settings.push("addn-hosts", OPENWRT_HOSTS);
@@ -218,7 +223,7 @@ const VALUES: [(&str, &str); 10] = [
 const SWITCHES: [(&str, &str); 2] = [("-R", "no-resolv"), ("-h", "no-hosts")];
 
 /// Options of `uci` with values, and their long names.
-const UCI_VALUES: [(&str, &str); 9] = [
+const UCI_VALUES: [(&str, &str); 11] = [
     ("addnhosts", "addn-hosts"),
     ("address", "address"),
     ("domain", "domain"),
@@ -226,8 +231,10 @@ const UCI_VALUES: [(&str, &str); 9] = [
     ("listen_address", "listen-address"),
     ("local", "local"),
     ("port", "port"),
+    ("rebind_domain", "rebind-domain-ok"),
     ("resolvfile", "resolv-file"),
     ("server", "server"),
+    ("serversfile", "servers-file"),
 ];
 
 /// Those that are true or false. The first one is only known to the service script.

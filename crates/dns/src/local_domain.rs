@@ -45,13 +45,9 @@ pub fn examine<'a>(
     served: &[Served],
     names: impl Iterator<Item = &'a Hostname>,
 ) -> Vec<(Hostname, Safety)> {
-    let own = ["lan"].into_iter().chain(settings.domains());
-    let own = own.filter_map(|domain| Hostname::parse(domain).ok());
-    let rank = |domain: Hostname| (!is_private(domain.as_str()), domain.as_str().len(), domain);
-    let candidates: BTreeSet<_> = own.chain(names.filter_map(domain_of)).map(rank).collect();
     let mut rules = settings.rules();
     let mut examined = Vec::new();
-    for (.., domain) in candidates {
+    for domain in candidates(settings, names) {
         let text = domain.as_str();
         let safety = match rule_for(&rules, text).map(|rule| rule.server.clone()) {
             Some(None) => continue,
@@ -77,6 +73,24 @@ pub fn examine<'a>(
         }
     }
     examined
+}
+
+/// The private ones among the domains that [`examine`] considers, short ones first.
+pub fn private_domains<'a>(
+    settings: &Settings,
+    names: impl Iterator<Item = &'a Hostname>,
+) -> Vec<Hostname> {
+    let mut domains = candidates(settings, names);
+    domains.retain(|domain| is_private(domain.as_str()));
+    domains
+}
+
+fn candidates<'a>(settings: &Settings, names: impl Iterator<Item = &'a Hostname>) -> Vec<Hostname> {
+    let own = ["lan"].into_iter().chain(settings.domains());
+    let own = own.filter_map(|domain| Hostname::parse(domain).ok());
+    let rank = |domain: Hostname| (!is_private(domain.as_str()), domain.as_str().len(), domain);
+    let ranked: BTreeSet<_> = own.chain(names.filter_map(domain_of)).map(rank).collect();
+    ranked.into_iter().map(|(.., domain)| domain).collect()
 }
 
 /// Whether dnsmasq forwards no query for this domain.

@@ -96,6 +96,20 @@ impl Machine {
         })
     }
 
+    /// Whether a program is installed. If not, prints `not run`, or fails if the tests for root are required.
+    pub(super) fn has_program(&self, name: &str) -> bool {
+        let is_there = self.output(&format!("command -v {name}")).status.success();
+        if !is_there {
+            let required = env::var_os("ROUTER_HOSTS_REQUIRE_ROOT_TESTS");
+            assert!(
+                required.is_none_or(|required| required != "1"),
+                "needs {name}"
+            );
+            writeln!(stderr(), "not run: needs {name}").unwrap();
+        }
+        is_there
+    }
+
     fn output(&self, script: &str) -> Output {
         Command::new("nsenter")
             .args(["--mount", "--net", "--pid", "--target", &self.init])

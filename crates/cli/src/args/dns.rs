@@ -2,7 +2,7 @@
 
 use clap::{Args, Subcommand, ValueEnum};
 use hosts::Hostname;
-use std::net::SocketAddr;
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
 /// Subcommands of `router-hosts dns`.
 #[derive(Subcommand, Debug)]
@@ -22,7 +22,7 @@ pub(crate) struct Connect {
     #[arg(long)]
     pub(crate) apply: bool,
     /// Remove everything that --apply has added
-    #[arg(long, conflicts_with_all = ["apply", "address", "local", "no_local"])]
+    #[arg(long, conflicts_with_all = ["apply", "address", "local", "no_local", "zone", "listen"])]
     pub(crate) undo: bool,
     /// Where the node asks the resolver [default: from its settings, else 127.0.0.1:53]
     #[arg(long, value_name = "IP[:PORT]", value_parser = node::config::resolver_address)]
@@ -33,6 +33,24 @@ pub(crate) struct Connect {
     /// Add no such domain
     #[arg(long, conflicts_with = "local")]
     pub(crate) no_local: bool,
+    /// A further zone of the node's DNS port; can be repeated [default: the private domains]
+    #[arg(long, value_name = "DOMAIN", value_parser = Hostname::parse)]
+    pub(crate) zone: Vec<Hostname>,
+    /// A further address of that port, for updates and secondaries; can be repeated [default: 127.0.0.1:5300]
+    #[arg(long, value_name = "IP[:PORT]", value_parser = listen_address)]
+    pub(crate) listen: Vec<SocketAddr>,
+}
+
+/// The default address of the node's DNS port.
+pub(crate) const DNS_PORT: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), 5300);
+
+fn listen_address(text: &str) -> Result<SocketAddr, String> {
+    let parsed = text
+        .parse()
+        .or_else(|_| text.parse().map(|ip| SocketAddr::new(ip, DNS_PORT.port())));
+    let is_usable = |address: &SocketAddr| address.port() != 0 && !address.ip().is_multicast();
+    let hint = "write an IP address of this machine, such as 192.168.1.11 or 192.168.1.11:5300";
+    parsed.ok().filter(is_usable).ok_or_else(|| hint.to_owned())
 }
 
 /// The resolvers that the command knows.
@@ -42,6 +60,7 @@ pub(crate) enum ResolverName {
     Pihole,
     Adguard,
     Unbound,
+    Other,
 }
 
 const CONNECT_HELP: &str = "\
@@ -49,12 +68,17 @@ The command finds the resolver, and shows the steps that connect it to the node:
 that reloads it, the check of its answers, and `local=` for private domains. With that,
 names resolve at once without the Internet. It needs root.
 
+Wildcards and other records come from the node's DNS port, which the command opens on loopback.
+dnsmasq asks it for these names, and Unbound transfers its zones. For AdGuard Home and
+`other`, the command prints a forwarding rule.
+
 --apply restarts the services whose settings change, and asks the resolver for a name.
 If that fails, the earlier settings are restored. A further run adds what is missing.
-Unbound is not supported.
 
 Examples:
   router-hosts dns connect --apply
   router-hosts dns connect
   router-hosts dns connect --apply --local home.example.com
+  router-hosts dns connect --apply --zone home.example.com --listen 192.168.1.11
+  router-hosts dns connect unbound --apply
   router-hosts dns connect --undo";

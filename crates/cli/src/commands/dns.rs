@@ -10,6 +10,7 @@ mod plan;
 mod resolver;
 mod settings;
 mod switch;
+mod unbound;
 mod upstream;
 
 pub(super) use offer::offer;
@@ -94,7 +95,7 @@ fn load(path: &Path) -> Result<Config, Failure> {
 }
 
 fn not_found() -> Failure {
-    let message = "no such resolver runs on this machine: the command knows dnsmasq, Pi-hole and AdGuard Home";
+    let message = "no such resolver runs on this machine: the command knows dnsmasq, Pi-hole, AdGuard Home and Unbound, and `dns connect other` prints rules for others";
     Failure::of(reasons::NO_RESOLVER, message)
 }
 
@@ -105,7 +106,7 @@ async fn apply(node: &OwnNode, plan: &Plan) -> Result<Connection, Failure> {
     let before = Additions::read(&node.path)?;
     let after = before.with(&plan.steps, plan.resolver.kind);
     let switch = Switch::new(node, &before, &after);
-    let (restarted, answer) = switch.connect(plan.address).await?;
+    let (restarted, answer) = switch.connect(plan.address, plan.zones.as_deref()).await?;
     Ok(Connection {
         state: ConnectionState::Connected,
         restarted,

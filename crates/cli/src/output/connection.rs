@@ -8,7 +8,7 @@ use serde::Serialize;
 #[derive(Serialize, Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Connection {
     pub(crate) state: ConnectionState,
-    /// Its name; `None` after `--undo`.
+    /// Its name; `None` after `--undo`, and for `other`.
     pub(crate) resolver: Option<String>,
     pub(crate) steps: Vec<ConnectionStep>,
     /// Limits of the resolver, and domains that get no `local=`.

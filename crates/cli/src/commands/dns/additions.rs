@@ -1,12 +1,15 @@
-//! The three places to which `dns connect` adds: a marked block in `node.toml`, a drop-in for systemd, and the lines for
-//! dnsmasq.
+//! The places to which `dns connect` adds: a marked block in `node.toml`, a drop-in for systemd, the lines for dnsmasq with
+//! its servers file, and a file for Unbound.
 //!
 //! The lines have a file of their own. OpenWrt and Pi-hole keep them among their other settings instead, and comments in
-//! the block record which ones this command has added. Steps only append, so edited values stay.
+//! the block record which ones this command has added. Steps only append, also to the lists in `[dns]`, so edited values
+//! stay.
 
+mod dns_table;
 mod lists;
 
 use super::resolver::Kind;
+use super::unbound;
 use crate::commands::new_node::dnsmasq::RELOAD;
 use crate::output::ConnectionStep;
 use client::failure::{Failure, reasons};
@@ -15,12 +18,17 @@ use std::fmt::Display;
 use std::fs;
 use std::io::ErrorKind;
 use std::ops::Range;
+use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _, chown};
 use std::path::{Path, PathBuf};
 
 pub(super) const DROP_IN: &str = "/etc/systemd/system/router-hosts.service.d/resolver.conf";
 
 /// Not `router-hosts.conf`: users have installed the example under that name.
 pub(super) const DNSMASQ_FILE: &str = "/etc/dnsmasq.d/router-hosts-connect.conf";
+
+/// dnsmasq reads it without privileges, so it is not in /etc/router-hosts. It must not be read as a part of
+/// /etc/dnsmasq.d, and must exist at a boot, when OpenWrt mounts it into the jail of dnsmasq.
+pub(super) const SERVERS_FILE: &str = "/etc/dnsmasq.router-hosts";
 
 const BEGIN: &str = "# BEGIN router-hosts dns connect";
 const END: &str = "# END router-hosts dns connect";
@@ -39,6 +47,12 @@ const OLD_HOOK: &str = "killall -HUP dnsmasq";
 pub(super) enum Step {
     /// A table for the block.
     Table { text: String, what: String },
+    /// A new value in the block's table `[dns]`.
+    DnsKey { key: &'static str, value: String },
+    /// An empty [`SERVERS_FILE`], which the node fills.
+    ServersFile,
+    /// Clauses for Unbound.
+    Unbound { text: String, what: String },
     /// Settings of the service.
     Unit { lines: Vec<String>, what: String },
     /// A line for dnsmasq.
@@ -47,7 +61,7 @@ pub(super) enum Step {
     ReplaceOldHook,
 }
 
-/// The texts of the three places; `None`: there is no such file.
+/// The texts of the places; `None`: there is no such file.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) struct Additions {
     path: PathBuf,
@@ -55,6 +69,9 @@ pub(super) struct Additions {
     config: String,
     drop_in: Option<String>,
     dnsmasq: Option<String>,
+    unbound: Option<String>,
+    /// The node writes its content: this command only creates and removes the file.
+    servers: Option<String>,
 }
 
 /// The services whose settings a write has changed.
@@ -69,6 +86,12 @@ impl Step {
         let config = super::config_path().display().to_string();
         let (place, change) = match self {
             Self::Table { what, .. } => (config, what.clone()),
+            Self::DnsKey { key, value } => (config, format!("{key} = {value} in [dns]")),
+            Self::ServersFile => (
+                SERVERS_FILE.into(),
+                "a file in which the node lists the names that have records".into(),
+            ),
+            Self::Unbound { what, .. } => (unbound::FILE.into(), what.clone()),
             Self::Unit { what, .. } => (DROP_IN.into(), what.clone()),
             Self::Line { line, why } => (place_of_lines(kind).into(), format!("{line}, {why}")),
             Self::ReplaceOldHook => (
@@ -101,7 +124,14 @@ impl Additions {
             config,
             drop_in: read(Path::new(DROP_IN))?,
             dnsmasq: read(Path::new(DNSMASQ_FILE))?,
+            unbound: read(Path::new(unbound::FILE))?,
+            servers: read(Path::new(SERVERS_FILE))?,
         })
+    }
+
+    /// Whether the table `[dns]` is in the block.
+    pub(super) fn has_dns_table(&self) -> bool {
+        self.inside().lines().any(dns_table::is_header)
     }
 
     /// The texts after these steps for this resolver.
@@ -111,6 +141,15 @@ impl Additions {
         for step in steps {
             match (step, recorded) {
                 (Step::Table { text, .. }, _) => new.add_to_block(&format!("\n{text}")),
+                (Step::DnsKey { key, value }, _) => {
+                    new.config = dns_table::with_key(&new.config, key, value)
+                }
+                (Step::ServersFile, _) => _ = new.servers.get_or_insert_default(),
+                (Step::Unbound { text, .. }, _) => {
+                    new.unbound
+                        .get_or_insert_with(|| format!("{HEAD}\n"))
+                        .push_str(text);
+                }
                 (Step::Unit { lines, .. }, _) => {
                     let text = new
                         .drop_in
@@ -151,8 +190,19 @@ impl Additions {
                 removed(place_of_lines(kind), line);
             }
         }
-        for (path, text) in [(DNSMASQ_FILE, &self.dnsmasq), (DROP_IN, &self.drop_in)] {
-            if text.is_some() {
+        // A table of the user may still name the servers file.
+        let outside = self.config.replacen(self.inside(), "", 1);
+        let servers = self
+            .servers
+            .clone()
+            .filter(|_| outside.contains(SERVERS_FILE));
+        for (path, is_removed) in [
+            (DNSMASQ_FILE, self.dnsmasq.is_some()),
+            (SERVERS_FILE, self.servers != servers),
+            (unbound::FILE, self.unbound.is_some()),
+            (DROP_IN, self.drop_in.is_some()),
+        ] {
+            if is_removed {
                 removed(path, "the file");
             }
         }
@@ -166,6 +216,8 @@ impl Additions {
             config,
             drop_in: None,
             dnsmasq: None,
+            unbound: None,
+            servers,
         };
         (bare, steps)
     }
@@ -183,6 +235,15 @@ impl Additions {
             gone.retain(|line| !kept.contains(line));
             note(kind, lists::set(kind, &gone, false)?);
         }
+        let servers = match (&self.servers, &old.servers) {
+            (Some(text), None) => create_servers_file(text, &self.path)?,
+            (None, Some(_)) => write(Path::new(SERVERS_FILE), None)?,
+            _ => false,
+        };
+        note(
+            Kind::Unbound,
+            write(Path::new(unbound::FILE), self.unbound.as_deref())?,
+        );
         let config = write(&self.path, Some(&self.config))?;
         let unit = write(Path::new(DROP_IN), self.drop_in.as_deref())?;
         note(
@@ -192,17 +253,22 @@ impl Additions {
         for (kind, comment) in RECORDED {
             note(kind, lists::set(kind, &self.recorded(comment), true)?);
         }
-        changed.node = config || unit;
+        changed.node = config || unit || servers;
         Ok(changed)
     }
 
     /// The lines that the block records with this comment.
     fn recorded(&self, comment: &str) -> Vec<&str> {
-        let inside = block(&self.config).and_then(|(whole, _)| self.config.get(whole));
-        let lines = inside.unwrap_or_default().lines();
+        let lines = self.inside().lines();
         lines
             .filter_map(|line| line.strip_prefix(comment))
             .collect()
+    }
+
+    /// The block; empty if there is none.
+    fn inside(&self) -> &str {
+        let inside = block(&self.config).and_then(|(whole, _)| self.config.get(whole));
+        inside.unwrap_or_default()
     }
 
     fn add_to_block(&mut self, text: &str) {
@@ -288,6 +354,17 @@ fn write(path: &Path, text: Option<&str>) -> Result<bool, Failure> {
         .map_err(|cause| unusable(path, client::failure::chain(&cause)))
 }
 
+/// Creates the file for the user of the node, who owns its configuration, and for dnsmasq to read.
+fn create_servers_file(text: &str, config: &Path) -> Result<bool, Failure> {
+    let path = Path::new(SERVERS_FILE);
+    write(path, Some(text))?;
+    let owner = fs::metadata(config).map_err(|cause| unusable(config, cause))?;
+    fs::set_permissions(path, fs::Permissions::from_mode(0o644))
+        .and_then(|()| chown(path, Some(owner.uid()), Some(owner.gid())))
+        .map_err(|cause| unusable(path, cause))?;
+    Ok(true)
+}
+
 fn unusable(path: &Path, cause: impl Display) -> Failure {
     Failure::of(
         reasons::RESOLVER_SETUP,
@@ -305,6 +382,8 @@ mod tests {
             config: config.to_owned(),
             drop_in: None,
             dnsmasq: None,
+            unbound: None,
+            servers: None,
         }
     }
 

@@ -1,17 +1,21 @@
 //! Lists the steps that are missing between the node and its resolver. Changes nothing.
 
+mod cluster;
+mod port;
+
 use super::additions::{DNSMASQ_FILE, DROP_IN, Step, is_old_hook};
 use super::resolver::{DNSMASQ_PID, Kind, PIHOLE_PID, Resolver};
-use super::{OwnNode, settings, upstream};
+use super::{OwnNode, settings, unbound, upstream};
 use crate::args::dns::Connect;
 use crate::commands::new_node::dnsmasq::RELOAD;
 use crate::commands::service::Service;
 use crate::output::{Connection, ConnectionState};
 use client::failure::{Failure, reasons};
+use dns::Zone;
 use dns::dnsmasq::{OPENWRT_HOSTS, SYSTEM_HOSTS, Settings};
 use dns::local_domain::{self, Safety};
-use hosts::NewHost;
 use hosts::format::{block, hosts_file, render};
+use hosts::{Hostname, NewHost};
 use publish::hooks::{Event, Hook};
 use std::fs;
 use std::io::ErrorKind;
@@ -23,10 +27,14 @@ pub(super) struct Plan {
     pub(super) resolver: Resolver,
     /// Where the node asks it.
     pub(super) address: SocketAddr,
+    /// The only zones that it answers; `None` if it reads the hosts file.
+    pub(super) zones: Option<Vec<Zone>>,
     pub(super) steps: Vec<Step>,
     /// Why the command cannot connect it, with the next step. There are no steps then.
     pub(super) obstacle: Option<String>,
     notes: Vec<String>,
+    /// The node's DNS port, as the resolver reaches it.
+    server: Option<SocketAddr>,
 }
 
 /// The lines of a unit that let its hooks send signals.
@@ -49,29 +57,47 @@ impl Plan {
             ));
         }
         let mut plan = Self {
-            address: address(node, &resolver.settings, arguments.address)?,
+            address: address(node, &resolver, arguments.address)?,
+            zones: None,
             obstacle: obstacle(node, &resolver),
             resolver,
             steps: Vec::new(),
             notes: Vec::new(),
+            server: None,
         };
         if plan.obstacle.is_some() {
             return Ok(plan);
         }
-        plan.check(node);
-        if plan.resolver.kind == Kind::AdGuard {
-            if !arguments.local.is_empty() {
-                return Err(Failure::usage(
-                    "the settings of AdGuard Home are never edited: omit --local",
-                ));
-            }
-            plan.notes.push(ADGUARD.to_owned());
-            return Ok(plan);
+        let kind = plan.resolver.kind;
+        let hosts = published(&node.config.hosts_path)?;
+        // Block lists have names in every domain.
+        let hosts = hosts.into_iter().filter(|host| {
+            host.address()
+                .is_some_and(|address| !address.ip().is_unspecified())
+        });
+        let names: Vec<_> = hosts
+            .flat_map(|host| host.names().cloned().collect::<Vec<_>>())
+            .collect();
+        let is_dnsmasq = matches!(kind, Kind::Dnsmasq | Kind::OpenWrt | Kind::PiHole);
+        if !is_dnsmasq && !arguments.local.is_empty() {
+            return Err(Failure::usage(format!(
+                "--local is a setting of dnsmasq, and none of {kind}: omit it"
+            )));
         }
-        plan.reload(node);
-        plan.hosts_file(&node.config.hosts_path);
-        if !arguments.no_local {
-            plan.local_domains(node, arguments).await?;
+        // The check expects all names of the hosts file, and these resolvers get only those in the zones.
+        if !matches!(kind, Kind::Unbound | Kind::Other) {
+            plan.check(node);
+        }
+        if kind == Kind::AdGuard {
+            plan.notes.push(ADGUARD.to_owned());
+        }
+        if is_dnsmasq {
+            plan.reload(node);
+            plan.hosts_file(&node.config.hosts_path);
+        }
+        plan.dns_port(node, arguments, &names).await?;
+        if is_dnsmasq && !arguments.no_local {
+            plan.local_domains(arguments, &names).await;
         }
         Ok(plan)
     }
@@ -85,7 +111,7 @@ impl Plan {
                 Some(_) => ConnectionState::Manual,
                 None => ConnectionState::Planned,
             },
-            resolver: Some(kind.to_string()),
+            resolver: (kind != Kind::Other).then(|| kind.to_string()),
             steps: self.steps.iter().map(|step| step.shown(kind)).collect(),
             notes: obstacle.chain(self.notes.clone()).collect(),
             restarted: Vec::new(),
@@ -168,7 +194,7 @@ impl Plan {
     }
 
     /// `local=` for the domains of the arguments, and those for which it is safe.
-    async fn local_domains(&mut self, node: &OwnNode, arguments: &Connect) -> Result<(), Failure> {
+    async fn local_domains(&mut self, arguments: &Connect, names: &[Hostname]) {
         let mut settings = self.resolver.settings.clone();
         let why = "so these names resolve at once without the Internet";
         for domain in &arguments.local {
@@ -178,16 +204,15 @@ impl Plan {
                 self.line(line, why);
             }
         }
-        let hosts = published(&node.config.hosts_path)?;
-        // Block lists have names in every domain.
-        let hosts = hosts
-            .iter()
-            .filter(|host| host.address().is_some_and(|it| !it.ip().is_unspecified()));
-        let names = hosts.flat_map(|host| host.aliases.iter().chain([&host.hostname]));
+        let own = self
+            .server
+            .map(|server| format!("{}#{}", server.ip(), server.port()));
         let served = upstream::served(&settings, self.address).await;
-        for (domain, safety) in local_domain::examine(&settings, &served, names) {
+        for (domain, safety) in local_domain::examine(&settings, &served, names.iter()) {
             let domain = domain.as_str();
             match safety {
+                // The node has all its names.
+                Safety::Forwarded(server) if own.as_ref() == Some(&server) => {}
                 Safety::Safe => self.line(format!("local=/{domain}/"), why),
                 _ => self.notes.push(format!(
                     "{domain} gets no local=, because {safety}. While its upstream server does not answer, a lookup of \
@@ -195,7 +220,6 @@ impl Plan {
                 )),
             }
         }
-        Ok(())
     }
 
     /// A line for dnsmasq; only a note if it reads no lines of this command.
@@ -235,7 +259,7 @@ pub(super) fn published(path: &Path) -> Result<Vec<NewHost>, Failure> {
 /// The address in the configuration, else the typed one, else that in the settings of the resolver.
 fn address(
     node: &OwnNode,
-    settings: &Settings,
+    resolver: &Resolver,
     typed: Option<SocketAddr>,
 ) -> Result<SocketAddr, Failure> {
     match (node.config.resolver, typed) {
@@ -244,7 +268,10 @@ fn address(
             node.path.display()
         ))),
         (present, typed) => {
-            let found = present.or(typed).or_else(|| settings.address());
+            let found = present.or(typed).or_else(|| match resolver.kind {
+                Kind::Unbound => Some((Ipv4Addr::LOCALHOST, unbound::port()).into()),
+                _ => resolver.settings.address(),
+            });
             Ok(found.unwrap_or((Ipv4Addr::LOCALHOST, 53).into()))
         }
     }
@@ -257,7 +284,7 @@ fn takes_lines(resolver: &Resolver) -> bool {
         // Pi-hole 5 has no such file.
         Kind::PiHole => Path::new(settings::PIHOLE_TOML).exists(),
         Kind::OpenWrt => true,
-        Kind::AdGuard | Kind::Unbound => false,
+        Kind::AdGuard | Kind::Unbound | Kind::Other => false,
     }
 }
 
@@ -268,16 +295,25 @@ fn obstacle(node: &OwnNode, resolver: &Resolver) -> Option<String> {
     let is_system = hosts == Path::new(SYSTEM_HOSTS);
     let is_read = settings.reads(hosts);
     Some(match kind {
-        Kind::Unbound => "Unbound is not supported, because it reads no hosts file: add the hook of docs/resolvers.md".into(),
+        Kind::Unbound if resolver.is_in_container || !unbound::would_read() => format!(
+            "This command connects an Unbound whose {} includes unbound.conf.d, outside of a container: run `router-hosts \
+             dns connect other --apply`, and add the auth-zone of docs/resolvers.md",
+            unbound::CONFIG
+        ),
         _ if resolver.is_in_container => format!(
             "{kind} runs in a container, which this command does not change: mount the directory of {path} there, let \
              {kind} read the file, and add [resolver] and a hook that reloads it to {config} (docs/resolvers.md)"
         ),
         _ if node.service.is_none() => {
-            format!("The node is no service of systemd or procd: add [resolver] and the hook to {config} (docs/resolvers.md)")
+            format!(
+                "The node is no service of systemd or procd: add [resolver] and the hook to {config} (docs/resolvers.md)"
+            )
         }
+        Kind::Unbound | Kind::Other => return None,
         _ if is_read => return None,
-        Kind::AdGuard => format!("AdGuard Home reads only {SYSTEM_HOSTS}: write that as `path` into {config}"),
+        Kind::AdGuard => {
+            format!("AdGuard Home reads only {SYSTEM_HOSTS}: write that as `path` into {config}")
+        }
         _ if is_system => format!(
             "{kind} does not read {path}, because it has no-hosts: remove that setting, or add `addn-hosts={path}`, and \
              restart it"
@@ -287,9 +323,13 @@ fn obstacle(node: &OwnNode, resolver: &Resolver) -> Option<String> {
              'dhcp.@dnsmasq[0].ignore_hosts_dir=0' && uci commit dhcp && service dnsmasq restart`"
         ),
         // Its jail would keep the file that the node replaces.
-        Kind::OpenWrt => format!("dnsmasq does not read {path}: write a file in {OPENWRT_HOSTS} as `path` into {config}"),
+        Kind::OpenWrt => format!(
+            "dnsmasq does not read {path}: write a file in {OPENWRT_HOSTS} as `path` into {config}"
+        ),
         _ if !takes_lines(resolver) || path.to_string().contains(char::is_control) => {
-            format!("{kind} does not read {path}: add that file as `addn-hosts` to its settings, and restart it")
+            format!(
+                "{kind} does not read {path}: add that file as `addn-hosts` to its settings, and restart it"
+            )
         }
         _ => return None,
     })

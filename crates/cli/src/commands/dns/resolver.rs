@@ -25,6 +25,8 @@ pub(super) enum Kind {
     Dnsmasq,
     AdGuard,
     Unbound,
+    /// One that the command neither finds nor changes.
+    Other,
 }
 
 /// The process ids that the services of Debian and Pi-hole write.
@@ -47,6 +49,7 @@ impl Resolver {
             Some(ResolverName::Pihole) => &[Kind::PiHole],
             Some(ResolverName::Adguard) => &[Kind::AdGuard],
             Some(ResolverName::Unbound) => &[Kind::Unbound],
+            Some(ResolverName::Other) => &[Kind::Other],
         };
         let here = kinds.iter().filter_map(|&kind| {
             Some(Self {
@@ -85,6 +88,7 @@ impl Kind {
             // Those of libvirt and NetworkManager have other files, and do not serve the network.
             Self::Dnsmasq => Some(settings::of_process(&self.process_in(DNSMASQ_PID)?)),
             Self::PiHole => self.process_in(PIHOLE_PID).map(|_| settings::of_pihole()),
+            Self::Other => Some(Settings::default()),
             Self::AdGuard | Self::Unbound => {
                 let runs = self.processes().any(|one| !is_contained(&one));
                 runs.then(Settings::default)
@@ -108,7 +112,7 @@ impl Kind {
     fn is(self, process: &Path) -> bool {
         let program = match self {
             // procd gives it its own process ids, and `settings` finds it.
-            Self::OpenWrt => return false,
+            Self::OpenWrt | Self::Other => return false,
             Self::PiHole => "pihole-FTL",
             Self::Dnsmasq => "dnsmasq",
             Self::AdGuard => "AdGuardHome",
@@ -132,6 +136,7 @@ impl fmt::Display for Kind {
             Self::OpenWrt | Self::Dnsmasq => "dnsmasq",
             Self::AdGuard => "AdGuard Home",
             Self::Unbound => "Unbound",
+            Self::Other => "the resolver",
         })
     }
 }

@@ -1,5 +1,6 @@
 //! Reads the settings of a dnsmasq, with the files that they include.
 
+use super::additions::SERVERS_FILE;
 use dns::dnsmasq::{Settings, is_included};
 use std::collections::BTreeSet;
 use std::fs::{self, File};
@@ -69,7 +70,9 @@ fn with_files(mut settings: Settings) -> Settings {
 fn included(settings: &Settings) -> Vec<PathBuf> {
     let single = settings
         .values("conf-file")
-        .chain(settings.values("servers-file"));
+        .chain(settings.values("servers-file"))
+        // Its rules lead to the node, and say nothing about other servers.
+        .filter(|path| *path != SERVERS_FILE);
     let mut files: Vec<_> = single.map(PathBuf::from).collect();
     for (directory, filters) in directories(settings) {
         let entries = fs::read_dir(directory).into_iter().flatten().flatten();

@@ -6,11 +6,12 @@
 use super::additions::{Additions, Changed};
 use super::plan::published;
 use super::resolver::Kind;
-use super::{OwnNode, load};
+use super::{OwnNode, load, unbound};
 use crate::commands::new_node::readers;
 use crate::commands::service::{Service, run};
 use client::failure::{Failure, reasons};
 use client::signals::Interrupt;
+use dns::Zone;
 use dns::check::{Answers, Ask, Mismatch, listed};
 use node::Seams;
 use std::net::SocketAddr;
@@ -50,15 +51,18 @@ impl<'a> Switch<'a> {
         }
     }
 
-    /// Returns the restarted services, and the answer of the resolver at `address` as a sentence.
+    /// Returns the restarted services, and the answer of the resolver at `address` as a sentence. With `zones`, it
+    /// is asked only for a name in these.
     pub(super) async fn connect(
         mut self,
         address: SocketAddr,
+        zones: Option<&[Zone]>,
     ) -> Result<(Vec<String>, String), Failure> {
         let tried = async {
             let changed = self.to.replace(self.from)?;
             self.restart(changed).await?;
-            until_answered(self.node, address).await
+            until_port_is_open(&self.node.path).await?;
+            until_answered(self.node, address, zones).await
         };
         match tried.await {
             Ok(answer) => Ok((self.names(), answer)),
@@ -78,7 +82,7 @@ impl<'a> Switch<'a> {
             self.restart(changed).await
         };
         match tried.await {
-            Ok(()) => Ok(self.names()),
+            Ok(()) => unbound::remove_copies().map(|()| self.names()),
             Err(failure) => Err(self.restore(failure)),
         }
     }
@@ -88,6 +92,9 @@ impl<'a> Switch<'a> {
         let config = load(&self.node.path)?;
         if resolvers.contains(&Kind::Dnsmasq) {
             test_dnsmasq()?;
+        }
+        if resolvers.contains(&Kind::Unbound) {
+            unbound::test()?;
         }
         let Some(service) = self.node.service else {
             return Ok(());
@@ -140,6 +147,7 @@ fn restart(service: Service, unit: Option<Kind>) -> Result<(), Failure> {
     let name = match unit {
         None => "router-hosts",
         Some(Kind::PiHole) => "pihole-FTL",
+        Some(Kind::Unbound) => "unbound",
         Some(_) => "dnsmasq",
     };
     match service {
@@ -174,11 +182,31 @@ async fn is_open(listen: &str) -> bool {
     matches!(connected.await, Ok(Ok(_)))
 }
 
+/// Waits until the node has opened each address of `[dns]`.
+async fn until_port_is_open(config: &Path) -> Result<(), Failure> {
+    let deadline = Instant::now() + ANSWER_TIME;
+    let addresses = load(config)?.dns.into_iter().flat_map(|dns| dns.listen);
+    for address in addresses.filter(|address| address.port() != 0) {
+        while !is_open(&address.to_string()).await {
+            if Instant::now() >= deadline {
+                let message = format!("the node has not opened its DNS port {address}");
+                return Err(Failure::of(reasons::RESOLVER_SETUP, message));
+            }
+            sleep(PAUSE).await;
+        }
+    }
+    Ok(())
+}
+
 /// Asks the resolver until it answers a name of the hosts file, and returns that as a sentence.
-async fn until_answered(node: &OwnNode, address: SocketAddr) -> Result<String, Failure> {
+async fn until_answered(
+    node: &OwnNode,
+    address: SocketAddr,
+    zones: Option<&[Zone]>,
+) -> Result<String, Failure> {
     let (hosts, deadline) = (&node.config.hosts_path, Instant::now() + ANSWER_TIME);
     loop {
-        match ask(hosts, address).await? {
+        match ask(hosts, address, zones).await? {
             Ok(answer) => return Ok(format!("{address} {answer}.")),
             Err(wrong) if Instant::now() >= deadline => {
                 let closed = readers::warning(hosts).map(|warning| format!(" ({warning})"));
@@ -194,8 +222,19 @@ async fn until_answered(node: &OwnNode, address: SocketAddr) -> Result<String, F
 }
 
 /// Asks for one name of the file. The inner result says what the resolver does, if that is right or wrong.
-async fn ask(hosts: &Path, address: SocketAddr) -> Result<Result<String, String>, Failure> {
-    let all = published(hosts)?;
+async fn ask(
+    hosts: &Path,
+    address: SocketAddr,
+    zones: Option<&[Zone]>,
+) -> Result<Result<String, String>, Failure> {
+    let mut all = published(hosts)?;
+    all.retain(|host| {
+        zones.is_none_or(|zones| {
+            zones
+                .iter()
+                .any(|zone| zone.contains(host.hostname.as_str()))
+        })
+    });
     // A resolver may also answer 0.0.0.0 from a block list of its own.
     let host = all
         .iter()
@@ -212,7 +251,7 @@ async fn ask(hosts: &Path, address: SocketAddr) -> Result<Result<String, String>
     };
     let Some(host) = host else {
         return Ok(Ok(
-            "accepts connections; the hosts file has no names yet".to_owned()
+            "accepts connections; the hosts file has no names for it yet".to_owned(),
         ));
     };
     let answer = answers.remove(&host.hostname).unwrap_or_default();

@@ -18,19 +18,36 @@ pub(super) fn set(kind: Kind, lines: &[&str], is_present: bool) -> Result<bool, 
     }
 }
 
-/// The option `local` has one value. The list `server` has many, and means the same to dnsmasq.
-const SERVERS: &str = "dhcp.@dnsmasq[0].server";
+/// The options of `uci` for those of dnsmasq, and whether each is a list. `local` has one value there; the list `server`
+/// has many, and means the same to dnsmasq.
+const UCI_OPTIONS: [(&str, &str, bool); 4] = [
+    ("local=", "server", true),
+    ("server=", "server", true),
+    ("rebind-domain-ok=", "rebind_domain", true),
+    ("servers-file=", "serversfile", false),
+];
 
 fn set_in_uci(lines: &[&str], is_present: bool) -> Result<bool, Failure> {
-    // It fails if the list is empty.
-    let listed = Command::new("uci").args(["-q", "get", SERVERS]).output();
-    let listed = listed.map_err(|cause| unusable(Path::new("/etc/config/dhcp"), cause))?;
-    let listed = String::from_utf8_lossy(&listed.stdout);
-    let verb = if is_present { "add_list" } else { "del_list" };
     let mut is_changed = false;
-    for value in lines.iter().filter_map(|line| line.strip_prefix("local=")) {
-        if listed.split_whitespace().any(|other| other == value) != is_present {
-            run(&["uci", verb, &format!("{SERVERS}={value}")])?;
+    for (prefix, option, is_list) in UCI_OPTIONS {
+        let option = format!("dhcp.@dnsmasq[0].{option}");
+        for value in lines.iter().filter_map(|line| line.strip_prefix(prefix)) {
+            // It fails if there is no value.
+            let listed = Command::new("uci").args(["-q", "get", &option]).output();
+            let listed = listed.map_err(|cause| unusable(Path::new("/etc/config/dhcp"), cause))?;
+            let listed = String::from_utf8_lossy(&listed.stdout);
+            let setting = format!("{option}={value}");
+            match (is_present, is_list) {
+                _ if listed.split_whitespace().any(|other| other == value) == is_present => {
+                    continue;
+                }
+                // Another program has taken the option since.
+                (true, false) if !listed.trim().is_empty() => continue,
+                (true, true) => run(&["uci", "add_list", &setting]),
+                (false, true) => run(&["uci", "del_list", &setting]),
+                (true, false) => run(&["uci", "set", &setting]),
+                (false, false) => run(&["uci", "delete", &option]),
+            }?;
             is_changed = true;
         }
     }

@@ -1,0 +1,53 @@
+//! Sets one key of the table `[dns]` in the text of a configuration, and keeps all other lines.
+
+pub(super) fn is_header(line: &str) -> bool {
+    line.split('#')
+        .next()
+        .is_some_and(|line| line.trim() == "[dns]")
+}
+
+pub(super) fn with_key(config: &str, key: &str, value: &str) -> String {
+    let (mut text, mut lines) = (String::new(), config.split_inclusive('\n'));
+    for line in lines.by_ref() {
+        text += line;
+        if is_header(line) {
+            text += &format!("{key} = {value}\n");
+            break;
+        }
+    }
+    while let Some(line) = lines.next() {
+        if line.trim_start().starts_with('[') {
+            text += line;
+            break;
+        }
+        // A list may have several lines.
+        let mut entry = line.to_owned();
+        while entry.parse::<toml::Table>().is_err()
+            && let Some(line) = lines.next()
+        {
+            entry += line;
+        }
+        if !entry
+            .parse::<toml::Table>()
+            .is_ok_and(|table| table.contains_key(key))
+        {
+            text += &entry;
+        }
+    }
+    text.extend(lines);
+    text
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_key_of_this_table_is_replaced() {
+        let config = "[node]\nlisten = 1\n[dns] # port\n# own\nlisten = [\n  \"[::1]:53\",\n]\nallow = []\n[web]\nlisten = 2\n";
+        let expected =
+            "[node]\nlisten = 1\n[dns] # port\nlisten = []\n# own\nallow = []\n[web]\nlisten = 2\n";
+        assert_eq!(with_key(config, "listen", "[]"), expected);
+        assert_eq!(with_key("[dns]\n", "zones", "[]"), "[dns]\nzones = []\n");
+    }
+}

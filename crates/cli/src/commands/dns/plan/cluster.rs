@@ -1,0 +1,114 @@
+//! What the steps need to know about the cluster.
+
+use crate::commands::join::client_of;
+use client::client_files::ClientFiles;
+use client::failure::Failure;
+use client::settings::SYSTEM_DIRECTORY;
+use client::{Client, NodeStatus, View};
+use dns::Zone;
+use hosts::RecordType;
+use node::config::Config;
+use std::net::SocketAddr;
+use std::time::Duration;
+
+/// For each call: the command is of use without these answers.
+const CALL_TIME: Duration = Duration::from_secs(5);
+
+async fn client() -> Result<Client, Failure> {
+    client_of(
+        &ClientFiles::new(SYSTEM_DIRECTORY),
+        Vec::new(),
+        Some(CALL_TIME),
+    )
+    .await
+}
+
+/// The names of the records that lead to addresses, short ones first. That of a wildcard is its domain.
+pub(super) async fn record_domains() -> Result<Vec<Zone>, Failure> {
+    let mut records = client()
+        .await?
+        .list_records(None, None, View::default())
+        .await?
+        .value;
+    records.retain(|row| {
+        [RecordType::A, RecordType::AAAA, RecordType::CNAME].contains(&row.data.kind())
+    });
+    records.sort_by_key(|row| row.hostname.as_str().len());
+    Ok(records.into_iter().map(|row| row.hostname.into()).collect())
+}
+
+/// A note with the nodes that one secondary may use, if this one serves other machines at `listen`.
+pub(super) async fn primaries(config: &Config, listen: &[SocketAddr]) -> Option<String> {
+    let mut addresses: Vec<_> = reachable(listen.iter().copied(), &config.peer_address()).collect();
+    if addresses.is_empty() {
+        return None;
+    }
+    // Without the status, this node alone is a right answer, too.
+    if let Ok(status) = async { client().await?.status_without_hashes().await }.await {
+        let site = config.site.as_ref().map(ToString::to_string);
+        addresses.extend(others_of_site(&status.nodes, config.id, site.as_deref()));
+    }
+    let addresses: Vec<_> = addresses.iter().map(ToString::to_string).collect();
+    Some(format!(
+        "Resolvers on other machines can forward to {}. A secondary can transfer from there once its address is in `transfer` of [dns].",
+        addresses.join(", ")
+    ))
+}
+
+/// Nodes of other sites have the same serial and other answers, so a secondary must not mix them.
+fn others_of_site(nodes: &[NodeStatus], own: u64, site: Option<&str>) -> Vec<SocketAddr> {
+    let others = nodes
+        .iter()
+        .filter(|node| node.id != own && node.site.as_deref() == site);
+    let of_node = |node: &NodeStatus| {
+        let open = node.dns.iter().flat_map(|port| &port.listening);
+        reachable(
+            open.filter_map(|address| address.parse().ok()),
+            &node.address,
+        )
+        .collect::<Vec<_>>()
+    };
+    others.flat_map(of_node).collect()
+}
+
+/// The addresses for other machines. An unspecified one stands for that of the node, `peer`.
+fn reachable(
+    listen: impl Iterator<Item = SocketAddr>,
+    peer: &str,
+) -> impl Iterator<Item = SocketAddr> {
+    let peer = peer.parse::<SocketAddr>().ok();
+    let specified = listen.filter_map(move |address| match address.ip().is_unspecified() {
+        true => Some(SocketAddr::new(peer?.ip(), address.port())),
+        false => Some(address),
+    });
+    specified.filter(|address| !address.ip().is_loopback())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use reports::status::DnsPort;
+
+    #[test]
+    fn a_secondary_is_offered_only_the_nodes_of_one_site() {
+        let node = |id, site: Option<&str>, listening: &str| NodeStatus {
+            id,
+            address: format!("10.0.0.{id}:50051"),
+            site: site.map(str::to_owned),
+            dns: Some(DnsPort {
+                listening: vec![listening.to_owned()],
+                ..DnsPort::default()
+            }),
+            ..NodeStatus::default()
+        };
+        let nodes = [
+            node(1, Some("berlin"), "10.0.0.1:5300"),
+            node(2, Some("berlin"), "0.0.0.0:53"),
+            node(3, Some("berlin"), "127.0.0.1:5300"),
+            node(4, Some("paris"), "10.0.0.4:5300"),
+            node(5, None, "10.0.0.5:5300"),
+        ];
+        let expected: SocketAddr = "10.0.0.2:53".parse().unwrap();
+        assert_eq!(others_of_site(&nodes, 1, Some("berlin")), [expected]);
+    }
+}

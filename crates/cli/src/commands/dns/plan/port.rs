@@ -1,0 +1,393 @@
+//! The steps for the node's DNS port: the table `[dns]`, and the way from the resolver to that port.
+//!
+//! dnsmasq asks the port only for the names in the node's servers file, so hosts resolve while the node is stopped.
+
+use super::super::additions::{Additions, DROP_IN, SERVERS_FILE, Step};
+use super::super::resolver::Kind;
+use super::super::{OwnNode, settings, unbound};
+use super::{Plan, cluster};
+use crate::args::dns::{Connect, DNS_PORT};
+use crate::commands::service::Service;
+use client::failure::Failure;
+use client::output::json_line;
+use dns::dnsmasq::Settings;
+use dns::{Zone, local_domain};
+use hosts::Hostname;
+use node::config::{DNS_ZONES_MAX, DnsConfig};
+use std::fmt::Display;
+use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener, UdpSocket};
+use std::path::{Path, PathBuf};
+
+/// The keys of `[dns]` that the command sets.
+#[derive(Clone, Default)]
+struct Table {
+    zones: Vec<Zone>,
+    listen: Vec<SocketAddr>,
+    transfer: Vec<SocketAddr>,
+    servers_file: Option<PathBuf>,
+    permitted: Option<Vec<Zone>>,
+}
+
+impl Plan {
+    /// Adds the steps. `names` are those in the hosts file.
+    ///
+    /// # Errors
+    /// An address of `--listen` cannot be used, or there are too many zones.
+    pub(super) async fn dns_port(
+        &mut self,
+        node: &OwnNode,
+        arguments: &Connect,
+        names: &[Hostname],
+    ) -> Result<(), Failure> {
+        let (kind, old) = (self.resolver.kind, node.config.dns.as_ref().map(Table::of));
+        let mut new = old.clone().unwrap_or_default();
+        new.listen_at(&arguments.listen)?;
+        let private = local_domain::private_domains(&self.resolver.settings, names.iter());
+        for zone in private.into_iter().map(Zone::from) {
+            if new.zones.len() < DNS_ZONES_MAX && !covers(&new.zones, zone.as_str()) {
+                new.zones.push(zone);
+            }
+        }
+        let typed: Vec<_> = arguments.zone.iter().cloned().map(Zone::from).collect();
+        typed
+            .iter()
+            .for_each(|zone| add(&mut new.zones, zone.clone()));
+        if new.zones.len() > DNS_ZONES_MAX {
+            return Err(Failure::usage(format!(
+                "a node has at most {DNS_ZONES_MAX} zones: name a domain above several with --zone"
+            )));
+        }
+        let is_wanted = !typed.is_empty() || !arguments.listen.is_empty();
+        let is_dnsmasq = matches!(kind, Kind::Dnsmasq | Kind::OpenWrt | Kind::PiHole);
+        let Some(server) = new.loopback() else {
+            let why = format!(
+                "Wildcards and other records do not reach {kind}, because the node cannot open {DNS_PORT} for them: \
+                 name a free port with `--listen 127.0.0.1:PORT`"
+            );
+            if is_wanted || matches!(kind, Kind::Unbound | Kind::Other) {
+                return Err(Failure::usage(why));
+            }
+            self.notes.push(format!("{why}."));
+            return Ok(());
+        };
+        self.server = Some(server);
+        let first = self.steps.len();
+        if is_dnsmasq {
+            let is_reached = self.servers_file(node, &mut new) || self.forward(&typed, server);
+            if !is_reached && !is_wanted && old.is_none() {
+                return Ok(());
+            }
+            self.rebind_domains(&mut new).await;
+        } else {
+            match kind {
+                Kind::Unbound => self.secondary(&mut new, server),
+                _ => self.forwarding_rules(&new, server),
+            }
+            self.names_outside(&new.zones, names);
+        }
+        if kind == Kind::Other {
+            self.address = server;
+        }
+        if matches!(kind, Kind::Unbound | Kind::Other) {
+            self.zones = Some(new.zones.clone());
+        }
+        let steps = self.table(node, old, &new)?;
+        self.steps.splice(first..first, steps);
+        self.notes
+            .extend(cluster::primaries(&node.config, &new.listen).await);
+        Ok(())
+    }
+
+    /// The steps from `old` to `new`. A table that the user has written gets notes instead.
+    fn table(
+        &mut self,
+        node: &OwnNode,
+        old: Option<Table>,
+        new: &Table,
+    ) -> Result<Vec<Step>, Failure> {
+        let Some(old) = old else {
+            let lines: String = new
+                .keys()
+                .map(|(key, value)| format!("{key} = {value}\n"))
+                .collect();
+            return Ok(vec![Step::Table {
+                text: format!("[dns]\n{lines}"),
+                what: format!(
+                    "[dns], so the node serves {} at {}",
+                    listed(&new.zones),
+                    listed(&new.listen)
+                ),
+            }]);
+        };
+        let changed = new.keys().filter(|key| !old.keys().any(|old| old == *key));
+        if Additions::read(&node.path)?.has_dns_table() {
+            return Ok(changed
+                .map(|(key, value)| Step::DnsKey { key, value })
+                .collect());
+        }
+        let path = node.path.display();
+        let note = |(key, value)| {
+            format!(
+                "Write `{key} = {value}` into your table [dns] in {path}, and restart the node."
+            )
+        };
+        self.notes.extend(changed.map(note));
+        Ok(Vec::new())
+    }
+
+    /// The file in which the node lists the names that have records. Returns whether dnsmasq can read one.
+    fn servers_file(&mut self, node: &OwnNode, table: &mut Table) -> bool {
+        let path = table
+            .servers_file
+            .clone()
+            .unwrap_or_else(|| SERVERS_FILE.into());
+        let read = self
+            .resolver
+            .settings
+            .values("servers-file")
+            .next()
+            .map(PathBuf::from);
+        if let Some(other) = read.as_ref().filter(|read| **read != path) {
+            self.notes.push(format!(
+                "Wildcards and other records reach {} only in the zones of `--zone`, because another program has its one \
+                 servers-file, {}. While the node is stopped, queries in these zones can time out.",
+                self.resolver.kind,
+                other.display()
+            ));
+            return false;
+        }
+        if path == Path::new(SERVERS_FILE) {
+            if !path.exists() {
+                self.steps.push(Step::ServersFile);
+            }
+            let line = format!("ReadWritePaths=-{SERVERS_FILE}");
+            if node.service == Some(Service::Systemd)
+                && !settings::text(Path::new(DROP_IN)).contains(&line)
+            {
+                let what = format!("lets the service write {SERVERS_FILE}");
+                self.steps.push(Step::Unit {
+                    lines: vec![line],
+                    what,
+                });
+            }
+        }
+        if read.is_none() {
+            self.line(
+                format!("servers-file={}", path.display()),
+                "so wildcards and other records resolve",
+            );
+        }
+        table.servers_file = Some(path);
+        true
+    }
+
+    /// Forwards whole zones, which then get no `local=`. Returns whether there are any.
+    fn forward(&mut self, zones: &[Zone], server: SocketAddr) -> bool {
+        for zone in zones {
+            let value = format!("/{zone}/{}#{}", server.ip(), server.port());
+            if !self
+                .resolver
+                .settings
+                .values("server")
+                .any(|other| other == value)
+            {
+                let line = format!("server={value}");
+                self.resolver.settings.extend(Settings::of_file(&line));
+                self.line(line, "so the node answers for this zone");
+            }
+        }
+        !zones.is_empty()
+    }
+
+    /// With rebind protection, dnsmasq drops private addresses in the answers of other servers, the node included.
+    async fn rebind_domains(&mut self, table: &mut Table) {
+        if !self.resolver.settings.has("stop-dns-rebind") {
+            return;
+        }
+        let values = self.resolver.settings.values("rebind-domain-ok");
+        let present = values
+            .flat_map(|value| value.split('/'))
+            .filter_map(|domain| Hostname::parse(domain).ok());
+        let mut permitted: Vec<_> = present.map(Zone::from).take(PERMITTED_MAX).collect();
+        let of_records = cluster::record_domains().await.unwrap_or_else(|failure| {
+            self.notes.push(format!(
+                "The domains of existing records are not permitted yet: {}.",
+                failure.message
+            ));
+            Vec::new()
+        });
+        for domain in table.zones.iter().cloned().chain(of_records) {
+            if domain.is_root() || covers(&permitted, domain.as_str()) {
+                continue;
+            }
+            if permitted.len() == PERMITTED_MAX {
+                self.notes.push(format!(
+                    "At most {PERMITTED_MAX} domains are permitted: name one above {domain} and the others with --zone."
+                ));
+                break;
+            }
+            self.line(
+                format!("rebind-domain-ok=/{domain}/"),
+                "so its records pass the rebind protection",
+            );
+            permitted.push(domain);
+        }
+        permitted.sort();
+        permitted.dedup();
+        table.permitted = Some(permitted);
+    }
+
+    /// Unbound transfers each zone.
+    fn secondary(&mut self, table: &mut Table, primary: SocketAddr) {
+        add(&mut table.transfer, self.address);
+        for zone in table
+            .zones
+            .iter()
+            .filter(|zone| !zone.is_root() && !unbound::has(zone))
+        {
+            self.steps.push(Step::Unbound {
+                text: unbound::clauses(zone, primary),
+                what: format!("auth-zone {zone}, which it transfers from the node and answers without forwarding"),
+            });
+        }
+    }
+
+    fn forwarding_rules(&mut self, table: &Table, server: SocketAddr) {
+        let zones: Vec<_> = table
+            .zones
+            .iter()
+            .filter(|zone| !zone.is_root())
+            .map(Zone::as_str)
+            .collect();
+        let adguard = format!("[/{}/]{server}", zones.join("/"));
+        self.notes.push(match self.resolver.kind {
+            Kind::AdGuard => format!("For wildcards and other records, add `{adguard}` to its upstream DNS servers."),
+            _ => format!(
+                "Let the resolver forward {zones} to {server}. CoreDNS: `{zones} {{ forward . {server} }}`, on three lines. \
+                 AdGuard Home: `{adguard}`.",
+                zones = zones.join(" ")
+            ),
+        });
+    }
+
+    /// A resolver that reads no hosts file gets only the names in the zones.
+    fn names_outside(&mut self, zones: &[Zone], names: &[Hostname]) {
+        let mut outside = names.iter().filter(|name| !covers(zones, name.as_str()));
+        if self.resolver.kind != Kind::AdGuard
+            && let Some(name) = outside.next()
+        {
+            let (name, count) = (name.as_str(), 1 + outside.count());
+            self.notes.push(format!(
+                "Names outside the zones are not served ({count}, such as {name}): add their domain with --zone."
+            ));
+        }
+    }
+}
+
+impl Table {
+    fn of(config: &DnsConfig) -> Self {
+        Self {
+            zones: config.zones.iter().cloned().collect(),
+            listen: config.listen.clone(),
+            transfer: config.transfer.clone(),
+            servers_file: config.servers_file.as_ref().map(|(path, _)| path.clone()),
+            permitted: config.permitted.clone(),
+        }
+    }
+
+    /// Adds the typed addresses, and the default one if it is free and none of them serves loopback.
+    fn listen_at(&mut self, typed: &[SocketAddr]) -> Result<(), Failure> {
+        let open = self.listen.clone();
+        for &address in typed {
+            let overlaps = |other: &SocketAddr| {
+                other.port() == address.port()
+                    && (other.ip().is_unspecified()
+                        || address.ip().is_unspecified()
+                        || *other == address)
+            };
+            if !open.iter().any(overlaps) {
+                is_free(address).map_err(|cause| {
+                    Failure::usage(format!("the node cannot listen at {address}: {cause}"))
+                })?;
+            }
+            // An unspecified address includes the others.
+            if address.ip().is_unspecified() {
+                self.listen
+                    .retain(|other| !overlaps(other) || other.is_ipv4() != address.is_ipv4());
+            }
+            if !self.listen.iter().any(overlaps) {
+                self.listen.push(address);
+            }
+        }
+        if self.loopback().is_none() && is_free(DNS_PORT).is_ok() {
+            self.listen.insert(0, DNS_PORT);
+        }
+        Ok(())
+    }
+
+    /// The address at which a resolver on this machine reaches the port.
+    fn loopback(&self) -> Option<SocketAddr> {
+        self.listen.iter().find_map(|address| {
+            let ip = match address {
+                _ if !address.ip().is_unspecified() => address.ip(),
+                SocketAddr::V4(_) => Ipv4Addr::LOCALHOST.into(),
+                SocketAddr::V6(_) => Ipv6Addr::LOCALHOST.into(),
+            };
+            (ip.is_loopback() && address.port() != 0).then(|| SocketAddr::new(ip, address.port()))
+        })
+    }
+
+    /// The keys that have a value, with that as TOML.
+    fn keys(&self) -> impl Iterator<Item = (&'static str, String)> {
+        let path = |path: &PathBuf| json_line(&path.to_string_lossy()).trim_end().to_owned();
+        let keys = [
+            ("zones", Some(array(&self.zones))),
+            ("listen", Some(array(&self.listen))),
+            (
+                "transfer",
+                (!self.transfer.is_empty()).then(|| array(&self.transfer)),
+            ),
+            ("servers_file", self.servers_file.as_ref().map(path)),
+            ("permitted", self.permitted.as_deref().map(array)),
+        ];
+        keys.into_iter()
+            .filter_map(|(key, value)| Some((key, value?)))
+    }
+}
+
+/// The domains that the command permits: each is a line.
+const PERMITTED_MAX: usize = 256;
+
+fn is_free(address: SocketAddr) -> std::io::Result<()> {
+    UdpSocket::bind(address)
+        .and(TcpListener::bind(address))
+        .map(drop)
+}
+
+fn covers(zones: &[Zone], name: &str) -> bool {
+    zones
+        .iter()
+        .any(|zone| !zone.is_root() && zone.contains(name))
+}
+
+fn add<T: PartialEq>(list: &mut Vec<T>, item: T) {
+    if !list.contains(&item) {
+        list.push(item);
+    }
+}
+
+fn listed(items: &[impl Display]) -> String {
+    items
+        .iter()
+        .map(ToString::to_string)
+        .collect::<Vec<_>>()
+        .join(", ")
+}
+
+/// Zones and addresses need no escapes.
+fn array(items: &[impl Display]) -> String {
+    format!(
+        "{:?}",
+        items.iter().map(ToString::to_string).collect::<Vec<_>>()
+    )
+}
