@@ -11,11 +11,13 @@ pub(super) const GROUPS: &[Group] = &[
         "Everyday",
         &["host", "record", "edit", "status", "log", "snapshot"],
     ),
-    Group::described("Setup", &["init", "join", "cluster", "import"]),
+    Group::described("Setup", &["init", "join", "cluster"]),
     Group::named("Failover", &["failover", "explain"]),
     Group::named(
         "Operation",
-        &["web", "dns", "health", "alarm", "cert", "config", "serve"],
+        &[
+            "import", "web", "dns", "health", "alarm", "cert", "config", "serve",
+        ],
     ),
     Group::named("Scripts", &["session", "watch", "completion", "man"]),
     Group::named("Tests", &["dev", "chaos", "bench", "assert"]),
@@ -24,6 +26,7 @@ pub(super) const GROUPS: &[Group] = &[
 /// Flags that only `--help` lists.
 const RARE: &[&str] = &[
     "allow-checks",
+    "base-port",
     "call-timeout",
     "clear-aliases",
     "clear-site",
@@ -32,14 +35,17 @@ const RARE: &[&str] = &[
     "connections",
     "consistency",
     "delete-all",
+    "hook",
     "if-version",
     "no-connect",
     "no-follow-symlinks",
     "payload",
     "prefix",
+    "ready-file",
     "request-id",
     "request-since",
     "require-all",
+    "zone",
 ];
 
 /// Commands under one heading. Those that this build does not have are left out.

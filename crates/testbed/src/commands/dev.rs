@@ -85,14 +85,14 @@ struct StartArgs {
     /// A site for each node, in order; an empty one for none [default: those of the first start]
     #[arg(long, value_name = "SITE,…", value_delimiter = ',')]
     sites: Vec<NodeSite>,
-    /// Import a hosts file through a follower and compare the hosts files of all nodes; `-` for
-    /// standard input
+    /// Import a hosts file; it goes through a follower, and the hosts files of all nodes are compared;
+    /// `-` for standard input
     #[arg(long, value_name = "FILE")]
     import: Option<PathBuf>,
     /// Add the names of an example household
     #[arg(long, conflicts_with_all = ["import", "once"])]
     example: bool,
-    /// Answer DNS queries at this address, such as 127.0.0.1:5353; port 0 selects a free port
+    /// Answer DNS queries at this address; 127.0.0.1:0 selects a free port
     #[arg(long, value_name = "IP:PORT")]
     dns: Option<SocketAddr>,
     /// A further zone for updates and transfers, beside `lan` and `.`; repeatable
@@ -101,8 +101,8 @@ struct StartArgs {
     /// A shell command that each node runs after it has written its hosts file; repeatable
     #[arg(long, value_name = "CMD")]
     hook: Vec<String>,
-    /// Connect the nodes through this process, which `chaos` needs for faults of links, disks and hooks;
-    /// this costs some speed
+    /// Permit faults of links, disks and hooks; the nodes connect through this process, which costs
+    /// some speed
     #[arg(long)]
     chaos: bool,
     /// Also probe the targets of failover checks in this network, such as 10.1.0.0/24; repeatable
@@ -115,16 +115,16 @@ struct StartArgs {
     /// Write the addresses of the cluster to this file as JSON once it is ready
     #[arg(long, value_name = "FILE", conflicts_with = "once")]
     ready_file: Option<PathBuf>,
-    /// Return once the cluster is ready, and leave it running until `dev stop`
+    /// Run in the background until `dev stop`; returns once the cluster is ready
     #[arg(long, conflicts_with_all = ["once", "run"])]
     detach: bool,
     /// Marks the process that --detach has started
     #[arg(long, hide = true, requires = "detach")]
     detached_in: Option<PathBuf>,
-    /// Stop once the cluster is ready, and the import and the comparison are done
+    /// Stop once the cluster is ready; the import and the comparison come first
     #[arg(long, conflicts_with = "run")]
     once: bool,
-    /// Run a command once the cluster is ready, and stop when it ends; takes the rest of the line
+    /// Run a command, and stop when it ends; takes the rest of the line
     #[arg(long, value_name = "CMD", num_args = 1.., allow_hyphen_values = true)]
     run: Vec<OsString>,
 }
