@@ -25,7 +25,7 @@ fn status(cluster: &Cluster, node: &str) -> Value {
 
 /// Waits until the port of a node is open, and returns its address.
 #[track_caller]
-fn address(cluster: &Cluster, node: &str) -> SocketAddr {
+pub(crate) fn address(cluster: &Cluster, node: &str) -> SocketAddr {
     wait_for(&format!("the DNS port of {node} is open"), || {
         let status = status(cluster, node);
         let open = status["listening"][0]

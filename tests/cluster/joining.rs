@@ -136,6 +136,14 @@ impl Machine {
         self.serve();
     }
 
+    /// Restarts the node with further tables in its configuration.
+    pub(crate) fn add_settings(&mut self, tables: &str) {
+        self.kill();
+        let config = self.dir.join("node.toml");
+        fs::write(&config, fs::read_to_string(&config).unwrap() + tables).unwrap();
+        self.serve();
+    }
+
     /// Its address for other nodes and clients.
     pub(crate) fn address(&self) -> &str {
         &self.address

@@ -23,6 +23,7 @@ mod dev_dns;
 mod disk;
 mod dns_connect;
 mod dns_port;
+mod dns_updates;
 mod edit;
 mod examples;
 mod failover;

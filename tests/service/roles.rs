@@ -4,8 +4,8 @@ use crate::support::{CallerIdentity, Cluster, add, chunks, reason, update};
 use hosts::Role;
 use proto::certificates::certificate_service_client::CertificateServiceClient;
 use proto::certificates::{
-    CancelInvitationRequest, DiscoverRequest, ListRequest, ListSeenRequest, RenewRequest,
-    RevokeRequest,
+    CancelInvitationRequest, CreateDnsKeyRequest, DiscoverRequest, GetDnsKeyRequest, ListRequest,
+    ListSeenRequest, RenewRequest, RevokeRequest,
 };
 use proto::cluster::cluster_service_client::ClusterServiceClient;
 use proto::cluster::{
@@ -75,7 +75,9 @@ const WRITES: [&str; 15] = [
     "get_session",
     "diff_session",
 ];
-const MANAGES: [&str; 8] = [
+const MANAGES: [&str; 10] = [
+    "create_dns_key",
+    "get_dns_key",
     "break_session",
     "transfer_leader",
     "remove_node",
@@ -318,6 +320,18 @@ pub(crate) async fn call_all(channel: Channel) -> BTreeMap<&'static str, Result<
             done(certificates.revoke(RevokeRequest::default()).await),
         ),
         ("renew", done(certificates.renew(RenewRequest {}).await)),
+        (
+            "create_dns_key",
+            done(
+                certificates
+                    .create_dns_key(CreateDnsKeyRequest::default())
+                    .await,
+            ),
+        ),
+        (
+            "get_dns_key",
+            done(certificates.get_dns_key(GetDnsKeyRequest::default()).await),
+        ),
         ("list access", done(certificates.list(ListRequest {}).await)),
         (
             "cancel_invitation",

@@ -7,6 +7,7 @@ pub(crate) mod cert;
 pub(crate) mod cluster;
 #[cfg(feature = "node")]
 pub(crate) mod dns;
+pub(crate) mod dns_key;
 pub(crate) mod edit;
 pub(crate) mod errors;
 pub(crate) mod failover;
@@ -131,13 +132,9 @@ pub(crate) enum Command {
     Cluster(cluster::Cluster),
     #[command(flatten)]
     ShortForm(short_form::ShortForm),
-    /// Connect the resolver of this machine
-    #[cfg(feature = "node")]
-    #[command(
-        subcommand,
-        after_help = "Example:\n  router-hosts dns connect --apply"
-    )]
-    Dns(dns::Dns),
+    /// Connect the resolver of this machine; keys for dynamic updates
+    #[command(subcommand, after_help = "Example:\n  router-hosts dns key list")]
+    Dns(Dns),
     /// Check the node on this machine, by exit status
     Health(health::Health),
     /// Test the alarm hooks of the node on this machine
@@ -173,6 +170,18 @@ pub(crate) enum Command {
         #[arg(value_name = "DIR")]
         directory: PathBuf,
     },
+}
+
+/// Subcommands of `router-hosts dns`.
+#[derive(Subcommand, Debug)]
+pub(crate) enum Dns {
+    /// Let the resolver of this machine answer the names
+    #[cfg(feature = "node")]
+    #[command(after_help = dns::CONNECT_HELP)]
+    Connect(dns::Connect),
+    /// Keys with which other programs update names (role admin)
+    #[command(subcommand, after_help = "Example:\n  router-hosts dns key list")]
+    Key(dns_key::Key),
 }
 
 impl Command {

@@ -8,6 +8,7 @@ mod completion;
 mod config;
 #[cfg(feature = "node")]
 mod dns;
+mod dns_key;
 mod edit;
 mod failover;
 mod health;
@@ -39,7 +40,7 @@ use crate::args::cert::Cert;
 use crate::args::cluster::SetupArgs;
 use crate::args::cluster::{Cluster, SetUp};
 use crate::args::short_form::ShortForm;
-use crate::args::{Cli, Command};
+use crate::args::{Cli, Command, Dns};
 use client::command::{ended, in_one_thread, log, output, settings};
 use client::failure::{Exit, Failure, reasons};
 use client::flags::Global;
@@ -144,12 +145,15 @@ pub(crate) fn run(Cli { global, command }: Cli) -> ExitCode {
             ended(&output, checked)
         }
         #[cfg(feature = "node")]
-        Command::Dns(crate::args::dns::Dns::Connect(arguments)) => {
+        Command::Dns(Dns::Connect(arguments)) => {
             log(&global);
             signals::listen();
             let output = Output::new(global.format, global.notes());
             ended(&output, in_one_thread(dns::connect(&arguments, &output)))
         }
+        Command::Dns(Dns::Key(command)) => with_client(&global, is_read, async |client, output| {
+            dns_key::run(command, client, output).await
+        }),
         Command::ShortForm(ShortForm(command)) => {
             let command = Command::Cluster(command);
             run(Cli { global, command })

@@ -6,6 +6,7 @@ mod cluster;
 mod config;
 #[cfg(feature = "node")]
 mod connection;
+mod dns_key;
 mod edit;
 mod follower;
 mod health;
@@ -24,6 +25,7 @@ pub(crate) use config::AlarmTested;
 pub(crate) use config::{Checked, Shown};
 #[cfg(feature = "node")]
 pub(crate) use connection::{Connection, ConnectionState, ConnectionStep};
+pub(crate) use dns_key::{DnsKey, DnsKeyLine, DnsKeyRevoked, DnsKeys};
 pub(crate) use edit::{Edited, difference};
 pub(crate) use follower::Follower;
 pub(crate) use health::{Check, Checks};

@@ -16,6 +16,7 @@ pub mod command;
 mod connect;
 mod discovery;
 mod dns;
+mod dns_keys;
 pub mod endpoint;
 mod failover;
 pub mod flags;

@@ -109,6 +109,17 @@ impl Output {
         }
     }
 
+    /// The same output, with `format` unless the user has chosen one.
+    #[must_use]
+    pub const fn preferring(&self, format: Format) -> Self {
+        let format = if self.is_configured {
+            self.format
+        } else {
+            format
+        };
+        Self { format, ..*self }
+    }
+
     /// The format of reports.
     pub const fn format(&self) -> Format {
         self.format

@@ -44,7 +44,7 @@ use raft_store::{Applied, failpoint};
 use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
-use subject::{Subject, deletes_other_hosts};
+use subject::{Subject, relies_on_all_rows};
 use submission::Pending;
 use third_vote::is_third_vote;
 use tokio::sync::{mpsc, watch};
@@ -198,7 +198,7 @@ impl Leader {
 
     /// Decides on a command, or holds it back until nothing is in flight if another change would invalidate it.
     async fn take(&mut self, pending: Pending) -> PartResult {
-        if !pending.confirmed && deletes_other_hosts(&pending.submission.order) {
+        if !pending.confirmed && relies_on_all_rows(&pending.submission.order) {
             // It must know all hosts, those in the last entries of an earlier leader included.
             self.confirm(pending);
             return Ok(());
@@ -511,14 +511,14 @@ impl Leader {
     }
 
     /// Whether the command must wait until nothing is in flight. A rollback is rejected when any other change is
-    /// applied between decision and commit: under load it would never succeed. An exact import would keep hosts that are
-    /// added meanwhile, and a failover command relies on verdicts, which have no version. Of two requests to finish a
-    /// session, the second is answered after the first.
+    /// applied between decision and commit: under load it would never succeed. An exact import or a dynamic update would
+    /// miss hosts that are added meanwhile, and a failover command relies on verdicts, which have no version. Of two
+    /// requests to finish a session, the second is answered after the first.
     fn must_not_be_overtaken(&self, order: &WriteOperation) -> bool {
         match order {
             WriteOperation::Command(command) => {
                 matches!(**command, Command::RollBack { .. } | Command::Failover(_))
-                    || deletes_other_hosts(order)
+                    || relies_on_all_rows(order)
             }
             WriteOperation::FinishEdit { .. } => {
                 self.leadership.as_ref().is_some_and(|led| led.finishing)

@@ -4,6 +4,7 @@
 //! |---|---|
 //! | [`answer()`] | answers a request as an authoritative server, from a [`View`] |
 //! | [`Transfer`], [`notify`] | the messages for secondaries |
+//! | [`tsig`], [`update`] | verifies and signs messages; parses dynamic updates |
 //! | [`query`] | encodes a question, and decodes the reply |
 //! | [`check`] | selects the names to ask after a write of the hosts file, and judges the answers |
 //! | [`dnsmasq`] | parses the settings of dnsmasq |
@@ -20,7 +21,10 @@ pub mod query;
 mod request;
 mod response;
 mod reverse;
+mod sections;
 mod transfer;
+pub mod tsig;
+pub mod update;
 mod zone;
 
 pub use answer::{Asker, Outcome, Transport, answer, error_reply};

@@ -18,6 +18,7 @@ use crate::stamp::Revision;
 use crate::tags::{Comment, Tags};
 use crate::time::Timestamp;
 use crate::trust::{TrustCommand, TrustOutcome};
+use crate::update::NameUpdate;
 
 /// A requested change, parsed and validated.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -79,6 +80,8 @@ pub enum Command {
     Judge(Vec<Judgement>),
     /// Change or delete records.
     Record(RecordCommand),
+    /// Apply a dynamic update of a DNS key.
+    UpdateNames(NameUpdate),
 }
 
 /// The fields of a host that a user sets: all but id, version and times.
@@ -486,6 +489,7 @@ impl Command {
             | Self::Record(_)
             | Self::Withdraw => size_of::<Self>(),
             Self::Trust(command) => command.bytes(),
+            Self::UpdateNames(update) => update.bytes(),
             Self::Judge(judgements) => judgements.iter().map(Judgement::bytes).sum(),
         }
     }
@@ -562,6 +566,7 @@ impl Command {
             Self::Trust(command) => command.add_to(canon.byte(9)),
             Self::Failover(command) => command.add_to(canon.byte(10)),
             Self::Judge(judgements) => canon.byte(11).list(judgements, Canon::judgement),
+            Self::UpdateNames(update) => update.add_to(canon.byte(70)),
             Self::Record(command) => command.add_to(canon.byte(61)),
         };
         canon.fingerprint()

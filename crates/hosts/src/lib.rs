@@ -55,6 +55,7 @@ mod tags;
 mod time;
 pub mod trust;
 mod ulid;
+pub mod update;
 
 pub use actor::{Actor, ActorName, InvalidActor, InvalidRole, Role};
 pub use address::{Address, InvalidAddress};

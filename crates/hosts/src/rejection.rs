@@ -13,6 +13,7 @@ use crate::record::RecordRejection;
 use crate::snapshot::SnapshotId;
 use crate::stamp::{RequestId, Revision};
 use crate::trust::TrustRejection;
+use crate::update::UpdateRejection;
 
 /// Why a command or a change is rejected.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
@@ -165,6 +166,9 @@ pub enum Rejection {
     /// The rules for records do not allow it.
     #[error(transparent)]
     Record(#[from] RecordRejection),
+    /// A prerequisite of a dynamic update does not hold, or its key may not change a name.
+    #[error(transparent)]
+    Update(#[from] UpdateRejection),
 }
 
 impl Rejection {
@@ -204,6 +208,7 @@ impl Rejection {
             Self::RevisionBehind { .. } => "REVISION_BEHIND",
             Self::Trust(rejection) => rejection.reason(),
             Self::Failover(rejection) => rejection.reason(),
+            Self::Update(rejection) => rejection.reason(),
             Self::Record(rejection) => rejection.reason(),
         }
     }

@@ -7,6 +7,7 @@
 mod authority;
 mod canonical;
 mod decide;
+mod dns_key;
 mod invitation;
 mod pass;
 mod rejection;
@@ -19,6 +20,7 @@ use std::time::Duration;
 pub use authority::{Accepts, Authority, AuthorityCertificate, InvalidAuthorityLength};
 pub use decide::decide;
 pub(crate) use decide::draft;
+pub use dns_key::{InvalidKeyName, KeyName};
 pub use invitation::{Admission, InvalidInvitationId, Invitation, InvitationId, Purpose};
 pub use pass::{Pass, PassId};
 pub use rejection::TrustRejection;
@@ -61,6 +63,13 @@ pub enum TrustCommand {
     CancelInvitation {
         /// The invitation.
         id: InvitationId,
+    },
+    /// Creates a DNS key. [`Revoke`](Self::Revoke) ends it.
+    IssueKey {
+        /// Its name.
+        name: KeyName,
+        /// Random bytes for its pass, from which voters derive its secret. A retry may have others.
+        salt: Sha256,
     },
 }
 
@@ -148,6 +157,8 @@ pub enum TrustReply {
     Revoked(Actor),
     /// The deleted invitation.
     InvitationCancelled(InvitationId),
+    /// The pass of this DNS key.
+    KeyIssued(Actor),
 }
 
 /// The outcome of a [`TrustCommand`].
@@ -168,6 +179,8 @@ pub enum TrustOutcome {
     Revoked(Arc<Pass>),
     /// The deleted invitation.
     InvitationCancelled(InvitationId),
+    /// The pass of the new DNS key.
+    KeyIssued(Arc<Pass>),
 }
 
 /// The identity of a node in stamps, passes and permission checks.
@@ -208,6 +221,7 @@ impl TrustOutcome {
             Self::Renewed(_) => "renew certificate",
             Self::Revoked(_) => "revoke",
             Self::InvitationCancelled(_) => "cancel invitation",
+            Self::KeyIssued(_) => "create key",
         }
     }
 }

@@ -148,6 +148,12 @@ impl Authority {
         self.issuer.key().serialize_pem()
     }
 
+    /// The same key in DER, from which the secrets of DNS keys are derived.
+    #[must_use]
+    pub fn key_der(&self) -> &[u8] {
+        self.issuer.key().serialized_der()
+    }
+
     /// Signs `public_key`, a `SubjectPublicKeyInfo` in DER, for `subject`, and returns the certificate, PEM. From
     /// then on, its private key is the proof of this identity.
     ///

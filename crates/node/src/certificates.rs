@@ -16,6 +16,7 @@ mod passes;
 mod renewal;
 mod seen;
 
+pub(crate) use authorities::signing_certificate;
 pub use authorities::{Authorities, AuthorityError, certificates};
 pub use authority_keys::{AuthorityKeyError, AuthorityKeys};
 pub use names::certified_names;

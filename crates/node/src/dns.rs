@@ -11,6 +11,8 @@
 //! ```
 
 mod exchange;
+mod keys;
+mod log_limit;
 mod notify;
 mod port;
 mod signed;

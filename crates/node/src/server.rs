@@ -36,6 +36,7 @@ use crate::membership::Membership;
 use crate::seams::Seams;
 use cluster::clock_skew::Clocks;
 use cluster::divergence::Divergence;
+use cluster::forward::Router;
 use cluster::peers::Peers;
 use cluster::raft::Raft;
 use cluster::tasks::Tasks;
@@ -74,8 +75,8 @@ pub struct Serving {
     pub internals: Option<NodeInternals>,
 }
 
-/// The internal state of a node, for the program that runs it: a simulation checks it after every step, and changes only
-/// the members.
+/// The internal state of a node, for the program that runs it: a simulation checks it after every step, changes the
+/// members, and sends dynamic updates.
 #[derive(Clone, Debug)]
 pub struct NodeInternals {
     /// openraft; its metrics have the term, the role and the log indexes.
@@ -84,6 +85,8 @@ pub struct NodeInternals {
     pub log: Log,
     /// The applied state.
     pub applied: watch::Receiver<Arc<Applied>>,
+    /// Sends writes to the leader.
+    pub router: Arc<Router>,
     /// The state of the hosts file.
     pub published: watch::Receiver<Published>,
     /// Changes the members while this node leads.

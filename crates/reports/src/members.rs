@@ -5,6 +5,7 @@
 use crate::failure::{Failure, escaped, reasons};
 use crate::status::NodeStatus;
 use hosts::Actor;
+use hosts::trust::KeyName;
 use proto::certificates as pb;
 use proto::certificates::holder::State;
 use proto::convert::timestamp_from_wire;
@@ -41,6 +42,9 @@ pub struct Holder {
     pub valid_until: Option<String>,
     /// `valid`, `expired`, `revoked` or `unknown`.
     pub state: &'static str,
+    /// The name of the DNS key, if it is one. It has no certificate.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub dns_key: Option<String>,
 }
 
 /// An invitation that was not used and has not ended.
@@ -92,7 +96,9 @@ pub fn holder(wire: pb::Holder) -> Holder {
         valid_until,
     } = wire;
     let end = timestamp_from_wire("valid_until", valid_until).ok();
+    let key = identity.parse().ok().and_then(|actor| KeyName::of(&actor));
     Holder {
+        dns_key: key.map(|key| key.to_string()),
         role: escaped(identity.split(':').next().unwrap_or_default()),
         identity: escaped(&identity),
         name: escaped(&name),

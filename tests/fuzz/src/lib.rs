@@ -16,6 +16,7 @@ pub mod client_config;
 pub mod csv;
 pub mod decide_apply;
 pub mod dns_answer;
+pub mod dns_update;
 pub mod edited_text;
 pub mod exports;
 mod generators;
@@ -55,6 +56,7 @@ pub const TARGETS: &[Target] = &[
     target("csv", csv::run),
     target("decide_apply", decide_apply::run),
     target("dns_answer", dns_answer::run),
+    target("dns_update", dns_update::run),
     target("edited_text", edited_text::run),
     target("exports", exports::run),
     target("hosts_file", hosts_file::run),

@@ -42,7 +42,6 @@ const NOT_RUN: &[(&str, &str)] = &[
     ("router-hosts cluster rejoin", SETS_UP),
     ("router-hosts cluster leave", SETS_UP),
     ("router-hosts alarm", "it needs a node with an alarm hook"),
-    ("router-hosts dns", CONNECTS),
     ("router-hosts dns connect", CONNECTS),
     (
         "router-hosts alarm test",

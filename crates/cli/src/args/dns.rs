@@ -1,16 +1,8 @@
-//! Arguments of `router-hosts dns`.
+//! Arguments of `router-hosts dns connect`.
 
-use clap::{Args, Subcommand, ValueEnum};
+use clap::{Args, ValueEnum};
 use hosts::Hostname;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
-
-/// Subcommands of `router-hosts dns`.
-#[derive(Subcommand, Debug)]
-pub(crate) enum Dns {
-    /// Let the resolver of this machine answer the names
-    #[command(after_help = CONNECT_HELP)]
-    Connect(Connect),
-}
 
 /// Arguments of `dns connect`.
 #[derive(Args, Default, Debug)]
@@ -63,7 +55,7 @@ pub(crate) enum ResolverName {
     Other,
 }
 
-const CONNECT_HELP: &str = "\
+pub(super) const CONNECT_HELP: &str = "\
 The command finds the resolver, and shows the steps that connect it to the node: a hook
 that reloads it, the check of its answers, and `local=` for private domains. With that,
 names resolve at once without the Internet. It needs root.

@@ -28,9 +28,14 @@ impl Report for AccessList {
             let until = match (&holder.valid_until, holder.state) {
                 (Some(end), _) => end.split('T').next().unwrap_or_default(),
                 (None, "revoked") => "-",
+                (None, _) if holder.dns_key.is_some() => "-",
                 (None, _) => "unknown",
             };
-            let row = [&holder.name, &holder.role, until, holder.state];
+            let role = holder
+                .dns_key
+                .as_ref()
+                .map_or(holder.role.as_str(), |_| "DNS key");
+            let row = [&holder.name, role, until, holder.state];
             row.map(str::to_owned).into()
         });
         let mut text = columns(

@@ -66,11 +66,13 @@ impl Subject {
     }
 }
 
-/// Whether the operation is an exact import, which deletes all hosts that are not in its file.
-pub(super) fn deletes_other_hosts(order: &WriteOperation) -> bool {
+/// Whether the decision relies on rows that do not exist, which `apply` cannot check: an exact import deletes all hosts
+/// that are not in its file, and a dynamic update has conditions on whole names.
+pub(super) fn relies_on_all_rows(order: &WriteOperation) -> bool {
     match order {
         WriteOperation::Command(command) => {
             matches!(**command, Command::ImportHosts { mode, .. } if mode.is_exact())
+                || matches!(**command, Command::UpdateNames(_))
         }
         WriteOperation::FinishEdit { .. } => false,
     }
@@ -88,6 +90,7 @@ pub fn is_long(command: &Command) -> bool {
             let records = records.as_ref().map_or(0, |records| records.rows.len());
             mode.is_exact() || rows.len() + records > limits::ROWS_DECIDED_INLINE
         }
+        Command::UpdateNames(update) => update.parts() > limits::ROWS_DECIDED_INLINE,
         Command::RollBack { .. } => true,
         Command::AddHost(_)
         | Command::UpdateHost { .. }

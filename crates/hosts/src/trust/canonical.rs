@@ -42,6 +42,7 @@ impl TrustCommand {
                 .bytes(new.as_bytes()),
             Self::Revoke { identity } => add_actor(canon.byte(5), identity),
             Self::CancelInvitation { id } => canon.byte(6).bytes(&id.as_u128().to_le_bytes()),
+            Self::IssueKey { name, salt: _ } => canon.byte(70).text(name.as_str()),
         }
     }
 }
@@ -54,6 +55,7 @@ impl TrustOutcome {
             Self::Admitted(invitation) => add_invitation(canon.byte(3), invitation),
             Self::Renewed(pass) => add_pass(canon.byte(4), pass),
             Self::Revoked(pass) => add_pass(canon.byte(5), pass),
+            Self::KeyIssued(pass) => add_pass(canon.byte(70), pass),
             Self::InvitationCancelled(id) => canon.byte(6).bytes(&id.as_u128().to_le_bytes()),
         }
     }

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use super::table::Trust;
 use super::{
     Accepts, Admitted, Applicant, Authority, AuthorityCertificate, Invitation, InvitationId,
-    MemberNames, NewInvitation, Pass, TrustCommand, TrustEvent, TrustOutcome, TrustRejection,
-    TrustReply, invitation,
+    KeyName, MemberNames, NewInvitation, Pass, TrustCommand, TrustEvent, TrustOutcome,
+    TrustRejection, TrustReply, invitation,
 };
 use crate::actor::{Actor, ActorName};
 use crate::command::{Decision, Outcome};
@@ -60,6 +60,7 @@ pub(crate) fn draft(
         TrustCommand::RenewPass { identity, old, new } => renew(trust, identity, old, new),
         TrustCommand::Revoke { identity } => Ok(revoke(hosts, identity, stamp.at)),
         TrustCommand::CancelInvitation { id } => cancel(hosts, *id),
+        TrustCommand::IssueKey { name, salt } => issue_key(hosts, name, salt),
     };
     Ok(match drafted? {
         TrustDraft::Nothing(outcome) => Drafted::Nothing(Outcome::Trust(outcome)),
@@ -127,6 +128,7 @@ fn invite(
         return Ok(TrustDraft::Nothing(outcome));
     }
     if let Some(name) = name.as_ref().filter(|_| !purpose.is_node()) {
+        check_unreserved(name)?;
         let identity = invitation::identity(*purpose, Revision::default(), name);
         hosts.trust().check_free(&identity)?;
     }
@@ -192,7 +194,7 @@ fn admit(
                     || hosts.trust().has_node_named(name, stamp.at, replaced)
             })
         }
-        false => wanted.clone(),
+        false => check_unreserved(wanted).map(|()| wanted.clone())?,
     };
     let later = members.range(hosts.revision().get()..);
     let event = TrustEvent::Admitted(Box::new(Admitted {
@@ -202,6 +204,28 @@ fn admit(
         ids_in_use: later.map(|(id, _)| *id).collect(),
     }));
     let reply = TrustReply::Admitted(invitation.id);
+    Ok(TrustDraft::Change(vec![event], reply))
+}
+
+fn check_unreserved(name: &ActorName) -> Result<(), TrustRejection> {
+    match KeyName::is_reserved(name) {
+        true => Err(TrustRejection::ReservedName { name: name.clone() }),
+        false => Ok(()),
+    }
+}
+
+fn issue_key(
+    hosts: &Projection,
+    name: &KeyName,
+    salt: &Sha256,
+) -> Result<TrustDraft, TrustRejection> {
+    if hosts.authorities().next().is_none() {
+        return Err(TrustRejection::NoAuthority);
+    }
+    let identity = name.identity();
+    hosts.trust().check_free(&identity)?;
+    let event = pass_changed(hosts.pass(&identity), &identity, Some(*salt), None);
+    let reply = TrustReply::KeyIssued(identity);
     Ok(TrustDraft::Change(vec![event], reply))
 }
 

@@ -74,6 +74,12 @@ pub enum TrustRejection {
         /// The existing identity.
         identity: Actor,
     },
+    /// The name of a new client is that of a DNS key.
+    #[error("`{name}` begins with `tsig.`, which is reserved for DNS keys: choose another name")]
+    ReservedName {
+        /// The name.
+        name: ActorName,
+    },
     /// The identity is revoked.
     #[error("the certificates of {identity} are revoked: ask for a new invitation")]
     Revoked {
@@ -119,6 +125,7 @@ impl TrustRejection {
             Self::InvitationPurpose { .. } => "INVITATION_PURPOSE",
             Self::TooManyInvitations => "TOO_MANY_INVITATIONS",
             Self::NameTaken { .. } => "NAME_TAKEN",
+            Self::ReservedName { .. } => "RESERVED_NAME",
             Self::Revoked { .. } => "REVOKED",
             Self::KeyReplaced { .. } => "KEY_REPLACED",
             Self::TooManyPasses => "TOO_MANY_PASSES",

@@ -252,9 +252,9 @@ impl Trust {
             TrustReply::Founded => !self.authorities.is_empty(),
             TrustReply::Invited(id) | TrustReply::Admitted(id) => self.invitations.contains_key(id),
             TrustReply::InvitationCancelled(id) => !self.invitations.contains_key(id),
-            TrustReply::Renewed(identity) | TrustReply::Revoked(identity) => {
-                self.pass(identity).is_some()
-            }
+            TrustReply::Renewed(identity)
+            | TrustReply::Revoked(identity)
+            | TrustReply::KeyIssued(identity) => self.pass(identity).is_some(),
         };
         match fits {
             true => Ok(()),
@@ -280,6 +280,7 @@ impl Trust {
             TrustReply::Admitted(id) => TrustOutcome::Admitted(invitation(id)),
             TrustReply::Renewed(identity) => TrustOutcome::Renewed(pass(identity)),
             TrustReply::Revoked(identity) => TrustOutcome::Revoked(pass(identity)),
+            TrustReply::KeyIssued(identity) => TrustOutcome::KeyIssued(pass(identity)),
             TrustReply::InvitationCancelled(id) => TrustOutcome::InvitationCancelled(*id),
         }
     }

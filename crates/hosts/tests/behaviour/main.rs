@@ -42,4 +42,5 @@ mod snapshot_size;
 mod snapshots;
 mod spreadsheets;
 mod trust;
+mod update;
 mod world;

@@ -80,6 +80,7 @@ impl Model {
             | Command::Trust(_)
             | Command::Failover(_)
             | Command::Record(_)
+            | Command::UpdateNames(_)
             | Command::Judge(_) => unreachable!("they have a model of their own"),
         }
     }

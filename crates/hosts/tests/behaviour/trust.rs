@@ -1,5 +1,6 @@
 //! Who belongs to the cluster: authorities, invitations and passes.
 
+mod dns_keys;
 mod new_nodes;
 mod passes;
 

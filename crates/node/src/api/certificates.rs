@@ -1,23 +1,24 @@
 //! `router_hosts.certificates.v1.CertificateService`: who has access, revocation and renewal.
 
+mod dns_keys;
 mod list;
 
 use super::auth::{Permission, caller, connection};
 use super::hosts::HostsApi;
 use super::{grpc_status, leader_proxy, metadata};
 use crate::certificates::{AuthorityKeys, SeenCertificates};
-use crate::join::{certificates, certified_names};
+use crate::join::{Enrolment, certificates, certified_names};
 use crate::limits;
 use hosts::error_chain::chain;
 use hosts::trust::{TrustCommand, node_identity};
-use hosts::{Actor, Command};
+use hosts::{Actor, Answer, Command};
 use identity::tls::Tls;
 use monitoring::cluster_status::StatusCollector;
 use proto::certificates::certificate_service_server::CertificateService;
 use proto::certificates::{
-    CancelInvitationRequest, CancelInvitationResponse, DiscoverRequest, DiscoverResponse,
-    ListRequest, ListResponse, ListSeenRequest, ListSeenResponse, Node, RenewRequest,
-    RenewResponse, RevokeRequest, RevokeResponse,
+    CancelInvitationRequest, CancelInvitationResponse, CreateDnsKeyRequest, DiscoverRequest,
+    DiscoverResponse, DnsKey, GetDnsKeyRequest, ListRequest, ListResponse, ListSeenRequest,
+    ListSeenResponse, Node, RenewRequest, RenewResponse, RevokeRequest, RevokeResponse,
 };
 use proto::convert::{Consistency, timestamp_to_wire};
 use proto::metadata::CALLER;
@@ -33,6 +34,8 @@ pub struct CertificateApi {
     pub(crate) hosts: HostsApi,
     /// Knows the members.
     pub(crate) cluster: Arc<StatusCollector>,
+    /// Adds the first authority, and has the one that signs.
+    pub(crate) enrolment: Arc<Enrolment>,
     /// Signs certificates.
     pub(crate) keys: AuthorityKeys,
     /// The ends of certificates that this node has seen.
@@ -108,6 +111,22 @@ impl CertificateService for CertificateApi {
         self.change(request, by, revoke).await
     }
 
+    async fn create_dns_key(
+        &self,
+        request: Request<CreateDnsKeyRequest>,
+    ) -> Result<Response<DnsKey>, Status> {
+        let by = caller(&request, Permission::Manage)?;
+        self.create_key(request, by).await
+    }
+
+    async fn get_dns_key(
+        &self,
+        request: Request<GetDnsKeyRequest>,
+    ) -> Result<Response<DnsKey>, Status> {
+        caller(&request, Permission::Manage)?;
+        self.get_key(request).await
+    }
+
     async fn renew(
         &self,
         request: Request<RenewRequest>,
@@ -153,16 +172,26 @@ impl CertificateApi {
         by: Actor,
         command: TrustCommand,
     ) -> Result<Response<T>, Status> {
+        let answer = self.write(request, by, command).await?;
+        Ok(self.hosts.respond_at(T::default(), answer.revision))
+    }
+
+    /// Changes the trust table for the caller of `request`.
+    async fn write<M>(
+        &self,
+        request: Request<M>,
+        by: Actor,
+        command: TrustCommand,
+    ) -> Result<Answer, Status> {
         let from = connection(&request)?.clone();
         let (mut metadata, ..) = request.into_parts();
         leader_proxy::describe(&from, metadata.as_mut());
         let command = Arc::new(Command::Trust(command));
         let deadline = metadata::deadline(&metadata, limits::CALL_TIME);
         let write = self.hosts.write(&metadata, by, None, command, deadline);
-        let answer = write
+        write
             .await?
-            .map_err(|error| grpc_status::write_failed(&error))?;
-        Ok(self.hosts.respond_at(T::default(), answer.revision))
+            .map_err(|error| grpc_status::write_failed(&error))
     }
 
     /// Refuses a revocation that would lock out its caller or separate a member.

@@ -338,6 +338,7 @@ pub fn rejected(rejection: &Rejection) -> Status {
         Rejection::DeletesAll { .. } => Code::FailedPrecondition,
         // The request may have been applied before, so clients must not treat this as a rejection.
         Rejection::RequestForgotten { .. } => Code::DeadlineExceeded,
+        Rejection::Update(_) => Code::FailedPrecondition,
         Rejection::Trust(rejection) => trust_code(rejection),
         Rejection::Failover(rejection) => failover_code(rejection),
         Rejection::Record(rejection) => record_code(rejection),
@@ -376,6 +377,7 @@ const fn trust_code(rejection: &TrustRejection) -> Code {
         TrustRejection::Forbidden { .. }
         | TrustRejection::Revoked { .. }
         | TrustRejection::KeyReplaced { .. } => Code::PermissionDenied,
+        TrustRejection::ReservedName { .. } => Code::InvalidArgument,
         TrustRejection::InvitationUnknown => Code::NotFound,
         TrustRejection::AuthorityExists | TrustRejection::NameTaken { .. } => Code::AlreadyExists,
         TrustRejection::NoAuthority

@@ -164,10 +164,8 @@ impl Authorities {
         hosts: &Projection,
         deadline: Instant,
     ) -> Result<Arc<Authority>, AuthorityError> {
-        let mut newest = hosts.authorities().rev();
-        let signing = newest.find(|authority| authority.accepts == Accepts::Anyone);
         let missing = WriteError::Rejected(Rejection::Trust(TrustRejection::NoAuthority));
-        let certificate = der(&signing.ok_or(missing)?.certificate);
+        let certificate = signing_certificate(hosts).ok_or(missing)?;
         if let Some(authority) = self.here(&certificate).await? {
             return Ok(authority);
         }
@@ -264,6 +262,13 @@ pub fn certificates(hosts: &Projection) -> Vec<CertificateDer<'static>> {
     authorities
         .map(|authority| der(&authority.certificate))
         .collect()
+}
+
+/// The certificate of the newest authority that accepts anyone.
+pub(crate) fn signing_certificate(hosts: &Projection) -> Option<CertificateDer<'static>> {
+    let mut newest = hosts.authorities().rev();
+    let signing = newest.find(|authority| authority.accepts == Accepts::Anyone);
+    signing.map(|authority| der(&authority.certificate))
 }
 
 fn der(certificate: &AuthorityCertificate) -> CertificateDer<'static> {

@@ -1,28 +1,286 @@
-//! Answers updates and signed requests.
+//! Answers updates and signed requests (ADR 37).
+//!
+//! An update is one write through the leader, and is answered when this node has applied it. A signed query or transfer
+//! is a linearizable read. Both wait on the runtime of the node, which has the connections to the peers.
 
 use super::exchange::Exchange;
-use dns::{Asker, rcode};
+use super::keys::{Key, Keys};
+use super::log_limit::LogLimit;
+use crate::certificates::Authorities;
+use cluster::forward::{FirstAttempt, Router, WriteError, WriteRequest};
+use cluster::reads::Reads;
+use dns::tsig::{Signature, Signer, TsigError, Unverified};
+use dns::update::{Code, Failure, is_update};
+use dns::{Asker, Zones};
+use futures::FutureExt as _;
+use futures::future::BoxFuture;
+use hosts::error_chain::chain;
+use hosts::{Command, Projection, RequestId, Revision, Sha256};
+use identity::clock::Clock;
+use raft_store::Applied;
 use std::io;
+use std::net::IpAddr;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::runtime::Handle;
+use tokio::sync::Semaphore;
+use tokio::time::{Instant, timeout_at};
 
 /// The handler of the requests that `dns::answer` defers.
-pub(crate) struct Signed;
+pub(crate) struct Signed {
+    router: Arc<Router>,
+    reads: Reads,
+    keys: Keys,
+    clock: Arc<dyn Clock>,
+    runtime: Handle,
+    updates: Semaphore,
+    key_reads: Semaphore,
+    /// Senders without a key have a limit of their own, so they cannot hide the failures of those with one.
+    strangers_log: LogLimit,
+    failures_log: LogLimit,
+}
+
+/// Updates in flight: the leader decides one at a time. Further ones wait, as many as the port hands over.
+const UPDATES_MAX: usize = 16;
+
+/// Requests with an unknown key or secret that wait for the newest passes; further ones are answered without them.
+const KEY_READS_MAX: usize = 4;
+
+/// How long a request waits for the cluster before it gets SERVFAIL: longer than an election.
+const ANSWER_TIME: Duration = Duration::from_secs(3);
 
 impl Signed {
-    /// The node has no keys: it refuses updates, and answers a signed query as one without a signature.
-    pub(super) async fn handle(&self, bytes: &[u8], exchange: &mut Exchange) -> io::Result<()> {
-        let asker = Asker {
-            verified: Some(0),
-            ..exchange.asker
-        };
-        let mut out = Vec::new();
-        if !matches!(
-            dns::answer(bytes, &exchange.view(), asker, &mut out),
-            dns::Outcome::Deferred
-        ) {
-            return exchange.answer(bytes, asker, &mut |_| {}).await;
+    /// Call it on the runtime of the node.
+    pub(crate) fn new(
+        router: Arc<Router>,
+        reads: Reads,
+        authorities: Arc<Authorities>,
+        clock: Arc<dyn Clock>,
+    ) -> Self {
+        Self {
+            router,
+            reads,
+            keys: Keys::new(authorities),
+            clock,
+            runtime: Handle::current(),
+            updates: Semaphore::new(UPDATES_MAX),
+            key_reads: Semaphore::new(KEY_READS_MAX),
+            strangers_log: LogLimit::default(),
+            failures_log: LogLimit::default(),
         }
-        dns::error_reply(bytes, rcode::REFUSED, &mut out);
-        exchange.counts().update(rcode::REFUSED);
-        exchange.send(&out).await
+    }
+
+    /// Answers one request.
+    pub(super) async fn handle(&self, bytes: &[u8], exchange: &mut Exchange) -> io::Result<()> {
+        let deadline = Instant::now() + ANSWER_TIME;
+        let signature = match Signature::of(bytes) {
+            Ok(Some(signature)) => signature,
+            Ok(None) => {
+                let reason = "it has no signature: create a key with `router-hosts dns key create`";
+                let failure = Failure::new(Code::Refused, reason);
+                return self.turn_away(bytes, "", &failure, None, exchange).await;
+            }
+            Err(error) => {
+                let failure = Failure::new(Code::FormErr, error);
+                return self.turn_away(bytes, "", &failure, None, exchange).await;
+            }
+        };
+        let (key, mut signer) = match self.verify(&signature, deadline).await {
+            Ok(verified) => verified,
+            Err(Unverified { error, mut signer }) => {
+                let (key, failure) = (signature.key(), Failure::new(Code::NotAuth, error));
+                let answered = self.turn_away(bytes, key, &failure, Some(&mut signer), exchange);
+                return answered.await;
+            }
+        };
+        let source = exchange.source.ip().to_canonical();
+        let result = if is_update(bytes) {
+            let zones = exchange.view().zones().clone();
+            let update = self.update(bytes, &zones, &signature, &key, source, deadline);
+            update.await
+        } else if let Err(failure) = self.confirm(&key, deadline).await {
+            Err(failure)
+        } else {
+            let asker = Asker {
+                is_allowed: true,
+                may_transfer: key.name.overlaps(signature.question()),
+                verified: Some(signer.record_len()),
+                ..exchange.asker
+            };
+            let mut sign = |message: &mut Vec<u8>| signer.sign(message, self.clock.now());
+            return exchange.answer(bytes, asker, &mut sign).await;
+        };
+        let code = result.map_or_else(
+            |Failure { code, reason }| {
+                let key = key.name.as_str();
+                if code.is_of_prerequisite() {
+                    tracing::debug!(%source, key, ?code, reason, "prerequisite does not hold");
+                } else if self.failures_log.permits(Instant::now()) {
+                    tracing::warn!(%source, key, ?code, reason, "signed DNS request failed");
+                }
+                code
+            },
+            |()| Code::NoError,
+        );
+        self.reply(bytes, code, Some(&mut signer), exchange).await
+    }
+
+    /// Verifies a signature. A key may be newer than the state of this node, so a failure is checked with the newest.
+    async fn verify(
+        &self,
+        signature: &Signature<'_>,
+        deadline: Instant,
+    ) -> Result<(Key, Signer), Unverified> {
+        let local = self.reads.local();
+        let verified = self.verify_in(&local.projection, signature).await;
+        drop(local);
+        if let Err(Unverified { error, .. }) = &verified
+            && matches!(error, TsigError::Key | TsigError::Mac)
+            && let Ok(_place) = self.key_reads.try_acquire()
+            && let Ok(newest) = self.newest(deadline).await
+        {
+            return self.verify_in(&newest.projection, signature).await;
+        }
+        verified
+    }
+
+    async fn verify_in(
+        &self,
+        hosts: &Projection,
+        signature: &Signature<'_>,
+    ) -> Result<(Key, Signer), Unverified> {
+        let key = self.keys.find(hosts, signature.key()).await;
+        let key = key.unwrap_or_else(|error| {
+            if self.strangers_log.permits(Instant::now()) {
+                tracing::error!(
+                    error = chain(&error),
+                    "cannot derive the secrets of DNS keys"
+                );
+            }
+            None
+        });
+        let secret = key.as_ref().map(|key| &key.secret);
+        let signer = signature.verify(secret, self.clock.now())?;
+        Ok((key.expect("only a secret verifies a signature"), signer))
+    }
+
+    /// Waits until this node has applied all acknowledged changes, and checks that none has revoked the key.
+    async fn confirm(&self, key: &Key, deadline: Instant) -> Result<(), Failure> {
+        let newest = self.newest(deadline).await?;
+        let pass = newest.projection.pass(&key.name.identity());
+        match pass.is_some_and(|pass| pass.permits(&key.salt)) {
+            true => Ok(()),
+            false => Err(Failure::new(Code::Refused, "the key is revoked")),
+        }
+    }
+
+    async fn newest(&self, deadline: Instant) -> Result<Arc<Applied>, Failure> {
+        let reads = self.reads.clone();
+        let read = async move {
+            let read = reads.linearizable(deadline).await;
+            read.map_err(|error| Failure::new(Code::ServFail, error))
+        };
+        self.in_node(read.boxed(), deadline).await
+    }
+
+    async fn update(
+        &self,
+        bytes: &[u8],
+        zones: &Zones,
+        signature: &Signature<'_>,
+        key: &Key,
+        source: IpAddr,
+        deadline: Instant,
+    ) -> Result<(), Failure> {
+        let Ok(Ok(_place)) = timeout_at(deadline, self.updates.acquire()).await else {
+            let reason = format!("{UPDATES_MAX} other updates are in flight on this node");
+            return Err(Failure::new(Code::ServFail, reason));
+        };
+        // Never the id of the message: clients use one for different updates.
+        let request = RequestId::parse(&format!("tsig-{}", Sha256::of(signature.mac())));
+        let write = WriteRequest {
+            command: Arc::new(Command::UpdateNames(dns::update::parse(bytes, zones)?)),
+            by: key.name.identity(),
+            from: Some(source),
+            key: Some(key.salt),
+            request: request.expect("letters and digits, fewer than 128"),
+            since: FirstAttempt::New(Revision::new(self.reads.local().index().unwrap_or(0))),
+            fingerprint: None,
+        };
+        let (router, mut applied) = (Arc::clone(&self.router), self.reads.follow());
+        let write = async move {
+            let answer = router.write(write, deadline).await;
+            let revision = answer.map_err(|error| failure_of(&error))?.revision;
+            let applied = applied.wait_for(|applied| applied.projection.revision() >= revision);
+            let applied = applied.await.map(drop);
+            applied.map_err(|_| failure_of(&WriteError::Stopped))
+        };
+        self.in_node(write.boxed(), deadline).await
+    }
+
+    /// Runs `work` on the runtime of the node, until `deadline` at the latest.
+    async fn in_node<T: Send + 'static>(
+        &self,
+        work: BoxFuture<'static, Result<T, Failure>>,
+        deadline: Instant,
+    ) -> Result<T, Failure> {
+        let work = async move { timeout_at(deadline, work).await };
+        let reason = "the cluster has not answered in time, and an update may still take effect: see `router-hosts status`";
+        match self.runtime.spawn(work).await {
+            Ok(Ok(result)) => result,
+            Ok(Err(_)) => Err(Failure::new(Code::ServFail, reason)),
+            Err(error) => Err(Failure::new(Code::ServFail, error)),
+        }
+    }
+
+    /// Refuses a request without a valid signature. A sender outside `allow` gets no answer.
+    async fn turn_away(
+        &self,
+        bytes: &[u8],
+        key: &str,
+        Failure { code, reason }: &Failure,
+        signer: Option<&mut Signer>,
+        exchange: &mut Exchange,
+    ) -> io::Result<()> {
+        if self.strangers_log.permits(Instant::now()) {
+            let source = exchange.source.ip().to_canonical();
+            tracing::warn!(%source, key, ?code, reason, "DNS request refused");
+        }
+        match exchange.asker.is_allowed {
+            true => self.reply(bytes, *code, signer, exchange).await,
+            false => Ok(()),
+        }
+    }
+
+    /// Sends an answer without records, and counts it.
+    async fn reply(
+        &self,
+        bytes: &[u8],
+        code: Code,
+        signer: Option<&mut Signer>,
+        exchange: &mut Exchange,
+    ) -> io::Result<()> {
+        let mut message = Vec::new();
+        if !dns::error_reply(bytes, code as u16, &mut message) {
+            return Ok(());
+        }
+        if let Some(signer) = signer {
+            signer.sign(&mut message, self.clock.now());
+        }
+        match is_update(bytes) {
+            true => exchange.counts().update(code as u16),
+            false => exchange.counts().query(code as u16),
+        }
+        exchange.send(&message).await
+    }
+}
+
+fn failure_of(error: &WriteError) -> Failure {
+    match error {
+        WriteError::Rejected(rejection) => rejection.into(),
+        WriteError::TooLong(_) | WriteError::MemberTooSmall(_) => {
+            Failure::new(Code::Refused, error)
+        }
+        _ => Failure::new(Code::ServFail, chain(error)),
     }
 }

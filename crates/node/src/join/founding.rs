@@ -13,7 +13,7 @@ use tokio::time::Instant;
 impl Enrolment {
     /// Adds the first authorities, unless the table has some: those in the CA file of this node, and a new one if this
     /// node has the key of none of them.
-    pub(super) async fn found(&self, deadline: Instant) -> Result<(), EnrolError> {
+    pub(crate) async fn found(&self, deadline: Instant) -> Result<(), EnrolError> {
         let mut created = self.founding.lock().await;
         let view = self.reads.linearizable(deadline).await?;
         if view.projection.authorities().next().is_some() {

@@ -95,6 +95,7 @@ impl Apis {
                 hosts: hosts.clone(),
                 cluster: Arc::clone(cluster),
                 keys: keys.clone(),
+                enrolment: Arc::clone(enrolment),
                 seen: Arc::clone(&enrolment.seen),
                 was_set_up: config.stage.is_some(),
                 tls: core.tls.clone(),

@@ -57,7 +57,7 @@ impl Node {
         let enrolment = members::build(&core, &config, &seams);
         let membership = Arc::clone(&enrolment.membership);
         let checks = Checks::new(&core, &config, &seams, &sources);
-        let dns_port = dns::build(&config, &sources);
+        let dns_port = dns::build(&core, &config, &seams, &sources, &enrolment);
         let apis = Apis::new(&core, &config, &seams, &file, &sources, &enrolment, &checks);
         #[cfg(feature = "web")]
         let web = super::web::Page::new(&core, &config, &seams, &apis);
@@ -71,6 +71,7 @@ impl Node {
             raft: core.raft.clone(),
             log: core.log.clone(),
             applied: core.applied.clone(),
+            router: Arc::clone(&core.router),
             published: file.published.subscribe(),
             membership: Arc::clone(&membership),
             third_vote: Arc::clone(&core.third_vote),

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use hosts::trust::TrustOutcome;
+use hosts::trust::{TrustOutcome, TrustRejection};
 use hosts::{Answer, Holder, ImportConflict, Outcome, Rejection, Revision};
 
 use super::change::request_from;
@@ -26,6 +26,7 @@ use super::trust::{
     TrustOutcomeShape, TrustRejectionShape, pass_format, trust_outcome_from, trust_outcome_shape,
     trust_rejection_from, trust_rejection_shape,
 };
+use super::update::{UpdateRejectionShape, update_rejection_from, update_rejection_shape};
 use super::wire::{DecodeError, FieldError, Nothing, encoded, required, versioned};
 use super::{EDITS, EXACT, FAILOVER, FIRST, RECORDS, SNAPSHOTS, TRUST, WITHDRAWN};
 use crate::limits::COMMAND_BYTES_MAX;
@@ -42,6 +43,7 @@ pub fn encode_answer(answer: &Answer) -> Bytes {
             Outcome::Edited(counts) => counts_format(counts.records).max(EDITS),
             Outcome::Withdrawn => WITHDRAWN,
             Outcome::Trust(TrustOutcome::Revoked(ref pass)) => pass_format(pass),
+            Outcome::Trust(TrustOutcome::KeyIssued(_)) => RECORDS,
             Outcome::Trust(_) => TRUST,
             Outcome::Judged(_) => FAILOVER,
         },
@@ -67,6 +69,7 @@ pub fn encode_rejection(rejection: &Rejection) -> Bytes {
             | Rejection::TooManySnapshots { .. }
             | Rejection::Overtaken { .. } => SNAPSHOTS,
             Rejection::RequestWithdrawn { .. } => WITHDRAWN,
+            Rejection::Update(_) | Rejection::Trust(TrustRejection::ReservedName { .. }) => RECORDS,
             Rejection::Trust(_) => TRUST,
             Rejection::Failover(_) => FAILOVER,
             Rejection::Record(_) => RECORDS,
@@ -195,7 +198,7 @@ struct RejectionRecord {
     format: u32,
     #[prost(
         oneof = "RejectionShape",
-        tags = "2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 24, 25, 26, 27, 28, 29, 30, 60"
+        tags = "2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 24, 25, 26, 27, 28, 29, 30, 60, 70"
     )]
     rejection: Option<RejectionShape>,
 }
@@ -246,6 +249,8 @@ enum RejectionShape {
     Failover(FailoverRejectionShape),
     #[prost(message, tag = "60")]
     Record(RecordRejectionShape),
+    #[prost(message, tag = "70")]
+    Update(UpdateRejectionShape),
 }
 
 #[derive(Clone, PartialEq, prost::Message)]
@@ -389,6 +394,7 @@ fn rejection_shape(rejection: &Rejection) -> RejectionShape {
             base: base.get(),
             current: current.get(),
         }),
+        Rejection::Update(rejection) => RejectionShape::Update(update_rejection_shape(rejection)),
         Rejection::Trust(rejection) => RejectionShape::Trust(trust_rejection_shape(rejection)),
         Rejection::Record(rejection) => RejectionShape::Record(record_rejection_shape(rejection)),
         Rejection::Failover(rejection) => {
@@ -484,6 +490,9 @@ fn rejection_from(shape: RejectionShape) -> Result<Rejection, FieldError> {
         }
         RejectionShape::Failover(shape) => Rejection::Failover(
             failover_rejection_from(&shape).map_err(|error| error.within("failover"))?,
+        ),
+        RejectionShape::Update(shape) => Rejection::Update(
+            update_rejection_from(&shape).map_err(|error| error.within("update"))?,
         ),
         RejectionShape::Trust(shape) => {
             Rejection::Trust(trust_rejection_from(shape).map_err(|error| error.within("trust"))?)

@@ -3,7 +3,7 @@
 use std::net::IpAddr;
 
 use bytes::Bytes;
-use hosts::trust::TrustEvent;
+use hosts::trust::{TrustEvent, TrustReply};
 use hosts::{
     Actor, Change, Event, Expected, Fingerprint, Reply, RequestId, Revision, Stamp, Tags, Timestamp,
 };
@@ -53,6 +53,7 @@ pub fn change_format(change: &Change) -> u32 {
         Reply::RolledBack(counts) => counts_format(counts.records).max(SNAPSHOTS),
         Reply::Edited(counts) => counts_format(counts.records).max(EDITS),
         Reply::Withdrawn => WITHDRAWN,
+        Reply::Trust(TrustReply::KeyIssued(_)) => RECORDS,
         Reply::Trust(_) => TRUST,
         Reply::Judged(_) => FAILOVER,
     };

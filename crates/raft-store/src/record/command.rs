@@ -1,6 +1,7 @@
 //! Commands that a follower forwards to the leader.
 
 use bytes::Bytes;
+use hosts::trust::TrustCommand;
 use hosts::{Command, ConflictMode, HostId, ImportRow, PolicyParts, RecordImport, Revision};
 
 use super::dns::{RecordCommandShape, record_command_from, record_command_shape};
@@ -14,6 +15,7 @@ use super::host::{
 };
 use super::snapshot::{label_from, label_text, snapshot_id_bytes, snapshot_id_from};
 use super::trust::{TrustCommandShape, trust_command_from, trust_command_shape};
+use super::update::{NameUpdateShape, name_update_from, name_update_shape};
 use super::wire::{DecodeError, FieldError, Nothing, encoded, list, required, versioned};
 use super::{EXACT, FAILOVER, FIRST, LINES, RECORDS, SNAPSHOTS, TRUST, WITHDRAWN};
 use crate::limits::COMMAND_BYTES_MAX;
@@ -52,6 +54,7 @@ pub fn command_format(command: &Command) -> u32 {
         | Command::DeleteSnapshot { .. }
         | Command::RollBack { .. } => SNAPSHOTS,
         Command::Withdraw => WITHDRAWN,
+        Command::UpdateNames(_) | Command::Trust(TrustCommand::IssueKey { .. }) => RECORDS,
         Command::Trust(_) => TRUST,
     }
 }
@@ -110,6 +113,7 @@ pub fn encode_command(command: &Command) -> Bytes {
         }),
         Command::DeleteSnapshot { id } => Kind::DeleteSnapshot(snapshot_id_bytes(*id)),
         Command::RollBack { to } => Kind::RollBack(snapshot_id_bytes(*to)),
+        Command::UpdateNames(update) => Kind::UpdateNames(name_update_shape(update)),
         Command::Withdraw => Kind::Withdraw(Nothing {}),
         Command::Trust(command) => Kind::Trust(trust_command_shape(command)),
         Command::Failover(command) => Kind::Failover(failover_command_shape(command)),
@@ -193,6 +197,10 @@ fn command_from(kind: Kind) -> Result<Command, FieldError> {
         Kind::RollBack(to) => Command::RollBack {
             to: snapshot_id_from("roll_back", &to)?,
         },
+        Kind::UpdateNames(shape) => {
+            let update = name_update_from(shape).map_err(|error| error.within("update_names"));
+            Command::UpdateNames(update?)
+        }
         Kind::Withdraw(Nothing {}) => Command::Withdraw,
         Kind::Trust(shape) => {
             let command = trust_command_from(shape).map_err(|error| error.within("trust"));
@@ -244,7 +252,10 @@ const REPLACE_ALL_LINES: u32 = 6;
 struct CommandShape {
     #[prost(uint32, tag = "1")]
     format: u32,
-    #[prost(oneof = "Kind", tags = "2, 3, 4, 5, 16, 17, 18, 19, 20, 21, 22, 60")]
+    #[prost(
+        oneof = "Kind",
+        tags = "2, 3, 4, 5, 16, 17, 18, 19, 20, 21, 22, 60, 70"
+    )]
     kind: Option<Kind>,
 }
 
@@ -274,6 +285,8 @@ enum Kind {
     Judge(JudgeShape),
     #[prost(message, tag = "60")]
     Record(RecordCommandShape),
+    #[prost(message, tag = "70")]
+    UpdateNames(NameUpdateShape),
 }
 
 #[derive(Clone, PartialEq, prost::Message)]

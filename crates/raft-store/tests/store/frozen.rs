@@ -12,6 +12,7 @@ mod rejected;
 mod rows;
 mod samples;
 mod trust;
+mod update;
 
 use std::fmt::Debug;
 use std::path::PathBuf;

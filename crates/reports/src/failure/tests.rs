@@ -83,6 +83,8 @@ fn every_reason_has_its_exit_status() {
         ("OLD_MEMBER", 1),
         ("NODE_NOT_FOUND", 4),
         ("CLIENT_NOT_FOUND", 4),
+        ("KEY_NOT_FOUND", 4),
+        ("RESERVED_NAME", 2),
         ("CANNOT_LEAD", 3),
         ("NOT_TRANSFERRED", 1),
         ("TOO_FEW_VOTERS", 3),

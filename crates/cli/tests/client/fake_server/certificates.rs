@@ -37,6 +37,20 @@ impl CertificateService for Service {
         Err(Status::unimplemented(""))
     }
 
+    async fn create_dns_key(
+        &self,
+        _: Request<pb::CreateDnsKeyRequest>,
+    ) -> Result<Response<pb::DnsKey>, Status> {
+        Err(Status::unimplemented(""))
+    }
+
+    async fn get_dns_key(
+        &self,
+        _: Request<pb::GetDnsKeyRequest>,
+    ) -> Result<Response<pb::DnsKey>, Status> {
+        Err(Status::unimplemented(""))
+    }
+
     async fn revoke(
         &self,
         request: Request<pb::RevokeRequest>,

@@ -15,7 +15,7 @@ use crate::record::wire::{FieldError, Nothing, required};
 
 #[derive(Clone, PartialEq, prost::Message)]
 pub(crate) struct TrustOutcomeShape {
-    #[prost(oneof = "OutcomeKind", tags = "1, 2, 3, 4, 5, 6")]
+    #[prost(oneof = "OutcomeKind", tags = "1, 2, 3, 4, 5, 6, 70")]
     kind: Option<OutcomeKind>,
 }
 
@@ -34,6 +34,8 @@ enum OutcomeKind {
     Revoked(PassShape),
     #[prost(bytes = "bytes", tag = "6")]
     InvitationCancelled(Bytes),
+    #[prost(message, tag = "70")]
+    KeyIssued(PassShape),
 }
 
 pub(crate) fn trust_outcome_shape(outcome: &TrustOutcome) -> TrustOutcomeShape {
@@ -42,6 +44,7 @@ pub(crate) fn trust_outcome_shape(outcome: &TrustOutcome) -> TrustOutcomeShape {
         TrustOutcome::Invited(invitation) => OutcomeKind::Invited(invitation_shape(invitation)),
         TrustOutcome::Admitted(invitation) => OutcomeKind::Admitted(invitation_shape(invitation)),
         TrustOutcome::Renewed(pass) => OutcomeKind::Renewed(pass_shape(pass)),
+        TrustOutcome::KeyIssued(pass) => OutcomeKind::KeyIssued(pass_shape(pass)),
         TrustOutcome::Revoked(pass) => OutcomeKind::Revoked(pass_shape(pass)),
         TrustOutcome::InvitationCancelled(id) => {
             OutcomeKind::InvitationCancelled(invitation_id_bytes(*id))
@@ -66,6 +69,7 @@ pub(crate) fn trust_outcome_from(
         OutcomeKind::Invited(shape) => TrustOutcome::Invited(invitation("invited", &shape)?),
         OutcomeKind::Admitted(shape) => TrustOutcome::Admitted(invitation("admitted", &shape)?),
         OutcomeKind::Renewed(shape) => TrustOutcome::Renewed(pass("renewed", &shape)?),
+        OutcomeKind::KeyIssued(shape) => TrustOutcome::KeyIssued(pass("key_issued", &shape)?),
         OutcomeKind::Revoked(shape) => TrustOutcome::Revoked(pass("revoked", &shape)?),
         OutcomeKind::InvitationCancelled(id) => {
             TrustOutcome::InvitationCancelled(invitation_id_from("invitation_cancelled", &id)?)
@@ -77,7 +81,7 @@ pub(crate) fn trust_outcome_from(
 pub(crate) struct TrustRejectionShape {
     #[prost(
         oneof = "RejectionKind",
-        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15"
+        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 70"
     )]
     kind: Option<RejectionKind>,
 }
@@ -114,6 +118,8 @@ enum RejectionKind {
     NodeIdTaken(u64),
     #[prost(message, tag = "15")]
     Moved(Nothing),
+    #[prost(string, tag = "70")]
+    ReservedName(String),
 }
 
 #[derive(Clone, PartialEq, prost::Message)]
@@ -147,6 +153,7 @@ pub(crate) fn trust_rejection_shape(rejection: &TrustRejection) -> TrustRejectio
         }
         TrustRejection::TooManyInvitations => RejectionKind::TooManyInvitations(Nothing {}),
         TrustRejection::NameTaken { identity } => RejectionKind::NameTaken(identity.to_string()),
+        TrustRejection::ReservedName { name } => RejectionKind::ReservedName(name_text(name)),
         TrustRejection::Revoked { identity } => RejectionKind::Revoked(identity.to_string()),
         TrustRejection::KeyReplaced { identity } => {
             RejectionKind::KeyReplaced(identity.to_string())
@@ -185,6 +192,9 @@ pub(crate) fn trust_rejection_from(
         RejectionKind::TooManyInvitations(Nothing {}) => TrustRejection::TooManyInvitations,
         RejectionKind::NameTaken(identity) => TrustRejection::NameTaken {
             identity: actor_from("name_taken", &identity)?,
+        },
+        RejectionKind::ReservedName(name) => TrustRejection::ReservedName {
+            name: name_from("reserved_name", &name)?,
         },
         RejectionKind::Revoked(identity) => TrustRejection::Revoked {
             identity: actor_from("revoked", &identity)?,

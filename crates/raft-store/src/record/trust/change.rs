@@ -140,7 +140,7 @@ pub(crate) fn trust_event_from(
 
 #[derive(Clone, PartialEq, prost::Message)]
 pub(crate) struct TrustReplyShape {
-    #[prost(oneof = "ReplyKind", tags = "1, 2, 3, 4, 5, 6")]
+    #[prost(oneof = "ReplyKind", tags = "1, 2, 3, 4, 5, 6, 70")]
     kind: Option<ReplyKind>,
 }
 
@@ -158,6 +158,8 @@ enum ReplyKind {
     Revoked(String),
     #[prost(bytes = "bytes", tag = "6")]
     InvitationCancelled(Bytes),
+    #[prost(string, tag = "70")]
+    KeyIssued(String),
 }
 
 pub(crate) fn trust_reply_shape(reply: &TrustReply) -> TrustReplyShape {
@@ -166,6 +168,7 @@ pub(crate) fn trust_reply_shape(reply: &TrustReply) -> TrustReplyShape {
         TrustReply::Invited(id) => ReplyKind::Invited(invitation_id_bytes(*id)),
         TrustReply::Admitted(id) => ReplyKind::Admitted(invitation_id_bytes(*id)),
         TrustReply::Renewed(identity) => ReplyKind::Renewed(identity.to_string()),
+        TrustReply::KeyIssued(identity) => ReplyKind::KeyIssued(identity.to_string()),
         TrustReply::Revoked(identity) => ReplyKind::Revoked(identity.to_string()),
         TrustReply::InvitationCancelled(id) => {
             ReplyKind::InvitationCancelled(invitation_id_bytes(*id))
@@ -182,6 +185,9 @@ pub(crate) fn trust_reply_from(
         ReplyKind::Invited(id) => TrustReply::Invited(invitation_id_from("invited", &id)?),
         ReplyKind::Admitted(id) => TrustReply::Admitted(invitation_id_from("admitted", &id)?),
         ReplyKind::Renewed(identity) => TrustReply::Renewed(actor_from("renewed", &identity)?),
+        ReplyKind::KeyIssued(identity) => {
+            TrustReply::KeyIssued(actor_from("key_issued", &identity)?)
+        }
         ReplyKind::Revoked(identity) => TrustReply::Revoked(actor_from("revoked", &identity)?),
         ReplyKind::InvitationCancelled(id) => {
             TrustReply::InvitationCancelled(invitation_id_from("invitation_cancelled", &id)?)

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use hosts::trust::{Applicant, NewInvitation, TrustCommand};
+use hosts::trust::{Applicant, InvalidKeyName, NewInvitation, TrustCommand};
 
 use super::{
     actor_from, certificate_from, hash_bytes, hash_from, invitation_id_bytes, invitation_id_from,
@@ -13,7 +13,7 @@ use crate::record::wire::{FieldError, required};
 
 #[derive(Clone, PartialEq, prost::Message)]
 pub(crate) struct TrustCommandShape {
-    #[prost(oneof = "Kind", tags = "1, 2, 3, 4, 5, 6")]
+    #[prost(oneof = "Kind", tags = "1, 2, 3, 4, 5, 6, 70")]
     kind: Option<Kind>,
 }
 
@@ -31,6 +31,8 @@ enum Kind {
     Revoke(String),
     #[prost(bytes = "bytes", tag = "6")]
     CancelInvitation(Bytes),
+    #[prost(message, tag = "70")]
+    IssueKey(IssueKeyShape),
 }
 
 #[derive(Clone, PartialEq, prost::Message)]
@@ -76,6 +78,14 @@ struct RenewShape {
     new: Bytes,
 }
 
+#[derive(Clone, PartialEq, prost::Message)]
+struct IssueKeyShape {
+    #[prost(string, tag = "1")]
+    name: String,
+    #[prost(bytes = "bytes", tag = "2")]
+    salt: Bytes,
+}
+
 pub(crate) fn trust_command_shape(command: &TrustCommand) -> TrustCommandShape {
     let kind = match command {
         TrustCommand::Found { authorities } => {
@@ -114,6 +124,10 @@ pub(crate) fn trust_command_shape(command: &TrustCommand) -> TrustCommandShape {
             identity: identity.to_string(),
             old: hash_bytes(old),
             new: hash_bytes(new),
+        }),
+        TrustCommand::IssueKey { name, salt } => Kind::IssueKey(IssueKeyShape {
+            name: name.to_string(),
+            salt: hash_bytes(salt),
         }),
         TrustCommand::Revoke { identity } => Kind::Revoke(identity.to_string()),
         TrustCommand::CancelInvitation { id } => Kind::CancelInvitation(invitation_id_bytes(*id)),
@@ -164,6 +178,12 @@ pub(crate) fn trust_command_from(
             identity: actor_from("renew.identity", &identity)?,
             old: hash_from("renew.old", &old)?,
             new: hash_from("renew.new", &new)?,
+        },
+        Kind::IssueKey(IssueKeyShape { name, salt }) => TrustCommand::IssueKey {
+            name: name
+                .parse()
+                .map_err(|cause: InvalidKeyName| FieldError::new("issue_key.name", cause))?,
+            salt: hash_from("issue_key.salt", &salt)?,
         },
         Kind::Revoke(identity) => TrustCommand::Revoke {
             identity: actor_from("revoke", &identity)?,

@@ -46,6 +46,12 @@ pub const CLIENT_NOT_FOUND: FailureReason = row(
     Exit::NotFound,
     "see `router-hosts cert list`",
 );
+/// The cluster has no such DNS key.
+pub const KEY_NOT_FOUND: FailureReason = row(
+    "KEY_NOT_FOUND",
+    Exit::NotFound,
+    "see `router-hosts dns key list`",
+);
 /// The cluster has no such invitation.
 pub const INVITATION_UNKNOWN: FailureReason =
     row("INVITATION_UNKNOWN", Exit::NotFound, INVITE_AGAIN);
@@ -198,6 +204,7 @@ SNAPSHOT_NOT_FOUND.settled(),
     row("INVITATION_PURPOSE", Exit::Usage, "").settled(),
     row("TOO_MANY_INVITATIONS", Exit::Failed, "").settled(),
     row("NAME_TAKEN", Exit::Conflict, "").settled(),
+    row("RESERVED_NAME", Exit::Usage, "").settled(),
     row("REVOKED", Exit::NotPermitted, "").settled(),
     row("KEY_REPLACED", Exit::NotPermitted, "").settled(),
     row("TOO_MANY_PASSES", Exit::Failed, "").settled(),
@@ -245,6 +252,7 @@ SNAPSHOT_NOT_FOUND.settled(),
     OLD_MEMBER.settled(),
     NODE_NOT_FOUND,
     CLIENT_NOT_FOUND,
+    KEY_NOT_FOUND,
     row("CANNOT_LEAD", Exit::Conflict, SEE_STATUS),
     row("NOT_TRANSFERRED", Exit::Failed, SEE_STATUS),
     row(

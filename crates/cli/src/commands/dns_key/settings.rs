@@ -1,0 +1,233 @@
+//! The settings with which other programs use a DNS key. `tests/dns-clients.sh` runs the programs with them.
+
+use crate::args::dns_key::Program;
+use client::{NodeStatus, Status};
+use hosts::Hostname;
+use hosts::trust::KeyName;
+use serde_json::json;
+use std::collections::BTreeSet;
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+
+/// The algorithm in all settings. A secret also works with HMAC-SHA512.
+pub(super) const ALGORITHM: &str = "hmac-sha256";
+
+/// The default of `dns.listen`.
+const DEFAULT_SERVER: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), 5300);
+
+/// Where the client of a key sends its updates.
+pub(super) struct Servers {
+    /// The DNS ports of the voters that serve the domain of the key: those on the LAN, if there are any.
+    pub(super) addresses: Vec<SocketAddr>,
+    /// The zones that overlap the domain, without final dots; the root is empty.
+    zones: BTreeSet<String>,
+    /// Why the settings may not work.
+    pub(super) warning: Option<String>,
+}
+
+impl Servers {
+    pub(super) fn of(status: &Status, key: &KeyName) -> Self {
+        let (mut on_lan, mut local, mut zones) = (Vec::new(), Vec::new(), BTreeSet::new());
+        let nodes = status.nodes.iter();
+        for node in nodes.filter(|node| matches!(node.role, "leader" | "voter")) {
+            let served = node.dns.iter().flat_map(|port| &port.zones);
+            let served = served.map(|zone| zone.trim_end_matches('.'));
+            let served: Vec<_> = served.filter(|zone| is_for(key, zone)).collect();
+            let address = address(node).filter(|_| !served.is_empty());
+            match address {
+                Some(address) if address.ip().is_loopback() => local.push(address),
+                Some(address) => on_lan.push(address),
+                None => {}
+            }
+            zones.extend(served.into_iter().map(str::to_owned));
+        }
+        let warning = match (on_lan.is_empty(), local.is_empty()) {
+            (false, _) => None,
+            (true, false) => Some(
+                "warning: no voter listens for DNS on the LAN, so the key works only on the nodes: run \
+                 `router-hosts dns connect --apply --listen ADDRESS:5300` on them"
+                    .to_owned(),
+            ),
+            (true, true) => Some(format!(
+                "warning: no voter that answers serves a zone for this key: run \
+                 `router-hosts dns connect --apply --zone ZONE --listen ADDRESS:5300` on the nodes, then \
+                 `router-hosts dns key show {key}`"
+            )),
+        };
+        if zones.is_empty() {
+            zones.insert(key.domain().to_owned());
+        }
+        Self {
+            addresses: if on_lan.is_empty() { local } else { on_lan },
+            zones,
+            warning,
+        }
+    }
+
+    /// The settings of `program` for the key `name`, whose secret is in base64.
+    pub(super) fn settings(&self, program: Program, name: &KeyName, secret: &str) -> String {
+        let (ip, port) = (self.first().ip(), self.first().port());
+        match program {
+            Program::Nsupdate => format!(
+                "# For nsupdate -k FILE. Begin its input with: server {ip} {port}\n\
+                 key \"{name}\" {{\n  algorithm {ALGORITHM};\n  secret \"{secret}\";\n}};\n"
+            ),
+            Program::ExternalDns => self.external_dns(name, secret),
+            // Over UDP, the provider repeats a late update without its signature.
+            Program::Terraform => format!(
+                "provider \"dns\" {{\n  update {{\n    \
+                 server        = \"{ip}\"\n    \
+                 port          = {port}\n    \
+                 transport     = \"tcp\"\n    \
+                 timeout       = \"10s\"\n    \
+                 key_name      = \"{name}.\"\n    \
+                 key_algorithm = \"{ALGORITHM}\"\n    \
+                 key_secret    = \"{secret}\"\n  }}\n}}\n"
+            ),
+            Program::Ansible => format!(
+                "# Arguments of the module community.general.nsupdate.\n\
+                 server: \"{ip}\"\nport: {port}\nkey_name: \"{name}\"\nkey_algorithm: {ALGORITHM}\nkey_secret: \"{secret}\"\n"
+            ),
+            Program::Certbot => format!(
+                "dns_rfc2136_server = {ip}\ndns_rfc2136_port = {port}\ndns_rfc2136_name = {name}.\n\
+                 dns_rfc2136_secret = {secret}\ndns_rfc2136_algorithm = HMAC-SHA256\ndns_rfc2136_sign_query = true\n"
+            ),
+            Program::Kea => self.kea(name, secret),
+            Program::Octodns => format!(
+                "providers:\n  router-hosts:\n    \
+                 class: octodns_bind.Rfc2136Provider\n    \
+                 host: \"{ip}\"\n    \
+                 port: {port}\n    \
+                 key_name: \"{name}.\"\n    \
+                 key_algorithm: {ALGORITHM}\n    \
+                 key_secret: \"{secret}\"\n"
+            ),
+        }
+    }
+
+    fn first(&self) -> SocketAddr {
+        self.addresses.first().copied().unwrap_or(DEFAULT_SERVER)
+    }
+
+    /// The first server, and the others.
+    fn all(&self) -> impl Iterator<Item = SocketAddr> {
+        std::iter::once(self.first()).chain(self.addresses.iter().skip(1).copied())
+    }
+
+    fn external_dns(&self, name: &KeyName, secret: &str) -> String {
+        // It has one port for all hosts.
+        let port = self.first().port();
+        let hosts = self.all().filter(|server| server.port() == port);
+        let mut flags = vec!["provider=rfc2136".to_owned()];
+        flags.extend(hosts.map(|server| format!("rfc2136-host={}", server.ip())));
+        flags.push(format!("rfc2136-port={port}"));
+        let zones = self.zones.iter();
+        let zones = zones.filter(|zone| !zone.is_empty() && !is_reverse(zone));
+        flags.extend(zones.map(|zone| format!("rfc2136-zone={zone}")));
+        // One name outside the domain would fail its whole batch.
+        let domain = Some(name.domain()).filter(|domain| !domain.is_empty());
+        flags.extend(domain.map(|domain| format!("domain-filter={domain}")));
+        flags.extend([
+            "rfc2136-axfr".to_owned(),
+            format!("rfc2136-tsig-keyname={name}"),
+            format!("rfc2136-tsig-secret-alg={ALGORITHM}"),
+            format!("rfc2136-tsig-secret={secret}"),
+            "txt-wildcard-replacement=any".to_owned(),
+        ]);
+        flags.iter().map(|flag| format!("--{flag}\n")).collect()
+    }
+
+    fn kea(&self, name: &KeyName, secret: &str) -> String {
+        let servers = self.all();
+        let servers = servers.map(|one| json!({ "ip-address": one.ip(), "port": one.port() }));
+        let servers: Vec<_> = servers.collect();
+        let domains = |reverse: bool| {
+            let zones = self.zones.iter();
+            let zones = zones.filter(|zone| !zone.is_empty() && is_reverse(zone) == reverse);
+            let domains = zones.map(|zone| {
+                json!({ "name": format!("{zone}."), "key-name": name.as_str(), "dns-servers": servers })
+            });
+            json!({ "ddns-domains": domains.collect::<Vec<_>>() })
+        };
+        let settings = json!({ "DhcpDdns": {
+            // In milliseconds. The default of 100 ends before an election does.
+            "dns-server-timeout": 5000,
+            "tsig-keys": [{ "name": name.as_str(), "algorithm": "HMAC-SHA256", "secret": secret }],
+            "forward-ddns": domains(false),
+            "reverse-ddns": domains(true),
+        }});
+        format!("{settings:#}\n")
+    }
+}
+
+/// Whether the zone has the reverse names of addresses.
+pub(super) fn is_reverse(zone: &str) -> bool {
+    zone.ends_with("in-addr.arpa") || zone.ends_with("ip6.arpa")
+}
+
+/// Whether a zone that a node has reported is a name, and overlaps the domain of the key.
+fn is_for(key: &KeyName, zone: &str) -> bool {
+    (zone.is_empty() || Hostname::stored(zone).is_ok()) && key.overlaps(zone)
+}
+
+/// An open DNS port of the node; one on loopback only if it has no other.
+fn address(node: &NodeStatus) -> Option<SocketAddr> {
+    let own = node.address.parse::<SocketAddr>().ok();
+    let open = node.dns.iter().flat_map(|port| &port.listening);
+    let open = open.filter_map(|text| text.parse::<SocketAddr>().ok());
+    let open = open.map(|mut address| {
+        if address.ip().is_unspecified() {
+            address.set_ip(own.map_or(DEFAULT_SERVER.ip(), |own| own.ip()));
+        }
+        address
+    });
+    open.min_by_key(|address| address.ip().is_loopback())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use reports::status::DnsPort;
+
+    fn node(role: &'static str, zone: &str, listening: &[&str]) -> NodeStatus {
+        NodeStatus {
+            role,
+            address: "10.0.0.9:50051".to_owned(),
+            dns: Some(DnsPort {
+                zones: vec![zone.to_owned()],
+                listening: listening.iter().map(ToString::to_string).collect(),
+                ..DnsPort::default()
+            }),
+            ..NodeStatus::default()
+        }
+    }
+
+    fn servers(nodes: Vec<NodeStatus>) -> (Vec<String>, String) {
+        let status = Status {
+            nodes,
+            ..Status::default()
+        };
+        let servers = Servers::of(&status, &"k8s.apps.lan".parse().unwrap());
+        let addresses = servers.addresses.iter().map(ToString::to_string);
+        (addresses.collect(), servers.warning.unwrap_or_default())
+    }
+
+    #[test]
+    fn the_servers_are_the_voters_that_serve_the_domain_on_the_lan() {
+        let local = node("voter", "lan", &["127.0.0.1:5300"]);
+        let learner = node("learner", "lan", &["10.0.0.2:5300"]);
+        let (addresses, warning) = servers(vec![
+            local.clone(),
+            learner.clone(),
+            node("voter", "home", &["10.0.0.3:5300"]),
+            node("leader", "lan", &["127.0.0.1:5300", "10.0.0.4:5300"]),
+            node("voter", "apps.lan", &["0.0.0.0:53"]),
+        ]);
+        assert_eq!(addresses, ["10.0.0.4:5300", "10.0.0.9:53"]);
+        assert_eq!(warning, "");
+
+        let (addresses, warning) = servers(vec![local, learner.clone()]);
+        assert_eq!(addresses, ["127.0.0.1:5300"]);
+        assert!(warning.contains("no voter listens"), "{warning}");
+        assert!(servers(vec![learner]).1.contains("--zone"));
+    }
+}

@@ -1,0 +1,167 @@
+//! Dynamic updates (RFC 2136): conditions on names, and changes of their rows, as one change (ADR 37).
+//!
+//! An update sees the stored, enabled rows, without wildcard matching and verdicts. It never changes a disabled row.
+//! Its change is the net difference of its operations, and only that needs ownership.
+
+mod decide;
+
+use thiserror::Error;
+
+pub(crate) use self::decide::draft;
+use crate::digest::Canon;
+use crate::name::Hostname;
+use crate::record::{Data, RecordName, RecordType, Ttl};
+
+/// A dynamic update. Its caller is a DNS key.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct NameUpdate {
+    /// What must hold before it.
+    pub prerequisites: Vec<Prerequisite>,
+    /// Its steps, in order.
+    pub operations: Vec<Operation>,
+}
+
+/// The rows with one name and type.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct NameSet {
+    /// The name.
+    pub name: RecordName,
+    /// The type; `None`: all.
+    pub kind: Option<RecordType>,
+}
+
+/// A condition of an update.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Prerequisite {
+    /// The set has a row.
+    Exists(NameSet),
+    /// The set has no row.
+    Absent(NameSet),
+    /// This row exists, and its set has only rows that such conditions name.
+    Has(Hostname, Data),
+}
+
+/// A step of an update.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Operation {
+    /// Adds a row, and gives its set the TTL. A CNAME replaces another one; any other conflict with a CNAME makes it
+    /// void.
+    Add(Hostname, Data, Ttl),
+    /// Deletes a row, if it exists.
+    Delete(Hostname, Data),
+    /// Deletes the rows of a set.
+    DeleteSet(NameSet),
+}
+
+/// Why an update is rejected.
+#[derive(Clone, PartialEq, Eq, Debug, Error)]
+#[error("{name} {fault}")]
+pub struct UpdateRejection {
+    /// The name that it fails for.
+    pub name: RecordName,
+    /// The cause.
+    pub fault: UpdateFault,
+}
+
+/// What is wrong with a name in an update.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Error)]
+pub enum UpdateFault {
+    /// It has rows, and must have none.
+    #[error("is in use")]
+    NameInUse,
+    /// It must have rows.
+    #[error("is not in use")]
+    NameNotInUse,
+    /// It has rows of a type that it must not have.
+    #[error("has records of this type")]
+    SetExists,
+    /// Its rows of a type are missing, or are not the listed ones.
+    #[error("does not have the expected records")]
+    SetDiffers,
+    /// The key is for another domain.
+    #[error("is outside the domain of the key: create a key for it")]
+    OutsideDomain,
+    /// A row of a changed set lacks the tag of the key, or has an alias or a policy.
+    #[error(
+        "does not belong to the key: give its hosts or records the tag `tsig:KEY`, and no alias, site or failover"
+    )]
+    NotOwned,
+}
+
+impl UpdateRejection {
+    /// The reason code, stable across versions.
+    #[must_use]
+    pub const fn reason(&self) -> &'static str {
+        match self.fault {
+            UpdateFault::NameInUse
+            | UpdateFault::NameNotInUse
+            | UpdateFault::SetExists
+            | UpdateFault::SetDiffers => "PREREQUISITE_FAILED",
+            UpdateFault::OutsideDomain | UpdateFault::NotOwned => "PERMISSION_DENIED",
+        }
+    }
+}
+
+impl NameUpdate {
+    /// The number of its prerequisites and operations.
+    #[must_use]
+    pub const fn parts(&self) -> usize {
+        self.prerequisites.len() + self.operations.len()
+    }
+
+    /// Its approximate size in memory, in bytes.
+    pub(crate) fn bytes(&self) -> usize {
+        let conditions = self.prerequisites.iter().map(|one| match one {
+            Prerequisite::Exists(set) | Prerequisite::Absent(set) => (&set.name.hostname, 0),
+            Prerequisite::Has(name, data) => (name, data.heap_bytes()),
+        });
+        let steps = self.operations.iter().map(|one| match one {
+            Operation::DeleteSet(set) => (&set.name.hostname, 0),
+            Operation::Add(name, data, _) | Operation::Delete(name, data) => {
+                (name, data.heap_bytes())
+            }
+        });
+        let parts = conditions.chain(steps);
+        let parts = parts.map(|(name, data)| size_of::<Operation>() + name.as_str().len() + data);
+        parts.sum()
+    }
+
+    pub(crate) fn add_to<'c>(&self, canon: &'c mut Canon) -> &'c mut Canon {
+        canon
+            .list(&self.prerequisites, |canon, one| match one {
+                Prerequisite::Exists(set) => add_set(canon.byte(1), set),
+                Prerequisite::Absent(set) => add_set(canon.byte(2), set),
+                Prerequisite::Has(name, data) => add_row(canon.byte(3), name, data),
+            })
+            .list(&self.operations, |canon, one| match one {
+                Operation::Add(name, data, ttl) => {
+                    add_row(canon.byte(1), name, data).number(ttl.seconds().into())
+                }
+                Operation::Delete(name, data) => add_row(canon.byte(2), name, data),
+                Operation::DeleteSet(set) => add_set(canon.byte(3), set),
+            })
+    }
+}
+
+fn add_set<'c>(canon: &'c mut Canon, NameSet { name, kind }: &NameSet) -> &'c mut Canon {
+    let kind = kind.map_or(0, RecordType::number);
+    canon.text(&name.to_string()).number(kind.into())
+}
+
+fn add_row<'c>(canon: &'c mut Canon, hostname: &Hostname, data: &Data) -> &'c mut Canon {
+    add_set(canon, &NameSet::of(hostname, data)).bytes(&data.rdata())
+}
+
+impl NameSet {
+    /// The set of the row with this name and data.
+    #[must_use]
+    pub fn of(hostname: &Hostname, data: &Data) -> Self {
+        Self {
+            name: RecordName {
+                hostname: hostname.clone(),
+                wildcard: data.is_wildcard(),
+            },
+            kind: Some(data.kind()),
+        }
+    }
+}

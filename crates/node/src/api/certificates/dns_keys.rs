@@ -1,0 +1,86 @@
+//! Creates DNS keys, and derives their secrets for an admin (ADR 37).
+
+use super::{CertificateApi, grpc_status, limits, metadata};
+use crate::join::EnrolError;
+use dns::tsig::Secret;
+use hosts::trust::{KeyName, TrustCommand, TrustOutcome};
+use hosts::{Actor, Outcome, Projection, Sha256};
+use identity::issue::Authority;
+use proto::certificates::{CreateDnsKeyRequest, DnsKey, GetDnsKeyRequest};
+use proto::convert::Consistency;
+use std::sync::Arc;
+use tokio::time::Instant;
+use tonic::{Code, Request, Response, Status};
+
+impl CertificateApi {
+    pub(super) async fn create_key(
+        &self,
+        request: Request<CreateDnsKeyRequest>,
+        by: Actor,
+    ) -> Result<Response<DnsKey>, Status> {
+        let CreateDnsKeyRequest { name } = request.get_ref();
+        let name: KeyName = name.parse().map_err(|error| grpc_status::invalid(&error))?;
+        let deadline = metadata::deadline(request.metadata(), limits::JOIN_TIME);
+        let founded = self.enrolment.found(deadline).await;
+        founded.map_err(|error| grpc_status::enrolment_failed(&error))?;
+        let view = self
+            .hosts
+            .view(request.metadata(), Consistency::Linearizable);
+        let view = view.await?;
+        // Before the change: a node that cannot tell the secret leaves the call to the next one.
+        let authority = self.authority(&view.projection, deadline).await?;
+        let random = [self.hosts.clock.seed(), self.hosts.clock.seed()];
+        let issue = TrustCommand::IssueKey {
+            name: name.clone(),
+            salt: Sha256::of(random.map(u128::to_le_bytes).concat()),
+        };
+        let answer = self.write(request, by, issue).await?;
+        // A retry gets the salt of its first attempt.
+        let salt = match &answer.outcome {
+            Outcome::Trust(TrustOutcome::KeyIssued(pass)) => pass.key,
+            _ => None,
+        };
+        let salt = salt.ok_or_else(|| grpc_status::internal(EnrolError::UnexpectedAnswer))?;
+        let key = dns_key(&authority, &name, &salt);
+        Ok(self.hosts.respond_at(key, answer.revision))
+    }
+
+    pub(super) async fn get_key(
+        &self,
+        request: Request<GetDnsKeyRequest>,
+    ) -> Result<Response<DnsKey>, Status> {
+        let GetDnsKeyRequest { name } = request.get_ref();
+        let name: KeyName = name.parse().map_err(|error| grpc_status::invalid(&error))?;
+        let deadline = metadata::deadline(request.metadata(), limits::CALL_TIME);
+        let view = self
+            .hosts
+            .view(request.metadata(), Consistency::Linearizable);
+        let view = view.await?;
+        let hosts = &view.projection;
+        let salt = hosts.pass(&name.identity()).and_then(|pass| pass.key);
+        let salt = salt.ok_or_else(|| {
+            let message = format!("the DNS key {name} does not exist, or is revoked");
+            grpc_status::refused(Code::NotFound, "KEY_NOT_FOUND", message)
+        })?;
+        let authority = self.authority(hosts, deadline).await?;
+        let key = dns_key(&authority, &name, &salt);
+        Ok(self.hosts.respond_at(key, hosts.revision()))
+    }
+
+    async fn authority(
+        &self,
+        hosts: &Projection,
+        deadline: Instant,
+    ) -> Result<Arc<Authority>, Status> {
+        let signing = self.enrolment.authorities.signing(hosts, deadline).await;
+        signing.map_err(|error| grpc_status::enrolment_failed(&error.into()))
+    }
+}
+
+fn dns_key(authority: &Authority, name: &KeyName, salt: &Sha256) -> DnsKey {
+    let secret = Secret::derive(authority.key_der(), name, salt);
+    DnsKey {
+        name: name.to_string(),
+        secret: secret.as_bytes().to_vec().into(),
+    }
+}
