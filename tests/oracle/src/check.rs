@@ -6,6 +6,7 @@ mod watching;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use hosts::trust::KeyName;
 use hosts::{Answer, Change, Outcome, Projection};
 
 use crate::history::{CallKind, History, HostView, Operation, ReadTarget, Response};
@@ -86,6 +87,8 @@ impl<'a> Check<'a> {
                 Outcome::Withdrawn => drop(withdrawn.insert(request, entry.0)),
                 // Nodes join without a recorded call, and that changes no host.
                 Outcome::Trust(_) | Outcome::Judged(_) => {}
+                // Dynamic updates are no calls of the API: their sender checks them.
+                _ if KeyName::of(&entry.1.stamp.by).is_some() => {}
                 _ => accepted.entry(request).or_default().push(entry),
             }
         }

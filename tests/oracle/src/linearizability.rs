@@ -7,6 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use hosts::trust::KeyName;
 use hosts::{Answer, Change, HostPatch, HostRef, Outcome};
 use porcupine_rs::{CheckResult, Model, Operation as Call};
 
@@ -112,7 +113,8 @@ fn by_name(history: &History, replay: &Replay) -> BTreeMap<String, Vec<Call<OneN
         .map(|entry| (entry.1.stamp.request.as_str(), entry))
         .collect();
     let names_of = names_of_ids(history, replay);
-    let shared = shared_names(history, &names_of, |request| done.contains_key(request));
+    let mut shared = shared_names(history, &names_of, |request| done.contains_key(request));
+    shared.extend(names_of_updates(replay));
     let own: BTreeSet<&str> = names_of
         .values()
         .flatten()
@@ -308,6 +310,17 @@ fn names_of_ids(history: &History, replay: &Replay) -> BTreeMap<String, BTreeSet
         }
     }
     names
+}
+
+/// Names that dynamic updates have added. The history has no calls for those.
+fn names_of_updates(replay: &Replay) -> impl Iterator<Item = String> {
+    let changes = replay.accepted().map(|(_, change, _)| change);
+    let updates = changes.filter(|change| KeyName::of(&change.stamp.by).is_some());
+    let events = updates.flat_map(|change| &change.events);
+    events.filter_map(|event| match event {
+        hosts::Event::HostCreated { hostname, .. } => Some(hostname.to_string()),
+        _ => None,
+    })
 }
 
 /// Names that share a call with other names.

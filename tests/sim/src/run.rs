@@ -3,6 +3,7 @@
 mod failover;
 mod members;
 mod mistakes;
+mod updates;
 
 use crate::client::{self, Client, Follower, Shared, Watcher};
 use crate::faults::Faults;
@@ -33,6 +34,7 @@ use tempfile::TempDir;
 use tokio::runtime::{Builder, Runtime};
 use tokio::task::{JoinHandle, LocalSet};
 use tokio::time;
+use updates::Updates;
 
 /// The result of a run.
 #[derive(Debug, Default)]
@@ -97,6 +99,8 @@ pub(crate) fn run(
     };
     let verdicts = run.verdicts.map(|checked| ("verdicts", checked.count));
     report.operations.extend(verdicts);
+    let updates = (!failover).then(|| ("updates", run.updates.acknowledged()));
+    report.operations.extend(updates);
     if let Some(violation) = &mut report.violation {
         set_source("run");
         note!("VIOLATION {violation}");
@@ -118,6 +122,7 @@ struct Run {
     /// The server with the third vote, if the cluster began with two nodes.
     nas: Option<Nas>,
     members: Members,
+    updates: Updates,
     shared: Shared,
     /// The runtime of all clients.
     client_runtime: ClientRuntime,
@@ -177,6 +182,7 @@ impl Run {
             faults,
             nas,
             members: Members::new(seed, nodes),
+            updates: Updates::new(seed),
             snapshot_after,
             net,
             pki,
@@ -216,13 +222,15 @@ impl Run {
         self.members.begin(self.now);
         while self.now < FAULTS_END {
             self.step_with_faults()?;
+            self.send_updates();
         }
         self.heal()?;
         let mut healed_at = self.now;
         self.shared.stopping.set(true);
-        self.until("the clients finish", 40_000, |_| {
-            clients.iter().all(JoinHandle::is_finished)
+        self.until("the clients finish", 40_000, |run| {
+            clients.iter().all(JoinHandle::is_finished) && run.updates.are_answered()
         })?;
+        self.send_updates();
         let finished_at = self.now;
         self.settle_members()?;
         healed_at += self.now - finished_at;
@@ -434,7 +442,8 @@ impl Run {
             let checked = invariant.check_run(&run);
             checked.map_err(|why| violation_of(invariant.name(), &why))?;
         }
-        Ok(())
+        let checked = self.updates.check(&replay);
+        checked.map_err(|why| violation_of("updates are atomic", &why))
     }
 
     fn client(&self, number: u32) -> Result<Client, String> {
