@@ -74,6 +74,8 @@ run "slow tests" cargo test --profile campaign --workspace --all-features -- ${s
 run "readers of a large hosts file" env ROUTER_HOSTS_LINES=42531 cargo test --profile campaign -p publish --test outputs -- --nocapture readers::
 run "one seed in two processes" cargo test --profile campaign -p sim --test same_seed
 run "large imports and snapshots" env CLUSTER_LINES=100000 cargo test --profile campaign -p router-hosts --test cluster -- --nocapture large::
+run "clients of dynamic updates" sh -c "cargo build --profile campaign -p router-hosts &&
+    tests/dns-clients.sh '$CARGO_TARGET_DIR/campaign/router-hosts'"
 run packages tests/packages/run.sh
 for arch in arm64 armhf; do run "a node for $arch" tests/packages/arm.sh "$arch"; done
 run "installation from a repository" cargo install --debug --locked --force --git "file://$(pwd)" --root "$CARGO_TARGET_DIR/installed" router-hosts

@@ -1,0 +1,302 @@
+"""Runs clients of dynamic updates against the cluster of `router-hosts dev`; see dns-clients.sh.
+
+Each client creates a name, repeats that without a new revision, changes it and deletes it. It gets the settings that
+`dns key create --for` prints, whose first server is a follower, and its recipe from docs/integrations.md.
+"""
+
+import json
+import os
+import socket
+import subprocess
+import sys
+import tempfile
+import time
+from contextlib import contextmanager
+from pathlib import Path
+from types import SimpleNamespace
+
+import dns.message
+import dns.query
+import dns.rcode
+import dns.tsig
+import dns.update
+import dns.zone
+from certbot_dns_rfc2136._internal.dns_rfc2136 import Authenticator
+
+MANUAL = (Path(__file__).parent.parent / "docs/integrations.md").read_text()
+NODES = {"n1": "127.0.0.11", "n2": "127.0.0.12", "n3": "127.0.0.13"}
+PORT = 5300
+ZONES = ["lan", "lab.lan", "control.lan", "10.in-addr.arpa"]
+# The address in the recipes, and the one that replaces it.
+FIRST, SECOND = "10.0.0.1", "10.0.0.2"
+
+
+def run(*command):
+    done = subprocess.run(command, check=False, capture_output=True, text=True, stdin=subprocess.DEVNULL)
+    assert done.returncode == 0, f"{command}:\n{done.stdout}\n{done.stderr}"
+    return done.stdout
+
+
+def ask(*arguments):
+    return json.loads(run("router-hosts", "--format", "json", *arguments))
+
+
+def settings(program, domain="lan"):
+    text = run("router-hosts", "dns", "key", "create", program, "--domain", domain, "--for", program)
+    assert NODES["n1"] in text, text
+    return text
+
+
+def recipe(heading):
+    block = MANUAL.split(f"### {heading}")[1].split("```")[1]
+    return block.split("\n", 1)[1]
+
+
+def wait_for(what, condition):
+    end = time.monotonic() + 60
+    while not condition():
+        assert time.monotonic() < end, f"not within a minute: {what}"
+        time.sleep(0.02)
+
+
+def resolves(name, kind, *expected):
+    """Waits until all nodes give this answer."""
+
+    def answer(server):
+        reply = dns.query.tcp(dns.message.make_query(name, kind), server, timeout=10, port=PORT)
+        return sorted(str(data) for records in reply.answer for data in records)
+
+    expected = sorted(data for data in expected if data)
+    wait_for(f"{name} {kind} is {expected}", lambda: all(answer(one) == expected for one in NODES.values()))
+
+
+def revision():
+    return max(node["revision"] for node in ask("cluster", "status")["nodes"])
+
+
+@contextmanager
+def terraform():
+    Path("provider.tf").write_text(settings("terraform"))
+    others = """
+resource "dns_a_record_set" "apps" {
+  zone = "lan."
+  name = "*.apps"
+  addresses = ["10.0.0.1", "10.0.0.9"]
+}
+resource "dns_cname_record" "www" {
+  zone = "lan."
+  name = "www"
+  cname = "vm.lan."
+}
+resource "dns_txt_record_set" "text" {
+  zone = "lan."
+  txt = ["at 10.0.0.1"]
+}
+"""
+    text = recipe("Terraform") + others
+    Path("main.tf").write_text(text)
+    run("tofu", "init", f"-plugin-dir={os.environ['TERRAFORM_PLUGINS']}")
+
+    def apply(address):
+        Path("main.tf").write_text(text.replace(FIRST, address or SECOND))
+        run("tofu", "apply" if address else "destroy", "-auto-approve")
+        if address:
+            run("tofu", "plan", "-detailed-exitcode")
+        resolves("vm.lan", "A", address)
+        resolves("x.apps.lan", "A", address, address and "10.0.0.9")
+        resolves("www.lan", "CNAME", address and "vm.lan.")
+        resolves("lan", "TXT", address and f'"at {address}"')
+
+    yield apply
+
+
+@contextmanager
+def ansible():
+    Path("dns.yml").write_text(settings("ansible"))
+    last = None
+
+    def apply(address):
+        nonlocal last
+        text = recipe("Ansible")
+        Path("play.yml").write_text(text.replace(FIRST, address) if address else text.replace("present", "absent"))
+        assert f"changed={int(address != last)}" in run("ansible-playbook", "play.yml")
+        last = address
+        resolves("printer.lan", "A", address)
+
+    yield apply
+
+
+@contextmanager
+def octodns():
+    Path("octodns.yaml").write_text(settings("octodns", "lab.lan") + recipe("octoDNS"))
+
+    def apply(address):
+        records = {
+            "_http._tcp": {"type": "SRV", "value": {"port": 80, "priority": 0, "target": "db.lab.lan.", "weight": 0}},
+            "db": {"type": "A", "value": address},
+        }
+        Path("lab.lan.yaml").write_text(json.dumps(records if address else {}))
+        run("octodns-sync", "--config-file", "octodns.yaml", "--doit")
+        resolves("db.lab.lan", "A", address)
+        resolves("_http._tcp.lab.lan", "SRV", address and "0 0 80 db.lab.lan.")
+
+    yield apply
+
+
+@contextmanager
+def certbot():
+    """The plugin alone, as certbot calls it for a challenge. An address stands for the token."""
+    credentials = Path("rfc2136.ini")
+    credentials.touch(mode=0o600)
+    credentials.write_text(settings("certbot"))
+    plugin = Authenticator(SimpleNamespace(dns_rfc2136_credentials=str(credentials)), "dns-rfc2136")
+    plugin._setup_credentials()
+    name, last = "_acme-challenge.apps.lan", None
+
+    def apply(token):
+        nonlocal last
+        if token:
+            plugin._perform("apps.lan", name, token)
+        if last not in (None, token):
+            plugin._cleanup("apps.lan", name, last)
+        last = token
+        resolves(name, "TXT", token and f'"{token}"')
+
+    yield apply
+
+
+@contextmanager
+def kea():
+    """Kea's updater, with the requests that its DHCP server sends for a lease."""
+    Path("kea.conf").write_text(settings("kea", "."))
+    log, last = Path("kea.log"), None
+
+    def request(is_removal, address):
+        lease = {
+            "change-type": int(is_removal),
+            "forward-change": True,
+            "reverse-change": True,
+            "fqdn": "phone.lan.",
+            "ip-address": address,
+            "dhcid": "000101" + "AB" * 32,
+            "lease-expires-on": "20990101000000",
+            "lease-length": 1200,
+            "use-conflict-resolution": True,
+        }
+        text, before = json.dumps(lease).encode(), log.read_text().count("_SUCCEEDED")
+        with socket.socket(type=socket.SOCK_DGRAM) as sender:
+            sender.sendto(len(text).to_bytes(2, "big") + text, ("127.0.0.1", 53001))
+        wait_for(f"Kea's success: {lease}", lambda: log.read_text().count("_SUCCEEDED") > before)
+
+    def apply(address):
+        nonlocal last
+        if last not in (None, address):
+            request(True, last)
+            resolves(f"{last[-1]}.0.0.10.in-addr.arpa", "DHCID")
+        if address:
+            request(False, address)
+            resolves(f"{address[-1]}.0.0.10.in-addr.arpa", "PTR", "phone.lan.")
+        last = address
+        resolves("phone.lan", "A", address)
+
+    environment = {**os.environ, "KEA_PIDFILE_DIR": os.getcwd(), "KEA_LOCKFILE_DIR": os.getcwd()}
+    with log.open("w") as out:
+        process = subprocess.Popen(["kea-dhcp-ddns", "-c", "kea.conf"], env=environment, stdout=out, stderr=out)
+    try:
+        wait_for("Kea's port", lambda: f":{53001:04X} " in Path("/proc/net/udp").read_text())
+        yield apply
+    except AssertionError:
+        print(log.read_text(), file=sys.stderr)
+        raise
+    finally:
+        process.terminate()
+        process.wait()
+
+
+def synchronise(server, zone, key, wanted, is_own, batch):
+    """Transfers a zone, and sends the difference between its own records and the wanted ones, without prerequisites."""
+    messages = dns.query.xfr(server, zone, port=PORT, keyring=key, relativize=False, timeout=10)
+    records = dns.zone.from_xfr(messages, relativize=False).iterate_rdatas()
+    found = {(str(name), ttl, data.rdtype.name, str(data)) for name, ttl, data in records}
+    found = {record for record in found if is_own(record)}
+    changes = [(False, record) for record in sorted(found - wanted)] + [(True, one) for one in sorted(wanted - found)]
+    for start in range(0, len(changes), batch):
+        update = dns.update.Update(zone, keyring=key)
+        for is_added, (name, ttl, kind, data) in changes[start : start + batch]:
+            if is_added:
+                update.add(name, ttl, kind, data)
+            else:
+                update.delete(name, kind, data)
+        assert dns.query.tcp(update, server, timeout=10, port=PORT).rcode() == dns.rcode.NOERROR
+
+
+@contextmanager
+def external_dns():
+    """Only its messages: batches of 50, TTL 0, an owner record for each name, and a transfer of several messages."""
+    lines = [line.partition("=") for line in settings("external-dns").splitlines()]
+    flags = {flag.removeprefix("--"): value for flag, _, value in reversed(lines)}
+    key = dns.tsig.Key(*(flags[f"rfc2136-tsig-{part}"] for part in ["keyname", "secret", "secret-alg"]))
+    assert int(flags["rfc2136-port"]) == PORT
+    owner = '"heritage=external-dns,external-dns/owner=default"'
+
+    def apply(address):
+        labels = [f"web{number}" for number in range(250)] + ["*"] if address else []
+        wanted = {(f"{label}.k8s.lan.", 0, "A", address) for label in labels}
+        labels = [label.replace("*", flags["txt-wildcard-replacement"]) for label in labels]
+        wanted |= {(f"a-{label}.k8s.lan.", 0, "TXT", owner) for label in labels}
+        synchronise(flags["rfc2136-host"], "lan.", key, wanted, lambda record: ".k8s." in record[0], 50)
+        resolves("web249.k8s.lan", "A", address)
+        resolves("other.k8s.lan", "A", address)
+
+    yield apply
+
+
+@contextmanager
+def dnscontrol():
+    """Only its messages: one update for all differences of a zone, in which it also deletes the NS record."""
+    created = ask("dns", "key", "create", "dnscontrol", "--domain", "control.lan")
+    key = dns.tsig.Key(created["name"], created["secret"], created["algorithm"])
+    server = created["servers"][0].split(":")[0]
+
+    def apply(address):
+        wanted = {("mail.control.lan.", 300, "A", address), ("control.lan.", 300, "MX", "10 mail.control.lan.")}
+        synchronise(server, "control.lan.", key, wanted if address else set(), lambda one: one[2] != "SOA", 1000)
+        resolves("mail.control.lan", "A", address)
+        resolves("control.lan", "NS", "localhost.")
+
+    yield apply
+
+
+def open_ports():
+    for node, address in NODES.items():
+        with Path(os.environ["ROUTER_HOSTS_DEV"], node, "config.toml").open("a") as config:
+            config.write(f'\n[dns]\nzones = {json.dumps(ZONES)}\nlisten = ["{address}:{PORT}"]\n')
+        run("router-hosts", "chaos", "restart", node)
+
+    def are_open():
+        status = ask("cluster", "status")
+        return status["verdict"] == "healthy" and all(node.get("dns", {}).get("listening") for node in status["nodes"])
+
+    wait_for("the DNS ports", are_open)
+
+
+def main():
+    open_ports()
+    clients = [terraform, ansible, octodns, certbot, kea, external_dns, dnscontrol]
+    clients = {client.__name__: client for client in clients}
+    for name in sys.argv[1:] or clients:
+        run("router-hosts", "cluster", "transfer-leader", "n2")
+        os.chdir(tempfile.mkdtemp())
+        with clients[name]() as apply:
+            apply(FIRST)
+            created = revision()
+            apply(FIRST)
+            assert revision() == created, f"{name} has changed something by repeating itself"
+            apply(SECOND)
+            apply(None)
+        assert ask("cluster", "status")["nodes"][0]["role"] == "voter"
+        print(f"{name}: created, repeated, changed and deleted through a follower", flush=True)
+
+
+if __name__ == "__main__":
+    main()
