@@ -271,7 +271,8 @@ impl Canon {
         }
     }
 
-    /// The TTL and the end of a host. Without them, the encoding is that of earlier versions, in which a byte below 4 follows.
+    /// The TTL and the end of a host. Without them, the encoding is that of earlier versions, which continues with a
+    /// byte below 4.
     fn lifetime(&mut self, ttl: Option<Ttl>, expires: Option<Timestamp>) -> &mut Self {
         if let Some(ttl) = ttl {
             self.byte(4).number(ttl.seconds().into());

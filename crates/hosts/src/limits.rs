@@ -6,7 +6,7 @@ use std::time::Duration;
 /// records still fit into the memory of a small server.
 pub const HOSTS_MAX: usize = 1_000_000;
 
-/// Records in one projection, disabled ones included. dnsmasq searches the lines of its servers file for every query.
+/// Records in one projection, disabled ones included. The servers file of dnsmasq is rendered whole after each change.
 pub const RECORDS_MAX: usize = 10_000;
 
 /// Bytes of the data of one record: a DKIM key of 4,096 bits fits twice.

@@ -443,7 +443,7 @@ impl Projection {
         &mut self.snapshots
     }
 
-    /// Records and TTLs are in no hosts file, but count: its header changes, so hooks run and resolvers drop their caches.
+    /// Records and TTLs are in no hosts file, but change its header, so that hooks clear the caches of resolvers.
     fn update_rendered(&mut self, at: Revision, before: Option<&Host>, after: Option<&Host>) {
         let policy = |host: Option<&Host>| host.and_then(|h| h.policy.clone());
         let selects = policy(before) != policy(after);

@@ -7,8 +7,8 @@ use std::io::Read as _;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 
+use hosts::Projection;
 use hosts::error_chain::chain;
-use hosts::{Projection, RecordType};
 
 use super::Files;
 
@@ -25,14 +25,12 @@ const HEADER: &str =
     "# Written by router-hosts: the names that have DNS records. Changes are overwritten.\n";
 
 impl ServersFile {
-    /// One line for each name with an enabled record. PTR and DHCID are left out: DHCP servers add them for every lease,
-    /// and dnsmasq answers reverse lookups from the hosts file.
+    /// One line for each name with an enabled record, except for PTR and DHCID.
     #[must_use]
     pub fn render(&self, hosts: &Projection) -> String {
-        let omitted = [RecordType::PTR, RecordType::DHCID];
         let records = hosts
             .records()
-            .filter(|row| row.enabled && !omitted.contains(&row.data.kind()));
+            .filter(|row| row.enabled && row.data.kind().is_in_servers_file());
         let mut names: Vec<_> = records.map(|row| row.name()).collect();
         names.dedup();
         let (ip, port) = (self.server.ip(), self.server.port());
@@ -44,8 +42,8 @@ impl ServersFile {
         text
     }
 
-    /// Writes the file unless it has these bytes, and returns whether it did. The file keeps its inode: OpenWrt mounts it
-    /// into the jail of dnsmasq. The error is a line for the status.
+    /// Writes the file unless it has these bytes, and returns whether it did. The file keeps its inode: OpenWrt mounts
+    /// it into the jail of dnsmasq. The error is a line for the status.
     pub(super) fn update(&self, files: &dyn Files, hosts: &Projection) -> Result<bool, String> {
         let text = self.render(hosts);
         let mut present = Vec::new();

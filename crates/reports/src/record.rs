@@ -1,5 +1,9 @@
 //! Reports of DNS records.
 
+mod unserved;
+
+pub use self::unserved::unserved;
+pub(crate) use self::unserved::why_not_served;
 use crate::change::{CommitInfo, commit_records};
 use crate::table::{Columns, columns, records};
 use crate::{Page, Report};

@@ -11,7 +11,7 @@ use client::output::{Output, harmless};
 use client::{Answer, ChangedHost, Client};
 use hosts::{Data, NewHost, Tags};
 use proto::convert::InvalidMessage;
-use reports::record::{RecordAdded, RecordList, RecordView, RecordsDeleted};
+use reports::record::{RecordAdded, RecordList, RecordView, RecordsDeleted, unserved};
 
 pub(super) async fn run(
     command: Record,
@@ -65,8 +65,16 @@ async fn add(add: Add, client: &mut Client, output: &Output) -> Result<(), Failu
     };
     let request = Request::of(&change, client)?;
     let Answer { value, revision } = client.add_record(&record, &request.key).await?;
-    let ChangedHost { host, warnings } = value;
-    if !host.is_record() {
+    let ChangedHost { host, mut warnings } = value;
+    if host.is_record() {
+        warnings.extend(match client.status_without_hashes().await {
+            Ok(status) => unserved(&status.nodes, &name, kind),
+            Err(failure) => vec![format!(
+                "cannot tell whether the nodes serve {name}: {}",
+                failure.message
+            )],
+        });
+    } else {
         output.note(&format!(
             "note: {name} is a host: `router-hosts host list` shows it"
         ));

@@ -14,8 +14,8 @@ use crate::projection::Projection;
 /// The pieces of an exported file, with the hosts in the order of the lines of a hosts file: an import of it into another
 /// cluster keeps this order.
 ///
-/// JSON and CSV contain all fields of all hosts; policies, TTLs and ends only if a host has one. A hosts file contains the
-/// enabled hosts and their comments, so it should be made of [`Projection::visible`]. They are under a
+/// JSON and CSV contain all fields of all hosts; policies, TTLs and ends only if a host has one. A hosts file contains
+/// the enabled hosts and their comments, so it should be made of [`Projection::visible`]. They are under a
 /// header with the revision and the digest; without hosts it is empty. Unlike in a published file, a line `#` follows a
 /// host that fills its last line: an import could take the next host for a part of it. Every piece has 64 KiB except the
 /// last. An empty file is one empty piece.

@@ -66,7 +66,7 @@ impl Projection {
         }
     }
 
-    /// Looks a name up. A wildcard covers the names below its domain, except those that exist, and the names below these.
+    /// Looks a name up. A wildcard covers the names below its domain, except existing ones and the names below those.
     #[must_use]
     pub fn lookup(&self, name: &str) -> Lookup<'_> {
         let (rows, has_below) = self.node(name);

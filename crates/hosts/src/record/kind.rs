@@ -29,7 +29,7 @@ const NAMES: [(RecordType, &str); 13] = [
 impl RecordType {
     /// An IPv4 address.
     pub const A: Self = Self(1);
-    /// Another name for the same node.
+    /// An alias of another name.
     pub const CNAME: Self = Self(5);
     /// The name of an address.
     pub const PTR: Self = Self(12);
@@ -65,6 +65,19 @@ impl RecordType {
     #[must_use]
     pub const fn number(self) -> u16 {
         self.0
+    }
+
+    /// Whether it answers a query for an address.
+    #[must_use]
+    pub const fn gives_address(self) -> bool {
+        matches!(self, Self::A | Self::AAAA | Self::CNAME)
+    }
+
+    /// Whether dnsmasq forwards the names that have it to the node. DHCP servers add PTR and DHCID for every lease, and
+    /// dnsmasq answers reverse lookups from the hosts file.
+    #[must_use]
+    pub const fn is_in_servers_file(self) -> bool {
+        !matches!(self, Self::PTR | Self::DHCID)
     }
 
     /// For data that ends with a name: how many numbers of 16 bits precede it.

@@ -74,9 +74,12 @@ impl RecordWarning {
             let Lookup::Wildcard(covering) = before.lookup(name) else {
                 return None;
             };
-            let has_address = |row: &&_| gives_address(row);
-            let replaced = name == own && !row.data.is_wildcard() && gives_address(row);
-            let covering = covering.into_iter().map(AsRef::as_ref).find(has_address)?;
+
+            let replaced =
+                name == own && !row.data.is_wildcard() && row.data.kind().gives_address();
+            let covering = covering
+                .into_iter()
+                .find(|it| it.data.kind().gives_address())?;
             (!replaced).then(|| (name.to_owned(), covering.name().to_string()))
         });
         if let Some((name, wildcard)) = hidden.last() {
@@ -98,10 +101,6 @@ impl RecordWarning {
             Self::HidesDomain { .. } => "HIDES_DOMAIN",
         }
     }
-}
-
-fn gives_address(row: &Host) -> bool {
-    [RecordType::A, RecordType::AAAA, RecordType::CNAME].contains(&row.data.kind())
 }
 
 /// Whether a name looks like a registered domain, such as `example.com`.

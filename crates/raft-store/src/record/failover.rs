@@ -1,8 +1,8 @@
 //! Policies, targets and verdicts, and the shapes that their commands, events and history rows share.
 //!
 //! An earlier version would drop a policy without an error, because the codec skips unknown fields. So every versioned
-//! record with one has the format [`FAILOVER`](super::FAILOVER). Rows have no format of their own: the position of their state has that of
-//! the level, without which no change with a policy is proposed.
+//! record with one has the format [`FAILOVER`](super::FAILOVER). Rows have no format of their own: the position of
+//! their state has that of the level, without which no change with a policy is proposed.
 
 mod command;
 mod rejection;

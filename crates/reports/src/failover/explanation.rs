@@ -1,10 +1,11 @@
 //! The report of `explain`: the answer of each node for a name, and why.
 
 use super::{Answer, cell};
+use crate::record::why_not_served;
 use crate::status::{self, NodeStatus, ResolverState};
 use crate::table::{Columns, columns, records};
 use crate::{Page, Report, harmless};
-use hosts::Hostname;
+use hosts::{Hostname, RecordType};
 use proto::failover as pb;
 use serde::Serialize;
 
@@ -51,6 +52,9 @@ impl Explanation {
             records,
         }: pb::ExplainResponse,
     ) -> Self {
+        // The type of the first record stands for all.
+        let first = records.first().and_then(|entry| entry.record.as_ref());
+        let kind: Option<RecordType> = first.and_then(|record| record.r#type.parse().ok());
         let records = records.into_iter().filter_map(|entry| {
             let record = entry.record?;
             Some(format!(
@@ -61,7 +65,13 @@ impl Explanation {
         let records: Vec<_> = records.collect();
         let nodes = nodes.into_iter().map(|pb::NodeAnswer { node, answer }| {
             let node = status::node(node.unwrap_or_default());
-            NodeAnswer::new(node, answer.map(Answer::from), revision)
+            let unserved = kind
+                .filter(|_| answer.is_some())
+                .and_then(|kind| why_not_served(node.dns.as_ref(), &name.clone().into(), kind));
+            let mut answer = NodeAnswer::new(node, answer.map(Answer::from), revision);
+            let unserved = unserved.map(|cause| format!("its records are not served: {cause}"));
+            answer.problem = answer.problem.or(unserved);
+            answer
         });
         Self {
             name: name.to_string(),

@@ -133,11 +133,26 @@ pub(in crate::failure) const ANSWERED: &[FailureReason] = &[
     row("INVALID_TARGET", Exit::Usage, "").settled(),
     row("FAILOVER_LIMIT", Exit::Failed, SEE_NAMES).settled(),
     row("RECORD_NOT_FOUND", Exit::NotFound, SEE_RECORDS).settled(),
-row("DUPLICATE_RECORD", Exit::Conflict, SEE_RECORDS).settled(),
-row("CNAME_CONFLICT", Exit::Conflict, "delete one of them, or use another name: see `router-hosts record list NAME` and `router-hosts host search NAME`",).settled(),
-row("TOO_MANY_RECORDS", Exit::Failed, "delete records that are no longer needed").settled(),
-row("INVALID_RECORD", Exit::Usage, "delete the record and add another one").settled(),
-SNAPSHOT_NOT_FOUND.settled(),
+    row("DUPLICATE_RECORD", Exit::Conflict, SEE_RECORDS).settled(),
+    row(
+        "CNAME_CONFLICT",
+        Exit::Conflict,
+        "see what has the name with `router-hosts record list NAME` and `host search NAME`",
+    )
+    .settled(),
+    row(
+        "TOO_MANY_RECORDS",
+        Exit::Failed,
+        "delete records that are no longer needed",
+    )
+    .settled(),
+    row(
+        "INVALID_RECORD",
+        Exit::Usage,
+        "delete the record and add another one",
+    )
+    .settled(),
+    SNAPSHOT_NOT_FOUND.settled(),
     row(
         "COMPACTED",
         Exit::NotFound,
