@@ -205,7 +205,12 @@ fn a_node_whose_port_is_taken_runs_and_opens_it_later() {
 fn the_command_shows_a_qr_code_or_says_how_to_get_a_page() {
     let cluster = Cluster::of(1);
     let web = Web::of(&cluster, "n1");
-    let shown = cluster.via("n1").on_terminal("web");
+    // That terminal has no width at first.
+    let line = format!(
+        "--version; stty cols 80 rows 24; {} web",
+        env!("CARGO_BIN_EXE_router-hosts")
+    );
+    let shown = cluster.via("n1").on_terminal(&line);
     assert!(
         shown.contains("/#login=") && shown.contains("▄▄▄▄▄"),
         "{shown}"

@@ -7,7 +7,10 @@ use utoipa::OpenApi as _;
 
 /// The described handlers, with what all of them share.
 fn document() -> Value {
-    let mut document = serde_json::to_value(Described::openapi()).unwrap();
+    let mut text = Described::openapi().to_json().unwrap();
+    // utoipa describes unsigned integers as signed ones, which have a lower maximum.
+    text = text.replace("\"format\":\"int", "\"format\":\"uint");
+    let mut document: Value = serde_json::from_str(&text).unwrap();
     document["info"] = json!({
         "title": "router-hosts",
         "version": "1",

@@ -1,5 +1,7 @@
 //! The connections of the port: their limits, TLS, and HTTP/1.1 or HTTP/2.
 
+mod unread;
+
 use crate::App;
 use axum::Router;
 use futures::StreamExt as _;
@@ -19,6 +21,7 @@ use tokio::task::{AbortHandle, JoinSet};
 use tokio::time::{sleep, timeout};
 use tokio_rustls::TlsAcceptor;
 use tower::ServiceExt as _;
+use unread::Unread;
 
 /// A connected stream of bytes.
 pub trait Io: AsyncRead + AsyncWrite + Send + Unpin {}
@@ -101,7 +104,7 @@ async fn connection(
     let (stream, has_tls) = timeout(PATIENCE, handshake(&app, stream)).await??;
     let service = service_fn(move |mut request: Request<Incoming>| {
         request.extensions_mut().insert(Peer { remote, has_tls });
-        router.clone().oneshot(request)
+        router.clone().oneshot(request.map(Unread::new))
     });
     let mut http = Builder::new(TokioExecutor::new());
     http.http1()

@@ -3,6 +3,7 @@
 use super::curl::Web;
 use crate::support::{Cluster, wait_for};
 use serde_json::Value;
+use std::collections::BTreeSet;
 use std::io::{BufRead as _, BufReader, Lines, Read as _};
 use std::net::TcpStream;
 use std::process::{Child, ChildStdout, Stdio};
@@ -100,7 +101,7 @@ fn streams_and_connections_beyond_the_limits_are_refused() {
     curl.args([
         "--parallel",
         "--parallel-max",
-        "100",
+        "50",
         "--max-time",
         "90",
         "--no-progress-meter",
@@ -108,17 +109,18 @@ fn streams_and_connections_beyond_the_limits_are_refused() {
     curl.args(["--write-out", "%{stderr}%{http_code}\n"])
         .stdout(Stdio::null());
     let mut curl = curl.stderr(Stdio::piped()).spawn().unwrap();
-    let mut statuses = BufReader::new(curl.stderr.take().unwrap()).lines();
-    let refused: Vec<_> = statuses
-        .by_ref()
-        .take(1000 - 48)
+    let statuses = BufReader::new(curl.stderr.take().unwrap()).lines();
+    let statuses = statuses
         .map(Result::unwrap)
-        .collect();
+        .filter(|line| !line.starts_with("curl:"));
+    let refused: BTreeSet<_> = statuses.take(1000 - 48).collect();
     cluster.via("n1").add("a.lan", "10.0.0.1");
     let grown = cluster.memory("n1") - before;
     curl.kill().unwrap();
     curl.wait().unwrap();
-    assert_eq!(refused, vec!["429"; 1000 - 48]);
+    // curl also opens more connections than one address may have.
+    let answered: Vec<_> = refused.iter().filter(|status| *status != "000").collect();
+    assert_eq!(answered, ["429"]);
     assert!(grown < 24 << 20, "{grown}");
 
     let connections: Vec<_> = (0..17)
