@@ -80,6 +80,7 @@ run packages tests/packages/run.sh
 for arch in arm64 armhf; do run "a node for $arch" tests/packages/arm.sh "$arch"; done
 run "installation from a repository" cargo install --debug --locked --force --git "file://$(pwd)" --root "$CARGO_TARGET_DIR/installed" router-hosts
 run fuzzing env CARGO_TARGET_DIR="$CARGO_TARGET_DIR/fuzz" FUZZ_FLOOR=200000 tests/fuzz/run.sh $((share * 10))
+run schemathesis cargo run --profile campaign -p router-hosts -- dev --run sh tests/schemathesis.sh
 run soak cargo run --profile campaign -p router-hosts -- dev --run sh tests/soak.sh $((share * 3))
 
 if [ -n "$failed" ]; then

@@ -29,6 +29,7 @@ jobs:
           apt-get update -q
           apt-get install -qy --no-install-recommends busybox-static debootstrap dnsmasq-base dnsutils e2fsprogs \
             gcc-aarch64-linux-gnu gcc-arm-linux-gnueabihf libc6-dev-arm64-cross libc6-dev-armhf-cross iproute2 \
-            musl-tools openssh-sftp-server qemu-system-x86 qemu-user-static sshfs
+            musl-tools openssh-sftp-server pipx qemu-system-x86 qemu-user-static sshfs
+          PIPX_BIN_DIR=/usr/local/bin pipx install schemathesis
       # These runners have only control groups of version 2.
       - run: tests/nightly.sh 120 --without-cgroups

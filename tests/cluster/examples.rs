@@ -24,7 +24,11 @@ const REFERENCE: &str = "commands.md";
 /// Programs that may be missing here, and their replacements.
 const OTHERS: &[(&str, &str)] = &[
     ("code", "true"),
-    ("curl", "cat home.hosts"),
+    // Only calls of the JSON API are real.
+    (
+        "curl",
+        "case $* in *\"$ROUTER_HOSTS_WEB\"*) PATH=${PATH#*:}; exec curl --noproxy '*' \"$@\"; esac; cat home.hosts",
+    ),
     ("jq", "cat"),
     ("man", "test -f \"$2\""),
 ];
@@ -195,8 +199,21 @@ fn script(path: &Path, lines: &str) {
 
 fn run(block: &str, folder: &Path, tools: &Path) -> CommandOutput {
     let path = std::env::var("PATH").unwrap_or_default();
+    let dev = |name| tools.with_file_name("c").join(name);
+    let cluster: serde_json::Value =
+        serde_json::from_slice(&fs::read(dev("cluster.json")).unwrap()).unwrap();
+    let token = fs::read_to_string(dev("web-token")).unwrap();
     let mut command = Command::new("sh");
     command
+        .env(
+            "ROUTER_HOSTS_WEB",
+            format!("https://{}", cluster["nodes"][0]["web"].as_str().unwrap()),
+        )
+        .env(
+            "ROUTER_HOSTS_WEB_TOKEN",
+            token.split_whitespace().nth(1).unwrap(),
+        )
+        .env("ROUTER_HOSTS_WEB_CA", dev("ca/ca.pem"))
         .args(["-euc", block])
         .current_dir(folder)
         .env("HOME", folder)

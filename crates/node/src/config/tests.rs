@@ -292,7 +292,7 @@ fn the_example_in_deploy_has_every_key() {
             .unwrap();
         for key in known.split('`').skip(3).step_by(2) {
             assert!(
-                keys.contains_key(key),
+                keys.contains_key(key) || EXAMPLE.contains(&format!("\n# {key} = ")),
                 "{table} {key} is not in deploy/node.toml"
             );
         }
