@@ -4,6 +4,7 @@
 //! `hosts` type or rejected with an [`InvalidMessage`] that names the field; output conversions cannot fail.
 
 mod change;
+mod edits;
 mod failover;
 mod host;
 mod import;
@@ -18,6 +19,7 @@ mod time;
 use thiserror::Error;
 
 pub use change::{FindRevision, ListChanges, ReceivedChange, WatchChanges, change_to_wire};
+pub use edits::{InvalidEdits, edits_from_wire};
 pub use failover::{Explain, FailoverFilter, ShowFailover, names_to_wire};
 pub use import::{
     ImportOptions, ImportScope, change_messages, conflict_mode_name, file_format, import_line,

@@ -230,7 +230,14 @@ fn the_setup_asks_in_a_terminal_and_flags_answer_for_scripts() {
             false,
         ),
     ] {
-        has(&machine.run(&command), &[words]);
+        let printed = machine.run(&command);
+        has(&printed, &[words]);
+        // Only a terminal gets the link to the page.
+        assert_eq!(
+            printed.contains("https://127.0.0.1:8053/#login="),
+            command.contains("script"),
+            "{printed}"
+        );
         assert_eq!(
             machine.run(FILES).contains("[resolver]"),
             is_connected,

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 pub use self::import_row::{ImportRow, PolicyParts};
 use crate::address::Address;
+use crate::batch::HostEdit;
 use crate::digest::{Canon, Fingerprint};
 use crate::event::{Change, Event};
 use crate::failover::{FailoverCommand, Judgement, Policy, Site, policy_bytes, with_site};
@@ -52,6 +53,15 @@ pub enum Command {
         /// The records to import in the same change; `None` leaves all records alone.
         records: Option<RecordImport>,
     },
+    /// An import that is rejected if a host or record has changed since its preview.
+    IfUnchanged {
+        /// The revision of the preview.
+        since: Revision,
+        /// A [`Command::ImportHosts`].
+        import: Arc<Self>,
+    },
+    /// Add, change and delete hosts and records as one change. Each id occurs once.
+    Edits(Vec<HostEdit>),
     /// Create a snapshot of all hosts. Snapshots that exceed the leader's retention are deleted in the same change.
     CreateSnapshot {
         /// Its name, given by the user.
@@ -456,6 +466,8 @@ impl Command {
     pub fn bytes(&self) -> usize {
         match self {
             Self::AddHost(host) => host.bytes(),
+            Self::IfUnchanged { import, .. } => import.bytes(),
+            Self::Edits(edits) => edits.iter().map(|edit| edit.alone().bytes()).sum(),
             Self::ImportHosts { rows, records, .. } => {
                 let records = records.iter().flat_map(|records| &records.rows);
                 rows.iter()
@@ -563,6 +575,11 @@ impl Command {
             Self::DeleteSnapshot { id } => canon.byte(6).bytes(&id.as_u128().to_le_bytes()),
             Self::RollBack { to } => canon.byte(7).bytes(&to.as_u128().to_le_bytes()),
             Self::Withdraw => canon.byte(8),
+            // The condition does not change what is requested.
+            Self::IfUnchanged { import, .. } => return import.fingerprint(),
+            Self::Edits(edits) => canon.byte(75).list(edits, |canon, edit| {
+                canon.bytes(edit.alone().fingerprint().as_bytes())
+            }),
             Self::Trust(command) => command.add_to(canon.byte(9)),
             Self::Failover(command) => command.add_to(canon.byte(10)),
             Self::Judge(judgements) => canon.byte(11).list(judgements, Canon::judgement),

@@ -6,6 +6,7 @@
 use std::sync::Arc;
 
 use crate::actor::Role;
+use crate::batch;
 use crate::command::{Answer, Command, Decision, HostPatch, NewHost, Outcome};
 use crate::event::{Change, DeleteReason, DropReason, Event, Expected, Reply};
 use crate::failover::{self, FailoverRejection};
@@ -117,6 +118,11 @@ fn draft(
             delete_all,
             records,
         } => import(hosts, rows, records.as_ref(), *mode, *delete_all, stamp)?,
+        Command::IfUnchanged { since, import } => {
+            batch::check_unchanged(hosts, *since)?;
+            draft(hosts, import, stamp, retention)?
+        }
+        Command::Edits(edits) => batch::draft(hosts, edits, stamp)?,
         Command::CreateSnapshot { name, trigger } => {
             let id = new_snapshot_id(hosts, stamp);
             let mut events = retention.retire_snapshots(hosts, stamp.at, None);

@@ -11,6 +11,7 @@
 
 mod actor;
 mod address;
+mod batch;
 mod command;
 mod composed;
 mod decide;
@@ -59,6 +60,7 @@ pub mod update;
 
 pub use actor::{Actor, ActorName, InvalidActor, InvalidRole, Role};
 pub use address::{Address, InvalidAddress};
+pub use batch::HostEdit;
 pub use command::{
     Answer, Command, ConflictMode, Decision, EditCounts, HostPatch, ImportCounts, ImportRow,
     LeftOut, NewHost, Outcome, PolicyParts, RollbackCounts, SnapshotMade,

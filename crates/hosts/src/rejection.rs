@@ -103,7 +103,7 @@ pub enum Rejection {
         /// The maximum.
         limit: usize,
     },
-    /// Another change was applied after a rollback was decided, so its difference is outdated.
+    /// Another change was applied after a rollback was decided or an import was previewed.
     #[error(
         "the hosts have changed since revision {base}, which this was based on: the current revision is {current}"
     )]

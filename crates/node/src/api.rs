@@ -8,6 +8,7 @@ mod bulk;
 pub mod certificates;
 mod changes;
 pub mod cluster;
+mod edits;
 pub mod failover;
 pub mod grpc_status;
 pub mod health;

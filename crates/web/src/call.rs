@@ -16,6 +16,7 @@ use proto::cluster::cluster_service_client::ClusterServiceClient;
 use proto::failover::failover_service_client::FailoverServiceClient;
 use proto::history::history_service_client::HistoryServiceClient;
 use proto::metadata::{REQUEST_ID, REQUEST_SINCE, REVISION};
+use proto::records::record_service_client::RecordServiceClient;
 use proto::session::session_service_client::SessionServiceClient;
 use proto::v1::hosts_service_client::HostsServiceClient;
 use reports::change::CommitInfo;
@@ -102,6 +103,10 @@ impl FromRequestParts<Arc<App>> for Call {
 impl Call {
     pub(crate) fn hosts(&self) -> HostsServiceClient<Services> {
         HostsServiceClient::new(self.services.clone())
+    }
+
+    pub(crate) fn records(&self) -> RecordServiceClient<Services> {
+        RecordServiceClient::new(self.services.clone())
     }
 
     pub(crate) fn history(&self) -> HistoryServiceClient<Services> {

@@ -183,6 +183,12 @@ fn hint(reason: &str) -> Option<&'static str> {
         "NO_SPARE_VOTER" => {
             "nothing was changed; add without_spare=true to remove the node all the same"
         }
+        "DELETES_ALL" => {
+            "nothing was changed; check the file, or add delete_all=true to delete all hosts"
+        }
+        "IMPORT_CONFLICTS" => {
+            "correct those rows, clear repeated ids, or choose another value for conflict"
+        }
         "BEHIND" => "try another node, or read with consistency=local",
         _ => return None,
     })

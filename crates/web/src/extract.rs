@@ -160,6 +160,14 @@ pub(crate) fn null_as_empty<'a, D: Deserializer<'a>>(from: D) -> Result<Option<S
     Ok(Some(Option::deserialize(from)?.unwrap_or_default()))
 }
 
+/// Reads a TTL, which `null` clears.
+pub(crate) fn ttl_update<'a, D: Deserializer<'a>>(
+    from: D,
+) -> Result<Option<proto::v1::TtlUpdate>, D::Error> {
+    let seconds = Option::deserialize(from)?;
+    Ok(Some(proto::v1::TtlUpdate { seconds }))
+}
+
 /// The parameters of a route that has none. A parameter such as `dry_run` must not be ignored.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]

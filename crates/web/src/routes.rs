@@ -5,10 +5,12 @@
 
 pub(crate) mod changes;
 pub(crate) mod cluster;
+pub(crate) mod edits;
 pub(crate) mod events;
 pub(crate) mod failover;
 pub(crate) mod hosts;
 pub(crate) mod members;
+pub(crate) mod records;
 pub(crate) mod sign_in;
 pub(crate) mod snapshots;
 pub(crate) mod transfer;
@@ -74,6 +76,11 @@ routes! {
     EDITOR hosts::add_host,
     EDITOR hosts::update_host,
     EDITOR hosts::delete_host,
+    VIEWER records::list_records,
+    EDITOR records::add_record,
+    EDITOR records::update_record,
+    EDITOR records::delete_record,
+    EDITOR edits::edit,
     EDITOR transfer::import,
     VIEWER transfer::export,
     VIEWER failover::explain,

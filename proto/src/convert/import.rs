@@ -59,6 +59,8 @@ pub struct ImportOptions {
     pub dry_run: bool,
     /// Whether a dry run lists the changes.
     pub list_changes: bool,
+    /// The revision since which no host may have changed.
+    pub unchanged_since: Option<hosts::Revision>,
     /// Whether it has hosts, records or both.
     pub scope: ImportScope,
 }
@@ -80,6 +82,7 @@ impl TryFrom<&v1::ImportHostsRequest> for ImportOptions {
             skip_invalid,
             list_changes,
             delete_all,
+            if_unchanged_since,
             records: _,
             scope,
         }: &v1::ImportHostsRequest,
@@ -113,6 +116,7 @@ impl TryFrom<&v1::ImportHostsRequest> for ImportOptions {
             delete_all: *delete_all == Some(true),
             dry_run: *dry_run == Some(true),
             list_changes: *list_changes == Some(true),
+            unchanged_since: if_unchanged_since.map(hosts::Revision::new),
             scope: match scope.as_str() {
                 "" | "hosts" => ImportScope::Hosts,
                 "records" => ImportScope::Records,

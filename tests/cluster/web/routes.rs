@@ -21,7 +21,7 @@ fn every_route_needs_the_role_that_its_description_names() {
                 public.push(path.as_str());
                 continue;
             };
-            let is_for_admins = ["/certificates", "/cluster/"]
+            let is_for_admins = ["/certificates", "/cluster/", "/tokens"]
                 .iter()
                 .any(|start| path.starts_with(start));
             let may_view = method == "get" || path == "/qr" || path.ends_with("/password");
@@ -405,4 +405,119 @@ fn a_change_is_applied_once_across_leaders_and_refused_without_a_majority() {
         super::events::Events::open(&second).next("status").1["verdict"],
         "no quorum"
     );
+}
+
+#[test]
+fn edits_and_a_previewed_import_are_decided_by_the_leader_as_a_whole() {
+    let cluster = Cluster::of(2);
+    let web = Web::of(&cluster, &cluster.others(&cluster.leader())[0]);
+    let add = |name, ip| {
+        web.post("/hosts", &json!({ "hostname": name, "ip_address": ip }))
+            .json(201)
+    };
+    let (a, b) = (add("a.lan", "10.0.0.1"), add("b.lan", "10.0.0.1"));
+    let record = web
+        .post(
+            "/records",
+            &json!({ "name": "files.lan", "type": "CNAME", "data": "a.lan" }),
+        )
+        .json(201);
+    assert_eq!(
+        web.get("/records").json(200),
+        cluster.via_any().run(&["record", "list"]).json()
+    );
+    let body = |version: &Value| {
+        json!({ "edits": [
+            { "update": { "id": a["id"], "hostname": "b.lan" } },
+            { "update": { "id": b["id"], "version": version, "hostname": "a.lan" } },
+            { "add": { "hostname": "c.lan", "ip_address": "10.0.0.3" } },
+            { "add": { "hostname": "d.lan", "ip_address": "10.0.0.4" } },
+            { "delete": { "id": record["id"] } },
+        ]})
+    };
+    web.post("/edits", &body(&a["version"]))
+        .refused(412, "VERSION_MISMATCH");
+    let tried = web
+        .post("/edits?dry_run=true", &body(&b["version"]))
+        .json(200);
+    assert_eq!(
+        (
+            tried["differences"].as_array().unwrap().len(),
+            &tried["revision"]
+        ),
+        (5, &record["revision"])
+    );
+    let edit = || {
+        web.with("idempotency-key: swap")
+            .post("/edits", &body(&b["version"]))
+            .json(200)
+    };
+    let done = edit();
+    assert_eq!(
+        [
+            &done["created"],
+            &done["updated"],
+            &done["records"]["deleted"]
+        ],
+        [2, 2, 1]
+    );
+    assert_eq!(edit(), done);
+    assert_eq!(web.get("/hosts/a.lan").json(200)["id"], b["id"]);
+    assert_eq!(
+        web.get("/changes?limit=1").json(200)[0]["differences"]
+            .as_array()
+            .unwrap()
+            .len(),
+        5
+    );
+    for edits in [
+        json!([{ "delete": { "id": a["id"] } }, { "update": { "id": a["id"] } }]),
+        json!([{ "update": { "id": a["id"], "tag": "x" } }]),
+    ] {
+        web.post("/edits", &json!({ "edits": edits }))
+            .refused(400, "INVALID_ARGUMENT");
+    }
+
+    let import = |web: &Web, options| {
+        web.call(
+            "POST",
+            &format!("/import?exact=true&delete_all=true{options}"),
+            &["--data-binary", "10.0.0.9 e.lan"],
+        )
+    };
+    let preview = || {
+        web.with(&format!(
+            "if-match: \"{}\"",
+            import(&web, "&dry_run=true").json(200)["revision"]
+        ))
+    };
+    let outdated = preview();
+    add("f.lan", "10.0.0.6");
+    import(&outdated, "").refused(412, "VERSION_MISMATCH");
+    let current = preview().with("idempotency-key: import");
+    // It changes no host.
+    web.post("/snapshots", &json!({})).json(201);
+    assert_eq!(
+        [
+            &import(&current, "").json(200)["deleted"],
+            &import(&current, "").json(200)["deleted"]
+        ],
+        [5, 5]
+    );
+
+    let record = web
+        .post(
+            "/records",
+            &json!({ "name": "*.lan", "type": "A", "data": "10.0.0.9", "ttl": 5 }),
+        )
+        .json(201);
+    let path = format!("/records/{}", record["id"].as_str().unwrap());
+    assert_eq!(
+        web.send("PATCH", &path, &json!({ "ttl": null })).json(200)["ttl"],
+        Value::Null
+    );
+    let seen = web.with(&format!("if-match: {}", record["version"]));
+    seen.call("DELETE", &path, &[])
+        .refused(412, "VERSION_MISMATCH");
+    web.call("DELETE", &path, &[]).json(200);
 }

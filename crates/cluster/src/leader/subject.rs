@@ -67,12 +67,16 @@ impl Subject {
 }
 
 /// Whether the decision relies on rows that do not exist, which `apply` cannot check: an exact import deletes all hosts
-/// that are not in its file, and a dynamic update has conditions on whole names.
+/// that are not in its file, a conditional one needs all unchanged, and a dynamic update has conditions on whole names.
+/// Edits count, too, because they lock none of their hosts.
 pub(super) fn relies_on_all_rows(order: &WriteOperation) -> bool {
     match order {
         WriteOperation::Command(command) => {
             matches!(**command, Command::ImportHosts { mode, .. } if mode.is_exact())
-                || matches!(**command, Command::UpdateNames(_))
+                || matches!(
+                    **command,
+                    Command::UpdateNames(_) | Command::IfUnchanged { .. } | Command::Edits(_)
+                )
         }
         WriteOperation::FinishEdit { .. } => false,
     }
@@ -91,6 +95,8 @@ pub fn is_long(command: &Command) -> bool {
             mode.is_exact() || rows.len() + records > limits::ROWS_DECIDED_INLINE
         }
         Command::UpdateNames(update) => update.parts() > limits::ROWS_DECIDED_INLINE,
+        Command::IfUnchanged { import, .. } => is_long(import),
+        Command::Edits(edits) => edits.len() > limits::ROWS_DECIDED_INLINE,
         Command::RollBack { .. } => true,
         Command::AddHost(_)
         | Command::UpdateHost { .. }

@@ -313,6 +313,9 @@ fn kib(order: &WriteOperation) -> u32 {
             Command::ImportHosts { mode, .. } if mode.is_exact() => {
                 raft_store::limits::CHANGE_BYTES_MAX
             }
+            Command::IfUnchanged { import, .. } => {
+                return kib(&WriteOperation::Command(Arc::clone(import)));
+            }
             command => command.bytes(),
         },
         // The session holds its changes already, and there is only one session.

@@ -76,6 +76,8 @@ impl Model {
             Command::CreateSnapshot { .. }
             | Command::DeleteSnapshot { .. }
             | Command::RollBack { .. }
+            | Command::IfUnchanged { .. }
+            | Command::Edits(_)
             | Command::Withdraw
             | Command::Trust(_)
             | Command::Failover(_)

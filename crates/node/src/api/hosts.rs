@@ -285,6 +285,15 @@ impl HostsService for HostsApi {
         Ok(self.respond_at(message, answer.revision))
     }
 
+    async fn edit_hosts(
+        &self,
+        request: Request<v1::EditHostsRequest>,
+    ) -> Result<Response<v1::EditHostsResponse>, Status> {
+        let by = caller(&request, Permission::Write)?;
+        let (metadata, _, message) = request.into_parts();
+        self.edit(&metadata, by, message).await
+    }
+
     async fn list_hosts(
         &self,
         request: Request<v1::ListHostsRequest>,

@@ -43,6 +43,8 @@ pub(super) struct ReceivedImport {
     dry_run: bool,
     /// Whether a dry run also returns each changed host.
     list_changes: bool,
+    /// The revision since which no host may have changed.
+    unchanged_since: Option<hosts::Revision>,
     /// The position of each row in the file.
     places: Vec<Place>,
     /// Invalid lines that are skipped.
@@ -108,7 +110,7 @@ impl HostsApi {
         deadline: Instant,
     ) -> Result<Response<AnswerStream<v1::ImportHostsResponse>>, ImportFailure> {
         let before = self.hosts_here(metadata, &by, import.token).await;
-        let command = Arc::clone(&import.command);
+        let command = import.with_condition();
         let written = self
             .write(metadata, by.clone(), import.token, command, deadline)
             .await?;
@@ -166,7 +168,7 @@ impl HostsApi {
     ) -> Result<(Result<DryRunResult, WriteError>, Arc<Applied>), Status> {
         let view = self.select_view(metadata, &by, import.token, Consistency::Linearizable, None);
         let view = view.await?;
-        let (command, permit) = (Arc::clone(&import.command), Arc::clone(&import.permit));
+        let (command, permit) = (import.with_condition(), Arc::clone(&import.permit));
         let decision = match self.simulate(&view, by, command, permit).await? {
             Err(error) => return Ok((Err(error), view)),
             Ok(decision) => decision,
@@ -239,6 +241,7 @@ async fn receive(
         delete_all,
         dry_run,
         list_changes,
+        unchanged_since,
         scope,
     } = options;
     let records = match scope {
@@ -276,6 +279,7 @@ async fn receive(
         token,
         dry_run,
         list_changes,
+        unchanged_since,
         places,
         invalid,
         repeated,
@@ -345,6 +349,15 @@ async fn collect_file(
 }
 
 impl ReceivedImport {
+    /// The command that the leader decides.
+    fn with_condition(&self) -> Arc<Command> {
+        let import = Arc::clone(&self.command);
+        match self.unchanged_since {
+            Some(since) => Arc::new(Command::IfUnchanged { since, import }),
+            None => import,
+        }
+    }
+
     /// The summary of the import, or of a dry run.
     fn summary(&self, counts: &ImportCounts, warnings: &ImportWarnings) -> v1::ImportHostsResponse {
         let left_out = counts.left_out.rows.iter().filter_map(|row| {
@@ -380,6 +393,9 @@ impl ReceivedImport {
 
     /// Converts the error of the leader to errors in lines of the file.
     pub(super) fn refused(&self, error: &WriteError) -> ImportFailure {
+        if let WriteError::Rejected(overtaken @ Rejection::Overtaken { .. }) = error {
+            return grpc_status::refused(Code::Aborted, "VERSION_MISMATCH", overtaken).into();
+        }
         let WriteError::Rejected(rejection @ Rejection::ImportConflicts { shown, total }) = error
         else {
             return grpc_status::write_failed(error).into();

@@ -2,7 +2,10 @@
 
 use bytes::Bytes;
 use hosts::trust::TrustCommand;
-use hosts::{Command, ConflictMode, HostId, ImportRow, PolicyParts, RecordImport, Revision};
+use hosts::{
+    Command, ConflictMode, HostEdit, HostId, ImportRow, PolicyParts, RecordImport, Revision,
+};
+use std::sync::Arc;
 
 use super::dns::{RecordCommandShape, record_command_from, record_command_shape};
 use super::failover::{
@@ -28,6 +31,7 @@ pub fn command_format(command: &Command) -> u32 {
         | Command::ImportHosts {
             records: Some(_), ..
         } => RECORDS,
+        Command::IfUnchanged { .. } | Command::Edits(_) => RECORDS,
         Command::AddHost(host) => facts_format(host),
         Command::UpdateHost { patch, .. } if patch.ttl.is_some() || patch.expires.is_some() => {
             RECORDS
@@ -61,7 +65,23 @@ pub fn command_format(command: &Command) -> u32 {
 
 /// Encodes a command for a peer.
 pub fn encode_command(command: &Command) -> Bytes {
-    let kind = match command {
+    let (inner, unchanged_since) = match command {
+        Command::IfUnchanged { since, import } => (&**import, Some(since.get())),
+        command => (command, None),
+    };
+    encoded(&CommandShape {
+        format: command_format(command),
+        kind: Some(kind(inner)),
+        unchanged_since,
+    })
+}
+
+fn kind(command: &Command) -> Kind {
+    match command {
+        Command::IfUnchanged { import, .. } => kind(import),
+        Command::Edits(edits) => Kind::Edits(EditsShape {
+            edits: edits.iter().map(edit_shape).collect(),
+        }),
         Command::AddHost(host) => Kind::Add(facts_shape(host)),
         Command::UpdateHost {
             id,
@@ -121,19 +141,69 @@ pub fn encode_command(command: &Command) -> Bytes {
         Command::Judge(judgements) => Kind::Judge(JudgeShape {
             judgements: judgements.iter().map(judgement_shape).collect(),
         }),
+    }
+}
+
+fn edit_shape(edit: &HostEdit) -> EditShape {
+    let (id, expected, host, patch) = match edit {
+        HostEdit::Add(host) => (None, None, Some(facts_shape(host)), None),
+        HostEdit::Update {
+            id,
+            patch,
+            expected,
+        } => (Some(*id), *expected, None, Some(patch_shape(patch))),
+        HostEdit::Delete { id, expected } => (Some(*id), *expected, None, None),
     };
-    encoded(&CommandShape {
-        format: command_format(command),
-        kind: Some(kind),
+    EditShape {
+        host,
+        id: optional_id(id),
+        patch,
+        expected: expected.map(Revision::get),
+    }
+}
+
+fn edit_from(
+    EditShape {
+        host,
+        id,
+        patch,
+        expected,
+    }: EditShape,
+) -> Result<HostEdit, FieldError> {
+    if let Some(host) = host {
+        return facts_from(host).map(HostEdit::Add);
+    }
+    let (id, expected) = (host_id_from("id", &id)?, expected.map(Revision::new));
+    Ok(match patch.map(patch_from).transpose()? {
+        Some(patch) => HostEdit::Update {
+            id,
+            patch,
+            expected,
+        },
+        None => HostEdit::Delete { id, expected },
     })
 }
 
 /// Decodes a command from a peer.
 pub fn decode_command(bytes: &Bytes) -> Result<Command, DecodeError> {
     const WHAT: &str = "a command";
-    let CommandShape { format: _, kind } = versioned(WHAT, bytes, COMMAND_BYTES_MAX)?;
+    let CommandShape {
+        format: _,
+        kind,
+        unchanged_since,
+    } = versioned(WHAT, bytes, COMMAND_BYTES_MAX)?;
     required("kind", kind)
         .and_then(command_from)
+        .and_then(
+            |command| match (unchanged_since.map(Revision::new), command) {
+                (None, command) => Ok(command),
+                (Some(since), import @ Command::ImportHosts { .. }) => {
+                    let import = Arc::new(import);
+                    Ok(Command::IfUnchanged { since, import })
+                }
+                (Some(_), _) => Err(FieldError::new("unchanged_since", "only an import has it")),
+            },
+        )
         .map_err(|error| error.in_record(WHAT))
 }
 
@@ -202,6 +272,7 @@ fn command_from(kind: Kind) -> Result<Command, FieldError> {
             Command::UpdateNames(update?)
         }
         Kind::Withdraw(Nothing {}) => Command::Withdraw,
+        Kind::Edits(EditsShape { edits }) => Command::Edits(list("edits", edits, edit_from)?),
         Kind::Trust(shape) => {
             let command = trust_command_from(shape).map_err(|error| error.within("trust"));
             Command::Trust(command?)
@@ -254,9 +325,12 @@ struct CommandShape {
     format: u32,
     #[prost(
         oneof = "Kind",
-        tags = "2, 3, 4, 5, 16, 17, 18, 19, 20, 21, 22, 60, 70"
+        tags = "2, 3, 4, 5, 16, 17, 18, 19, 20, 21, 22, 60, 70, 75"
     )]
     kind: Option<Kind>,
+    /// Makes an import conditional.
+    #[prost(uint64, optional, tag = "76")]
+    unchanged_since: Option<u64>,
 }
 
 #[derive(Clone, PartialEq, prost::Oneof)]
@@ -287,6 +361,27 @@ enum Kind {
     Record(RecordCommandShape),
     #[prost(message, tag = "70")]
     UpdateNames(NameUpdateShape),
+    #[prost(message, tag = "75")]
+    Edits(EditsShape),
+}
+
+#[derive(Clone, PartialEq, prost::Message)]
+struct EditsShape {
+    #[prost(message, repeated, tag = "1")]
+    edits: Vec<EditShape>,
+}
+
+/// With `host` an addition, else with `patch` an update, else a deletion.
+#[derive(Clone, PartialEq, prost::Message)]
+struct EditShape {
+    #[prost(message, optional, tag = "1")]
+    host: Option<FactsShape>,
+    #[prost(bytes = "bytes", tag = "2")]
+    id: Bytes,
+    #[prost(message, optional, tag = "3")]
+    patch: Option<PatchShape>,
+    #[prost(uint64, optional, tag = "4")]
+    expected: Option<u64>,
 }
 
 #[derive(Clone, PartialEq, prost::Message)]

@@ -2,7 +2,9 @@
 
 use crate::call::{Call, required, revision};
 use crate::error::ApiError;
-use crate::extract::{ChangeOptions, Consistency, Json, Path, Query, Wait, null_as_empty, parsed};
+use crate::extract::{
+    ChangeOptions, Consistency, Json, Path, Query, Wait, null_as_empty, parsed, ttl_update,
+};
 use crate::reply::Reply;
 use axum::http::Uri;
 use futures::StreamExt as _;
@@ -130,6 +132,8 @@ pub(crate) struct NewHost {
     comment: Option<String>,
     /// Only the nodes of this site publish it.
     site: Option<String>,
+    /// The TTL of its DNS answers in seconds.
+    ttl: Option<u32>,
 }
 
 impl From<NewHost> for v1::AddHostRequest {
@@ -141,6 +145,7 @@ impl From<NewHost> for v1::AddHostRequest {
             tags,
             comment,
             site,
+            ttl,
         }: NewHost,
     ) -> Self {
         Self {
@@ -150,6 +155,7 @@ impl From<NewHost> for v1::AddHostRequest {
             tags,
             comment,
             site: site.unwrap_or_default(),
+            ttl,
             ..Self::default()
         }
     }
@@ -190,6 +196,10 @@ pub(crate) struct HostPatch {
     disabled: Option<bool>,
     #[serde(default, deserialize_with = "null_as_empty")]
     site: Option<String>,
+    /// In seconds.
+    #[serde(default, deserialize_with = "ttl_update")]
+    #[schema(value_type = Option<u32>)]
+    ttl: Option<v1::TtlUpdate>,
 }
 
 impl From<HostPatch> for v1::UpdateHostRequest {
@@ -202,6 +212,7 @@ impl From<HostPatch> for v1::UpdateHostRequest {
             comment,
             disabled,
             site,
+            ttl,
         }: HostPatch,
     ) -> Self {
         Self {
@@ -212,6 +223,7 @@ impl From<HostPatch> for v1::UpdateHostRequest {
             comment,
             disabled,
             site,
+            ttl,
             ..Self::default()
         }
     }

@@ -118,6 +118,7 @@ pub(crate) async fn import(
         delete_all: Some(options.delete_all),
         dry_run: Some(options.dry_run),
         list_changes: Some(options.dry_run),
+        if_unchanged_since: call.if_match()?.map(hosts::Revision::get),
         ..Default::default()
     };
     let messages = messages(first, mem::take(&mut content.bytes).into());

@@ -41,6 +41,7 @@ impl Service {
             dry_run,
             list_changes,
             scope: _,
+            unchanged_since: _,
         } = options.unwrap();
         let parsed = parse(format, &file, skipped).map_err(|e| invalid(&e))?;
         let places: Vec<Place> = parsed.rows.iter().map(|row| row.place).collect();

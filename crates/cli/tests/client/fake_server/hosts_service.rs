@@ -87,6 +87,13 @@ impl HostsService for Service {
 
     type ListHostsStream = BoxStream<'static, Result<v1::ListHostsResponse, Status>>;
 
+    async fn edit_hosts(
+        &self,
+        _: Request<v1::EditHostsRequest>,
+    ) -> Result<Response<v1::EditHostsResponse>, Status> {
+        Err(Status::unimplemented(""))
+    }
+
     async fn list_hosts(
         &self,
         request: Request<v1::ListHostsRequest>,

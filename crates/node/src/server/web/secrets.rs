@@ -121,6 +121,15 @@ mod tests {
         }
     }
 
+    proptest::proptest! {
+        #[test]
+        fn any_text_is_read_or_refused_with_one_of_its_lines(text in "((admin:|node:|#| |\\PC|\r|\n)[a-z]{0,40}){0,12}") {
+            if let Err(line) = parse(&text) {
+                assert!((1..=text.lines().count()).contains(&line));
+            }
+        }
+    }
+
     #[test]
     fn the_key_stays_unless_it_is_damaged() {
         let dir = tempfile::tempdir().unwrap();

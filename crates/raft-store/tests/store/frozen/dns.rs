@@ -209,6 +209,25 @@ fn every_command_with_a_record_a_ttl_or_an_end_has_the_new_format() {
             }),
         ),
         (
+            "edits",
+            Command::Edits(vec![
+                hosts::HostEdit::Add(facts()),
+                hosts::HostEdit::Update {
+                    id,
+                    patch: HostPatch::default(),
+                    expected,
+                },
+                hosts::HostEdit::Delete { id, expected: None },
+            ]),
+        ),
+        (
+            "import_if_unchanged",
+            Command::IfUnchanged {
+                since: Revision::new(0),
+                import: import(facts(), None).into(),
+            },
+        ),
+        (
             "record_delete",
             Command::Record(RecordCommand::Delete { id, expected }),
         ),
