@@ -358,7 +358,7 @@ pub struct EditCounts {
 impl Outcome {
     /// The kind of the command in one or two words, stable across versions.
     #[must_use]
-    pub const fn action(&self) -> &'static str {
+    pub fn action(&self) -> &'static str {
         match self {
             Self::Added(_) => "add",
             Self::Updated(_) => "update",

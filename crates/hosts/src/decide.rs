@@ -53,7 +53,7 @@ pub fn decide_within(
 
 /// Decides a request with the result of `draft`, unless the request was answered before. Adds the events of the
 /// retention and checks that `hosts` accepts the change. Only an admin may add a target, by whichever command: every
-/// node sends probes to it.
+/// node sends probes to it. A token with a domain changes only names in it.
 pub(crate) fn decide_with<E: From<Rejection>>(
     hosts: &Projection,
     mut stamp: Stamp,
@@ -89,6 +89,7 @@ pub(crate) fn decide_with<E: From<Rejection>>(
         stamp,
     };
     let planned = plan(hosts, hosts.next_revision(), &change)?;
+    trust::check_domain(hosts, &change, &planned)?;
     if let Some(target) = planned.failover.new_target
         && change.stamp.by.role != Role::Admin
     {

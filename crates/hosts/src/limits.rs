@@ -186,6 +186,24 @@ pub const AUTHORITIES_MAX: usize = 8;
 /// Bytes of the certificate of an authority: four times those of one with an RSA key of 4,096 bits.
 pub const AUTHORITY_BYTES_MAX: usize = 8 * 1024;
 
+/// Accounts in the trust table.
+pub const ACCOUNTS_MAX: usize = 64;
+
+/// Tokens in the trust table, also those that have ended.
+pub const TOKENS_MAX: usize = 128;
+
+/// Characters in the name of an account or a token.
+pub const LOGIN_NAME_CHARS_MAX: usize = 64;
+
+/// Upper limit of the time for which a token with an end is accepted: ten years.
+pub const TOKEN_TIME_MAX: Duration = Duration::from_secs(3653 * 24 * 60 * 60);
+
+/// How long a revoked token still limits its identity to its domain: longer than any call lasts.
+pub const REVOKED_TOKEN_KEPT: Duration = Duration::from_secs(60 * 60);
+
+/// Bytes of the root for browsers with its cross-certificates: enough for 8 authorities with RSA keys of 4,096 bits.
+pub const WEB_ROOT_BYTES_MAX: usize = 16 * 1024;
+
 /// Invitations in the trust table. A used one makes place for a new one.
 pub const INVITATIONS_MAX: usize = 64;
 

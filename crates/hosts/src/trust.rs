@@ -1,4 +1,4 @@
-//! Who belongs to the cluster: its certificate authorities, invitations, and the keys that count.
+//! Who belongs to the cluster: its certificate authorities, invitations, the keys that count, and logins.
 //!
 //! The trust table is a part of the replicated projection. It contains no secret and no private key, only hashes and
 //! public certificates, so that logs, snapshots and learners give nothing away. Commands and events are decided and
@@ -9,9 +9,11 @@ mod canonical;
 mod decide;
 mod dns_key;
 mod invitation;
+mod login;
 mod pass;
 mod rejection;
 mod table;
+mod web_root;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -22,16 +24,23 @@ pub use decide::decide;
 pub(crate) use decide::draft;
 pub use dns_key::{InvalidKeyName, KeyName};
 pub use invitation::{Admission, InvalidInvitationId, Invitation, InvitationId, Purpose};
+pub(crate) use login::check_domain;
+pub use login::{
+    InvalidLoginName, Login, LoginAction, LoginChanged, LoginCommand, LoginKind, LoginName,
+    LoginRejection, LoginVerb, NewToken, PasswordHash, Proof, token_text,
+};
 pub use pass::{Pass, PassId};
 pub use rejection::TrustRejection;
 pub(crate) use table::{Trust, TrustPlan};
 pub use table::{TrustKey, TrustRow};
+pub use web_root::WebRoot;
 
 use crate::actor::{Actor, ActorName, Role};
 use crate::digest::Sha256;
 use crate::event::DropReason;
 
-/// A change of the trust table. Only admins may send one, and nodes, for callers that they have verified.
+/// A change of the trust table. Only admins may send one, and nodes, for callers that they have verified. An
+/// account may change its own password.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum TrustCommand {
     /// Adds the first authorities, which accept anyone. A new cluster has one of its own; a cluster with certificates
@@ -54,11 +63,15 @@ pub enum TrustCommand {
         new: Sha256,
     },
     /// Revokes all certificates of an identity, also those made by hand. Cancels the open invitations for it, and those
-    /// that it has created.
+    /// that it has created. Removes its account or token.
     Revoke {
         /// The node or client.
         identity: Actor,
     },
+    /// Adds, changes or removes an account or a token.
+    Login(LoginCommand),
+    /// Stores the root for browsers, unless the table has one for as many authorities.
+    SetWebRoot(Arc<WebRoot>),
     /// Deletes an invitation.
     CancelInvitation {
         /// The invitation.
@@ -120,6 +133,20 @@ pub enum TrustEvent {
     },
     /// An invitation was used. The new identity gets a pass.
     Admitted(Box<Admitted>),
+    /// An account or a token was added, changed or removed.
+    LoginChanged {
+        /// Before.
+        old: Option<Arc<Login>>,
+        /// After.
+        new: Option<Arc<Login>>,
+    },
+    /// The root for browsers was created or replaced.
+    WebRootSet {
+        /// Before.
+        old: Option<Arc<WebRoot>>,
+        /// After.
+        new: Arc<WebRoot>,
+    },
     /// The key of an identity was replaced, or the identity was revoked.
     PassChanged {
         /// Before.
@@ -147,6 +174,10 @@ pub struct Admitted {
 pub enum TrustReply {
     /// The newest authority.
     Founded,
+    /// The changed account or token.
+    Login(Arc<LoginChanged>),
+    /// The table has a root for browsers.
+    WebRootSet,
     /// The new invitation.
     Invited(InvitationId),
     /// The used invitation.
@@ -169,6 +200,10 @@ pub enum TrustOutcome {
         /// The newest one.
         generation: u32,
     },
+    /// The changed account or token.
+    Login(Arc<LoginChanged>),
+    /// The table has a root for browsers.
+    WebRootSet,
     /// The new invitation.
     Invited(Arc<Invitation>),
     /// The used invitation. It has the name and the identity of the new node or client.
@@ -199,11 +234,18 @@ impl TrustCommand {
         matches!(role, Role::Admin | Role::Node)
     }
 
+    /// Whether it is about the caller's own account, and so needs no role.
+    #[must_use]
+    pub const fn is_own(&self) -> bool {
+        matches!(self, Self::Login(command) if command.is_own())
+    }
+
     /// Its approximate size in memory, in bytes.
     #[must_use]
     pub fn bytes(&self) -> usize {
         let certificates: usize = match self {
             Self::Found { authorities } => authorities.iter().map(|ca| ca.as_der().len()).sum(),
+            Self::SetWebRoot(root) => root.bytes(),
             _ => 0,
         };
         size_of::<Self>() + certificates
@@ -213,9 +255,11 @@ impl TrustCommand {
 impl TrustOutcome {
     /// The kind of the command in one or two words, stable across versions.
     #[must_use]
-    pub const fn action(&self) -> &'static str {
+    pub fn action(&self) -> &'static str {
         match self {
             Self::Founded { .. } => "add authority",
+            Self::Login(changed) => changed.action(),
+            Self::WebRootSet => "add web root",
             Self::Invited(_) => "invite",
             Self::Admitted(_) => "join",
             Self::Renewed(_) => "renew certificate",

@@ -93,6 +93,9 @@ const LEVEL: u32 = 7;
 /// Adds the trust table.
 pub const TRUST: u32 = 8;
 
+/// Adds accounts, tokens and the root for browsers.
+const LOGINS: u32 = 11;
+
 /// Adds the end of passes.
 const PASS_ENDS: u32 = FormatLevel::PASS_ENDS;
 

@@ -3,7 +3,10 @@
 
 use arbitrary::{Arbitrary, Result, Unstructured};
 use hosts::limits::INVITATION_TIME;
-use hosts::trust::{Applicant, AuthorityCertificate, NewInvitation, Purpose, TrustCommand};
+use hosts::trust::{
+    Applicant, AuthorityCertificate, LoginAction, LoginCommand, LoginKind, NewInvitation, NewToken,
+    Purpose, TrustCommand,
+};
 use hosts::{
     Actor, ActorName, Address, Aliases, Comment, ConflictMode, HostPatch, Hostname, NewHost,
     Projection, Sha256, Tag, Tags,
@@ -77,7 +80,8 @@ pub(crate) fn trust(input: &mut Unstructured<'_>, hosts: &Projection) -> Result<
         .invitations()
         .map(|invitation| invitation.id)
         .collect();
-    Ok(match input.int_in_range(0..=7u8)? {
+    Ok(match input.int_in_range(0..=9u8)? {
+        8..=9 => TrustCommand::Login(login(input)?),
         0 => {
             let der = input.int_in_range(1..=2u8)?;
             TrustCommand::Found {
@@ -112,6 +116,26 @@ pub(crate) fn trust(input: &mut Unstructured<'_>, hosts: &Projection) -> Result<
             identity: input.choose(&identities)?.clone(),
         },
     })
+}
+
+fn login(input: &mut Unstructured<'_>) -> Result<LoginCommand> {
+    let kind = *input.choose(&[LoginKind::Account, LoginKind::Token])?;
+    let role = *input.choose(&[hosts::Role::Editor, hosts::Role::Viewer])?;
+    let action = match input.int_in_range(0..=4u8)? {
+        0 => LoginAction::AddAccount(role),
+        1 => LoginAction::AddToken(NewToken {
+            role,
+            secret: hash(input)?,
+            valid_for: None,
+            now: hosts::Timestamp::default(),
+            domain: bool::arbitrary(input)?.then(|| Hostname::parse("lan").unwrap()),
+        }),
+        2 => LoginAction::SetRole(kind, role),
+        3 => LoginAction::ResetPassword,
+        _ => LoginAction::Remove(kind),
+    };
+    let name = input.choose(&["a", "b"])?.parse().unwrap();
+    Ok(LoginCommand { name, action })
 }
 
 /// The hash of a secret or of a key.

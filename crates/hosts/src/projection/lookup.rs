@@ -48,6 +48,13 @@ impl Projection {
         &self.hosts
     }
 
+    /// The names of the enabled hosts with this address, in order.
+    pub fn enabled_names_at(&self, address: Address) -> impl Iterator<Item = &Hostname> {
+        let names = self.by_address.range((address, Hostname::before_all())..);
+        let names = names.take_while(move |((other, _), _)| *other == address);
+        names.filter_map(|((_, name), host)| host.enabled.then_some(name))
+    }
+
     /// Whether `count` names or more have this address. Takes O(`count`).
     pub(crate) fn has_names_at(&self, address: Address, count: usize) -> bool {
         let from = (address, Hostname::before_all());

@@ -13,6 +13,9 @@ impl TrustCommand {
             Self::Found { authorities } => canon
                 .byte(1)
                 .list(authorities, |canon, ca| canon.bytes(ca.as_der())),
+            Self::Login(command) => command.add_to(canon.byte(85)),
+            // Each attempt creates another root.
+            Self::SetWebRoot(_) => canon.byte(86),
             Self::Invite(NewInvitation {
                 purpose,
                 name,
@@ -51,6 +54,8 @@ impl TrustOutcome {
     pub(crate) fn add_to<'c>(&self, canon: &'c mut Canon) -> &'c mut Canon {
         match self {
             Self::Founded { generation } => canon.byte(1).number(u64::from(*generation)),
+            Self::Login(changed) => changed.add_to(canon.byte(85)),
+            Self::WebRootSet => canon.byte(86),
             Self::Invited(invitation) => add_invitation(canon.byte(2), invitation),
             Self::Admitted(invitation) => add_invitation(canon.byte(3), invitation),
             Self::Renewed(pass) => add_pass(canon.byte(4), pass),
@@ -66,6 +71,8 @@ impl TrustRow {
         let mut canon = Canon::new(b"trust");
         match self {
             Self::Authority(authority) => add_authority(canon.byte(1), authority),
+            Self::Login(login) => login.add_to(canon.byte(85)),
+            Self::WebRoot(root) => root.add_to(canon.byte(86)),
             Self::Invitation(invitation) => add_invitation(canon.byte(2), invitation),
             Self::Pass(pass) => add_pass(canon.byte(3), pass),
         };
@@ -145,6 +152,6 @@ fn add_pass<'c>(
     }
 }
 
-fn add_actor<'c>(canon: &'c mut Canon, Actor { role, name }: &Actor) -> &'c mut Canon {
+pub(super) fn add_actor<'c>(canon: &'c mut Canon, Actor { role, name }: &Actor) -> &'c mut Canon {
     canon.text(role.as_str()).text(name.as_str())
 }

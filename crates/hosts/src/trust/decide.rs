@@ -6,7 +6,7 @@ use super::table::Trust;
 use super::{
     Accepts, Admitted, Applicant, Authority, AuthorityCertificate, Invitation, InvitationId,
     KeyName, MemberNames, NewInvitation, Pass, TrustCommand, TrustEvent, TrustOutcome,
-    TrustRejection, TrustReply, invitation,
+    TrustRejection, TrustReply, invitation, login, web_root,
 };
 use crate::actor::{Actor, ActorName};
 use crate::command::{Decision, Outcome};
@@ -48,13 +48,15 @@ pub(crate) fn draft(
     members: &MemberNames,
     stamp: &Stamp,
 ) -> Result<Drafted, Rejection> {
-    if !TrustCommand::is_permitted_to(stamp.by.role) {
+    if !TrustCommand::is_permitted_to(stamp.by.role) && !command.is_own() {
         let by = stamp.by.clone();
         return Err(TrustRejection::Forbidden { by }.into());
     }
     let trust = hosts.trust();
     let drafted = match command {
         TrustCommand::Found { authorities } => found(hosts, authorities),
+        TrustCommand::Login(command) => login::draft(hosts, command, stamp),
+        TrustCommand::SetWebRoot(new) => web_root::draft(hosts, new),
         TrustCommand::Invite(new) => invite(hosts, new, stamp),
         TrustCommand::Admit(applicant) => admit(hosts, applicant, members, stamp),
         TrustCommand::RenewPass { identity, old, new } => renew(trust, identity, old, new),
@@ -73,7 +75,7 @@ pub(crate) fn draft(
 }
 
 /// The result of a command about the trust table.
-enum TrustDraft {
+pub(super) enum TrustDraft {
     Change(Vec<TrustEvent>, TrustReply),
     Nothing(TrustOutcome),
 }
@@ -257,6 +259,8 @@ fn revoke(hosts: &Projection, identity: &Actor, now: Timestamp) -> TrustDraft {
     let open = hosts.invitations().filter(|one| one.is_open(now));
     let ending = open.filter(|one| one.ends_with(identity));
     let mut events: Vec<_> = ending.map(cancelled).collect();
+    let own = hosts.trust().login_of(identity);
+    events.extend(own.map(|own| login::end(own, now)));
     let pass = hosts.pass(identity);
     match pass.filter(|pass| pass.key.is_none()) {
         Some(revoked) if events.is_empty() => {
@@ -306,7 +310,7 @@ fn cancel(hosts: &Projection, id: InvitationId) -> Result<TrustDraft, TrustRejec
 }
 
 /// If the invitation is used before this is applied, the leader decides again.
-fn cancelled(old: &Arc<Invitation>) -> TrustEvent {
+pub(super) fn cancelled(old: &Arc<Invitation>) -> TrustEvent {
     TrustEvent::InvitationDropped {
         old: Arc::clone(old),
         reason: DropReason::Requested,
@@ -348,6 +352,7 @@ impl TrustEvent {
             Self::Invited(invitation) => Some(invitation.id),
             Self::InvitationDropped { old, .. } => Some(old.id),
             Self::Admitted(admitted) => Some(admitted.invitation),
+            Self::LoginChanged { .. } | Self::WebRootSet { .. } => None,
             Self::AuthorityAdded(_) | Self::PassChanged { .. } => None,
         }
     }

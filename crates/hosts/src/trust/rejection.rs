@@ -6,6 +6,7 @@ use std::net::IpAddr;
 use thiserror::Error;
 
 use super::invitation::{Admission, Purpose};
+use super::login::LoginRejection;
 use crate::actor::{Actor, ActorName};
 use crate::limits::{AUTHORITIES_MAX, INVITATIONS_MAX, PASSES_MAX};
 use crate::time::Timestamp;
@@ -19,6 +20,9 @@ pub enum TrustRejection {
         /// The caller.
         by: Actor,
     },
+    /// A rule about accounts and tokens.
+    #[error(transparent)]
+    Login(#[from] LoginRejection),
     /// The cluster has no certificate authority of its own.
     #[error("the cluster has no certificate authority yet: add one before the first invitation")]
     NoAuthority,
@@ -116,6 +120,7 @@ impl TrustRejection {
     pub const fn reason(&self) -> &'static str {
         match self {
             Self::Forbidden { .. } => "PERMISSION_DENIED",
+            Self::Login(rejection) => rejection.reason(),
             Self::NoAuthority => "NO_AUTHORITY",
             Self::AuthorityExists => "AUTHORITY_EXISTS",
             Self::TooManyAuthorities => "TOO_MANY_AUTHORITIES",

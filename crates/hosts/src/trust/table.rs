@@ -1,5 +1,7 @@
 //! The rows of the trust table, and the effect of events on them.
 
+mod logins;
+
 use std::collections::BTreeSet;
 use std::fmt;
 use std::net::IpAddr;
@@ -9,8 +11,8 @@ use imbl::OrdMap;
 
 use super::invitation::identity;
 use super::{
-    Admission, Admitted, Authority, Invitation, InvitationId, Pass, PassId, TrustEvent,
-    TrustOutcome, TrustRejection, TrustReply, node_identity,
+    Admission, Admitted, Authority, Invitation, InvitationId, Login, Pass, PassId, TrustEvent,
+    TrustOutcome, TrustRejection, TrustReply, WebRoot, node_identity,
 };
 use crate::actor::Actor;
 use crate::digest::{Digest, Sha256, Sum, hex};
@@ -24,6 +26,9 @@ use crate::time::Timestamp;
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(crate) struct Trust {
     authorities: OrdMap<u32, Arc<Authority>>,
+    /// By the hash of the name.
+    logins: OrdMap<Sha256, Arc<Login>>,
+    web_root: Option<Arc<WebRoot>>,
     invitations: OrdMap<InvitationId, Arc<Invitation>>,
     passes: OrdMap<PassId, Arc<Pass>>,
     sum: Sum,
@@ -38,6 +43,10 @@ pub enum TrustRow {
     Invitation(Arc<Invitation>),
     /// The key that counts for an identity.
     Pass(Arc<Pass>),
+    /// An account or a token.
+    Login(Arc<Login>),
+    /// The root for browsers.
+    WebRoot(Arc<WebRoot>),
 }
 
 /// The key of a row of the trust table.
@@ -49,6 +58,10 @@ pub enum TrustKey {
     Invitation(InvitationId),
     /// A pass.
     Pass(PassId),
+    /// The account or token whose name, in lower case, has this hash.
+    Login(Sha256),
+    /// The root for browsers.
+    WebRoot,
 }
 
 impl TrustRow {
@@ -57,6 +70,8 @@ impl TrustRow {
     pub fn key(&self) -> TrustKey {
         match self {
             Self::Authority(authority) => TrustKey::Authority(authority.generation),
+            Self::Login(login) => TrustKey::Login(login.key()),
+            Self::WebRoot(_) => TrustKey::WebRoot,
             Self::Invitation(invitation) => TrustKey::Invitation(invitation.id),
             Self::Pass(pass) => TrustKey::Pass(pass.id()),
         }
@@ -67,6 +82,8 @@ impl fmt::Display for TrustKey {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Authority(generation) => write!(out, "authority {generation}"),
+            Self::Login(key) => write!(out, "login {key}"),
+            Self::WebRoot => out.write_str("root for browsers"),
             Self::Invitation(id) => write!(out, "invitation {id}"),
             Self::Pass(id) => write!(out, "pass {}", hex(id.as_bytes())),
         }
@@ -122,7 +139,7 @@ impl Projection {
         self.trust().passes.values()
     }
 
-    /// The hash of the trust table. O(1): tells whether authorities, invitations or passes have changed.
+    /// The hash of the trust table. O(1): tells whether one of its rows has changed.
     #[must_use]
     pub fn trust_digest(&self) -> Digest {
         self.trust().sum.digest()
@@ -140,6 +157,8 @@ impl Trust {
                 let authority = self.authorities.get(&generation);
                 authority.cloned().map(TrustRow::Authority)
             }
+            TrustKey::Login(key) => self.logins.get(&key).cloned().map(TrustRow::Login),
+            TrustKey::WebRoot => self.web_root.clone().map(TrustRow::WebRoot),
             TrustKey::Invitation(id) => {
                 let invitation = self.invitations.get(&id);
                 invitation.cloned().map(TrustRow::Invitation)
@@ -157,6 +176,8 @@ impl Trust {
             .map(TrustRow::Authority)
             .chain(invitations.map(TrustRow::Invitation))
             .chain(passes.map(TrustRow::Pass))
+            .chain(self.logins.values().cloned().map(TrustRow::Login))
+            .chain(self.web_root.clone().map(TrustRow::WebRoot))
     }
 
     fn invitation_with(&self, secret: &Sha256) -> Option<&Arc<Invitation>> {
@@ -189,13 +210,16 @@ impl Trust {
         })
     }
 
-    /// Checks that no client has this identity. The name of a revoked one can be used again.
+    /// Checks that neither a client nor a token with a domain has this identity. The name of a revoked one can be used
+    /// again.
     pub(super) fn check_free(&self, identity: &Actor) -> Result<(), TrustRejection> {
-        match self.pass(identity) {
-            Some(pass) if pass.key.is_some() => Err(TrustRejection::NameTaken {
+        let is_client = self.pass(identity).is_some_and(|pass| pass.key.is_some());
+        let login = self.login_of(identity);
+        match is_client || login.is_some_and(|login| login.domain().is_some()) {
+            true => Err(TrustRejection::NameTaken {
                 identity: identity.clone(),
             }),
-            _ => Ok(()),
+            false => Ok(()),
         }
     }
 
@@ -207,6 +231,8 @@ impl Trust {
                 let replaced = self.authorities.insert(authority.generation, authority);
                 replaced.map(TrustRow::Authority)
             }
+            TrustRow::Login(login) => self.logins.insert(login.key(), login).map(TrustRow::Login),
+            TrustRow::WebRoot(root) => self.web_root.replace(root).map(TrustRow::WebRoot),
             TrustRow::Invitation(invitation) => {
                 let replaced = self.invitations.insert(invitation.id, invitation);
                 replaced.map(TrustRow::Invitation)
@@ -235,6 +261,7 @@ impl Trust {
 
     /// Whether the table exceeds none of its limits.
     pub(crate) fn check_limits(&self) -> Result<(), TrustRejection> {
+        self.check_login_limits()?;
         if self.authorities.len() > AUTHORITIES_MAX {
             return Err(TrustRejection::TooManyAuthorities);
         }
@@ -250,6 +277,8 @@ impl Trust {
     pub(crate) fn check_reply(&self, reply: &TrustReply) -> Result<(), TrustRejection> {
         let fits = match reply {
             TrustReply::Founded => !self.authorities.is_empty(),
+            TrustReply::Login(_) => true,
+            TrustReply::WebRootSet => self.web_root.is_some(),
             TrustReply::Invited(id) | TrustReply::Admitted(id) => self.invitations.contains_key(id),
             TrustReply::InvitationCancelled(id) => !self.invitations.contains_key(id),
             TrustReply::Renewed(identity)
@@ -276,6 +305,8 @@ impl Trust {
             TrustReply::Founded => TrustOutcome::Founded {
                 generation: self.newest_generation(),
             },
+            TrustReply::Login(changed) => TrustOutcome::Login(Arc::clone(changed)),
+            TrustReply::WebRootSet => TrustOutcome::WebRootSet,
             TrustReply::Invited(id) => TrustOutcome::Invited(invitation(id)),
             TrustReply::Admitted(id) => TrustOutcome::Admitted(invitation(id)),
             TrustReply::Renewed(identity) => TrustOutcome::Renewed(pass(identity)),
@@ -320,6 +351,15 @@ impl TrustPlan {
                 }
                 self.put(TrustRow::Authority(Arc::clone(authority)));
             }
+            TrustEvent::LoginChanged { old, new } => {
+                self.change_login(old.as_ref(), new.as_ref())?;
+            }
+            TrustEvent::WebRootSet { old, new } => {
+                if self.after.web_root != *old {
+                    return Err(TrustRejection::Moved);
+                }
+                self.put(TrustRow::WebRoot(Arc::clone(new)));
+            }
             TrustEvent::Invited(invitation) => {
                 let same_id = self.after.invitations.get(&invitation.id);
                 let known = same_id.or_else(|| self.after.invitation_with(&invitation.secret));
@@ -341,7 +381,9 @@ impl TrustPlan {
             }
             TrustEvent::Admitted(admitted) => self.admit(admitted, at, now, from)?,
             TrustEvent::PassChanged { old, new } => {
-                if self.after.pass(&new.identity) != old.as_ref() {
+                // A login that was added since the decision must end with the revocation, too.
+                let keeps_login = new.key.is_none() && self.after.login_of(&new.identity).is_some();
+                if self.after.pass(&new.identity) != old.as_ref() || keeps_login {
                     return Err(TrustRejection::Moved);
                 }
                 self.put(TrustRow::Pass(Arc::clone(new)));

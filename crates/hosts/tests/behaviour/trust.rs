@@ -1,6 +1,7 @@
 //! Who belongs to the cluster: authorities, invitations and passes.
 
 mod dns_keys;
+mod logins;
 mod new_nodes;
 mod passes;
 

@@ -12,7 +12,7 @@ use cluster::forward::{ReadError, WriteError};
 use cluster::peers::REMOVED;
 use hosts::error_chain::chain;
 use hosts::failover::FailoverRejection;
-use hosts::trust::TrustRejection;
+use hosts::trust::{LoginRejection, TrustRejection};
 use hosts::{
     Actor, HistoryUnavailable, HostLookupError, Rejection, Revision, SessionError, Timestamp,
 };
@@ -378,6 +378,7 @@ const fn trust_code(rejection: &TrustRejection) -> Code {
         | TrustRejection::Revoked { .. }
         | TrustRejection::KeyReplaced { .. } => Code::PermissionDenied,
         TrustRejection::ReservedName { .. } => Code::InvalidArgument,
+        TrustRejection::Login(rejection) => login_code(rejection),
         TrustRejection::InvitationUnknown => Code::NotFound,
         TrustRejection::AuthorityExists | TrustRejection::NameTaken { .. } => Code::AlreadyExists,
         TrustRejection::NoAuthority
@@ -388,6 +389,18 @@ const fn trust_code(rejection: &TrustRejection) -> Code {
         | TrustRejection::TooManyInvitations
         | TrustRejection::TooManyPasses => Code::ResourceExhausted,
         TrustRejection::NodeIdTaken { .. } | TrustRejection::Moved => Code::Aborted,
+    }
+}
+
+const fn login_code(rejection: &LoginRejection) -> Code {
+    use LoginRejection as Is;
+    match rejection {
+        Is::Taken(_) | Is::Revoked(_) => Code::AlreadyExists,
+        Is::NoAccount(_) | Is::NoToken(_) => Code::NotFound,
+        Is::TooManyAccounts | Is::TooManyTokens => Code::ResourceExhausted,
+        Is::NodeRole | Is::DomainNeedsEditor => Code::InvalidArgument,
+        Is::AccountChanged(_) => Code::Aborted,
+        Is::OutsideDomain { .. } | Is::OnlyNames(_) => Code::PermissionDenied,
     }
 }
 

@@ -28,7 +28,7 @@ use super::trust::{
 };
 use super::update::{UpdateRejectionShape, update_rejection_from, update_rejection_shape};
 use super::wire::{DecodeError, FieldError, Nothing, encoded, required, versioned};
-use super::{EDITS, EXACT, FAILOVER, FIRST, RECORDS, SNAPSHOTS, TRUST, WITHDRAWN};
+use super::{EDITS, EXACT, FAILOVER, FIRST, LOGINS, RECORDS, SNAPSHOTS, TRUST, WITHDRAWN};
 use crate::limits::COMMAND_BYTES_MAX;
 
 /// Encodes an answer for a peer.
@@ -44,6 +44,7 @@ pub fn encode_answer(answer: &Answer) -> Bytes {
             Outcome::Withdrawn => WITHDRAWN,
             Outcome::Trust(TrustOutcome::Revoked(ref pass)) => pass_format(pass),
             Outcome::Trust(TrustOutcome::KeyIssued(_)) => RECORDS,
+            Outcome::Trust(TrustOutcome::Login(_) | TrustOutcome::WebRootSet) => LOGINS,
             Outcome::Trust(_) => TRUST,
             Outcome::Judged(_) => FAILOVER,
         },
@@ -70,6 +71,7 @@ pub fn encode_rejection(rejection: &Rejection) -> Bytes {
             | Rejection::Overtaken { .. } => SNAPSHOTS,
             Rejection::RequestWithdrawn { .. } => WITHDRAWN,
             Rejection::Update(_) | Rejection::Trust(TrustRejection::ReservedName { .. }) => RECORDS,
+            Rejection::Trust(TrustRejection::Login(_)) => LOGINS,
             Rejection::Trust(_) => TRUST,
             Rejection::Failover(_) => FAILOVER,
             Rejection::Record(_) => RECORDS,

@@ -14,7 +14,9 @@ use super::host::{fields_format, host_format, host_id_bytes, host_id_from};
 use super::reply::{ReplyShape, reply_from, reply_shape};
 use super::trust::pass_format;
 use super::wire::{FieldError, array, id, id_bytes, required};
-use super::{EDITS, FAILOVER, FIRST, HISTORY, LEVEL, LINES, RECORDS, SNAPSHOTS, TRUST, WITHDRAWN};
+use super::{
+    EDITS, FAILOVER, FIRST, HISTORY, LEVEL, LINES, LOGINS, RECORDS, SNAPSHOTS, TRUST, WITHDRAWN,
+};
 
 /// A change: events that take effect together.
 #[derive(Clone, PartialEq, prost::Message)]
@@ -54,6 +56,7 @@ pub fn change_format(change: &Change) -> u32 {
         Reply::Edited(counts) => counts_format(counts.records).max(EDITS),
         Reply::Withdrawn => WITHDRAWN,
         Reply::Trust(TrustReply::KeyIssued(_)) => RECORDS,
+        Reply::Trust(TrustReply::Login(_) | TrustReply::WebRootSet) => LOGINS,
         Reply::Trust(_) => TRUST,
         Reply::Judged(_) => FAILOVER,
     };
@@ -79,6 +82,7 @@ pub fn change_format(change: &Change) -> u32 {
             let passes = old.iter().chain([new]);
             passes.map(|pass| pass_format(pass)).fold(TRUST, u32::max)
         }
+        Event::Trust(TrustEvent::LoginChanged { .. } | TrustEvent::WebRootSet { .. }) => LOGINS,
         Event::Trust(_) => TRUST,
         _ => FIRST,
     };

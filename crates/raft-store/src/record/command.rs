@@ -20,7 +20,7 @@ use super::snapshot::{label_from, label_text, snapshot_id_bytes, snapshot_id_fro
 use super::trust::{TrustCommandShape, trust_command_from, trust_command_shape};
 use super::update::{NameUpdateShape, name_update_from, name_update_shape};
 use super::wire::{DecodeError, FieldError, Nothing, encoded, list, required, versioned};
-use super::{EXACT, FAILOVER, FIRST, LINES, RECORDS, SNAPSHOTS, TRUST, WITHDRAWN};
+use super::{EXACT, FAILOVER, FIRST, LINES, LOGINS, RECORDS, SNAPSHOTS, TRUST, WITHDRAWN};
 use crate::limits::COMMAND_BYTES_MAX;
 
 /// The oldest format that supports a command. A leader that does not read it rejects the command.
@@ -59,6 +59,7 @@ pub fn command_format(command: &Command) -> u32 {
         | Command::RollBack { .. } => SNAPSHOTS,
         Command::Withdraw => WITHDRAWN,
         Command::UpdateNames(_) | Command::Trust(TrustCommand::IssueKey { .. }) => RECORDS,
+        Command::Trust(TrustCommand::Login(_) | TrustCommand::SetWebRoot(_)) => LOGINS,
         Command::Trust(_) => TRUST,
     }
 }

@@ -3,6 +3,7 @@
 mod answer;
 mod change;
 mod command;
+mod login;
 
 use std::sync::Arc;
 
@@ -22,6 +23,9 @@ pub(crate) use self::change::{
     trust_reply_shape,
 };
 pub(crate) use self::command::{TrustCommandShape, trust_command_from, trust_command_shape};
+use self::login::{
+    LoginShape, WebRootShape, login_from, login_shape, web_root_from, web_root_shape,
+};
 use super::change::{actor_from, ip_bytes, ip_from};
 use super::wire::{DecodeError, FieldError, array, encoded, id, id_bytes, message, required};
 use super::{PASS_ENDS, TRUST};
@@ -32,6 +36,8 @@ pub fn encode_trust_row(row: &TrustRow) -> Bytes {
     encoded(&RowShape {
         row: Some(match row {
             TrustRow::Authority(authority) => RowKind::Authority(authority_shape(authority)),
+            TrustRow::Login(login) => RowKind::Login(login_shape(login)),
+            TrustRow::WebRoot(root) => RowKind::WebRoot(web_root_shape(root)),
             TrustRow::Invitation(invitation) => RowKind::Invitation(invitation_shape(invitation)),
             TrustRow::Pass(pass) => RowKind::Pass(pass_shape(pass)),
         }),
@@ -48,6 +54,11 @@ pub fn decode_trust_row(bytes: &Bytes) -> Result<TrustRow, DecodeError> {
                 let authority = authority_from(&shape).map_err(|error| error.within("authority"));
                 TrustRow::Authority(Arc::new(authority?))
             }
+            RowKind::Login(shape) => {
+                let login = login_from(shape).map_err(|error| error.within("login"));
+                TrustRow::Login(Arc::new(login?))
+            }
+            RowKind::WebRoot(shape) => TrustRow::WebRoot(web_root_from(&shape)?),
             RowKind::Invitation(shape) => {
                 let invitation =
                     invitation_from(&shape).map_err(|error| error.within("invitation"));
@@ -64,7 +75,7 @@ pub fn decode_trust_row(bytes: &Bytes) -> Result<TrustRow, DecodeError> {
 
 #[derive(Clone, PartialEq, prost::Message)]
 struct RowShape {
-    #[prost(oneof = "RowKind", tags = "1, 2, 3")]
+    #[prost(oneof = "RowKind", tags = "1, 2, 3, 85, 86")]
     row: Option<RowKind>,
 }
 
@@ -76,6 +87,10 @@ enum RowKind {
     Invitation(InvitationShape),
     #[prost(message, tag = "3")]
     Pass(PassShape),
+    #[prost(message, tag = "85")]
+    Login(LoginShape),
+    #[prost(message, tag = "86")]
+    WebRoot(WebRootShape),
 }
 
 #[derive(Clone, PartialEq, prost::Message)]

@@ -10,7 +10,9 @@
 //! | `s/` + revision, 8 bytes | the named snapshot created at that revision |
 //! | `t/a` + generation, 4 bytes | a certificate authority |
 //! | `t/i` + invitation id, 16 bytes | an invitation |
+//! | `t/l` + hash of the name, 32 bytes | an account or a token |
 //! | `t/p` + hash of the identity, 16 bytes | the key that counts for an identity |
+//! | `t/w` | the root for browsers |
 //! | `u/` + revision, 8 bytes + host id, 16 bytes | the old record of a host in that snapshot |
 //! | `v/` + hash of the target, 16 bytes | a verdict |
 //!
@@ -72,6 +74,8 @@ impl StateKey {
             Self::Trust(TrustKey::Authority(generation)) => {
                 [b"t/a", &generation.to_be_bytes()[..]].concat()
             }
+            Self::Trust(TrustKey::Login(key)) => [b"t/l", &key.as_bytes()[..]].concat(),
+            Self::Trust(TrustKey::WebRoot) => b"t/w".to_vec(),
             Self::Trust(TrustKey::Invitation(id)) => {
                 [b"t/i", &id.as_u128().to_be_bytes()[..]].concat()
             }

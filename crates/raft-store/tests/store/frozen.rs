@@ -6,6 +6,7 @@ mod commands;
 mod dns;
 mod failover;
 mod files;
+mod logins;
 mod peer_messages;
 mod proposals;
 mod rejected;

@@ -6,6 +6,7 @@ use bytes::Bytes;
 use hosts::Timestamp;
 use hosts::trust::{TrustOutcome, TrustRejection};
 
+use super::login::{self, LoginChangedShape, LoginRejectionShape};
 use super::{
     InvitationShape, PassShape, actor_from, invitation_from, invitation_id_bytes,
     invitation_id_from, invitation_shape, ip_bytes, ip_from, name_from, name_text, pass_from,
@@ -15,7 +16,7 @@ use crate::record::wire::{FieldError, Nothing, required};
 
 #[derive(Clone, PartialEq, prost::Message)]
 pub(crate) struct TrustOutcomeShape {
-    #[prost(oneof = "OutcomeKind", tags = "1, 2, 3, 4, 5, 6, 70")]
+    #[prost(oneof = "OutcomeKind", tags = "1, 2, 3, 4, 5, 6, 70, 85, 86")]
     kind: Option<OutcomeKind>,
 }
 
@@ -36,11 +37,17 @@ enum OutcomeKind {
     InvitationCancelled(Bytes),
     #[prost(message, tag = "70")]
     KeyIssued(PassShape),
+    #[prost(message, tag = "85")]
+    Login(Box<LoginChangedShape>),
+    #[prost(message, tag = "86")]
+    WebRootSet(Nothing),
 }
 
 pub(crate) fn trust_outcome_shape(outcome: &TrustOutcome) -> TrustOutcomeShape {
     let kind = match outcome {
         TrustOutcome::Founded { generation } => OutcomeKind::Founded(*generation),
+        TrustOutcome::Login(changed) => OutcomeKind::Login(login::changed_shape(changed)),
+        TrustOutcome::WebRootSet => OutcomeKind::WebRootSet(Nothing {}),
         TrustOutcome::Invited(invitation) => OutcomeKind::Invited(invitation_shape(invitation)),
         TrustOutcome::Admitted(invitation) => OutcomeKind::Admitted(invitation_shape(invitation)),
         TrustOutcome::Renewed(pass) => OutcomeKind::Renewed(pass_shape(pass)),
@@ -66,6 +73,8 @@ pub(crate) fn trust_outcome_from(
     };
     Ok(match required("kind", kind)? {
         OutcomeKind::Founded(generation) => TrustOutcome::Founded { generation },
+        OutcomeKind::Login(shape) => TrustOutcome::Login(login::changed_from(*shape)?),
+        OutcomeKind::WebRootSet(Nothing {}) => TrustOutcome::WebRootSet,
         OutcomeKind::Invited(shape) => TrustOutcome::Invited(invitation("invited", &shape)?),
         OutcomeKind::Admitted(shape) => TrustOutcome::Admitted(invitation("admitted", &shape)?),
         OutcomeKind::Renewed(shape) => TrustOutcome::Renewed(pass("renewed", &shape)?),
@@ -81,7 +90,7 @@ pub(crate) fn trust_outcome_from(
 pub(crate) struct TrustRejectionShape {
     #[prost(
         oneof = "RejectionKind",
-        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 70"
+        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 70, 85"
     )]
     kind: Option<RejectionKind>,
 }
@@ -120,6 +129,8 @@ enum RejectionKind {
     Moved(Nothing),
     #[prost(string, tag = "70")]
     ReservedName(String),
+    #[prost(message, tag = "85")]
+    Login(LoginRejectionShape),
 }
 
 #[derive(Clone, PartialEq, prost::Message)]
@@ -136,6 +147,7 @@ struct UsedShape {
 pub(crate) fn trust_rejection_shape(rejection: &TrustRejection) -> TrustRejectionShape {
     let kind = match rejection {
         TrustRejection::Forbidden { by } => RejectionKind::Forbidden(by.to_string()),
+        TrustRejection::Login(rejection) => RejectionKind::Login(login::rejection_shape(rejection)),
         TrustRejection::NoAuthority => RejectionKind::NoAuthority(Nothing {}),
         TrustRejection::AuthorityExists => RejectionKind::AuthorityExists(Nothing {}),
         TrustRejection::TooManyAuthorities => RejectionKind::TooManyAuthorities(Nothing {}),
@@ -172,6 +184,7 @@ pub(crate) fn trust_rejection_from(
         RejectionKind::Forbidden(by) => TrustRejection::Forbidden {
             by: actor_from("forbidden", &by)?,
         },
+        RejectionKind::Login(shape) => TrustRejection::Login(login::rejection_from(&shape)?),
         RejectionKind::NoAuthority(Nothing {}) => TrustRejection::NoAuthority,
         RejectionKind::AuthorityExists(Nothing {}) => TrustRejection::AuthorityExists,
         RejectionKind::TooManyAuthorities(Nothing {}) => TrustRejection::TooManyAuthorities,

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use hosts::trust::{Admitted, TrustEvent, TrustReply};
 
+use super::login::{self, LoginChangedShape, LoginMove, WebRootMove};
 use super::{
     AuthorityShape, InvitationShape, PassShape, actor_from, authority_from, authority_shape,
     hash_bytes, hash_from, invitation_from, invitation_id_bytes, invitation_id_from,
@@ -15,7 +16,7 @@ use crate::record::wire::{FieldError, Nothing, required};
 
 #[derive(Clone, PartialEq, prost::Message)]
 pub(crate) struct TrustEventShape {
-    #[prost(oneof = "EventKind", tags = "1, 2, 3, 4, 5")]
+    #[prost(oneof = "EventKind", tags = "1, 2, 3, 4, 5, 85, 86")]
     kind: Option<EventKind>,
 }
 
@@ -31,6 +32,10 @@ enum EventKind {
     Admitted(AdmittedShape),
     #[prost(message, tag = "5")]
     PassChanged(PassMove),
+    #[prost(message, tag = "85")]
+    LoginChanged(Box<LoginMove>),
+    #[prost(message, tag = "86")]
+    WebRootSet(WebRootMove),
 }
 
 #[derive(Clone, PartialEq, prost::Message)]
@@ -66,6 +71,14 @@ pub(crate) fn trust_event_shape(event: &TrustEvent) -> TrustEventShape {
         TrustEvent::AuthorityAdded(authority) => {
             EventKind::AuthorityAdded(authority_shape(authority))
         }
+        TrustEvent::LoginChanged { old, new } => EventKind::LoginChanged(Box::new(LoginMove {
+            old: old.as_deref().map(login::login_shape),
+            new: new.as_deref().map(login::login_shape),
+        })),
+        TrustEvent::WebRootSet { old, new } => EventKind::WebRootSet(WebRootMove {
+            old: old.as_deref().map(login::web_root_shape),
+            new: Some(login::web_root_shape(new)),
+        }),
         TrustEvent::Invited(invitation) => EventKind::Invited(invitation_shape(invitation)),
         TrustEvent::InvitationDropped { old, reason } => {
             EventKind::InvitationDropped(DroppedShape {
@@ -104,6 +117,21 @@ pub(crate) fn trust_event_from(
             let authority = authority.map_err(|error| error.within("authority_added"))?;
             TrustEvent::AuthorityAdded(Arc::new(authority))
         }
+        EventKind::LoginChanged(moved) => {
+            let LoginMove { old, new } = *moved;
+            let read = |shape| {
+                let login = login::login_from(shape).map(Arc::new);
+                login.map_err(|error| error.within("login_changed"))
+            };
+            TrustEvent::LoginChanged {
+                old: old.map(read).transpose()?,
+                new: new.map(read).transpose()?,
+            }
+        }
+        EventKind::WebRootSet(WebRootMove { old, new }) => TrustEvent::WebRootSet {
+            old: old.as_ref().map(login::web_root_from).transpose()?,
+            new: login::web_root_from(&required("web_root_set.new", new)?)?,
+        },
         EventKind::Invited(shape) => {
             let invitation = invitation_from(&shape).map_err(|error| error.within("invited"))?;
             TrustEvent::Invited(Arc::new(invitation))
@@ -140,7 +168,7 @@ pub(crate) fn trust_event_from(
 
 #[derive(Clone, PartialEq, prost::Message)]
 pub(crate) struct TrustReplyShape {
-    #[prost(oneof = "ReplyKind", tags = "1, 2, 3, 4, 5, 6, 70")]
+    #[prost(oneof = "ReplyKind", tags = "1, 2, 3, 4, 5, 6, 70, 85, 86")]
     kind: Option<ReplyKind>,
 }
 
@@ -160,11 +188,17 @@ enum ReplyKind {
     InvitationCancelled(Bytes),
     #[prost(string, tag = "70")]
     KeyIssued(String),
+    #[prost(message, tag = "85")]
+    Login(Box<LoginChangedShape>),
+    #[prost(message, tag = "86")]
+    WebRootSet(Nothing),
 }
 
 pub(crate) fn trust_reply_shape(reply: &TrustReply) -> TrustReplyShape {
     let kind = match reply {
         TrustReply::Founded => ReplyKind::Founded(Nothing {}),
+        TrustReply::Login(changed) => ReplyKind::Login(login::changed_shape(changed)),
+        TrustReply::WebRootSet => ReplyKind::WebRootSet(Nothing {}),
         TrustReply::Invited(id) => ReplyKind::Invited(invitation_id_bytes(*id)),
         TrustReply::Admitted(id) => ReplyKind::Admitted(invitation_id_bytes(*id)),
         TrustReply::Renewed(identity) => ReplyKind::Renewed(identity.to_string()),
@@ -182,6 +216,8 @@ pub(crate) fn trust_reply_from(
 ) -> Result<TrustReply, FieldError> {
     Ok(match required("kind", kind)? {
         ReplyKind::Founded(Nothing {}) => TrustReply::Founded,
+        ReplyKind::Login(shape) => TrustReply::Login(login::changed_from(*shape)?),
+        ReplyKind::WebRootSet(Nothing {}) => TrustReply::WebRootSet,
         ReplyKind::Invited(id) => TrustReply::Invited(invitation_id_from("invited", &id)?),
         ReplyKind::Admitted(id) => TrustReply::Admitted(invitation_id_from("admitted", &id)?),
         ReplyKind::Renewed(identity) => TrustReply::Renewed(actor_from("renewed", &identity)?),

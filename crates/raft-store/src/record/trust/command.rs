@@ -5,6 +5,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use hosts::trust::{Applicant, InvalidKeyName, NewInvitation, TrustCommand};
 
+use super::login::{self, LoginCommandShape, WebRootShape};
 use super::{
     actor_from, certificate_from, hash_bytes, hash_from, invitation_id_bytes, invitation_id_from,
     name_from, name_text, purpose_from, purpose_number,
@@ -13,7 +14,7 @@ use crate::record::wire::{FieldError, required};
 
 #[derive(Clone, PartialEq, prost::Message)]
 pub(crate) struct TrustCommandShape {
-    #[prost(oneof = "Kind", tags = "1, 2, 3, 4, 5, 6, 70")]
+    #[prost(oneof = "Kind", tags = "1, 2, 3, 4, 5, 6, 70, 85, 86")]
     kind: Option<Kind>,
 }
 
@@ -33,6 +34,10 @@ enum Kind {
     CancelInvitation(Bytes),
     #[prost(message, tag = "70")]
     IssueKey(IssueKeyShape),
+    #[prost(message, tag = "85")]
+    Login(LoginCommandShape),
+    #[prost(message, tag = "86")]
+    SetWebRoot(WebRootShape),
 }
 
 #[derive(Clone, PartialEq, prost::Message)]
@@ -96,6 +101,8 @@ pub(crate) fn trust_command_shape(command: &TrustCommand) -> TrustCommandShape {
                     .collect(),
             })
         }
+        TrustCommand::Login(command) => Kind::Login(login::command_shape(command)),
+        TrustCommand::SetWebRoot(root) => Kind::SetWebRoot(login::web_root_shape(root)),
         TrustCommand::Invite(NewInvitation {
             purpose,
             name,
@@ -147,6 +154,10 @@ pub(crate) fn trust_command_from(
                     .collect::<Result<_, _>>()?,
             }
         }
+        Kind::Login(shape) => {
+            TrustCommand::Login(login::command_from(shape).map_err(|error| error.within("login"))?)
+        }
+        Kind::SetWebRoot(shape) => TrustCommand::SetWebRoot(login::web_root_from(&shape)?),
         Kind::Invite(InviteShape {
             purpose,
             name,

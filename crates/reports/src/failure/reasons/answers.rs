@@ -75,6 +75,12 @@ pub const NO_PAGE: FailureReason = row(
     Exit::NotFound,
     "add the table [web] with `listen = \"[::]:8053\"` to the configuration of a node, and restart it",
 );
+/// The cluster has no root certificate for browsers.
+pub const NO_WEB_ROOT: FailureReason = row(
+    "NO_WEB_ROOT",
+    Exit::NotFound,
+    "create it with `router-hosts web trust`",
+);
 /// A change was sent and not answered: it may have been applied.
 pub const OUTCOME_UNKNOWN: FailureReason = row("OUTCOME_UNKNOWN", Exit::OutcomeUnknown, SEE_STATUS);
 /// An argument is not valid; nothing was sent.
@@ -220,6 +226,39 @@ pub(in crate::failure) const ANSWERED: &[FailureReason] = &[
     row("TOO_MANY_INVITATIONS", Exit::Failed, "").settled(),
     row("NAME_TAKEN", Exit::Conflict, "").settled(),
     row("RESERVED_NAME", Exit::Usage, "").settled(),
+    row(
+        "ACCOUNT_NOT_FOUND",
+        Exit::NotFound,
+        "see `router-hosts user list`",
+    )
+    .settled(),
+    row(
+        "TOKEN_NOT_FOUND",
+        Exit::NotFound,
+        "see `router-hosts token list`",
+    )
+    .settled(),
+    row(
+        "TOO_MANY_ACCOUNTS",
+        Exit::Failed,
+        "remove one with `router-hosts user remove`",
+    )
+    .settled(),
+    row(
+        "TOO_MANY_TOKENS",
+        Exit::Failed,
+        "revoke one with `router-hosts token revoke`; those that have expired count, too",
+    )
+    .settled(),
+    NO_WEB_ROOT,
+    row("INVALID_ROLE", Exit::Usage, "").settled(),
+    row("ACCOUNT_CHANGED", Exit::Conflict, "").settled(),
+    row(
+        "OUTSIDE_DOMAIN",
+        Exit::NotPermitted,
+        "use a token without a domain for this change",
+    )
+    .settled(),
     row("REVOKED", Exit::NotPermitted, "").settled(),
     row("KEY_REPLACED", Exit::NotPermitted, "").settled(),
     row("TOO_MANY_PASSES", Exit::Failed, "").settled(),
