@@ -5,7 +5,7 @@ use std::error::Error;
 use std::path::Path;
 use std::{env, fs};
 
-const FILES: [&str; 9] = [
+const FILES: [&str; 10] = [
     "router_hosts/v1/hosts.proto",
     "router_hosts/history/v1/history.proto",
     "router_hosts/failover/v1/failover.proto",
@@ -13,6 +13,7 @@ const FILES: [&str; 9] = [
     "router_hosts/session/v1/session.proto",
     "router_hosts/cluster/v1/cluster.proto",
     "router_hosts/certificates/v1/certificates.proto",
+    "router_hosts/access/v1/access.proto",
     "router_hosts/peer/v1/peer.proto",
     "router_hosts/join/v1/join.proto",
 ];

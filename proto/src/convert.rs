@@ -3,6 +3,7 @@
 //! Messages are destructured, so that a new field does not compile until it is handled here. Input is parsed into a
 //! `hosts` type or rejected with an [`InvalidMessage`] that names the field; output conversions cannot fail.
 
+mod access;
 mod change;
 mod edits;
 mod failover;
@@ -18,6 +19,7 @@ mod time;
 
 use thiserror::Error;
 
+pub use access::{InvalidLogin, login_command, login_to_wire};
 pub use change::{FindRevision, ListChanges, ReceivedChange, WatchChanges, change_to_wire};
 pub use edits::{InvalidEdits, edits_from_wire};
 pub use failover::{Explain, FailoverFilter, ShowFailover, names_to_wire};

@@ -3,7 +3,8 @@
 //! Messages and services are generated from the `.proto` files beside this crate. [`v1`] is compatible with clients of
 //! the earlier single server; [`history`], [`session`], [`cluster`] and [`certificates`] add snapshots and changes,
 //! edit sessions, the status and members of the cluster, and revocation. [`failover`] has the failover names,
-//! [`records`] the DNS records, [`peer`] the calls between nodes, and [`join`] those of new members.
+//! [`records`] the DNS records, [`access`] accounts and tokens, [`peer`] the calls between nodes, and [`join`] those of
+//! new members.
 //!
 //! Only [`convert`] uses both these types and those of `hosts`. [`happy_eyeballs`]
 //! connects to a node that has several addresses.
@@ -11,6 +12,7 @@
 pub mod convert;
 pub mod happy_eyeballs;
 
+pub use generated::access::v1 as access;
 pub use generated::certificates::v1 as certificates;
 pub use generated::cluster::v1 as cluster;
 pub use generated::failover::v1 as failover;
@@ -32,6 +34,11 @@ mod generated {
     )]
     pub mod v1 {
         tonic::include_proto!("router_hosts.v1");
+    }
+    pub mod access {
+        pub mod v1 {
+            tonic::include_proto!("router_hosts.access.v1");
+        }
     }
     pub mod certificates {
         pub mod v1 {

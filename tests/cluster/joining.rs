@@ -26,6 +26,7 @@ use crate::support::{
 };
 
 mod leaving;
+mod page;
 
 /// Above the timeout of `cluster join`.
 const LIMIT: Duration = Duration::from_secs(90);

@@ -1,5 +1,6 @@
 //! The page and the JSON API, through curl: the port, signing in, and refusals.
 
+mod access;
 mod curl;
 mod events;
 mod routes;

@@ -2,6 +2,8 @@
 
 use crate::support::{CallerIdentity, Cluster, add, chunks, reason, update};
 use hosts::Role;
+use proto::access::access_service_client::AccessServiceClient;
+use proto::access::{ChangeLoginRequest, GetWebRootRequest, ListLoginsRequest};
 use proto::certificates::certificate_service_client::CertificateServiceClient;
 use proto::certificates::{
     CancelInvitationRequest, CreateDnsKeyRequest, DiscoverRequest, GetDnsKeyRequest, ListRequest,
@@ -39,7 +41,7 @@ use tonic_reflection::pb::v1::server_reflection_client::ServerReflectionClient;
 use tonic_reflection::pb::v1alpha::server_reflection_client as v1alpha;
 
 /// Methods for reading.
-const READS: [&str; 17] = [
+const READS: [&str; 18] = [
     "get",
     "list",
     "search",
@@ -57,6 +59,7 @@ const READS: [&str; 17] = [
     "list_sessions",
     "renew",
     "discover",
+    "get_web_root",
 ];
 const WRITES: [&str; 15] = [
     "add",
@@ -75,7 +78,7 @@ const WRITES: [&str; 15] = [
     "get_session",
     "diff_session",
 ];
-const MANAGES: [&str; 10] = [
+const MANAGES: [&str; 12] = [
     "create_dns_key",
     "get_dns_key",
     "break_session",
@@ -85,6 +88,8 @@ const MANAGES: [&str; 10] = [
     "invite",
     "revoke",
     "list access",
+    "list_logins",
+    "change_login",
     "cancel_invitation",
 ];
 const PEERS: [&str; 19] = [
@@ -163,6 +168,7 @@ pub(crate) async fn call_all(channel: Channel) -> BTreeMap<&'static str, Result<
     let mut history = HistoryServiceClient::new(channel.clone());
     let mut sessions = SessionServiceClient::new(channel.clone());
     let mut certificates = CertificateServiceClient::new(channel.clone());
+    let mut access = AccessServiceClient::new(channel.clone());
     let mut join = JoinServiceClient::new(channel.clone());
     let mut probes = HealthClient::new(channel.clone());
     let mut reflection = ServerReflectionClient::new(channel.clone());
@@ -331,6 +337,22 @@ pub(crate) async fn call_all(channel: Channel) -> BTreeMap<&'static str, Result<
         (
             "get_dns_key",
             done(certificates.get_dns_key(GetDnsKeyRequest::default()).await),
+        ),
+        (
+            "get_web_root",
+            done(
+                access
+                    .get_web_root(GetWebRootRequest { create: false })
+                    .await,
+            ),
+        ),
+        (
+            "list_logins",
+            done(access.list_logins(ListLoginsRequest::default()).await),
+        ),
+        (
+            "change_login",
+            done(access.change_login(ChangeLoginRequest::default()).await),
         ),
         ("list access", done(certificates.list(ListRequest {}).await)),
         (

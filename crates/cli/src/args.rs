@@ -17,6 +17,7 @@ pub(crate) mod history;
 pub(crate) mod host;
 mod host_ref;
 pub(crate) mod import_format;
+pub(crate) mod login;
 pub(crate) mod record;
 pub(crate) mod session;
 pub(crate) mod short_form;
@@ -141,6 +142,12 @@ pub(crate) enum Command {
     #[cfg(feature = "node")]
     #[command(subcommand, after_help = "Example:\n  router-hosts alarm test")]
     Alarm(Alarm),
+    /// Manage the accounts of the page
+    #[command(subcommand, after_help = login::USER_HELP)]
+    User(login::User),
+    /// Manage the tokens of the JSON API
+    #[command(subcommand, after_help = login::TOKEN_HELP)]
+    Token(login::Token),
     /// Show and revoke certificates
     #[command(subcommand, after_help = "Example:\n  router-hosts cert show")]
     Cert(cert::Cert),

@@ -17,6 +17,7 @@ mod host;
 mod join;
 #[cfg(feature = "node")]
 mod leave;
+mod login;
 mod man;
 #[cfg(feature = "node")]
 mod new_node;
@@ -123,6 +124,12 @@ pub(crate) fn run(Cli { global, command }: Cli) -> ExitCode {
         }),
         Command::Watch(command) => with_client(&global, is_read, async |client, output| {
             history::watch(command, client, output).await
+        }),
+        Command::User(command) => with_client(&global, is_read, async |client, output| {
+            login::user(command, client, output).await
+        }),
+        Command::Token(command) => with_client(&global, is_read, async |client, output| {
+            login::token(command, client, output).await
         }),
         Command::Cert(Cert::Show) => {
             let settings = settings(&global);

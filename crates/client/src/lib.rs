@@ -25,6 +25,7 @@ mod import;
 pub mod join;
 mod known_nodes;
 mod learned;
+mod logins;
 mod members;
 mod node_client;
 pub mod output;

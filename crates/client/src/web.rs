@@ -17,10 +17,30 @@ impl Client {
     /// # Errors
     /// No such node serves a page, or it does not answer.
     pub async fn sign_in_link(&mut self, node: Option<&str>) -> Result<SignInLink, Failure> {
+        self.link(node, "").await
+    }
+
+    /// Creates a link that sets the password of `account`, on any node that serves a page. Needs the role admin.
+    ///
+    /// # Errors
+    /// No node serves a page, or the account has a password.
+    pub async fn password_link(&mut self, account: &str) -> Result<SignInLink, Failure> {
+        self.link(None, account).await
+    }
+
+    /// Checks that a node serves a page.
+    ///
+    /// # Errors
+    /// None does.
+    pub async fn check_page(&mut self) -> Result<(), Failure> {
+        with_page(&self.status_without_hashes().await?, None).map(drop)
+    }
+
+    async fn link(&mut self, node: Option<&str>, account: &str) -> Result<SignInLink, Failure> {
         let status = self.status_without_hashes().await?;
         let node = with_page(&status, node)?;
         if node.id == status.answered_by {
-            return self.create_link().await;
+            return self.create_link(account).await;
         }
         let address = node
             .address
@@ -28,14 +48,15 @@ impl Client {
             .map_err(|_| malformed("the address of a node is not valid"))?;
         let configured = mem::replace(&mut self.endpoints, vec![address]);
         let connected = self.connected.take();
-        let link = self.create_link().await;
+        let link = self.create_link(account).await;
         (self.endpoints, self.connected) = (configured, connected);
         link
     }
 
-    async fn create_link(&mut self) -> Result<SignInLink, Failure> {
+    async fn create_link(&mut self, account: &str) -> Result<SignInLink, Failure> {
         let call = async |channel, attempt| {
-            let request = request(pb::CreateSignInLinkRequest {}, None, attempt)?;
+            let account = account.to_owned();
+            let request = request(pb::CreateSignInLinkRequest { account }, None, attempt)?;
             Service::new(channel).create_sign_in_link(request).await
         };
         let answer = self

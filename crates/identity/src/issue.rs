@@ -6,6 +6,7 @@
 //! [`Authority::issue_client`] also create the key, ECDSA on P-256, for tests. Only [`write_private`] touches
 //! a disk.
 
+mod page;
 mod parameters;
 mod private_file;
 mod request;
@@ -26,6 +27,7 @@ use rustls_pki_types::pem::PemObject;
 use rustls_pki_types::{CertificateDer, UnixTime};
 use thiserror::Error;
 
+pub use page::{PAGE_VALID, cross_certificates, new_web_root};
 pub use private_file::{WriteError, write_private};
 pub use request::{OwnKey, RequestedKey};
 

@@ -2,6 +2,7 @@
 //!
 //! [`auth`] has the table of permissions, [`grpc_status`] the mapping from errors to status codes.
 
+pub mod access;
 mod address_warnings;
 pub mod auth;
 mod bulk;

@@ -8,7 +8,7 @@
 //! | `MEMBER` | the place in the cluster, after `cluster init` or `cluster join` | `config::member_file` |
 //! | `VOTE_FOLDER` | the folder with the third vote | `config::vote_folder` |
 //! | `WEB_KEY` | signs the cookies of the page | `server::web` |
-//! | `pki/` | certificate, key, authorities; on voters also their keys | `setup`, `certificates`, `join::own_files` |
+//! | `pki/` | certificate, key, authorities; on voters also their keys, and the certificate of the page | `setup`, `certificates`, `join::own_files`, `server::web` |
 //! | `saved-hosts-*` | the hosts before the node took the leader's state | `server::saved_hosts` |
 //! | `TOLD` | hashes of the file that the hooks last ran for, and of the hooks | `publish::hooks` |
 //! | `ALARMS` | the alarms that hooks have reported as begun | `publish::hooks::alarms` |

@@ -4,6 +4,7 @@ use crate::App;
 use crate::error::{ApiError, Refusal};
 use crate::extract::text_of;
 use crate::port::Peer;
+use crate::rate::Sender;
 use crate::session::{Proof, Session};
 use axum::extract::{Extension, Request, State};
 use axum::http::HeaderMap;
@@ -15,6 +16,7 @@ use reports::failure::{Failure, reasons};
 use serde::Serialize;
 use std::net::SocketAddr;
 use std::sync::Arc;
+use std::time::Duration;
 use utoipa::ToSchema;
 
 /// Who sends a request.
@@ -36,36 +38,82 @@ pub struct Caller {
 pub enum Credential {
     /// With a sign-in link.
     Link,
+    /// With the password of an account.
+    Password,
+    /// By the header of a proxy, which names an account.
+    Proxy,
     /// With a token.
     Token,
 }
 
-/// The caller of a request with these headers: by its token, else by its cookie. Event streams ask again and again.
-pub(crate) async fn identify(
+impl Caller {
+    /// The name of its account, if it has signed in with one.
+    pub(crate) fn account(&self) -> Option<&str> {
+        let is_account = matches!(self.credential, Credential::Password | Credential::Proxy);
+        is_account.then(|| self.actor.name.as_str())
+    }
+}
+
+/// How long an unknown token waits for a majority: as long as a change waits for a leader.
+const CATCH_UP_TIME: Duration = Duration::from_secs(3);
+
+/// The caller of a new request, which counts against its limit.
+pub(crate) async fn admit(
     app: &App,
     headers: &HeaderMap,
     remote: SocketAddr,
 ) -> Result<Caller, ApiError> {
-    let unknown = |why| ApiError::of(Refusal::UNAUTHENTICATED, why);
-    let (actor, key, credential) = match bearer(headers) {
-        Some(token) => {
-            let actor = app.settings.tokens.get(&token);
-            (
-                actor
-                    .ok_or_else(|| unknown("the token is not valid"))?
-                    .clone(),
-                None,
-                Credential::Token,
-            )
+    let refusal = match identify(app, headers, remote) {
+        Ok(caller) => {
+            app.requests.count(Sender::Caller(caller.actor.clone()))?;
+            return Ok(caller);
         }
-        None => match Session::of(app, headers) {
-            Some(Session {
-                actor,
-                proof: Proof::Key(key),
-                ..
-            }) => (actor, key, Credential::Link),
-            None => return Err(unknown("the request has no token and no valid session")),
-        },
+        Err(refusal) => refusal,
+    };
+    app.requests.count(Sender::Unknown(remote.ip()))?;
+    if bearer(headers).is_none() {
+        return Err(refusal);
+    }
+    // Another node may have created the token a moment ago.
+    let is_current = app.node.catch_up(CATCH_UP_TIME).await;
+    identify(app, headers, remote).map_err(|refusal| match is_current {
+        true => refusal,
+        false => unknown("the token is not valid, or too new for this node, which has no majority"),
+    })
+}
+
+/// The caller of a request with these headers: by its token, else by the header of a proxy, else by its cookie. Event
+/// streams ask again and again.
+pub(crate) fn identify(
+    app: &App,
+    headers: &HeaderMap,
+    remote: SocketAddr,
+) -> Result<Caller, ApiError> {
+    let state = app.node.state();
+    let account = |name: &str| state.login(name).filter(|login| login.version().is_some());
+    let (actor, key, credential) = if let Some(token) = bearer(headers) {
+        let actor = match (app.settings.tokens.get(&token), state.token(&token)) {
+            (Some(actor), _) => actor,
+            (None, Some(login)) if !login.has_ended(app.node.now()) => &login.identity,
+            (None, Some(_)) => return Err(unknown("the token has expired")),
+            (None, None) => return Err(unknown("the token is not valid")),
+        };
+        (actor.clone(), None, Credential::Token)
+    } else if let Some(login) = app.settings.proxy.user(headers).and_then(account) {
+        (login.identity.clone(), None, Credential::Proxy)
+    } else {
+        let session = Session::of(app, headers);
+        let session =
+            session.ok_or_else(|| unknown("the request has no token and no valid session"))?;
+        match session.proof {
+            Proof::Key(key) => (session.actor, key, Credential::Link),
+            Proof::Version(version) => {
+                let login = account(session.actor.name.as_str());
+                let login = login.filter(|login| login.version() == Some(version));
+                let login = login.ok_or_else(|| unknown("the session has ended"))?;
+                (login.identity.clone(), None, Credential::Password)
+            }
+        }
     };
     if !app.node.counts(&actor, key.as_ref()) {
         return Err(unknown("the access of this caller is revoked"));
@@ -76,6 +124,10 @@ pub(crate) async fn identify(
         remote,
         credential,
     })
+}
+
+fn unknown(why: &str) -> ApiError {
+    ApiError::of(Refusal::UNAUTHENTICATED, why)
 }
 
 /// The hash of the token. Other schemes may be those of a proxy.
@@ -96,7 +148,7 @@ pub(crate) async fn guard(
     next: Next,
 ) -> Result<Response, ApiError> {
     let (mut head, body) = request.into_parts();
-    let caller = identify(&app, &head.headers, peer.remote).await?;
+    let caller = admit(&app, &head.headers, peer.remote).await?;
     if rank(caller.actor.role) < rank(least) {
         let message = format!(
             "{} may not do this: it needs the role {least}",
@@ -123,3 +175,6 @@ const fn rank(role: Role) -> u8 {
         Role::Admin => 3,
     }
 }
+
+#[cfg(test)]
+mod tests;

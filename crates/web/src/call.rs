@@ -10,6 +10,7 @@ use axum::http::{self, HeaderMap};
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use hosts::{RequestId, Revision};
+use proto::access::access_service_client::AccessServiceClient;
 use proto::certificates::certificate_service_client::CertificateServiceClient;
 use proto::cluster::WaitPublishedRequest;
 use proto::cluster::cluster_service_client::ClusterServiceClient;
@@ -123,6 +124,10 @@ impl Call {
 
     pub(crate) fn cluster(&self) -> ClusterServiceClient<Services> {
         ClusterServiceClient::new(self.services.clone())
+    }
+
+    pub(crate) fn access(&self) -> AccessServiceClient<Services> {
+        AccessServiceClient::new(self.services.clone())
     }
 
     pub(crate) fn certificates(&self) -> CertificateServiceClient<Services> {

@@ -8,6 +8,7 @@ use proto::metadata::REQUEST_SINCE;
 use reports::failure::{Exit, Failure, FileLine, FileLines, chain, reasons};
 use serde::Serialize;
 use std::fmt::Display;
+use std::time::Duration;
 use tonic_types::StatusExt as _;
 use utoipa::ToSchema;
 
@@ -20,6 +21,8 @@ pub(crate) struct ApiError {
     field: Option<String>,
     /// After an unknown outcome, the log index for the retry.
     since: Option<u64>,
+    /// After how many seconds the request may be accepted.
+    retry_after: Option<u64>,
 }
 
 /// A reason that only HTTP has: its status, the exit status of such a failure, its code and its hint.
@@ -38,6 +41,48 @@ impl Refusal {
         Exit::NotPermitted,
         "LINK_UNKNOWN",
         "get a new link with `router-hosts web`",
+    );
+    pub(crate) const PASSWORD_LINK_UNKNOWN: Self = Self(
+        StatusCode::UNAUTHORIZED,
+        Exit::NotPermitted,
+        "LINK_UNKNOWN",
+        "ask an admin to reset the password, which gives a new link",
+    );
+    pub(crate) const WRONG_PASSWORD: Self = Self(
+        StatusCode::UNAUTHORIZED,
+        Exit::NotPermitted,
+        "WRONG_PASSWORD",
+        "try again, or ask an admin to reset the password",
+    );
+    pub(crate) const WRONG_CURRENT_PASSWORD: Self = Self(
+        StatusCode::FORBIDDEN,
+        Exit::NotPermitted,
+        "WRONG_PASSWORD",
+        "try again, or ask an admin to reset the password",
+    );
+    pub(crate) const INVALID_PASSWORD: Self = Self(
+        StatusCode::BAD_REQUEST,
+        Exit::Usage,
+        "INVALID_PASSWORD",
+        "choose another one, such as four random words",
+    );
+    pub(crate) const OTHER_ACCOUNT: Self = Self(
+        StatusCode::FORBIDDEN,
+        Exit::NotPermitted,
+        "OTHER_ACCOUNT",
+        "sign in with that account; an admin can reset its password",
+    );
+    pub(crate) const TOKEN_SHOWN: Self = Self(
+        StatusCode::CONFLICT,
+        Exit::Conflict,
+        "TOKEN_SHOWN",
+        "revoke the token, and create it again",
+    );
+    pub(crate) const TOO_MANY_REQUESTS: Self = Self(
+        StatusCode::TOO_MANY_REQUESTS,
+        Exit::Unavailable,
+        "TOO_MANY_REQUESTS",
+        "wait a moment, then try again",
     );
     pub(crate) const CROSS_ORIGIN: Self = Self(
         StatusCode::FORBIDDEN,
@@ -114,6 +159,14 @@ impl ApiError {
         Failure::of(reasons::INTERNAL, message).into()
     }
 
+    /// Says when the request may be accepted.
+    pub(crate) fn retry_after(mut self, wait: Duration) -> Self {
+        let seconds = wait.as_secs() + u64::from(wait.subsec_nanos() > 0);
+        self.failure.hint = Some(format!("try again in {seconds} s"));
+        self.retry_after = Some(seconds);
+        self
+    }
+
     pub(crate) fn has_reason(&self, reason: &str) -> bool {
         self.failure.reason == reason
     }
@@ -146,6 +199,7 @@ impl From<Failure> for ApiError {
             failure: Box::new(failure),
             field,
             since: None,
+            retry_after: None,
         }
     }
 }
@@ -270,6 +324,11 @@ impl IntoResponse for ApiError {
         let mut response = (self.status, axum::Json(ErrorBody { error })).into_response();
         if let Some(since) = self.since {
             response.headers_mut().insert(REQUEST_SINCE, since.into());
+        }
+        if let Some(seconds) = self.retry_after {
+            response
+                .headers_mut()
+                .insert(header::RETRY_AFTER, seconds.into());
         }
         if self.status == StatusCode::UNAUTHORIZED {
             response

@@ -101,7 +101,7 @@ async fn check(
         }
         Some(_) => {
             // Browsers send the cookie also for other ports of the machine, and so for sites in `origins`.
-            let headers = request.headers_mut();
+            let (headers, proxy) = (request.headers_mut(), &app.settings.proxy);
             let origin = text_of(headers, header::ORIGIN.as_str());
             if matches!(
                 text_of(headers, "sec-fetch-site").as_deref(),
@@ -109,7 +109,13 @@ async fn check(
             ) || origin.is_some_and(|origin| app.settings.origins.contains(&origin))
             {
                 headers.remove(header::COOKIE);
+                proxy.remove_user(headers);
             }
+            if !proxy.includes(peer.remote.ip()) {
+                proxy.remove_user(headers);
+            }
+            let remote = proxy.client(peer.remote, headers);
+            request.extensions_mut().insert(Peer { remote, ..peer });
             next.run(request).await
         }
     };

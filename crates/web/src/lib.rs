@@ -9,6 +9,7 @@
 //! ```
 #![forbid(unsafe_code)]
 
+mod account;
 mod auth;
 mod call;
 mod error;
@@ -18,7 +19,10 @@ mod front;
 mod live;
 #[cfg(test)]
 mod openapi;
+mod password;
 mod port;
+mod proxy;
+mod rate;
 mod reply;
 mod routes;
 mod session;
@@ -26,12 +30,16 @@ mod session;
 pub use auth::{Caller, Credential};
 pub use call::Services;
 pub use port::Io;
+pub use proxy::Proxy;
 
+use futures::future::BoxFuture;
 use futures::stream::BoxStream;
-use hosts::{Actor, Sha256, Timestamp};
+use hosts::{Actor, Projection, Sha256, Timestamp};
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
+use std::num::NonZeroU32;
 use std::sync::Arc;
+use std::time::Duration;
 use tokio::sync::Semaphore;
 use tokio_rustls::rustls::ServerConfig;
 use tokio_util::sync::CancellationToken;
@@ -46,6 +54,16 @@ pub trait Node: Send + Sync + 'static {
 
     /// Uses up a sign-in link. Returns who has created it, and with which key.
     fn redeem_link(&self, code: &str) -> Option<(Actor, Option<Sha256>)>;
+
+    /// The account whose password this link sets, and the version for which it counts.
+    fn password_link(&self, code: &str) -> Option<(Actor, u64)>;
+
+    /// The state that this node has applied, for its accounts and tokens.
+    fn state(&self) -> Arc<Projection>;
+
+    /// Waits until this node has applied all changes that are committed now. Returns whether a majority has confirmed
+    /// that within `time`.
+    fn catch_up(&self, time: Duration) -> BoxFuture<'_, bool>;
 
     /// Whether a request with this `Host` is meant for the node.
     fn is_own_host(&self, host: &str) -> bool;
@@ -75,6 +93,10 @@ pub struct Settings {
     pub tokens: BTreeMap<Sha256, Actor>,
     /// The sites whose scripts may call the API with a token.
     pub origins: Vec<String>,
+    /// Requests per second and caller; `None`: no limit.
+    pub rate: Option<NonZeroU32>,
+    /// The reverse proxies whose headers count.
+    pub proxy: Proxy,
     /// Maximum size of an imported file.
     pub import_bytes_max: usize,
 }
@@ -84,10 +106,26 @@ struct App {
     node: Arc<dyn Node>,
     settings: Settings,
     live: live::Live,
+    requests: rate::Requests,
+    passwords: password::Passwords,
     /// Limits the uploaded files that are in memory.
     imports: Arc<Semaphore>,
     /// Cancelled when the node stops.
     closing: CancellationToken,
+}
+
+impl App {
+    fn new(node: Arc<dyn Node>, settings: Settings, closing: CancellationToken) -> Self {
+        Self {
+            node,
+            requests: rate::Requests::new(settings.rate),
+            passwords: password::Passwords::default(),
+            settings,
+            live: live::Live::default(),
+            imports: Arc::new(Semaphore::new(IMPORTS_AT_ONCE)),
+            closing,
+        }
+    }
 }
 
 /// Answers the `incoming` connections until `closing`, and then lets open requests end.
@@ -97,13 +135,7 @@ pub async fn serve(
     incoming: BoxStream<'static, (Box<dyn Io>, SocketAddr)>,
     closing: CancellationToken,
 ) {
-    let app = Arc::new(App {
-        node,
-        settings,
-        live: live::Live::default(),
-        imports: Arc::new(Semaphore::new(IMPORTS_AT_ONCE)),
-        closing,
-    });
+    let app = Arc::new(App::new(node, settings, closing));
     tokio::select! {
         () = port::serve(&app, front::router(&app), incoming) => {}
         () = live::poll(&app) => {}

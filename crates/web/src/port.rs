@@ -38,7 +38,7 @@ pub(crate) struct Peer {
 /// The most open connections. Further ones are closed at once.
 const CONNECTIONS_MAX: usize = 64;
 
-/// The same for one address. A browser needs one or two.
+/// The same for one address, unless it is a proxy. A browser needs one or two.
 const PER_ADDRESS_MAX: usize = 16;
 
 /// The most open requests of an HTTP/2 connection.
@@ -76,7 +76,9 @@ pub(crate) async fn serve(
         while tasks.try_join_next().is_some() {}
         open.retain(|(_, task)| !task.is_finished());
         let of_address = open.iter().filter(|(ip, _)| *ip == remote.ip()).count();
-        if open.len() >= CONNECTIONS_MAX || of_address >= PER_ADDRESS_MAX {
+        let has_its_share =
+            of_address >= PER_ADDRESS_MAX && !app.settings.proxy.includes(remote.ip());
+        if open.len() >= CONNECTIONS_MAX || has_its_share {
             tracing::debug!(%remote, "too many connections to the page");
             continue;
         }

@@ -9,6 +9,7 @@ pub(crate) mod edits;
 pub(crate) mod events;
 pub(crate) mod failover;
 pub(crate) mod hosts;
+pub(crate) mod logins;
 pub(crate) mod members;
 pub(crate) mod records;
 pub(crate) mod sign_in;
@@ -105,6 +106,19 @@ routes! {
     ADMIN members::cancel_invitation,
     ADMIN members::list_certificates,
     ADMIN members::revoke,
+    ADMIN logins::list_users,
+    ADMIN logins::add_user,
+    ADMIN logins::update_user,
+    ADMIN logins::remove_user,
+    ADMIN logins::reset_password,
+    VIEWER logins::set_password,
+    ADMIN logins::list_tokens,
+    ADMIN logins::create_token,
+    ADMIN logins::update_token,
+    ADMIN logins::revoke_token,
+    VIEWER logins::show_root,
+    ADMIN logins::create_root,
+    VIEWER logins::download_root,
 }
 
 pub(crate) fn router(app: &Arc<App>) -> Router<Arc<App>> {

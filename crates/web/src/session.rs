@@ -21,6 +21,8 @@ pub(crate) struct Session {
 pub(crate) enum Proof {
     /// The key of the certificate that has created the sign-in link.
     Key(Option<Sha256>),
+    /// The version of the account. Its role may change.
+    Version(u64),
 }
 
 const HOUR: u64 = 60 * 60;
@@ -70,6 +72,7 @@ impl Session {
             ends,
         } = self;
         let proof = match proof {
+            Proof::Version(version) => format!("v{version}"),
             Proof::Key(key) => format!("k{}", key.map(|key| key.to_string()).unwrap_or_default()),
         };
         format!("{ends} {remember} {proof} {actor}")
@@ -82,6 +85,7 @@ impl Session {
         Some(Self {
             actor: actor.parse().ok()?,
             proof: match proof.split_at_checked(1)? {
+                ("v", digits) => Proof::Version(digits.parse().ok()?),
                 ("k", "") => Proof::Key(None),
                 ("k", digits) => Proof::Key(Some(hash(digits)?)),
                 _ => return None,

@@ -16,7 +16,7 @@ pub(super) const GROUPS: &[Group] = &[
     Group::named(
         "Operation",
         &[
-            "import", "web", "dns", "health", "alarm", "cert", "config", "serve",
+            "import", "web", "dns", "health", "alarm", "cert", "user", "token", "config", "serve",
         ],
     ),
     Group::named("Scripts", &["session", "watch", "completion", "man"]),

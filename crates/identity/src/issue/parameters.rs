@@ -47,7 +47,7 @@ pub(super) fn date(millis: u64) -> Result<OffsetDateTime, PkiError> {
         })
 }
 
-fn alternative_name(address: &str) -> Result<SanType, PkiError> {
+pub(super) fn alternative_name(address: &str) -> Result<SanType, PkiError> {
     if let Ok(ip) = address.parse::<IpAddr>() {
         return Ok(SanType::IpAddress(ip));
     }

@@ -43,11 +43,13 @@ pub fn may(role: Role, need: Permission) -> bool {
 
 /// Whether the leader takes `command` from a caller with this role. Nodes change only the trust table, for callers that
 /// they have verified, and can withdraw such a request. Which roles may change that table is decided with the command.
+/// Any account may change its own password.
 /// No role may send verdicts: the leader derives them from the opinions of the nodes.
 #[must_use]
 pub fn may_send(role: Role, command: &Command) -> bool {
     match command {
         Command::Trust(_) | Command::Withdraw if role == Role::Node => true,
+        Command::Trust(command) if command.is_own() => true,
         Command::Judge(_) => false,
         _ => may(role, Permission::Write),
     }

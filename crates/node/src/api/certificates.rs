@@ -177,7 +177,7 @@ impl CertificateApi {
     }
 
     /// Changes the trust table for the caller of `request`.
-    async fn write<M>(
+    pub(super) async fn write<M>(
         &self,
         request: Request<M>,
         by: Actor,
@@ -189,9 +189,8 @@ impl CertificateApi {
         let command = Arc::new(Command::Trust(command));
         let deadline = metadata::deadline(&metadata, limits::CALL_TIME);
         let write = self.hosts.write(&metadata, by, None, command, deadline);
-        write
-            .await?
-            .map_err(|error| grpc_status::write_failed(&error))
+        let written = write.await?;
+        written.map_err(|error| grpc_status::write_failed(&error))
     }
 
     /// Refuses a revocation that would lock out its caller or separate a member.

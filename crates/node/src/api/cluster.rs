@@ -1,5 +1,6 @@
 //! `router_hosts.cluster.v1.ClusterService`: the state of the cluster, its leader and its members.
 
+use super::access::without_password;
 use super::auth::{Permission, caller};
 use super::hosts::HostsApi;
 use super::sign_in_links::{LINK_TIME, SignIn, SignInLinks};
@@ -157,14 +158,29 @@ impl ClusterService for ClusterApi {
             WebState::Off => return Err(no_page("")),
             WebState::Problem(problem) => return Err(no_page(&format!(": {problem}"))),
         };
-        let key = auth::caller_key(&request)?;
-        let code = self
-            .links
-            .create(SignIn { actor, key }, self.cluster.clock.seed());
+        let create = |sign_in| self.links.create(sign_in, self.cluster.clock.seed());
+        let url = match request.get_ref().account.as_str() {
+            "" => {
+                let (key, version) = (auth::caller_key(&request)?, None);
+                format!(
+                    "{url}/#login={}",
+                    create(SignIn {
+                        actor,
+                        key,
+                        version
+                    })
+                )
+            }
+            name => {
+                let account = without_password(&self.hosts, &request, name).await?;
+                let name = account.actor.name.clone();
+                format!("{url}/#password={}&name={name}", create(account))
+            }
+        };
         let now = self.cluster.tls.borrow().now().as_millis();
         let end = Timestamp::from_millis(now + LINK_TIME.as_secs() * 1000);
         Ok(Response::new(CreateSignInLinkResponse {
-            url: format!("{url}/#login={code}"),
+            url,
             expires_at: Some(timestamp_to_wire(end)),
         }))
     }

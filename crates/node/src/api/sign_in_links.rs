@@ -17,6 +17,8 @@ pub struct SignIn {
     pub actor: Actor,
     /// The hash of the key in its certificate.
     pub key: Option<Sha256>,
+    /// If the link sets the password of the account `actor`: the version of that account.
+    pub version: Option<u64>,
 }
 
 #[derive(Debug)]
@@ -60,8 +62,18 @@ impl SignInLinks {
     /// Uses up the link with this code; `None` if there is none, or it has ended.
     pub fn redeem(&self, code: &str) -> Option<SignIn> {
         let (code, mut links) = (Sha256::of(code), self.open());
-        let index = links.iter().position(|link| link.code == code)?;
+        let index = links
+            .iter()
+            .position(|link| link.code == code && link.sign_in.version.is_none())?;
         links.remove(index).map(|link| link.sign_in)
+    }
+
+    /// The account whose password the link with this code sets, and its version. A new password raises that version,
+    /// which uses the link up.
+    pub fn for_password(&self, code: &str) -> Option<(Actor, u64)> {
+        let (code, links) = (Sha256::of(code), self.open());
+        let SignIn { actor, version, .. } = &links.iter().find(|link| link.code == code)?.sign_in;
+        Some((actor.clone(), (*version)?))
     }
 
     fn open(&self) -> MutexGuard<'_, VecDeque<Link>> {
@@ -77,7 +89,11 @@ mod tests {
 
     fn sign_in(actor: &str) -> SignIn {
         let (actor, key) = (actor.parse().unwrap(), None);
-        SignIn { actor, key }
+        SignIn {
+            actor,
+            key,
+            version: None,
+        }
     }
 
     #[tokio::test(start_paused = true)]

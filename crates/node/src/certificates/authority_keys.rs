@@ -172,6 +172,23 @@ impl AuthorityKeys {
         Ok(None)
     }
 
+    /// The authority that has issued the certificate of a node; `None` if this node lacks its key.
+    ///
+    /// # Errors
+    /// A key cannot be used.
+    pub fn issuer_of(
+        &self,
+        certificate: &CertificateDer<'_>,
+    ) -> Result<Option<Authority>, AuthorityKeyError> {
+        for path in self.files()? {
+            let authority = self.authority(&path)?;
+            if authority.has_issued(certificate) {
+                return Ok(Some(authority));
+            }
+        }
+        Ok(None)
+    }
+
     fn authority(&self, path: &Path) -> Result<Authority, AuthorityKeyError> {
         let content = fs::read_to_string(path).map_err(|cause| AuthorityKeyError::Read {
             path: path.to_owned(),

@@ -3,7 +3,9 @@
 use super::{Check, ConfigError};
 use hosts::{Hostname, Network};
 use serde::Deserialize;
+use std::num::NonZeroU32;
 use std::path::PathBuf;
+use tonic::codegen::http::HeaderName;
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -15,7 +17,16 @@ pub(super) struct WebTable {
     token_file: Option<PathBuf>,
     #[serde(default)]
     origins: Vec<String>,
+    cert: Option<PathBuf>,
+    key: Option<PathBuf>,
+    rate: Option<u32>,
+    #[serde(default)]
+    proxy: Vec<String>,
+    user_header: Option<String>,
 }
+
+/// Requests per second and caller.
+const RATE: u32 = 100;
 
 /// The settings of the page and the JSON API.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -30,6 +41,14 @@ pub struct WebConfig {
     pub token_file: Option<PathBuf>,
     /// The sites whose scripts may call the API with a token, such as `https://dash.lan:3000`.
     pub origins: Vec<String>,
+    /// The files with the certificate of the page and its key; `None`: the node provides one.
+    pub certificate: Option<(PathBuf, PathBuf)>,
+    /// Requests per second and caller; `None`: no limit.
+    pub rate: Option<NonZeroU32>,
+    /// The reverse proxies whose headers count.
+    pub proxy: Vec<Network>,
+    /// The header in which they name an account.
+    pub user_header: Option<String>,
 }
 
 impl Check<'_> {
@@ -40,6 +59,11 @@ impl Check<'_> {
             names,
             token_file,
             origins,
+            cert,
+            key,
+            rate,
+            proxy,
+            user_header,
         } = table;
         let networks = |texts: Vec<String>| {
             texts
@@ -56,7 +80,27 @@ impl Check<'_> {
             );
             return Err(self.invalid("web.origins", message));
         }
+        let certificate = match (cert, key) {
+            (Some(cert), Some(key)) => Some((self.resolve(cert), self.resolve(key))),
+            (None, None) => None,
+            _ => {
+                return Err(self.invalid(
+                    "web.cert",
+                    "set both `cert` and `key`, or neither".to_owned(),
+                ));
+            }
+        };
+        if let Some(name) = &user_header
+            && (proxy.is_empty() || HeaderName::try_from(name).is_err())
+        {
+            let message = "write the name of a header, such as Remote-User, and the address of its proxy in `proxy`";
+            return Err(self.invalid("web.user_header", message.to_owned()));
+        }
         Ok(WebConfig {
+            certificate,
+            rate: NonZeroU32::new(rate.unwrap_or(RATE)),
+            proxy: networks(proxy).map_err(|cause| self.invalid("web.proxy", cause.to_string()))?,
+            user_header,
             listen: self.listen_address("web.listen", listen)?,
             allow: allow.map_err(|cause| self.invalid("web.allow", cause.to_string()))?,
             names: names.map_err(|cause| self.invalid("web.names", cause.to_string()))?,

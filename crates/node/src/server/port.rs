@@ -3,6 +3,7 @@
 use super::core::Core;
 use super::failover::Checks;
 use super::hosts_file::HostsFile;
+use crate::api::access::AccessApi;
 use crate::api::auth;
 use crate::api::certificates::CertificateApi;
 use crate::api::cluster::ClusterApi;
@@ -26,6 +27,7 @@ use cluster::network::Listener;
 use cluster::tasks::{PartResult, Tasks};
 use identity::tls::Tls;
 use monitoring::http::{Calls, CountCalls, Sources};
+use proto::access::access_service_server::AccessServiceServer;
 use proto::certificates::certificate_service_server::CertificateServiceServer;
 use proto::cluster::cluster_service_server::ClusterServiceServer;
 use proto::failover::failover_service_server::FailoverServiceServer;
@@ -158,7 +160,13 @@ impl Apis {
         let records = RecordServiceServer::new(RecordApi(self.hosts.clone()))
             .max_decoding_message_size(limits::CLIENT_MESSAGE_BYTES_MAX);
         let records = LeaderProxy::new(records, &self.hosts);
+        let access = AccessServiceServer::new(AccessApi {
+            trust: self.certificates.clone(),
+            ca: self.cluster.enrolment.ca.clone(),
+        })
+        .max_decoding_message_size(limits::SMALL_REQUEST_BYTES_MAX);
         Routes::new(hosts)
+            .add_service(access)
             .add_service(history)
             .add_service(sessions)
             .add_service(cluster)

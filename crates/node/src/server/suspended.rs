@@ -29,6 +29,7 @@ use hosts::error_chain::chain;
 use hosts::memory::{self, OverMemory};
 use identity::tls::Tls;
 use identity::uri_name::Peer;
+use proto::access::access_service_server::AccessServiceServer;
 use proto::certificates::certificate_service_server::CertificateServiceServer;
 use proto::cluster::NodeStatus;
 use proto::cluster::cluster_service_server::ClusterServiceServer;
@@ -258,6 +259,7 @@ async fn serve(
         .add_service(cluster)
         .add_service(peer)
         .add_service(Forwarded::<HostsServiceServer<()>>::new(Arc::clone(&node)))
+        .add_service(Forwarded::<AccessServiceServer<()>>::new(Arc::clone(&node)))
         .add_service(Forwarded::<CertificateServiceServer<()>>::new(Arc::clone(
             &node,
         )))

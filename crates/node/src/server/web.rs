@@ -4,6 +4,7 @@
 //! stop the node.
 
 mod allow;
+mod certificate;
 mod secrets;
 
 use super::core::Core;
@@ -14,11 +15,14 @@ use crate::config::{Config, WebConfig};
 use crate::limits;
 use crate::seams::Seams;
 use allow::Allowed;
+use certificate::PageCertificate;
 use cluster::accept::{Connection, RevokedLater};
 use cluster::network::{Listener, Network};
+use cluster::reads::Reads;
 use cluster::tasks::PartResult;
+use futures::future::BoxFuture;
 use futures::{FutureExt as _, StreamExt as _, stream};
-use hosts::{Actor, Hostname, Sha256, Timestamp};
+use hosts::{Actor, Hostname, Projection, Sha256, Timestamp};
 use identity::uri_name::{Caller, Principal};
 use monitoring::cluster_status::{StatusCollector, WebState};
 use monitoring::http::{CountCalls, CountedService};
@@ -28,7 +32,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 use tonic::service::Routes;
 use tower::{Layer as _, ServiceExt as _};
@@ -44,6 +48,8 @@ pub(super) struct Page {
     cluster: Arc<StatusCollector>,
     routes: CountedService<Routes>,
     links: Arc<SignInLinks>,
+    reads: Reads,
+    certificate: Arc<PageCertificate>,
     /// Closes the ports, before the other parts stop.
     closing: CancellationToken,
 }
@@ -57,8 +63,13 @@ const ACCEPT_PAUSE: Duration = Duration::from_secs(1);
 impl Page {
     /// `None` without the table `[web]`.
     pub(super) fn new(core: &Core, config: &Config, seams: &Seams, apis: &Apis) -> Option<Self> {
+        let web = config.web.clone()?;
+        let cluster = Arc::clone(&apis.cluster.cluster);
+        let keys = apis.cluster.enrolment.authorities.keys.clone();
         Some(Self {
-            config: config.web.clone()?,
+            certificate: PageCertificate::new(cluster, web.clone(), keys, &config.data_dir),
+            reads: core.reads.clone(),
+            config: web,
             data_dir: config.data_dir.clone(),
             was_set_up: config.stage.is_some(),
             import_bytes_max: limits::import_bytes_max(core.memory.bytes()),
@@ -87,8 +98,11 @@ impl Page {
             let accepted = accept(&mut *listener, &mut allowed).await;
             Some((accepted, (listener, allowed)))
         });
-        let closing = self.closing.clone();
-        web::serve(self, settings, incoming.boxed(), closing).await;
+        let (closing, certificate) = (self.closing.clone(), Arc::clone(&self.certificate));
+        tokio::select! {
+            () = web::serve(self, settings, incoming.boxed(), closing) => {}
+            () = certificate.follow() => {}
+        }
     }
 
     /// Opens the port as soon as that is possible. Until then, the status of the node has the reason.
@@ -118,6 +132,11 @@ impl Page {
             Ok::<_, String>((tokens.unwrap_or_default(), secret))
         });
         let (tokens, secret) = read.await.map_err(|error| error.to_string())??;
+        // If the node cannot sign a certificate, its own will do, and `follow` logs the cause.
+        let refreshed = self.certificate.refresh().await;
+        if self.config.certificate.is_some() {
+            refreshed?;
+        }
         let listen = &self.config.listen;
         let closed =
             |cause| format!("cannot listen on {listen}: {cause}; see `listen` in the table [web]");
@@ -132,6 +151,11 @@ impl Page {
             secret,
             tokens,
             origins: self.config.origins.clone(),
+            rate: self.config.rate,
+            proxy: web::Proxy {
+                networks: self.config.proxy.clone(),
+                user_header: self.config.user_header.clone(),
+            },
             import_bytes_max: self.import_bytes_max,
         };
         Ok((settings, listener))
@@ -197,8 +221,21 @@ impl web::Node for Page {
     }
 
     fn redeem_link(&self, code: &str) -> Option<(Actor, Option<Sha256>)> {
-        let SignIn { actor, key } = self.links.redeem(code)?;
+        let SignIn { actor, key, .. } = self.links.redeem(code)?;
         Some((actor, key))
+    }
+
+    fn password_link(&self, code: &str) -> Option<(Actor, u64)> {
+        self.links.for_password(code)
+    }
+
+    fn state(&self) -> Arc<Projection> {
+        Arc::clone(&self.reads.local().projection)
+    }
+
+    fn catch_up(&self, time: Duration) -> BoxFuture<'_, bool> {
+        let read = self.reads.linearizable(Instant::now() + time);
+        read.map(|state| state.is_ok()).boxed()
     }
 
     fn is_own_host(&self, host: &str) -> bool {
@@ -208,7 +245,7 @@ impl web::Node for Page {
     }
 
     fn tls(&self) -> Arc<ServerConfig> {
-        self.cluster.tls.borrow().web_server()
+        self.certificate.server()
     }
 
     fn authority(&self) -> Sha256 {

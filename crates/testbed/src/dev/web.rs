@@ -65,7 +65,7 @@ pub(super) fn url(member: &Member) -> Option<String> {
 
 /// The table in the configuration of a node.
 pub(super) fn table(listen: &str) -> String {
-    format!("[web]\nlisten = \"{listen}\"\ntoken_file = \"../{TOKEN_FILE}\"\n\n")
+    format!("[web]\nlisten = \"{listen}\"\ntoken_file = \"../{TOKEN_FILE}\"\nrate = 0\n\n")
 }
 
 /// Prints a link that signs the admin in. The cluster is of use without its page, so a failure is only a note.

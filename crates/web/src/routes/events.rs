@@ -98,10 +98,7 @@ impl Reader {
         loop {
             if let Some(event) = self.ready.pop_front() {
                 let (app, caller) = (&self.call.app, &self.call.caller);
-                return match identify(app, &self.call.headers, caller.remote)
-                    .await?
-                    .actor
-                    == caller.actor
+                return match identify(app, &self.call.headers, caller.remote)?.actor == caller.actor
                 {
                     true => Ok(event),
                     false => Err(ApiError::of(

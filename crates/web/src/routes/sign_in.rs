@@ -1,17 +1,19 @@
 //! Signing in and out, and what else a client needs before it reads the cluster.
 
-use crate::auth::{Caller, Credential, identify};
+use crate::auth::{Caller, Credential, admit};
 use crate::error::{ApiError, Refusal};
 use crate::extract::{Json, NoOptions, Query};
 use crate::port::Peer;
+use crate::rate::Sender;
 use crate::reply::Reply;
 use crate::session::{Proof, Session};
-use crate::{App, files};
+use crate::{App, account, files};
 use axum::extract::{Extension, State};
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse as _, Response};
 use reports::web::qr_modules;
 use serde::{Deserialize, Serialize};
+use std::net::SocketAddr;
 use std::sync::{Arc, LazyLock};
 use utoipa::{IntoParams, ToSchema};
 
@@ -19,8 +21,12 @@ use utoipa::{IntoParams, ToSchema};
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Login {
-    /// The code after `#login=` in a sign-in link.
-    link: String,
+    /// The code after `#login=` in a sign-in link, or after `#password=` in one that sets a password.
+    link: Option<String>,
+    /// Without a link: the name of an account.
+    name: Option<String>,
+    /// The password of the account; with a link, its new one.
+    password: Option<String>,
     /// Stay signed in for 30 days instead of 12 hours.
     #[serde(default)]
     remember: bool,
@@ -35,6 +41,8 @@ pub(crate) struct Me {
     /// `admin`, `editor` or `viewer`.
     role: &'static str,
     credential: Credential,
+    /// The name of its account, if it has signed in with one.
+    account: Option<String>,
     /// The name of the node.
     node: String,
     /// The version of the node.
@@ -42,17 +50,14 @@ pub(crate) struct Me {
 }
 
 impl Me {
-    fn new(
-        app: &App,
-        Caller {
-            actor, credential, ..
-        }: &Caller,
-    ) -> Self {
+    fn new(app: &App, caller: &Caller) -> Self {
+        let actor = &caller.actor;
         Self {
             identity: actor.to_string(),
             name: actor.name.as_str().to_owned(),
             role: actor.role.as_str(),
-            credential: *credential,
+            credential: caller.credential,
+            account: caller.account().map(str::to_owned),
             node: app.settings.node_name.clone(),
             version: env!("CARGO_PKG_VERSION"),
         }
@@ -61,36 +66,82 @@ impl Me {
 
 /// Sign in
 ///
-/// Sets the cookie of a session. It needs no majority.
+/// Sets the cookie of a session. It needs no majority, unless it sets a password.
 #[utoipa::path(post, path = "/login", tag = "access", request_body = Login,
     responses((status = 200, description = "The caller is signed in.", body = Me)))]
 pub(crate) async fn login(
     State(app): State<Arc<App>>,
     Extension(Peer { remote, .. }): Extension<Peer>,
     _: Query<NoOptions>,
-    Json(Login { link, remember }): Json<Login>,
+    Json(login): Json<Login>,
 ) -> Result<Response, ApiError> {
-    let redeemed = app.node.redeem_link(&link);
-    let Some((actor, key)) = redeemed.filter(|(actor, key)| app.node.counts(actor, key.as_ref()))
-    else {
-        let message = "this link was used, is older than 10 minutes, or belongs to another node";
-        return Err(ApiError::of(Refusal::LINK_UNKNOWN, message));
+    app.requests.count(Sender::Unknown(remote.ip()))?;
+    let of_account = |(caller, version)| (caller, Proof::Version(version));
+    let signed_in = match (login.link, login.name, login.password) {
+        (Some(link), None, None) => redeem(&app, &link, remote),
+        (Some(link), None, Some(password)) => {
+            let set = account::use_link(&app, &link, password, remote).await?;
+            let Some(set) = set else {
+                let error = ApiError::of(Refusal::PASSWORD_LINK_UNKNOWN, LINK_UNKNOWN);
+                return Err(error);
+            };
+            Some(of_account(set))
+        }
+        (None, Some(name), Some(password)) => Some(of_account(
+            account::sign_in(&app, &name, password, remote).await?,
+        )),
+        _ => {
+            return Err(ApiError::invalid(
+                "the body needs `name` and `password`, or else `link`",
+            ));
+        }
     };
-    tracing::info!(by = %actor, from = %remote.ip(), "signed in with a link");
-    let cookie = Session::new(&app, actor.clone(), Proof::Key(key), remember).cookie(&app);
+    let (caller, proof) =
+        signed_in.ok_or_else(|| ApiError::of(Refusal::LINK_UNKNOWN, LINK_UNKNOWN))?;
+    tracing::info!(by = %caller.actor, from = %remote.ip(), with = ?caller.credential, "signed in");
+    let cookie = Session::new(&app, caller.actor.clone(), proof, login.remember).cookie(&app);
+    Ok((cookie, Reply::json(&Me::new(&app, &caller))).into_response())
+}
+
+const LINK_UNKNOWN: &str =
+    "this link was used, is older than 10 minutes, or belongs to another node";
+
+/// Uses up a sign-in link.
+fn redeem(app: &App, link: &str, remote: SocketAddr) -> Option<(Caller, Proof)> {
+    let (actor, key) = app.node.redeem_link(link)?;
+    let counts = app.node.counts(&actor, key.as_ref());
     let caller = Caller {
         actor,
         key,
         remote,
         credential: Credential::Link,
     };
-    Ok((cookie, Reply::json(&Me::new(&app, &caller))).into_response())
+    counts.then_some((caller, Proof::Key(key)))
+}
+
+/// Which sessions end.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Logout {
+    /// Ends all sessions of the caller's account, on all nodes. This needs a majority.
+    #[serde(default)]
+    everywhere: bool,
 }
 
 /// Sign out
-#[utoipa::path(post, path = "/logout", tag = "access", responses((status = 204, description = "The cookie is removed.")))]
-pub(crate) async fn logout(State(app): State<Arc<App>>, _: Query<NoOptions>) -> Response {
-    (StatusCode::NO_CONTENT, Session::removal(&app), ()).into_response()
+#[utoipa::path(post, path = "/logout", tag = "access", request_body = Logout,
+    responses((status = 204, description = "The cookie is removed.")))]
+pub(crate) async fn logout(
+    State(app): State<Arc<App>>,
+    Extension(peer): Extension<Peer>,
+    _: Query<NoOptions>,
+    headers: HeaderMap,
+    Json(Logout { everywhere }): Json<Logout>,
+) -> Result<Response, ApiError> {
+    if everywhere {
+        account::sign_out_everywhere(&app, &admit(&app, &headers, peer.remote).await?).await?;
+    }
+    Ok((StatusCode::NO_CONTENT, Session::removal(&app), ()).into_response())
 }
 
 #[derive(Deserialize, IntoParams)]
@@ -111,7 +162,7 @@ pub(crate) async fn me(
     Query(MeOptions { optional }): Query<MeOptions>,
     headers: HeaderMap,
 ) -> Result<Reply, ApiError> {
-    let me = match identify(&app, &headers, peer.remote).await {
+    let me = match admit(&app, &headers, peer.remote).await {
         Err(error) if optional && error.status == StatusCode::UNAUTHORIZED => None,
         caller => Some(Me::new(&app, &caller?)),
     };

@@ -1,0 +1,144 @@
+//! Runs `router-hosts user`, `router-hosts token` and `router-hosts web trust`.
+
+use super::request_id;
+use crate::args::cluster::ClientRole;
+use crate::args::login::{Token, User};
+use client::failure::{Failure, reasons};
+use client::output::{self, Output};
+use client::{Client, RequestKey};
+use hosts::trust::{LoginName, token_text};
+use proto::access::change_login_request::Action;
+use proto::access::{Empty, Login, NewToken};
+use reports::login::{
+    LoginChanged, PasswordLink, TokenCreated, TokenList, TokenView, UserList, UserView, WebRootView,
+};
+use std::fs;
+use std::path::Path;
+
+pub(super) async fn user(
+    command: User,
+    client: &mut Client,
+    output: &Output,
+) -> Result<(), Failure> {
+    let (name, action, verb) = match command {
+        User::List => {
+            let users = client.logins(false).await?.into_iter().map(UserView::from);
+            return output.report(&UserList(users.collect()));
+        }
+        User::Add { name, role } => {
+            return with_link(&name, Action::AddAccount(text(role)), client, output).await;
+        }
+        User::Reset { name } => {
+            return with_link(&name, Action::ResetPassword(Empty {}), client, output).await;
+        }
+        User::Update { name, role } => (name, Action::SetAccountRole(text(role)), "updated"),
+        User::Remove { name } => (name, Action::RemoveAccount(Empty {}), "removed"),
+    };
+    let login = UserView::from(change(&name, action, client).await?);
+    let done = format!("{verb} the account {}", login.identity);
+    output.report(&LoginChanged { login, done })
+}
+
+/// Adds or resets an account, and shows the link that sets its password.
+async fn with_link(
+    name: &LoginName,
+    action: Action,
+    client: &mut Client,
+    output: &Output,
+) -> Result<(), Failure> {
+    // Without a page there would be an account without a link.
+    client.check_page().await?;
+    let user = UserView::from(change(name, action, client).await?);
+    let link = client.password_link(&user.name).await.map_err(|failure| {
+        failure.hint(format!(
+            "the account has no password now: get its link with `router-hosts user reset {name}`"
+        ))
+    })?;
+    output.report(&PasswordLink {
+        url: link.url,
+        expires_at: link.expires_at,
+        user,
+    })
+}
+
+pub(super) async fn token(
+    command: Token,
+    client: &mut Client,
+    output: &Output,
+) -> Result<(), Failure> {
+    match command {
+        Token::List => {
+            let tokens = client.logins(true).await?.into_iter().map(TokenView::from);
+            output.report(&TokenList(tokens.collect()))
+        }
+        Token::Create {
+            name,
+            role,
+            expires,
+            domain,
+        } => {
+            let mut random = [0; 32];
+            getrandom::fill(&mut random).map_err(|cause| {
+                Failure::of(reasons::RANDOM, format!("cannot generate a token: {cause}"))
+            })?;
+            let token = token_text(&random);
+            let action = Action::CreateToken(NewToken {
+                role: text(role),
+                secret_sha256: hosts::sha256(&token).to_vec().into(),
+                expires_in_seconds: expires.map(|time| time.as_secs()),
+                domain: domain.map(|domain| domain.to_string()),
+            });
+            let view = change(&name, action, client).await?.into();
+            output.report(&TokenCreated { token, view })?;
+            output.note("note: store the token now: the cluster keeps only its hash");
+            Ok(())
+        }
+        Token::Revoke { name } => {
+            let login =
+                TokenView::from(change(&name, Action::RevokeToken(Empty {}), client).await?);
+            let done = format!("revoked the token {}", login.identity);
+            output.report(&LoginChanged { login, done })
+        }
+    }
+}
+
+/// Writes the root for browsers to `file`, or else to standard output.
+pub(super) async fn trust(
+    file: Option<&Path>,
+    client: &mut Client,
+    output: &Output,
+) -> Result<(), Failure> {
+    let root = client.web_root(&new_key()?).await?;
+    let Some(file) = file.filter(|file| *file != Path::new("-")) else {
+        return output::bytes(root.certificate.as_bytes());
+    };
+    fs::write(file, &root.certificate).map_err(|cause| {
+        Failure::of(
+            reasons::OUTPUT_FILE,
+            format!("cannot write {}: {cause}", file.display()),
+        )
+    })?;
+    output.report(&WebRootView::from(&root))?;
+    output.note(
+        "note: install the file as a trusted root in your browser or system; see docs/web.md",
+    );
+    Ok(())
+}
+
+async fn change(name: &LoginName, action: Action, client: &mut Client) -> Result<Login, Failure> {
+    client
+        .change_login(name.as_str(), action, &new_key()?)
+        .await
+}
+
+fn new_key() -> Result<RequestKey, Failure> {
+    Ok(RequestKey::new(request_id(None)?, None))
+}
+
+fn text(role: ClientRole) -> String {
+    String::from(match role {
+        ClientRole::Viewer => "viewer",
+        ClientRole::Editor => "editor",
+        ClientRole::Admin => "admin",
+    })
+}

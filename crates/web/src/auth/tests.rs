@@ -1,0 +1,127 @@
+//! Credentials on a node that lags behind, or whose time passes.
+
+use super::*;
+use crate::{Node, Services, Settings, password};
+use futures::FutureExt as _;
+use futures::future::{BoxFuture, join_all};
+use hosts::trust::{LoginAction, LoginCommand, NewToken, TrustCommand};
+use hosts::{Command, Decision, Projection, RequestId, Revision, Stamp, Timestamp};
+use std::sync::Mutex;
+use tokio_rustls::rustls::ServerConfig;
+
+/// A follower that learns the state of its leader only when it asks.
+#[derive(Default)]
+struct Follower {
+    applied: Mutex<Projection>,
+    committed: Projection,
+    now: Mutex<Timestamp>,
+}
+
+impl Node for Follower {
+    fn services(&self, _: &Caller) -> Services {
+        unreachable!()
+    }
+    fn counts(&self, _: &Actor, _: Option<&Sha256>) -> bool {
+        true
+    }
+    fn redeem_link(&self, _: &str) -> Option<(Actor, Option<Sha256>)> {
+        None
+    }
+    fn password_link(&self, _: &str) -> Option<(Actor, u64)> {
+        None
+    }
+    fn state(&self) -> Arc<Projection> {
+        Arc::new(self.applied.lock().unwrap().clone())
+    }
+    fn catch_up(&self, _: Duration) -> BoxFuture<'_, bool> {
+        *self.applied.lock().unwrap() = self.committed.clone();
+        tokio::task::yield_now().map(|()| true).boxed()
+    }
+    fn is_own_host(&self, _: &str) -> bool {
+        true
+    }
+    fn tls(&self) -> Arc<ServerConfig> {
+        unreachable!()
+    }
+    fn authority(&self) -> Sha256 {
+        Sha256::of("authority")
+    }
+    fn now(&self) -> Timestamp {
+        *self.now.lock().unwrap()
+    }
+    fn random(&self) -> u128 {
+        7
+    }
+}
+
+/// The leader has created the token `rht_ci` for one second.
+fn follower() -> (Arc<Follower>, App) {
+    let command = Command::Trust(TrustCommand::Login(LoginCommand {
+        name: "ci".parse().unwrap(),
+        action: LoginAction::AddToken(NewToken {
+            role: Role::Editor,
+            secret: Sha256::of("rht_ci"),
+            valid_for: Some(Duration::from_secs(1)),
+            now: Timestamp::default(),
+            domain: None,
+        }),
+    }));
+    let stamp = Stamp {
+        at: Timestamp::default(),
+        by: "admin:alice".parse().unwrap(),
+        from: None,
+        request: RequestId::parse("r").unwrap(),
+        since: None,
+        fingerprint: command.fingerprint(),
+        seed: 0,
+    };
+    let mut node = Follower::default();
+    let Ok(Decision::Commit(change)) = hosts::decide(&node.committed, &command, stamp) else {
+        panic!("no token");
+    };
+    node.committed.apply(Revision::new(1), &change).unwrap();
+    let settings = Settings {
+        node_id: 1,
+        node_name: "attic".into(),
+        secret: Sha256::of("secret"),
+        tokens: Default::default(),
+        origins: Vec::new(),
+        rate: None,
+        proxy: Default::default(),
+        import_bytes_max: 0,
+    };
+    let node = Arc::new(node);
+    (
+        Arc::clone(&node),
+        App::new(node, settings, Default::default()),
+    )
+}
+
+#[tokio::test]
+async fn a_token_counts_before_the_node_has_applied_it_and_until_its_end() {
+    let (node, app) = follower();
+    let mut headers = HeaderMap::new();
+    headers.insert("authorization", "Bearer rht_ci".parse().unwrap());
+    let remote = "10.0.0.1:1".parse().unwrap();
+    let caller = admit(&app, &headers, remote).await.unwrap();
+    assert_eq!(caller.actor.to_string(), "editor:ci");
+    *node.now.lock().unwrap() = Timestamp::from_millis(1000);
+    let refusal = admit(&app, &headers, remote).await.unwrap_err();
+    assert_eq!(refusal.failure.message, "the token has expired");
+}
+
+#[tokio::test]
+async fn of_100_passwords_at_once_five_are_checked() {
+    let (_, app) = follower();
+    let check = |n| password::check(&app, "nobody", "wrong".into(), [10, 0, 0, n].into());
+    let answers = join_all((0..100).map(check)).await;
+    let refused = answers.iter().filter_map(|answer| answer.as_ref().err());
+    assert_eq!(refused.filter(|error| error.status == 429).count(), 95);
+    assert_eq!(
+        answers
+            .iter()
+            .filter(|answer| matches!(answer, Ok(None)))
+            .count(),
+        5
+    );
+}

@@ -1,0 +1,89 @@
+//! The certificate of the page of a voter, and the root for browsers, as curl checks them.
+
+use std::process::Command;
+
+use super::*;
+
+/// Fetches the page at `port` under `name`, and returns the error of curl.
+fn fetch(name: &str, port: u16, root: &Path) -> Result<(), String> {
+    let mut curl = Command::new("curl");
+    curl.args([
+        "--disable",
+        "--silent",
+        "--show-error",
+        "--fail",
+        "--noproxy",
+        "*",
+    ]);
+    curl.args(["--connect-to", "::127.0.0.1:", "--cacert"])
+        .arg(root);
+    let output = output_within(curl.arg(format!("https://{name}:{port}/")), LIMIT);
+    match output.status.success() {
+        true => Ok(()),
+        false => Err(String::from_utf8_lossy(&output.stderr).into_owned()),
+    }
+}
+
+#[test]
+fn a_voter_signs_its_page_for_the_names_that_the_root_permits() {
+    let (_permit, home) = (ClusterPermit::take(), directory());
+    let (mut attic, port) = (Machine::new(&home, "attic"), free_ports());
+    attic.set_up(&["init"]).json();
+    let config = attic.dir.join("node.toml");
+    replace_in(&config, ":8053\"", &format!(":{port}\""));
+    attic.serve();
+    let (ca, root) = (
+        attic.dir.join("data/pki/ca.pem"),
+        home.path().join("root.pem"),
+    );
+    let until_trusted =
+        |name, root: &Path| wait_for("curl trusts the page", || fetch(name, port, root));
+    until_trusted("localhost", &ca);
+
+    let cli = attic.client();
+    let trust = || {
+        cli.run(&["web", "trust", "-o", root.to_str().unwrap()])
+            .json()
+    };
+    assert_eq!(trust(), trust());
+    for name in ["attic", "bank.example", "attic.lan"] {
+        cli.add(name, "127.0.0.1");
+    }
+    until_trusted("attic.lan", &root);
+    for root in [&ca, &root] {
+        assert_eq!(fetch("127.0.0.1", port, root), Ok(()));
+        for outside in ["attic", "bank.example"] {
+            assert!(
+                fetch(outside, port, root)
+                    .unwrap_err()
+                    .contains("subject name")
+            );
+        }
+    }
+
+    let saved = || fs::read_to_string(attic.dir.join("data/pki/page.pem")).unwrap();
+    let (before, dir) = (saved(), attic.dir.clone());
+    attic.kill();
+    attic.serve();
+    until_trusted("attic.lan", &root);
+    assert_eq!(
+        fs::read_to_string(dir.join("data/pki/page.pem")).unwrap(),
+        before
+    );
+
+    // The configured certificate replaces it.
+    let now = SystemClock.now();
+    let other = Authority::new(ClusterId::from_u128(7), now).unwrap();
+    let own = other.issue_page(&["localhost".to_owned()], now).unwrap();
+    for (file, text) in [
+        ("c.pem", &*own.cert_pem),
+        ("k.pem", &own.key_pem),
+        ("other.pem", other.ca_pem()),
+    ] {
+        fs::write(dir.join(file), text).unwrap();
+    }
+    replace_in(&config, "[web]\n", "[web]\ncert = 'c.pem'\nkey = 'k.pem'\n");
+    attic.kill();
+    attic.serve();
+    until_trusted("localhost", &dir.join("other.pem"));
+}
