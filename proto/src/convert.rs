@@ -16,6 +16,7 @@ mod session;
 mod sink;
 mod snapshot;
 mod time;
+mod undo;
 
 use thiserror::Error;
 
@@ -34,6 +35,7 @@ pub use snapshot::{
     CreateSnapshot, DiffSnapshot, ListSnapshots, RollBack, ShowSnapshot, difference_from_wire,
 };
 pub use time::{timestamp_from_wire, timestamp_to_wire};
+pub use undo::{Undo, UndoResult};
 
 /// Why a message is invalid: the field and its error.
 ///
@@ -112,6 +114,12 @@ pub enum InvalidMessage {
         #[source]
         cause: hosts::failover::InvalidPolicy,
     },
+    /// `expires_in_seconds` is outside its range.
+    #[error("expires_in_seconds is not valid")]
+    Lifetime(#[source] hosts::InvalidLifetime),
+    /// `expires_in_seconds` is set together with `expires_at`.
+    #[error("expires_in_seconds and expires_at cannot be given together")]
+    TwoEnds,
     /// `failover` is set together with `id` or `name`.
     #[error("failover cannot be given together with id or name")]
     FailoverAndHost,

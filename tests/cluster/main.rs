@@ -53,6 +53,7 @@ mod start;
 mod stop;
 mod support;
 mod two_boxes;
+mod undo;
 mod updates;
 mod web;
 mod write;

@@ -2,6 +2,7 @@
 //! their clocks are set, and the status reports the expiry of a certificate before and after it.
 
 use crate::support::{Cluster, EDITOR, added, refused, until};
+use crate::undo::expiring;
 use hosts::Timestamp;
 use identity::clock::{Clock, SystemClock};
 use identity::issue::Issued;
@@ -248,6 +249,24 @@ async fn nodes_that_boot_in_1970_form_a_cluster_and_accept_edits() {
         status.verdict() == Verdict::Healthy && reported
     })
     .await;
+    cluster.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_host_gets_no_end_before_a_clock_is_set() {
+    let (cluster, clocks) = boot_in_1970(1).await;
+    let (mut hosts, guest) = (cluster.editor(1), expiring("10.0.0.80", "guest.lan", 60));
+    let session = hosts.start_edit(proto::v1::StartEditRequest {}).await;
+    for edit_token in [None, Some(session.unwrap().into_inner().edit_token)] {
+        let request = proto::v1::AddHostRequest {
+            edit_token,
+            ..guest.clone()
+        };
+        let answer = hosts.add_host(request).await;
+        refused(answer, Code::FailedPrecondition, "CLOCK_NOT_SET", &[]);
+    }
+    clocks[0].set();
+    until(async || hosts.add_host(guest.clone()).await.is_ok()).await;
     cluster.end().await;
 }
 

@@ -43,6 +43,7 @@ mod startup_errors;
 mod support;
 mod third_vote;
 mod trust;
+mod undo;
 mod verdicts;
 mod watchers;
 mod wire;

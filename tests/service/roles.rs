@@ -17,7 +17,7 @@ use proto::cluster::{
 use proto::history::history_service_client::HistoryServiceClient;
 use proto::history::{
     DiffSnapshotRequest, FindRevisionRequest, ListChangesRequest, ShowSnapshotRequest,
-    WatchChangesRequest,
+    UndoChangeRequest, WatchChangesRequest,
 };
 use proto::join::join_service_client::JoinServiceClient;
 use proto::join::{self, EnrolRequest, GreetRequest};
@@ -61,7 +61,9 @@ const READS: [&str; 18] = [
     "discover",
     "get_web_root",
 ];
-const WRITES: [&str; 15] = [
+const WRITES: [&str; 17] = [
+    "undo",
+    "try_undo",
     "add",
     "update",
     "delete",
@@ -296,6 +298,21 @@ pub(crate) async fn call_all(channel: Channel) -> BTreeMap<&'static str, Result<
         (
             "find_revision",
             done(history.find_revision(FindRevisionRequest::default()).await),
+        ),
+        (
+            "undo",
+            done(history.undo_change(UndoChangeRequest::default()).await),
+        ),
+        (
+            "try_undo",
+            done(
+                history
+                    .undo_change(UndoChangeRequest {
+                        dry_run: true,
+                        ..Default::default()
+                    })
+                    .await,
+            ),
         ),
         (
             "liveness",

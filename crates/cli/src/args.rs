@@ -125,6 +125,9 @@ pub(crate) enum Command {
     /// Show the change log
     #[command(after_help = history::LOG_HELP)]
     Log(history::Log),
+    /// Reverse one change
+    #[command(after_help = history::UNDO_HELP)]
+    Undo(history::Undo),
     /// Stream changes in order, without gaps
     #[command(after_help = history::WATCH_HELP)]
     Watch(history::Watch),

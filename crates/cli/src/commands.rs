@@ -33,6 +33,7 @@ pub(crate) mod serve;
 mod service;
 mod session;
 mod snapshot;
+mod undo;
 mod wait;
 mod web;
 
@@ -121,6 +122,9 @@ pub(crate) fn run(Cli { global, command }: Cli) -> ExitCode {
         }),
         Command::Log(command) => with_client(&global, is_read, async |client, output| {
             history::log(command, client, output).await
+        }),
+        Command::Undo(command) => with_client(&global, is_read, async |client, output| {
+            undo::run(command, client, output).await
         }),
         Command::Watch(command) => with_client(&global, is_read, async |client, output| {
             history::watch(command, client, output).await

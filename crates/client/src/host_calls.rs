@@ -3,7 +3,7 @@
 use super::{Answer, CHANGE, Client, READ, RequestKey, STREAM, request, revision_of};
 use crate::failure::{Failure, reasons};
 use hosts::format::FileFormat;
-use hosts::{Host, HostId, HostPatch, HostRef, NewHost, Revision};
+use hosts::{Host, HostId, HostPatch, HostRef, Lifetime, NewHost, Revision};
 use proto::convert::{Consistency, InvalidMessage};
 use proto::v1;
 use proto::v1::hosts_service_client::HostsServiceClient as Service;
@@ -56,13 +56,24 @@ impl Client {
         host: &NewHost,
         key: &RequestKey,
     ) -> Result<Answer<ChangedHost>, Failure> {
-        if host.ttl.is_some() || host.expires.is_some() {
+        self.add_expiring(host, None, key).await
+    }
+
+    /// As [`Client::add_host`]. With a `lifetime`, the leader deletes the host after it.
+    pub async fn add_expiring(
+        &mut self,
+        host: &NewHost,
+        lifetime: Option<Lifetime>,
+        key: &RequestKey,
+    ) -> Result<Answer<ChangedHost>, Failure> {
+        if host.ttl.is_some() || host.expires.is_some() || lifetime.is_some() {
             self.require_records().await?;
         } else if host.policy.is_some() {
             self.require_policies().await?;
         }
         let what = format!("add {} {}", host.data, host.hostname);
         let mut message = v1::AddHostRequest::from(host);
+        message.expires_in_seconds = lifetime.map(Lifetime::seconds);
         message.edit_token = self.edit_token();
         let answer = self
             .change(

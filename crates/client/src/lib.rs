@@ -36,6 +36,7 @@ pub mod settings;
 pub mod signals;
 mod snapshots;
 pub mod tls;
+mod undo;
 mod vote_folders;
 mod web;
 

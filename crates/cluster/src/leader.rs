@@ -229,9 +229,10 @@ impl Leader {
         let Some(leadership) = self.lead() else {
             return reply(pending, Err(ProposeError::NotLeader));
         };
-        let now = match now < earliest {
-            true => leadership.time_without_clock(earliest),
-            false => now,
+        let has_clock = now >= earliest;
+        let now = match has_clock {
+            true => now,
+            false => leadership.time_without_clock(earliest),
         };
         let term = leadership.term;
         let subject = leadership.subject(&pending.submission);
@@ -268,7 +269,8 @@ impl Leader {
                 fingerprint: fingerprint.unwrap_or_else(|| subject.fingerprint()),
                 seed,
             };
-            let mut decision = subject.decide(&state.projection, &members, stamp, &retention);
+            let mut decision =
+                subject.decide(&state.projection, &members, stamp, &retention, has_clock);
             if let Ok(Decision::Commit(change)) = &decision {
                 let format = record::change_format(change);
                 if format > usable {

@@ -9,6 +9,7 @@ use crate::address::Address;
 use crate::batch::HostEdit;
 use crate::digest::{Canon, Fingerprint};
 use crate::event::{Change, Event};
+use crate::expiry::Lifetime;
 use crate::failover::{FailoverCommand, Judgement, Policy, Site, policy_bytes, with_site};
 use crate::host::{Host, HostId};
 use crate::name::{Aliases, Hostname};
@@ -26,6 +27,22 @@ use crate::update::NameUpdate;
 pub enum Command {
     /// Add one host or record.
     AddHost(NewHost),
+    /// Add one host that the leader deletes again.
+    AddExpiring {
+        /// Its fields. The end is set from the stamp of the change.
+        host: NewHost,
+        /// The time until its end.
+        lifetime: Lifetime,
+    },
+    /// Delete hosts whose end has come. Only the leader itself sends it.
+    Expire,
+    /// Reverse what one change did to hosts and records.
+    Undo {
+        /// The change.
+        revision: Revision,
+        /// Whether hosts that were changed again are left out. Otherwise they reject the command.
+        partial: bool,
+    },
     /// Change some fields of one host.
     UpdateHost {
         /// The host.
@@ -332,6 +349,10 @@ pub enum Outcome {
     RolledBack(RollbackCounts),
     /// The hosts that an edit session or a failover command changed.
     Edited(EditCounts),
+    /// The hosts that an undo changed.
+    Undone(EditCounts),
+    /// The number of hosts that were deleted at their end.
+    Expired(u32),
     /// The request was withdrawn: it changed nothing and never will.
     Withdrawn,
     /// The changed row of the trust table.
@@ -340,7 +361,7 @@ pub enum Outcome {
     Judged(u32),
 }
 
-/// The hosts that an edit session or a failover command changed.
+/// The hosts that an edit session, a failover command or an undo changed.
 #[derive(Copy, Clone, PartialEq, Eq, Debug, Default)]
 pub struct EditCounts {
     /// Created hosts.
@@ -349,7 +370,7 @@ pub struct EditCounts {
     pub updated: u32,
     /// Deleted hosts.
     pub deleted: u32,
-    /// Hosts that others changed during the session, and that keep those changes.
+    /// Hosts that others changed meanwhile, and that keep those changes.
     pub left_out: u32,
     /// The records that it changed. The other numbers are those of hosts.
     pub records: RecordCounts,
@@ -368,6 +389,8 @@ impl Outcome {
             Self::SnapshotDeleted(_) => "delete snapshot",
             Self::RolledBack(_) => "rollback",
             Self::Edited(_) => "edit",
+            Self::Undone(_) => "undo",
+            Self::Expired(_) => "expire",
             Self::Withdrawn => "withdraw",
             Self::Trust(outcome) => outcome.action(),
             Self::Judged(_) => "judge",
@@ -385,6 +408,8 @@ impl Outcome {
             | Self::SnapshotDeleted(_)
             | Self::RolledBack(_)
             | Self::Edited(_)
+            | Self::Undone(_)
+            | Self::Expired(_)
             | Self::Withdrawn
             | Self::Trust(_)
             | Self::Judged(_) => None,
@@ -465,9 +490,9 @@ impl Command {
     #[must_use]
     pub fn bytes(&self) -> usize {
         match self {
-            Self::AddHost(host) => host.bytes(),
             Self::IfUnchanged { import, .. } => import.bytes(),
             Self::Edits(edits) => edits.iter().map(|edit| edit.alone().bytes()).sum(),
+            Self::AddHost(host) | Self::AddExpiring { host, .. } => host.bytes(),
             Self::ImportHosts { rows, records, .. } => {
                 let records = records.iter().flat_map(|records| &records.rows);
                 rows.iter()
@@ -497,6 +522,8 @@ impl Command {
             | Self::CreateSnapshot { .. }
             | Self::DeleteSnapshot { .. }
             | Self::RollBack { .. }
+            | Self::Undo { .. }
+            | Self::Expire
             | Self::Failover(_)
             | Self::Record(_)
             | Self::Withdraw => size_of::<Self>(),
@@ -522,6 +549,14 @@ impl Command {
         let mut canon = Canon::new(b"command");
         match self {
             Self::AddHost(host) => canon.byte(1).facts(host),
+            Self::AddExpiring { host, lifetime } => {
+                canon.byte(95).number(lifetime.seconds()).facts(host)
+            }
+            Self::Expire => canon.byte(96),
+            Self::Undo { revision, partial } => canon
+                .byte(97)
+                .number(revision.get())
+                .byte(u8::from(*partial)),
             Self::UpdateHost {
                 id,
                 patch,

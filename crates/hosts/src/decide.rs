@@ -9,6 +9,7 @@ use crate::actor::Role;
 use crate::batch;
 use crate::command::{Answer, Command, Decision, HostPatch, NewHost, Outcome};
 use crate::event::{Change, DeleteReason, DropReason, Event, Expected, Reply};
+use crate::expiry::expire;
 use crate::failover::{self, FailoverRejection};
 use crate::host::{Host, HostId};
 use crate::import::import;
@@ -16,12 +17,14 @@ use crate::plan::{check_version, plan};
 use crate::projection::Projection;
 use crate::record;
 use crate::rejection::Rejection;
-use crate::retention::Retention;
+use crate::retention::{Retention, retire_scheduled};
 use crate::rollback::roll_back;
 use crate::snapshot::{Difference, MANUAL, SnapshotId};
 use crate::snapshot_label::Label;
+use crate::snapshot_schedule::is_scheduled;
 use crate::stamp::{Revision, Stamp};
 use crate::trust::{self, MemberNames};
+use crate::undo::undo;
 
 /// Decides which change `command` makes to `hosts`.
 ///
@@ -107,6 +110,11 @@ fn draft(
 ) -> Result<Drafted, Rejection> {
     Ok(match command {
         Command::AddHost(host) => add(hosts, host, stamp),
+        Command::AddExpiring { host, lifetime } => {
+            add(hosts, &lifetime.given_to(host, stamp.at), stamp)
+        }
+        Command::Expire => expire(hosts, stamp.at),
+        Command::Undo { revision, partial } => undo(hosts, *revision, *partial)?,
         Command::UpdateHost {
             id,
             patch,
@@ -126,11 +134,15 @@ fn draft(
         Command::Edits(edits) => batch::draft(hosts, edits, stamp)?,
         Command::CreateSnapshot { name, trigger } => {
             let id = new_snapshot_id(hosts, stamp);
-            let mut events = retention.retire_snapshots(hosts, stamp.at, None);
+            let trigger = trigger.clone().unwrap_or_else(|| Label::own(MANUAL));
+            let mut events = match is_scheduled(&trigger, &stamp.by) {
+                true => retire_scheduled(hosts),
+                false => retention.retire_snapshots(hosts, stamp.at, None),
+            };
             events.push(Event::SnapshotCreated {
                 id,
                 name: name.clone(),
-                trigger: trigger.clone().unwrap_or_else(|| Label::own(MANUAL)),
+                trigger,
             });
             unconditional(events, Reply::SnapshotCreated(id))
         }

@@ -242,7 +242,7 @@ impl Event {
 /// Why a host was deleted.
 #[derive(Copy, Clone, PartialEq, Eq, Debug)]
 pub enum DeleteReason {
-    /// A caller requested it.
+    /// A command requested it. The reply of the change tells an expiry from others.
     Requested,
 }
 
@@ -275,6 +275,10 @@ pub enum Reply {
     RolledBack(RollbackCounts),
     /// The hosts that an edit session or a failover command changed.
     Edited(EditCounts),
+    /// The hosts that an undo changed.
+    Undone(EditCounts),
+    /// The number of hosts that were deleted at their end.
+    Expired(u32),
     /// The request was withdrawn: it changed nothing and never will.
     Withdrawn,
     /// The changed row of the trust table, as it is after the change.

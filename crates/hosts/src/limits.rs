@@ -55,6 +55,15 @@ pub const CHANGE_EVENTS_MAX: usize = 5 * IMPORT_ROWS_MAX;
 /// Conflicts, warnings or errors listed in one answer; the rest is only counted. 100 lines fill a screen or two.
 pub const LISTED_MAX: usize = 100;
 
+/// Hosts that the rejection of an undo names: its message must fit into the headers of a response.
+pub const UNDO_NAMES_MAX: usize = 10;
+
+/// The longest lifetime of a host: 10 years.
+pub const LIFETIME_MAX: Duration = Duration::from_secs(3653 * 24 * 60 * 60);
+
+/// Hosts that one expiry deletes: few enough for the history to keep them, so that it can be undone.
+pub const EXPIRED_AT_ONCE_MAX: usize = 200;
+
 /// Errors after which the rest of an imported file is not checked: ten times those that are listed. More are
 /// not corrected before the next attempt, and a large file of another kind is rejected at once.
 pub const FILE_ERRORS_MAX: usize = 1000;
@@ -119,6 +128,9 @@ pub const SNAPSHOTS_MAX: usize = 1000;
 
 /// Default maximum of named snapshots: a new one replaces the oldest.
 pub const SNAPSHOTS_KEPT: usize = 50;
+
+/// Scheduled snapshots, beside the others: two weeks of daily ones.
+pub const SCHEDULED_SNAPSHOTS_KEPT: usize = 14;
 
 /// Upper limit of the size of named snapshots in memory, in bytes, for any configuration: all old records of
 /// [`SNAPSHOT_ROWS_MAX`].

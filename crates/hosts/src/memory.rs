@@ -265,7 +265,9 @@ impl Projection {
         let (created, updated, deleted, records) = match reply {
             Reply::Imported(it) => (it.created, it.updated, it.deleted, it.records),
             Reply::RolledBack(it) => (it.created, it.updated, it.deleted, it.records),
-            Reply::Edited(it) => (it.created, it.updated, it.deleted, it.records),
+            Reply::Edited(it) | Reply::Undone(it) => {
+                (it.created, it.updated, it.deleted, it.records)
+            }
             _ => Default::default(),
         };
         let created = created.saturating_add(records.created);

@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use crate::address::Address;
 use crate::event::{Change, DropReason, Event, Reply};
+use crate::expiry;
 use crate::failover::FailoverPlan;
 use crate::host::{Host, HostId};
 use crate::limits::{CHANGE_EVENTS_MAX, HOSTS_MAX, SNAPSHOTS_MAX};
@@ -83,6 +84,8 @@ pub(crate) fn plan(hosts: &Projection, at: Revision, change: &Change) -> Result<
     }
     plan.check_count(hosts)?;
     plan.check_claims(hosts)?;
+    let mut written = plan.touched.values().filter_map(|it| it.after.as_ref());
+    written.try_for_each(expiry::check)?;
     record::check(hosts, &plan.touched)?;
     plan.failover = FailoverPlan::new(hosts, &change.events, &plan.touched, plan.now)?;
     plan.check_reply(hosts, &change.reply)?;

@@ -24,6 +24,7 @@ use crate::address::Address;
 use crate::command::{Answer, Outcome, SnapshotMade};
 use crate::digest::{Canon, Digest, Fingerprint, Sum};
 use crate::event::{Change, Reply};
+use crate::expiry::Ends;
 use crate::failover::{self, FailoverTable};
 use crate::format_level::FormatLevel;
 use crate::history::{History, HistoryEntry};
@@ -51,6 +52,7 @@ pub struct Projection {
     by_name: NameIndex,
     /// The records, which are in no other index: lists and files of hosts do not have them.
     records: NameIndex,
+    ends: Ends,
     requests: Requests,
     snapshots: Snapshots,
     history: History,
@@ -407,6 +409,10 @@ impl Projection {
         self.long_bytes + self.requests.long_bytes()
     }
 
+    pub(crate) const fn ends(&self) -> &Ends {
+        &self.ends
+    }
+
     pub(crate) const fn kept_requests(&self) -> &Requests {
         &self.requests
     }
@@ -481,6 +487,8 @@ impl Projection {
             Reply::SnapshotDeleted(id) => Outcome::SnapshotDeleted(*id),
             Reply::RolledBack(counts) => Outcome::RolledBack(*counts),
             Reply::Edited(counts) => Outcome::Edited(*counts),
+            Reply::Undone(counts) => Outcome::Undone(*counts),
+            Reply::Expired(hosts) => Outcome::Expired(*hosts),
             Reply::Withdrawn => Outcome::Withdrawn,
             Reply::Trust(reply) => Outcome::Trust(self.trust.outcome(reply)),
             Reply::Judged(verdicts) => Outcome::Judged(*verdicts),
@@ -500,6 +508,7 @@ impl Projection {
     pub(crate) fn insert(&mut self, host: Arc<Host>) -> Option<(Hostname, HostId)> {
         let sum = host_sum(&host);
         self.hosts_sum.add(sum);
+        self.ends.insert(&host);
         self.long_bytes += Texts::of(&host).long_host_bytes();
         let Some(address) = host.address() else {
             let owner = self.records.insert(&host.hostname, &host);
@@ -543,11 +552,12 @@ impl Projection {
         self.hosts.remove(&host.id);
     }
 
-    /// Removes a host from the sums, the counts and the index of policies.
+    /// Removes a host from the sums, the counts and the indexes of policies and ends.
     fn subtract(&mut self, host: &Host) {
         self.failover.remove(host);
         let sum = host_sum(host);
         self.hosts_sum.remove(sum);
+        self.ends.remove(host);
         self.long_bytes -= Texts::of(host).long_host_bytes();
         if host.enabled && !host.is_record() {
             self.enabled_sum.remove(sum);

@@ -5,6 +5,7 @@ use std::fmt;
 use thiserror::Error;
 
 use crate::address::Address;
+use crate::expiry::ExpiryRejection;
 use crate::failover::FailoverRejection;
 use crate::host::HostId;
 use crate::limits::REQUESTS_MAX;
@@ -13,6 +14,7 @@ use crate::record::RecordRejection;
 use crate::snapshot::SnapshotId;
 use crate::stamp::{RequestId, Revision};
 use crate::trust::TrustRejection;
+use crate::undo::UndoRejection;
 use crate::update::UpdateRejection;
 
 /// Why a command or a change is rejected.
@@ -157,6 +159,12 @@ pub enum Rejection {
         /// The current revision.
         current: Revision,
     },
+    /// The change cannot be undone.
+    #[error(transparent)]
+    Undo(#[from] UndoRejection),
+    /// The host cannot have an end.
+    #[error(transparent)]
+    Expiry(#[from] ExpiryRejection),
     /// The rules of the trust table do not allow it.
     #[error(transparent)]
     Trust(#[from] TrustRejection),
@@ -206,6 +214,8 @@ impl Rejection {
             Self::TooManyHosts { .. } => "TOO_MANY_HOSTS",
             Self::ChangeTooLarge { .. } => "CHANGE_TOO_LARGE",
             Self::RevisionBehind { .. } => "REVISION_BEHIND",
+            Self::Undo(rejection) => rejection.reason(),
+            Self::Expiry(rejection) => rejection.reason(),
             Self::Trust(rejection) => rejection.reason(),
             Self::Failover(rejection) => rejection.reason(),
             Self::Update(rejection) => rejection.reason(),

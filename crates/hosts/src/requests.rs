@@ -232,19 +232,9 @@ fn row_sum(row: &RequestRow) -> Sum {
             .number(u64::from(*updated))
             .number(u64::from(*deleted))
             .record_counts(*records),
-        Outcome::Edited(EditCounts {
-            created,
-            updated,
-            deleted,
-            left_out,
-            records,
-        }) => canon
-            .byte(8)
-            .number(u64::from(*created))
-            .number(u64::from(*updated))
-            .number(u64::from(*deleted))
-            .number(u64::from(*left_out))
-            .record_counts(*records),
+        Outcome::Edited(counts) => add_edits(canon.byte(8), *counts),
+        Outcome::Undone(counts) => add_edits(canon.byte(95), *counts),
+        Outcome::Expired(hosts) => canon.byte(96).number((*hosts).into()),
         Outcome::Withdrawn => canon.byte(10),
         Outcome::Trust(outcome) => outcome.add_to(canon.byte(11)),
         Outcome::Judged(verdicts) => canon.byte(12).number((*verdicts).into()),
@@ -254,4 +244,22 @@ fn row_sum(row: &RequestRow) -> Sum {
         canon.byte(9).ip(*from);
     }
     canon.sum()
+}
+
+fn add_edits(
+    canon: &mut Canon,
+    EditCounts {
+        created,
+        updated,
+        deleted,
+        left_out,
+        records,
+    }: EditCounts,
+) -> &mut Canon {
+    canon
+        .number(u64::from(created))
+        .number(u64::from(updated))
+        .number(u64::from(deleted))
+        .number(u64::from(left_out))
+        .record_counts(records)
 }

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use crate::event::{DropReason, Event};
 use crate::limits::{
-    HISTORY_AGE_KEPT, HISTORY_BYTES_KEPT, HISTORY_CHANGES_KEPT, SNAPSHOT_AGE_KEPT,
-    SNAPSHOT_BYTES_KEPT, SNAPSHOTS_KEPT, SNAPSHOTS_MAX,
+    HISTORY_AGE_KEPT, HISTORY_BYTES_KEPT, HISTORY_CHANGES_KEPT, SCHEDULED_SNAPSHOTS_KEPT,
+    SNAPSHOT_AGE_KEPT, SNAPSHOT_BYTES_KEPT, SNAPSHOTS_KEPT, SNAPSHOTS_MAX,
 };
 use crate::projection::Projection;
 use crate::snapshot::{Snapshot, SnapshotId};
@@ -16,7 +16,8 @@ use crate::time::Timestamp;
 /// for 90 days.
 #[derive(Copy, Clone, PartialEq, Eq, Debug)]
 pub struct Retention {
-    /// The maximum of snapshots after another one is created: 1–1000. The target of a rollback is not counted.
+    /// The maximum of snapshots after another one is created: 1–1000. The target of a rollback and scheduled
+    /// snapshots are not counted.
     pub snapshots_max: usize,
     /// Older snapshots are deleted when another one is created.
     pub snapshot_age_max: Duration,
@@ -47,14 +48,14 @@ impl Default for Retention {
 
 impl Retention {
     /// Events that delete the snapshots that exceed the limits when another one is created at `now`, the oldest first.
-    /// `needed` is kept.
+    /// `needed` is kept, and so are scheduled snapshots, which have a limit of their own.
     pub(crate) fn retire_snapshots(
         &self,
         hosts: &Projection,
         now: Timestamp,
         needed: Option<SnapshotId>,
     ) -> Vec<Event> {
-        let spared = |snapshot: &Snapshot| Some(snapshot.id) == needed;
+        let spared = |snapshot: &Snapshot| Some(snapshot.id) == needed || snapshot.is_scheduled();
         let there = hosts.snapshots().filter(|s| !spared(s)).count();
         let all = hosts.snapshots_len();
         let too_many = (there + 1)
@@ -92,6 +93,13 @@ impl Retention {
         }
         after.map(|after| Event::HistoryKept { after })
     }
+}
+
+/// Events that delete the oldest scheduled snapshots when another one is created, so that there are 14.
+pub(crate) fn retire_scheduled(hosts: &Projection) -> Vec<Event> {
+    let newest_first = hosts.snapshots().rev().filter(|one| one.is_scheduled());
+    let old = newest_first.skip(SCHEDULED_SNAPSHOTS_KEPT - 1);
+    old.map(|snapshot| retired(snapshot.id)).collect()
 }
 
 fn is_older(at: Timestamp, now: Timestamp, age_max: Duration) -> bool {

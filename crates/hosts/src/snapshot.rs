@@ -35,7 +35,7 @@ pub struct Snapshot {
     pub id: SnapshotId,
     /// The name given by the user; it need not be unique.
     pub name: Option<Label>,
-    /// Why it was created: `manual`, `pre-rollback`, or a text of the caller.
+    /// Why it was created: `manual`, `pre-rollback`, `scheduled`, or a text of the caller.
     pub trigger: Label,
     /// When it was created.
     pub created: Timestamp,

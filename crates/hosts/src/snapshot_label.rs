@@ -79,7 +79,11 @@ mod tests {
 
     #[test]
     fn built_in_labels_are_valid() {
-        for own in [crate::snapshot::MANUAL, crate::snapshot::BEFORE_ROLLBACK] {
+        for own in [
+            crate::snapshot::MANUAL,
+            crate::snapshot::BEFORE_ROLLBACK,
+            crate::snapshot_schedule::SCHEDULED,
+        ] {
             assert_eq!(Label::parse("trigger", own), Ok(Label::own(own)));
         }
     }

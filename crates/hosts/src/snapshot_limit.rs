@@ -2,9 +2,10 @@
 //!
 //! Two snapshots always stay: the newest one, which is the way back from the last large change, and the target of a
 //! rollback. They may exceed the limit. Half of it then remains for the others: deleting small ones would free nothing.
+//! If the newest snapshot is a scheduled one, the newest other one stays, too: a schedule must not close a way back.
 //!
-//! A snapshot that a rollback has made is deleted before those that users have made. These are only deleted if they
-//! exceed the limit by themselves: importing and rolling back to one several times must not delete it.
+//! Snapshots of rollbacks and of the schedule are deleted before those that users have made. These are only deleted
+//! if they exceed the limit by themselves: importing and rolling back to one several times must not delete it.
 //!
 //! Earlier versions had no such limit. So snapshots that users made with them also stay, until their age or number ends
 //! them.
@@ -17,6 +18,7 @@ use crate::host::HostId;
 use crate::limits::SNAPSHOT_ROWS_MAX;
 use crate::projection::Projection;
 use crate::snapshot::{BEFORE_ROLLBACK, Snapshot, SnapshotId, Snapshots, old_bytes};
+use crate::snapshot_schedule::SCHEDULED;
 
 /// The snapshots to delete if all of them would have too many old records after a change with these events, or more
 /// than `bytes_max` bytes of them: first those that free a large part of the limit, then the oldest, and
@@ -101,15 +103,25 @@ fn partition<'a>(
     let kept: Vec<&Snapshot> = kept.filter(|one| !deleted.contains(&one.id)).collect();
     let newest = kept.last().map(|newest| newest.id);
     let newest = newest.filter(|_| !events.iter().any(is_creation));
+    let unscheduled = kept
+        .iter()
+        .rfind(|one| !one.is_scheduled())
+        .map(|one| one.id);
+    let replaces = |event: &Event| match event {
+        Event::SnapshotCreated { trigger, .. } => trigger.as_str() != SCHEDULED,
+        _ => false,
+    };
+    let unscheduled = unscheduled.filter(|_| !events.iter().any(replaces));
     let is_earlier =
         |one: &Snapshot| is_of_user(one) && level.is_none_or(|level| one.created < level.since);
-    let must_stay = |one: &&Snapshot| [newest, target].contains(&Some(one.id)) || is_earlier(one);
+    let must_stay =
+        |one: &&Snapshot| [newest, unscheduled, target].contains(&Some(one.id)) || is_earlier(one);
     kept.into_iter().partition(must_stay)
 }
 
-/// Whether a user has made the snapshot, and not a rollback.
+/// Whether a user has made the snapshot, and not a rollback or the schedule.
 fn is_of_user(snapshot: &Snapshot) -> bool {
-    snapshot.trigger.as_str() != BEFORE_ROLLBACK
+    snapshot.trigger.as_str() != BEFORE_ROLLBACK && !snapshot.is_scheduled()
 }
 
 const fn is_creation(event: &Event) -> bool {

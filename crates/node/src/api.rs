@@ -29,6 +29,7 @@ mod snapshots;
 mod stream_limits;
 mod streaming;
 pub mod suspended;
+mod undo;
 mod vote_folder;
 mod watch;
 mod writes;

@@ -105,6 +105,8 @@ pub struct Config {
     pub raft: RaftTimings,
     /// How many named snapshots and changes this node keeps as the leader, and for how long.
     pub retention: Retention,
+    /// The interval of scheduled snapshots while this node leads; `None`: it creates none.
+    pub snapshot_every: Option<Duration>,
     /// How long an edit session may be unused before it expires: 15 minutes by default.
     pub session_idle: Duration,
     /// The networks in which this node probes the targets of failover names.

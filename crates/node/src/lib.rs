@@ -17,6 +17,7 @@ pub mod limits;
 pub mod logging;
 pub mod membership;
 pub mod memory_limit;
+mod own_changes;
 pub mod probes;
 pub mod resolver;
 mod seams;

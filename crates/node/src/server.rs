@@ -21,6 +21,7 @@ mod repair;
 mod replication;
 mod resolver;
 mod saved_hosts;
+mod schedule;
 mod shutdown;
 mod start;
 mod start_mark;

@@ -21,6 +21,7 @@ mod reply;
 mod row;
 mod snapshot;
 mod trust;
+mod undo;
 mod update;
 mod wire;
 

@@ -21,6 +21,7 @@ pub mod session;
 pub mod snapshot;
 pub mod status;
 pub mod table;
+pub mod undo;
 mod visible;
 pub mod web;
 

@@ -5,8 +5,8 @@ use super::{InvalidMessage, timestamp_from_wire, timestamp_to_wire};
 use crate::v1;
 use hosts::failover::{Policy, Site};
 use hosts::{
-    Address, Aliases, Comment, Data, Host, HostId, HostPatch, HostRef, Hostname, InvalidRecord,
-    NewHost, RecordName, Revision, Tag, Tags, Timestamp, Ttl,
+    Address, Aliases, Command, Comment, Data, Host, HostId, HostPatch, HostRef, Hostname,
+    InvalidRecord, Lifetime, NewHost, RecordName, Revision, Tag, Tags, Timestamp, Ttl,
 };
 
 impl From<&Host> for v1::HostEntry {
@@ -110,6 +110,7 @@ impl TryFrom<v1::AddHostRequest> for NewHost {
             site,
             ttl,
             expires_at,
+            expires_in_seconds: _,
         }: v1::AddHostRequest,
     ) -> Result<Self, InvalidMessage> {
         Ok(Self {
@@ -123,6 +124,20 @@ impl TryFrom<v1::AddHostRequest> for NewHost {
             ttl: ttl_from_wire(ttl)?,
             expires: end_from_wire(expires_at)?,
         })
+    }
+}
+
+impl TryFrom<v1::AddHostRequest> for Command {
+    type Error = InvalidMessage;
+
+    fn try_from(message: v1::AddHostRequest) -> Result<Self, InvalidMessage> {
+        let lifetime = message.expires_in_seconds.map(Lifetime::from_seconds);
+        let host = NewHost::try_from(message)?;
+        match lifetime.transpose().map_err(InvalidMessage::Lifetime)? {
+            None => Ok(Self::AddHost(host)),
+            Some(_) if host.expires.is_some() => Err(InvalidMessage::TwoEnds),
+            Some(lifetime) => Ok(Self::AddExpiring { host, lifetime }),
+        }
     }
 }
 
@@ -149,6 +164,7 @@ impl From<v1::BulkAddHostsRequest> for v1::AddHostRequest {
             site,
             ttl: None,
             expires_at: None,
+            expires_in_seconds: None,
         }
     }
 }
@@ -177,6 +193,7 @@ impl From<&NewHost> for v1::AddHostRequest {
             site: Site::text_of(policy.as_ref().and_then(|policy| policy.site.as_ref())),
             ttl: ttl.map(Ttl::seconds),
             expires_at: expires.map(timestamp_to_wire),
+            expires_in_seconds: None,
         }
     }
 }

@@ -75,7 +75,7 @@ impl Cluster {
     }
 
     fn command(&self, input: &mut Unstructured<'_>) -> Result<Command> {
-        Ok(match input.int_in_range(0..=10u8)? {
+        Ok(match input.int_in_range(0..=11u8)? {
             0..=2 => Command::AddHost(generators::host(input)?),
             3..=4 => {
                 let id = self.id(input)?;
@@ -103,6 +103,15 @@ impl Cluster {
                 id: self.snapshot(input)?,
             },
             9 => Command::Trust(generators::trust(input, &self.leader)?),
+            11 => Command::Undo {
+                revision: Revision::new(
+                    self.leader
+                        .revision()
+                        .get()
+                        .saturating_sub(input.int_in_range(0..=3)?),
+                ),
+                partial: input.arbitrary()?,
+            },
             _ => self.import(input)?,
         })
     }

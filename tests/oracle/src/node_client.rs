@@ -424,6 +424,7 @@ fn row(host: &NewHost) -> v1::BulkAddHostsRequest {
         site: _,
         ttl: _,
         expires_at: _,
+        expires_in_seconds: _,
     } = host.into();
     v1::BulkAddHostsRequest {
         edit_token,

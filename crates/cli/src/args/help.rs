@@ -9,7 +9,9 @@ use clap::{Arg, Command};
 pub(super) const GROUPS: &[Group] = &[
     Group::described(
         "Everyday",
-        &["host", "record", "edit", "status", "log", "snapshot"],
+        &[
+            "host", "record", "edit", "status", "log", "undo", "snapshot",
+        ],
     ),
     Group::described("Setup", &["init", "join", "cluster"]),
     Group::named("Failover", &["failover", "explain"]),

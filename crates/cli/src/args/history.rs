@@ -1,6 +1,6 @@
-//! Arguments of `router-hosts log` and `watch`, and the flag `--at`.
+//! Arguments of `router-hosts log`, `watch` and `undo`, and the flag `--at`.
 
-use super::host::Read;
+use super::host::{Change, Read};
 use clap::Args;
 use client::failure::escaped;
 use hosts::{Hostname, Revision, Timestamp};
@@ -35,6 +35,20 @@ pub(crate) struct Watch {
     pub(crate) only: Only,
     #[command(flatten)]
     pub(crate) read: Read,
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct Undo {
+    /// Revision of the change (see `log`)
+    pub(crate) revision: Revision,
+    /// Leave out hosts that were changed again, and restore the others
+    #[arg(long)]
+    pub(crate) partial: bool,
+    /// Show every change and the result without changing anything
+    #[arg(long, conflicts_with_all = ["wait", "request_id"])]
+    pub(crate) dry_run: bool,
+    #[command(flatten)]
+    pub(crate) change: Change,
 }
 
 /// The flag that selects changes.
@@ -107,6 +121,14 @@ Examples:
   router-hosts log --limit 10
   router-hosts log --failover
   router-hosts log --limit 10000 -f csv > changes.csv";
+
+pub(crate) const UNDO_HELP: &str = "\
+Gives hosts and records the fields that they had before the change, as a new change.
+If one of them was changed again, nothing changes, unless --partial is given.
+
+Examples:
+  router-hosts undo 41 --dry-run
+  router-hosts undo 41 --wait=published";
 
 pub(crate) const WATCH_HELP: &str = "\
 Prints one line for each change; in a pipe as JSON. If a node fails, the stream

@@ -8,7 +8,9 @@ use client::failure::escaped;
 use client::flags::Consistency;
 use hosts::failover::Site;
 use hosts::format::FileFormat;
-use hosts::{Address, Comment, ConflictMode, Hostname, InvalidText, RequestId, Revision, Tag, Ttl};
+use hosts::{
+    Address, Comment, ConflictMode, Hostname, InvalidText, Lifetime, RequestId, Revision, Tag, Ttl,
+};
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
@@ -24,6 +26,7 @@ pub(crate) enum Host {
   router-hosts host add nas.lan 10.0.0.7
   router-hosts host add 10.0.0.20 radio.lan --alias music.lan --tag home --wait
   router-hosts host add scanner.lan 10.2.0.7 --site berlin
+  router-hosts host add guest.lan 10.0.0.80 --expires 2h
   router-hosts host add --ip 10.0.0.21 --hostname lamp.lan")]
     Add(Add),
     /// Show one host
@@ -137,6 +140,9 @@ pub(crate) struct Add {
     /// Publish it only on the nodes of this site
     #[arg(long)]
     pub(crate) site: Option<Site>,
+    /// Delete it after this time, such as 30min, 2h or 7d
+    #[arg(long, value_name = "TIME", value_parser = lifetime, conflicts_with = "site")]
+    pub(crate) expires: Option<Lifetime>,
     /// How long resolvers may keep its answers from the DNS port, such as 300 or 5m
     #[arg(long, value_name = "TIME")]
     pub(crate) ttl: Option<Ttl>,
@@ -168,6 +174,13 @@ impl Add {
             (_, None) => Err(InvalidHost::NoName),
         }
     }
+}
+
+/// Parses the value of `--expires`.
+fn lifetime(text: &str) -> Result<Lifetime, String> {
+    let time = humantime::parse_duration(text);
+    let time = time.map_err(|_| "it must be a time such as 30min, 2h or 7d")?;
+    Lifetime::from_seconds(time.as_secs()).map_err(|error| error.to_string())
 }
 
 #[derive(Args, Debug)]

@@ -4,8 +4,8 @@ use super::{ProposeError, WriteOperation};
 use crate::limits;
 use hosts::trust::{self, MemberNames};
 use hosts::{
-    Command, Decision, EditToken, Fingerprint, Projection, Retention, Session, SessionError, Stamp,
-    decide_within, finish,
+    Command, Decision, EditToken, ExpiryRejection, Fingerprint, Projection, Retention, Session,
+    SessionError, Stamp, decide_within, finish,
 };
 use std::sync::Arc;
 
@@ -39,12 +39,14 @@ impl Subject {
         }
     }
 
+    /// `has_clock`: the time of the stamp is that of a clock that is set.
     pub(super) fn decide(
         &self,
         hosts: &Projection,
         members: &MemberNames,
         stamp: Stamp,
         retention: &Retention,
+        has_clock: bool,
     ) -> Result<Decision, ProposeError> {
         match self {
             Self::Command(command) => {
@@ -53,6 +55,14 @@ impl Subject {
                         trust::decide(hosts, command, members, stamp, retention)
                     }
                     command => decide_within(hosts, command, stamp, retention),
+                };
+                let sets_end = matches!(**command, Command::AddExpiring { .. });
+                let decided = match decided {
+                    // A retry still gets its first answer.
+                    Ok(Decision::Commit(_)) if sets_end && !has_clock => {
+                        Err(ExpiryRejection::NoClock.into())
+                    }
+                    decided => decided,
                 };
                 decided.map_err(ProposeError::Rejected)
             }
@@ -97,8 +107,10 @@ pub fn is_long(command: &Command) -> bool {
         Command::UpdateNames(update) => update.parts() > limits::ROWS_DECIDED_INLINE,
         Command::IfUnchanged { import, .. } => is_long(import),
         Command::Edits(edits) => edits.len() > limits::ROWS_DECIDED_INLINE,
-        Command::RollBack { .. } => true,
+        Command::RollBack { .. } | Command::Undo { .. } => true,
         Command::AddHost(_)
+        | Command::AddExpiring { .. }
+        | Command::Expire
         | Command::UpdateHost { .. }
         | Command::DeleteHost { .. }
         | Command::CreateSnapshot { .. }

@@ -310,6 +310,7 @@ fn kib(order: &WriteOperation) -> u32 {
         WriteOperation::Command(command) => match &**command {
             // The size is known only after the decision.
             Command::RollBack { .. } => raft_store::limits::CHANGE_BYTES_MAX,
+            Command::Undo { .. } => hosts::limits::HISTORY_CHANGE_BYTES_MAX,
             Command::ImportHosts { mode, .. } if mode.is_exact() => {
                 raft_store::limits::CHANGE_BYTES_MAX
             }

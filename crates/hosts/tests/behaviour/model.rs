@@ -78,6 +78,9 @@ impl Model {
             | Command::RollBack { .. }
             | Command::IfUnchanged { .. }
             | Command::Edits(_)
+            | Command::AddExpiring { .. }
+            | Command::Expire
+            | Command::Undo { .. }
             | Command::Withdraw
             | Command::Trust(_)
             | Command::Failover(_)
@@ -256,6 +259,8 @@ fn model_outcome(outcome: &Outcome) -> ModelOutcome {
         | Outcome::SnapshotDeleted(_)
         | Outcome::RolledBack(_)
         | Outcome::Edited(_)
+        | Outcome::Undone(_)
+        | Outcome::Expired(_)
         | Outcome::Withdrawn
         | Outcome::Trust(_)
         | Outcome::Judged(_) => unreachable!("they have models of their own"),

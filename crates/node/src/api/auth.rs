@@ -44,13 +44,13 @@ pub fn may(role: Role, need: Permission) -> bool {
 /// Whether the leader takes `command` from a caller with this role. Nodes change only the trust table, for callers that
 /// they have verified, and can withdraw such a request. Which roles may change that table is decided with the command.
 /// Any account may change its own password.
-/// No role may send verdicts: the leader derives them from the opinions of the nodes.
+/// No role may send verdicts or expiries: the leader derives them from the opinions of the nodes and from its clock.
 #[must_use]
 pub fn may_send(role: Role, command: &Command) -> bool {
     match command {
         Command::Trust(_) | Command::Withdraw if role == Role::Node => true,
         Command::Trust(command) if command.is_own() => true,
-        Command::Judge(_) => false,
+        Command::Judge(_) | Command::Expire => false,
         _ => may(role, Permission::Write),
     }
 }
@@ -246,6 +246,9 @@ mod tests {
             (Role::Viewer, Command::Withdraw, false),
             (Role::Node, Command::Judge(Vec::new()), false),
             (Role::Admin, Command::Judge(Vec::new()), false),
+            (Role::Node, Command::Expire, false),
+            (Role::Admin, Command::Expire, false),
+            (Role::Node, Command::scheduled_snapshot(), false),
         ] {
             assert_eq!(may_send(role, &command), expected, "{role} {command:?}");
         }

@@ -15,6 +15,7 @@ use hosts::failover::FailoverRejection;
 use hosts::trust::{LoginRejection, TrustRejection};
 use hosts::{
     Actor, HistoryUnavailable, HostLookupError, Rejection, Revision, SessionError, Timestamp,
+    UndoRejection,
 };
 use monitoring::watchers::TooManyWatchers;
 use proto::metadata::{INSTANCE, REQUEST_SINCE};
@@ -335,10 +336,14 @@ pub fn rejected(rejection: &Rejection) -> Status {
         | Rejection::ImportTooLarge { .. }
         | Rejection::ChangeTooLarge { .. } => Code::ResourceExhausted,
         Rejection::RequestReused { .. } => Code::InvalidArgument,
-        Rejection::DeletesAll { .. } => Code::FailedPrecondition,
         // The request may have been applied before, so clients must not treat this as a rejection.
         Rejection::RequestForgotten { .. } => Code::DeadlineExceeded,
-        Rejection::Update(_) => Code::FailedPrecondition,
+        Rejection::Undo(UndoRejection::NotFound(_)) => Code::NotFound,
+        Rejection::Undo(UndoRejection::Conflict { .. }) => Code::Aborted,
+        Rejection::DeletesAll { .. }
+        | Rejection::Update(_)
+        | Rejection::Undo(_)
+        | Rejection::Expiry(_) => Code::FailedPrecondition,
         Rejection::Trust(rejection) => trust_code(rejection),
         Rejection::Failover(rejection) => failover_code(rejection),
         Rejection::Record(rejection) => record_code(rejection),

@@ -1,4 +1,4 @@
-//! `router_hosts.history.v1.HistoryService`: snapshots and changes.
+//! `router_hosts.history.v1.HistoryService`: snapshots, changes and their undo.
 
 use super::auth::{Permission, caller};
 use super::grpc_status;
@@ -13,7 +13,7 @@ use proto::history::show_snapshot_response::Payload;
 use proto::history::{
     DiffSnapshotRequest, DiffSnapshotResponse, FindRevisionRequest, FindRevisionResponse,
     ListChangesRequest, ListChangesResponse, ShowSnapshotRequest, ShowSnapshotResponse,
-    WatchChangesRequest, WatchChangesResponse,
+    UndoChangeRequest, UndoChangeResponse, WatchChangesRequest, WatchChangesResponse,
 };
 use raft_store::blocking::run_blocking;
 use std::sync::Arc;
@@ -129,5 +129,14 @@ impl HistoryService for HistoryApi {
         let (metadata, _, message) = request.into_parts();
         let query = parsed(message.try_into())?;
         self.0.revision_at(&metadata, query).await
+    }
+
+    async fn undo_change(
+        &self,
+        request: Request<UndoChangeRequest>,
+    ) -> Result<Response<UndoChangeResponse>, Status> {
+        let by = caller(&request, Permission::Write)?;
+        let (metadata, _, message) = request.into_parts();
+        self.0.undo(&metadata, by, message.into()).await
     }
 }

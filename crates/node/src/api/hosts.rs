@@ -14,8 +14,7 @@ use futures::{StreamExt as _, stream};
 use hosts::failover::Site;
 use hosts::format::{Export, FileFormat};
 use hosts::{
-    Actor, Command, EditToken, HostPatch, HostRef, NewHost, Outcome, Projection, Revision,
-    SnapshotId,
+    Actor, Command, EditToken, HostPatch, HostRef, Outcome, Projection, Revision, SnapshotId,
 };
 use identity::clock::Clock;
 use monitoring::watchers::Watchers;
@@ -188,7 +187,7 @@ impl HostsService for HostsApi {
         let by = caller(&request, Permission::Write)?;
         let (metadata, _, message) = request.into_parts();
         let token = token(message.edit_token.as_deref())?;
-        let command = Arc::new(Command::AddHost(parsed(NewHost::try_from(message))?));
+        let command = Arc::new(parsed(Command::try_from(message))?);
         let deadline = metadata::deadline(&metadata, limits::CALL_TIME);
         let write = self.write(&metadata, by.clone(), token, command, deadline);
         let written = write.await?;

@@ -100,7 +100,8 @@ impl HostsApi {
         Ok(self.respond_at(message, answer.revision))
     }
 
-    async fn write_command(
+    /// Sends `command` to the leader, outside of an edit session, and waits for the answer.
+    pub(super) async fn write_command(
         &self,
         metadata: &MetadataMap,
         by: Actor,

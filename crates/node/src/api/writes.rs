@@ -9,8 +9,8 @@ use crate::limits;
 use cluster::forward::{FirstAttempt, WriteError, WriteRequest};
 use cluster::leader::is_long;
 use hosts::{
-    Actor, Answer, Command, Decision, EditToken, HostId, HostRef, IdSeeds, Projection, Revision,
-    Stamp, Target,
+    Actor, Answer, Command, Decision, EditToken, ExpiryRejection, HostId, HostRef, IdSeeds,
+    Projection, Revision, Stamp, Target,
 };
 use proto::convert::Consistency;
 use raft_store::blocking::run_blocking;
@@ -69,8 +69,12 @@ impl HostsApi {
             }
             None => command.fingerprint(),
         };
+        let at = self.clock.now();
+        if at < self.clock.earliest() && matches!(*command, Command::AddExpiring { .. }) {
+            return Err(WriteError::Rejected(ExpiryRejection::NoClock.into()));
+        }
         let stamp = Stamp {
-            at: self.clock.now(),
+            at,
             by: by.clone(),
             from,
             request,

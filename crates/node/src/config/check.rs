@@ -134,6 +134,7 @@ impl Check<'_> {
             has_ticket: false,
             tls,
             raft: self.raft(raft, cluster)?,
+            snapshot_every: snapshots.every,
             retention: self.retention(snapshots, history)?,
             session_idle: self.session_idle(sessions)?,
             checks: self.checks(checks)?,
@@ -318,7 +319,11 @@ impl Check<'_> {
             max_count,
             max_bytes: snapshots_bytes_max,
             max_age,
+            every,
         } = snapshots;
+        if every.is_some_and(|every| !(SNAPSHOT_EVERY_MIN..=RETENTION_AGE_MAX).contains(&every)) {
+            return Err(self.invalid("snapshots.every", "must be 1h to 3650days".into()));
+        }
         if !(1..=SNAPSHOTS_MAX).contains(&max_count) {
             let bounds = format!("must be 1 to {SNAPSHOTS_MAX}");
             return Err(self.invalid("snapshots.max_count", bounds));
@@ -496,6 +501,9 @@ const BYTES_MIN: usize = 64 * 1024;
 /// Minimum age of snapshots and changes. A shorter one is probably a mistake: they would be deleted before they are
 /// needed.
 const RETENTION_AGE_MIN: Duration = Duration::from_secs(60);
+
+/// The shortest interval of scheduled snapshots: with a shorter one, the 14 of them would not last through a night.
+const SNAPSHOT_EVERY_MIN: Duration = Duration::from_secs(60 * 60);
 
 /// Maximum age of snapshots and changes: ten years.
 const RETENTION_AGE_MAX: Duration = Duration::from_secs(3650 * 24 * 60 * 60);

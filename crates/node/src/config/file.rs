@@ -130,6 +130,8 @@ pub(super) struct SnapshotsTable {
     pub(super) max_bytes: usize,
     #[serde(with = "humantime_serde")]
     pub(super) max_age: Duration,
+    #[serde(with = "humantime_serde")]
+    pub(super) every: Option<Duration>,
 }
 
 impl Default for SnapshotsTable {
@@ -144,6 +146,7 @@ impl Default for SnapshotsTable {
             max_count: snapshots_max,
             max_bytes: snapshots_bytes_max,
             max_age: snapshot_age_max,
+            every: None,
         }
     }
 }

@@ -177,6 +177,11 @@ fn every_error_names_its_key() {
         ),
         (
             "[tls]",
+            "[snapshots]\nevery = \"59min\"\n[tls]",
+            "snapshots.every: must be 1h to 3650days",
+        ),
+        (
+            "[tls]",
             "[sessions]\nidle_timeout = \"59s\"\n[tls]",
             "sessions.idle_timeout: must be 1min to 1h",
         ),

@@ -8,19 +8,15 @@ use super::opinions::at;
 use super::report::Report;
 use super::rule::{Member, Rule};
 use super::targets::Targets;
-use cluster::forward::Router;
-use cluster::leader::{Submission, WriteOperation};
+use crate::own_changes::{OwnChanges, while_leading};
 use cluster::members::Members;
-use cluster::raft::{led_term, term_begun, term_over};
+use cluster::raft::led_term;
 use cluster::tasks::PartResult;
 use futures::{FutureExt as _, StreamExt as _};
 use hosts::failover::{Fault, Judgement};
-use hosts::trust::node_identity;
-use hosts::{Command, Outcome, RequestId, Revision};
-use identity::clock::Clock;
+use hosts::{Command, Outcome, Revision};
 use monitoring::http::CheckCounts;
 use raft_store::Applied;
-use raft_store::record::ForwardOutcome;
 use std::collections::{BTreeMap, BTreeSet};
 use std::future::poll_fn;
 use std::sync::Arc;
@@ -32,10 +28,9 @@ use tokio_util::sync::CancellationToken;
 
 /// The part of a node that judges while it leads.
 pub(crate) struct Judge {
-    pub(crate) router: Arc<Router>,
+    pub(crate) changes: OwnChanges,
     pub(crate) observers: Observers,
     pub(crate) applied: watch::Receiver<Arc<Applied>>,
-    pub(crate) clock: Arc<dyn Clock>,
     /// The duration of a leader's lease.
     pub(crate) lease: Duration,
     pub(crate) counts: Arc<CheckCounts>,
@@ -63,21 +58,7 @@ impl Judge {
     /// # Errors
     /// None: verdicts that are not committed are due again.
     pub(crate) async fn run(self, stop: CancellationToken) -> PartResult {
-        let raft = &self.observers.members.raft;
-        let terms = async {
-            while let Some(term) = term_begun(raft).await {
-                tokio::select! {
-                    biased;
-                    () = term_over(raft, term) => {}
-                    () = self.judge() => {}
-                }
-                // If Raft has ended, its last metrics still name this term.
-                sleep(CHECK_INTERVAL).await;
-            }
-        };
-        stop.run_until_cancelled(terms).await;
-        // Another part reports the end of Raft.
-        stop.cancelled().await;
+        while_leading(&self.observers.members.raft, stop, || self.judge()).await;
         Ok(())
     }
 
@@ -135,37 +116,20 @@ impl Judge {
 
     /// Submits `due`, which was decided on the state at `applied`. Returns why that failed.
     async fn submit(&self, due: Vec<Judgement>, applied: Revision) -> Option<String> {
-        let request = format!("judge-{:032x}", self.clock.seed());
-        let submission = Submission {
-            order: WriteOperation::Command(Arc::new(Command::Judge(due.clone()))),
-            by: node_identity(self.observers.members.id),
-            from: None,
-            request: RequestId::parse(&request).expect("visible characters, fewer than 128"),
-            since: Some(applied),
-            fingerprint: None,
-            deadline: Instant::now() + SUBMIT_TIME,
+        let command = Command::Judge(due.clone());
+        let answer = match self.changes.submit("judge", command, applied).await {
+            // `None`: the targets or their verdicts have changed meanwhile.
+            Ok(answer) => answer?,
+            Err(cause) => return Some(cause),
         };
-        match self.router.write_here(submission).await {
-            ForwardOutcome::Answered(answer) => {
-                if let Outcome::Judged(count) = answer.outcome {
-                    self.counts.judged(count);
-                }
-                for Judgement { target, fault, .. } in &due {
-                    let (up, reason) = (fault.is_none(), fault.map(Fault::as_str));
-                    tracing::info!(%target, up, reason, revision = %answer.revision, "verdict");
-                }
-                None
-            }
-            // The targets or their verdicts have changed meanwhile.
-            ForwardOutcome::Unchanged(_) => None,
-            ForwardOutcome::Rejected(cause) => Some(cause.to_string()),
-            ForwardOutcome::TooLong(cause) => Some(cause.to_string()),
-            ForwardOutcome::MemberTooSmall(cause) => Some(cause.to_string()),
-            ForwardOutcome::OutdatedMembers(cause) => Some(cause.to_string()),
-            ForwardOutcome::NotLeader => Some("this node accepts no changes".into()),
-            ForwardOutcome::Busy => Some("the write queue is full".into()),
-            ForwardOutcome::Unknown => Some("no majority has answered in time".into()),
+        if let Outcome::Judged(count) = answer.outcome {
+            self.counts.judged(count);
         }
+        for Judgement { target, fault, .. } in &due {
+            let (up, reason) = (fault.is_none(), fault.map(Fault::as_str));
+            tracing::info!(%target, up, reason, revision = %answer.revision, "verdict");
+        }
+        None
     }
 }
 
@@ -235,6 +199,3 @@ const GAP_MAX: Duration = Duration::from_millis(500);
 
 /// How often the leader applies the rule without an event, while there are targets.
 const CHECK_INTERVAL: Duration = Duration::from_millis(100);
-
-/// How long verdicts may wait for their commit. After that they are decided again, with newer opinions.
-const SUBMIT_TIME: Duration = Duration::from_secs(2);

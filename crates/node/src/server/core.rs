@@ -5,6 +5,7 @@ use crate::certificates::Certificates;
 use crate::config::{Config, Stage};
 use crate::data_dir::{read_lineage, refuse_lost_data, refuse_missing_log, refuse_second_cluster};
 use crate::formation::Formation;
+use crate::own_changes::OwnChanges;
 use crate::seams::Seams;
 use cluster::clock_skew::Clocks;
 use cluster::connect::{Dialer, Timing};
@@ -62,6 +63,15 @@ pub(super) struct Owned {
 }
 
 impl Core {
+    /// The handle for changes that this node makes itself while it leads.
+    pub(super) fn own_changes(&self, seams: &Seams) -> OwnChanges {
+        OwnChanges {
+            id: self.own.node,
+            router: Arc::clone(&self.router),
+            clock: Arc::clone(&seams.clock),
+        }
+    }
+
     /// Opens the store and starts Raft. The passes of `certificates` are current afterwards.
     pub(super) async fn open(
         config: &Config,

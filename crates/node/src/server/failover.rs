@@ -29,10 +29,9 @@ impl Checks {
                 counts: Arc::clone(&sources.checks),
             },
             judge: Judge {
-                router: Arc::clone(&core.router),
+                changes: core.own_changes(seams),
                 observers: Observers::new(core.members.clone(), reported),
                 applied: core.applied.clone(),
-                clock: Arc::clone(&seams.clock),
                 lease: config.raft.election_max,
                 counts: Arc::clone(&sources.checks),
             },

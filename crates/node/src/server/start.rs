@@ -10,6 +10,7 @@ use super::hosts_file::{self, HostsFile};
 use super::port::Apis;
 use super::{
     Node, NodeError, NodeInternals, Serving, dns, members, monitoring, replication, resolver,
+    schedule,
 };
 use crate::certificates::Certificates;
 use crate::config::Config;
@@ -96,6 +97,7 @@ impl Node {
             tasks.spawn("web", |stop| web.run(stop));
         }
         dns::spawn(&mut tasks, dns_port);
+        schedule::spawn(&mut tasks, &core, &config, &seams);
 
         let serving = Serving {
             name: config.name,

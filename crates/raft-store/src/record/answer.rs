@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use hosts::trust::{TrustOutcome, TrustRejection};
-use hosts::{Answer, Holder, ImportConflict, Outcome, Rejection, Revision};
+use hosts::{Answer, ExpiryRejection, Holder, ImportConflict, Outcome, Rejection, Revision};
 
 use super::change::request_from;
 use super::dns::{
@@ -26,6 +26,7 @@ use super::trust::{
     TrustOutcomeShape, TrustRejectionShape, pass_format, trust_outcome_from, trust_outcome_shape,
     trust_rejection_from, trust_rejection_shape,
 };
+use super::undo::{UndoRejectionShape, undo_rejection_from, undo_rejection_shape};
 use super::update::{UpdateRejectionShape, update_rejection_from, update_rejection_shape};
 use super::wire::{DecodeError, FieldError, Nothing, encoded, required, versioned};
 use super::{EDITS, EXACT, FAILOVER, FIRST, LOGINS, RECORDS, SNAPSHOTS, TRUST, WITHDRAWN};
@@ -41,6 +42,7 @@ pub fn encode_answer(answer: &Answer) -> Bytes {
             Outcome::SnapshotCreated(_) | Outcome::SnapshotDeleted(_) => SNAPSHOTS,
             Outcome::RolledBack(counts) => counts_format(counts.records).max(SNAPSHOTS),
             Outcome::Edited(counts) => counts_format(counts.records).max(EDITS),
+            Outcome::Undone(_) | Outcome::Expired(_) => RECORDS,
             Outcome::Withdrawn => WITHDRAWN,
             Outcome::Trust(TrustOutcome::Revoked(ref pass)) => pass_format(pass),
             Outcome::Trust(TrustOutcome::KeyIssued(_)) => RECORDS,
@@ -70,8 +72,11 @@ pub fn encode_rejection(rejection: &Rejection) -> Bytes {
             | Rejection::TooManySnapshots { .. }
             | Rejection::Overtaken { .. } => SNAPSHOTS,
             Rejection::RequestWithdrawn { .. } => WITHDRAWN,
-            Rejection::Update(_) | Rejection::Trust(TrustRejection::ReservedName { .. }) => RECORDS,
             Rejection::Trust(TrustRejection::Login(_)) => LOGINS,
+            Rejection::Undo(_)
+            | Rejection::Expiry(_)
+            | Rejection::Update(_)
+            | Rejection::Trust(TrustRejection::ReservedName { .. }) => RECORDS,
             Rejection::Trust(_) => TRUST,
             Rejection::Failover(_) => FAILOVER,
             Rejection::Record(_) => RECORDS,
@@ -110,7 +115,7 @@ pub(crate) struct AnswerShape {
     revision: u64,
     #[prost(
         oneof = "OutcomeShape",
-        tags = "2, 3, 4, 5, 16, 17, 18, 19, 20, 21, 22"
+        tags = "2, 3, 4, 5, 16, 17, 18, 19, 20, 21, 22, 95, 96"
     )]
     outcome: Option<OutcomeShape>,
 }
@@ -139,6 +144,10 @@ enum OutcomeShape {
     Trust(TrustOutcomeShape),
     #[prost(uint32, tag = "22")]
     Judged(u32),
+    #[prost(message, tag = "95")]
+    Undone(EditedShape),
+    #[prost(uint32, tag = "96")]
+    Expired(u32),
 }
 
 pub(crate) fn answer_shape(Answer { revision, outcome }: &Answer) -> AnswerShape {
@@ -153,6 +162,8 @@ pub(crate) fn answer_shape(Answer { revision, outcome }: &Answer) -> AnswerShape
             Outcome::SnapshotDeleted(id) => OutcomeShape::SnapshotDeleted(snapshot_id_bytes(*id)),
             Outcome::RolledBack(counts) => OutcomeShape::RolledBack(rolled_back_shape(counts)),
             Outcome::Edited(counts) => OutcomeShape::Edited(edited_shape(*counts)),
+            Outcome::Undone(counts) => OutcomeShape::Undone(edited_shape(*counts)),
+            Outcome::Expired(hosts) => OutcomeShape::Expired(*hosts),
             Outcome::Withdrawn => OutcomeShape::Withdrawn(Nothing {}),
             Outcome::Trust(outcome) => OutcomeShape::Trust(trust_outcome_shape(outcome)),
             Outcome::Judged(verdicts) => OutcomeShape::Judged(*verdicts),
@@ -185,6 +196,8 @@ pub(crate) fn answer_from(
                 rolled_back_from(&counts).map_err(|error| error.within("rolled_back"))?,
             ),
             OutcomeShape::Edited(counts) => Outcome::Edited(edited_from(counts)),
+            OutcomeShape::Undone(counts) => Outcome::Undone(edited_from(counts)),
+            OutcomeShape::Expired(hosts) => Outcome::Expired(hosts),
             OutcomeShape::Withdrawn(Nothing {}) => Outcome::Withdrawn,
             OutcomeShape::Judged(verdicts) => Outcome::Judged(verdicts),
             OutcomeShape::Trust(shape) => {
@@ -200,7 +213,7 @@ struct RejectionRecord {
     format: u32,
     #[prost(
         oneof = "RejectionShape",
-        tags = "2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 24, 25, 26, 27, 28, 29, 30, 60, 70"
+        tags = "2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 24, 25, 26, 27, 28, 29, 30, 60, 70, 95, 96, 97"
     )]
     rejection: Option<RejectionShape>,
 }
@@ -249,6 +262,12 @@ enum RejectionShape {
     Trust(TrustRejectionShape),
     #[prost(message, tag = "30")]
     Failover(FailoverRejectionShape),
+    #[prost(message, tag = "95")]
+    Undo(UndoRejectionShape),
+    #[prost(message, tag = "96")]
+    NoClock(Nothing),
+    #[prost(string, tag = "97")]
+    ExpiryWithPolicy(String),
     #[prost(message, tag = "60")]
     Record(RecordRejectionShape),
     #[prost(message, tag = "70")]
@@ -397,6 +416,11 @@ fn rejection_shape(rejection: &Rejection) -> RejectionShape {
             current: current.get(),
         }),
         Rejection::Update(rejection) => RejectionShape::Update(update_rejection_shape(rejection)),
+        Rejection::Undo(rejection) => RejectionShape::Undo(undo_rejection_shape(rejection)),
+        Rejection::Expiry(ExpiryRejection::NoClock) => RejectionShape::NoClock(Nothing {}),
+        Rejection::Expiry(ExpiryRejection::Policy(name)) => {
+            RejectionShape::ExpiryWithPolicy(name.to_string())
+        }
         Rejection::Trust(rejection) => RejectionShape::Trust(trust_rejection_shape(rejection)),
         Rejection::Record(rejection) => RejectionShape::Record(record_rejection_shape(rejection)),
         Rejection::Failover(rejection) => {
@@ -496,6 +520,13 @@ fn rejection_from(shape: RejectionShape) -> Result<Rejection, FieldError> {
         RejectionShape::Update(shape) => Rejection::Update(
             update_rejection_from(&shape).map_err(|error| error.within("update"))?,
         ),
+        RejectionShape::Undo(shape) => {
+            Rejection::Undo(undo_rejection_from(shape).map_err(|error| error.within("undo"))?)
+        }
+        RejectionShape::NoClock(Nothing {}) => ExpiryRejection::NoClock.into(),
+        RejectionShape::ExpiryWithPolicy(name) => {
+            ExpiryRejection::Policy(hostname_from("expiry_with_policy", &name)?).into()
+        }
         RejectionShape::Trust(shape) => {
             Rejection::Trust(trust_rejection_from(shape).map_err(|error| error.within("trust"))?)
         }

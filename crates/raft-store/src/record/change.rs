@@ -54,6 +54,7 @@ pub fn change_format(change: &Change) -> u32 {
         Reply::SnapshotCreated(_) | Reply::SnapshotDeleted(_) => SNAPSHOTS,
         Reply::RolledBack(counts) => counts_format(counts.records).max(SNAPSHOTS),
         Reply::Edited(counts) => counts_format(counts.records).max(EDITS),
+        Reply::Undone(_) | Reply::Expired(_) => RECORDS,
         Reply::Withdrawn => WITHDRAWN,
         Reply::Trust(TrustReply::KeyIssued(_)) => RECORDS,
         Reply::Trust(TrustReply::Login(_) | TrustReply::WebRootSet) => LOGINS,

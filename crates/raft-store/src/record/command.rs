@@ -3,7 +3,8 @@
 use bytes::Bytes;
 use hosts::trust::TrustCommand;
 use hosts::{
-    Command, ConflictMode, HostEdit, HostId, ImportRow, PolicyParts, RecordImport, Revision,
+    Command, ConflictMode, HostEdit, HostId, ImportRow, Lifetime, PolicyParts, RecordImport,
+    Revision,
 };
 use std::sync::Arc;
 
@@ -18,6 +19,7 @@ use super::host::{
 };
 use super::snapshot::{label_from, label_text, snapshot_id_bytes, snapshot_id_from};
 use super::trust::{TrustCommandShape, trust_command_from, trust_command_shape};
+use super::undo::UndoShape;
 use super::update::{NameUpdateShape, name_update_from, name_update_shape};
 use super::wire::{DecodeError, FieldError, Nothing, encoded, list, required, versioned};
 use super::{EXACT, FAILOVER, FIRST, LINES, LOGINS, RECORDS, SNAPSHOTS, TRUST, WITHDRAWN};
@@ -26,6 +28,7 @@ use crate::limits::COMMAND_BYTES_MAX;
 /// The oldest format that supports a command. A leader that does not read it rejects the command.
 pub fn command_format(command: &Command) -> u32 {
     match command {
+        Command::AddExpiring { .. } | Command::Expire | Command::Undo { .. } => RECORDS,
         Command::Failover(_) | Command::Judge(_) => FAILOVER,
         Command::Record(_)
         | Command::ImportHosts {
@@ -135,6 +138,15 @@ fn kind(command: &Command) -> Kind {
         Command::DeleteSnapshot { id } => Kind::DeleteSnapshot(snapshot_id_bytes(*id)),
         Command::RollBack { to } => Kind::RollBack(snapshot_id_bytes(*to)),
         Command::UpdateNames(update) => Kind::UpdateNames(name_update_shape(update)),
+        Command::AddExpiring { host, lifetime } => Kind::AddExpiring(ExpiringShape {
+            host: Some(facts_shape(host)),
+            seconds: lifetime.seconds(),
+        }),
+        Command::Expire => Kind::Expire(Nothing {}),
+        Command::Undo { revision, partial } => Kind::Undo(UndoShape {
+            revision: revision.get(),
+            partial: *partial,
+        }),
         Command::Withdraw => Kind::Withdraw(Nothing {}),
         Command::Trust(command) => Kind::Trust(trust_command_shape(command)),
         Command::Failover(command) => Kind::Failover(failover_command_shape(command)),
@@ -272,6 +284,18 @@ fn command_from(kind: Kind) -> Result<Command, FieldError> {
             let update = name_update_from(shape).map_err(|error| error.within("update_names"));
             Command::UpdateNames(update?)
         }
+        Kind::AddExpiring(ExpiringShape { host, seconds }) => Command::AddExpiring {
+            host: required("host", host)
+                .and_then(facts_from)
+                .map_err(|error| error.within("host"))?,
+            lifetime: Lifetime::from_seconds(seconds)
+                .map_err(|cause| FieldError::new("seconds", cause))?,
+        },
+        Kind::Expire(Nothing {}) => Command::Expire,
+        Kind::Undo(UndoShape { revision, partial }) => Command::Undo {
+            revision: Revision::new(revision),
+            partial,
+        },
         Kind::Withdraw(Nothing {}) => Command::Withdraw,
         Kind::Edits(EditsShape { edits }) => Command::Edits(list("edits", edits, edit_from)?),
         Kind::Trust(shape) => {
@@ -326,7 +350,7 @@ struct CommandShape {
     format: u32,
     #[prost(
         oneof = "Kind",
-        tags = "2, 3, 4, 5, 16, 17, 18, 19, 20, 21, 22, 60, 70, 75"
+        tags = "2, 3, 4, 5, 16, 17, 18, 19, 20, 21, 22, 60, 70, 75, 95, 96, 97"
     )]
     kind: Option<Kind>,
     /// Makes an import conditional.
@@ -364,6 +388,12 @@ enum Kind {
     UpdateNames(NameUpdateShape),
     #[prost(message, tag = "75")]
     Edits(EditsShape),
+    #[prost(message, tag = "95")]
+    AddExpiring(ExpiringShape),
+    #[prost(message, tag = "96")]
+    Expire(Nothing),
+    #[prost(message, tag = "97")]
+    Undo(UndoShape),
 }
 
 #[derive(Clone, PartialEq, prost::Message)]
@@ -383,6 +413,14 @@ struct EditShape {
     patch: Option<PatchShape>,
     #[prost(uint64, optional, tag = "4")]
     expected: Option<u64>,
+}
+
+#[derive(Clone, PartialEq, prost::Message)]
+struct ExpiringShape {
+    #[prost(message, optional, tag = "1")]
+    host: Option<FactsShape>,
+    #[prost(uint64, tag = "2")]
+    seconds: u64,
 }
 
 #[derive(Clone, PartialEq, prost::Message)]

@@ -13,7 +13,10 @@ use super::wire::{FieldError, Nothing, required};
 
 #[derive(Clone, PartialEq, prost::Message)]
 pub(crate) struct ReplyShape {
-    #[prost(oneof = "ReplyKind", tags = "1, 2, 3, 4, 16, 17, 18, 19, 20, 21, 22")]
+    #[prost(
+        oneof = "ReplyKind",
+        tags = "1, 2, 3, 4, 16, 17, 18, 19, 20, 21, 22, 95, 96"
+    )]
     kind: Option<ReplyKind>,
 }
 
@@ -41,6 +44,10 @@ enum ReplyKind {
     Trust(TrustReplyShape),
     #[prost(uint32, tag = "22")]
     Judged(u32),
+    #[prost(message, tag = "95")]
+    Undone(EditedShape),
+    #[prost(uint32, tag = "96")]
+    Expired(u32),
 }
 
 pub(crate) fn reply_shape(reply: &Reply) -> ReplyShape {
@@ -53,6 +60,8 @@ pub(crate) fn reply_shape(reply: &Reply) -> ReplyShape {
         Reply::SnapshotDeleted(id) => ReplyKind::SnapshotDeleted(snapshot_id_bytes(*id)),
         Reply::RolledBack(counts) => ReplyKind::RolledBack(rolled_back_shape(counts)),
         Reply::Edited(counts) => ReplyKind::Edited(edited_shape(*counts)),
+        Reply::Undone(counts) => ReplyKind::Undone(edited_shape(*counts)),
+        Reply::Expired(hosts) => ReplyKind::Expired(*hosts),
         Reply::Withdrawn => ReplyKind::Withdrawn(Nothing {}),
         Reply::Trust(reply) => ReplyKind::Trust(trust_reply_shape(reply)),
         Reply::Judged(verdicts) => ReplyKind::Judged(*verdicts),
@@ -76,6 +85,8 @@ pub(crate) fn reply_from(ReplyShape { kind }: ReplyShape) -> Result<Reply, Field
             rolled_back_from(&counts).map_err(|error| error.within("rolled_back"))?,
         ),
         ReplyKind::Edited(counts) => Reply::Edited(edited_from(counts)),
+        ReplyKind::Undone(counts) => Reply::Undone(edited_from(counts)),
+        ReplyKind::Expired(hosts) => Reply::Expired(hosts),
         ReplyKind::Withdrawn(Nothing {}) => Reply::Withdrawn,
         ReplyKind::Judged(verdicts) => Reply::Judged(verdicts),
         ReplyKind::Trust(shape) => {

@@ -13,6 +13,7 @@ mod rejected;
 mod rows;
 mod samples;
 mod trust;
+mod undo;
 mod update;
 
 use std::fmt::Debug;

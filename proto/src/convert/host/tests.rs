@@ -230,6 +230,7 @@ fn too_many_names_or_tags_are_rejected() {
         site: String::new(),
         ttl: None,
         expires_at: None,
+        expires_in_seconds: None,
     };
     use hosts::limits::{ALIASES_MAX, TAGS_MAX};
     assert!(NewHost::try_from(message(ALIASES_MAX, TAGS_MAX)).is_ok());

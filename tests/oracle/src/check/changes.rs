@@ -148,7 +148,12 @@ impl Check<'_> {
             Outcome::SnapshotCreated(made) => Effect::Kept(*made),
             Outcome::SnapshotDeleted(_) => Effect::Dropped,
             Outcome::RolledBack(counts) => Effect::RolledBack(*counts),
-            Outcome::Withdrawn | Outcome::Trust(_) | Outcome::Judged(_) => return, // Not among the accepted requests.
+            // Not among the accepted requests, or not sent by the recorded clients.
+            Outcome::Withdrawn
+            | Outcome::Trust(_)
+            | Outcome::Judged(_)
+            | Outcome::Undone(_)
+            | Outcome::Expired(_) => return,
         };
         if *effect != found {
             self.wrong(number, *revision, effect, &found);

@@ -162,7 +162,8 @@ pub(crate) fn acknowledged(answer: &Answer) -> Response {
         Outcome::RolledBack(counts) => Effect::RolledBack(*counts),
         Outcome::Withdrawn => panic!("clients get no answer to a withdrawal"),
         Outcome::Trust(_) => panic!("histories have no trust commands"),
-        Outcome::Judged(_) => panic!("clients send no verdicts"),
+        Outcome::Judged(_) | Outcome::Expired(_) => panic!("only the leader sends it"),
+        Outcome::Undone(_) => panic!("the recorded clients undo nothing"),
     };
     Response::Acknowledged {
         revision: answer.revision.get(),

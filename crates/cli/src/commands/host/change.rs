@@ -25,7 +25,9 @@ pub(super) async fn add(add: Add, client: &mut Client, output: &Output) -> Resul
         ..NewHost::new(address, hostname)
     };
     let request = Request::of(&add.change, client)?;
-    let answer = client.add_host(&host, &request.key).await?;
+    let answer = client
+        .add_expiring(&host, add.expires, &request.key)
+        .await?;
     warn_of_multicast(host.names(), output);
     report(Outcome::Added, answer, request, client, output).await
 }

@@ -148,4 +148,12 @@ impl HistoryService for Service {
     ) -> Result<Response<history::FindRevisionResponse>, Status> {
         self.revision_at(request).await
     }
+
+    /// As a node of an earlier version. `tests/cluster` runs `undo` against real nodes.
+    async fn undo_change(
+        &self,
+        _: Request<history::UndoChangeRequest>,
+    ) -> Result<Response<history::UndoChangeResponse>, Status> {
+        Err(Status::unimplemented(""))
+    }
 }

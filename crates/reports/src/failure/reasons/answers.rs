@@ -169,6 +169,38 @@ pub(in crate::failure) const ANSWERED: &[FailureReason] = &[
         Exit::Usage,
         "see `router-hosts log --limit 1`",
     ),
+    row(
+        "CHANGE_NOT_FOUND",
+        Exit::NotFound,
+        "`router-hosts log` lists the changes that are kept",
+    )
+    .settled(),
+    row(
+        "NOT_UNDOABLE",
+        Exit::Conflict,
+        "move a failover name with `router-hosts failover drain`, or return to an earlier state with \
+         `router-hosts snapshot rollback`",
+    )
+    .settled(),
+    row(
+        "UNDO_CONFLICT",
+        Exit::Conflict,
+        "nothing was changed; undo the later changes first (see `router-hosts log`), or restore only the other \
+         hosts with --partial",
+    )
+    .settled(),
+    row(
+        "CLOCK_NOT_SET",
+        Exit::Conflict,
+        "set the clock of a node, or add the host without --expires",
+    )
+    .settled(),
+    row(
+        "EXPIRY_WITH_POLICY",
+        Exit::Conflict,
+        "a host with a site or failover must be added without --expires",
+    )
+    .settled(),
     row("SNAPSHOT_TAKEN", Exit::Conflict, RUN_AGAIN).settled(),
     row(
         "TOO_MANY_SNAPSHOTS",
