@@ -117,6 +117,9 @@ pub enum InvalidMessage {
     /// `expires_in_seconds` is outside its range.
     #[error("expires_in_seconds is not valid")]
     Lifetime(#[source] hosts::InvalidLifetime),
+    /// `expires_in_seconds` is set in one of several edits.
+    #[error("expires_in_seconds needs a call of its own for the host")]
+    LifetimeInEdits,
     /// `expires_in_seconds` is set together with `expires_at`.
     #[error("expires_in_seconds and expires_at cannot be given together")]
     TwoEnds,

@@ -8,7 +8,7 @@ use proto::convert::UndoResult;
 use serde::Serialize;
 
 /// The change that is undone, and the numbers of hosts and records.
-#[derive(Serialize, Copy, Clone, PartialEq, Eq, Debug)]
+#[derive(Serialize, Copy, Clone, PartialEq, Eq, Debug, utoipa::ToSchema)]
 pub struct UndoCounts {
     /// The revision of the change.
     pub undone: u64,
@@ -48,7 +48,7 @@ impl UndoCounts {
 }
 
 /// Report of `undo`.
-#[derive(Serialize, Clone, PartialEq, Debug)]
+#[derive(Serialize, Clone, PartialEq, Debug, utoipa::ToSchema)]
 pub struct Undone {
     /// What has changed.
     #[serde(flatten)]
@@ -93,7 +93,7 @@ impl Report for Undone {
 }
 
 /// Report of `undo --dry-run`.
-#[derive(Serialize, Clone, PartialEq, Eq, Debug)]
+#[derive(Serialize, Clone, PartialEq, Eq, Debug, utoipa::ToSchema)]
 pub struct TriedUndo {
     /// Always true.
     pub dry_run: bool,

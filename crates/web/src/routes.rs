@@ -15,6 +15,7 @@ pub(crate) mod records;
 pub(crate) mod sign_in;
 pub(crate) mod snapshots;
 pub(crate) mod transfer;
+pub(crate) mod undo;
 
 use crate::App;
 use crate::auth::guard;
@@ -91,6 +92,7 @@ routes! {
     EDITOR failover::delete_failover,
     EDITOR failover::return_failover,
     VIEWER changes::list_changes,
+    EDITOR undo::undo_change,
     VIEWER changes::list_edit_sessions,
     ADMIN changes::break_edit_session,
     VIEWER snapshots::list_snapshots,

@@ -110,9 +110,12 @@ impl TryFrom<v1::AddHostRequest> for NewHost {
             site,
             ttl,
             expires_at,
-            expires_in_seconds: _,
+            expires_in_seconds,
         }: v1::AddHostRequest,
     ) -> Result<Self, InvalidMessage> {
+        if expires_in_seconds.is_some() {
+            return Err(InvalidMessage::LifetimeInEdits);
+        }
         Ok(Self {
             data: address(&ip_address)?.into(),
             hostname: name(&hostname)?,
@@ -130,8 +133,11 @@ impl TryFrom<v1::AddHostRequest> for NewHost {
 impl TryFrom<v1::AddHostRequest> for Command {
     type Error = InvalidMessage;
 
-    fn try_from(message: v1::AddHostRequest) -> Result<Self, InvalidMessage> {
-        let lifetime = message.expires_in_seconds.map(Lifetime::from_seconds);
+    fn try_from(mut message: v1::AddHostRequest) -> Result<Self, InvalidMessage> {
+        let lifetime = message
+            .expires_in_seconds
+            .take()
+            .map(Lifetime::from_seconds);
         let host = NewHost::try_from(message)?;
         match lifetime.transpose().map_err(InvalidMessage::Lifetime)? {
             None => Ok(Self::AddHost(host)),

@@ -228,6 +228,34 @@ fn bodies_equal_the_json_of_the_commands() {
         200,
         "failover delete db.lan",
     );
+    let guest =
+        json!({"hostname": "guest.lan", "ip_address": "10.0.0.80", "expires_in_seconds": 7200});
+    let guest = same(
+        "expiring",
+        "POST",
+        "/hosts",
+        guest,
+        201,
+        "host add guest.lan 10.0.0.80 --expires 2h",
+    );
+    let (undo, line) = (
+        format!("/changes/{}/undo", guest["revision"]),
+        format!("undo {}", guest["revision"]),
+    );
+    assert_eq!(
+        web.call("POST", &format!("{undo}?dry_run=true"), &[])
+            .json(200),
+        run(&format!("{line} --dry-run"))
+    );
+    same(
+        "undo",
+        "POST",
+        &format!("{undo}?partial=true"),
+        json!({}),
+        200,
+        &format!("{line} --partial"),
+    );
+    web.call("POST", &undo, &[]).json(409);
     let rollback = format!("/snapshots/{id}/rollback");
     assert_eq!(
         web.call("POST", &format!("{rollback}?dry_run=true"), &[])

@@ -134,6 +134,9 @@ pub(crate) struct NewHost {
     site: Option<String>,
     /// The TTL of its DNS answers in seconds.
     ttl: Option<u32>,
+    /// The leader deletes the host after this time. Not together with `site`, and not in `/edits`.
+    #[schema(minimum = 1)]
+    expires_in_seconds: Option<u64>,
 }
 
 impl From<NewHost> for v1::AddHostRequest {
@@ -146,6 +149,7 @@ impl From<NewHost> for v1::AddHostRequest {
             comment,
             site,
             ttl,
+            expires_in_seconds,
         }: NewHost,
     ) -> Self {
         Self {
@@ -156,6 +160,7 @@ impl From<NewHost> for v1::AddHostRequest {
             comment,
             site: site.unwrap_or_default(),
             ttl,
+            expires_in_seconds,
             ..Self::default()
         }
     }

@@ -243,3 +243,23 @@ fn too_many_names_or_tags_are_rejected() {
         Err(InvalidMessage::Tags(_))
     ));
 }
+
+#[test]
+fn a_lifetime_is_never_dropped() {
+    let message = v1::AddHostRequest {
+        ip_address: "10.0.0.7".into(),
+        hostname: "nas.lan".into(),
+        expires_in_seconds: Some(60),
+        ..Default::default()
+    };
+    let command = Command::try_from(message.clone());
+    assert!(matches!(command, Ok(Command::AddExpiring { .. })));
+    let in_edits = NewHost::try_from(message.clone());
+    assert_eq!(in_edits, Err(InvalidMessage::LifetimeInEdits));
+    let expires_at = Some(timestamp_to_wire(Timestamp::from_millis(1)));
+    let both = Command::try_from(v1::AddHostRequest {
+        expires_at,
+        ..message
+    });
+    assert_eq!(both, Err(InvalidMessage::TwoEnds));
+}

@@ -1,0 +1,70 @@
+//! The undo of a change.
+
+use crate::call::Call;
+use crate::error::ApiError;
+use crate::extract::{Path, Query, Wait, parsed};
+use crate::reply::Reply;
+use proto::convert::{Undo, UndoResult};
+use proto::history::UndoChangeRequest;
+use reports::undo::{TriedUndo, Undone};
+use serde::{Deserialize, Serialize};
+use tonic::Request;
+use utoipa::{IntoParams, ToSchema};
+
+#[derive(Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct UndoOptions {
+    /// Leave out hosts that were changed again, and restore the others.
+    #[serde(default)]
+    partial: bool,
+    /// Return the result without changing anything.
+    #[serde(default)]
+    dry_run: bool,
+    #[serde(default)]
+    #[param(inline)]
+    wait: Wait,
+}
+
+/// The result of an undo, or of its dry run.
+#[derive(Serialize, ToSchema)]
+#[serde(untagged)]
+enum UndoReport {
+    Done(Undone),
+    Tried(TriedUndo),
+}
+
+/// Undo a change
+#[utoipa::path(post, path = "/changes/{revision}/undo", tag = "history", params(("revision" = u64, Path), UndoOptions),
+    responses((status = 200, description = "As `undo`.", body = UndoReport)))]
+pub(crate) async fn undo_change(
+    call: Call,
+    Path(revision): Path,
+    Query(UndoOptions {
+        partial,
+        dry_run,
+        wait,
+    }): Query<UndoOptions>,
+) -> Result<Reply, ApiError> {
+    let revision = parsed("revision", &revision)?;
+    let message = UndoChangeRequest::from(Undo {
+        revision,
+        partial,
+        dry_run,
+    });
+    let request = match dry_run {
+        true => Request::new(message),
+        false => call.change(message),
+    };
+    let (answer, result, _) = call.history().undo_change(request).await?.into_parts();
+    let result = UndoResult::try_from(result)?;
+    let report = match dry_run {
+        true => UndoReport::Tried(TriedUndo::new(revision, &result)),
+        false => UndoReport::Done(Undone::new(
+            revision,
+            &result,
+            call.commit(&answer, wait).await?,
+        )),
+    };
+    Ok(Reply::json(&report).at(&answer))
+}
