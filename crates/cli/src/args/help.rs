@@ -7,14 +7,9 @@ use clap::{Arg, Command};
 
 /// The commands of the program, everyday ones first. A test checks that none is missing.
 pub(super) const GROUPS: &[Group] = &[
-    Group::described(
-        "Everyday",
-        &[
-            "host", "record", "edit", "status", "log", "undo", "snapshot",
-        ],
-    ),
+    Group::described("Everyday", &["host", "edit", "status", "log", "snapshot"]),
     Group::described("Setup", &["init", "join", "cluster"]),
-    Group::named("Failover", &["failover", "explain"]),
+    Group::named("Names", &["record", "failover", "explain", "undo"]),
     Group::named(
         "Operation",
         &[
@@ -47,6 +42,7 @@ const RARE: &[&str] = &[
     "request-id",
     "request-since",
     "require-all",
+    "ttl",
     "zone",
 ];
 

@@ -58,7 +58,7 @@ impl History {
     /// Adds a host that no rendering shows, and returns the revision.
     pub(crate) fn add_disabled(&mut self) -> Revision {
         let (address, name) = (
-            "192.0.2.9".parse::<hosts::Address>().unwrap(),
+            "192.0.2.9".parse::<Address>().unwrap(),
             "off.lan".parse().unwrap(),
         );
         self.accept(Command::AddHost(NewHost {
