@@ -80,6 +80,8 @@ run packages tests/packages/run.sh
 for arch in arm64 armhf; do run "a node for $arch" tests/packages/arm.sh "$arch"; done
 run "installation from a repository" cargo install --debug --locked --force --git "file://$(pwd)" --root "$CARGO_TARGET_DIR/installed" router-hosts
 run fuzzing env CARGO_TARGET_DIR="$CARGO_TARGET_DIR/fuzz" FUZZ_FLOOR=200000 tests/fuzz/run.sh $((share * 10))
+run "the page" sh -c "npm --prefix tests/web ci && ROUTER_HOSTS_WEB_TESTS=all ROUTER_HOSTS_REQUIRE_BROWSER_TESTS=1 \
+    cargo run --profile campaign -p router-hosts -- dev --chaos --run npm --prefix tests/web test"
 run schemathesis cargo run --profile campaign -p router-hosts -- dev --run sh tests/schemathesis.sh
 run soak cargo run --profile campaign -p router-hosts -- dev --run sh tests/soak.sh $((share * 3))
 

@@ -24,12 +24,16 @@ jobs:
       volumes: ["/dev:/dev"]
     steps:
       - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with: { node-version: 20 }
+      - uses: mamba-org/setup-micromamba@v2
       - run: |
           git config --global --add safe.directory '*'
           apt-get update -q
-          apt-get install -qy --no-install-recommends busybox-static debootstrap dnsmasq-base dnsutils e2fsprogs \
+          apt-get install -qy --no-install-recommends busybox-static chromium debootstrap dnsmasq-base dnsutils e2fsprogs \
             gcc-aarch64-linux-gnu gcc-arm-linux-gnueabihf libc6-dev-arm64-cross libc6-dev-armhf-cross iproute2 \
-            musl-tools openssh-sftp-server pipx qemu-system-x86 qemu-user-static sshfs
+            kea-dhcp-ddns-server knot musl-tools openssh-sftp-server pipx python3-dnspython python3-pytest python3-venv \
+            qemu-system-x86 qemu-user-static sshfs unbound
           PIPX_BIN_DIR=/usr/local/bin pipx install schemathesis
       # These runners have only control groups of version 2.
       - run: tests/nightly.sh 120 --without-cgroups
