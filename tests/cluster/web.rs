@@ -1,7 +1,7 @@
 //! The page and the JSON API, through curl: the port, signing in, and refusals.
 
 mod access;
-mod curl;
+pub(crate) mod curl;
 mod events;
 mod routes;
 
@@ -28,10 +28,10 @@ fn link(cluster: &Cluster) -> String {
 
 /// A browser that is signed in with a link.
 fn browser(cluster: &Cluster) -> Web {
-    let web = Web::of(cluster, "n1").without_token();
-    let answer = web.post("/login", &json!({ "link": link(cluster) }));
-    let (cookie, _) = answer.header("set-cookie").split_once(';').unwrap();
-    web.with(&format!("cookie: {cookie}"))
+    Web::by_link(
+        &cluster.via("n1").run(&["web"]).json(),
+        cluster.dir().join("ca/ca.pem"),
+    )
 }
 
 #[test]

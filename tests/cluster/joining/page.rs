@@ -87,3 +87,23 @@ fn a_voter_signs_its_page_for_the_names_that_the_root_permits() {
     attic.serve();
     until_trusted("localhost", &dir.join("other.pem"));
 }
+
+#[test]
+fn a_session_outlasts_the_first_invitation() {
+    let (_permit, home) = (ClusterPermit::take(), directory());
+    let mut attic = Machine::new(&home, "attic");
+    attic.set_up(&["init"]).json();
+    replace_in(
+        &attic.dir.join("node.toml"),
+        "127.0.0.1:8053",
+        "127.0.0.1:0",
+    );
+    attic.serve();
+    let link = wait_for("the page is open", || match attic.client().run(&["web"]) {
+        output if output.status == 0 => Ok(output.json()),
+        output => Err(output.stderr),
+    });
+    let browser = crate::web::curl::Web::by_link(&link, attic.dir.join("data/pki/ca.pem"));
+    attic.invitation(&[]);
+    browser.get("/cluster/invitations").json(200);
+}

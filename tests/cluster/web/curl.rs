@@ -64,6 +64,20 @@ impl Web {
             .with(&format!("authorization: Bearer {}", token(role)))
     }
 
+    /// A browser that has opened a link of `router-hosts web`.
+    pub(crate) fn by_link(link: &Value, ca: PathBuf) -> Self {
+        let (url, code) = link["url"]
+            .as_str()
+            .unwrap()
+            .split_once("/#login=")
+            .unwrap();
+        let (url, headers) = (url.to_owned(), Vec::new());
+        let web = Self { url, ca, headers };
+        let answer = web.post("/login", &serde_json::json!({ "link": code }));
+        let (cookie, _) = answer.header("set-cookie").split_once(';').unwrap();
+        web.with(&format!("cookie: {cookie}"))
+    }
+
     /// `HOST:PORT`.
     pub(crate) fn address(&self) -> &str {
         self.url.trim_start_matches("https://")

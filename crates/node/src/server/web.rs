@@ -250,9 +250,11 @@ impl web::Node for Page {
 
     fn authority(&self) -> Sha256 {
         let applied = Arc::clone(&self.cluster.applied.borrow());
-        // Beside certificates made by hand, the first invitation adds an authority, which replaces none.
+        // The first invitation replaces no authority: it stores that of `cluster init`, or adds one beside those made by hand.
         match applied.projection.authorities().next_back() {
-            Some(signing) if self.was_set_up => Sha256::of(signing.certificate.as_der()),
+            Some(signing) if self.was_set_up && signing.generation > 1 => {
+                Sha256::of(signing.certificate.as_der())
+            }
             _ => Sha256::of(self.cluster.cluster.to_string()),
         }
     }

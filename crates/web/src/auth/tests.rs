@@ -15,6 +15,7 @@ struct Follower {
     applied: Mutex<Projection>,
     committed: Projection,
     now: Mutex<Timestamp>,
+    authority: Mutex<&'static str>,
 }
 
 impl Node for Follower {
@@ -44,7 +45,7 @@ impl Node for Follower {
         unreachable!()
     }
     fn authority(&self) -> Sha256 {
-        Sha256::of("authority")
+        Sha256::of(*self.authority.lock().unwrap())
     }
     fn now(&self) -> Timestamp {
         *self.now.lock().unwrap()
@@ -124,4 +125,33 @@ async fn of_100_passwords_at_once_five_are_checked() {
             .count(),
         5
     );
+}
+
+/// The headers of a request with the cookie of this session.
+fn with_cookie(app: &App, session: &Session) -> HeaderMap {
+    let response = (session.cookie(app), ()).into_response();
+    let cookie = response.headers()[SET_COOKIE].to_str().unwrap();
+    let (cookie, _) = cookie.split_once(';').unwrap();
+    HeaderMap::from_iter([(axum::http::header::COOKIE, cookie.parse().unwrap())])
+}
+
+#[tokio::test]
+async fn a_session_ends_unless_it_is_used_and_with_its_authority() {
+    let (node, app) = follower();
+    let set_hours =
+        |hours: u64| *node.now.lock().unwrap() = Timestamp::from_millis(hours * 3_600_000);
+    let counts = |session: &Session| Session::of(&app, &with_cookie(&app, session)).is_some();
+    let [short, long] = [false, true]
+        .map(|remember| Session::new(&app, "admin:a".parse().unwrap(), Proof::Key(None), remember));
+    assert_eq!(short.clone().extended(&app), None);
+    set_hours(11);
+    let used = short.clone().extended(&app).unwrap();
+    set_hours(12);
+    assert_eq!([&short, &used, &long].map(counts), [false, true, true]);
+
+    let headers = with_cookie(&app, &long);
+    *node.authority.lock().unwrap() = "new";
+    assert_eq!(Session::of(&app, &headers), None);
+    set_hours(30 * 24);
+    assert!(!counts(&long));
 }
