@@ -72,4 +72,4 @@ def cluster(shared_cluster: Cluster) -> Iterator[Cluster]:
     empty = shared_cluster.run("snapshot", "create")
     yield shared_cluster
     shared_cluster.heal()
-    shared_cluster.run("snapshot", "rollback", empty["id"], "--wait")
+    shared_cluster.run("snapshot", "rollback", empty["snapshot_id"], "--wait")

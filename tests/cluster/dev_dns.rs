@@ -166,6 +166,7 @@ fn a_detached_cluster_answers_queries_with_faults_until_it_is_stopped() {
 #[test]
 fn detach_returns_the_error_of_the_start() {
     let lab = Lab::new();
+    lab.fails("dev --detached-in lab", 2, "--detach");
     let taken = UdpSocket::bind("127.0.0.1:0").unwrap();
     let address = taken.local_addr().unwrap();
     lab.fails(
