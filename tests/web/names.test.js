@@ -119,7 +119,7 @@ scenario('records are added, edited and deleted', async ({ page, allow }) => {
   await field(page, 'Name').fill('_smb._tcp.records.lan');
   await field(page, 'Port').fill('445');
   await button(page, 'Save').click();
-  await sees(row(page, '_smb._tcp.records.lan'), '0 0 445 other.lan');
+  await sees(row(page, '_smb._tcp.records.lan'), 'other.lan:445');
 
   await act(page, '*.records.lan', 'Delete');
   await row(page, '*.records.lan').waitFor({ state: 'detached' });
