@@ -124,7 +124,7 @@ fn a_token_changes_its_domain_through_any_node_until_it_is_revoked() {
         cluster.via(&leader),
         Web::of(&cluster, &cluster.others(&leader)[0]),
     );
-    cli.add("nas.lan", "10.0.0.7");
+    let revision = cli.add("nas.lan", "10.0.0.7");
     let created = run(
         &cli,
         "token create ci --role editor --domain ci.lan --expires 90d",
@@ -160,6 +160,7 @@ fn a_token_changes_its_domain_through_any_node_until_it_is_revoked() {
             "/records",
             &json!({ "name": "*.lan", "type": "A", "data": "10.0.0.9" }),
         ),
+        ci.call("POST", &format!("/changes/{revision}/undo"), &[]),
         ci.post("/snapshots", &json!({})),
     ] {
         answer.refused(403, "OUTSIDE_DOMAIN");

@@ -67,6 +67,8 @@ impl AccessService for AccessApi {
         let Outcome::Trust(TrustOutcome::Login(changed)) = &answer.outcome else {
             return Err(grpc_status::internal("the leader's answer is not a login"));
         };
+        let (login, action) = (&changed.login.identity, answer.outcome.action());
+        tracing::info!(%login, action, revision = %answer.revision, "access changed");
         let response = ChangeLoginResponse {
             login: Some(login_to_wire(&changed.login, now)),
             version: changed.login.version().unwrap_or_default(),
