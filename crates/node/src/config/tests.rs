@@ -326,6 +326,11 @@ fn another(key: &str, value: &toml::Value) -> toml::Value {
         toml::Value::Integer(_) if key == "max_memory_bytes" => (32_i64 << 20).into(),
         toml::Value::Integer(number) => (number + 1).into(),
         toml::Value::Boolean(is_so) => (!is_so).into(),
+        toml::Value::Array(none) if none.is_empty() => match key {
+            "origins" => vec!["https://dash.lan"].into(),
+            "proxy" => vec!["10.0.0.1"].into(),
+            _ => vec!["other.lan"].into(),
+        },
         toml::Value::Array(members) => members[..2].to_vec().into(),
         toml::Value::String(text) => {
             match (key, humantime_serde::re::humantime::parse_duration(text)) {
@@ -338,7 +343,7 @@ fn another(key: &str, value: &toml::Value) -> toml::Value {
                 ("id", _) => "01JD8Q0000000000000000000B".into(),
                 ("listen" | "advertise", _) => {
                     let other = text.replace("50051", "50052");
-                    other.replace("8054", "8055").into()
+                    other.replace("8054", "8055").replace("8053", "8056").into()
                 }
                 (_, Ok(time)) => format!("{:?}", time + time / 4).into(),
                 _ => format!("{text}.other").into(),
