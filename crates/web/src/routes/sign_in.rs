@@ -129,7 +129,7 @@ pub(crate) struct Logout {
 }
 
 /// Sign out
-#[utoipa::path(post, path = "/logout", tag = "access", request_body = Logout,
+#[utoipa::path(post, path = "/logout", tag = "access", request_body = Option<Logout>,
     responses((status = 204, description = "The cookie is removed.")))]
 pub(crate) async fn logout(
     State(app): State<Arc<App>>,
