@@ -66,6 +66,17 @@ scenario('a new account chooses a password, signs in, and gets the controls of i
   await button(page, 'Save').click();
   assert.match(await errorAt(page, 'Current password'), /wrong/i);
   await field(page, 'Current password').fill(PASSWORD);
+  // The old session's stream ends before the page has the answer with the new cookie.
+  const isStream = (request) => request.url().endsWith('/events');
+  const ended = Promise.race(['requestfinished', 'requestfailed'].map((event) => new Promise((resolve) => page.on(event, (request) => isStream(request) && resolve()))));
+  await page.route('**/password', async (route) => {
+    const request = route.request();
+    const cookie = (await page.context().cookies()).map(({ name, value }) => `${name}=${value}`).join('; ');
+    const answer = await fetchText(request.url(), { method: 'PUT', headers: { cookie, 'content-type': 'application/json' }, body: request.postData() });
+    await ended;
+    await sees(page, 'Waiting for the cluster');
+    await route.fulfill({ status: answer.status, json: JSON.parse(answer.text), headers: { 'set-cookie': answer.headers['set-cookie'][0] } });
+  });
   await button(page, 'Save').click();
   await sees(page, 'Password changed');
 

@@ -45,6 +45,7 @@ export async function call(path, { method = 'GET', body, version, headers = {} }
   const isFile = body instanceof Blob;
   if (body !== undefined) headers['Content-Type'] = isFile ? 'application/octet-stream' : 'application/json';
   if (version !== undefined) headers['If-Match'] = `"${version}"`;
+  await renewal;
   let response, text;
   try {
     const signal = AbortSignal.timeout(isFile ? IMPORT_MS_MAX : CALL_MS_MAX);
@@ -69,6 +70,16 @@ export async function changeOnce(path, options) {
   } finally {
     reload();
   }
+}
+
+/** Ends when no change of the cookie is under way. */
+let renewal = Promise.resolve();
+
+/** A change that ends the session and brings a new one. Other calls wait for its cookie. @param {string} path @param {Options} options */
+export function renewSession(path, options) {
+  const answer = changeOnce(path, options);
+  renewal = answer.catch(() => {});
+  return answer;
 }
 
 /**

@@ -1,6 +1,6 @@
 // Access: one's own session, accounts, tokens, client certificates, and the root certificate for browsers.
 
-import { API, change, changeOnce, url } from '../api.js';
+import { API, change, changeOnce, renewSession, url } from '../api.js';
 import { author, capital, date, listed, remaining } from '../format.js';
 import { closeDialog, Confirm, Dialog, Field, invalid, openDialog, useForm } from '../forms.js';
 import { signOut } from '../frame.js';
@@ -173,7 +173,7 @@ const Reset = ({ name, path }) => html`
 function NewPassword({ account }) {
   const form = useForm({ current_password: '', password: '' }, { WRONG_PASSWORD: 'current_password', INVALID_PASSWORD: 'password' });
   async function onSubmit() {
-    await changeOnce(url`/users/${account}/password`, { method: 'PUT', body: form.values });
+    await renewSession(url`/users/${account}/password`, { method: 'PUT', body: form.values });
     closeDialog();
     say('Password changed');
   }
