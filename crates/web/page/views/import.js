@@ -22,7 +22,7 @@ export default function Import() {
   const [isOver, setOver] = useState(false);
   const picker = useRef(/** @type {HTMLInputElement | null} */ (null));
   const form = useForm({});
-  const path = withQuery('/import', { name: source?.name, from: from || undefined, invalid: 'skip', ...(mode === 'exact' ? { exact: true } : { conflict: mode }) });
+  const path = withQuery('/import', { name: source?.name, from: from || undefined, invalid: 'skip', ...(mode === 'exact' ? { exact: true, delete_all: true } : { conflict: mode }) });
 
   useEffect(() => {
     if (!source) return undefined;
