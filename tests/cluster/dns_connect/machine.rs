@@ -105,7 +105,9 @@ impl Machine {
                 required.is_none_or(|required| required != "1"),
                 "needs {name}"
             );
-            writeln!(stderr(), "not run: needs {name}").unwrap();
+            // `eprintln` would be captured by the test harness if the test passes.
+            let mut console = stderr();
+            writeln!(console, "not run: needs {name}").unwrap();
         }
         is_there
     }

@@ -143,10 +143,11 @@ fn in_turns(
             "ours to this (lowest to highest)",
         ],
     );
+    // For each server, its answers and its processor time per answer.
+    type Turn = [(f64, f64)];
     for (index, (name, ..)) in servers.iter().enumerate() {
-        let values = |of: &dyn Fn(&[(f64, f64)]) -> f64| {
-            turns.iter().map(|turn| of(turn)).collect::<Vec<_>>()
-        };
+        let values =
+            |of: &dyn Fn(&Turn) -> f64| turns.iter().map(|turn| of(turn)).collect::<Vec<_>>();
         let answers = percentile(&mut values(&|turn| turn[index].0), 0.5);
         let mut ratios = values(&|turn| turn[0].1 / turn[index].1);
         let [low, median, high] = [0.0, 0.5, 1.0].map(|share| percentile(&mut ratios, share));

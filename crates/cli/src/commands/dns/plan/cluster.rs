@@ -39,7 +39,7 @@ pub(super) async fn record_domains() -> Result<Vec<Zone>, Failure> {
 
 /// A note with the nodes that one secondary may use, if this one serves other machines at `listen`.
 pub(super) async fn primaries(config: &Config, listen: &[SocketAddr]) -> Option<String> {
-    let mut addresses: Vec<_> = reachable(listen.iter().copied(), &config.peer_address()).collect();
+    let mut addresses: Vec<_> = reachable(listen.iter().copied(), config.peer_address()).collect();
     if addresses.is_empty() {
         return None;
     }
