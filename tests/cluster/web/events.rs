@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::io::{BufRead as _, BufReader, Lines, Read as _};
 use std::net::TcpStream;
 use std::process::{Child, ChildStdout, Stdio};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 /// An open stream.
 pub(crate) struct Events {
@@ -123,13 +123,23 @@ fn streams_and_connections_beyond_the_limits_are_refused() {
     assert_eq!(answered, ["429"]);
     assert!(grown < 24 << 20, "{grown}");
 
+    let began = Instant::now();
     let connections: Vec<_> = (0..17)
         .map(|_| TcpStream::connect(web.address()).unwrap())
         .collect();
-    let mut last = connections.last().unwrap();
-    // An admitted connection would stay for 10 s.
-    last.set_read_timeout(Some(Duration::from_secs(8))).unwrap();
-    assert_eq!(last.read(&mut [0]).unwrap(), 0);
+    // Which one is closed depends on how many connections of curl the node still counts.
+    let is_closed = |mut connection: &TcpStream| {
+        connection.set_nonblocking(true).unwrap();
+        matches!(connection.read(&mut [0]), Ok(0))
+    };
+    wait_for("a connection is closed", || {
+        match connections.iter().any(is_closed) {
+            true => Ok(()),
+            false => Err(String::new()),
+        }
+    });
+    // An admitted connection stays for 10 s.
+    assert!(began.elapsed() < Duration::from_secs(9));
     drop(connections);
     wait_for("the page answers", || {
         Some(web.get("/me"))
