@@ -161,7 +161,7 @@ fn program() -> String {
          shift\n\
          case \"$flag $word\" in\n\
          *' {SNAPSHOT}') word=$newest ;;\n\
-         '--for '*) word=300ms ;;\n\
+         '--for '[0-9]*) word=300ms ;;\n\
          '--lines '*) word=1000 ;;\n\
          '--dir /var/'*) word=. ;;\n\
          esac\n\

@@ -319,7 +319,7 @@ const EXPORT_HELP: &str = "\
 A hosts file contains the hosts that the answering node publishes, with their comments.
 It has no disabled hosts, tags, sites, checks, ids, versions and times; a message on
 standard error counts what is omitted. JSON and CSV contain all fields.
-No format contains DNS records: see `record list`.
+No format contains DNS records: see `record export`.
 Other suffixes of FILE need --to.
 
 Examples:

@@ -89,12 +89,15 @@ pub(in crate::commands) async fn run(
         Take::Records if content.summary.hosts > 0 => Some("hosts"),
         _ => None,
     };
-    if let Some(other) = other {
-        let file = harmless(&shell_word(&name));
-        output.note(&format!(
-            "note: the file also has {other}; `router-hosts import {file}` imports these, too"
-        ));
-    }
+    let file = harmless(&shell_word(&name));
+    // Only after a success: for a failure, standard error has only that.
+    let note_other = || {
+        if let Some(other) = other {
+            output.note(&format!(
+                "note: the file also has {other}; `router-hosts import {file}` imports these, too"
+            ));
+        }
+    };
     let import = FileImport {
         name,
         skip_invalid: skipped.total > 0,
@@ -102,7 +105,9 @@ pub(in crate::commands) async fn run(
         content,
     };
     if dry_run {
-        return import.try_out(delete_all, client, output).await;
+        import.try_out(delete_all, client, output).await?;
+        note_other();
+        return Ok(());
     }
     let mut request = Request::of(&change, client)?;
     let sent = import.send(delete_all, Send::Change(&request.key), client, output);
@@ -121,6 +126,7 @@ pub(in crate::commands) async fn run(
     let report = import.report(value, Imports::Done(done));
     note_lines("warnings", &report.warnings(), output);
     output.report(&report.with_warnings(&warnings))?;
+    note_other();
     if path.ends_with("etc/hosts") && take != Take::Records {
         output.note(
             "note: delete the imported lines from /etc/hosts on the nodes: after a change, a resolver would answer with \
