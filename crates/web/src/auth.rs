@@ -106,7 +106,7 @@ pub(crate) fn identify(
         let session =
             session.ok_or_else(|| unknown("the request has no token and no valid session"))?;
         match session.proof {
-            Proof::Key(key) => (session.actor, key, Credential::Link),
+            Proof::Key(key, _) => (session.actor, key, Credential::Link),
             Proof::Version(version) => {
                 let login = account(session.actor.name.as_str());
                 let login = login.filter(|login| login.version() == Some(version));

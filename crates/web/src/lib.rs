@@ -52,8 +52,8 @@ pub trait Node: Send + Sync + 'static {
     /// Whether `actor` is not revoked, and its `key` is not replaced.
     fn counts(&self, actor: &Actor, key: Option<&Sha256>) -> bool;
 
-    /// Uses up a sign-in link. Returns who has created it, and with which key.
-    fn redeem_link(&self, code: &str) -> Option<(Actor, Option<Sha256>)>;
+    /// Uses up a sign-in link. Returns who has created it, with which key, and the end of that certificate.
+    fn redeem_link(&self, code: &str) -> Option<(Actor, Option<Sha256>, Timestamp)>;
 
     /// The account whose password this link sets, and the version for which it counts.
     fn password_link(&self, code: &str) -> Option<(Actor, u64)>;

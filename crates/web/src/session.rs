@@ -3,7 +3,7 @@
 use crate::App;
 use axum::http::HeaderMap;
 use axum_extra::extract::cookie::{Cookie, Key, SignedCookieJar};
-use hosts::{Actor, Sha256, sha256};
+use hosts::{Actor, Sha256, Timestamp, sha256};
 
 /// The content of the cookie.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -19,8 +19,8 @@ pub(crate) struct Session {
 /// What has to stay as it is for a session to count.
 #[derive(Copy, Clone, PartialEq, Eq, Debug)]
 pub(crate) enum Proof {
-    /// The key of the certificate that has created the sign-in link.
-    Key(Option<Sha256>),
+    /// The key of the certificate that has created the sign-in link. The session ends with that certificate.
+    Key(Option<Sha256>, Timestamp),
     /// The version of the account. Its role may change.
     Version(u64),
 }
@@ -34,6 +34,10 @@ impl Session {
     /// A session that begins now.
     pub(crate) fn new(app: &App, actor: Actor, proof: Proof, remember: bool) -> Self {
         let ends = now(app) + lifetime(remember);
+        let ends = match proof {
+            Proof::Key(_, not_after) => ends.min(not_after.as_millis() / 1000),
+            Proof::Version(_) => ends,
+        };
         Self {
             actor,
             proof,
@@ -73,7 +77,10 @@ impl Session {
         } = self;
         let proof = match proof {
             Proof::Version(version) => format!("v{version}"),
-            Proof::Key(key) => format!("k{}", key.map(|key| key.to_string()).unwrap_or_default()),
+            Proof::Key(key, not_after) => {
+                let key = key.map(|key| key.to_string()).unwrap_or_default();
+                format!("k{key}-{}", not_after.as_millis())
+            }
         };
         format!("{ends} {remember} {proof} {actor}")
     }
@@ -86,8 +93,14 @@ impl Session {
             actor: actor.parse().ok()?,
             proof: match proof.split_at_checked(1)? {
                 ("v", digits) => Proof::Version(digits.parse().ok()?),
-                ("k", "") => Proof::Key(None),
-                ("k", digits) => Proof::Key(Some(hash(digits)?)),
+                ("k", rest) => {
+                    let (key, millis) = rest.split_once('-')?;
+                    let key = match key {
+                        "" => None,
+                        digits => Some(hash(digits)?),
+                    };
+                    Proof::Key(key, Timestamp::from_millis(millis.parse().ok()?))
+                }
                 _ => return None,
             },
             remember: remember.parse().ok()?,

@@ -130,6 +130,7 @@ pub(super) async fn without_password<M>(
             return Ok(SignIn {
                 actor: account.identity.clone(),
                 key: None,
+                not_after: None,
                 version: account.version(),
             });
         }

@@ -16,6 +16,7 @@ use hosts::trust::{NewInvitation, Purpose};
 use hosts::{ActorName, Revision, Role, Sha256, Timestamp};
 use identity::join_token::SECRET_BYTES;
 use identity::uri_name::Caller;
+use identity::x509::Certificate;
 use monitoring::cluster_status::{StatusCollector, WebState};
 use proto::cluster::cluster_service_server::ClusterService;
 use proto::cluster::{
@@ -161,15 +162,15 @@ impl ClusterService for ClusterApi {
         let create = |sign_in| self.links.create(sign_in, self.cluster.clock.seed());
         let url = match request.get_ref().account.as_str() {
             "" => {
-                let (key, version) = (auth::caller_key(&request)?, None);
-                format!(
-                    "{url}/#login={}",
-                    create(SignIn {
-                        actor,
-                        key,
-                        version
-                    })
-                )
+                let certificate = auth::connection(&request)?.certificate.as_deref();
+                let certificate = certificate.and_then(|der| Certificate::parse(der).ok());
+                let sign_in = SignIn {
+                    actor,
+                    key: auth::caller_key(&request)?,
+                    not_after: certificate.map(|certificate| certificate.not_after),
+                    version: None,
+                };
+                format!("{url}/#login={}", create(sign_in))
             }
             name => {
                 let account = without_password(&self.hosts, &request, name).await?;

@@ -1,6 +1,6 @@
 //! Links that sign a caller in to the page. They are in the memory of one node, so they need no majority.
 
-use hosts::{Actor, Sha256};
+use hosts::{Actor, Sha256, Timestamp};
 use std::collections::VecDeque;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -17,6 +17,8 @@ pub struct SignIn {
     pub actor: Actor,
     /// The hash of the key in its certificate.
     pub key: Option<Sha256>,
+    /// The end of its certificate. Without one, the link begins no session.
+    pub not_after: Option<Timestamp>,
     /// If the link sets the password of the account `actor`: the version of that account.
     pub version: Option<u64>,
 }
@@ -92,6 +94,7 @@ mod tests {
         SignIn {
             actor,
             key,
+            not_after: None,
             version: None,
         }
     }

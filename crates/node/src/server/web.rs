@@ -220,9 +220,14 @@ impl web::Node for Page {
         !revocation.is_revoked(actor, key)
     }
 
-    fn redeem_link(&self, code: &str) -> Option<(Actor, Option<Sha256>)> {
-        let SignIn { actor, key, .. } = self.links.redeem(code)?;
-        Some((actor, key))
+    fn redeem_link(&self, code: &str) -> Option<(Actor, Option<Sha256>, Timestamp)> {
+        let SignIn {
+            actor,
+            key,
+            not_after,
+            ..
+        } = self.links.redeem(code)?;
+        Some((actor, key, not_after?))
     }
 
     fn password_link(&self, code: &str) -> Option<(Actor, u64)> {

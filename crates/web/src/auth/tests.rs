@@ -25,7 +25,7 @@ impl Node for Follower {
     fn counts(&self, _: &Actor, _: Option<&Sha256>) -> bool {
         true
     }
-    fn redeem_link(&self, _: &str) -> Option<(Actor, Option<Sha256>)> {
+    fn redeem_link(&self, _: &str) -> Option<(Actor, Option<Sha256>, Timestamp)> {
         None
     }
     fn password_link(&self, _: &str) -> Option<(Actor, u64)> {
@@ -141,8 +141,14 @@ async fn a_session_ends_unless_it_is_used_and_with_its_authority() {
     let set_hours =
         |hours: u64| *node.now.lock().unwrap() = Timestamp::from_millis(hours * 3_600_000);
     let counts = |session: &Session| Session::of(&app, &with_cookie(&app, session)).is_some();
-    let [short, long] = [false, true]
-        .map(|remember| Session::new(&app, "admin:a".parse().unwrap(), Proof::Key(None), remember));
+    let [short, long] = [false, true].map(|remember| {
+        Session::new(
+            &app,
+            "admin:a".parse().unwrap(),
+            Proof::Version(1),
+            remember,
+        )
+    });
     assert_eq!(short.clone().extended(&app), None);
     set_hours(11);
     let used = short.clone().extended(&app).unwrap();
@@ -154,4 +160,26 @@ async fn a_session_ends_unless_it_is_used_and_with_its_authority() {
     assert_eq!(Session::of(&app, &headers), None);
     set_hours(30 * 24);
     assert!(!counts(&long));
+}
+
+#[tokio::test]
+async fn no_use_extends_a_session_beyond_the_end_of_its_certificate() {
+    let (node, app) = follower();
+    let at = |hours: u64| Timestamp::from_millis(hours * 3_600_000);
+    for (key, remember) in [(None, false), (Some(Sha256::of("key")), true)] {
+        *node.now.lock().unwrap() = at(0);
+        let proof = Proof::Key(key, at(20));
+        let session = Session::new(&app, "admin:a".parse().unwrap(), proof, remember);
+        let mut headers = with_cookie(&app, &session);
+        for hours in [11, 19] {
+            *node.now.lock().unwrap() = at(hours);
+            let session = Session::of(&app, &headers).unwrap();
+            assert_eq!(session.proof, proof);
+            if let Some(extended) = session.extended(&app) {
+                headers = with_cookie(&app, &extended);
+            }
+        }
+        *node.now.lock().unwrap() = at(20);
+        assert_eq!(Session::of(&app, &headers), None);
+    }
 }

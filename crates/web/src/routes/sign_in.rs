@@ -108,15 +108,15 @@ const LINK_UNKNOWN: &str =
 
 /// Uses up a sign-in link.
 fn redeem(app: &App, link: &str, remote: SocketAddr) -> Option<(Caller, Proof)> {
-    let (actor, key) = app.node.redeem_link(link)?;
-    let counts = app.node.counts(&actor, key.as_ref());
+    let (actor, key, not_after) = app.node.redeem_link(link)?;
+    let counts = app.node.now() < not_after && app.node.counts(&actor, key.as_ref());
     let caller = Caller {
         actor,
         key,
         remote,
         credential: Credential::Link,
     };
-    counts.then_some((caller, Proof::Key(key)))
+    counts.then_some((caller, Proof::Key(key, not_after)))
 }
 
 /// Which sessions end.
