@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { button, field, link, row, scenario, sees, signIn } from './browser.js';
-import { addHost, hostsNamed } from './cluster.js';
+import { addHost, api, hostsNamed } from './cluster.js';
 
 scenario('an import shows problems first, and a new preview if the names have changed', async ({ page, allow }) => {
   await addHost('old.import.lan', '10.5.0.1');
@@ -28,4 +28,15 @@ scenario('an import shows problems first, and a new preview if the names have ch
   await field(page, 'Search names').fill('import.lan');
   await row(page, 'a.import.lan').waitFor();
   assert.deepEqual((await hostsNamed('old.import.lan'))[0].aliases, ['alias.import.lan']);
+});
+
+scenario('an import takes the records of a file, too', async ({ page }) => {
+  await signIn(page, 'import');
+  const buffer = Buffer.from('address=/wild.import.lan/10.5.1.1\ntxt-record=note.import.lan,"hello"\n');
+  await field(page, 'File').setInputFiles({ name: 'dnsmasq.conf', mimeType: 'text/plain', buffer });
+  await sees(page, /dnsmasq, 1 host, 2 records/);
+  await row(page, '*.wild.import.lan').waitFor();
+  await button(page, 'Import 3').click();
+  await button(page, 'Undo').waitFor();
+  assert.deepEqual((await api('GET', '/records?name=import.lan')).map((it) => it.type).sort(), ['A', 'TXT']);
 });

@@ -5,7 +5,9 @@
  * @typedef {{ identity: string, name: string, role: Role, credential: string, node: string, version: string,
  *   account?: string | null }} Me
  * @typedef {{ line: number, record?: number, reason: string, message: string }} FileLine
- * @typedef {{ revision?: number, changed?: boolean, warnings?: unknown[] }} Commit
+ * @typedef {{ created: number, updated: number, deleted: number }} Counts
+ * @typedef {Partial<Counts> & { revision?: number, changed?: boolean, version?: string, records?: Counts,
+ *   warnings?: unknown[] }} Commit
  *
  * @typedef {{ id: string, tags: string[], comment: string | null, version: string, updated_at: string,
  *   ttl?: number | null, expires_at?: string | null }} Row
@@ -52,7 +54,7 @@
  * @typedef {{ name: string, role: Role, created_at: string, created_by: string, has_password?: boolean,
  *   domain?: string | null, expires_at?: string | null, expired?: boolean }} Login
  * @typedef {{ revision: number, format: string, processed: number, created: number, updated: number, deleted: number,
- *   skipped: number, changes?: Difference[], invalid: FileLine[], invalid_total: number, omitted: FileLine[],
+ *   skipped: number, records: Counts & { processed: number, skipped: number }, changes?: Difference[], invalid: FileLine[], invalid_total: number, omitted: FileLine[],
  *   omitted_total: number, left_out: FileLine[], left_out_total: number, warnings: FileLine[],
  *   warnings_total: number }} Imported
  */

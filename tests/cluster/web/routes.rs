@@ -203,13 +203,11 @@ fn bodies_equal_the_json_of_the_commands() {
     );
     assert_eq!(
         keys(&import("invalid=skip&dry_run=true").json(200)),
-        keys(&run(&format!(
-            "host import {file} --invalid skip --dry-run"
-        )))
+        keys(&run(&format!("import {file} --invalid skip --dry-run")))
     );
     assert_eq!(
         import("invalid=skip").json(200),
-        run(&format!("host import {file} --invalid skip --request-id e"))
+        run(&format!("import {file} --invalid skip --request-id e"))
     );
 
     same(

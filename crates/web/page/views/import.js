@@ -66,7 +66,8 @@ export default function Import() {
     onDrop: (/** @type {DragEvent} */ event) => (event.preventDefault(), setOver(false), take(event.dataTransfer?.files[0])),
   };
   const choose = () => picker.current?.click();
-  const changed = preview ? preview.created + preview.updated + preview.deleted : 0;
+  const [created, updated, deleted, skipped] = COUNTS.map((key) => (preview ? preview[key] + preview.records[key] : 0));
+  const changed = created + updated + deleted;
   const left = preview ? preview.invalid_total + preview.omitted_total : 0;
   return html`
     <section ...${dropping}>
@@ -84,11 +85,11 @@ export default function Import() {
         <div class="card">
           <div class="source">
             <span class="glyph"><${Icon} name="file" /></span>
-            <div><b>${source.name}</b><p>${preview ? `${FORMATS[preview.format] ?? preview.format}, ${count(preview.processed, 'host')}` : count(source.bytes.size, 'byte')}</p></div>
+            <div><b>${source.name}</b><p>${preview ? `${FORMATS[preview.format] ?? preview.format}, ${count(preview.processed, 'host')}${preview.records.processed ? `, ${count(preview.records.processed, 'record')}` : ''}` : count(source.bytes.size, 'byte')}</p></div>
             <button class="small" disabled=${form.busy} onClick=${choose}>Choose another file</button>
             <div class="mode"><span>Existing names</span><${Segments} label="Existing names" options=${MODES} value=${mode} onChange=${(it) => form.busy || setMode(it)} /></div>
           </div>
-          ${preview && html`<${Totals} numbers=${[preview.created, preview.updated, preview.deleted, preview.skipped, left]} />`}
+          ${preview && html`<${Totals} numbers=${[created, updated, deleted, skipped, left]} />`}
           ${!preview && !error && html`<${Progress}>Sending the file, and comparing it with the names…<//>`}
         </div>`}
       ${error && html`<${Failure} error=${error} />`}
@@ -108,8 +109,8 @@ export default function Import() {
           <footer>
             <p>All names are imported as one change${changed <= UNDOABLE_MAX ? ', which you can undo.' : '. It may be too large for Undo: create a snapshot first.'}</p>
             <a class="button" href="#/names">Cancel</a>
-            <${Action} class=${preview.deleted ? 'danger' : 'primary'} disabled=${!changed || form.busy} onClick=${onImport}>
-              Import ${preview.created + preview.updated}${preview.deleted > 0 && `, delete ${preview.deleted}`}${left > 0 && `, skip ${left}`}
+            <${Action} class=${deleted ? 'danger' : 'primary'} disabled=${!changed || form.busy} onClick=${onImport}>
+              Import ${created + updated}${deleted > 0 && `, delete ${deleted}`}${left > 0 && `, skip ${left}`}
             <//>
           </footer>
         </div>`}
@@ -154,6 +155,7 @@ const lines = (result, shown, total) => html`
 /** @param {number} number @param {string} what */
 const further = (number, what) => number > 0 && html`<tr><td /><td class="note" colspan="3">And ${count(number, what)}</td></tr>`;
 
+const COUNTS = /** @type {const} */ (['created', 'updated', 'deleted', 'skipped']);
 const HEAD = html`<thead><tr><th>Result</th><th>Name</th><th>Answer</th><th>Details</th></tr></thead>`;
 const MODES = [['skip', 'Skip'], ['replace', 'Update'], ['exact', 'Match the file exactly']];
 /** @type {Record<string, string>} */

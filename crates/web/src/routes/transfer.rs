@@ -9,9 +9,10 @@ use axum::body::{Body, Bytes};
 use axum::http::header::CONTENT_DISPOSITION;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use hosts::format::Invalid;
-use hosts::{ConflictMode, Difference, Host};
-use migrate::{Content, ContentError, ImportFormat, Options};
-use proto::convert::conflict_mode_name;
+use hosts::{ConflictMode, Difference, Host, RecordImport};
+use migrate::{Content, ContentError, ImportFormat, Options, Take};
+use proto::convert::{ImportScope, conflict_mode_name};
+use proto::records::ListRecordsRequest;
 use proto::v1;
 use reports::failure::{Failure, FileLines, escaped};
 use reports::import::{Changes, Imported, Imports, not_imported};
@@ -32,12 +33,12 @@ use utoipa::{IntoParams, ToSchema};
 pub(crate) struct ImportOptions {
     /// The name of the file, for messages. Its suffix helps to recognise the format.
     name: Option<String>,
-    /// The format, as for `host import --from`; default: by the content.
+    /// The format, as for `import --from`; default: by the content.
     from: Option<String>,
     #[serde(default)]
     #[param(inline)]
     conflict: Conflict,
-    /// Also delete the hosts that are not in the file.
+    /// Also delete the hosts that are not in the file, and the records if its format can have some.
     #[serde(default)]
     exact: bool,
     /// Permit an exact import that deletes all hosts.
@@ -82,17 +83,20 @@ const UPLOAD_TIME: Duration = Duration::from_secs(300);
 /// Bytes of the file in one message.
 const CHUNK_BYTES: usize = 64 * 1024;
 
+/// Records in one message: each has up to 20 KiB as text.
+const CHUNK_RECORDS: usize = 32;
+
 /// The most changed hosts that a dry run lists. Each needs about 1 KiB.
 const CHANGES_MAX: usize = 2000;
 
 /// Import a file as one change
 ///
-/// The file has any format that `host import` reads.
+/// The file has any format that `import` reads. Its hosts and its records are imported.
 #[utoipa::path(post, path = "/import", tag = "hosts",
     params(ImportOptions, ("If-Match" = Option<String>, Header,
         description = "The revision of a dry run: only if no host has changed since.")),
     request_body(content = String, content_type = "application/octet-stream"),
-    responses((status = 200, description = "As `host import`.", body = Imported)))]
+    responses((status = 200, description = "As `import`.", body = Imported)))]
 pub(crate) async fn import(
     call: Call,
     Query(options): Query<ImportOptions>,
@@ -121,7 +125,8 @@ pub(crate) async fn import(
         if_unchanged_since: call.if_match()?.map(hosts::Revision::get),
         ..Default::default()
     };
-    let messages = messages(first, mem::take(&mut content.bytes).into());
+    let records = content.record_import(mode);
+    let messages = messages(first, records, mem::take(&mut content.bytes).into());
     let request = match options.dry_run {
         true => Request::new(stream::iter(messages)),
         false => call.change(stream::iter(messages)),
@@ -152,7 +157,7 @@ async fn read(
             InvalidLines::Reject => Invalid::Reject,
             InvalidLines::Skip => Invalid::Skip,
         },
-        ..Options::default()
+        take: Take::All,
     };
     let file = read_body(
         &call.headers,
@@ -173,7 +178,15 @@ async fn read(
         .list_hosts(v1::ListHostsRequest::default())
         .await?
         .into_inner();
-    let existing: Vec<Host> = listed.map(|one| host(one?.entry)).try_collect().await?;
+    let aliases = ListRecordsRequest {
+        r#type: "CNAME".into(),
+        ..Default::default()
+    };
+    let mut existing: Vec<Host> = listed.map(|one| host(one?.entry)).try_collect().await?;
+    let mut aliases = call.records().list_records(aliases).await?.into_inner();
+    while let Some(alias) = aliases.message().await? {
+        existing.push(host(alias.entry)?);
+    }
     convert(&shown, turn, move || content.beside(&existing, mode)).await
 }
 
@@ -190,9 +203,26 @@ async fn convert(
     Ok(converted.map_err(|error| not_imported(name, &error))?)
 }
 
-/// The options, the file in chunks, and its end.
-fn messages(first: v1::ImportHostsRequest, mut file: Bytes) -> Vec<v1::ImportHostsRequest> {
+/// The options, the records and the file in chunks, and its end.
+fn messages(
+    mut first: v1::ImportHostsRequest,
+    records: Option<RecordImport>,
+    mut file: Bytes,
+) -> Vec<v1::ImportHostsRequest> {
+    let (scope, records) = match records {
+        Some(records) => (ImportScope::All, records.rows),
+        None => (ImportScope::Hosts, Vec::new()),
+    };
+    scope.name().clone_into(&mut first.scope);
     let mut messages = vec![first];
+    messages.extend(
+        records
+            .chunks(CHUNK_RECORDS)
+            .map(|records| v1::ImportHostsRequest {
+                records: records.iter().map(Into::into).collect(),
+                ..Default::default()
+            }),
+    );
     loop {
         let (chunk, last_chunk) = (file.split_to(file.len().min(CHUNK_BYTES)), file.is_empty());
         messages.push(v1::ImportHostsRequest {
@@ -276,6 +306,7 @@ async fn report(
         content: (&content.summary).into(),
         changes: options.dry_run.then_some(Changes(changes)),
     };
+    let report = report.with_records(content, summary.records.unwrap_or_default().into());
     Ok(report.with_warnings(&(&content.warnings).into()))
 }
 
