@@ -173,3 +173,31 @@ slowScenario('with more than 2,000 hosts, few rows are rendered and the node sea
   await row(page, 'h2099.many.lan').waitFor();
   await api('POST', `/changes/${revision}/undo`);
 });
+
+scenario('a save that changes nothing offers no undo of the newest change', async ({ page }) => {
+  const { id } = await api('POST', '/records', { name: 'same.noop.lan', type: 'TXT', data: 'text', comment: 'same' });
+  const host = await addHost('host.noop.lan', '10.2.9.1');
+  async function changesNothing() {
+    await sees(page, 'Nothing has changed');
+    assert.equal(await button(page.locator('.toast'), 'Undo').count(), 0);
+    await button(page, 'Dismiss').click();
+  }
+  await signIn(page, `host/${id}`);
+  await field(page, 'Comment').fill('same ');
+  await button(page, 'Save').click();
+  await changesNothing();
+  await field(page, 'Comment').fill('other');
+  await button(page, 'Save').click();
+  await button(page.locator('.toast'), 'Undo').waitFor();
+  await button(page, 'Dismiss').click();
+
+  // Somebody else is a moment faster with the same edit.
+  await link(page, 'Names').first().click();
+  await search(page, 'noop.lan');
+  await page.route('**/api/v1/edits', (route) => api('PATCH', `/hosts/${host.id}`, { disabled: true }).then(() => route.continue()), { times: 1 });
+  await act(page, 'host.noop.lan', 'Disable');
+  await changesNothing();
+  await act(page, 'same.noop.lan', 'Disable');
+  await button(page.locator('.toast'), 'Undo').click();
+  await sees(page, /Revision \d+ undone/);
+});

@@ -15,8 +15,19 @@ export const say = (text) => update({ message: { text } });
 /** Changes names, and reports that with *Undo*. Errors go to the caller. @param {string} text @param {string} path @param {Options} options */
 export async function save(text, path, options) {
   const answer = await change(text, path, options);
-  report(text, answer);
+  report(text, { ...answer, changed: hasChanged(answer, options) });
   return answer;
+}
+
+/**
+ * Whether a request has made a change. If not, its answer has the newest revision, which is somebody else's.
+ * @param {Commit} answer @param {Options} options
+ */
+function hasChanged(answer, { method, version }) {
+  if (answer.changed !== undefined) return answer.changed;
+  if (method === 'PATCH') return answer.version !== version;
+  if (answer.created === undefined) return true;
+  return [answer, answer.records].some((counts) => counts?.created || counts?.updated || counts?.deleted);
 }
 
 /** @param {string} text @param {Commit} answer */
