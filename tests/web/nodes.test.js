@@ -62,3 +62,17 @@ scenario('leadership is transferred, and a removal asks twice for the last spare
   await button(page.getByRole('dialog'), 'Remove').click();
   await page.getByRole('checkbox', { name: /no voter may fail/ }).waitFor();
 });
+
+scenario('a failover name warns before it enables an address, and before it ends at other sites', async ({ page }) => {
+  const { names } = await api('PUT', '/failover/sites.move.lan', { addresses: [['127.0.0.31'], ['127.0.0.32']] });
+  await api('PATCH', `/hosts/${names[0].candidates[1].id}`, { disabled: true });
+  await api('PUT', '/failover/sites.move.lan', { addresses: [['127.0.0.33'], ['127.0.0.34']], site: 'cabin' });
+  await signIn(page, 'failover/sites.move.lan');
+  await button(page, 'Edit').click();
+  await sees(page, 'Saving enables 127.0.0.32 again');
+  await button(page, 'Cancel').click();
+  await act(page, 'sites.move.lan', 'End the failover, and keep the answer');
+  await sees(page.getByRole('dialog'), /also ends it at cabin/);
+  await button(page, 'End everywhere').click();
+  await sees(page, 'sites.move.lan is an ordinary name now');
+});

@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks';
 import { url, withQuery } from '../api.js';
 import { failoverLink, failoverNames, position } from '../cluster.js';
 import { author, capital, clock, count, date, elapsed, listed, moment } from '../format.js';
-import { openDialog } from '../forms.js';
+import { Confirm, openDialog } from '../forms.js';
 import { local, useRead } from '../live.js';
 import { may, state } from '../state.js';
 import { attempt, save } from '../toast.js';
@@ -45,7 +45,12 @@ function Detail({ name }) {
   const observers = state.failover?.observers.filter((it) => !name.site || it.site === name.site) ?? [];
   const canReturn = name.why === 'stayed';
   const onReturn = () => attempt(() => save(`${name.name} returned to the primary`, `${path}/return`, { method: 'POST' }));
-  const onEnd = () => attempt(() => save(`${name.name} is an ordinary name now`, withQuery(path, { site: name.site }), { method: 'DELETE' }));
+  const end = () => save(`${name.name} is an ordinary name now${name.site ? ` at ${name.site}` : ''}`, withQuery(path, { site: name.site }), { method: 'DELETE' });
+  // A request without a site ends the failover at all sites.
+  const sites = failoverNames().flatMap((it) => (!name.site && it.name === name.name && it.site ? [it.site] : []));
+  const confirm = () => openDialog(html`
+    <${Confirm} title="End the failover of ${name.name} at all sites?" action="End everywhere" run=${end}>This also ends it at ${sites.join(', ')}. Each site keeps its present answer.<//>`);
+  const onEnd = () => (sites.length ? confirm() : attempt(end));
   return html`
     <div class="card detail">
       <header>

@@ -55,6 +55,8 @@ export function NewName({ type: firstType = 'Address', name = '', failover }) {
   }
 
   const types = ['Address', ...(may('admin') ? ['Failover'] : []), 'CNAME', 'TXT', 'SRV'];
+  const typed = words(`${values.primary} ${values.standby}`).map(bits);
+  const disabled = failover?.candidates.filter((it) => it.standing === 'disabled' && typed.includes(bits(it.address))).map((it) => it.address) ?? [];
   const isHost = type === 'Address' && !isWildcard;
   return html`
     <${Dialog} sheet title=${failover ? `Edit ${name}` : 'New name'} form=${form} onSubmit=${onSubmit}>
@@ -68,6 +70,8 @@ export function NewName({ type: firstType = 'Address', name = '', failover }) {
             <button type="button" class="small" aria-pressed=${replaced === null} onClick=${() => setReplaced(null)}>Keep ${rivals.length === 1 ? 'both' : 'all'}</button>
           </div>
         <//>`}
+      ${disabled.length > 0 && html`
+        <${Notice} role="status" title="Saving enables ${disabled.join(', ')} again"><p>Every address in this form is enabled. You can disable it afterwards, under Names.</p><//>`}
       ${type === 'TXT' && html`<${Field} form=${form} name="data" label="Text" mono />`}
       ${['CNAME', 'SRV'].includes(type) && html`<${Field} form=${form} name="data" label="Target" placeholder="nas.lan" />`}
       ${type === 'SRV' && html`<div class="pair">${['Port', 'Priority', 'Weight'].map((label) => html`
