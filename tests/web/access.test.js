@@ -105,6 +105,7 @@ scenario('a token is shown once, works, and ends when it is revoked', async ({ p
   await sees(row(page, 'deploy'), 'Viewer');
   await act(page, 'deploy', 'Revoke');
   await button(page.getByRole('dialog'), 'Revoke').click();
+  await sees(page, 'deploy revoked');
   await row(page, 'deploy').waitFor({ state: 'detached' });
   assert.equal(await status(), 401);
 });

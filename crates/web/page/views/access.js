@@ -41,7 +41,7 @@ const created = ({ created_at, created_by }) => `${date(created_at)} by ${author
 
 /** Asks, and then deletes. @param {string} verb @param {string} name @param {string} text @param {string} path */
 const confirmEnd = (verb, name, text, path) => () => openDialog(html`
-  <${Confirm} title="${verb} ${name}?" action=${verb} run=${() => changeOnce(path, { method: 'DELETE' }).then(() => say(`${name} has no access now`))}>${text}<//>`);
+  <${Confirm} title="${verb} ${name}?" action=${verb} run=${() => changeOnce(path, { method: 'DELETE' }).then(() => say(`${name} ${verb === 'Remove' ? 'removed' : 'revoked'}`))}>${text}<//>`);
 
 /** @param {{ name: string, url: string }} account */
 const showLink = ({ name, url: link }) => openDialog(html`
@@ -51,11 +51,13 @@ function Accounts() {
   const read = useRead('/users');
   const rows = /** @type {Login[] | undefined} */ (read.data)?.map((user) => {
     const path = url`/users/${user.name}`;
+    // A reset would end this session, and with it the dialog that has the link.
+    const isOwn = user.name === state.me?.account;
     const reset = () => openDialog(html`<${Reset} name=${user.name} path="${path}/password" />`);
     const menu = html`
       <${Menu} label="Actions for ${user.name}">
         <${Action} icon="user" onClick=${() => openDialog(html`<${NewRole} login=${user} path=${path} />`)}>Change role<//>
-        <${Action} icon="key" onClick=${reset}>Reset password<//>
+        ${!isOwn && html`<${Action} icon="key" onClick=${reset}>Reset password<//>`}
         <${Action} icon="trash" onClick=${confirmEnd('Remove', user.name, 'The account and its sessions end at once.', path)}>Remove<//>
       <//>`;
     return { key: user.name, cells: [user.name, badge(user.role), html`<${State} tone=${user.has_password ? 'ok' : 'wait'}>${user.has_password ? 'Set' : 'Not set yet'}<//>`, created(user), menu] };
