@@ -66,6 +66,24 @@ scenario('a save that a reload interrupts is completed, once', async ({ page, al
   assert.equal((await hostsNamed('reload.fault.lan')).length, 1);
 });
 
+scenario('an abandoned save keeps its request id for ten minutes, and no longer', async ({ page, allow }) => {
+  await signIn(page);
+  const sent = attempts(page);
+  allow(NO_ANSWER);
+  let now = Date.now();
+  const pass = (seconds) => page.clock.setFixedTime((now += seconds * 1000));
+  await page.route('**/api/v1/hosts', (route) => pass(31).then(() => route.abort()));
+  await typeNewName(page, 'late.fault.lan', '10.6.0.9');
+  for (const seconds of [0, 540, 660]) {
+    await pass(seconds);
+    await Promise.all([page.waitForRequest(isSave), button(page, 'Save').click()]);
+    await page.waitForFunction(() => sessionStorage.getItem('router-hosts-pending').includes('abandonedAt'));
+    await sees(page, /not known whether this was saved/);
+  }
+  assert.deepEqual(sent.map((headers) => headers['idempotency-key'] === sent[0]['idempotency-key']), [true, true, true, true, false, false]);
+  assert.equal(sent[4]['router-hosts-request-since'], undefined);
+});
+
 scenario('without a majority the page reads and says why it cannot save; without its node it shows old data', async ({ page, allow }) => {
   const { leader, followers: [own, other] } = await members();
   await signIn(page, 'nodes', own.name);

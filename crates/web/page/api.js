@@ -5,7 +5,7 @@ import { reload, state, update } from './state.js';
 /** @import { FileLine } from './types.js' */
 /** @typedef {Record<string, string | number | boolean | undefined | null>} Query */
 /** @typedef {{ method?: string, body?: unknown, version?: string | number, headers?: Record<string, string> }} Options */
-/** @typedef {{ request: string, label: string, key: string, since: number, abandoned?: boolean }} Pending */
+/** @typedef {{ request: string, label: string, key: string, since: number, abandonedAt?: number }} Pending */
 
 /** An error of the API. The status is 0 if the node did not answer. */
 export class ApiError extends Error {
@@ -111,9 +111,9 @@ export async function change(label, path, options) {
       const isTransient = error.status === 503 || UNKNOWN_OUTCOME.includes(error.status);
       if (!isTransient || Date.now() > deadline) {
         const isUnknown = isTransient && mayBeApplied;
-        store(request, isUnknown && isStored ? { ...pending, abandoned: true } : undefined);
+        store(request, isUnknown && isStored ? { ...pending, abandonedAt: Date.now() } : undefined);
         reload();
-        const hint = 'look into the history, or save again: it will not be applied twice';
+        const hint = 'look into the history, or save again within 10 minutes: it will not be applied twice';
         throw isUnknown ? new ApiError(error.status, { message: `it is not known whether this was saved: ${error.message}`, hint }) : error;
       }
     }
@@ -124,15 +124,19 @@ export async function change(label, path, options) {
 
 /** The changes that a reload has interrupted, each with a function that sends it again. */
 export const interrupted = () =>
-  stored().filter((it) => !it.abandoned).map(({ request, label }) => {
+  stored().filter((it) => !it.abandonedAt).map(({ request, label }) => {
     const { path, ...options } = JSON.parse(request);
     return { label, send: () => change(label, path, options) };
   });
 
 export const forgetInterrupted = () => sessionStorage.removeItem(PENDING);
 
-/** @returns {Pending[]} */
-const stored = () => JSON.parse(sessionStorage.getItem(PENDING) ?? '[]');
+/** The stored attempts. Long after one was abandoned, the same request is a new change, and must not get the old answer. */
+function stored() {
+  /** @type {Pending[]} */
+  const all = JSON.parse(sessionStorage.getItem(PENDING) ?? '[]');
+  return all.filter(({ abandonedAt }) => !abandonedAt || Date.now() - abandonedAt < ABANDONED_MS_MAX);
+}
 
 /** Replaces or removes the stored attempt of a request. @param {string} request @param {Pending} [pending] */
 function store(request, pending) {
@@ -155,6 +159,7 @@ export const API = 'api/v1';
 const SINCE = 'router-hosts-request-since';
 const PENDING = 'router-hosts-pending';
 const PENDING_MAX = 8;
+const ABANDONED_MS_MAX = 600_000;
 /** No answer, or none behind a proxy, or none from the leader. */
 const UNKNOWN_OUTCOME = [0, 502, 504];
 const CALL_MS_MAX = 15_000;
