@@ -214,6 +214,10 @@ impl<'a> Search<'a> {
         } else if !exists && node.rows.is_empty() {
             return None;
         }
+        if node.is_alias() && self.view.zones().exactly(name).is_some() {
+            // A CNAME cannot be beside the SOA record, so transfers omit it, too.
+            node.rows.clear();
+        }
         if let Some((address, _)) = addresses.filter(|(first, last)| first == last) {
             let is_stored = node.rows.iter().any(|row| transfer::replaces_reverse(row));
             node.reverse = visible.reverse(address).filter(|_| !is_stored);

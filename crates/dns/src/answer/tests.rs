@@ -253,6 +253,21 @@ fn a_cname_is_followed_as_far_as_the_node_has_authority() {
 }
 
 #[test]
+fn a_cname_at_the_top_of_a_zone_is_ignored() {
+    let view = view("nas.lan A 10.0.0.7; lan CNAME nas.lan; top.lan CNAME lan");
+    assert_answers(
+        &view,
+        LAN,
+        &[
+            ("lan. A", "0 / lan. 5 SOA"),
+            ("lan. CNAME", "0 / lan. 5 SOA"),
+            ("lan. SOA", "0, lan. 60 SOA"),
+            ("top.lan. A", "0, top.lan. 60 lan. / lan. 5 SOA"),
+        ],
+    );
+}
+
+#[test]
 fn a_chain_has_at_most_eight_cnames() {
     let chain: String = (0..9)
         .map(|n| format!("c{n}.lan CNAME c{}.lan;", n + 1))

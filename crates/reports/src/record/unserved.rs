@@ -34,6 +34,7 @@ pub(crate) fn why_not_served(
     let Some(port) = port else {
         return Some(format!("there is no DNS port; run `{CONNECT}` there"));
     };
+    let is_alias = kind == RecordType::CNAME && !name.wildcard;
     let name = name.hostname.as_str();
     let contains = |zone: &String| {
         let above = name.strip_suffix(zone.as_str());
@@ -43,6 +44,10 @@ pub(crate) fn why_not_served(
     let is_filtered = port.has_rebind_protection && kind.gives_address();
     if port.listening.is_empty() {
         Some("the DNS port is closed; see `router-hosts cluster status`".to_owned())
+    } else if is_alias && port.zones.iter().any(|zone| zone == name) {
+        Some(
+            "a CNAME cannot be at the top of a zone; make the name an alias of the host".to_owned(),
+        )
     } else if !is_forwarded && !port.zones.iter().any(contains) {
         Some(format!(
             "it is in no zone; run `{CONNECT} --zone DOMAIN` there"
@@ -99,6 +104,13 @@ mod tests {
         ];
         for (nodes, name, kind, expected) in [
             (&connected[..], "*.apps.lan", RecordType::A, &[][..]),
+            (&connected, "*.lan", RecordType::CNAME, &[]),
+            (
+                &connected,
+                "lan",
+                RecordType::CNAME,
+                &["on unbound, dnsmasq, openwrt: a CNAME cannot"],
+            ),
             (
                 &connected,
                 "*.wlan",
