@@ -101,8 +101,9 @@ pub struct Content {
     pub take: Take,
     /// The original position of each sent line, if the file was converted.
     lines: Option<Vec<Place>>,
-    /// The original file, if it has aliases whose targets are not in it.
+    /// The original file, if it has aliases: what they become depends on the existing hosts and records.
     unresolved: Option<(Program, Vec<u8>, Options)>,
+    has_unknown_targets: bool,
     /// Whether a host has a site or failover.
     pub has_policies: bool,
     /// Whether a host has a TTL or an end.
@@ -144,12 +145,16 @@ impl Content {
             }
         };
         content.summary.records = (options.take != Take::Hosts).then_some(content.records.len());
-        content.take = options.take;
-        if options.take == Take::Records {
-            content.bytes.clear();
-            content.warnings = Notes::default();
+        Ok(content.only(options.take))
+    }
+
+    fn only(mut self, take: Take) -> Self {
+        self.take = take;
+        if take == Take::Records {
+            self.bytes.clear();
+            self.warnings = Notes::default();
         }
-        Ok(content)
+        self
     }
 
     /// The records for the request; `None` if the import leaves records alone.
@@ -245,6 +250,7 @@ impl Content {
             take: Take::Hosts,
             lines: None,
             unresolved: None,
+            has_unknown_targets: false,
             has_policies: parsed.rows.iter().any(|row| row.host.policy.is_some()),
             has_lifetimes: parsed
                 .rows
@@ -266,10 +272,16 @@ impl Content {
     /// Whether it has aliases whose targets may be among the existing hosts.
     #[must_use]
     pub const fn has_unknown_targets(&self) -> bool {
+        self.has_unknown_targets
+    }
+
+    /// Whether it is a file of another program, and has aliases. They may exist as CNAME records.
+    #[must_use]
+    pub const fn has_aliases(&self) -> bool {
         self.unresolved.is_some()
     }
 
-    /// The same file, with the aliases of existing hosts.
+    /// The same file, with the aliases of existing hosts. An alias that exists as a CNAME record stays one.
     ///
     /// # Errors
     /// It has too many names with them.
@@ -277,8 +289,7 @@ impl Content {
         let Some((program, file, options)) = self.unresolved.take() else {
             return Ok(self);
         };
-        let mut content = Self::convert(file, program, existing, mode, options)?;
-        content.take = self.take;
+        let mut content = Self::convert(file, program, existing, mode, options)?.only(self.take);
         content.summary.format = self.summary.format;
         content.summary.detected = self.summary.detected;
         Ok(content)
@@ -304,9 +315,10 @@ impl Content {
             let note = Note::of_fault(Place { line, record: None }, &fault);
             invalid(format!("it cannot be read as {format}"), note.into())
         };
-        let mut migrated = crate::read_beside(program, &file, existing).map_err(unreadable)?;
+        let mut migrated =
+            crate::read_part(program, &file, existing, options.take).map_err(unreadable)?;
         // Without its hosts, the aliases of a file do not become names of existing hosts either.
-        let is_unresolved = migrated.has_unknown_targets() && options.take != Take::Records;
+        let has_unknown_targets = migrated.has_unknown_targets() && options.take != Take::Records;
         let records = match options.take {
             Take::Hosts => Vec::new(),
             Take::Records | Take::All => migrated.take_records().map_err(unreadable)?,
@@ -362,7 +374,8 @@ impl Content {
             content.summary.hosts += by_id.len();
         }
         content.lines = Some(lines);
-        content.unresolved = is_unresolved.then_some((program, file, options));
+        content.has_unknown_targets = has_unknown_targets;
+        content.unresolved = migrated.has_aliases.then_some((program, file, options));
         Ok(content)
     }
 
@@ -437,6 +450,7 @@ fn omitted(LeftOut { line, record, why }: &LeftOut, take: Take) -> Note {
         WhyLeftOut::InvalidRecord(_) => "INVALID_RECORD",
         WhyLeftOut::NotAlone(_) => "CNAME_CONFLICT",
         WhyLeftOut::Disabled => "DISABLED",
+        WhyLeftOut::Exists => "EXISTS",
         _ => "NOT_SUPPORTED",
     };
     let why = match take {

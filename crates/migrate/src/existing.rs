@@ -1,7 +1,7 @@
 //! Aliases whose targets are not in the file, but among the hosts that exist: Pi-hole 5 has names and aliases in two
 //! files.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use hosts::PolicyParts;
 use hosts::format::{Place, Row};
@@ -14,7 +14,7 @@ use crate::records::{Alias, AliasesOf, Records};
 /// The hosts that exist before an import.
 #[derive(Copy, Clone, Debug, Default)]
 pub struct Existing<'a> {
-    /// The hosts, and the records if these are imported, too. Disabled hosts are not targets of aliases, and the name of a
+    /// The hosts and the CNAME records. Disabled hosts are not targets of aliases, and the name of a
     /// CNAME does not become an alias.
     pub hosts: &'a [Host],
     /// Whether they may get further aliases. If not, the aliases become new hosts with the same address.
@@ -22,6 +22,33 @@ pub struct Existing<'a> {
 }
 
 impl Existing<'_> {
+    /// Takes out the aliases that exist as CNAME records with the same target.
+    pub(crate) fn take_cnames(self, aliases: &mut Vec<Alias>) -> Vec<Alias> {
+        let rows = self
+            .hosts
+            .iter()
+            .filter(|row| row.data.kind() == RecordType::CNAME && !row.data.is_wildcard());
+        let targets: BTreeMap<_, _> = rows
+            .filter_map(|row| Some((&row.hostname, row.record()?.target()?)))
+            .collect();
+        aliases
+            .extract_if(.., |alias| targets.get(&alias.name) == Some(&alias.target))
+            .collect()
+    }
+
+    /// Takes out the aliases that are names of a host with their target.
+    pub(crate) fn take_aliases(self, aliases: &mut Vec<Alias>) -> Vec<Alias> {
+        let hosts = self.hosts.iter().filter(|row| !row.is_record());
+        let hosts: BTreeMap<_, _> = hosts
+            .flat_map(|host| host.names().map(move |name| (name, host)))
+            .collect();
+        let exists = |alias: &mut Alias| {
+            let host = hosts.get(&alias.name);
+            host.is_some_and(|host| host.names().any(|name| *name == alias.target))
+        };
+        aliases.extract_if(.., exists).collect()
+    }
+
     /// Takes the aliases that lead to an existing host out of `aliases_of`, and returns the changed hosts, with their
     /// ids. Aliases that such a host cannot take are added to `records`.
     ///

@@ -64,6 +64,9 @@ pub enum WhyLeftOut {
     /// The target of an alias has no address in the file, and is not a host that exists after the import.
     #[error("`{0}` has no address in this file, and no other enabled host has this name")]
     UnknownTarget(String),
+    /// An alias that exists in the form that the import does not write.
+    #[error("it exists already, as an alias of its target or as a CNAME record")]
+    Exists,
     /// An address or a name is invalid.
     #[error(transparent)]
     Invalid(#[from] ParseFault),

@@ -78,6 +78,16 @@ pub fn read_beside(
     file: &[u8],
     existing: Existing<'_>,
 ) -> Result<Migrated, (u32, ParseFault)> {
+    read_part(program, file, existing, Take::All)
+}
+
+/// As [`read_beside`]. With [`Take::Records`], aliases and reverse names do not become a part of hosts.
+fn read_part(
+    program: Program,
+    file: &[u8],
+    existing: Existing<'_>,
+    take: Take,
+) -> Result<Migrated, (u32, ParseFault)> {
     let records = if program == Program::PiHole && archive::is_archive(file) {
         let members = archive::members(file, pihole::needs)?;
         if members.is_empty() {
@@ -93,7 +103,7 @@ pub fn read_beside(
         }
         program.records(&text)?
     };
-    records.finish(existing)
+    records.finish(existing, take)
 }
 
 /// Rejects a file. The reason may quote it, so its length is limited, and it is printed on one line.

@@ -11,14 +11,14 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 use hosts::PolicyParts;
 use hosts::format::{ParseFault, Place, Row};
-use hosts::limits::{ALIASES_MAX, COMMENT_BYTES_MAX, IMPORT_ROWS_MAX};
+use hosts::limits::{ALIASES_MAX, COMMENT_BYTES_MAX, IMPORT_ROWS_MAX, RECORDS_MAX};
 use hosts::{Address, Aliases, Comment, Hostname, NewHost};
 
 use self::dns::{Attributes, Candidate, Entry};
 use crate::existing::Existing;
 pub(crate) use crate::left_out::{LeftOut, WhyLeftOut};
 use crate::limits::{ALIAS_NAMES_MAX, INVALID_MAX, LEFT_OUT_MAX, NAMES_MAX, RECORD_CHARS_MAX};
-use crate::unreadable;
+use crate::{Take, unreadable};
 
 /// The content of a file.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -31,6 +31,7 @@ pub struct Migrated {
     pub left_out: Vec<LeftOut>,
     /// The number of all such records.
     pub left_out_total: usize,
+    pub(crate) has_aliases: bool,
     candidates: Vec<Candidate>,
 }
 
@@ -82,7 +83,9 @@ pub(crate) struct Records {
     owners: HashMap<(Address, Hostname), usize>,
     aliases: Vec<Alias>,
     /// The reverse names that the file defines.
-    reverse: BTreeMap<Address, (u32, Hostname)>,
+    reverse: BTreeMap<Address, (u32, Hostname, Attributes)>,
+    /// Further reverse names of an address. They are records if the first one is.
+    further_reverse: Vec<(Entry, Address, Hostname, Attributes)>,
     /// Domains that have only the names in the file.
     local_domains: Vec<(u32, String)>,
     left_out: Vec<LeftOut>,
@@ -231,11 +234,15 @@ impl Records {
         match (parsed, Hostname::parse(name)) {
             (Ok(address), Ok(name)) => match self.reverse.entry(address) {
                 btree_map::Entry::Vacant(entry) => {
-                    entry.insert((line, name));
+                    entry.insert((line, name, self.attributes.clone()));
                 }
                 btree_map::Entry::Occupied(entry) if entry.get().1 == name => {}
                 btree_map::Entry::Occupied(_) => {
-                    self.leave_out(line, &record, WhyLeftOut::OtherRecord)
+                    self.leave_out(line, &record, WhyLeftOut::OtherRecord);
+                    if self.further_reverse.len() <= RECORDS_MAX {
+                        let further = (self.last_left_out, address, name, self.attributes.clone());
+                        self.further_reverse.push(further);
+                    }
                 }
             },
             // As in service discovery (RFC 6763).
@@ -309,22 +316,36 @@ impl Records {
     ///
     /// # Errors
     /// The line and the reason because of which the file is rejected.
-    pub(crate) fn finish(mut self, existing: Existing<'_>) -> Result<Migrated, (u32, ParseFault)> {
-        let mut unknown = self.resolve_aliases();
-        let changed = existing.resolve(&mut unknown, &mut self);
-        for alias in unknown.into_values().flatten() {
-            let record = format!("{} {}", alias.name, alias.target);
-            let why = WhyLeftOut::UnknownTarget(alias.target.to_string());
-            self.leave_out(alias.line, &record, why);
-            self.attributes = alias.attributes;
-            self.instead(alias.name.as_str(), "CNAME", alias.target.as_str());
+    pub(crate) fn finish(
+        mut self,
+        existing: Existing<'_>,
+        take: Take,
+    ) -> Result<Migrated, (u32, ParseFault)> {
+        let has_aliases = !self.aliases.is_empty();
+        for alias in existing.take_cnames(&mut self.aliases) {
+            self.cname(alias, WhyLeftOut::Exists);
         }
-        self.attributes = Attributes::default();
+        let (unknown, changed) = if take == Take::Records {
+            for alias in existing.take_aliases(&mut self.aliases) {
+                let record = format!("{} {}", alias.name, alias.target);
+                self.leave_out(alias.line, &record, WhyLeftOut::Exists);
+            }
+            (std::mem::take(&mut self.aliases), Vec::new())
+        } else {
+            let mut unknown = self.resolve_aliases();
+            let changed = existing.resolve(&mut unknown, &mut self);
+            (unknown.into_values().flatten().collect(), changed)
+        };
+        for alias in unknown {
+            let why = WhyLeftOut::UnknownTarget(alias.target.to_string());
+            self.cname(alias, why);
+        }
         if let Some(rejected) = self.rejected.take() {
             return Err(rejected);
         }
         self.check_local_domains();
-        self.order_reverse_names();
+        self.order_reverse_names(take);
+        self.attributes = Attributes::default();
         let candidates = self.finish_records();
         let mut hosts = Vec::with_capacity(self.hosts.len());
         for host in std::mem::take(&mut self.hosts) {
@@ -358,10 +379,19 @@ impl Records {
             changed,
             left_out: self.left_out,
             left_out_total: self.left_out_total,
+            has_aliases,
             candidates,
         };
         dns::sort_by_line(&mut migrated);
         Ok(migrated)
+    }
+
+    /// Leaves an alias out of the hosts, and adds its record.
+    fn cname(&mut self, alias: Alias, why: WhyLeftOut) {
+        let record = format!("{} {}", alias.name, alias.target);
+        self.leave_out(alias.line, &record, why);
+        self.attributes = alias.attributes;
+        self.instead(alias.name.as_str(), "CNAME", alias.target.as_str());
     }
 
     /// Adds a name to a host, unless a host with the same address has it.
@@ -401,25 +431,35 @@ impl Records {
         }
     }
 
-    /// Puts the reverse name of each address first.
-    fn order_reverse_names(&mut self) {
+    /// Puts the reverse name of each address first. It becomes a record if no imported host has it.
+    fn order_reverse_names(&mut self, take: Take) {
+        let mut with_record = BTreeSet::new();
         let mut first_of = BTreeMap::new();
         for (index, host) in self.hosts.iter().enumerate() {
             first_of.entry(host.address).or_insert(index);
         }
-        for (address, (line, name)) in std::mem::take(&mut self.reverse) {
+        for (address, (line, name, attributes)) in std::mem::take(&mut self.reverse) {
             let key = (address, name);
             let (owner, first) = (self.owners.get(&key), first_of.get(&address));
-            let (Some(&index), Some(&first)) = (owner, first) else {
+            let (Some(&index), Some(&first)) = (owner.filter(|_| take != Take::Records), first)
+            else {
                 let record = format!("{} {}", key.0, key.1);
                 self.leave_out(line, &record, WhyLeftOut::OtherRecord);
+                self.attributes = attributes;
                 self.instead(&dns::reverse_name(address.ip()), "PTR", key.1.as_str());
+                with_record.insert(address);
                 continue;
             };
             if let Some(host) = self.hosts.get_mut(index) {
                 host.names.retain(|name| *name != key.1);
                 host.names.insert(0, key.1);
                 self.hosts.swap(first, index);
+            }
+        }
+        for (entry, address, name, attributes) in std::mem::take(&mut self.further_reverse) {
+            if with_record.contains(&address) {
+                (self.last_left_out, self.attributes) = (entry, attributes);
+                self.instead(&dns::reverse_name(address.ip()), "PTR", name.as_str());
             }
         }
     }

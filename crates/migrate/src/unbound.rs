@@ -144,6 +144,7 @@ impl<'a> Reader<'a> {
                 let address = words.next().unwrap_or_default();
                 // A time to live may precede the name.
                 let name = words.last().unwrap_or_default();
+                self.records.attributes = Attributes::default();
                 return self.records.reverse(line, address, name);
             }
             "local-zone" => match plain.next().unwrap_or_default() {

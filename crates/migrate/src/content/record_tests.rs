@@ -281,3 +281,18 @@ fn too_many_records_reject_a_file_but_not_its_hosts() {
         RECORDS_MAX + 1
     );
 }
+
+#[test]
+fn without_its_hosts_the_aliases_and_reverse_names_of_a_file_are_records() {
+    let text = "nas.lan. A 10.0.0.7\nfiles.lan. 30 CNAME nas.lan.\n\
+        7.0.0.10.in-addr.arpa. 40 PTR nas.lan.\n7.0.0.10.in-addr.arpa. PTR tv.lan.\n";
+    let content = read(text.as_bytes(), Take::Records).unwrap();
+    let records = [
+        "files.lan 30 CNAME nas.lan.",
+        "7.0.0.10.in-addr.arpa 40 PTR nas.lan.",
+        "7.0.0.10.in-addr.arpa PTR tv.lan.",
+    ];
+    assert_eq!(lines(&content), records);
+    assert_eq!(content.summary.omitted.total, 0);
+    assert!(read(text.as_bytes(), Take::All).unwrap().records.is_empty());
+}

@@ -17,7 +17,7 @@ use client::output::{Format, Output, harmless, lines_table, shell_word, to_stder
 use client::signals::Interrupt;
 use client::{Answer, Client, Import, ImportFile, Listing, RequestKey, Send, View, required};
 use hosts::limits::IMPORT_ROWS_MAX;
-use hosts::{ConflictMode, RecordType};
+use hosts::{ConflictMode, Host, RecordType};
 use migrate::{Content, Options, Take};
 use reports::import::not_imported;
 
@@ -56,23 +56,8 @@ pub(in crate::commands) async fn run(
         true => ConflictMode::Exact,
         false => conflict.into(),
     };
-    // An exact import deletes the hosts that are not in the file.
-    if content.has_unknown_targets() && !exact {
-        let all = Listing {
-            filter: None,
-            limit: None,
-            offset: None,
-            view: View::default(),
-        };
-        let mut existing = client.list_hosts(&all).await?.value;
-        if take == Take::All {
-            existing.extend(
-                client
-                    .list_records(None, Some(RecordType::CNAME), View::default())
-                    .await?
-                    .value,
-            );
-        }
+    let existing = existing_for(&content, exact, client).await?;
+    if !existing.is_empty() {
         content = content.beside(&existing, mode).map_err(refused)?;
     }
     if content.has_lifetimes {
@@ -134,6 +119,35 @@ pub(in crate::commands) async fn run(
         );
     }
     waited
+}
+
+/// The hosts and CNAME records that decide what the aliases of a file become.
+async fn existing_for(
+    content: &Content,
+    exact: bool,
+    client: &mut Client,
+) -> Result<Vec<Host>, Failure> {
+    if !content.has_aliases() {
+        return Ok(Vec::new());
+    }
+    let cnames = client.list_records(None, Some(RecordType::CNAME), View::default());
+    let mut existing = match cnames.await {
+        Ok(cnames) => cnames.value,
+        // Nodes of earlier versions have no records.
+        Err(failure) if failure.reason == reasons::OLD_MEMBER.reason() => Vec::new(),
+        Err(failure) => return Err(failure),
+    };
+    // An exact import of hosts deletes those that are not in the file.
+    if content.take == Take::Records || (content.has_unknown_targets() && !exact) {
+        let all = Listing {
+            filter: None,
+            limit: None,
+            offset: None,
+            view: View::default(),
+        };
+        existing.extend(client.list_hosts(&all).await?.value);
+    }
+    Ok(existing)
 }
 
 /// A checked file, and how to import it.
