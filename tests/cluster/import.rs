@@ -108,3 +108,69 @@ fn hosts_and_records_are_one_change_and_an_export_restores_the_records() {
         3
     );
 }
+
+#[test]
+fn an_alias_keeps_its_form_and_new_records_get_their_warnings() {
+    let cluster = Cluster::of(1);
+    let cli = cluster.via_any();
+    let file = cluster.scratch("dnsmasq.conf");
+    let file = file.to_str().unwrap();
+    let run = |words: &[&str]| cli.run(words).json();
+    let cnames = || {
+        run(&["record", "list", "files.lan"])
+            .as_array()
+            .unwrap()
+            .len()
+    };
+
+    fs::write(
+        file,
+        "host-record=nas.lan,10.0.0.7\ncname=files.lan,nas.lan\n",
+    )
+    .unwrap();
+    assert_eq!(run(&["record", "import", file])["created"], 1);
+    for words in [
+        &["import", file][..],
+        &["import", file, "--exact"],
+        &["host", "import", file],
+        &["record", "import", file, "--exact"],
+    ] {
+        assert_eq!(
+            (&run(words)["deleted"], cnames()),
+            (&json!(0), 1),
+            "{words:?}"
+        );
+    }
+    fs::write(
+        file,
+        "host-record=tv.lan,10.0.0.8\ncname=films.lan,tv.lan\n",
+    )
+    .unwrap();
+    run(&["host", "import", file]);
+    assert_eq!(
+        run(&["record", "import", file])["omitted"][0]["reason"],
+        "EXISTS"
+    );
+
+    let text = "address=/*.apps.lan/10.0.0.9\ncname=mail.lan,mail.example.net\n\
+                txt-record=web.apps.lan,a\ntxt-record=web.apps.lan,b\ntxt-record=example.com,\"v=spf1 -all\"\n";
+    fs::write(file, text).unwrap();
+    for words in [&["import", file, "--dry-run"][..], &["import", file]] {
+        let done = cli.run(words);
+        assert!(done.stderr.contains("example.com TXT: dnsmasq"), "{done:?}");
+        let report = done.json();
+        let warnings = report["warnings"].as_array().unwrap();
+        let reasons: Vec<_> = warnings.iter().map(|it| &it["reason"]).collect();
+        assert_eq!(
+            reasons,
+            ["HIDES_DOMAIN", "UNKNOWN_TARGET", "HIDES_WILDCARD"]
+        );
+    }
+    assert!(!cli.run(&["import", file]).stderr.contains("warnings"));
+
+    let many = (0..150).map(|n| format!("txt-record=example{n}.com,a\n"));
+    fs::write(file, many.collect::<Vec<_>>().concat()).unwrap();
+    let report = run(&["record", "import", file, "--dry-run"]);
+    assert_eq!(report["warnings"].as_array().unwrap().len(), 100);
+    assert_eq!(report["warnings_total"], 150);
+}

@@ -19,6 +19,7 @@ pub fn lines_table(FileLines { shown, total }: &FileLines) -> String {
         } = line;
         let place = match record {
             Some(record) => format!("{line} (record {record})"),
+            None if *line == 0 => "-".to_owned(),
             None => line.to_string(),
         };
         vec![place, message.clone()]

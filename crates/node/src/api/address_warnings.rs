@@ -7,6 +7,7 @@
 use super::hosts::HostsApi;
 use cluster::limits::CATCH_UP_TIME_MAX;
 use hosts::failover::HiddenAlias;
+use hosts::limits::LISTED_MAX;
 use hosts::{
     Actor, Command, EditToken, Host, Projection, RecordWarning, ReverseName, ReverseNames,
     Revision, SecondAddress, SecondAddresses,
@@ -24,15 +25,27 @@ use tonic::metadata::MetadataMap;
 pub(super) struct ImportWarnings {
     second_addresses: SecondAddresses,
     reverse_names: ReverseNames,
+    records: Vec<(Arc<Host>, RecordWarning)>,
 }
 
 impl ImportWarnings {
     /// The number of all.
     pub(super) const fn total(&self) -> usize {
-        self.second_addresses.total + self.reverse_names.total
+        self.second_addresses.total + self.reverse_names.total + self.records.len()
     }
 
-    /// The first ones, each with the number of its row, counted from 0, its reason code and its message.
+    /// The first ones about records. These are sent without lines, so each message names its record.
+    pub(super) fn of_records(&self) -> impl Iterator<Item = v1::ImportLine> {
+        let shown = self.records.iter().take(LISTED_MAX);
+        shown.map(|(row, warning)| v1::ImportLine {
+            line: 0,
+            record: None,
+            reason: warning.reason().to_owned(),
+            message: format!("{} {}: {warning}", row.name(), row.data.kind()),
+        })
+    }
+
+    /// The first ones about hosts, each with the number of its row, counted from 0, its reason code and its message.
     pub(super) fn shown(&self) -> impl Iterator<Item = (usize, &'static str, String)> {
         let second = self.second_addresses.shown.iter();
         let second = second.map(|(row, second)| (*row, SecondAddress::REASON, second.to_string()));
@@ -107,7 +120,11 @@ impl HostsApi {
         let found = run_blocking(self.work, move || {
             let _permit = permit;
             match &*command {
-                Command::ImportHosts { rows, .. } => ImportWarnings {
+                Command::ImportHosts { rows, records, .. } => ImportWarnings {
+                    records: records
+                        .as_ref()
+                        .map(|records| RecordWarning::of_import(&before, &after, &records.rows))
+                        .unwrap_or_default(),
                     second_addresses: SecondAddresses::of_rows(&before, &after, rows),
                     reverse_names: ReverseNames::of_rows(&before, &after, rows, is_list),
                 },

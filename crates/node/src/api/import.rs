@@ -378,14 +378,15 @@ impl ReceivedImport {
         }
     }
 
-    /// The first warnings, in the order of the file.
+    /// The first warnings: those about records, then the others in the order of the file.
     fn warnings(&self, of_effect: &ImportWarnings) -> Vec<v1::ImportLine> {
         let invalid = self.invalid.shown.iter().map(invalid_line);
+        let of_records = of_effect.of_records();
         let of_effect = of_effect.shown().filter_map(|(row, reason, message)| {
             let place = self.places.get(row)?;
             Some(import_line(*place, reason, message))
         });
-        let mut warnings: Vec<_> = invalid.chain(of_effect).collect();
+        let mut warnings: Vec<_> = of_records.chain(invalid).chain(of_effect).collect();
         warnings.sort_by_key(|warning| (warning.line, warning.record));
         warnings.truncate(LISTED_MAX);
         warnings

@@ -9,7 +9,7 @@ use serde::Serialize;
 /// A line with an error or a warning.
 #[derive(Serialize, Clone, PartialEq, Eq, Debug, utoipa::ToSchema)]
 pub struct FileLine {
-    /// Line number, from 1.
+    /// Line number, from 1; 0 in a warning about a DNS record.
     pub line: u32,
     /// Record number, from 1; `None` if each line is a record.
     #[serde(skip_serializing_if = "Option::is_none")]

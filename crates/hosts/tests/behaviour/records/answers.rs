@@ -158,7 +158,18 @@ fn unexpected_effects_of_a_record_get_a_warning() {
             "dnsmasq now asks the node for all names below example.com",
         ),
         ("example.co.uk TXT a", "dnsmasq now asks"),
-        ("home.example.com TXT a", ""),
+        (
+            "www.example.org TXT a",
+            "dnsmasq now asks the node for www.example.org and",
+        ),
+        (
+            "*.example.org TXT a",
+            "dnsmasq now asks the node for all names below",
+        ),
+        ("own.example.org TXT a", ""),
+        ("www.example.org CNAME nas.lan", ""),
+        ("www.example.org PTR nas.lan", ""),
+        ("_dmarc.example.org TXT a", ""),
         ("*.example.com A 10.0.0.9", ""),
         ("example.com A 10.0.0.9", ""),
         ("nas.lan TXT a", ""),
@@ -167,6 +178,7 @@ fn unexpected_effects_of_a_record_get_a_warning() {
             "nas.lan A 10.0.0.7",
             "*.apps.lan A 10.0.0.9",
             "db.apps.lan A 10.0.0.7",
+            "own.example.org A 10.0.0.7",
         ]);
         let before = world.hosts.clone();
         let row = world.record(line).unwrap();
