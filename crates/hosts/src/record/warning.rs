@@ -5,7 +5,8 @@ use std::fmt;
 use std::sync::Arc;
 
 use super::{Record, RecordType};
-use crate::host::{Host, NewHost};
+use crate::command::NewHost;
+use crate::host::Host;
 use crate::name::Hostname;
 use crate::projection::{Lookup, Projection};
 use crate::snapshot::OldHosts;
@@ -71,7 +72,7 @@ impl RecordWarning {
         after: &Projection,
         rows: &[NewHost],
     ) -> Vec<(Arc<Host>, Self)> {
-        let created: Vec<_> = rows
+        let created: Vec<&Arc<Host>> = rows
             .iter()
             .filter(|row| before.owner_of(&row.data, &row.hostname).is_none())
             .filter_map(|row| after.host(after.owner_of(&row.data, &row.hostname)?))
