@@ -175,14 +175,16 @@ slowScenario('with more than 2,000 hosts, few rows are rendered and the node sea
 });
 
 scenario('a save that changes nothing offers no undo of the newest change', async ({ page }) => {
-  const { id } = await api('POST', '/records', { name: 'same.noop.lan', type: 'TXT', data: 'text', comment: 'same' });
+  await api('POST', '/records', { name: 'same.noop.lan', type: 'TXT', data: 'text', comment: 'same' });
   const host = await addHost('host.noop.lan', '10.2.9.1');
   async function changesNothing() {
     await sees(page, 'Nothing has changed');
     assert.equal(await button(page.locator('.toast'), 'Undo').count(), 0);
     await button(page, 'Dismiss').click();
   }
-  await signIn(page, `host/${id}`);
+  await signIn(page);
+  await search(page, 'noop.lan');
+  await link(page, 'same.noop.lan').click();
   await field(page, 'Comment').fill('same ');
   await button(page, 'Save').click();
   await changesNothing();
