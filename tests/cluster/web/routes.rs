@@ -452,6 +452,11 @@ fn edits_and_a_previewed_import_are_decided_by_the_leader_as_a_whole() {
         web.get("/records").json(200),
         cluster.via_any().run(&["record", "list"]).json()
     );
+    // An alias that exists as a record stays one.
+    let file = "host-record=a.lan,10.0.0.1\ncname=files.lan,a.lan\n";
+    let path = "/import?from=dnsmasq&conflict=replace&dry_run=true";
+    let same = web.call("POST", path, &["--data-binary", file]).json(200);
+    assert_eq!(same["updated"], 0, "{same}");
     let body = |version: &Value| {
         json!({ "edits": [
             { "update": { "id": a["id"], "hostname": "b.lan" } },

@@ -169,20 +169,20 @@ async fn read(
     let name = options.name.clone().unwrap_or_else(|| "the file".into());
     let shown = escaped(&name);
     let content = convert(&shown, turn, move || Content::read(&name, file, reading)).await?;
-    // An exact import deletes the hosts that are not in the file.
-    if !content.has_unknown_targets() || options.exact {
+    if !content.has_aliases() {
         return Ok(content);
     }
-    let listed = call
-        .hosts()
-        .list_hosts(v1::ListHostsRequest::default())
-        .await?
-        .into_inner();
+    let mut existing: Vec<Host> = Vec::new();
+    // An exact import deletes the hosts that are not in the file.
+    if content.has_unknown_targets() && !options.exact {
+        let all = v1::ListHostsRequest::default();
+        let listed = call.hosts().list_hosts(all).await?.into_inner();
+        existing = listed.map(|one| host(one?.entry)).try_collect().await?;
+    }
     let aliases = ListRecordsRequest {
         r#type: "CNAME".into(),
         ..Default::default()
     };
-    let mut existing: Vec<Host> = listed.map(|one| host(one?.entry)).try_collect().await?;
     let mut aliases = call.records().list_records(aliases).await?.into_inner();
     while let Some(alias) = aliases.message().await? {
         existing.push(host(alias.entry)?);
