@@ -45,6 +45,14 @@ fn assert_has(text: &str, part: &str) {
     assert!(text.contains(part), "no `{part}` in: {text}");
 }
 
+fn metrics(cluster: &Cluster, node: &str) -> String {
+    let mut health = wire::connect(cluster.health(node).parse().unwrap());
+    write!(health, "GET /metrics HTTP/1.1\r\nHost: localhost\r\n\r\n").unwrap();
+    let mut metrics = String::new();
+    health.read_to_string(&mut metrics).unwrap();
+    metrics
+}
+
 #[test]
 fn nsupdate_changes_only_the_names_of_its_key_through_a_follower() {
     if !Daemon::can_run("nsupdate") {
@@ -95,6 +103,7 @@ fn nsupdate_changes_only_the_names_of_its_key_through_a_follower() {
         "{transfer}"
     );
     assert_has(&dig(&["home", "AXFR"]), "Transfer failed");
+    assert_has(&metrics(&cluster, &follower), "dns_transfers_total 1\n");
 
     let key = admin.run(&["dns", "key", "show", "laptop.lan"]).json();
     let with = |algorithm| format!("{algorithm}:laptop.lan:{}", key["secret"].as_str().unwrap());
@@ -178,10 +187,7 @@ fn of_two_updates_for_a_free_name_one_succeeds_and_a_replay_changes_nothing() {
     );
     assert_eq!(send(ports[2], &add), NOERROR);
     admin.get("app.lan").refused(4, "NOT_FOUND");
-    let mut health = wire::connect(cluster.health(&names[0]).parse().unwrap());
-    write!(health, "GET /metrics HTTP/1.1\r\nHost: localhost\r\n\r\n").unwrap();
-    let mut metrics = String::new();
-    health.read_to_string(&mut metrics).unwrap();
+    let metrics = metrics(&cluster, &names[0]);
     assert_has(&metrics, "dns_updates_total{rcode=\"NOERROR\"} 1\n");
 
     let claim = |name: &str, node: usize| {

@@ -88,8 +88,14 @@ impl Seen {
     }
 }
 
-/// The only metric that keeps its value as long as the node runs: the version.
-const CONSTANT: [&str; 1] = ["router_hosts_build_info"];
+/// The metrics that keep their values here: the version, and the counters of the DNS port. That port needs real sockets, so
+/// `dns_port.rs` and `dns_updates.rs` in tests/cluster check its counters.
+const CONSTANT: [&str; 4] = [
+    "router_hosts_build_info",
+    "router_hosts_dns_queries_total",
+    "router_hosts_dns_transfers_total",
+    "router_hosts_dns_updates_total",
+];
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn every_metric_changes_with_what_it_measures() {
