@@ -7,6 +7,9 @@
 //! growing intervals, until it succeeds: its resolver still has old names. Whatever a hook does, the node continues and
 //! reports how it ended. Its command and output stay on this node, except for the last line of a failed run.
 //!
+//! The file with the names of leases starts the same hooks with the same values: once after a start, at once for a
+//! first change, and then at most every 5 s. A batch for the hosts file covers it, too. No state is stored for it.
+//!
 //! ```text
 //! Published ── written? failed? ──► a batch, hook by hook ──► HookReport
 //!     ▲            └ the latest wins      └ runs in its own process group
@@ -24,6 +27,7 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use super::{FileHash, Published, reached};
+use crate::lease_file::LeaseFileState;
 use crate::limits;
 
 pub mod alarms;
@@ -37,7 +41,7 @@ mod shell;
 mod tests;
 
 pub use last_notified::LastNotified;
-use pending::{Due, NotifiedState};
+use pending::{Due, NotifiedLeases, NotifiedState};
 pub use report::{HookReport, HookResult, HookRun};
 use run_once::run_once;
 pub use shell::{Ended, ExitKind, RealShell, Running, Shell};
@@ -104,6 +108,8 @@ pub struct HookOptions {
     pub last_notified: LastNotified,
     /// Notified when the resolver has old names although the hooks have run: they run again, as after a failure.
     pub run_again: Arc<Notify>,
+    /// The state of the file with the names of leases. It never changes on a node without one.
+    pub lease_file: watch::Receiver<LeaseFileState>,
 }
 
 /// Runs the hooks that are due until `stop`, which kills a running one. `reports` contains a report for each hook from
@@ -130,36 +136,45 @@ pub async fn run(
             report.has_succeeded_before = is_stored && report.event == Event::Success;
         }
     });
-    let mut notified = NotifiedState::since(notified_file);
+    let mut notified = NotifiedState::since(notified_file.clone());
+    let (mut lease_file, mut leases) = (options.lease_file.clone(), NotifiedLeases::default());
     let mut runner = Runner {
         stop,
         reports,
         shell,
         options,
-        is_stored,
+        stored: notified_file,
         unsaved: None,
         failed: Vec::new(),
         repeats: 0,
     };
     let mut rest_ends = None;
     let mut retry_at = None;
-    let mut fed = true;
+    let (mut fed, mut leases_fed) = (true, true);
     loop {
         let due = notified.due(&published.borrow_and_update());
         if due.iter().any(|due| due.event == Event::Success) {
             let file = published.borrow().sha256.clone();
             runner.forget_notified_file(file).await;
         }
+        let rested = rest_ends.unwrap_or_else(Instant::now);
+        let leases_at = leases.due(lease_file.borrow_and_update().versions);
+        let leases_at = leases_at.map(|moment| moment.max(rested));
         let begin = match due.is_empty() {
-            true => retry_at,
-            false => Some(rest_ends.unwrap_or_else(Instant::now)),
+            true => retry_at.into_iter().chain(leases_at).min(),
+            false => Some(rested),
         };
         tokio::select! {
             biased;
             () = runner.stop.cancelled() => return runner.save().await,
             () = reached(begin) => {
                 let now = published.borrow_and_update().clone();
-                let due = notified.take_due(&now);
+                let mut due = notified.take_due(&now);
+                let is_written = due.iter().any(|due| due.event == Event::Success);
+                if is_written || leases_at.is_some_and(|moment| moment <= Instant::now()) {
+                    leases.take(lease_file.borrow().versions);
+                    due.extend((!is_written).then(|| Due::again(&now)));
+                }
                 let ran = match due.is_empty() {
                     true => runner.repeat(&now).await,
                     false => runner.batch(&now, &due).await,
@@ -177,6 +192,7 @@ pub async fn run(
                 retry_at = Some(rest_ends.unwrap_or_else(Instant::now));
             }
             changed = published.changed(), if fed => fed = changed.is_ok(),
+            changed = lease_file.changed(), if leases_fed => leases_fed = changed.is_ok(),
         }
     }
 }
@@ -203,8 +219,8 @@ struct Runner {
     reports: watch::Sender<Vec<HookReport>>,
     shell: Arc<dyn Shell>,
     options: HookOptions,
-    /// Whether the hash of the file that the hooks of an earlier process ran for is on disk.
-    is_stored: bool,
+    /// The hash of the file that the hooks of an earlier process ran for, while it is on disk.
+    stored: Option<FileHash>,
     /// The hash of the file that they last ran for in this process.
     unsaved: Option<FileHash>,
     /// Indexes of the hooks that have not succeeded for the last written file.
@@ -221,14 +237,16 @@ impl Runner {
         if self.unsaved == file {
             self.unsaved = None;
         }
-        if self.is_stored && self.options.last_notified.remove().await {
-            self.is_stored = false;
+        if self.stored.is_some() && self.options.last_notified.remove().await {
+            self.stored = None;
         }
     }
 
     /// Stores which file the hooks last ran for. Only at the end: each write wears flash as much as the change itself.
     async fn save(self) {
-        if let Some(file) = self.unsaved {
+        if let Some(file) = self.unsaved
+            && self.stored.as_ref() != Some(&file)
+        {
             let hooks = self.options.sum();
             self.options.last_notified.write(file, hooks).await;
         }
@@ -249,12 +267,7 @@ impl Runner {
 
     /// Runs the failed hooks again, for the present file.
     async fn repeat(&mut self, now: &Published) -> ControlFlow<()> {
-        let what = Due {
-            event: Event::Success,
-            revision: now.revision,
-            error: String::new(),
-            coalesced: 0,
-        };
+        let what = Due::again(now);
         self.repeats += 1;
         self.failed = self.run_each(self.failed.clone(), now, &what).await?;
         ControlFlow::Continue(())

@@ -37,6 +37,7 @@ mod current_file;
 mod file_hash;
 mod file_system;
 pub mod hooks;
+pub mod lease_file;
 pub mod limits;
 pub mod memory;
 mod output;

@@ -34,6 +34,16 @@ pub(crate) const ALARM_FILE_BYTES_MAX: usize = 1024 * 1024;
 /// 0.3 to 2 s.
 pub(crate) const HOOK_REST: Duration = Duration::from_secs(1);
 
+/// Shortest time between the beginnings of two batches for leases: after a power cut, all devices return within a
+/// minute, and each reload empties the cache of the resolver.
+pub(crate) const LEASE_HOOK_PAUSE: Duration = Duration::from_secs(5);
+
+/// Shortest time between two writes of the file with the names of leases, as for the hosts file.
+pub(crate) const LEASE_FILE_DEBOUNCE: Duration = Duration::from_millis(100);
+
+/// How often the metadata of that file are checked for changes by other programs, as for the hosts file.
+pub(crate) const LEASE_FILE_CHECK: Duration = Duration::from_secs(30);
+
 /// Delay before a hook that failed for a written file runs again: a resolver that was starting is ready by then. Each
 /// further delay is twice as long.
 pub const HOOK_REPEAT: Duration = Duration::from_secs(10);

@@ -3,7 +3,6 @@
 //! It is written before the hosts file, whose header changes with every record, so the hooks make dnsmasq read both.
 
 use std::fmt::Write as _;
-use std::io::Read as _;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 
@@ -11,6 +10,7 @@ use hosts::Projection;
 use hosts::error_chain::chain;
 
 use super::Files;
+use super::lease_file::has_bytes;
 
 /// Where the file is, and where it forwards to.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -46,15 +46,8 @@ impl ServersFile {
     /// it into the jail of dnsmasq. The error is a line for the status.
     pub(super) fn update(&self, files: &dyn Files, hosts: &Projection) -> Result<bool, String> {
         let text = self.render(hosts);
-        let mut present = Vec::new();
         // If it cannot be read, the write reports the cause.
-        if let Ok(Some(file)) = files.open(&self.path)
-            && file
-                .take(text.len() as u64 + 1)
-                .read_to_end(&mut present)
-                .is_ok()
-            && present == text.as_bytes()
-        {
+        if has_bytes(files, &self.path, text.as_bytes()) {
             return Ok(false);
         }
         let written = files.rewrite(&self.path, text.as_bytes());

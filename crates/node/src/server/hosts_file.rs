@@ -18,6 +18,7 @@ use monitoring::resolver::ResolverState;
 use openraft::StorageHelper;
 use publish::hooks::alarms::{Alarm, AlarmFile, AlarmOptions};
 use publish::hooks::{self, Event, HookOptions, HookReport, LastNotified};
+use publish::lease_file::LeaseFileState;
 use publish::servers_file::ServersFile;
 use publish::{PublishOptions, Published};
 use raft_store::blocking::run_blocking;
@@ -43,6 +44,8 @@ pub(super) struct HostsFile {
     pub(super) saved_hosts: watch::Sender<Vec<String>>,
     /// Notified by the resolver check.
     pub(super) run_hooks: Arc<Notify>,
+    /// Set by the writer of the file with the names of leases, if the node has one.
+    pub(super) lease_file: watch::Sender<LeaseFileState>,
     /// The result of the resolver check, if the node has one.
     pub(super) resolver: Option<watch::Receiver<ResolverState>>,
 }
@@ -57,6 +60,7 @@ impl HostsFile {
             alarm_hook_reports: watch::Sender::default(),
             saved_hosts: watch::Sender::default(),
             run_hooks: Arc::default(),
+            lease_file: watch::Sender::default(),
             resolver: None,
         }
     }
@@ -70,6 +74,7 @@ impl HostsFile {
             alarm_hook_reports,
             saved_hosts,
             run_hooks,
+            lease_file,
             resolver: _,
         } = self;
         let (present, written) = (published.subscribe(), published.subscribe());
@@ -94,7 +99,7 @@ impl HostsFile {
         });
         let (shell, options) = (
             Arc::clone(&seams.shell),
-            hook_options(config, seams, run_hooks),
+            hook_options(config, seams, run_hooks, &lease_file),
         );
         tasks.spawn("hooks", |stop| {
             hooks::run(stop, written, hook_reports, shell, options).map(Ok)
@@ -123,9 +128,15 @@ fn publish_options(config: &Config, seams: &Seams) -> PublishOptions {
 }
 
 /// The options of the hook runner.
-fn hook_options(config: &Config, seams: &Seams, run_again: Arc<Notify>) -> HookOptions {
+fn hook_options(
+    config: &Config,
+    seams: &Seams,
+    run_again: Arc<Notify>,
+    lease_file: &watch::Sender<LeaseFileState>,
+) -> HookOptions {
     HookOptions {
         run_again,
+        lease_file: lease_file.subscribe(),
         hooks: config.hooks.clone(),
         node: config.name.clone(),
         // Stays relative only if the process has no working directory.
@@ -242,7 +253,7 @@ async fn write_missing_file(
         published.clone(),
         reporting,
         Arc::clone(&seams.shell),
-        hook_options(config, seams, Arc::default()),
+        hook_options(config, seams, Arc::default(), &watch::Sender::default()),
     );
     let done = async {
         let tried = |now: &Published| now.sha256.is_some() || now.error.is_some();

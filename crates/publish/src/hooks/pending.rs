@@ -1,7 +1,10 @@
 //! Determines which hooks are due: the difference between the last notified and the present state. Nothing is queued,
 //! and the latest state wins.
 
+use tokio::time::Instant;
+
 use super::{Event, FileHash, Published, Revision};
+use crate::limits;
 
 /// The state that the last batches of hooks ran for.
 #[derive(Debug, Default)]
@@ -23,6 +26,41 @@ pub(super) struct Due {
     pub(super) error: String,
     /// How many earlier writes this run covers, too.
     pub(super) coalesced: u64,
+}
+
+/// The version of the file with the names of leases that hooks last ran for.
+#[derive(Debug, Default)]
+pub(super) struct NotifiedLeases {
+    versions: u64,
+    pause_ends: Option<Instant>,
+}
+
+impl Due {
+    /// A run for the hosts file as it is.
+    pub(super) const fn again(now: &Published) -> Self {
+        Self {
+            event: Event::Success,
+            revision: now.revision,
+            error: String::new(),
+            coalesced: 0,
+        }
+    }
+}
+
+impl NotifiedLeases {
+    /// When hooks may run for `versions`; `None` if they have.
+    pub(super) fn due(&self, versions: u64) -> Option<Instant> {
+        (versions > self.versions).then(|| self.pause_ends.unwrap_or_else(Instant::now))
+    }
+
+    /// Takes `versions` as notified by a batch that begins now.
+    pub(super) fn take(&mut self, versions: u64) {
+        // The run after a start must not delay the first lease.
+        if versions > self.versions.max(1) {
+            self.pause_ends = Some(Instant::now() + limits::LEASE_HOOK_PAUSE);
+        }
+        self.versions = versions;
+    }
 }
 
 impl NotifiedState {

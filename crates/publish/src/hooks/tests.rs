@@ -1,6 +1,7 @@
 //! Tests of the hook runner with a scripted shell, on a paused clock.
 
 mod alarms;
+mod leases;
 mod scripted_shell;
 
 use std::path::Path;
@@ -403,6 +404,7 @@ fn result_text(report: &HookReport) -> String {
 struct Lab {
     stop: CancellationToken,
     published: Option<watch::Sender<Published>>,
+    lease_file: watch::Sender<LeaseFileState>,
     reports: watch::Receiver<Vec<HookReport>>,
     shell: Arc<Scripted>,
     running: JoinSet<()>,
@@ -421,7 +423,9 @@ impl Lab {
         let (stop, shell) = (CancellationToken::new(), Arc::new(Scripted::default()));
         let (published, seen) = watch::channel(Published::nothing("/hosts".into()));
         let (sender, reports) = watch::channel(Vec::new());
+        let lease_file = watch::Sender::default();
         let options = HookOptions {
+            lease_file: lease_file.subscribe(),
             run_again: Arc::default(),
             hooks: hooks.to_vec(),
             node: "attic".into(),
@@ -438,6 +442,7 @@ impl Lab {
         Self {
             stop,
             published: Some(published),
+            lease_file,
             reports,
             shell,
             running,
@@ -469,6 +474,11 @@ impl Lab {
         });
         let published = self.published.as_ref().expect("it was not ended");
         published.borrow().revision
+    }
+
+    /// Reports a write of the file with the names of leases.
+    fn lease(&self) {
+        self.lease_file.send_modify(|now| now.versions += 1);
     }
 
     async fn until(&mut self, wanted: impl Fn(&HookReport) -> bool) -> HookReport {
