@@ -5,11 +5,12 @@ use std::error::Error;
 use std::path::Path;
 use std::{env, fs};
 
-const FILES: [&str; 10] = [
+const FILES: [&str; 11] = [
     "router_hosts/v1/hosts.proto",
     "router_hosts/history/v1/history.proto",
     "router_hosts/failover/v1/failover.proto",
     "router_hosts/records/v1/records.proto",
+    "router_hosts/leases/v1/leases.proto",
     "router_hosts/session/v1/session.proto",
     "router_hosts/cluster/v1/cluster.proto",
     "router_hosts/certificates/v1/certificates.proto",

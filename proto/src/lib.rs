@@ -3,8 +3,8 @@
 //! Messages and services are generated from the `.proto` files beside this crate. [`v1`] is compatible with clients of
 //! the earlier single server; [`history`], [`session`], [`cluster`] and [`certificates`] add snapshots and changes,
 //! edit sessions, the status and members of the cluster, and revocation. [`failover`] has the failover names,
-//! [`records`] the DNS records, [`access`] accounts and tokens, [`peer`] the calls between nodes, and [`join`] those of
-//! new members.
+//! [`records`] the DNS records, [`leases`] the names of DHCP devices, [`access`] accounts and tokens, [`peer`] the calls
+//! between nodes, and [`join`] those of new members.
 //!
 //! Only [`convert`] uses both these types and those of `hosts`. [`happy_eyeballs`]
 //! connects to a node that has several addresses.
@@ -18,6 +18,7 @@ pub use generated::cluster::v1 as cluster;
 pub use generated::failover::v1 as failover;
 pub use generated::history::v1 as history;
 pub use generated::join::v1 as join;
+pub use generated::leases::v1 as leases;
 pub use generated::peer::v1 as peer;
 pub use generated::records::v1 as records;
 pub use generated::session::v1 as session;
@@ -63,6 +64,11 @@ mod generated {
     pub mod join {
         pub mod v1 {
             tonic::include_proto!("router_hosts.join.v1");
+        }
+    }
+    pub mod leases {
+        pub mod v1 {
+            tonic::include_proto!("router_hosts.leases.v1");
         }
     }
     pub mod records {

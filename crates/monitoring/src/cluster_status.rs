@@ -103,6 +103,8 @@ pub struct StatusCollector {
     pub led_since: watch::Sender<Option<(u64, Timestamp)>>,
     /// The settings and the state of the DNS port; `None` without `[dns]`.
     pub dns_port: watch::Sender<Option<wire::DnsPort>>,
+    /// The numbers and warnings of leases; `None` without `[leases]`.
+    pub leases: watch::Sender<Option<wire::LeaseStatus>>,
     /// The files with hosts that this node had before it took the leader's state.
     pub saved_hosts: watch::Receiver<Vec<String>>,
     /// The third vote of two nodes, as this node uses it.
@@ -263,6 +265,7 @@ impl StatusCollector {
             newest_format: self.newest_format,
             resolver: self.resolver.as_ref().map(|state| state.borrow().to_wire()),
             dns: self.dns_port.borrow().clone(),
+            leases: self.leases.borrow().clone(),
         }
     }
 

@@ -11,6 +11,7 @@ mod alarm;
 mod brief;
 mod dns_port;
 mod hook;
+mod leases;
 mod resolver;
 mod sink;
 mod table;
@@ -20,6 +21,7 @@ pub use alarm::Alarm;
 pub use brief::{Brief, Overview};
 pub use dns_port::DnsPort;
 pub use hook::{Hook, HookState};
+pub use leases::NodeLeases;
 pub use resolver::{Resolver, ResolverState};
 pub use sink::{Sink, Sinks};
 pub use third_vote::ThirdVote;
@@ -136,6 +138,9 @@ pub struct NodeStatus {
     /// The DNS port, if the node has one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub dns: Option<DnsPort>,
+    /// The leases, if the node has the table `[leases]`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub leases: Option<NodeLeases>,
 }
 
 /// The hosts file of a node.
@@ -312,6 +317,7 @@ pub(crate) fn node(message: pb::NodeStatus) -> NodeStatus {
         newest_format,
         resolver,
         dns,
+        leases,
     } = message;
     NodeStatus {
         web_url: some(web_url),
@@ -401,6 +407,7 @@ pub(crate) fn node(message: pb::NodeStatus) -> NodeStatus {
         health_port_problem: some(health_port_problem),
         resolver: resolver.map(Resolver::from),
         dns: dns.map(DnsPort::from),
+        leases: leases.map(NodeLeases::from),
     }
 }
 

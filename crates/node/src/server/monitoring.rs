@@ -52,6 +52,7 @@ pub(super) fn build(
         web: watch::Sender::default(),
         led_since: watch::Sender::default(),
         dns_port: watch::Sender::default(),
+        leases: watch::Sender::default(),
         saved_hosts: file.saved_hosts.subscribe(),
         third_vote: Arc::clone(&core.third_vote),
         work: core.work,

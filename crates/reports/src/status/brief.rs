@@ -56,9 +56,11 @@ impl Report for Brief<'_> {
             width: Some(width),
             ..page
         };
+        let mut header = vec!["NODE", "ADDRESS", "ROLE", "STATE", "HOSTS FILE", "DNS"];
+        header.extend(self.status.has_leases().then_some("LEASES"));
         let layout = Columns {
-            header: &["NODE", "ADDRESS", "ROLE", "STATE", "HOSTS FILE", "DNS"],
-            flowing: &["STATE", "HOSTS FILE", "DNS"],
+            header: &header,
+            flowing: &["STATE", "HOSTS FILE", "DNS", "LEASES"],
             spare: &["ADDRESS"],
         };
         let status = self.status;
@@ -90,14 +92,16 @@ impl Brief<'_> {
             Some(file) if file.sha256.is_empty() => "not yet written",
             Some(_) => "current",
         };
-        vec![
+        let mut cells = vec![
             node.name.clone(),
             node.address.clone(),
             role.to_owned(),
             self.state(node),
             file.to_owned(),
             node.dns(),
-        ]
+        ];
+        cells.extend(self.status.has_leases().then(|| node.leases_cell()));
+        cells
     }
 
     fn state(&self, node: &NodeStatus) -> String {

@@ -12,10 +12,12 @@ impl Report for Status {
     fn table(&self, page: Page) -> String {
         let (mut names, has_dns) = (COLUMNS.to_vec(), self.has_resolver_check());
         names.extend(has_dns.then_some("DNS"));
+        names.extend(self.has_leases().then_some("LEASES"));
         let row = |node: &NodeStatus| {
             row(node, page)
                 .into_iter()
                 .chain(has_dns.then(|| node.dns()))
+                .chain(self.has_leases().then(|| node.leases_cell()))
                 .collect()
         };
         let rows: Vec<Vec<_>> = self.nodes.iter().map(row).collect();
@@ -197,7 +199,9 @@ fn problems(node: &NodeStatus) -> impl Iterator<Item = (&str, String)> {
     let what = what.chain(&node.health_port_problem);
     let what = what.chain(&node.web_problem);
     let dns_port = node.dns.iter().flat_map(|port| &port.problem);
-    let what = what.chain(dns_port).cloned();
+    let leases = node.leases.iter();
+    let leases = leases.flat_map(|leases| leases.problem.iter().chain(&leases.warnings));
+    let what = what.chain(dns_port).chain(leases).cloned();
     what.chain(hooks::problems(node))
         .chain(sinks::problems(node))
         .map(|problem| (node.name.as_str(), problem))
