@@ -33,6 +33,7 @@ mod escape;
 mod file;
 mod formed_cluster;
 mod hooks;
+mod leases;
 mod member_file;
 mod mounts;
 mod resolver;
@@ -44,6 +45,7 @@ pub(crate) use check::{is_loopback, is_peer_address};
 pub use checks::AllowedNetworks;
 pub use dns::{DNS_LISTEN, DNS_ZONES_MAX, DnsConfig};
 pub use formed_cluster::FormedCluster;
+pub use leases::{ContainersConfig, LEASE_FILES, LeasesConfig};
 pub(crate) use member_file::more_cas;
 pub use member_file::{MemberFile, MemberFileError, Stage, member_tls};
 pub use resolver::resolver_address;
@@ -82,6 +84,8 @@ pub struct Config {
     pub resolver: Option<SocketAddr>,
     /// The DNS port; `None`: there is none.
     pub dns: Option<DnsConfig>,
+    /// The names of DHCP devices; `None`: the node takes no part in them.
+    pub leases: Option<LeasesConfig>,
     /// The cluster this node belongs to.
     pub cluster: ClusterId,
     /// The initial members, in the order of the file. The first one initializes the cluster. For a node with a

@@ -70,6 +70,7 @@ impl Check<'_> {
             hooks: hook_tables,
             resolver,
             dns,
+            leases,
             sessions,
             snapshots,
             history,
@@ -105,7 +106,7 @@ impl Check<'_> {
         let site = hosts::failover::Site::parse_optional(&node.site);
         let is_alone = stage.is_none() && members.len() == 1;
         let (hooks, alarm_hooks) = self.hooks(hook_tables)?;
-        Ok(Config {
+        let config = Config {
             id: own.id,
             listen: self.listen_address("node.listen", listen)?,
             advertise: self.peer_address("node.advertise", advertise)?,
@@ -124,6 +125,7 @@ impl Check<'_> {
             alarm_hooks,
             resolver: self.resolver(resolver, is_witness)?,
             dns: dns.map(|table| self.dns(table, is_witness)).transpose()?,
+            leases: None,
             cluster,
             initial: members,
             forms,
@@ -141,6 +143,11 @@ impl Check<'_> {
             health: self.health(health)?,
             web: web.map(|table| self.web(table)).transpose()?,
             log: self.log(log)?,
+        };
+        let leases = leases.map(|table| self.leases(table, &config));
+        Ok(Config {
+            leases: leases.transpose()?,
+            ..config
         })
     }
 

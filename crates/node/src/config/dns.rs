@@ -97,7 +97,7 @@ impl Check<'_> {
     }
 
     /// Parses the values of a key, and drops repeated ones.
-    fn list<T: PartialEq, E: Display>(
+    pub(super) fn list<T: PartialEq, E: Display>(
         &self,
         key: &'static str,
         texts: &[String],

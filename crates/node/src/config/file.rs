@@ -11,6 +11,7 @@ use serde::Deserialize;
 use super::checks::ChecksTable;
 use super::dns::DnsTable;
 use super::hooks::HooksTable;
+use super::leases::LeasesTable;
 use super::resolver::ResolverTable;
 use super::web::WebTable;
 use super::{InitialMember, LogConfig};
@@ -27,6 +28,7 @@ pub(super) struct File {
     pub(super) hooks: HooksTable,
     pub(super) resolver: Option<ResolverTable>,
     pub(super) dns: Option<DnsTable>,
+    pub(super) leases: Option<LeasesTable>,
     #[serde(default)]
     pub(super) sessions: SessionsTable,
     #[serde(default)]

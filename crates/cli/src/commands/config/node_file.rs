@@ -8,7 +8,7 @@ use client::failure::{Failure, chain, reasons};
 use client::output::{Output, harmless};
 use identity::tls::{Tls, TlsError};
 use identity::x509::Certificate;
-use node::config::Config;
+use node::config::{Config, LeasesConfig};
 use std::path::Path;
 
 /// Checks what `serve` would check at its start.
@@ -62,6 +62,9 @@ pub(super) fn check(path: &Path, output: &Output) -> Result<Checked, Failure> {
             output.note("warning: the DNS port refuses every query: set `zones` in [dns]");
         }
     }
+    for warning in config.leases.iter().flat_map(missing_for_leases) {
+        output.note(&harmless(&warning));
+    }
     let for_alarms = config.alarm_hooks.iter().map(|alarm| &alarm.hook);
     for hook in config.hooks.iter().chain(for_alarms) {
         if let Some(program) = hook.missing_program() {
@@ -79,6 +82,22 @@ pub(super) fn check(path: &Path, output: &Output) -> Result<Checked, Failure> {
         certificate_expires_at: Some(tls.not_after().to_string()),
         node_config: None,
     })
+}
+
+/// Warnings on the configured places that are not on this machine. A lease file itself may appear with the first lease.
+fn missing_for_leases(leases: &LeasesConfig) -> Vec<String> {
+    let files = leases.files.iter().flatten().map(|it| ("files", it));
+    let files = files.chain(leases.path.iter().map(|it| ("path", it)));
+    let folders = files.filter_map(|(key, path)| Some((key, path.parent()?)));
+    let socket = leases.containers.iter();
+    let places = folders.chain(socket.map(|it| ("containers.socket", it.socket.as_path())));
+    places
+        .filter(|(_, path)| !path.as_os_str().is_empty() && !path.exists())
+        .map(|(key, path)| {
+            let path = path.display();
+            format!("warning: leases.{key}: {path} is not on this machine")
+        })
+        .collect()
 }
 
 /// Checks that clients accept the certificate at the address of the node. One from the cluster follows an IP address by
