@@ -17,6 +17,7 @@ uses_not() {
 for other in identity raft-store proto node client testbed router-hosts tokio; do uses_not hosts "$other"; done
 for other in identity raft-store proto node client testbed router-hosts tokio; do uses_not migrate "$other"; done
 for other in identity raft-store proto node client testbed router-hosts tokio; do uses_not dns "$other"; done
+for other in migrate dns identity raft-store proto node client testbed router-hosts tokio; do uses_not leases "$other"; done
 for other in raft-store proto node client testbed router-hosts tokio; do uses_not identity "$other" --all-features; done
 for other in identity proto publish cluster node client testbed router-hosts tonic; do uses_not raft-store "$other"; done
 for other in identity raft-store node client testbed router-hosts openraft sled; do uses_not proto "$other"; done

@@ -1,8 +1,6 @@
-//! Lease files of dnsmasq: one line per device, `expiry hardware-address address name client-id`.
-//!
-//! Leases of IPv6 follow a line `duid` with the identifier of the server.
+//! Lease files of dnsmasq, as hosts. The crate `leases` splits the lines.
 
-use std::net::IpAddr;
+use ::leases::DnsmasqLine;
 
 use crate::records::{Records, WhyLeftOut};
 use crate::text::{Fit, fits, statements};
@@ -34,10 +32,5 @@ pub(crate) fn records(text: &str) -> Records {
 
 /// The address and the name of a device; `*` is an unknown name.
 fn lease(line: &str) -> Option<(&str, &str)> {
-    // Several times as fast as with all blanks of Unicode.
-    let mut words = line.split_ascii_whitespace();
-    let expiry = words.next()?;
-    let (_hardware, address, name) = (words.next()?, words.next()?, words.next()?);
-    let is_lease = expiry.bytes().all(|b| b.is_ascii_digit()) && address.parse::<IpAddr>().is_ok();
-    is_lease.then_some((address, name))
+    DnsmasqLine::parse(line).map(|lease| (lease.address, lease.name))
 }

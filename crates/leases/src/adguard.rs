@@ -1,0 +1,69 @@
+//! The file `data/leases.json` of AdGuard Home (`internal/dhcpd/db.go` in its source).
+
+use std::net::IpAddr;
+
+use serde::Deserialize;
+
+use crate::file::{End, FileLease, InvalidFile, LeaseFile, Mac, Source, device_name};
+use crate::time::unix_seconds;
+
+pub(crate) fn parse(text: &str) -> Result<LeaseFile, InvalidFile> {
+    let stored = match serde_json::from_str::<Stored>(text) {
+        Ok(stored) if stored.version == 1 => stored,
+        Err(error) if error.is_eof() => return Err(InvalidFile::Incomplete),
+        _ => return Err(InvalidFile::UnknownFormat),
+    };
+    let leases = stored.leases.iter().flatten();
+    let leases = leases.filter(|lease| !matches!(lease.ip.parse(), Ok(IpAddr::V6(_))));
+    Ok(LeaseFile::of(Source::AdGuard, leases.map(lease)))
+}
+
+#[derive(Deserialize)]
+struct Stored {
+    version: u32,
+    leases: Option<Vec<StoredLease>>,
+}
+
+#[derive(Deserialize)]
+struct StoredLease {
+    ip: String,
+    mac: String,
+    #[serde(default)]
+    hostname: String,
+    #[serde(default)]
+    expires: String,
+    #[serde(default, rename = "static")]
+    is_static: bool,
+}
+
+fn lease(stored: &StoredLease) -> Option<FileLease> {
+    let end = if stored.is_static {
+        End::Never
+    } else {
+        End::At(date(&stored.expires)?)
+    };
+    Some(FileLease {
+        address: stored.ip.parse().ok()?,
+        mac: Mac::parse(&stored.mac),
+        name: device_name(&stored.hostname),
+        end,
+        renewed: None,
+    })
+}
+
+/// Reads RFC 3339, which has the offset of the server's time zone.
+fn date(text: &str) -> Option<u64> {
+    let local = unix_seconds(text)?;
+    if text.ends_with('Z') {
+        return Some(local);
+    }
+    let (_, time) = text.split_once('T')?;
+    let (hours, minutes) = time.rsplit_once(['+', '-'])?.1.split_once(':')?;
+    let (hours, minutes): (u8, u8) = (hours.parse().ok()?, minutes.parse().ok()?);
+    let offset = (u64::from(hours) * 60 + u64::from(minutes)) * 60;
+    Some(if time.contains('+') {
+        local.saturating_sub(offset)
+    } else {
+        local + offset
+    })
+}

@@ -1,0 +1,208 @@
+//! Lease files: what all formats have in common, and the detection of the format. Only IPv4 is read.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::net::Ipv4Addr;
+
+use thiserror::Error;
+
+use crate::{adguard, dnsmasq, isc, kea};
+
+/// Reads a lease file of any supported format. Lines that cannot be read are counted, and the others are used.
+///
+/// # Errors
+/// The file is too large, half written, or of no known format.
+pub fn parse(bytes: &[u8]) -> Result<LeaseFile, InvalidFile> {
+    if kea::is_kea(bytes) {
+        return kea::parse_kea(&[bytes]);
+    }
+    let text = String::from_utf8_lossy(content(bytes)?);
+    if text.trim_ascii().is_empty() {
+        Ok(LeaseFile::default())
+    } else if text.trim_ascii_start().starts_with('{') {
+        adguard::parse(&text)
+    } else if !text.ends_with('\n') {
+        Err(InvalidFile::Incomplete)
+    } else if isc::recognises(&text) {
+        Ok(isc::parse(&text))
+    } else {
+        dnsmasq::parse(&text)
+    }
+}
+
+/// The bytes of a file without a byte order mark.
+pub(crate) fn content(bytes: &[u8]) -> Result<&[u8], InvalidFile> {
+    match bytes {
+        _ if bytes.len() > FILE_BYTES_MAX => Err(InvalidFile::TooLarge),
+        [0xff, 0xfe, ..] | [0xfe, 0xff, ..] => Err(InvalidFile::Utf16),
+        [0xef, 0xbb, 0xbf, rest @ ..] | rest => Ok(rest),
+    }
+}
+
+/// The content of a lease file. The default is that of an empty or absent file.
+#[derive(Clone, Default, PartialEq, Eq, Debug)]
+pub struct LeaseFile {
+    /// The server that wrote it; `None` if it is empty.
+    pub source: Option<Source>,
+    /// The last entry of each address, by address.
+    pub leases: Vec<FileLease>,
+    /// How many entries could not be read.
+    pub odd_lines: usize,
+}
+
+impl LeaseFile {
+    /// Collects entries in the order of the file; `None` is one that could not be read.
+    pub(crate) fn of(source: Source, entries: impl Iterator<Item = Option<FileLease>>) -> Self {
+        let (mut leases, mut odd_lines) = (BTreeMap::new(), 0);
+        for entry in entries {
+            match entry.filter(|lease| is_of_a_device(lease.address)) {
+                Some(lease) => drop(leases.insert(lease.address, lease)),
+                None => odd_lines += 1,
+            }
+        }
+        Self {
+            source: Some(source),
+            leases: leases.into_values().collect(),
+            odd_lines,
+        }
+    }
+}
+
+pub(crate) const fn is_of_a_device(address: Ipv4Addr) -> bool {
+    !(address.is_unspecified() || address.is_multicast() || address.is_broadcast())
+}
+
+/// A lease as its file has it.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct FileLease {
+    /// The address of the device.
+    pub address: Ipv4Addr,
+    /// Its hardware address, if that is one of Ethernet.
+    pub mac: Option<Mac>,
+    /// Its name up to the first dot, not validated.
+    pub name: Option<String>,
+    /// When the lease ends.
+    pub end: End,
+    /// The last renewal in seconds since 1970, if the server records it.
+    pub renewed: Option<u64>,
+}
+
+/// The value of [`FileLease::name`] for a name in a file. One that is too long is cut, and stays too long.
+pub(crate) fn device_name(text: &str) -> Option<String> {
+    let label = text.chars().take_while(|c| *c != '.').take(64);
+    (!text.is_empty() && text != "*").then(|| label.collect())
+}
+
+/// The end of a lease in its file.
+#[derive(Copy, Clone, PartialEq, Eq, Debug)]
+pub enum End {
+    /// It has none.
+    Never,
+    /// Seconds since 1970.
+    At(u64),
+    /// Seconds from the first sight: the server has no clock, or one that was not set.
+    After(u64),
+    /// It was released, declined or reclaimed.
+    Over,
+}
+
+/// Why a lease file cannot be used. The leases that were read before stay valid.
+#[derive(Copy, Clone, PartialEq, Eq, Debug, Error)]
+pub enum InvalidFile {
+    /// It exceeds [`FILE_BYTES_MAX`].
+    #[error("it is larger than 1 MiB")]
+    TooLarge,
+    /// It is cut off, as while its server writes it.
+    #[error("it ends in the middle of a line")]
+    Incomplete,
+    /// An editor saved it as UTF-16.
+    #[error("it is UTF-16 text: save it as UTF-8")]
+    Utf16,
+    /// It has no known format.
+    #[error("it is no lease file of dnsmasq, Kea (DHCPv4), ISC dhcpd or AdGuard Home")]
+    UnknownFormat,
+}
+
+/// Where a name comes from.
+#[derive(Copy, Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum Source {
+    /// dnsmasq, also as a part of Pi-hole.
+    Dnsmasq,
+    /// Kea.
+    Kea,
+    /// ISC dhcpd.
+    Isc,
+    /// AdGuard Home.
+    AdGuard,
+    /// A label of a container.
+    Container,
+}
+
+impl Source {
+    /// Its name in messages and in JSON.
+    #[must_use]
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Dnsmasq => "dnsmasq",
+            Self::Kea => "kea",
+            Self::Isc => "isc",
+            Self::AdGuard => "adguard",
+            Self::Container => "container",
+        }
+    }
+
+    /// The source with this name.
+    #[must_use]
+    pub fn parse(text: &str) -> Option<Self> {
+        let all = [
+            Self::Dnsmasq,
+            Self::Kea,
+            Self::Isc,
+            Self::AdGuard,
+            Self::Container,
+        ];
+        all.into_iter().find(|source| source.as_str() == text)
+    }
+}
+
+impl fmt::Display for Source {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        out.write_str(self.as_str())
+    }
+}
+
+/// A hardware address of Ethernet.
+#[derive(Copy, Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub struct Mac(pub [u8; 6]);
+
+impl Mac {
+    /// Parses six hexadecimal numbers with colons between them.
+    #[must_use]
+    pub fn parse(text: &str) -> Option<Self> {
+        let (mut parts, mut bytes) = (text.split(':'), [0; 6]);
+        for byte in &mut bytes {
+            let part = parts.next().filter(|part| !part.starts_with('+'))?;
+            *byte = u8::from_str_radix(part, 16).ok()?;
+        }
+        parts.next().is_none().then_some(Self(bytes))
+    }
+}
+
+impl fmt::Display for Mac {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let [a, b, c, d, e, f] = self.0;
+        write!(out, "{a:02x}:{b:02x}:{c:02x}:{d:02x}:{e:02x}:{f:02x}")
+    }
+}
+
+/// The largest lease file.
+pub const FILE_BYTES_MAX: usize = 1 << 20;
+
+/// The lease files of OpenWrt, dnsmasq on Debian, Pi-hole, Kea and ISC dhcpd.
+pub const USUAL_FILES: [&str; 5] = [
+    "/tmp/dhcp.leases",
+    "/var/lib/misc/dnsmasq.leases",
+    "/etc/pihole/dhcp.leases",
+    "/var/lib/kea/kea-leases4.csv",
+    "/var/lib/dhcp/dhcpd.leases",
+];

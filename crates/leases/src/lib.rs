@@ -1,0 +1,40 @@
+//! Names of DHCP devices and containers. They are not in the log: each node has one list, and sends it to the others
+//! (ADR 40).
+//!
+//! Nothing here reads a clock, a file or a socket. Time arrives as a [`Now`].
+//!
+//! ```text
+//! lease files ─────── parse ─────────────┐
+//! list of containers ─ parse_containers ─┼─► Table ── names ──► Names: rows, second file, DNS answers, warnings
+//! other nodes ◄─────── List ────────────►┘
+//! ```
+#![forbid(unsafe_code)]
+
+mod adguard;
+mod containers;
+mod dnsmasq;
+mod file;
+mod isc;
+mod kea;
+mod list;
+mod names;
+mod notes;
+mod own;
+mod route;
+mod table;
+mod time;
+mod warnings;
+
+pub use containers::{ANSWER_BYTES_MAX, Container, Containers, InvalidAnswer, parse_containers};
+pub use dnsmasq::DnsmasqLine;
+pub use file::{
+    End, FILE_BYTES_MAX, FileLease, InvalidFile, LeaseFile, Mac, Source, USUAL_FILES, parse,
+};
+pub use kea::{KEA_SUFFIXES, is_kea, parse_kea};
+pub use list::{InvalidList, LEASES_MAX, LIST_BYTES_MAX, List, Shared, Version};
+pub use names::{Counts, Names};
+pub use notes::{Row, Unused};
+pub use route::default_network;
+pub use table::{Due, Member, Settings, Table};
+pub use time::Now;
+pub use warnings::Warning;

@@ -1,0 +1,329 @@
+//! The rules for names. Nodes of one site with equal lists and records get the same result.
+//!
+//! Records win over containers, containers over leases, and among these the highest rank.
+//!
+//! The first name on a line of the second file is below the node, as in `phone.attic.lan phone.lan`: dnsmasq would give
+//! a first name in its own domain to the next device that gets the address. Short names are never written, because
+//! dnsmasq would take them as the addresses of reservations.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::net::Ipv4Addr;
+
+use hosts::{Hostname, Network, Projection, RecordType};
+
+use crate::file::Source;
+use crate::list::{Entry, Origin};
+use crate::notes::{Row, Unused};
+use crate::table::Member;
+use crate::time::Now;
+use crate::warnings::{Omissions, Warning, warnings};
+
+/// The leases of all nodes, and the names that they give on this node.
+#[derive(Clone, Default, PartialEq, Eq, Debug)]
+pub struct Names {
+    rows: Vec<Row>,
+    /// Sorted by name.
+    addresses: Vec<(Hostname, Ipv4Addr)>,
+    names: BTreeMap<Ipv4Addr, Hostname>,
+    /// In the order of the file.
+    lines: Vec<Line>,
+    warnings: Vec<Warning>,
+    counts: Counts,
+    sources: Vec<Source>,
+}
+
+/// Numbers of leases, with the names of containers.
+#[derive(Copy, Clone, Default, PartialEq, Eq, Debug)]
+pub struct Counts {
+    /// The rows of this node.
+    pub own: usize,
+    /// The used rows of all nodes.
+    pub used: usize,
+    /// The other rows, and the names of this node that are in no list.
+    pub skipped: usize,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug)]
+struct Line {
+    address: Ipv4Addr,
+    first: Hostname,
+    /// `None` if the lease has lost its name.
+    name: Option<Hostname>,
+}
+
+/// What the rules need besides the lists.
+pub(crate) struct Input<'a> {
+    pub(crate) own: &'a Origin,
+    pub(crate) networks: &'a [Network],
+    pub(crate) members: &'a [Member],
+    pub(crate) omissions: &'a Omissions,
+    pub(crate) records: &'a Projection,
+    pub(crate) now: Now,
+}
+
+impl Names {
+    pub(crate) fn new<'a>(
+        input: &'a Input<'a>,
+        mut entries: Vec<(&'a Origin, &'a Entry)>,
+        sources: Vec<Source>,
+    ) -> Self {
+        entries
+            .sort_by_key(|&(of, it)| (!it.is_container(), Reverse(it.rank), &of.node, it.address));
+        let mut rules = Rules {
+            input,
+            owners: BTreeMap::new(),
+        };
+        let mut rows: Vec<Row> = entries.iter().map(|&(of, it)| rules.row(of, it)).collect();
+        // Of several leases with one address, the first gives the answer for PTR.
+        rows.sort_by_key(|row| !row.is_used());
+        let (mut names, mut lines) = (BTreeMap::new(), Vec::new());
+        for row in &rows {
+            let is_current = row.node == input.own.node && !row.remembered;
+            let is_in_resolver =
+                is_current && matches!(row.source, Source::Dnsmasq | Source::AdGuard);
+            if row.is_used() && is_in_resolver {
+                names.entry(row.address).or_insert_with(|| row.name.clone());
+            } else if let Some(first) = &row.node_name {
+                names.entry(row.address).or_insert_with(|| first.clone());
+                let name = row.is_used().then(|| row.name.clone());
+                lines.push(Line {
+                    address: row.address,
+                    first: first.clone(),
+                    name,
+                });
+            }
+        }
+        // Ranks change with renewals, and must not change the file.
+        lines.sort_by(|a, b| a.order().cmp(&b.order()));
+        lines.dedup();
+        rows.sort_by(|a, b| {
+            (&a.name, !a.is_used(), a.address).cmp(&(&b.name, !b.is_used(), b.address))
+        });
+        let used = rows.iter().filter(|row| row.is_used()).count();
+        Self {
+            addresses: rules
+                .owners
+                .into_iter()
+                .map(|(name, (_, it))| (name, it.address))
+                .collect(),
+            names,
+            lines,
+            warnings: warnings(input, &rows),
+            counts: Counts {
+                own: rows.iter().filter(|row| row.node == input.own.node).count(),
+                used,
+                skipped: rows.len() - used + input.omissions.names(),
+            },
+            sources,
+            rows,
+        }
+    }
+
+    /// The leases of all nodes by name, a used one before the others of its name.
+    #[must_use]
+    pub fn rows(&self) -> &[Row] {
+        &self.rows
+    }
+
+    /// The second file: the names that this node's resolver cannot know. Equal names give equal bytes.
+    #[must_use]
+    pub fn file(&self) -> String {
+        let mut text = String::from(HEADER);
+        for Line {
+            address,
+            first,
+            name,
+        } in &self.lines
+        {
+            text += &match name {
+                Some(name) => format!("{address} {first} {name}\n"),
+                None => format!("{address} {first}\n"),
+            };
+        }
+        text
+    }
+
+    /// The address of a name in lower case and without a last dot.
+    #[must_use]
+    pub fn address(&self, name: &str) -> Option<Ipv4Addr> {
+        let place = self
+            .addresses
+            .binary_search_by(|(it, _)| it.as_str().cmp(name));
+        Some(self.addresses.get(place.ok()?)?.1)
+    }
+
+    /// The name of an address, for PTR.
+    #[must_use]
+    pub fn name(&self, address: Ipv4Addr) -> Option<&Hostname> {
+        self.names.get(&address)
+    }
+
+    /// What the operator should know about this node's leases.
+    #[must_use]
+    pub fn warnings(&self) -> &[Warning] {
+        &self.warnings
+    }
+
+    /// The numbers for the status and the metrics.
+    #[must_use]
+    pub const fn counts(&self) -> Counts {
+        self.counts
+    }
+
+    /// The kinds of this node's lease files that are not empty, and its containers.
+    #[must_use]
+    pub fn sources(&self) -> &[Source] {
+        &self.sources
+    }
+}
+
+impl Line {
+    const fn order(&self) -> (Ipv4Addr, bool, &Hostname, Option<&Hostname>) {
+        (
+            self.address,
+            self.name.is_none(),
+            &self.first,
+            self.name.as_ref(),
+        )
+    }
+}
+
+/// Gives names to entries, the strongest first.
+struct Rules<'a> {
+    input: &'a Input<'a>,
+    owners: BTreeMap<Hostname, (&'a Origin, &'a Entry)>,
+}
+
+impl<'a> Rules<'a> {
+    fn row(&mut self, origin: &'a Origin, entry: &'a Entry) -> Row {
+        let mut row = Row {
+            name: entry.name.clone(),
+            node_name: None,
+            address: entry.address,
+            node: origin.node.clone(),
+            on_openwrt: origin.on_openwrt,
+            source: entry.source,
+            mac: entry.mac,
+            ends: entry.ends.map(|ends| self.input.now.wall_at(ends)),
+            remembered: entry.remembered,
+            unused: None,
+        };
+        row.unused = self.give_names(&mut row, origin, entry).err();
+        row
+    }
+
+    fn give_names(
+        &mut self,
+        row: &mut Row,
+        origin: &'a Origin,
+        entry: &'a Entry,
+    ) -> Result<(), Unused> {
+        if self.is_forbidden(origin, entry) {
+            return Err(Unused::Forbidden);
+        }
+        if !entry.is_container() {
+            row.name = joined(&[entry.name.as_str(), origin.domain.as_str()])?;
+        }
+        if origin.site != self.input.own.site {
+            return Err(Unused::OtherSite);
+        }
+        if entry.outside {
+            return Err(Unused::Outside);
+        }
+        let lost = self.holder(&row.name, entry.address);
+        if let Some(why) = lost
+            .clone()
+            .filter(|why| *why == Unused::Kept || entry.is_container())
+        {
+            return Err(why);
+        }
+        let node = self.node_label(&origin.node);
+        let below_node = |label: &str| joined(&[label, &node, origin.domain.as_str()]);
+        let mut first = below_node(if entry.is_container() {
+            "containers"
+        } else {
+            entry.name.as_str()
+        })?;
+        let is_own = self
+            .owners
+            .get(&first)
+            .is_some_and(|(_, it)| it.address == entry.address);
+        if !is_own && self.holder(&first, entry.address).is_some() {
+            if let Some(why) = lost {
+                return Err(why);
+            }
+            first = below_node(&format!("ip-{}", entry.address).replace('.', "-"))?;
+        }
+        self.owners.entry(first.clone()).or_insert((origin, entry));
+        row.node_name = Some(first);
+        if let Some(why) = lost {
+            return Err(why);
+        }
+        self.owners.insert(row.name.clone(), (origin, entry));
+        Ok(())
+    }
+
+    fn is_forbidden(&self, origin: &Origin, entry: &Entry) -> bool {
+        let name = entry.name.as_str();
+        let (label, domain) = name
+            .split_once('.')
+            .unwrap_or((name, origin.domain.as_str()));
+        let is_node = |member: &Member| {
+            let node = member.name.split('.').next().unwrap_or_default();
+            let is_beside_leases = domain == origin.domain.as_str();
+            name.eq_ignore_ascii_case(&member.name)
+                || (is_beside_leases && label.eq_ignore_ascii_case(node))
+        };
+        FORBIDDEN.contains(&label) || self.input.members.iter().any(is_node)
+    }
+
+    /// Who has a name already. A wildcard does not, and neither does a record such as TXT.
+    fn holder(&self, name: &Hostname, address: Ipv4Addr) -> Option<Unused> {
+        let mut records = self.input.records.named(name);
+        records.retain(|it| {
+            let is_cname = it.data.kind() == RecordType::CNAME && !it.data.is_wildcard();
+            it.enabled && (it.address().is_some() || is_cname)
+        });
+        if records
+            .iter()
+            .any(|it| it.address().is_some_and(|it| it.ip() == address))
+        {
+            return Some(Unused::Kept);
+        }
+        if let Some(record) = records.first() {
+            return Some(Unused::Record {
+                address: record.address(),
+            });
+        }
+        let (origin, entry) = self.owners.get(name)?;
+        let node = origin.node.clone();
+        Some(if entry.is_container() {
+            Unused::Container { node }
+        } else {
+            Unused::Newer {
+                node,
+                address: entry.address,
+            }
+        })
+    }
+
+    /// The name of a node as one DNS label.
+    fn node_label(&self, node: &str) -> String {
+        let label = node.to_ascii_lowercase();
+        if !label.contains('.') && Hostname::stored(&label).is_ok() {
+            return label;
+        }
+        let member = self.input.members.iter().find(|member| member.name == node);
+        format!("node-{}", member.map_or(0, |member| member.id))
+    }
+}
+
+fn joined(parts: &[&str]) -> Result<Hostname, Unused> {
+    Hostname::stored(&parts.join(".")).map_err(|_| Unused::TooLong)
+}
+
+/// Names by which programs find a proxy, a tunnel or the settings for mail.
+const FORBIDDEN: [&str; 5] = ["localhost", "wpad", "isatap", "autoconfig", "autodiscover"];
+
+const HEADER: &str = "# Names of DHCP devices and containers. router-hosts replaces this file.\n";

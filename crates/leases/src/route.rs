@@ -1,0 +1,40 @@
+//! The default of `networks`, from the routing table of Linux.
+
+use std::net::{IpAddr, Ipv4Addr};
+
+use hosts::Network;
+
+/// The network of a node's address: the narrowest route without a gateway in the text of `/proc/net/route` that has
+/// it. For a loopback address, all of IPv4; without such a route, only the address itself.
+#[must_use]
+pub fn default_network(proc_net_route: &str, address: IpAddr) -> Network {
+    match address.to_canonical() {
+        address if address.is_loopback() => network(Ipv4Addr::UNSPECIFIED.into(), 0),
+        IpAddr::V4(address) => {
+            let routes = proc_net_route.lines();
+            let prefix = routes.filter_map(|line| direct_prefix(line, address)).max();
+            network(address.into(), prefix.unwrap_or(32))
+        }
+        address => network(address, 128),
+    }
+}
+
+/// The prefix length of a route to the neighbours of `address`.
+fn direct_prefix(line: &str, address: Ipv4Addr) -> Option<u32> {
+    let fields: Vec<&str> = line.split_ascii_whitespace().collect();
+    // The kernel prints the four bytes of an address as a number of this machine.
+    let field = |place: usize| {
+        u32::from_str_radix(fields.get(place)?, 16)
+            .ok()
+            .map(u32::from_be)
+    };
+    let (destination, gateway, mask) = (field(1)?, field(2)?, field(7)?);
+    let is_direct = gateway == 0 && address.to_bits() & mask == destination;
+    // Wider routes, such as the two halves of the internet, lead into tunnels.
+    Some(mask.leading_ones()).filter(|prefix| is_direct && (8..32).contains(prefix))
+}
+
+pub(crate) fn network(address: IpAddr, prefix: u32) -> Network {
+    let network = format!("{address}/{prefix}").parse();
+    network.expect("the prefix is no longer than the address")
+}

@@ -1,0 +1,82 @@
+//! Time. Ends and renewals are kept on the monotonic clock, because routers set their wall clocks late.
+
+use std::ops::RangeInclusive;
+use std::time::Duration;
+
+use hosts::Timestamp;
+
+/// The present, on both clocks of the node.
+#[derive(Copy, Clone, PartialEq, Eq, Debug)]
+pub struct Now {
+    /// The time since any fixed instant.
+    pub monotonic: Duration,
+    /// The wall clock, which may jump.
+    pub wall: Timestamp,
+}
+
+/// Milliseconds: a duration, or an instant on the monotonic clock, which is negative before its start.
+pub(crate) type Millis = i64;
+
+impl Now {
+    pub(crate) fn instant(self) -> Millis {
+        millis(self.monotonic)
+    }
+
+    /// The lead of the wall clock over the monotonic one. It changes when the wall clock is set.
+    pub(crate) fn offset(self) -> Millis {
+        millis(Duration::from_millis(self.wall.as_millis())) - self.instant()
+    }
+
+    /// The instant at which the wall clock shows these seconds since 1970.
+    pub(crate) fn instant_of(self, unix_seconds: u64) -> Millis {
+        seconds(unix_seconds) - self.offset()
+    }
+
+    /// What the wall clock shows at an instant.
+    pub(crate) fn wall_at(self, instant: Millis) -> Timestamp {
+        Timestamp::from_millis((instant + self.offset()).max(0).unsigned_abs())
+    }
+
+    pub(crate) const fn is_wall_set(self) -> bool {
+        self.wall.as_millis() / 1000 >= DATE_SECONDS_MIN
+    }
+}
+
+/// Converts a duration, and limits it so that sums cannot overflow.
+pub(crate) fn millis(duration: Duration) -> Millis {
+    const MAX: Millis = 1 << 50;
+    Millis::try_from(duration.as_millis()).map_or(MAX, |millis| millis.min(MAX))
+}
+
+pub(crate) fn seconds(count: u64) -> Millis {
+    millis(Duration::from_secs(count))
+}
+
+/// Converts back; a negative duration is zero.
+pub(crate) fn duration(millis: Millis) -> Duration {
+    Duration::from_millis(millis.max(0).unsigned_abs())
+}
+
+/// The seconds since 1970 of a date and time in UTC: six numbers from the year to the second, with any separators.
+/// Earlier dates give 0.
+pub(crate) fn unix_seconds(text: &str) -> Option<u64> {
+    let mut numbers = text.split(|c: char| !c.is_ascii_digit());
+    let mut next = |range: RangeInclusive<i64>| {
+        let number = numbers.next()?.parse().ok();
+        number.filter(|number| range.contains(number))
+    };
+    let (year, month, day) = (next(1..=9999)?, next(1..=12)?, next(1..=31)?);
+    let (hour, minute, second) = (next(0..=23)?, next(0..=59)?, next(0..=60)?);
+    // Years begin in March, so that the leap day is the last day.
+    let (year, month) = (year - i64::from(month < 3), (month + 9) % 12);
+    let leap_days = year / 4 - year / 100 + year / 400;
+    let days = year * 365 + leap_days + (153 * month + 2) / 5 + day - 719_469;
+    let seconds = ((days * 24 + hour) * 60 + minute) * 60 + second;
+    Some(seconds.max(0).unsigned_abs())
+}
+
+/// Lower numbers (before September 2001) are durations, or come from a clock that was never set.
+pub(crate) const DATE_SECONDS_MIN: u64 = 1_000_000_000;
+pub(crate) const SECOND: Millis = 1000;
+pub(crate) const MINUTE: Millis = 60 * SECOND;
+pub(crate) const WEEK: Millis = 7 * 24 * 60 * MINUTE;
