@@ -17,6 +17,7 @@ pub(crate) mod history;
 pub(crate) mod host;
 mod host_ref;
 pub(crate) mod import_format;
+pub(crate) mod lease;
 pub(crate) mod login;
 pub(crate) mod record;
 pub(crate) mod session;
@@ -92,6 +93,9 @@ pub(crate) enum Command {
     /// Show and change wildcards and other DNS records
     #[command(subcommand, after_help = record::HELP)]
     Record(Box<record::Record>),
+    /// Show the names of DHCP devices, and keep one
+    #[command(subcommand, after_help = lease::HELP)]
+    Lease(lease::Lease),
     /// Import the hosts and records of a file as one change
     #[command(after_help = record::IMPORT_ALL_HELP)]
     Import(Box<host::Import>),

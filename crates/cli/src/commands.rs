@@ -15,6 +15,7 @@ mod health;
 mod history;
 mod host;
 mod join;
+mod lease;
 #[cfg(feature = "node")]
 mod leave;
 mod login;
@@ -96,6 +97,9 @@ pub(crate) fn run(Cli { global, command }: Cli) -> ExitCode {
         }),
         Command::Record(command) => with_client(&global, is_read, async |client, output| {
             record::run(*command, client, output).await
+        }),
+        Command::Lease(command) => with_client(&global, is_read, async |client, output| {
+            lease::run(command, client, output).await
         }),
         Command::Import(arguments) => with_client(&global, is_read, async |client, output| {
             host::import::run(*arguments, migrate::Take::All, client, output).await

@@ -25,6 +25,7 @@ mod import;
 pub mod join;
 mod known_nodes;
 mod learned;
+mod leases;
 mod logins;
 mod members;
 mod node_client;

@@ -13,6 +13,7 @@ pub mod history;
 pub mod host;
 pub mod import;
 mod json;
+pub mod lease;
 pub mod login;
 pub mod members;
 pub mod record;

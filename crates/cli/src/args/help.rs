@@ -9,7 +9,7 @@ use clap::{Arg, Command};
 pub(super) const GROUPS: &[Group] = &[
     Group::described("Everyday", &["host", "edit", "status", "log", "snapshot"]),
     Group::described("Setup", &["init", "join", "cluster"]),
-    Group::named("Names", &["record", "failover", "explain", "undo"]),
+    Group::named("Names", &["record", "lease", "failover", "explain", "undo"]),
     Group::named(
         "Operation",
         &[

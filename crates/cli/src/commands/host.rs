@@ -7,6 +7,7 @@ mod patch;
 mod read_first;
 pub(super) mod resolve;
 
+use super::lease;
 use crate::args::history::{At, When};
 use crate::args::host::{FileKind, Host, List, Read};
 use crate::output::{HostView, Hosts, OneHost};
@@ -27,8 +28,10 @@ pub(super) async fn run(
         Host::Delete(delete) => change::delete(delete, client, output).await,
         Host::Get { host, at, read } => {
             let view = view(at, read, client).await?;
-            let found = resolve::host(client, &host, view).await?.value;
-            output.report(&OneHost(HostView::from(&found)))
+            match resolve::host(client, &host, view).await {
+                Ok(found) => output.report(&OneHost(HostView::from(&found.value))),
+                Err(failure) => Err(lease::with_hint(failure, &host, client, output).await),
+            }
         }
         Host::List(list) => show_list(list, client, output).await,
         Host::History {
@@ -78,7 +81,11 @@ async fn show_list(list: List, client: &mut Client, output: &Output) -> Result<(
         view: view(at, read, client).await?,
     };
     let found = client.list_hosts(&listing).await?;
-    output.report(&Hosts(found.value))
+    output.report(&Hosts(found.value))?;
+    if listing.filter.is_none() && listing.view.at.is_none() {
+        lease::note_count(client, output).await;
+    }
+    Ok(())
 }
 
 /// The state to read. The cluster converts a time to a revision.

@@ -1,7 +1,7 @@
-//! Tests of sites and failover with nodes of an earlier version. Like those, the fake server reports no record format,
-//! ignores unknown fields and has no `FailoverService`.
+//! Tests of sites, failover and leases with nodes of an earlier version. Like those, the fake server reports no record format,
+//! ignores unknown fields and has neither `FailoverService` nor `LeaseService`.
 
-use crate::run::Setup;
+use crate::run::{Setup, on_terminal};
 
 #[test]
 fn no_policy_is_sent_to_a_cluster_with_an_older_member() {
@@ -26,4 +26,21 @@ fn no_policy_is_sent_to_a_cluster_with_an_older_member() {
     let changes = |line| bench.run(line).json().as_array().unwrap().len();
     assert_eq!(changes("log -f json"), 1);
     assert_eq!(changes("log --failover -f json"), 0);
+}
+
+#[test]
+fn an_older_node_fails_the_commands_for_leases_and_gives_no_hints() {
+    let bench = Setup::new();
+    bench.add("10.0.0.7", "nas.lan", "");
+    for line in ["lease list -f json", "lease keep phone.lan -f json"] {
+        bench.run(line).refused(1, "UNIMPLEMENTED");
+    }
+    let config = bench.place.configure(std::slice::from_ref(&bench.node.address));
+    for (line, end) in [("host list", "status 0"), ("host get tv.lan", "status 4")] {
+        let Some(seen) = on_terminal(&config, line, &[], "") else {
+            return;
+        };
+        let is_plain = !seen.contains("lease") && !seen.contains("version,");
+        assert!(is_plain && seen.contains(end), "{seen}");
+    }
 }

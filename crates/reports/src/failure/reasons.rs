@@ -86,6 +86,14 @@ pub const STAGED_AT: FailureReason = row(
     Exit::Usage,
     "omit it, or unset ROUTER_HOSTS_SESSION and omit --session",
 );
+/// No lease has this name.
+pub const NO_LEASE: FailureReason = row("NO_LEASE", Exit::NotFound, "see `router-hosts lease list`");
+/// The rules for names deny a lease its name.
+pub const LEASE_NOT_USED: FailureReason = row(
+    "LEASE_NOT_USED",
+    Exit::Conflict,
+    "give the device a name of your choice with `router-hosts host add`",
+);
 /// No client certificate is configured.
 pub const NO_CERTIFICATE: FailureReason = row(
     "NO_CERTIFICATE",
@@ -450,6 +458,8 @@ pub(super) const OWN: &[FailureReason] = &[
     NO_SESSION,
     STAGED_WAIT,
     STAGED_AT,
+    NO_LEASE,
+    LEASE_NOT_USED,
     NO_CERTIFICATE,
     CONFIG,
     TLS_FILES,

@@ -161,6 +161,8 @@ const OWN: &[(FailureReason, &str, u8, &str)] = &[
     (r::NO_SESSION, "NO_SESSION", 2, "session start"),
     (r::STAGED_WAIT, "INVALID_ARGUMENT", 2, "session finish"),
     (r::STAGED_AT, "INVALID_ARGUMENT", 2, "--session"),
+    (r::NO_LEASE, "NO_LEASE", 4, "lease list"),
+    (r::LEASE_NOT_USED, "LEASE_NOT_USED", 3, "host add"),
     (r::NO_CERTIFICATE, "NO_CERTIFICATE", 2, "--cert"),
     (r::CONFIG, "CONFIG", 2, "config show"),
     (r::TLS_FILES, "TLS_FILES", 2, "config show"),

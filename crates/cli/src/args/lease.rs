@@ -1,0 +1,46 @@
+//! Arguments of `router-hosts lease`.
+
+use super::host::Change;
+use clap::Subcommand;
+use hosts::Hostname;
+
+/// Subcommands of `router-hosts lease`.
+#[derive(Subcommand, Debug)]
+pub(crate) enum Lease {
+    /// List the names of DHCP devices and containers on all nodes
+    #[command(after_help = LIST_HELP)]
+    List {
+        /// Only the leases with this name, such as phone.lan or phone
+        #[arg(value_parser = Hostname::parse)]
+        name: Option<Hostname>,
+    },
+    /// Make a lease a host, and print its reservation
+    #[command(after_help = KEEP_HELP)]
+    Keep {
+        /// The name of the lease, such as phone.lan or phone
+        #[arg(value_parser = Hostname::parse)]
+        name: Hostname,
+        #[command(flatten)]
+        change: Change,
+    },
+}
+
+pub(super) const HELP: &str = "\
+Examples:
+  router-hosts lease list
+  router-hosts lease keep phone.lan";
+
+const LIST_HELP: &str = "\
+One node answers from its memory, also without a majority. NOTE says why a name is not used.
+For admins, JSON and CSV have the hardware addresses.
+
+Examples:
+  router-hosts lease list
+  router-hosts lease list phone -f json";
+
+const KEEP_HELP: &str = "\
+The name then outlasts the lease, and no other device can take it. The command does not
+change the DHCP server: it prints the lines that reserve the address there.
+
+Example:
+  router-hosts lease keep phone.lan";

@@ -1,0 +1,66 @@
+//! Calls of `LeaseService`. The node that answers has the leases in memory, and needs no majority.
+
+use super::{Client, READ, request};
+use crate::failure::Failure;
+use hosts::Hostname;
+use proto::leases::lease_service_client::LeaseServiceClient as Service;
+use proto::leases::{ListLeasesRequest, ListLeasesResponse};
+use reports::lease::Lease;
+use std::time::Duration;
+
+/// Timeout of a call whose answer only adds a hint to another one.
+const HINT: Duration = Duration::from_secs(2);
+
+impl Client {
+    /// All leases, or those with this name or first label; `None` if the node has no table `[leases]`.
+    ///
+    /// # Errors
+    /// The node has an earlier version, or none answers.
+    pub async fn leases(&mut self, name: Option<&Hostname>) -> Result<Option<Vec<Lease>>, Failure> {
+        let answer = self.list_leases(named(name), self.limit(READ)).await?;
+        let leases = answer.leases.into_iter().map(Lease::from);
+        Ok(answer.is_configured.then(|| leases.collect()))
+    }
+
+    /// The number of used leases, for a hint; 0 after any failure.
+    pub async fn used_leases(&mut self) -> u32 {
+        let message = ListLeasesRequest {
+            only_count: true,
+            ..named(None)
+        };
+        self.for_hint(message).await.used
+    }
+
+    /// The used lease with this name or first label, for a hint; `None` after any failure, too.
+    pub async fn used_lease(&mut self, name: &Hostname) -> Option<Lease> {
+        let mut found = self.for_hint(named(Some(name))).await.leases.into_iter();
+        found.find(|lease| lease.used).map(Lease::from)
+    }
+
+    async fn for_hint(&mut self, message: ListLeasesRequest) -> ListLeasesResponse {
+        let answer = self.list_leases(message, self.limit(HINT).min(HINT)).await;
+        answer.unwrap_or_else(|failure| {
+            tracing::debug!(failure.message, "no hint about leases");
+            ListLeasesResponse::default()
+        })
+    }
+
+    async fn list_leases(
+        &mut self,
+        message: ListLeasesRequest,
+        limit: Duration,
+    ) -> Result<ListLeasesResponse, Failure> {
+        let call = async |channel, attempt| {
+            let request = request(message.clone(), None, attempt)?;
+            Service::new(channel).list_leases(request).await
+        };
+        Ok(self.read("list the leases", limit, call).await?.into_inner())
+    }
+}
+
+fn named(name: Option<&Hostname>) -> ListLeasesRequest {
+    ListLeasesRequest {
+        name: name.map(Hostname::to_string).unwrap_or_default(),
+        ..ListLeasesRequest::default()
+    }
+}

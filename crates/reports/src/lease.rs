@@ -1,0 +1,223 @@
+//! Reports of leases: the names that DHCP devices and containers have, and which of them becomes a host.
+
+mod reservation;
+
+pub use reservation::Reservation;
+
+use crate::change::{Changed, Outcome, commit_records};
+use crate::failure::{Failure, escaped, reasons};
+use crate::host::HostView;
+use crate::table::{Columns, columns, records};
+use crate::{Page, Report};
+use hosts::{Address, Host, Hostname, NewHost, Timestamp};
+use proto::convert::timestamp_from_wire;
+use proto::leases as pb;
+use serde::Serialize;
+
+/// The name of a DHCP device or a container.
+#[derive(Serialize, Clone, PartialEq, Eq, Debug, utoipa::ToSchema)]
+pub struct Lease {
+    /// With its domain. Of a name that is not valid: its text, escaped and shortened.
+    pub name: String,
+    /// The address.
+    pub ip_address: String,
+    /// The node that has read it.
+    pub node: String,
+    /// `dnsmasq`, `kea`, `isc`, `adguard` or `container`. Later versions may have more.
+    pub source: String,
+    /// Its end, RFC 3339.
+    pub ends_at: Option<String>,
+    /// Whether the name has this address at the node that answered.
+    pub used: bool,
+    /// A remark for people, such as why the name is not used.
+    pub note: Option<String>,
+    /// The hardware address; only for admins.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub mac: Option<String>,
+    #[serde(skip)]
+    end: Option<Timestamp>,
+    #[serde(skip)]
+    on_openwrt: bool,
+    #[serde(skip)]
+    on_pihole: bool,
+}
+
+impl From<pb::Lease> for Lease {
+    fn from(message: pb::Lease) -> Self {
+        let pb::Lease {
+            name,
+            ip_address,
+            node,
+            source,
+            ends_at,
+            used,
+            note,
+            mac,
+            // It follows from the name and the node.
+            node_name: _,
+            on_openwrt,
+            on_pihole,
+        } = message;
+        let end = timestamp_from_wire("ends_at", ends_at).ok();
+        let some = |text: String| (!text.is_empty()).then_some(text);
+        Self {
+            name,
+            ip_address,
+            node,
+            source,
+            ends_at: end.map(|end| end.to_string()),
+            used,
+            note: some(note),
+            mac: some(mac),
+            end,
+            on_openwrt,
+            on_pihole,
+        }
+    }
+}
+
+impl Lease {
+    /// The lease that `name` means, among those that a node has found for it.
+    ///
+    /// # Errors
+    /// There is none, or `name` is the first label of several used ones.
+    pub fn choose(name: &Hostname, mut found: Vec<Self>) -> Result<Self, Failure> {
+        if found.iter().any(|lease| lease.name == name.as_str()) {
+            found.retain(|lease| lease.name == name.as_str());
+        }
+        let (used, unused): (Vec<_>, Vec<_>) = found.into_iter().partition(|lease| lease.used);
+        if let [first, second, ..] = used.as_slice() {
+            let (first, second) = (escaped(&first.name), escaped(&second.name));
+            let message = format!("several leases are named {name}, such as {first} and {second}");
+            return Err(Failure::of(reasons::AMBIGUOUS, message).hint("write the whole name"));
+        }
+        let first = used.into_iter().chain(unused).next();
+        first.ok_or_else(|| Failure::of(reasons::NO_LEASE, format!("no lease is named {name}")))
+    }
+
+    /// Whether this host already gives the name its address.
+    pub fn is_kept_by(&self, host: &Host) -> bool {
+        host.enabled
+            && host.names().any(|name| name.as_str() == self.name)
+            && Address::parse(&self.ip_address).is_ok_and(|address| host.data == address)
+    }
+
+    /// The host with its name and address.
+    ///
+    /// # Errors
+    /// The lease is not used: as a host, it would get a name that the rules deny it.
+    pub fn host(&self) -> Result<NewHost, Failure> {
+        match (Address::parse(&self.ip_address), Hostname::parse(&self.name)) {
+            (Ok(address), Ok(name)) if self.used => Ok(NewHost::new(address, name)),
+            _ => {
+                let note = self.note.as_deref().unwrap_or("not used");
+                let message = format!("the lease {} is {note}", self.name);
+                Err(Failure::of(reasons::LEASE_NOT_USED, escaped(&message)))
+            }
+        }
+    }
+
+    /// The time of day of its end, or the date if that is [`SOON_MS`] or more away.
+    fn ends(&self, now: Timestamp) -> String {
+        let Some(end) = self.end else {
+            return "-".to_owned();
+        };
+        let text = end.to_string();
+        let (date, clock) = text.split_once('T').unwrap_or((&text, ""));
+        match (end.as_millis().abs_diff(now.as_millis()), clock.get(..5)) {
+            (..SOON_MS, Some(clock)) => format!("{clock} UTC"),
+            _ => date.to_owned(),
+        }
+    }
+}
+
+/// How long a time of day is unambiguous.
+const SOON_MS: u64 = 24 * 60 * 60 * 1000;
+
+/// Report of `lease list`.
+#[derive(Serialize, Debug)]
+#[serde(transparent)]
+pub struct Leases {
+    /// By name.
+    pub leases: Vec<Lease>,
+    /// The present time.
+    #[serde(skip)]
+    pub now: Timestamp,
+}
+
+impl Report for Leases {
+    fn table(&self, page: Page) -> String {
+        if self.leases.is_empty() {
+            return "no leases\n".to_owned();
+        }
+        let layout = Columns {
+            header: &["NAME", "ADDRESS", "FROM", "ENDS", "NOTE"],
+            flowing: &["NOTE"],
+            spare: &["ENDS"],
+        };
+        let row = |lease: &Lease| {
+            let container = (lease.source == CONTAINER).then_some(CONTAINER);
+            let note = lease.note.as_deref().or(container).unwrap_or_default();
+            let ends = lease.ends(self.now);
+            let cells: [&str; 5] = [&lease.name, &lease.ip_address, &lease.node, &ends, note];
+            cells.into_iter().map(escaped).collect()
+        };
+        columns(page, layout, self.leases.iter().map(row))
+    }
+
+    fn csv(&self) -> Vec<Vec<String>> {
+        let fields = ["name", "ip_address", "node", "source", "ends_at", "used", "note", "mac"];
+        records(&fields, &self.leases)
+    }
+}
+
+/// The source of the names of containers.
+const CONTAINER: &str = "container";
+
+/// Report of `lease keep`: that of `host add`, and the reservation.
+#[derive(Serialize, Debug, utoipa::ToSchema)]
+pub struct Kept {
+    /// The host. It is not changed if it existed before.
+    #[serde(flatten)]
+    pub added: Changed,
+    /// How to reserve the address; absent for a container.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub reservation: Option<Reservation>,
+}
+
+impl Kept {
+    /// The report of the host for this lease.
+    pub fn new(added: Changed, lease: &Lease) -> Self {
+        let reservation = Reservation::of(lease);
+        Self { added, reservation }
+    }
+}
+
+impl Report for Kept {
+    fn done(&self) -> Option<String> {
+        self.added.done()
+    }
+
+    fn table(&self, _: Page) -> String {
+        let Changed { host, done, .. } = &self.added;
+        let (name, address, tail) = (&host.hostname, &host.ip_address, done.tail());
+        let mut text = match self.added.outcome {
+            Outcome::Unchanged => format!("no change: {name} {address} is a host{tail}"),
+            Outcome::Added | Outcome::Updated => format!("added {name} {address}{tail}"),
+        };
+        if let Some(Reservation { advice, lines }) = &self.reservation {
+            text += &format!("{advice}\n");
+            text.extend(lines.iter().map(|line| format!("  {line}\n")));
+        }
+        text
+    }
+
+    fn csv(&self) -> Vec<Vec<String>> {
+        let mut fields = HostView::fields(&[&self.added.host]);
+        fields.push("changed");
+        commit_records(&fields, self)
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,100 @@
+use super::*;
+use crate::failure::Exit;
+use crate::table::csv;
+
+const HOUR_MS: u64 = 60 * 60 * 1000;
+const MAC: &str = "9e:39:df:55:22:51";
+
+fn lease(name: &str, used: bool) -> Lease {
+    Lease::from(pb::Lease {
+        name: name.to_owned(),
+        ip_address: "192.168.1.120".to_owned(),
+        node: "attic".to_owned(),
+        source: "dnsmasq".to_owned(),
+        used,
+        mac: MAC.to_owned(),
+        ..pb::Lease::default()
+    })
+}
+
+#[test]
+fn a_list_shows_ends_and_notes_and_keeps_a_name_as_text() {
+    let ending = |name, hours| Lease {
+        end: Some(Timestamp::from_millis(hours * HOUR_MS)),
+        ..lease(name, true)
+    };
+    let foreign = Lease {
+        note: Some("not used: invalid name".to_owned()),
+        ..lease("=1,\u{1b}[2J\n", false)
+    };
+    let list = Leases {
+        leases: vec![ending("phone.lan", 18), ending("tv.lan", 48), foreign],
+        now: Timestamp::from_millis(0),
+    };
+    let page = Page {
+        width: None,
+        color: false,
+    };
+    let expected = r"NAME            ADDRESS        FROM   ENDS        NOTE
+phone.lan       192.168.1.120  attic  18:00 UTC
+tv.lan          192.168.1.120  attic  1970-01-03
+=1,\u{1b}[2J\n  192.168.1.120  attic  -           not used: invalid name
+";
+    assert_eq!(list.table(page), expected);
+    assert!(csv(&list.csv()).contains("\n\"'=1,"));
+}
+
+#[test]
+fn a_name_means_its_used_lease() {
+    let choose = |name, found: &[(&str, bool)]| {
+        let found = found.iter().map(|(name, used)| lease(name, *used));
+        let chosen = Lease::choose(&Hostname::parse(name).unwrap(), found.collect());
+        chosen.map_err(|failure| failure.exit)
+    };
+    let twice = [("tv.lan", false), ("tv.lan", true)];
+    assert_eq!(choose("tv", &twice), Ok(lease("tv.lan", true)));
+    let domains = [("tv.home", true), ("tv.lan", true)];
+    assert_eq!(choose("tv.lan", &domains), Ok(lease("tv.lan", true)));
+    assert_eq!(choose("tv", &domains), Err(Exit::Usage));
+    assert_eq!(choose("tv", &[]), Err(Exit::NotFound));
+    let unused = choose("wpad", &[("wpad", false)]).unwrap();
+    assert_eq!(unused.host().unwrap_err().reason, "LEASE_NOT_USED");
+}
+
+#[test]
+fn each_server_has_its_reservation() {
+    let lines = |source: &str, on_openwrt, on_pihole| {
+        let lease = Lease {
+            source: source.to_owned(),
+            on_openwrt,
+            on_pihole,
+            ..lease("phone.lan", true)
+        };
+        Reservation::of(&lease).map(|found| found.lines.join("\n").replace(MAC, "M"))
+    };
+    for (source, expected) in [
+        ("dnsmasq", "dhcp-host=M,192.168.1.120"),
+        ("kea", r#"{ "hw-address": "M", "ip-address": "192.168.1.120" }"#),
+        ("isc", "host phone.lan { hardware ethernet M; fixed-address 192.168.1.120; }"),
+        ("adguard", "M 192.168.1.120 phone"),
+    ] {
+        assert_eq!(lines(source, false, false).unwrap(), expected);
+    }
+    assert_eq!(lines("dnsmasq", false, true).unwrap(), "M,192.168.1.120");
+    let uci = lines("dnsmasq", true, false).unwrap();
+    assert!(uci.contains("\nuci set 'dhcp.@host[-1].mac=M'\n"), "{uci}");
+    assert_eq!(lines("container", true, false), None);
+}
+
+#[test]
+fn a_missing_or_invalid_hardware_address_is_left_to_the_user() {
+    for mac in [None, Some("a' b".to_owned())] {
+        let lease = Lease {
+            mac,
+            ..lease("phone.lan", true)
+        };
+        let Reservation { advice, lines } = Reservation::of(&lease).unwrap();
+        assert_eq!(lines, ["dhcp-host=MAC,192.168.1.120"]);
+        assert!(advice.ends_with("for MAC:"), "{advice}");
+    }
+}
