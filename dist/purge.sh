@@ -14,6 +14,7 @@ rm -f /etc/systemd/system/multi-user.target.wants/router-hosts.service
 # `router-hosts dns connect` writes these.
 rm -f /etc/dnsmasq.d/router-hosts-connect.conf /etc/dnsmasq.router-hosts
 rm -f /etc/unbound/unbound.conf.d/router-hosts-connect.conf /var/lib/unbound/router-hosts-*.zone
+rm -rf /tmp/hosts/router-hosts-leases /run/router-hosts-leases
 rm -f /tmp/hosts/router-hosts /etc/.hosts.before-router-hosts /lib/upgrade/router-hosts-kept.sh
 # The names of the cluster would stay as they are now.
 if grep -qs '^# BEGIN router-hosts' /etc/hosts && grep -q '^# END router-hosts' /etc/hosts; then

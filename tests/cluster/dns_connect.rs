@@ -13,17 +13,22 @@ const APPLY: &str = "router-hosts dns connect --apply -f table";
 const UNDO: &str = "router-hosts dns connect --undo -f table";
 const LINES: &str = "/etc/dnsmasq.d/router-hosts-connect.conf";
 
+/// Removes the block of `cluster init`, which has `[leases]`. Nodes from earlier versions lack it.
+const AS_UPGRADED: &str = r"sed -zi 's/\n# BEGIN router-hosts dns connect.*//' /etc/router-hosts/node.toml";
+
+const SECOND_FILE: &str = "/run/router-hosts-leases/hosts";
+
 /// Prints all files that the command may change.
 const FILES: &str = "cd /etc; grep -r '' router-hosts/node.toml dnsmasq.d systemd/system/router-hosts.service.d | sort
     find dnsmasq.* unbound -name '*router-hosts*' 2>/dev/null || true";
 
-/// A machine on which dnsmasq runs with these settings, and a node with one host.
+/// A machine on which dnsmasq runs with these settings, and an upgraded node with one host.
 fn with_dnsmasq(settings: &str, flags: &str) -> Option<Machine> {
     let machine = Machine::boot()?;
     machine.run(&format!(
         "echo '{settings}' >/etc/dnsmasq.conf; systemctl restart dnsmasq"
     ));
-    let printed = machine.run(&format!("{INIT} {flags}; {ADD}"));
+    let printed = machine.run(&format!("{INIT} {flags}; {ADD}; {AS_UPGRADED}"));
     assert!(
         printed.contains("  router-hosts dns connect --apply\n"),
         "{printed}"
@@ -46,6 +51,16 @@ fn serves_wildcards(machine: &Machine) {
     machine.until("dig @127.0.0.1 +short wiki.apps.lan | grep -x 10.0.0.9");
 }
 
+/// Writes a lease of ISC dhcpd, which dnsmasq cannot know by itself.
+const LEASE: &str = r#"mkdir -p /var/lib/dhcp
+printf 'lease 192.168.1.120 {\n  ends never;\n  binding state active;\n  client-hostname "laptop";\n}\n' >/var/lib/dhcp/dhcpd.leases"#;
+
+/// Waits until the resolver answers the name of [`LEASE`] in this domain.
+#[track_caller]
+fn serves_leases(machine: &Machine, domain: &str) {
+    machine.until(&format!("dig @127.0.0.1 +short laptop.{domain} | grep -x 192.168.1.120"));
+}
+
 #[track_caller]
 fn has(text: &str, words: &[&str]) {
     assert!(
@@ -61,8 +76,9 @@ fn dnsmasq_is_connected_once_and_disconnected_completely() {
     };
     // The address of systemd-resolved, which answers from /etc/hosts by itself.
     machine.run("echo nameserver 127.0.0.53 >/etc/resolv.conf; echo no-resolv >/etc/dnsmasq.conf");
+    machine.run(LEASE);
     let before = machine.run(FILES);
-    for (flags, steps) in [("", 8), ("--no-local", 7)] {
+    for (flags, steps) in [("", 11), ("--no-local", 10)] {
         let plan = machine.json(&format!("router-hosts dns connect {flags}"));
         assert_eq!(plan["steps"].as_array().unwrap().len(), steps, "{plan}");
     }
@@ -83,6 +99,7 @@ fn dnsmasq_is_connected_once_and_disconnected_completely() {
             "address = \"127.0.0.1:53\"",
             "local=/lan/",
             "AmbientCapabilities=CAP_KILL",
+            "ReadWritePaths=\"-/run/router-hosts-leases\"",
         ],
     );
     assert_eq!(
@@ -90,6 +107,7 @@ fn dnsmasq_is_connected_once_and_disconnected_completely() {
         "600\n"
     );
     follows_changes(&machine);
+    serves_leases(&machine, "lan");
     // Without `local=` and an upstream server, this query is refused.
     has(
         &machine.run("dig @127.0.0.1 tv.lan AAAA"),
@@ -122,7 +140,7 @@ fn dnsmasq_is_connected_once_and_disconnected_completely() {
         (before, "dnsmasq router-hosts".into())
     );
     has(&machine.run(UNDO), &["has added nothing"]);
-    machine.run("router-hosts host get tv.lan");
+    machine.run(&format!("router-hosts host get tv.lan; test ! -e {SECOND_FILE}"));
 }
 
 #[test]
@@ -196,7 +214,7 @@ fn the_names_of_an_upstream_server_are_hidden_only_on_request() {
     );
     assert_eq!(
         machine.run(&format!("grep -v '#' {LINES}; {phone}")),
-        "addn-hosts=/var/lib/names\nservers-file=/etc/dnsmasq.router-hosts\n192.168.1.50\n"
+        "addn-hosts=/var/lib/names\nservers-file=/etc/dnsmasq.router-hosts\naddn-hosts=/run/router-hosts-leases/hosts\n192.168.1.50\n"
     );
     follows_changes(&machine);
     machine.run(&format!("{APPLY} --local lan"));
@@ -213,7 +231,7 @@ fn the_setup_asks_in_a_terminal_and_flags_answer_for_scripts() {
         &format!("{INIT} --connect"),
         &["no such resolver", "the node is set up"],
     );
-    machine.run(&format!("{leave}; systemctl restart dnsmasq"));
+    machine.run(&format!("{leave}; {LEASE}; echo domain=home.arpa >/etc/dnsmasq.conf; systemctl restart dnsmasq"));
     let typed = |keys: &str| format!("printf '{keys}' | script -qec '{INIT}' /dev/null");
     let question = "dnsmasq runs here. Connect it? It restarts once. [Y/n]";
     for (command, words, is_connected) in [
@@ -246,10 +264,13 @@ fn the_setup_asks_in_a_terminal_and_flags_answer_for_scripts() {
         if is_connected {
             follows_changes(&machine);
             serves_wildcards(&machine);
+            serves_leases(&machine, "home.arpa");
+        } else {
+            machine.until("router-hosts lease list | grep laptop.lan");
         }
         machine.run(leave);
         machine.run(&format!(
-            "test ! -e {LINES} -a ! -e /etc/dnsmasq.router-hosts -a ! -e /etc/systemd/system/router-hosts.service.d"
+            "test ! -e {LINES} -a ! -e {SECOND_FILE} -a ! -e /etc/dnsmasq.router-hosts -a ! -e /etc/systemd/system/router-hosts.service.d"
         ));
     }
 }
@@ -269,8 +290,13 @@ END
         chmod +x /run/tools/pihole-FTL
         pihole-FTL --config misc.dnsmasq_lines '["no-resolv"]'
         systemctl restart pihole-FTL
+        echo pihole:x:4321: >>/etc/group
+        install -m 640 -o 4321 -g 4321 /dev/null /etc/pihole/dhcp.leases
+        {LEASE}
         {INIT}; {ADD}"#
     ));
+    let group = "grep -rx SupplementaryGroups=pihole /etc/systemd/system/router-hosts.service.d";
+    machine.run(&format!("{group}; {UNDO}; ! {group}"));
     let lines = "tail -n 1 /etc/pihole/pihole.toml";
     has(
         &machine.run(APPLY),
@@ -279,8 +305,11 @@ END
     has(&machine.run(APPLY), &["No step is missing."]);
     assert_eq!(
         machine.run(lines),
-        "dnsmasq_lines = [\"no-resolv\",\"servers-file=/etc/dnsmasq.router-hosts\",\"local=/lan/\"]\n"
+        "dnsmasq_lines = [\"no-resolv\",\"servers-file=/etc/dnsmasq.router-hosts\",\"local=/lan/\",\
+         \"addn-hosts=/run/router-hosts-leases/hosts\"]\n"
     );
+    machine.run(group);
+    serves_leases(&machine, "lan");
     serves_wildcards(&machine);
     follows_changes(&machine);
     machine.run(UNDO);
@@ -372,7 +401,7 @@ section='dhcp.@dnsmasq[0]'
 setting=${2#"$section".}
 case $* in
 "show dhcp")
-    printf '%s\n' "$section=dnsmasq" "$section.local='/lan/'"
+    printf '%s\n' "$section=dnsmasq" "$section.local='/lan/'" "$section.domain='home'"
     for name in server rebind_domain serversfile; do
         echo "$section.$name=$(sed "s/.*/'&'/" "/run/$name" | tr '\n' ' ')"
     done
@@ -397,10 +426,11 @@ fn openwrt_gets_options_and_the_safe_hook() {
     };
     machine.run(OPENWRT);
     machine.run(&format!(
-        "{INIT}; {ADD}; router-hosts host add tv.home.arpa 192.168.1.7 --wait"
+        "{LEASE}\n{INIT}; {ADD}; router-hosts host add tv.home.arpa 192.168.1.7 --wait"
     ));
+    serves_leases(&machine, "home");
     let config = "cat /etc/router-hosts/node.toml";
-    let before = machine.run(config);
+    let before = machine.run(&format!("{AS_UPGRADED}; {config}"));
     machine.run("echo \"dhcp.@dnsmasq[0].ignore_hosts_dir='1'\" >/run/options");
     machine.fails(APPLY, &["because it has ignore_hosts_dir"]);
     machine.run(": >/run/options; sed -i 's/^command = .*/command = \"killall -HUP dnsmasq\"/' /etc/router-hosts/node.toml");
@@ -415,7 +445,7 @@ fn openwrt_gets_options_and_the_safe_hook() {
     has(&machine.run(APPLY), &["No step is missing."]);
     assert_eq!(
         machine.run("cat /run/committed"),
-        "/corp/127.0.0.9\n/home.arpa/\n/lan/\n/home.arpa/\n/etc/dnsmasq.router-hosts\n"
+        "/corp/127.0.0.9\n/home/\n/home.arpa/\n/lan/\n/home/\n/home.arpa/\n/etc/dnsmasq.router-hosts\n"
     );
     serves_wildcards(&machine);
     has(
@@ -423,7 +453,9 @@ fn openwrt_gets_options_and_the_safe_hook() {
         &["status: NOERROR"],
     );
     follows_changes(&machine);
+    serves_leases(&machine, "home");
     machine.run(UNDO);
+    machine.until("dig @127.0.0.1 +short laptop.home >/run/answer; test ! -s /run/answer");
     assert_eq!(machine.run("cat /run/committed"), "/corp/127.0.0.9\n");
     assert_eq!(machine.run(config), before);
 }

@@ -206,7 +206,7 @@ pub fn resolv_conf<'a>(text: &'a str, key: &'a str) -> impl Iterator<Item = &'a 
 }
 
 /// The short and long names of the options that this module uses, with a value.
-const VALUES: [(&str, &str); 10] = [
+const VALUES: [(&str, &str); 11] = [
     ("-7", "conf-dir"),
     ("-A", "address"),
     ("-C", "conf-file"),
@@ -214,6 +214,7 @@ const VALUES: [(&str, &str); 10] = [
     ("-S", "server"),
     ("-a", "listen-address"),
     ("-i", "interface"),
+    ("-l", "dhcp-leasefile"),
     ("-p", "port"),
     ("-r", "resolv-file"),
     ("-s", "domain"),
@@ -223,11 +224,12 @@ const VALUES: [(&str, &str); 10] = [
 const SWITCHES: [(&str, &str); 2] = [("-R", "no-resolv"), ("-h", "no-hosts")];
 
 /// Options of `uci` with values, and their long names.
-const UCI_VALUES: [(&str, &str); 11] = [
+const UCI_VALUES: [(&str, &str); 12] = [
     ("addnhosts", "addn-hosts"),
     ("address", "address"),
     ("domain", "domain"),
     ("interface", "interface"),
+    ("leasefile", "dhcp-leasefile"),
     ("listen_address", "listen-address"),
     ("local", "local"),
     ("port", "port"),

@@ -1,7 +1,7 @@
 //! The steps with which wildcards and other records reach a real dnsmasq and a real Unbound.
 
 use super::{
-    ADD, APPLY, FILES, INIT, LINES, Machine, UNDO, follows_changes, has, serves_wildcards,
+    ADD, APPLY, AS_UPGRADED, FILES, INIT, LINES, Machine, UNDO, follows_changes, has, serves_wildcards,
     with_dnsmasq,
 };
 
@@ -65,7 +65,7 @@ fn the_servers_file_of_another_program_stays() {
     assert!(!machine.run(FILES).contains("[dns]"));
     machine.run(&format!("{APPLY} --zone lan --zone home.arpa"));
     serves_wildcards(&machine);
-    let lines = "local=/lan/\nserver=/lan/127.0.0.1#5300\nserver=/home.arpa/127.0.0.1#5300\n";
+    let lines = "local=/lan/\naddn-hosts=/run/router-hosts-leases/hosts\nserver=/lan/127.0.0.1#5300\nserver=/home.arpa/127.0.0.1#5300\n";
     assert_eq!(
         machine.run(&format!("grep -v '^#' {LINES}; test ! -e {SERVERS}")),
         lines
@@ -96,7 +96,7 @@ fn unbound_follows_the_zones_by_transfer() {
     }
     machine.run(UNBOUND);
     machine.run(&format!(
-        "{INIT}; {ADD}; router-hosts host add tv.home.arpa 192.168.1.7 --alias tv --wait"
+        "{INIT}; {ADD}; router-hosts host add tv.home.arpa 192.168.1.7 --alias tv --wait; {AS_UPGRADED}"
     ));
     let before = machine.run(FILES);
     let connect = format!("{APPLY} unbound --zone 1.168.192.in-addr.arpa");

@@ -62,7 +62,8 @@ names resolve at once without the Internet. It needs root.
 
 Wildcards and other records come from the node's DNS port, which the command opens on loopback.
 dnsmasq asks it for these names, and Unbound transfers its zones. For AdGuard Home and
-`other`, the command prints a forwarding rule.
+`other`, the command prints a forwarding rule. dnsmasq also gets a second hosts file, with the
+names of the DHCP devices of other nodes.
 
 --apply restarts the services whose settings change, and asks the resolver for a name.
 If that fails, the earlier settings are restored. A further run adds what is missing.

@@ -5,6 +5,7 @@
 //! ```
 
 mod additions;
+mod leases;
 mod offer;
 mod plan;
 mod resolver;
@@ -13,8 +14,10 @@ mod switch;
 mod unbound;
 mod upstream;
 
+pub(super) use leases::{first_table, permit_reading};
 pub(super) use offer::offer;
 
+use super::leave::{reload_resolver, withdraw_leases};
 use super::service::Service;
 use crate::args::dns::Connect;
 use crate::output::{Connection, ConnectionState};
@@ -24,7 +27,7 @@ use client::output::Output;
 use client::settings::SYSTEM_DIRECTORY;
 use node::config::Config;
 use plan::Plan;
-use resolver::Resolver;
+use resolver::{Kind, Resolver};
 use std::path::{Path, PathBuf};
 use switch::Switch;
 
@@ -36,7 +39,13 @@ pub(super) async fn connect(arguments: &Connect, output: &Output) -> Result<(), 
     }
     let node = OwnNode::find()?;
     if arguments.undo {
-        return output.report(&undo(&node).await?);
+        let undone = undo(&node).await?;
+        // The dnsmasq of OpenWrt would go on reading a second file that no node writes any more.
+        let has_second_file = load(&node.path)?.leases.is_some_and(|leases| leases.path.is_some());
+        if !has_second_file && withdraw_leases(&node.config)? && Kind::OpenWrt.runs() {
+            reload_resolver(&node.config, &node.config.name, output).await?;
+        }
+        return output.report(&undone);
     }
     let resolver = Resolver::find(arguments.resolver).ok_or_else(not_found)?;
     let plan = Plan::new(&node, resolver, arguments).await?;

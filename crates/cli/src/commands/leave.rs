@@ -16,10 +16,12 @@ use client::output::{Output, harmless};
 use client::settings::SYSTEM_DIRECTORY;
 use client::signals::Interrupt;
 use client::{Client, ClusterNode, Status};
+use node::config::Config;
 use node::join::is_administrator;
 use node::setup::LeavingNode;
 use publish::hooks::{Event, by_hand};
 use publish::{Mode, RealFiles};
+use std::io::ErrorKind;
 use std::path::PathBuf;
 use std::time::Duration;
 use std::{fs, path};
@@ -208,7 +210,8 @@ async fn wait_for_end(node: &LeavingNode, limit: Duration) -> Result<(), Failure
     Ok(())
 }
 
-/// Removes the names from the hosts file, and lets the hooks tell the resolver. Returns the file if it had any.
+/// Removes the names from the hosts file and the second file, and lets the hooks tell the resolver. Returns the hosts
+/// file if it had any.
 async fn withdraw_names(
     node: &LeavingNode,
     name: &str,
@@ -221,9 +224,40 @@ async fn withdraw_names(
     let file = &config.hosts_path;
     let file = path::absolute(file).map_err(|cause| unusable(file, &cause))?;
     let withdrawn = publish::withdraw(&RealFiles::new(), &file);
-    if !withdrawn.map_err(|error| Failure::of(reasons::SETUP, error))? {
+    let had_hosts = withdrawn.map_err(|error| Failure::of(reasons::SETUP, error))?;
+    if withdraw_leases(config)? || had_hosts {
+        reload_resolver(config, name, output).await?;
+    }
+    if !had_hosts {
         return Ok(None);
     }
+    // A link or a mount point stays, as an empty file.
+    let is_empty = fs::symlink_metadata(&file).is_ok_and(|found| found.len() == 0);
+    if config.hosts_mode == Mode::Whole
+        && is_empty
+        && let Err(cause) = fs::remove_file(&file)
+    {
+        tracing::debug!(%cause, "the empty hosts file stays");
+    }
+    Ok(Some(file))
+}
+
+/// Deletes the second file, which has the names of DHCP devices. Returns whether there was one.
+pub(super) fn withdraw_leases(config: &Config) -> Result<bool, Failure> {
+    let Some(file) = config.leases.as_ref().and_then(|leases| leases.path.as_ref()) else {
+        return Ok(false);
+    };
+    match fs::remove_file(file) {
+        Ok(()) => Ok(true),
+        Err(cause) if cause.kind() == ErrorKind::NotFound => Ok(false),
+        Err(cause) => Err(unusable(file, &cause)),
+    }
+}
+
+/// Runs the hooks that tell the resolver that names are gone. A hook that fails is a warning.
+pub(super) async fn reload_resolver(config: &Config, name: &str, output: &Output) -> Result<(), Failure> {
+    let file = &config.hosts_path;
+    let file = path::absolute(file).map_err(|cause| unusable(file, &cause))?;
     for hook in config
         .hooks
         .iter()
@@ -236,15 +270,7 @@ async fn withdraw_names(
             )));
         }
     }
-    // A link or a mount point stays, as an empty file.
-    let is_empty = fs::symlink_metadata(&file).is_ok_and(|found| found.len() == 0);
-    if config.hosts_mode == Mode::Whole
-        && is_empty
-        && let Err(cause) = fs::remove_file(&file)
-    {
-        tracing::debug!(%cause, "the empty hosts file stays");
-    }
-    Ok(Some(file))
+    Ok(())
 }
 
 /// How long the only node has for its status. Without it, only the number of hosts is unknown.

@@ -9,6 +9,7 @@ mod running;
 
 use super::own_node::foreign_address;
 use super::serve::IN_MEMORY;
+use super::service::Service;
 use crate::args::cluster::{NodeMode, SetupArgs};
 use crate::output::{Joined, nodes_usual};
 use client::failure::{Exit, Failure, chain, reasons};
@@ -360,6 +361,9 @@ async fn start(
 ) -> Result<(), Failure> {
     let client = machine.client.config();
     let nodes = config.initial.len();
+    if machine.service == Some(Service::Systemd) {
+        super::dns::permit_reading(config)?;
+    }
     if let Some(service) = machine.service {
         service.start(config)?;
     }

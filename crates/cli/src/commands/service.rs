@@ -142,7 +142,7 @@ fn install_unit(config: &Config) -> Result<(), Unwritten> {
 
 /// The lines of a unit that permit the service to write in the directory of the hosts file. After a boot, one below /tmp
 /// or /run is missing. It is created first: one that is created after the start is often read-only for the service.
-fn may_write_hosts(directory: &Path) -> String {
+pub(super) fn may_write_hosts(directory: &Path) -> String {
     let allowed = may_write(directory);
     // `$` begins a variable in a command.
     let path = escaped(directory).replace('$', "$$");

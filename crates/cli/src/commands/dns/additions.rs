@@ -5,8 +5,8 @@
 //! the block record which ones this command has added. Steps only append, also to the lists in `[dns]`, so edited values
 //! stay.
 
-mod dns_table;
 mod lists;
+mod table;
 
 use super::resolver::Kind;
 use super::unbound;
@@ -47,8 +47,8 @@ const OLD_HOOK: &str = "killall -HUP dnsmasq";
 pub(super) enum Step {
     /// A table for the block.
     Table { text: String, what: String },
-    /// A new value in the block's table `[dns]`.
-    DnsKey { key: &'static str, value: String },
+    /// A new value in a table of the block.
+    Key { table: &'static str, key: &'static str, value: String },
     /// An empty [`SERVERS_FILE`], which the node fills.
     ServersFile,
     /// Clauses for Unbound.
@@ -86,7 +86,7 @@ impl Step {
         let config = super::config_path().display().to_string();
         let (place, change) = match self {
             Self::Table { what, .. } => (config, what.clone()),
-            Self::DnsKey { key, value } => (config, format!("{key} = {value} in [dns]")),
+            Self::Key { table, key, value } => (config, format!("{key} = {value} in [{table}]")),
             Self::ServersFile => (
                 SERVERS_FILE.into(),
                 "a file in which the node lists the names that have records".into(),
@@ -129,9 +129,10 @@ impl Additions {
         })
     }
 
-    /// Whether the table `[dns]` is in the block.
-    pub(super) fn has_dns_table(&self) -> bool {
-        self.inside().lines().any(dns_table::is_header)
+    /// The table with this name, if it is in the block.
+    pub(super) fn table(&self, name: &str) -> Option<toml::Table> {
+        let tables = self.inside().parse::<toml::Table>().ok()?;
+        tables.get(name)?.as_table().cloned()
     }
 
     /// The texts after these steps for this resolver.
@@ -141,8 +142,8 @@ impl Additions {
         for step in steps {
             match (step, recorded) {
                 (Step::Table { text, .. }, _) => new.add_to_block(&format!("\n{text}")),
-                (Step::DnsKey { key, value }, _) => {
-                    new.config = dns_table::with_key(&new.config, key, value)
+                (Step::Key { table, key, value }, _) => {
+                    new.config = table::with_key(&new.config, table, key, value)
                 }
                 (Step::ServersFile, _) => _ = new.servers.get_or_insert_default(),
                 (Step::Unbound { text, .. }, _) => {
@@ -274,9 +275,18 @@ impl Additions {
     fn add_to_block(&mut self, text: &str) {
         match block(&self.config) {
             Some((_, end)) => self.config.insert_str(end, text),
-            None => self.config += &format!("\n{BEGIN}\n{HEAD}\n{text}{END}\n"),
+            None => self.config += &new_block(text),
         }
     }
+}
+
+/// A block with this table, for the end of a configuration that has none.
+pub(super) fn in_block(table: &str) -> String {
+    new_block(&format!("\n{table}"))
+}
+
+fn new_block(text: &str) -> String {
+    format!("\n{BEGIN}\n{HEAD}\n{text}{END}\n")
 }
 
 /// Whether this is the command of the hook that version 0.1 wrote on OpenWrt.

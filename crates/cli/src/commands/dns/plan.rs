@@ -1,6 +1,7 @@
 //! Lists the steps that are missing between the node and its resolver. Changes nothing.
 
 mod cluster;
+mod leases;
 mod port;
 
 use super::additions::{DNSMASQ_FILE, DROP_IN, Step, is_old_hook};
@@ -99,6 +100,7 @@ impl Plan {
         if is_dnsmasq && !arguments.no_local {
             plan.local_domains(arguments, &names).await;
         }
+        plan.leases(node, is_dnsmasq)?;
         Ok(plan)
     }
 
@@ -180,16 +182,7 @@ impl Plan {
     /// The line for a hosts file that dnsmasq does not read yet.
     fn hosts_file(&mut self, hosts: &Path) {
         if !self.resolver.settings.reads(hosts) {
-            let path = hosts.to_string_lossy();
-            let is_plain = |c: char| c.is_ascii_alphanumeric() || "/._-".contains(c);
-            let line = match path.chars().all(is_plain) {
-                true => format!("addn-hosts={path}"),
-                false => format!(
-                    "addn-hosts=\"{}\"",
-                    path.replace('\\', r"\\").replace('"', "\\\"")
-                ),
-            };
-            self.line(line, "so it reads the hosts file");
+            self.line(addn_hosts(hosts), "so it reads the hosts file");
         }
     }
 
@@ -231,6 +224,19 @@ impl Plan {
                 self.resolver.kind
             )),
         }
+    }
+}
+
+/// The line with which dnsmasq reads this hosts file.
+fn addn_hosts(path: &Path) -> String {
+    let path = path.to_string_lossy();
+    let is_plain = |c: char| c.is_ascii_alphanumeric() || "/._-".contains(c);
+    match path.chars().all(is_plain) {
+        true => format!("addn-hosts={path}"),
+        false => format!(
+            "addn-hosts=\"{}\"",
+            path.replace('\\', r"\\").replace('"', "\\\"")
+        ),
     }
 }
 

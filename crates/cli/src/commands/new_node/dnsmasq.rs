@@ -1,7 +1,7 @@
 //! The dnsmasq of OpenWrt: the hook that reloads it, and settings with which it does not serve the hosts file.
 
 use client::output::shell_word;
-use dns::dnsmasq::UCI_TRUE;
+use dns::dnsmasq::{Settings, UCI_TRUE};
 use std::path::Path;
 use std::process::Command;
 
@@ -31,6 +31,14 @@ impl Dnsmasq {
         let shown = shown.map(|ended| ended.stdout).unwrap_or_default();
         Self::Enabled {
             settings: String::from_utf8_lossy(&shown).into_owned(),
+        }
+    }
+
+    /// The settings of its first instance.
+    pub(super) fn settings(&self) -> Settings {
+        match self {
+            Self::Disabled => Settings::default(),
+            Self::Enabled { settings } => Settings::of_uci(settings),
         }
     }
 

@@ -2,6 +2,7 @@
 
 use super::dnsmasq::{self, Dnsmasq};
 use crate::args::cluster::SetupArgs;
+use crate::commands::dns::first_table;
 use crate::commands::join::{absolute, name};
 use crate::commands::service::Service;
 use client::client_files::ClientFiles;
@@ -103,11 +104,17 @@ impl Machine {
         }
         let vote = setup.vote.as_deref().map(absolute).transpose()?;
         let dnsmasq = self.dnsmasq.as_ref().filter(|_| !is_witness);
+        let hosts = (!is_witness).then_some(self.hosts.as_path());
+        let settings = self.dnsmasq.as_ref().map(Dnsmasq::settings);
+        let leases = match self.is_system {
+            true => first_table(hosts, &settings.unwrap_or_default()),
+            false => OWN_LEASES.to_owned(),
+        };
         let new = NewNode::plan(&SetupOptions {
             config: &self.config,
             data_dir: self.data_dir,
-            hosts: (!is_witness).then_some(self.hosts.as_path()),
-            more: dnsmasq.map_or("", Dnsmasq::hook),
+            hosts,
+            more: &format!("{}{leases}", dnsmasq.map_or("", Dnsmasq::hook)),
             name: &name(setup),
             address,
             vote: vote.as_deref(),
@@ -133,6 +140,9 @@ impl Machine {
         dnsmasq.map_or_else(Vec::new, |dnsmasq| dnsmasq.warnings(&config.hosts_path))
     }
 }
+
+/// A node in a directory of the user reads no lease file of the machine.
+const OWN_LEASES: &str = "\n[leases]\nfiles = [\"dhcp.leases\"]\n";
 
 /// A data directory in memory. On OpenWrt, `/var` is in memory, too.
 const MEMORY: &str = "/var/run/router-hosts";

@@ -1,16 +1,16 @@
-//! Sets one key of the table `[dns]` in the text of a configuration, and keeps all other lines.
+//! Sets one key of a table in the text of a configuration, and keeps all other lines.
 
-pub(super) fn is_header(line: &str) -> bool {
+fn is_header(line: &str, name: &str) -> bool {
     line.split('#')
         .next()
-        .is_some_and(|line| line.trim() == "[dns]")
+        .is_some_and(|line| line.trim() == format!("[{name}]"))
 }
 
-pub(super) fn with_key(config: &str, key: &str, value: &str) -> String {
+pub(super) fn with_key(config: &str, name: &str, key: &str, value: &str) -> String {
     let (mut text, mut lines) = (String::new(), config.split_inclusive('\n'));
     for line in lines.by_ref() {
         text += line;
-        if is_header(line) {
+        if is_header(line, name) {
             text += &format!("{key} = {value}\n");
             break;
         }
@@ -47,7 +47,7 @@ mod tests {
         let config = "[node]\nlisten = 1\n[dns] # port\n# own\nlisten = [\n  \"[::1]:53\",\n]\nallow = []\n[web]\nlisten = 2\n";
         let expected =
             "[node]\nlisten = 1\n[dns] # port\nlisten = []\n# own\nallow = []\n[web]\nlisten = 2\n";
-        assert_eq!(with_key(config, "listen", "[]"), expected);
-        assert_eq!(with_key("[dns]\n", "zones", "[]"), "[dns]\nzones = []\n");
+        assert_eq!(with_key(config, "dns", "listen", "[]"), expected);
+        assert_eq!(with_key("[dns]\n", "dns", "zones", "[]"), "[dns]\nzones = []\n");
     }
 }

@@ -1,0 +1,120 @@
+//! What a node needs for the names of DHCP devices: the table `[leases]`, and the groups that may read the lease files.
+
+use super::additions::{Additions, DROP_IN, Step, in_block};
+use super::resolver::Kind;
+use super::{config_path, settings};
+use client::failure::Failure;
+use dns::dnsmasq::Settings;
+use hosts::Hostname;
+use node::config::{Config, LEASE_FILES};
+use std::collections::BTreeSet;
+use std::fs;
+use std::os::unix::fs::MetadataExt as _;
+use std::path::{Path, PathBuf};
+use toml::Value;
+
+/// A key of `[leases]`, and its value as TOML.
+pub(super) type Key = (&'static str, String);
+
+/// The table of a new node in the directories of the system, in the block of `dns connect`. `hosts` is its hosts file,
+/// unless it is a witness.
+pub(in crate::commands) fn first_table(hosts: Option<&Path>, dnsmasq: &Settings) -> String {
+    let mut keys = keys_for(dnsmasq);
+    keys.extend(hosts.and_then(no_file_on_disk));
+    in_block(&table(&keys))
+}
+
+pub(super) fn table(keys: &[Key]) -> String {
+    let lines = keys.iter().map(|(key, value)| format!("{key} = {value}\n"));
+    format!("[leases]\n{}", lines.collect::<String>())
+}
+
+/// The key that prevents a second file beside a hosts file on a disk: each new device would write to it.
+pub(super) fn no_file_on_disk(hosts: &Path) -> Option<Key> {
+    (!is_in_memory(hosts)).then(|| ("path", Value::from("").to_string()))
+}
+
+fn is_in_memory(path: &Path) -> bool {
+    ["/tmp", "/run", "/var/run"].iter().any(|top| path.starts_with(top))
+}
+
+/// The keys in which a dnsmasq with these settings differs from the defaults.
+pub(super) fn keys_for(dnsmasq: &Settings) -> Vec<Key> {
+    // A domain with a range is that of one network only.
+    let general = dnsmasq.values("domain").filter(|value| !value.contains(','));
+    let domain = general.chain(dnsmasq.domains()).find_map(|domain| Hostname::parse(domain).ok());
+    let domain = domain.filter(|domain| domain.as_str() != "lan");
+    let file = dnsmasq.values("dhcp-leasefile").last();
+    let file = file.filter(|file| file.starts_with('/') && !LEASE_FILES.contains(file));
+    let domain = domain.map(|domain| ("domain", Value::from(domain.as_str()).to_string()));
+    let files = file.map(|file| ("files", Value::from(vec![file]).to_string()));
+    domain.into_iter().chain(files).collect()
+}
+
+/// Lets the service of a new node read its lease files, before systemd starts it.
+pub(in crate::commands) fn permit_reading(config: &Config) -> Result<(), Failure> {
+    let Some(step) = config.leases.as_ref().and_then(|_| groups(config)) else {
+        return Ok(());
+    };
+    let before = Additions::read(&config_path())?;
+    before.with(&[step], Kind::Other).replace(&before).map(drop)
+}
+
+/// The missing groups of a service of systemd. It has no capabilities, so even as root it obeys the modes of files.
+pub(super) fn groups(config: &Config) -> Option<Step> {
+    let named = config.leases.as_ref().and_then(|leases| leases.files.clone());
+    let files = named.unwrap_or_else(|| LEASE_FILES.iter().map(PathBuf::from).collect());
+    let paths = files.iter().flat_map(|file| file.ancestors().take(2));
+    let ids: BTreeSet<_> = paths.filter_map(needed_group).collect();
+    let (all, present) = (settings::text(Path::new("/etc/group")), settings::text(Path::new(DROP_IN)));
+    let line = |name: &str| format!("SupplementaryGroups={name}");
+    let names = ids.into_iter().map(|id| group_name(&all, id));
+    let names: Vec<_> = names.filter(|name| !present.lines().any(|other| other == line(name))).collect();
+    (!names.is_empty()).then(|| Step::Unit {
+        lines: names.iter().map(|name| line(name)).collect(),
+        what: format!("the group {}, so the service reads the leases", names.join(" and ")),
+    })
+}
+
+/// The group of a file or directory that only its owner and this group may read, unless one of them is root.
+fn needed_group(path: &Path) -> Option<u32> {
+    let found = fs::metadata(path).ok()?;
+    let access = if found.is_dir() { 0o1 } else { 0o4 };
+    let is_for_group = found.mode() & access == 0 && found.mode() & (access << 3) != 0;
+    (is_for_group && found.uid() != 0 && found.gid() != 0).then(|| found.gid())
+}
+
+/// The name of a group in a text in the format of group(5), or else its number.
+fn group_name(groups: &str, id: u32) -> String {
+    let id = id.to_string();
+    let line = groups.lines().find(|line| line.split(':').nth(2) == Some(id.as_str()));
+    line.and_then(|line| line.split(':').next()).unwrap_or(&id).to_owned()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_table_has_what_differs_from_the_defaults() {
+        for (settings, keys) in [
+            ("domain=lan\ndhcp-leasefile=/tmp/dhcp.leases", ""),
+            ("domain=#", ""),
+            ("domain=guest,10.3.0.0/24\ndomain=Home.arpa", "domain = \"home.arpa\"\n"),
+            ("domain=home,10.0.0.0/24,local", "domain = \"home\"\n"),
+            ("dhcp-leasefile=/mnt/usb/leases", "files = [\"/mnt/usb/leases\"]\n"),
+        ] {
+            let found = keys_for(&Settings::of_file(settings));
+            assert_eq!(table(&found), format!("[leases]\n{keys}"));
+        }
+    }
+
+    #[test]
+    fn a_new_node_has_a_second_file_only_in_memory() {
+        let has_none = |hosts: Option<&str>| {
+            first_table(hosts.map(Path::new), &Settings::default()).contains("path = \"\"")
+        };
+        assert!(has_none(Some("/etc/lan.hosts")));
+        assert!(!has_none(Some("/tmp/hosts/router-hosts")) && !has_none(None));
+    }
+}
