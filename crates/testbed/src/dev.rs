@@ -281,6 +281,9 @@ impl RunningCluster<'_> {
             ..
         } = self;
         let start = async {
+            if options.example {
+                example::write_leases(layout)?;
+            }
             let copies = start::start_nodes(runner, layout, options, output).await?;
             let targets = match options.example {
                 true => Some(example::fill(&runner.program, layout, output).await?),

@@ -89,7 +89,7 @@ struct StartArgs {
     /// `-` for standard input
     #[arg(long, value_name = "FILE")]
     import: Option<PathBuf>,
-    /// Add the names of an example household
+    /// Add the names and leases of an example household
     #[arg(long, conflicts_with_all = ["import", "once"])]
     example: bool,
     /// Answer DNS queries at this address; 127.0.0.1:0 selects a free port

@@ -1,5 +1,6 @@
-//! `dev --example`: the names of a household, and a failover name whose targets this process serves.
+//! `dev --example`: the names and leases of a household, and a failover name whose targets this process serves.
 
+use std::fs;
 use std::net::Ipv4Addr;
 use std::path::Path;
 use std::process::Stdio;
@@ -13,6 +14,7 @@ use super::layout::Layout;
 use super::start::own_command;
 use client::failure::{Failure, reasons};
 use client::output::Output;
+use identity::clock::{Clock as _, SystemClock};
 
 const NAMES: &str = include_str!("../../../../examples/household.json");
 
@@ -20,6 +22,39 @@ const FAILOVER_NAME: &str = "proxy.lan";
 
 /// Its addresses, the preferred one first. `dev` probes only loopback.
 const TARGETS: [Ipv4Addr; 2] = [Ipv4Addr::new(127, 0, 0, 2), Ipv4Addr::new(127, 0, 0, 3)];
+
+/// Devices, each with the last byte of its address and the hours until its lease ends. A host has the last name.
+const DEVICES: [(&str, u8, u64); 5] = [
+    ("phone", 120, 11),
+    ("e-reader", 127, 7),
+    ("tablet", 133, 9),
+    ("thermostat", 142, 4),
+    ("printer", 151, 6),
+];
+
+/// Their hardware addresses, without the last byte. The range is for documentation (RFC 7042).
+const MAC: &str = "00:00:5e:00:53:";
+
+/// Renews the leases of the devices in the lease files of the nodes, in the format of dnsmasq. Other lines stay.
+pub(super) fn write_leases(layout: &Layout) -> Result<(), Failure> {
+    let (now, members) = (SystemClock.now().as_millis() / 1000, layout.members());
+    for (index, member) in members.iter().enumerate() {
+        let path = layout.leases(member);
+        let cannot = |cause| {
+            io_failure(reasons::IMPORT, &format!("cannot use {}", path.display()), &cause)
+                .hint("omit --example")
+        };
+        let old = fs::read_to_string(&path).map_err(cannot)?;
+        let others = old.lines().filter(|line| !line.contains(MAC));
+        let mut text: String = others.flat_map(|line| [line, "\n"]).collect();
+        for (name, byte, hours) in DEVICES.iter().skip(index).step_by(members.len()) {
+            let end = now + hours * 3600;
+            text += &format!("{end} {MAC}{byte:02x} 192.168.1.{byte} {name} *\n");
+        }
+        fs::write(&path, text).map_err(cannot)?;
+    }
+    Ok(())
+}
 
 /// Adds the names that are missing. The targets accept connections until the result is dropped.
 pub(super) async fn fill(

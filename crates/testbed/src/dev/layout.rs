@@ -6,7 +6,7 @@
 //! DIR/ca/            ca.pem, ca.key
 //! DIR/client/        cert.pem, key.pem
 //! DIR/web-token      the token of `admin:dev` for the JSON API
-//! DIR/n1/ …          config.toml, cert.pem, key.pem, data/, hosts, log, pid, chaos/
+//! DIR/n1/ …          config.toml, cert.pem, key.pem, data/, hosts, dhcp.leases, hosts-leases, log, pid, chaos/
 //! DIR/dev.lock       locked while a `dev` runs in DIR
 //! DIR/dev.log        output of `dev --detach`
 //! DIR/ready.json     addresses of the cluster, while it is ready
@@ -260,6 +260,11 @@ impl Layout {
         self.node(member).join("hosts")
     }
 
+    /// The lease file that a node reads, in place of those of the machine.
+    pub(super) fn leases(&self, member: &Member) -> PathBuf {
+        self.node(member).join(LEASES)
+    }
+
     /// Creates missing directories and configuration files.
     fn make(&self, existing: Existing) -> Result<(), LayoutError> {
         let must_write = |path: &Path| existing == Existing::Overwrite || !path.exists();
@@ -275,6 +280,10 @@ impl Layout {
             let path = self.node(member).join("config.toml");
             if must_write(&path) {
                 write_private(&path, &self.node_config(member))?;
+            }
+            // A node looks for a missing file less often than at one that exists.
+            if !self.leases(member).exists() {
+                write_private(&self.leases(member), "")?;
             }
         }
         let path = self.client_config();
@@ -343,6 +352,9 @@ impl Layout {
              [hosts]\n\
              path = \"hosts\"\n\
              mode = \"whole\"\n\
+             \n\
+             [leases]\n\
+             files = [\"{LEASES}\"]\n\
              \n\
              [cluster]\n\
              id = \"{cluster}\"\n\
@@ -418,6 +430,8 @@ pub(super) fn was_removed(dir: &Path) -> bool {
 const NODES_DEFAULT: u8 = 3;
 
 pub(super) const CLUSTER: &str = "cluster.json";
+
+const LEASES: &str = "dhcp.leases";
 
 /// The version of `cluster.json`.
 const VERSION: u32 = 1;
