@@ -36,6 +36,7 @@ mod import;
 mod joining;
 mod kill;
 mod large;
+mod lease_commands;
 mod membership;
 mod monitoring;
 mod overload;

@@ -2,7 +2,7 @@
 
 mod access;
 pub(crate) mod curl;
-mod events;
+pub(crate) mod events;
 mod routes;
 
 use crate::support::{Cluster, wait_for};

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { request } from 'node:https';
 import { createServer } from 'node:net';
 import { delimiter, join } from 'node:path';
@@ -37,6 +37,13 @@ export async function api(method, path, body, node = env.ROUTER_HOSTS_WEB) {
 }
 
 export const addHost = (hostname, ip_address, more) => api('POST', '/hosts', { hostname, ip_address, ...more });
+
+/** Gives a node a lease file of dnsmasq, with an address for each name. */
+export function writeLeases(node, devices) {
+  const end = Math.floor(Date.now() / 1000) + 3600;
+  const lines = Object.entries(devices).map(([name, address], index) => `${end} 02:00:00:00:00:${10 + index} ${address} ${name} *\n`);
+  writeFileSync(join(env.ROUTER_HOSTS_DEV, node, 'dhcp.leases'), lines.join(''));
+}
 
 /** The hosts with exactly this name. */
 export const hostsNamed = async (name, node) => (await api('GET', `/hosts?query=name:${name}`, undefined, node)).filter((host) => host.hostname === name);

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import axe from 'axe-core';
 import { button, field, isNightly, open, scenario, screenshot, sees, signIn, typeNewName } from './browser.js';
-import { addHost, api, failoverTargets, untilProbed } from './cluster.js';
+import { addHost, api, failoverTargets, untilProbed, writeLeases } from './cluster.js';
 
 const LOOKS = [1440, 390, 320].flatMap((width) => ['light', 'dark'].map((colorScheme) => ({ width, colorScheme })));
 const LONG = `${'a-very-long-label'.repeat(3)}.layout.lan`;
@@ -30,6 +30,7 @@ async function inspect(page, name) {
 }
 
 scenario('every view fits each width, in light and dark, without a violation', async ({ page }) => {
+  writeLeases('n2', { 'layout-phone': '10.7.0.120' });
   const { addresses, port, servers } = await failoverTargets(31);
   await api('PUT', '/failover/db.layout.lan', { addresses: addresses.map((it) => [it]), check: `tcp:${port}`, mode: 'stay', interval_ms: 500 });
   await api('POST', '/snapshots', { name: 'layout' });
@@ -52,6 +53,7 @@ scenario('every view fits each width, in light and dark, without a violation', a
   await signIn(page);
   await field(page, 'Search names').fill('layout');
   await field(page, 'Select nas.layout.lan').check();
+  await sees(page, 'Lease from n2');
   await check('names', /On the standby/);
   await typeNewName(page, 'nas.layout.lan', '10.7.0.3');
   await check('new name', /already has/);

@@ -1,7 +1,7 @@
 // The state that all views share. Each update renders the whole page again; Preact keeps focus and typed text.
 
 /** @import { ComponentChild } from 'preact' */
-/** @import { Change, Failover, Me, Member, Role, Status } from './types.js' */
+/** @import { Change, Failover, Lease, Me, Member, Role, Status } from './types.js' */
 /** @typedef {{ text: string, detail?: string, tone?: 'wait' | 'bad', revision?: number, undo?: boolean }} Message */
 
 export const state = {
@@ -11,6 +11,8 @@ export const state = {
   status: undefined,
   /** @type {Failover | undefined} */
   failover: undefined,
+  /** @type {Lease[]} */
+  leases: [],
   /** The newest revision that this node is known to have. */
   revision: 0,
   /** The newest log index seen; a retry sends the value from before its first attempt. */

@@ -16,6 +16,8 @@
  *   policy_check?: string | null, policy_interval_ms?: number | null, policy_timeout_ms?: number | null,
  *   policy_mode?: string | null, policy_drained?: boolean | null }} Host
  * @typedef {Row & { name: string, type: string, data: string, disabled: boolean }} DnsRecord
+ * @typedef {{ name: string, ip_address: string, node: string, source: string, ends_at: string | null, used: boolean,
+ *   note: string | null }} Lease
  * @typedef {{ change: 'added' | 'changed' | 'deleted', before: Host | null, after: Host | null }} Difference
  *
  * @typedef {{ observer: string, opinion: string, reason: string | null }} Observation
@@ -43,6 +45,7 @@
  *   published: { revision: number, error: string | null } | null,
  *   memory: { limit_bytes: number | null, needed_bytes: number, suspended: boolean } | null,
  *   hooks: Hook[], sinks: { listed: Sink[] }, vote_folder?: string, resolver?: { state: string, problem: string | null },
+ *   leases?: { own: number, sources: string[], problem: string | null, warnings: string[] },
  *   web_url?: string, web_problem?: string, behind?: number, round_trip_ms?: number, flush_ms?: number }} Member
  * @typedef {{ state: string, held_by: string | null, seen_at: string | null, problem: string | null,
  *   changes_on_one_node: number }} ThirdVote

@@ -16,6 +16,7 @@ use proto::cluster::WaitPublishedRequest;
 use proto::cluster::cluster_service_client::ClusterServiceClient;
 use proto::failover::failover_service_client::FailoverServiceClient;
 use proto::history::history_service_client::HistoryServiceClient;
+use proto::leases::lease_service_client::LeaseServiceClient;
 use proto::metadata::{REQUEST_ID, REQUEST_SINCE, REVISION};
 use proto::records::record_service_client::RecordServiceClient;
 use proto::session::session_service_client::SessionServiceClient;
@@ -108,6 +109,10 @@ impl Call {
 
     pub(crate) fn records(&self) -> RecordServiceClient<Services> {
         RecordServiceClient::new(self.services.clone())
+    }
+
+    pub(crate) fn leases(&self) -> LeaseServiceClient<Services> {
+        LeaseServiceClient::new(self.services.clone())
     }
 
     pub(crate) fn history(&self) -> HistoryServiceClient<Services> {

@@ -243,6 +243,8 @@ fn hint(reason: &str) -> Option<&'static str> {
         "IMPORT_CONFLICTS" => {
             "correct those rows, clear repeated ids, or choose another value for conflict"
         }
+        "NO_LEASE" => "it may have ended: read the leases again",
+        "LEASE_NOT_USED" => "add a host with a name of your choice",
         "BEHIND" => "try another node, or read with consistency=local",
         _ => return None,
     })

@@ -1,4 +1,4 @@
-//! The status of the cluster and of the failover names, which all event streams share.
+//! The status of the cluster, the failover names and the leases, which all event streams share.
 //!
 //! Each poll costs calls to all nodes, so there is one for all streams, and none while no stream is open.
 
@@ -9,8 +9,11 @@ use proto::cluster::StatusRequest;
 use proto::cluster::cluster_service_client::ClusterServiceClient;
 use proto::failover::ShowFailoverRequest;
 use proto::failover::failover_service_client::FailoverServiceClient;
+use proto::leases::ListLeasesRequest;
+use proto::leases::lease_service_client::LeaseServiceClient;
 use reports::failover::Names;
 use reports::json_line;
+use reports::lease::Lease;
 use reports::status::Status;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
@@ -28,6 +31,8 @@ pub(crate) struct Live {
     status: watch::Sender<Shared>,
     /// Is sent if it differs.
     failover: watch::Sender<Shared>,
+    /// Is sent if they have changed. It has no hardware addresses, because viewers get it, too.
+    leases: watch::Sender<Shared>,
     /// A stream has opened, or has seen a change.
     news: Notify,
 }
@@ -42,9 +47,9 @@ const FAST_INTERVAL: Duration = Duration::from_millis(500);
 const FAST_TIME: Duration = Duration::from_secs(5);
 
 impl Live {
-    /// The status and the failover names, beginning with the last ones; `None` if `streams_max` others have them.
-    pub(crate) fn subscribe(&self, streams_max: usize) -> Option<[watch::Receiver<Shared>; 2]> {
-        let mut receivers = [self.status.subscribe(), self.failover.subscribe()];
+    /// The status, the failover names and the leases, beginning with the last ones; `None` if `streams_max` others have them.
+    pub(crate) fn subscribe(&self, streams_max: usize) -> Option<[watch::Receiver<Shared>; 3]> {
+        let mut receivers = [&self.status, &self.failover, &self.leases].map(watch::Sender::subscribe);
         if self.status.receiver_count() > streams_max {
             return None;
         }
@@ -71,11 +76,13 @@ pub(crate) async fn poll(app: &App) {
     loop {
         live.news.notified().await;
         let mut fast_until = Instant::now() + FAST_TIME;
+        let mut lease_version = 0;
         while !live.status.is_closed() {
             let began = Instant::now();
             tokio::join!(
                 status(live, services.clone()),
-                failover(live, services.clone())
+                failover(live, services.clone()),
+                leases(live, services.clone(), &mut lease_version)
             );
             sleep_until(began + FAST_INTERVAL).await;
             let next = if began < fast_until {
@@ -89,6 +96,7 @@ pub(crate) async fn poll(app: &App) {
         }
         live.status.send_replace(None);
         live.failover.send_replace(None);
+        live.leases.send_replace(None);
     }
 }
 
@@ -125,5 +133,23 @@ async fn failover(live: &Live, services: Services) {
             }
         }
         Err(status) => tracing::debug!(%status, "no failover names for the event streams"),
+    }
+}
+
+/// `version` is that of the leases that were sent last; 0 before the first.
+async fn leases(live: &Live, services: Services, version: &mut u64) {
+    let message = ListLeasesRequest {
+        known_version: *version,
+        ..ListLeasesRequest::default()
+    };
+    let answer = LeaseServiceClient::new(services).list_leases(message).await;
+    match answer.map(tonic::Response::into_inner) {
+        Ok(answer) if answer.unchanged => {}
+        Ok(answer) => {
+            *version = answer.version;
+            let leases: Vec<_> = answer.leases.into_iter().map(Lease::from).collect();
+            live.leases.send_replace(Some(json_line(&leases).trim_end().into()));
+        }
+        Err(status) => tracing::debug!(%status, "no leases for the event streams"),
     }
 }

@@ -9,6 +9,7 @@ pub(crate) mod edits;
 pub(crate) mod events;
 pub(crate) mod failover;
 pub(crate) mod hosts;
+pub(crate) mod leases;
 pub(crate) mod logins;
 pub(crate) mod members;
 pub(crate) mod records;
@@ -82,6 +83,8 @@ routes! {
     EDITOR records::add_record,
     EDITOR records::update_record,
     EDITOR records::delete_record,
+    VIEWER leases::list_leases,
+    EDITOR leases::keep_lease,
     EDITOR edits::edit,
     EDITOR transfer::import,
     VIEWER transfer::export,

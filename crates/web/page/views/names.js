@@ -1,4 +1,4 @@
-// Names: hosts, failover names and records in one table. Only the rows in the window are rendered.
+// Names: hosts, leases, failover names and records in one table. Only the rows in the window are rendered.
 
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { API, ApiError, withQuery } from '../api.js';
@@ -10,11 +10,12 @@ import { answer, bits, parseQuery } from '../query.js';
 import { may, obstacle, ownNode, state } from '../state.js';
 import { attempt, save } from '../toast.js';
 import { Action, Empty, Failure, Head, html, Icon, Menu, Missing, Name, Notice, Prose, Search, Segments, State, useRested } from '../ui.js';
+import { leaseAsHost, LeaseRow } from './lease.js';
 import { asHost, NewName, pathOf } from './name-form.js';
 
 /** @import { ComponentChildren } from 'preact' */
-/** @import { Change, Host } from '../types.js' */
-/** @typedef {{ key: string, kind: string, host: Host, hosts: Host[], changed: string }} Row a failover name has several hosts */
+/** @import { Change, Host, Lease } from '../types.js' */
+/** @typedef {{ key: string, kind: string, host: Host, hosts: Host[], changed: string, lease?: Lease }} Row a failover name has several hosts */
 /** @typedef {{ host: Host, field: 'ip_address' | 'comment', text: string }} Draft */
 
 /** The search and the order, which stay while another view is open. */
@@ -32,16 +33,19 @@ export default function Names() {
   const isRemote = first.more && Boolean(rested) && !parseQuery(rested).problem;
   const found = useRead(isRemote && local(withQuery('/hosts', { limit: LOADED_MAX, query: rested })), { keep: true });
   const hosts = isRemote && found.data ? found : first;
-  const all = useMemo(() => sorted(rowsOf([...(hosts.data ?? []), ...(records.data ?? []).map(asHost)]), by, isDescending), [hosts.data, records.data, by, isDescending]);
+  const { leases } = state;
+  const stored = useMemo(() => rowsOf([...(hosts.data ?? []), ...(records.data ?? []).map(asHost)]), [hosts.data, records.data]);
+  const all = useMemo(() => sorted([...stored, ...leaseRows(leases, stored)], by, isDescending), [stored, leases, by, isDescending]);
   const query = useMemo(() => parseQuery(text), [text]);
   const matching = useMemo(() => all.filter((row) => row.hosts.some(query.matches)), [all, query]);
-  const rows = useMemo(() => matching.filter((row) => kind === 'all' || row.kind === kind), [matching, kind]);
+  const rows = useMemo(() => matching.filter((row) => isOfKind(row, kind)), [matching, kind]);
   const selection = picked.size ? rows.filter((row) => picked.has(row.key)) : [];
 
   const isSearching = first.more && (text.trim() !== rested || found.loading);
-  const total = first.more ? (ownNode()?.hosts ?? 0) + (records.data?.length ?? 0) : all.length;
+  const total = first.more ? (ownNode()?.hosts ?? 0) + (records.data?.length ?? 0) + leases.filter((it) => it.used).length : all.filter((row) => isOfKind(row, 'all')).length;
   const onNodes = state.status ? ` on ${count(state.status.nodes.length, 'node')}` : '';
-  const kinds = KINDS.map(([key, label]) => [key, html`${label} <b>${grouped(matching.filter((row) => key === 'all' || row.kind === key).length)}</b>`]);
+  const kinds = KINDS.filter(([key]) => key !== 'leases' || leases.length || kind === key)
+    .map(([key, label]) => [key, html`${label} <b>${grouped(matching.filter((row) => isOfKind(row, key)).length)}</b>`]);
   const error = first.error ?? found.error ?? records.error;
   const exports = EXPORTS.map(([format, label]) => html`<a class="button" href=${API + local(`/export?format=${format}`)} download><${Icon} name="down" />${label}</a>`);
   const importing = may('editor') && html`<a class="button" href="#/import"><${Icon} name="up" />Import</a>`;
@@ -108,6 +112,19 @@ function rowsOf(hosts) {
   return [...rows.values()];
 }
 
+/** The leases, without those that are hosts by now. @param {Lease[]} leases @param {Row[]} stored @returns {Row[]} */
+function leaseRows(leases, stored) {
+  if (!leases.length) return [];
+  const kept = new Set(stored.flatMap((row) => row.hosts).filter((it) => !it.disabled).map((it) => `${it.hostname} ${it.ip_address}`));
+  return leases.filter((it) => !kept.has(`${it.name} ${it.ip_address}`)).map((lease) => {
+    const host = leaseAsHost(lease);
+    return { key: host.id, kind: 'leases', host, hosts: [host], changed: '', lease };
+  });
+}
+
+/** A lease whose name is not used is shown only among the leases. @param {Row} row @param {string} kind */
+const isOfKind = (row, kind) => (kind === 'all' ? row.lease?.used !== false : row.kind === kind);
+
 /** @param {Row[]} rows @param {string} by @param {boolean} isDescending */
 function sorted(rows, by, isDescending) {
   const keyed = rows.map((row) => ({ row, key: ORDERS[by](row) }));
@@ -130,14 +147,15 @@ const ORDERS = {
 function NameTable({ rows, choice: { by, isDescending }, choose, picked, setPicked, selected }) {
   const { body, start, end, height } = useWindow(rows.length);
   const [draft, setDraft] = useState(/** @type {Draft | undefined} */ (undefined));
+  const selectable = rows.filter((row) => !row.lease);
   const gap = (/** @type {number} */ size) => size > 0 && html`<tr class="gap" aria-hidden="true" style=${{ height: `${size * height}px` }} />`;
   const toggle = (/** @type {string} */ key) => setPicked(new Set(picked.has(key) ? [...picked].filter((it) => it !== key) : [...picked, key]));
   return html`
     <table class="names" aria-label="Names" aria-rowcount=${rows.length + 1}>
       <thead><tr aria-rowindex="1">
-        <td class="pick">${may('editor') && html`
-          <input type="checkbox" aria-label="Select all" checked=${selected === rows.length} indeterminate=${selected > 0 && selected < rows.length}
-            onChange=${() => setPicked(new Set(selected ? [] : rows.map((row) => row.key)))} />`}</td>
+        <td class="pick">${may('editor') && selectable.length > 0 && html`
+          <input type="checkbox" aria-label="Select all" checked=${selected === selectable.length} indeterminate=${selected > 0 && selected < selectable.length}
+            onChange=${() => setPicked(new Set(selected ? [] : selectable.map((row) => row.key)))} />`}</td>
         ${Object.keys(ORDERS).map((name, index) => html`
           <th class=${['who', 'answer', 'details', 'when'][index]} aria-sort=${name === by ? (isDescending ? 'descending' : 'ascending') : undefined}>
             <button class="plain" onClick=${() => choose({ by: name, isDescending: name === by ? !isDescending : name === 'Changed' })}>${name}${name === by && html`<${Icon} name="sort" />`}</button>
@@ -146,7 +164,7 @@ function NameTable({ rows, choice: { by, isDescending }, choose, picked, setPick
       </tr></thead>
       <tbody ref=${body}>
         ${gap(start)}
-        ${rows.slice(start, end).map((row, index) => html`
+        ${rows.slice(start, end).map((row, index) => row.lease ? html`<${LeaseRow} key=${row.key} lease=${row.lease} index=${start + index} />` : html`
           <${NameRow} key=${row.key} row=${row} index=${start + index} isPicked=${picked.has(row.key)} toggle=${toggle}
             draft=${draft?.host.id === row.key ? draft : undefined} setDraft=${setDraft} />`)}
         ${gap(rows.length - end)}
@@ -184,6 +202,7 @@ function NameRow({ row, index, isPicked, toggle, draft, setDraft }) {
   const href = isFailover ? failoverLink({ name: hostname, site }) : `#/${host.type ? 'record' : 'host'}/${host.id}`;
   const isOff = hosts.every((it) => it.disabled);
   const isFresh = state.changes.some(({ revision, arrived }) => Date.now() - arrived < FRESH_MS && hosts.some(({ version }) => Number(version) === revision));
+  const overridden = !isOff && !host.type && state.leases.find((it) => !it.used && it.name === hostname && hosts.every(({ ip_address }) => ip_address !== it.ip_address));
   const type = host.type && (/^A+$/.test(host.type) ? 'Wildcard' : host.type);
   const shown = isFailover ? failover?.addresses.join(', ') : answer(host).replace(/\.$/, '').replace(/^\d+ \d+ (\d+) (\S+)$/, host.type === 'SRV' ? '$2:$1' : '$&');
 
@@ -208,6 +227,7 @@ function NameRow({ row, index, isPicked, toggle, draft, setDraft }) {
         ${failover && html`<${State} tone=${tone}><span>${where}${tone !== 'ok' && failover.since && html`<span class="wide"> since ${moment(failover.since)}</span>`}</span><//>`}
         ${host.expires_at && html`<${State} tone="wait">Expires in ${remaining(host.expires_at)}<//>`}
         ${host.tags.map((tag) => html`<span class="tag">${tag}</span>`)}${editable('comment', host.comment && html`<span>${host.comment}</span>`)}
+        ${overridden && html`<span>Overrides a lease for ${overridden.ip_address}</span>`}
       </div></td>
       <td class="when">${ago(row.changed)}</td>
       <td class="end">${may('editor') && html`
@@ -291,5 +311,5 @@ const LOADED_MAX = 2000;
 const EDITS_MAX = 1000;
 const MARGIN_ROWS = 6;
 const FRESH_MS = 6000;
-const KINDS = [['all', 'All'], ['hosts', 'Hosts'], ['failover', 'Failover'], ['records', 'Records']];
+const KINDS = [['all', 'All'], ['hosts', 'Hosts'], ['leases', 'DHCP'], ['failover', 'Failover'], ['records', 'Records']];
 const EXPORTS = [['hosts', 'Export as a hosts file'], ['csv', 'Export as CSV'], ['json', 'Export as JSON']];

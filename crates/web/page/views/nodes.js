@@ -3,7 +3,7 @@
 import { useState } from 'preact/hooks';
 import { ApiError, changeOnce, url, withQuery } from '../api.js';
 import { behind, hasFailed, leader, standing } from '../cluster.js';
-import { ago, capital, count, elapsed, grouped, remaining } from '../format.js';
+import { ago, capital, count, elapsed, grouped, listed, remaining } from '../format.js';
 import { Check, closeDialog, Dialog, Field, openDialog, useForm } from '../forms.js';
 import { useRead } from '../live.js';
 import { may, obstacle, ownNode, state } from '../state.js';
@@ -29,8 +29,12 @@ export default function Nodes() {
       ${verdict !== 'healthy' && explanation && !obstacle() && html`<${Notice} title=${html`<${Prose} text=${explanation} />`} />`}
       ${alarms.map(({ id, text, since }) => html`<${Notice} key=${id} tone="bad" title="Alarm${since ? ` for ${elapsed(since)}` : ''}"><p><${Prose} text=${text} /></p><//>`)}
       ${nodes.map(({ name, web_problem }) => web_problem && html`<${Notice} title="${name} serves no page"><p><${Prose} text=${web_problem} /></p><//>`)}
+      ${nodes.map(({ name, reachable, leases }) => {
+        const remarks = reachable && leases ? [...(leases.problem ? [leases.problem] : []), ...leases.warnings] : [];
+        return remarks.length > 0 && html`<${Notice} title="Leases on ${name}">${remarks.map((text) => html`<p><${Prose} text=${text} /></p>`)}<//>`;
+      })}
       <${Picture} status=${status} />
-      <div class="card"><${Table} columns=${['Node', 'Version', 'Memory', 'Disk flush', 'Hosts', 'Hooks', 'Certificate', '']} rows=${nodes.map(facts)} /></div>
+      <div class="card"><${Table} columns=${['Node', 'Version', 'Memory', 'Disk flush', 'Hosts', 'Leases', 'Hooks', 'Certificate', '']} rows=${nodes.map(facts)} /></div>
       ${may('admin') && html`<${Invitations} />`}
       <${Hooks} nodes=${nodes} /><${Sinks} nodes=${nodes} />
     </section>`;
@@ -114,7 +118,7 @@ function MemberBox({ node }) {
 
 /** @param {Member} node */
 function facts(node) {
-  const { name, reachable, version, memory, flush_ms, hosts, hooks, certificate_expires_at: end, web_url } = node;
+  const { name, reachable, version, memory, flush_ms, hosts, leases, hooks, certificate_expires_at: end, web_url } = node;
   const size = (/** @type {number} */ bytes) => (bytes < 2 ** 30 ? `${Math.ceil(bytes / 2 ** 20)} MiB` : `${(bytes / 2 ** 30).toFixed(1)} GiB`);
   const share = memory?.limit_bytes && { width: `${Math.max(2, (100 * memory.needed_bytes) / memory.limit_bytes)}%` };
   const failed = hooks.filter(hasFailed).length;
@@ -123,6 +127,7 @@ function facts(node) {
     memory && html`${share && html`<span class="meter" aria-hidden="true"><i style=${share} /></span>`}${size(memory.needed_bytes)}${memory.limit_bytes && ` of ${size(memory.limit_bytes)}`}`,
     flush_ms === undefined ? '–' : `${flush_ms || '<1'} ms`,
     grouped(hosts),
+    leases && (leases.problem ? html`<${State} tone="warn">Failed<//>` : leases.own ? `${grouped(leases.own)} from ${listed(leases.sources.map((it) => SOURCES[it] ?? it)) || 'before its restart'}` : 'None'),
     hooks.length ? html`<${State} tone=${failed ? 'warn' : 'ok'}>${failed || hooks.length} of ${hooks.length}${failed > 0 && ' failed'}<//>` : 'None',
     end && (Date.parse(end) > Date.now() ? `Valid for ${remaining(end)}` : html`<${State} tone="bad">Expired<//>`),
   ];
@@ -229,6 +234,9 @@ function Remove({ name }) {
       ${isLastSpare && html`<${Check} form=${form} name="without_spare" label="Remove it, although no voter may fail afterwards" />`}
     <//>`;
 }
+
+/** @type {Record<string, string>} */
+const SOURCES = { kea: 'Kea', isc: 'ISC DHCP', adguard: 'AdGuard Home', container: 'containers' };
 
 /** @type {Record<string, [Tone, string]>} */
 const RESOLVER = { right: ['ok', 'Correct'], checking: ['wait', 'Checking'], wrong: ['warn', 'Wrong'] };

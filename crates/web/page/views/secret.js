@@ -1,4 +1,4 @@
-// A secret that is shown once: an invitation, a token, or a link that sets a password.
+// A text to copy: an invitation, a token, a link that sets a password, or the reservation of an address.
 
 import { useEffect, useState } from 'preact/hooks';
 import { call } from '../api.js';

@@ -1,4 +1,4 @@
-//! Server-sent events: changes, the status and the failover names.
+//! Server-sent events: changes, the status, the failover names and the leases.
 //!
 //! A stream holds a position in the history and no queue. It reads only this node, so it goes on without a majority.
 
@@ -38,8 +38,9 @@ const COMMENT_INTERVAL: Duration = Duration::from_secs(15);
 
 /// Stream changes and the status
 ///
-/// `change` has an element of `/changes`, and its revision as the id. `status` has `/cluster`, and `failover` has
-/// `/failover`. `reset` says that changes are missing, because the history no longer reaches back.
+/// `change` has an element of `/changes`, and its revision as the id. `status` has `/cluster`, `failover` has
+/// `/failover`, and `leases` has `/leases` without `mac`. `reset` says that changes are missing, because the history no
+/// longer reaches back.
 #[utoipa::path(get, path = "/events", tag = "stream", params(EventOptions),
     responses((status = 200, description = "Server-sent events.", body = String, content_type = "text/event-stream")))]
 pub(crate) async fn events(
@@ -51,7 +52,7 @@ pub(crate) async fn events(
         .map(|id| parsed("Last-Event-ID", &id))
         .transpose()?
         .or(after);
-    let Some([status, failover]) = call.app.live.subscribe(STREAMS_MAX) else {
+    let Some([status, failover, leases]) = call.app.live.subscribe(STREAMS_MAX) else {
         let message = format!("this node has {STREAMS_MAX} open event streams");
         return Err(ApiError::of(Refusal::TOO_MANY_STREAMS, message));
     };
@@ -66,6 +67,7 @@ pub(crate) async fn events(
         partial: None,
         status,
         failover,
+        leases,
         ready,
     };
     let events = stream::unfold(reader, |mut reader| async move {
@@ -88,6 +90,7 @@ struct Reader {
     partial: Option<ReceivedChange>,
     status: Receiver<Shared>,
     failover: Receiver<Shared>,
+    leases: Receiver<Shared>,
     /// The events of the last message.
     ready: VecDeque<Event>,
 }
@@ -118,6 +121,7 @@ impl Reader {
                 },
                 Ok(()) = self.status.changed() => self.ready.extend(shared("status", &mut self.status)),
                 Ok(()) = self.failover.changed() => self.ready.extend(shared("failover", &mut self.failover)),
+                Ok(()) = self.leases.changed() => self.ready.extend(shared("leases", &mut self.leases)),
             }
         }
     }

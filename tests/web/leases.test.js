@@ -1,0 +1,29 @@
+// Leases in Names and Nodes.
+
+import assert from 'node:assert/strict';
+import { button, field, open, row, scenario, screenshot, sees, signIn } from './browser.js';
+import { addHost, hostsNamed, writeLeases } from './cluster.js';
+
+scenario('a lease appears and is kept, and the name of a device stays text', async ({ page }) => {
+  await addHost('dhcp-printer.lan', '10.8.0.2');
+  await signIn(page);
+  await field(page, 'Search names').fill('10.8.0.0/24');
+  writeLeases('n2', { 'dhcp-phone': '10.8.0.21', 'dhcp-printer': '10.8.0.22', '<img/src=x>': '10.8.0.23' });
+  await sees(row(page, 'dhcp-phone.lan'), /Lease from n2, ends/);
+  await sees(row(page, 'dhcp-printer.lan'), 'Overrides a lease for 10.8.0.22');
+  await page.getByRole('button', { name: /^DHCP/ }).click();
+  await sees(row(page, 'dhcp-printer.lan'), /Not used: a record has this name/);
+  assert.equal(await page.getByRole('button', { name: /^Keep/ }).count(), 1);
+
+  await button(page, 'Keep dhcp-phone.lan').click();
+  await sees(page.getByRole('dialog'), 'dhcp-host=02:00:00:00:00:10,10.8.0.21');
+  await screenshot(page, 'kept');
+  assert.equal((await hostsNamed('dhcp-phone.lan'))[0].ip_address, '10.8.0.21');
+  await page.keyboard.press('Escape');
+  await row(page, 'dhcp-phone.lan').waitFor({ state: 'detached' });
+
+  await open(page, 'nodes');
+  await sees(row(page, 'n2'), /\d from dnsmasq/);
+  await sees(page, '<img/src=x>');
+  assert.equal(await page.locator('img').count(), 0);
+});
