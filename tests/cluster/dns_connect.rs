@@ -14,7 +14,8 @@ const UNDO: &str = "router-hosts dns connect --undo -f table";
 const LINES: &str = "/etc/dnsmasq.d/router-hosts-connect.conf";
 
 /// Removes the block of `cluster init`, which has `[leases]`. Nodes from earlier versions lack it.
-const AS_UPGRADED: &str = r"sed -zi 's/\n# BEGIN router-hosts dns connect.*//' /etc/router-hosts/node.toml";
+const AS_UPGRADED: &str =
+    r"sed -zi 's/\n# BEGIN router-hosts dns connect.*//' /etc/router-hosts/node.toml";
 
 const SECOND_FILE: &str = "/run/router-hosts-leases/hosts";
 
@@ -58,7 +59,9 @@ printf 'lease 192.168.1.120 {\n  ends never;\n  binding state active;\n  client-
 /// Waits until the resolver answers the name of [`LEASE`] in this domain.
 #[track_caller]
 fn serves_leases(machine: &Machine, domain: &str) {
-    machine.until(&format!("dig @127.0.0.1 +short laptop.{domain} | grep -x 192.168.1.120"));
+    machine.until(&format!(
+        "dig @127.0.0.1 +short laptop.{domain} | grep -x 192.168.1.120"
+    ));
 }
 
 #[track_caller]
@@ -140,7 +143,9 @@ fn dnsmasq_is_connected_once_and_disconnected_completely() {
         (before, "dnsmasq router-hosts".into())
     );
     has(&machine.run(UNDO), &["has added nothing"]);
-    machine.run(&format!("router-hosts host get tv.lan; test ! -e {SECOND_FILE}"));
+    machine.run(&format!(
+        "router-hosts host get tv.lan; test ! -e {SECOND_FILE}"
+    ));
 }
 
 #[test]
@@ -231,7 +236,9 @@ fn the_setup_asks_in_a_terminal_and_flags_answer_for_scripts() {
         &format!("{INIT} --connect"),
         &["no such resolver", "the node is set up"],
     );
-    machine.run(&format!("{leave}; {LEASE}; echo domain=home.arpa >/etc/dnsmasq.conf; systemctl restart dnsmasq"));
+    machine.run(&format!(
+        "{leave}; {LEASE}; echo domain=home.arpa >/etc/dnsmasq.conf; systemctl restart dnsmasq"
+    ));
     let typed = |keys: &str| format!("printf '{keys}' | script -qec '{INIT}' /dev/null");
     let question = "dnsmasq runs here. Connect it? It restarts once. [Y/n]";
     for (command, words, is_connected) in [

@@ -50,38 +50,60 @@ fn a_lease_of_one_node_is_listed_and_kept_through_another() {
     assert_eq!(events.next("leases").1[1], phone);
     wait_for("a viewer sees the lease", || {
         let seen = viewer.get("/leases?name=phone").json(200);
-        (seen == json!([phone])).then_some(()).ok_or(seen.to_string())
+        (seen == json!([phone]))
+            .then_some(())
+            .ok_or(seen.to_string())
     });
     phone["mac"] = "02:00:00:00:00:01".into();
     assert_eq!(cli.run(&["lease", "list", "Phone"]).json(), json!([phone]));
-    assert_eq!(web.get("/leases").json(200), cli.run(&["lease", "list"]).json());
+    assert_eq!(
+        web.get("/leases").json(200),
+        cli.run(&["lease", "list"]).json()
+    );
 
-    let shown = ["lease list", "host list", "host get phone.lan", "status"].map(|line| cli.on_terminal(line));
+    let shown = ["lease list", "host list", "host get phone.lan", "status"]
+        .map(|line| cli.on_terminal(line));
     has(&shown[0], &["tablet.lan", "forbidden name", "10.0.0.7"]);
     has(&shown[1], &["2 more names come from DHCP"]);
     has(&shown[2], &["phone.lan is a lease for 10.0.0.21 from n1"]);
     has(&shown[3], &["LEASES", ", dnsmasq", "none found"]);
     assert!(!shown.concat().contains('\x1b'), "{shown:?}");
     let for_scripts = cli.run(&["host", "list"]);
-    assert_eq!((for_scripts.json()[1].is_null(), &*for_scripts.stderr), (true, ""));
+    assert_eq!(
+        (for_scripts.json()[1].is_null(), &*for_scripts.stderr),
+        (true, "")
+    );
 
     cli.run(&["lease", "keep", "tv.lan"]).refused(4, "NO_LEASE");
     for name in ["wpad", "nas.lan"] {
-        cli.run(&["lease", "keep", name]).refused(3, "LEASE_NOT_USED");
+        cli.run(&["lease", "keep", name])
+            .refused(3, "LEASE_NOT_USED");
     }
     let reservation = "on n1:\n  dhcp-host=02:00:00:00:00:01,10.0.0.21\n";
     let kept = cli.on_terminal("lease keep phone --wait");
-    has(&kept, &["added phone.lan 10.0.0.21 at revision", reservation]);
+    has(
+        &kept,
+        &["added phone.lan 10.0.0.21 at revision", reservation],
+    );
     has(&cluster.file("n1"), &["phone.lan"]);
     until_line(&cluster, " phone.lan", false);
-    has(&cli.on_terminal("lease keep phone.lan"), &["no change", reservation]);
+    has(
+        &cli.on_terminal("lease keep phone.lan"),
+        &["no change", reservation],
+    );
 
     let keep = |name| web.call("POST", &format!("/leases/{name}/keep"), &[]);
     keep("nas.lan").refused(409, "LEASE_NOT_USED");
     keep("tv.lan").refused(404, "NO_LEASE");
     let (first, second) = (keep("tablet.lan").json(201), keep("tablet.lan").json(200));
-    assert_eq!((&first["changed"], &second["changed"]), (&json!(true), &json!(false)));
-    assert_eq!(first["reservation"]["lines"], json!(["dhcp-host=02:00:00:00:00:02,10.0.0.22"]));
+    assert_eq!(
+        (&first["changed"], &second["changed"]),
+        (&json!(true), &json!(false))
+    );
+    assert_eq!(
+        first["reservation"]["lines"],
+        json!(["dhcp-host=02:00:00:00:00:02,10.0.0.22"])
+    );
     assert_eq!(cli.get("tablet.lan").json()["id"], first["id"]);
 
     // One of two nodes is no majority.
@@ -94,7 +116,11 @@ fn the_example_household_has_leases() {
     let cluster = Cluster::started(1, "", &["--example"]);
     wait_for("a host overrides one of five leases", || {
         let leases = cluster.via("n1").run(&["lease", "list"]).json();
-        let used = leases.as_array().unwrap().iter().map(|lease| lease["used"] == true);
+        let used = leases
+            .as_array()
+            .unwrap()
+            .iter()
+            .map(|lease| lease["used"] == true);
         let is_right = used.eq([true, true, false, true, true]);
         is_right.then_some(()).ok_or(leases.to_string())
     });

@@ -54,7 +54,10 @@ impl Client {
             let request = request(message.clone(), None, attempt)?;
             Service::new(channel).list_leases(request).await
         };
-        Ok(self.read("list the leases", limit, call).await?.into_inner())
+        Ok(self
+            .read("list the leases", limit, call)
+            .await?
+            .into_inner())
     }
 }
 

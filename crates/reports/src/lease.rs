@@ -107,7 +107,10 @@ impl Lease {
     /// # Errors
     /// The lease is not used: as a host, it would get a name that the rules deny it.
     pub fn host(&self) -> Result<NewHost, Failure> {
-        match (Address::parse(&self.ip_address), Hostname::parse(&self.name)) {
+        match (
+            Address::parse(&self.ip_address),
+            Hostname::parse(&self.name),
+        ) {
             (Ok(address), Ok(name)) if self.used => Ok(NewHost::new(address, name)),
             _ => {
                 let note = self.note.as_deref().unwrap_or("not used");
@@ -166,7 +169,16 @@ impl Report for Leases {
     }
 
     fn csv(&self) -> Vec<Vec<String>> {
-        let fields = ["name", "ip_address", "node", "source", "ends_at", "used", "note", "mac"];
+        let fields = [
+            "name",
+            "ip_address",
+            "node",
+            "source",
+            "ends_at",
+            "used",
+            "note",
+            "mac",
+        ];
         records(&fields, &self.leases)
     }
 }

@@ -49,7 +49,8 @@ const FAST_TIME: Duration = Duration::from_secs(5);
 impl Live {
     /// The status, the failover names and the leases, beginning with the last ones; `None` if `streams_max` others have them.
     pub(crate) fn subscribe(&self, streams_max: usize) -> Option<[watch::Receiver<Shared>; 3]> {
-        let mut receivers = [&self.status, &self.failover, &self.leases].map(watch::Sender::subscribe);
+        let mut receivers =
+            [&self.status, &self.failover, &self.leases].map(watch::Sender::subscribe);
         if self.status.receiver_count() > streams_max {
             return None;
         }
@@ -148,7 +149,8 @@ async fn leases(live: &Live, services: Services, version: &mut u64) {
         Ok(answer) => {
             *version = answer.version;
             let leases: Vec<_> = answer.leases.into_iter().map(Lease::from).collect();
-            live.leases.send_replace(Some(json_line(&leases).trim_end().into()));
+            live.leases
+                .send_replace(Some(json_line(&leases).trim_end().into()));
         }
         Err(status) => tracing::debug!(%status, "no leases for the event streams"),
     }

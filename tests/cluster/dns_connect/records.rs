@@ -1,8 +1,8 @@
 //! The steps with which wildcards and other records reach a real dnsmasq and a real Unbound.
 
 use super::{
-    ADD, APPLY, AS_UPGRADED, FILES, INIT, LINES, Machine, UNDO, follows_changes, has, serves_wildcards,
-    with_dnsmasq,
+    ADD, APPLY, AS_UPGRADED, FILES, INIT, LINES, Machine, UNDO, follows_changes, has,
+    serves_wildcards, with_dnsmasq,
 };
 
 const SERVERS: &str = "/etc/dnsmasq.router-hosts";

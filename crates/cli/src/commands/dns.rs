@@ -41,7 +41,9 @@ pub(super) async fn connect(arguments: &Connect, output: &Output) -> Result<(), 
     if arguments.undo {
         let undone = undo(&node).await?;
         // The dnsmasq of OpenWrt would go on reading a second file that no node writes any more.
-        let has_second_file = load(&node.path)?.leases.is_some_and(|leases| leases.path.is_some());
+        let has_second_file = load(&node.path)?
+            .leases
+            .is_some_and(|leases| leases.path.is_some());
         if !has_second_file && withdraw_leases(&node.config)? && Kind::OpenWrt.runs() {
             reload_resolver(&node.config, &node.config.name, output).await?;
         }

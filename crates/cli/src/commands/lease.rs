@@ -50,14 +50,15 @@ async fn keep(
     // A repeated command finds its host, which has displaced the lease.
     let query = format!("ip:{}", lease.ip_address);
     let Answer { value, revision } = client.search_hosts(&query, View::default()).await?;
-    let (outcome, host, warnings, revision) = match value.into_iter().find(|host| lease.is_kept_by(host)) {
-        Some(host) => (Outcome::Unchanged, host, Vec::new(), revision),
-        None => {
-            let added = client.add_host(&lease.host()?, &request.key).await?;
-            let ChangedHost { host, warnings } = added.value;
-            (Outcome::Added, host, warnings, added.revision)
-        }
-    };
+    let (outcome, host, warnings, revision) =
+        match value.into_iter().find(|host| lease.is_kept_by(host)) {
+            Some(host) => (Outcome::Unchanged, host, Vec::new(), revision),
+            None => {
+                let added = client.add_host(&lease.host()?, &request.key).await?;
+                let ChangedHost { host, warnings } = added.value;
+                (Outcome::Added, host, warnings, added.revision)
+            }
+        };
     for warning in &warnings {
         output.note(&harmless(&format!("warning: {warning}")));
     }
@@ -80,7 +81,9 @@ pub(super) async fn note_count(client: &mut Client, output: &Output) {
         1 => "1 more name comes".to_owned(),
         count => format!("{count} more names come"),
     };
-    output.note(&format!("{names} from DHCP or containers: `router-hosts lease list`"));
+    output.note(&format!(
+        "{names} from DHCP or containers: `router-hosts lease list`"
+    ));
 }
 
 /// Tells a person that the name of a missing host is a lease.

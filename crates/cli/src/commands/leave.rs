@@ -244,7 +244,11 @@ async fn withdraw_names(
 
 /// Deletes the second file, which has the names of DHCP devices. Returns whether there was one.
 pub(super) fn withdraw_leases(config: &Config) -> Result<bool, Failure> {
-    let Some(file) = config.leases.as_ref().and_then(|leases| leases.path.as_ref()) else {
+    let Some(file) = config
+        .leases
+        .as_ref()
+        .and_then(|leases| leases.path.as_ref())
+    else {
         return Ok(false);
     };
     match fs::remove_file(file) {
@@ -255,7 +259,11 @@ pub(super) fn withdraw_leases(config: &Config) -> Result<bool, Failure> {
 }
 
 /// Runs the hooks that tell the resolver that names are gone. A hook that fails is a warning.
-pub(super) async fn reload_resolver(config: &Config, name: &str, output: &Output) -> Result<(), Failure> {
+pub(super) async fn reload_resolver(
+    config: &Config,
+    name: &str,
+    output: &Output,
+) -> Result<(), Failure> {
     let file = &config.hosts_path;
     let file = path::absolute(file).map_err(|cause| unusable(file, &cause))?;
     for hook in config

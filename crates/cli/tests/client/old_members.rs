@@ -35,7 +35,9 @@ fn an_older_node_fails_the_commands_for_leases_and_gives_no_hints() {
     for line in ["lease list -f json", "lease keep phone.lan -f json"] {
         bench.run(line).refused(1, "UNIMPLEMENTED");
     }
-    let config = bench.place.configure(std::slice::from_ref(&bench.node.address));
+    let config = bench
+        .place
+        .configure(std::slice::from_ref(&bench.node.address));
     for (line, end) in [("host list", "status 0"), ("host get tv.lan", "status 4")] {
         let Some(seen) = on_terminal(&config, line, &[], "") else {
             return;

@@ -87,7 +87,8 @@ pub const STAGED_AT: FailureReason = row(
     "omit it, or unset ROUTER_HOSTS_SESSION and omit --session",
 );
 /// No lease has this name.
-pub const NO_LEASE: FailureReason = row("NO_LEASE", Exit::NotFound, "see `router-hosts lease list`");
+pub const NO_LEASE: FailureReason =
+    row("NO_LEASE", Exit::NotFound, "see `router-hosts lease list`");
 /// The rules for names deny a lease its name.
 pub const LEASE_NOT_USED: FailureReason = row(
     "LEASE_NOT_USED",

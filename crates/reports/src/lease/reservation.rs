@@ -41,11 +41,15 @@ impl Reservation {
             "dnsmasq" => ("in dnsmasq", vec![format!("dhcp-host={mac},{ip}")]),
             "kea" => (
                 "in the \"reservations\" of its subnet in Kea",
-                vec![format!(r#"{{ "hw-address": "{mac}", "ip-address": "{ip}" }}"#)],
+                vec![format!(
+                    r#"{{ "hw-address": "{mac}", "ip-address": "{ip}" }}"#
+                )],
             ),
             "isc" => (
                 "in dhcpd.conf (which must not have it in a range)",
-                vec![format!("host {name} {{ hardware ethernet {mac}; fixed-address {ip}; }}")],
+                vec![format!(
+                    "host {name} {{ hardware ethernet {mac}; fixed-address {ip}; }}"
+                )],
             ),
             "adguard" => (
                 "as a static lease in the DHCP settings of AdGuard Home",

@@ -74,8 +74,14 @@ fn each_server_has_its_reservation() {
     };
     for (source, expected) in [
         ("dnsmasq", "dhcp-host=M,192.168.1.120"),
-        ("kea", r#"{ "hw-address": "M", "ip-address": "192.168.1.120" }"#),
-        ("isc", "host phone.lan { hardware ethernet M; fixed-address 192.168.1.120; }"),
+        (
+            "kea",
+            r#"{ "hw-address": "M", "ip-address": "192.168.1.120" }"#,
+        ),
+        (
+            "isc",
+            "host phone.lan { hardware ethernet M; fixed-address 192.168.1.120; }",
+        ),
         ("adguard", "M 192.168.1.120 phone"),
     ] {
         assert_eq!(lines(source, false, false).unwrap(), expected);

@@ -41,8 +41,12 @@ pub(super) fn write_leases(layout: &Layout) -> Result<(), Failure> {
     for (index, member) in members.iter().enumerate() {
         let path = layout.leases(member);
         let cannot = |cause| {
-            io_failure(reasons::IMPORT, &format!("cannot use {}", path.display()), &cause)
-                .hint("omit --example")
+            io_failure(
+                reasons::IMPORT,
+                &format!("cannot use {}", path.display()),
+                &cause,
+            )
+            .hint("omit --example")
         };
         let old = fs::read_to_string(&path).map_err(cannot)?;
         let others = old.lines().filter(|line| !line.contains(MAC));

@@ -31,7 +31,9 @@ pub(crate) async fn list_leases(
     call: Call,
     Query(LeaseOptions { name }): Query<LeaseOptions>,
 ) -> Result<Reply, ApiError> {
-    let name = name.map(|name| parsed::<Hostname>("name", &name)).transpose()?;
+    let name = name
+        .map(|name| parsed::<Hostname>("name", &name))
+        .transpose()?;
     Ok(Reply::json(&named(&call, name.as_ref()).await?))
 }
 
@@ -57,7 +59,10 @@ pub(crate) async fn keep_lease(
         }
     };
     let added = Changed {
-        warnings: warnings.into_iter().map(|warning| warning.message).collect(),
+        warnings: warnings
+            .into_iter()
+            .map(|warning| warning.message)
+            .collect(),
         ..Changed::new(outcome, (&kept).into(), call.commit(&answer, wait).await?)
     };
     let reply = Reply::json(&Kept::new(added, &lease));

@@ -48,7 +48,11 @@ pub(super) enum Step {
     /// A table for the block.
     Table { text: String, what: String },
     /// A new value in a table of the block.
-    Key { table: &'static str, key: &'static str, value: String },
+    Key {
+        table: &'static str,
+        key: &'static str,
+        value: String,
+    },
     /// An empty [`SERVERS_FILE`], which the node fills.
     ServersFile,
     /// Clauses for Unbound.

@@ -35,14 +35,20 @@ pub(super) fn no_file_on_disk(hosts: &Path) -> Option<Key> {
 }
 
 fn is_in_memory(path: &Path) -> bool {
-    ["/tmp", "/run", "/var/run"].iter().any(|top| path.starts_with(top))
+    ["/tmp", "/run", "/var/run"]
+        .iter()
+        .any(|top| path.starts_with(top))
 }
 
 /// The keys in which a dnsmasq with these settings differs from the defaults.
 pub(super) fn keys_for(dnsmasq: &Settings) -> Vec<Key> {
     // A domain with a range is that of one network only.
-    let general = dnsmasq.values("domain").filter(|value| !value.contains(','));
-    let domain = general.chain(dnsmasq.domains()).find_map(|domain| Hostname::parse(domain).ok());
+    let general = dnsmasq
+        .values("domain")
+        .filter(|value| !value.contains(','));
+    let domain = general
+        .chain(dnsmasq.domains())
+        .find_map(|domain| Hostname::parse(domain).ok());
     let domain = domain.filter(|domain| domain.as_str() != "lan");
     let file = dnsmasq.values("dhcp-leasefile").last();
     let file = file.filter(|file| file.starts_with('/') && !LEASE_FILES.contains(file));
@@ -62,17 +68,28 @@ pub(in crate::commands) fn permit_reading(config: &Config) -> Result<(), Failure
 
 /// The missing groups of a service of systemd. It has no capabilities, so even as root it obeys the modes of files.
 pub(super) fn groups(config: &Config) -> Option<Step> {
-    let named = config.leases.as_ref().and_then(|leases| leases.files.clone());
+    let named = config
+        .leases
+        .as_ref()
+        .and_then(|leases| leases.files.clone());
     let files = named.unwrap_or_else(|| LEASE_FILES.iter().map(PathBuf::from).collect());
     let paths = files.iter().flat_map(|file| file.ancestors().take(2));
     let ids: BTreeSet<_> = paths.filter_map(needed_group).collect();
-    let (all, present) = (settings::text(Path::new("/etc/group")), settings::text(Path::new(DROP_IN)));
+    let (all, present) = (
+        settings::text(Path::new("/etc/group")),
+        settings::text(Path::new(DROP_IN)),
+    );
     let line = |name: &str| format!("SupplementaryGroups={name}");
     let names = ids.into_iter().map(|id| group_name(&all, id));
-    let names: Vec<_> = names.filter(|name| !present.lines().any(|other| other == line(name))).collect();
+    let names: Vec<_> = names
+        .filter(|name| !present.lines().any(|other| other == line(name)))
+        .collect();
     (!names.is_empty()).then(|| Step::Unit {
         lines: names.iter().map(|name| line(name)).collect(),
-        what: format!("the group {}, so the service reads the leases", names.join(" and ")),
+        what: format!(
+            "the group {}, so the service reads the leases",
+            names.join(" and ")
+        ),
     })
 }
 
@@ -87,8 +104,12 @@ fn needed_group(path: &Path) -> Option<u32> {
 /// The name of a group in a text in the format of group(5), or else its number.
 fn group_name(groups: &str, id: u32) -> String {
     let id = id.to_string();
-    let line = groups.lines().find(|line| line.split(':').nth(2) == Some(id.as_str()));
-    line.and_then(|line| line.split(':').next()).unwrap_or(&id).to_owned()
+    let line = groups
+        .lines()
+        .find(|line| line.split(':').nth(2) == Some(id.as_str()));
+    line.and_then(|line| line.split(':').next())
+        .unwrap_or(&id)
+        .to_owned()
 }
 
 #[cfg(test)]
@@ -100,9 +121,15 @@ mod tests {
         for (settings, keys) in [
             ("domain=lan\ndhcp-leasefile=/tmp/dhcp.leases", ""),
             ("domain=#", ""),
-            ("domain=guest,10.3.0.0/24\ndomain=Home.arpa", "domain = \"home.arpa\"\n"),
+            (
+                "domain=guest,10.3.0.0/24\ndomain=Home.arpa",
+                "domain = \"home.arpa\"\n",
+            ),
             ("domain=home,10.0.0.0/24,local", "domain = \"home\"\n"),
-            ("dhcp-leasefile=/mnt/usb/leases", "files = [\"/mnt/usb/leases\"]\n"),
+            (
+                "dhcp-leasefile=/mnt/usb/leases",
+                "files = [\"/mnt/usb/leases\"]\n",
+            ),
         ] {
             let found = keys_for(&Settings::of_file(settings));
             assert_eq!(table(&found), format!("[leases]\n{keys}"));

@@ -48,6 +48,9 @@ mod tests {
         let expected =
             "[node]\nlisten = 1\n[dns] # port\nlisten = []\n# own\nallow = []\n[web]\nlisten = 2\n";
         assert_eq!(with_key(config, "dns", "listen", "[]"), expected);
-        assert_eq!(with_key("[dns]\n", "dns", "zones", "[]"), "[dns]\nzones = []\n");
+        assert_eq!(
+            with_key("[dns]\n", "dns", "zones", "[]"),
+            "[dns]\nzones = []\n"
+        );
     }
 }

@@ -94,7 +94,10 @@ impl Plan {
         let lines = may_write_hosts(Path::new(DIRECTORY));
         let mut lines: Vec<_> = lines.lines().map(str::to_owned).collect();
         if owner.uid() != 0 {
-            lines.push(format!("ExecStartPre=-+/bin/chown {} {DIRECTORY}", owner.uid()));
+            lines.push(format!(
+                "ExecStartPre=-+/bin/chown {} {DIRECTORY}",
+                owner.uid()
+            ));
         }
         let what = format!("lets the service write in {DIRECTORY}");
         self.steps.push(Step::Unit { lines, what });

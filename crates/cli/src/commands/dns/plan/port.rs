@@ -122,7 +122,11 @@ impl Plan {
         let changed = new.keys().filter(|key| !old.keys().any(|old| old == *key));
         if Additions::read(&node.path)?.table("dns").is_some() {
             return Ok(changed
-                .map(|(key, value)| Step::Key { table: "dns", key, value })
+                .map(|(key, value)| Step::Key {
+                    table: "dns",
+                    key,
+                    value,
+                })
                 .collect());
         }
         let path = node.path.display();
