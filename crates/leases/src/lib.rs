@@ -22,6 +22,8 @@ mod notes;
 mod own;
 mod route;
 mod table;
+#[cfg(test)]
+mod tests;
 mod time;
 mod warnings;
 
