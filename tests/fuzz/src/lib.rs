@@ -13,6 +13,7 @@ pub mod block;
 pub mod certificate;
 pub mod checks;
 pub mod client_config;
+pub mod containers;
 pub mod csv;
 pub mod decide_apply;
 pub mod dns_answer;
@@ -23,6 +24,7 @@ mod generators;
 pub mod hosts_file;
 pub mod join_token;
 pub mod json;
+pub mod lease_files;
 pub mod log_segments;
 pub mod migrate;
 pub mod names;
@@ -33,6 +35,7 @@ pub mod record_data;
 pub mod records;
 pub mod resolver;
 mod round_trip;
+pub mod routes;
 pub mod sessions;
 pub mod snapshot;
 pub mod status_line;
@@ -53,6 +56,7 @@ pub const TARGETS: &[Target] = &[
     target("certificate", certificate::run),
     target("checks", checks::run),
     target("client_config", client_config::run),
+    target("containers", containers::run),
     target("csv", csv::run),
     target("decide_apply", decide_apply::run),
     target("dns_answer", dns_answer::run),
@@ -62,6 +66,7 @@ pub const TARGETS: &[Target] = &[
     target("hosts_file", hosts_file::run),
     target("join_token", join_token::run),
     target("json", json::run),
+    target("lease_files", lease_files::run),
     target("log_segments", log_segments::run),
     target("migrate", migrate::run),
     target("names", names::run),
@@ -71,6 +76,7 @@ pub const TARGETS: &[Target] = &[
     target("record_data", record_data::run),
     target("records", records::run),
     target("resolver", resolver::run),
+    target("routes", routes::run),
     target("sessions", sessions::run),
     target("snapshot", snapshot::run),
     target("status_line", status_line::run),
