@@ -23,6 +23,7 @@ mod import_effects;
 mod imports;
 mod joining;
 mod leadership;
+mod leases;
 mod membership;
 mod memory;
 mod mixed_versions;

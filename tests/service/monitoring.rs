@@ -1,5 +1,6 @@
 //! Health checks and metrics: what they say while nodes, files and hooks fail.
 
+use crate::leases;
 use crate::probes::support::{PRIMARY, set};
 use crate::support::{
     Cluster, EDITOR, add, added, address, health_address, in_time, rename_last_host, text, until,
@@ -112,14 +113,20 @@ async fn every_metric_changes_with_what_it_measures() {
          [[hooks.on_success]]\nname = \"reload\"\ncommand = \"test ! -e {}\"\n",
         broken.display()
     ));
+    cluster.configure(leases::TABLE);
     for id in 1..=3 {
         fs::write(cluster.hosts_file(id), "127.0.0.1 localhost\n").unwrap();
+        leases::write(&cluster, id, "");
     }
     let mut cluster = started(cluster, 3).await;
     let leader = cluster.leader().await;
     let followers = cluster.others(leader);
     let mut seen = Seen::default();
     seen.add(&cluster, &[1, 2, 3]).await;
+
+    let devices = leases::line("phone", 101) + &leases::line("wpad", 102);
+    leases::write(&cluster, leader, &devices);
+    seen.until(&cluster, leader, "router_hosts_leases_skipped", |value| value == 1.0).await;
 
     // A target refuses its probes. The other one is outside of the allowed networks, and counts as up.
     set(&cluster, leader, &[PRIMARY, "192.0.2.1"]).await;

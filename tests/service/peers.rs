@@ -12,7 +12,7 @@ use proto::peer::peer_service_client::PeerServiceClient;
 use proto::peer::{
     AuthorityKey, Envelope, FetchAuthorityRequest, FetchSnapshotRequest, ForwardHead,
     ForwardRequest, Reply, Route, StatusPeer, UseVoteFolderRequest, WaitPublishedPeer,
-    WatchChecksRequest,
+    ShareLeasesRequest, WatchChecksRequest,
 };
 use raft_store::raft::{AppendEntriesRequest, AppendEntriesResponse, RaftVote};
 use raft_store::record::{
@@ -517,6 +517,10 @@ async fn call_all(
     let checks = WatchChecksRequest {
         route: route.clone(),
     };
+    let leases = ShareLeasesRequest {
+        route: route.clone(),
+        ..Default::default()
+    };
     vec![
         ("append", appended(client, [envelope()]).await.map(drop)),
         ("vote", done(client.vote(envelope()).await)),
@@ -547,6 +551,7 @@ async fn call_all(
             done(client.use_vote_folder(folder).await),
         ),
         ("watch_checks", done(client.watch_checks(checks).await)),
+        ("share_leases", done(client.share_leases(leases).await)),
         ("prepare", done(client.prepare(envelope()).await)),
     ]
 }

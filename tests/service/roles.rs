@@ -21,10 +21,12 @@ use proto::history::{
 };
 use proto::join::join_service_client::JoinServiceClient;
 use proto::join::{self, EnrolRequest, GreetRequest};
+use proto::leases::ListLeasesRequest;
+use proto::leases::lease_service_client::LeaseServiceClient;
 use proto::peer::peer_service_client::PeerServiceClient;
 use proto::peer::{
     AuthorityKey, Envelope, FetchAuthorityRequest, FetchSnapshotRequest, ForwardRequest,
-    StatusPeer, UseVoteFolderRequest, WaitPublishedPeer, WatchChecksRequest,
+    ShareLeasesRequest, StatusPeer, UseVoteFolderRequest, WaitPublishedPeer, WatchChecksRequest,
 };
 use proto::session::session_service_client::SessionServiceClient;
 use proto::session::{
@@ -41,7 +43,7 @@ use tonic_reflection::pb::v1::server_reflection_client::ServerReflectionClient;
 use tonic_reflection::pb::v1alpha::server_reflection_client as v1alpha;
 
 /// Methods for reading.
-const READS: [&str; 18] = [
+const READS: [&str; 19] = [
     "get",
     "list",
     "search",
@@ -60,6 +62,7 @@ const READS: [&str; 18] = [
     "renew",
     "discover",
     "get_web_root",
+    "list_leases",
 ];
 const WRITES: [&str; 17] = [
     "undo",
@@ -94,7 +97,7 @@ const MANAGES: [&str; 12] = [
     "change_login",
     "cancel_invitation",
 ];
-const PEERS: [&str; 19] = [
+const PEERS: [&str; 20] = [
     "peer append",
     "peer vote",
     "peer pre_vote",
@@ -110,6 +113,7 @@ const PEERS: [&str; 19] = [
     "peer fetch_authority",
     "peer use_vote_folder",
     "peer watch_checks",
+    "peer share_leases",
     "list_seen",
     "forwarded greet",
     "forwarded enrol",
@@ -171,6 +175,7 @@ pub(crate) async fn call_all(channel: Channel) -> BTreeMap<&'static str, Result<
     let mut sessions = SessionServiceClient::new(channel.clone());
     let mut certificates = CertificateServiceClient::new(channel.clone());
     let mut access = AccessServiceClient::new(channel.clone());
+    let mut leases = LeaseServiceClient::new(channel.clone());
     let mut join = JoinServiceClient::new(channel.clone());
     let mut probes = HealthClient::new(channel.clone());
     let mut reflection = ServerReflectionClient::new(channel.clone());
@@ -460,6 +465,8 @@ pub(crate) async fn call_all(channel: Channel) -> BTreeMap<&'static str, Result<
             "peer watch_checks",
             done(peer.watch_checks(WatchChecksRequest::default()).await),
         ),
+        ("peer share_leases", done(peer.share_leases(ShareLeasesRequest::default()).await)),
+        ("list_leases", done(leases.list_leases(ListLeasesRequest::default()).await)),
         ("forwarded greet", done(join.greet(GreetRequest {}).await)),
         (
             "forwarded enrol",

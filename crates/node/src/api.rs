@@ -19,6 +19,7 @@ mod import;
 pub mod join;
 mod leader_calls;
 pub mod leader_proxy;
+pub(crate) mod leases;
 mod metadata;
 pub mod peer;
 mod read_view;

@@ -13,6 +13,7 @@ pub mod data_dir;
 mod dns;
 pub mod formation;
 pub mod join;
+pub mod leases;
 pub mod limits;
 pub mod logging;
 pub mod membership;

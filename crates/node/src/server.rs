@@ -14,6 +14,7 @@ mod error;
 mod failover;
 mod fetch;
 mod hosts_file;
+mod leases;
 mod members;
 mod monitoring;
 mod port;

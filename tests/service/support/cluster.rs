@@ -66,6 +66,8 @@ pub(crate) struct Cluster {
     memory: BTreeMap<u64, u64>,
     /// The sites of nodes.
     sites: BTreeMap<u64, String>,
+    /// Changes of the configurations of single nodes.
+    adjusted: BTreeMap<u64, fn(&mut Config)>,
     running: BTreeMap<u64, Running>,
 }
 
@@ -122,6 +124,7 @@ impl Cluster {
             ahead: None,
             memory: BTreeMap::new(),
             sites: BTreeMap::new(),
+            adjusted: BTreeMap::new(),
             running: BTreeMap::new(),
         };
         for id in 1..=size {
@@ -195,7 +198,7 @@ impl Cluster {
     }
 
     /// Starts all planned nodes and waits until they are ready.
-    async fn started(mut self) -> Self {
+    pub(crate) async fn started(mut self) -> Self {
         for id in 1..=self.size {
             self.start(id);
         }
@@ -305,7 +308,15 @@ impl Cluster {
         config.forms = !joined;
         config.is_witness = self.witness == Some(id);
         config.health = self.has_health.then(|| health_address(id));
+        if let Some(adjust) = self.adjusted.get(&id) {
+            adjust(&mut config);
+        }
         config
+    }
+
+    /// Changes the configuration of node `id`, from its next start on. It replaces an earlier change.
+    pub(crate) fn adjust(&mut self, id: u64, change: fn(&mut Config)) {
+        self.adjusted.insert(id, change);
     }
 
     /// Limits the memory of node `id`, from its next start on.

@@ -6,14 +6,14 @@ use super::{Peers, Purpose};
 use crate::forward::WriteRequest;
 use crate::{connect, limits};
 use bytes::Bytes;
-use futures::{Stream, TryStreamExt as _};
+use futures::{Stream, StreamExt as _, TryStreamExt as _};
 use hosts::Revision;
 use identity::issue::Authority;
 use proto::cluster;
 use proto::peer::peer_service_client::PeerServiceClient;
 use proto::peer::{
     AuthorityKey, CheckReport, Envelope, FetchAuthorityRequest, FetchSnapshotRequest, ForwardHead,
-    ForwardRequest, PeerStatus, Reply, StatusPeer, UseVoteFolderRequest, UseVoteFolderResponse,
+    ForwardRequest, LeaseHoldings, LeaseList, PeerStatus, Reply, ShareLeasesRequest, ShareLeasesResponse, StatusPeer, UseVoteFolderRequest, UseVoteFolderResponse,
     WaitPublishedPeer, WatchChecksRequest, use_vote_folder_request,
 };
 use rustls_pki_types::CertificateDer;
@@ -346,6 +346,35 @@ impl Peers {
         // This channel is open anyway, and clients cannot occupy it with waiting calls.
         let reports = self.call(id, Purpose::Calls, deadline, call).await?;
         Ok(reports.map_err(|status| CallError::Unanswered(describe(&status))))
+    }
+
+    /// Sends node `id` the `list` of this node's leases, and returns its whole answer; `None` if it shares no leases.
+    ///
+    /// # Errors
+    /// The node refuses, or does not answer.
+    pub async fn share_leases(
+        &self,
+        id: u64,
+        list: Option<LeaseList>,
+        holdings: LeaseHoldings,
+        deadline: Instant,
+    ) -> Result<Option<Vec<ShareLeasesResponse>>, CallError> {
+        let request = ShareLeasesRequest {
+            route: Some(self.route(id)),
+            list,
+            holdings: Some(holdings),
+        };
+        let call = |mut client: PeerServiceClient<Channel>, timeout| async move {
+            let answer = match client.share_leases(with_timeout(request, timeout)).await {
+                Err(status) if status.code() == Code::Unimplemented => None,
+                answer => {
+                    let messages = answer?.into_inner().take(limits::LEASE_LISTS_MAX + 1);
+                    Some(messages.try_collect::<Vec<_>>().await?)
+                }
+            };
+            Ok(tonic::Response::new(answer))
+        };
+        self.call(id, Purpose::Calls, deadline, call).await
     }
 
     /// Makes one call with a deadline, and records whether the peer answers.

@@ -38,6 +38,7 @@ pub(super) async fn page(node: &Node) -> String {
     let applied = node.sources.cluster.applied.borrow().clone();
     node.sources.checks.write(&mut page, &applied.projection);
     node.sources.dns.write(&mut page);
+    write_leases(&mut page, &own);
     write_hooks(&mut page, &node.sources.cluster.hooks.borrow());
     let end = node.sources.cluster.tls.borrow().not_after();
     page.gauge(
@@ -178,6 +179,16 @@ fn write_names(page: &mut Page, node: &Node, own: &NodeStatus) {
         "How long the resolver has answered a name differently from the hosts file.",
     )
     .value(wrong.unwrap_or_default().as_secs_f64());
+}
+
+fn write_leases(page: &mut Page, own: &NodeStatus) {
+    let leases = own.leases.clone().unwrap_or_default();
+    page.gauge("leases_own", "Leases with a name that this node has read.")
+        .value(leases.own)
+        .gauge("leases_used", "Leases of all nodes whose names this node uses.")
+        .value(leases.used)
+        .gauge("leases_skipped", "Leases of all nodes whose names it does not use.")
+        .value(leases.skipped);
 }
 
 fn write_hooks(page: &mut Page, reports: &[HookReport]) {

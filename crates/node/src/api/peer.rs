@@ -10,6 +10,7 @@ mod snapshots;
 use super::{auth, grpc_status, metadata};
 use crate::certificates::{AuthorityKeys, passes_to_wire};
 use crate::formation::Formation;
+use crate::leases::Leases;
 use crate::limits;
 use crate::membership::Membership;
 use crate::probes::Observers;
@@ -32,7 +33,7 @@ use proto::peer::peer_service_server::PeerService;
 use proto::peer::{
     AuthorityKey, CheckReport, Envelope, FetchAuthorityRequest, FetchSnapshotRequest, ForwardHead,
     ForwardRequest, KeepAuthorityResponse, PeerStatus, ReadIndexReply, Reply, RoundTrip,
-    StatusPeer, UseVoteFolderRequest, UseVoteFolderResponse, WaitPublishedPeer, WatchChecksRequest,
+    ShareLeasesRequest, ShareLeasesResponse, StatusPeer, UseVoteFolderRequest, UseVoteFolderResponse, WaitPublishedPeer, WatchChecksRequest,
 };
 use raft_store::blocking::{drop_on_thread, run_blocking};
 use raft_store::disk::Work;
@@ -91,6 +92,8 @@ pub struct PeerApi {
     pub keys: AuthorityKeys,
     /// Has the opinions of this node on the targets of checks.
     pub observers: Observers,
+    /// The names of DHCP devices; `None` without `[leases]`.
+    pub leases: Option<Arc<Leases>>,
     /// Cancelled when the node stops; ends all streams.
     pub closing: CancellationToken,
 }
@@ -407,6 +410,25 @@ impl PeerService for PeerApi {
         let reports = reports.map(|report| Ok(report.to_wire()));
         let closing = self.closing.clone().cancelled_owned();
         Ok(Response::new(reports.take_until(closing).boxed()))
+    }
+
+    type ShareLeasesStream = BoxStream<'static, Result<ShareLeasesResponse, Status>>;
+
+    async fn share_leases(
+        &self,
+        request: Request<ShareLeasesRequest>,
+    ) -> Result<Response<BoxStream<'static, Result<ShareLeasesResponse, Status>>>, Status> {
+        let from = auth::peer(&request)?;
+        self.check(from, request.get_ref().route.as_ref())?;
+        let Some(leases) = &self.leases else {
+            return Err(Status::unimplemented("this node has no table [leases]"));
+        };
+        // Without a lineage, the route says nothing about the cluster of the caller.
+        if self.cluster.peers.lineage().is_none() {
+            return Err(Status::failed_precondition("this node has no cluster yet"));
+        }
+        let answer = leases.answer(from, request.into_inner()).await?;
+        Ok(Response::new(stream::iter(answer).map(Ok).boxed()))
     }
 }
 

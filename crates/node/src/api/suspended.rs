@@ -35,7 +35,7 @@ use proto::metadata::{CALLER, KEY};
 use proto::peer::peer_service_server::PeerService;
 use proto::peer::{
     AuthorityKey, CheckReport, Envelope, FetchAuthorityRequest, FetchSnapshotRequest,
-    ForwardRequest, KeepAuthorityResponse, PeerStatus, ReadIndexReply, Reply, StatusPeer,
+    ForwardRequest, KeepAuthorityResponse, PeerStatus, ReadIndexReply, Reply, ShareLeasesRequest, ShareLeasesResponse, StatusPeer,
     UseVoteFolderRequest, UseVoteFolderResponse, WaitPublishedPeer, WatchChecksRequest,
 };
 use raft_store::raft::Member;
@@ -371,6 +371,15 @@ impl PeerService for SuspendedApi {
         &self,
         _: Request<WatchChecksRequest>,
     ) -> Result<Response<BoxStream<'static, Result<CheckReport, Status>>>, Status> {
+        Err(self.0.peer_refusal())
+    }
+
+    type ShareLeasesStream = BoxStream<'static, Result<ShareLeasesResponse, Status>>;
+
+    async fn share_leases(
+        &self,
+        _: Request<ShareLeasesRequest>,
+    ) -> Result<Response<BoxStream<'static, Result<ShareLeasesResponse, Status>>>, Status> {
         Err(self.0.peer_refusal())
     }
 }

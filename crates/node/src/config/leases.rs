@@ -54,13 +54,7 @@ pub struct ContainersConfig {
 }
 
 /// The usual places of lease files: dnsmasq on OpenWrt and on Debian, Pi-hole, Kea and ISC dhcpd.
-pub const LEASE_FILES: [&str; 5] = [
-    "/tmp/dhcp.leases",
-    "/var/lib/misc/dnsmasq.leases",
-    "/etc/pihole/dhcp.leases",
-    "/var/lib/kea/kea-leases4.csv",
-    "/var/lib/dhcp/dhcpd.leases",
-];
+pub const LEASE_FILES: [&str; 5] = leases::USUAL_FILES;
 
 const FILES_MAX: usize = 8;
 const NETWORKS_MAX: usize = 64;

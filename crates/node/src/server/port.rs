@@ -14,11 +14,13 @@ use crate::api::history::HistoryApi;
 use crate::api::hosts::{HostsApi, HostsParts};
 use crate::api::join::JoinApi;
 use crate::api::leader_proxy::LeaderProxy;
+use crate::api::leases::LeaseApi;
 use crate::api::peer::PeerApi;
 use crate::api::records::RecordApi;
 use crate::api::sessions::SessionApi;
 use crate::config::Config;
 use crate::join::{Enrolment, has_invitation};
+use crate::leases::Leases;
 use crate::limits;
 use crate::seams::Seams;
 use cluster::accept::{self, JoinEndpoint};
@@ -33,6 +35,7 @@ use proto::cluster::cluster_service_server::ClusterServiceServer;
 use proto::failover::failover_service_server::FailoverServiceServer;
 use proto::history::history_service_server::HistoryServiceServer;
 use proto::join::join_service_server::JoinServiceServer;
+use proto::leases::lease_service_server::LeaseServiceServer;
 use proto::peer::peer_service_server::PeerServiceServer;
 use proto::records::record_service_server::RecordServiceServer;
 use proto::session::session_service_server::SessionServiceServer;
@@ -133,10 +136,17 @@ impl Apis {
                 third_vote: Arc::clone(&core.third_vote),
                 keys: keys.clone(),
                 observers: checks.observers(),
+                leases: None,
                 closing: closing.clone(),
             },
             closing,
         }
+    }
+
+    /// Lets the services answer with `leases`.
+    pub(super) fn with_leases(mut self, leases: Option<Arc<Leases>>) -> Self {
+        self.peer.leases = leases;
+        self
     }
 
     /// The services for clients, which the port and the JSON API both call.
@@ -166,7 +176,11 @@ impl Apis {
             ca: self.cluster.enrolment.ca.clone(),
         })
         .max_decoding_message_size(limits::SMALL_REQUEST_BYTES_MAX);
+        let leases = LeaseApi(self.peer.leases.as_deref().map(Leases::shown));
+        let leases = LeaseServiceServer::new(leases)
+            .max_decoding_message_size(limits::SMALL_REQUEST_BYTES_MAX);
         Routes::new(hosts)
+            .add_service(leases)
             .add_service(access)
             .add_service(history)
             .add_service(sessions)

@@ -7,6 +7,7 @@
 use super::core::Core;
 use super::failover::Checks;
 use super::hosts_file::{self, HostsFile};
+use super::leases::LeaseParts;
 use super::port::Apis;
 use super::{
     Node, NodeError, NodeInternals, Serving, dns, members, monitoring, replication, resolver,
@@ -58,8 +59,9 @@ impl Node {
         let enrolment = members::build(&core, &config, &seams);
         let membership = Arc::clone(&enrolment.membership);
         let checks = Checks::new(&core, &config, &seams, &sources);
+        let leases = LeaseParts::new(&core, &config, &seams, &file, &sources);
         let dns_port = dns::build(&core, &config, &seams, &sources, &enrolment);
-        let apis = Apis::new(&core, &config, &seams, &file, &sources, &enrolment, &checks);
+        let apis = Apis::new(&core, &config, &seams, &file, &sources, &enrolment, &checks).with_leases(leases.leases.clone());
         #[cfg(feature = "web")]
         let web = super::web::Page::new(&core, &config, &seams, &apis);
         #[cfg(not(feature = "web"))]
@@ -98,6 +100,7 @@ impl Node {
         }
         dns::spawn(&mut tasks, dns_port);
         schedule::spawn(&mut tasks, &core, &config, &seams);
+        leases.spawn(&mut tasks, &config, &seams);
 
         let serving = Serving {
             name: config.name,

@@ -36,6 +36,7 @@ use proto::cluster::cluster_service_server::ClusterServiceServer;
 use proto::failover::failover_service_server::FailoverServiceServer;
 use proto::history::history_service_server::HistoryServiceServer;
 use proto::peer::PeerStatus;
+use proto::leases::lease_service_server::LeaseServiceServer;
 use proto::peer::peer_service_server::PeerServiceServer;
 use proto::records::record_service_server::RecordServiceServer;
 use proto::session::session_service_server::SessionServiceServer;
@@ -270,6 +271,7 @@ async fn serve(
             &node,
         )))
         .add_service(Forwarded::<RecordServiceServer<()>>::new(Arc::clone(&node)))
+        .add_service(Forwarded::<LeaseServiceServer<()>>::new(Arc::clone(&node)))
         .add_service(Forwarded::<SessionServiceServer<()>>::new(node))
         .serve_with_incoming_shutdown(
             accept::incoming(listener, tls, None, closing.clone()),

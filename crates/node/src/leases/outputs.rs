@@ -1,0 +1,180 @@
+//! Derives the names from the table and the records, for the second file, the DNS port, the API and the status.
+
+use super::watch::Found;
+use super::{Leases, State, send_if_differs};
+use cluster::tasks::PartResult;
+use hosts::Timestamp;
+use leases::{Counts, Names};
+use proto::cluster::LeaseStatus;
+use publish::Published;
+use publish::lease_file::LeaseFileState;
+use raft_store::Applied;
+use raft_store::blocking::run_blocking;
+use std::collections::BTreeSet;
+use std::mem;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::watch::{Receiver, Sender};
+use tokio::time::sleep;
+
+/// The channels to and from the other parts of the node.
+pub(crate) struct Outputs {
+    pub(crate) applied: Receiver<Arc<Applied>>,
+    pub(crate) published: Receiver<Published>,
+    /// The content of the second file; `None` until the leases are known after a start.
+    pub(crate) text: Sender<Option<String>>,
+    /// The writer of that file reports here. Without a file, nothing does.
+    pub(crate) file: Sender<LeaseFileState>,
+    /// For the DNS port.
+    pub(crate) names: Sender<Arc<Names>>,
+    pub(crate) status: Sender<Option<LeaseStatus>>,
+}
+
+/// The leases of all nodes at one moment.
+#[derive(Clone, Debug)]
+pub(crate) struct Shown {
+    /// Rises with each change, and is never 0.
+    pub(crate) version: u64,
+    pub(crate) names: Arc<Names>,
+    /// The nodes that read the leases of Pi-hole. One that has not answered since the start is missing.
+    pub(crate) piholes: BTreeSet<String>,
+}
+
+impl Shown {
+    /// No leases. The versions of another process of this node begin at another time.
+    pub(super) fn nothing(now: Timestamp) -> Self {
+        Self {
+            version: now.as_millis().max(1),
+            names: Arc::default(),
+            piholes: BTreeSet::new(),
+        }
+    }
+}
+
+impl Outputs {
+    /// Returns only with an error.
+    pub(super) async fn run(mut self, leases: &Leases) -> PartResult {
+        let mut records = Records {
+            in_file: Arc::clone(&self.applied.borrow()),
+            next: None,
+        };
+        let (mut file, mut was_known) = (self.file.subscribe(), false);
+        loop {
+            let (mut state, now) = (leases.lock().await, leases.now());
+            let due = state.table.tick(now);
+            if due.share {
+                leases.share.send_replace(());
+            }
+            let published = self.published.borrow_and_update().clone();
+            let outdated = records.advance(&self.applied, &published);
+            let is_known = was_known || leases.knows_enough(&state);
+            let is_due = due.names || !outdated.is_empty() || is_known != was_known;
+            was_known = is_known;
+            if is_due {
+                let records = Arc::clone(&records.in_file);
+                let derive = move || {
+                    // The last owner of a large state frees it.
+                    drop(outdated);
+                    let names = state.table.names(&records.projection, now);
+                    (is_known.then(|| names.file()), Arc::new(names), state)
+                };
+                let (text, names);
+                (text, names, state) = run_blocking(leases.work, derive).await?;
+                send_if_differs(&self.text, text);
+                self.names.send_replace(names);
+            }
+            let error = file.borrow_and_update().error.clone();
+            self.report(leases, &state, error);
+            drop(state);
+            if is_due {
+                sleep(PAUSE).await;
+            }
+            tokio::select! {
+                biased;
+                () = leases.changed.notified() => {}
+                // The publisher ends first when the node stops.
+                Ok(()) = self.published.changed() => {}
+                Ok(()) = file.changed() => {}
+                () = sleep(INTERVAL) => {}
+            }
+        }
+    }
+
+    /// Updates what the API and the status show.
+    fn report(&self, leases: &Leases, state: &State, write_error: Option<String>) {
+        let names = Arc::clone(&self.names.borrow());
+        let Counts { own, used, skipped } = names.counts();
+        let count = |number| u32::try_from(number).unwrap_or(u32::MAX);
+        let unread = state.found.values().filter_map(|found| match found {
+            Found::Problem(problem) => Some(problem.clone()),
+            Found::Nothing | Found::File => None,
+        });
+        let mut problems = write_error.into_iter().chain(unread);
+        let problem = problems.next().unwrap_or_default();
+        let problems = problems.chain(state.container_problem.clone());
+        let status = LeaseStatus {
+            own: count(own),
+            used: count(used),
+            skipped: count(skipped),
+            sources: names.sources().iter().map(ToString::to_string).collect(),
+            warnings: problems.chain(names.warnings().iter().map(ToString::to_string)).collect(),
+            problem,
+        };
+        let problem = status.problem.clone();
+        let last = self.status.send_replace(Some(status)).unwrap_or_default();
+        if !problem.is_empty() && problem != last.problem {
+            tracing::warn!(problem, "names of DHCP devices may be missing");
+        }
+        let mut piholes = state.piholes.clone();
+        piholes.extend(leases.is_pihole(state).then(|| leases.members.own.name.clone()));
+        leases.shown.send_modify(|shown| {
+            let is_equal = Arc::ptr_eq(&shown.names, &names) || shown.names.rows() == names.rows();
+            shown.version += u64::from(!is_equal || shown.piholes != piholes);
+            (shown.names, shown.piholes) = (names, piholes);
+        });
+    }
+}
+
+impl Leases {
+    /// Whether the second file can be written after a start: it would otherwise lose its names for a moment.
+    fn knows_enough(&self, state: &State) -> bool {
+        let skipped = self.skipped.borrow().clone();
+        let is_alone = self.others.borrow().keys().all(|id| skipped.contains(id));
+        let has_read = state.found.len() == self.paths.len();
+        (has_read && (state.has_answer || is_alone)) || self.started.elapsed() >= START_TIME
+    }
+}
+
+/// The records that win over leases: those in the hosts file. So a name is always in one of the two files.
+struct Records {
+    in_file: Arc<Applied>,
+    /// A later state, which waits for the hosts file. Under load, the file never has the newest one.
+    next: Option<Arc<Applied>>,
+}
+
+impl Records {
+    /// Follows the hosts file. Returns the states that are no longer needed; none if the records are the same.
+    fn advance(&mut self, applied: &Receiver<Arc<Applied>>, file: &Published) -> Vec<Arc<Applied>> {
+        let revision = |state: &Arc<Applied>| state.projection.revision();
+        let newest = Arc::clone(&applied.borrow());
+        let mut outdated = Vec::new();
+        if let Some(next) = self.next.take_if(|next| revision(next) <= file.revision) {
+            outdated.push(mem::replace(&mut self.in_file, next));
+        }
+        if revision(&newest) > file.revision {
+            self.next.get_or_insert(newest);
+        } else if revision(&newest) != revision(&self.in_file) {
+            outdated.push(mem::replace(&mut self.in_file, newest));
+        }
+        outdated
+    }
+}
+
+/// Time between two looks at the ends of leases, and at the members.
+const INTERVAL: Duration = Duration::from_secs(1);
+
+/// The least time between two derivations: a witness publishes every revision.
+const PAUSE: Duration = Duration::from_millis(50);
+
+/// How long the second file waits after a start, for lease files and members that do not answer.
+const START_TIME: Duration = Duration::from_secs(5);

@@ -1,0 +1,226 @@
+//! Polls the lease files.
+//!
+//! dnsmasq truncates its file and writes it again, so a read may see a part of it. A read counts if the metadata are
+//! equal before and after it, its last line is complete, and the file has been unchanged for 200 ms. It counts earlier
+//! if it lacks no address of the last one: while many devices ask, the file is never unchanged for that long.
+
+use super::Leases;
+use crate::config::LeasesConfig;
+use cluster::tasks::PartResult;
+use futures::future::try_join_all;
+use leases::{FILE_BYTES_MAX, KEA_SUFFIXES, LeaseFile};
+use publish::{FileMark, Files};
+use raft_store::blocking::run_blocking;
+use std::collections::BTreeSet;
+use std::io::{self, ErrorKind, Read as _};
+use std::net::Ipv4Addr;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+
+/// What is at the path of a lease file.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum Found {
+    Nothing,
+    File,
+    /// The last leases stay. The text has the path and the next step.
+    Problem(String),
+}
+
+/// The lease files of a node.
+pub(super) fn paths(config: &LeasesConfig, on_openwrt: bool) -> Vec<PathBuf> {
+    let mut paths = config.lease_files();
+    // On other systems, every user could create a file there, and claim names.
+    paths.retain(|path| on_openwrt || config.files.is_some() || !path.starts_with("/tmp"));
+    paths
+}
+
+impl Leases {
+    /// Keeps the leases of all files in the table.
+    pub(super) async fn watch_files(&self) -> PartResult {
+        let paths = self.paths.iter().enumerate();
+        try_join_all(paths.map(|(index, path)| self.watch_file(index, path))).await?;
+        Ok(())
+    }
+
+    async fn watch_file(&self, index: usize, path: &Path) -> PartResult {
+        let mut file = WatchedFile::new(path, self.config.files.is_some());
+        loop {
+            let files = Arc::clone(&self.files);
+            let look;
+            (look, file) = run_blocking(self.work, move || (file.look(&*files), file)).await?;
+            if let Some((found, content)) = look.news {
+                let mut state = self.lock().await;
+                if let Some(content) = content {
+                    state.table.set_file(index, content, self.now());
+                }
+                state.found.insert(index, found);
+                self.changed.notify_one();
+            }
+            sleep(look.pause).await;
+        }
+    }
+}
+
+/// One lease file, with the files that Kea has rotated.
+struct WatchedFile {
+    path: PathBuf,
+    is_kea: bool,
+    /// The last metadata, and when they were first seen.
+    seen: Option<(Marks, Instant)>,
+    /// Whether the content for `seen` is final.
+    is_settled: bool,
+    /// The addresses in the last read that has counted.
+    addresses: Option<BTreeSet<Ipv4Addr>>,
+    /// The first read counts early only from then on: the table cannot tell the leases that it has missed from new ones.
+    impatient_from: Instant,
+    absent_interval: Duration,
+}
+
+/// The metadata of each part, oldest first.
+type Marks = Vec<Option<FileMark>>;
+
+/// The result of one poll.
+#[derive(Debug)]
+struct Look {
+    news: Option<(Found, Option<LeaseFile>)>,
+    /// The time until the next poll.
+    pause: Duration,
+}
+
+impl WatchedFile {
+    fn new(path: &Path, is_configured: bool) -> Self {
+        Self {
+            path: path.to_owned(),
+            is_kea: false,
+            seen: None,
+            is_settled: false,
+            addresses: None,
+            impatient_from: Instant::now() + FIRST_WAIT,
+            absent_interval: match is_configured {
+                true => CONFIGURED_INTERVAL,
+                false => ABSENT_INTERVAL,
+            },
+        }
+    }
+
+    /// Polls once. Blocks on the disk.
+    fn look(&mut self, files: &dyn Files) -> Look {
+        self.try_look(files).unwrap_or_else(|cause| {
+            let advice = match cause.kind() {
+                ErrorKind::PermissionDenied => "add the user of the node to the group of the file",
+                _ => "check the file",
+            };
+            Look {
+                news: Some((self.problem(&format!("{cause}; {advice}")), None)),
+                pause: self.absent_interval,
+            }
+        })
+    }
+
+    fn try_look(&mut self, files: &dyn Files) -> io::Result<Look> {
+        let before = Instant::now();
+        // After an error, the file counts as changed.
+        let (seen, was_settled) = (self.seen.take(), std::mem::take(&mut self.is_settled));
+        let marks = self.marks(files)?;
+        let since = seen.filter(|(last, _)| *last == marks).map(|(_, since)| since);
+        let is_steady = since.is_some_and(|since| before >= since + STEADY_TIME);
+        let since_or_now = since.unwrap_or_else(Instant::now);
+        let exists = marks.last().is_some_and(Option::is_some);
+        if exists {
+            self.absent_interval = CONFIGURED_INTERVAL;
+        }
+        let mut news = None;
+        if is_steady && was_settled {
+            self.is_settled = true;
+        } else {
+            let content = self.read(files)?;
+            // The parts differ, too, if the file has turned out to be of Kea.
+            let is_whole = self.marks(files)? == marks;
+            self.is_settled = is_whole && is_steady;
+            news = match content {
+                Ok(content) if self.is_settled || (is_whole && self.loses_nothing(&content)) => {
+                    self.addresses = Some(content.leases.iter().map(|it| it.address).collect());
+                    let found = if exists { Found::File } else { Found::Nothing };
+                    Some((found, Some(content)))
+                }
+                Err(cause) if self.is_settled => Some((self.problem(&cause.to_string()), None)),
+                _ => None,
+            };
+        }
+        self.seen = Some((marks, since_or_now));
+        let pause = match (self.is_settled, exists) {
+            (false, _) => STEADY_TIME,
+            (true, true) => INTERVAL,
+            (true, false) => self.absent_interval,
+        };
+        Ok(Look { news, pause })
+    }
+
+    fn loses_nothing(&self, content: &LeaseFile) -> bool {
+        let Some(last) = &self.addresses else {
+            return Instant::now() >= self.impatient_from;
+        };
+        last.is_subset(&content.leases.iter().map(|it| it.address).collect())
+    }
+
+    /// The paths of the parts, oldest first.
+    fn parts(&self) -> impl Iterator<Item = PathBuf> {
+        let rotated = KEA_SUFFIXES.into_iter().filter(|_| self.is_kea);
+        rotated.chain([""]).map(|suffix| {
+            let mut path = self.path.clone().into_os_string();
+            path.push(suffix);
+            path.into()
+        })
+    }
+
+    fn marks(&self, files: &dyn Files) -> io::Result<Marks> {
+        self.parts().map(|path| files.mark(&path)).collect()
+    }
+
+    fn read(&mut self, files: &dyn Files) -> io::Result<Result<LeaseFile, leases::InvalidFile>> {
+        let mut parts: Vec<Vec<u8>> = Vec::new();
+        for path in self.parts() {
+            let mut bytes = Vec::new();
+            if let Some(file) = files.open(&path)? {
+                // One byte more tells the parser that the file is too large.
+                file.take(FILE_BYTES_MAX as u64 + 1).read_to_end(&mut bytes)?;
+            }
+            parts.extend((!bytes.is_empty()).then_some(bytes));
+        }
+        let Some(newest) = parts.last() else {
+            return Ok(Ok(LeaseFile::default()));
+        };
+        self.is_kea = leases::is_kea(newest);
+        Ok(match self.is_kea {
+            true => leases::parse_kea(&parts.iter().map(Vec::as_slice).collect::<Vec<_>>()),
+            false => leases::parse(newest),
+        })
+    }
+
+    fn problem(&self, why: &str) -> Found {
+        let path = self.path.display();
+        Found::Problem(format!(
+            "cannot read the leases in {path}: {why}, or name other `files` in [leases]"
+        ))
+    }
+}
+
+/// Time between two polls of a file.
+const INTERVAL: Duration = Duration::from_millis(500);
+
+/// The same for a file that is absent or unreadable, if the configuration names it or it has existed.
+const CONFIGURED_INTERVAL: Duration = Duration::from_secs(2);
+
+/// The same for a usual place without a file.
+const ABSENT_INTERVAL: Duration = Duration::from_secs(10);
+
+/// How long a file must be unchanged before a lease that it lacks counts as gone.
+const STEADY_TIME: Duration = Duration::from_millis(200);
+
+/// How long the first read waits for a file that is unchanged.
+const FIRST_WAIT: Duration = Duration::from_secs(1);
+
+#[cfg(test)]
+mod tests;
