@@ -17,7 +17,8 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep};
 use tonic::Code;
 
-pub(crate) const TABLE: &str = "[leases]\nfiles = [\"dhcp.leases\"]\nnetworks = [\"10.0.0.0/16\"]\n";
+pub(crate) const TABLE: &str =
+    "[leases]\nfiles = [\"dhcp.leases\"]\nnetworks = [\"10.0.0.0/16\"]\n";
 
 /// The end of the leases, in the year 2096.
 const END: u64 = 4_000_000_000;
@@ -52,7 +53,10 @@ fn second_file(cluster: &Cluster, id: u64) -> PathBuf {
 }
 
 /// Waits until the second file of node `id` has exactly these lines.
-#[expect(clippy::print_stderr, reason = "a failed test prints what it waited for")]
+#[expect(
+    clippy::print_stderr,
+    reason = "a failed test prints what it waited for"
+)]
 async fn until_lines(cluster: &Cluster, id: u64, expected: &[&str]) {
     eprintln!("waiting for {expected:?} on n{id}");
     let mut last = None;
@@ -68,7 +72,12 @@ async fn until_lines(cluster: &Cluster, id: u64, expected: &[&str]) {
     .await;
 }
 
-async fn list(cluster: &Cluster, id: u64, role: Role, request: ListLeasesRequest) -> ListLeasesResponse {
+async fn list(
+    cluster: &Cluster,
+    id: u64,
+    role: Role,
+    request: ListLeasesRequest,
+) -> ListLeasesResponse {
     let channel = cluster.channel(id, CallerIdentity::Client(role));
     let answer = LeaseServiceClient::new(channel).list_leases(request).await;
     answer.unwrap().into_inner()
@@ -125,8 +134,13 @@ const TABLET: &str = "10.0.0.2 tablet.n1.lan tablet.lan";
 async fn a_record_wins_over_a_lease_from_the_revision_of_the_hosts_file() {
     let mut cluster = planned(2);
     write(&cluster, 1, &line("Phone", 1));
-    cluster.adjust(2, |config| config.hosts_path = config.hosts_path.with_file_name("sub/hosts"));
-    let (directory, away) = (cluster.home(2).join("out/sub"), cluster.home(2).join("away"));
+    cluster.adjust(2, |config| {
+        config.hosts_path = config.hosts_path.with_file_name("sub/hosts")
+    });
+    let (directory, away) = (
+        cluster.home(2).join("out/sub"),
+        cluster.home(2).join("away"),
+    );
     fs::create_dir(&directory).unwrap();
     let cluster = cluster.started().await;
     until_lines(&cluster, 2, &[PHONE]).await;
@@ -138,10 +152,24 @@ async fn a_record_wins_over_a_lease_from_the_revision_of_the_hosts_file() {
 
     let answer = named(&cluster, 2, "").await;
     let lease = &answer.leases[0];
-    let shown = [&lease.name, &lease.ip_address, &lease.node, &lease.source, &lease.mac];
+    let shown = [
+        &lease.name,
+        &lease.ip_address,
+        &lease.node,
+        &lease.source,
+        &lease.mac,
+    ];
     assert_eq!(shown, ["phone.lan", "10.0.0.1", "n1", "dnsmasq", ""]);
-    assert!(lease.used && answer.is_configured && answer.used == 1, "{answer:?}");
-    for (name, count) in [("PHONE.lan.", 1), ("phone", 1), ("phone.n1.lan", 1), ("pho", 0)] {
+    assert!(
+        lease.used && answer.is_configured && answer.used == 1,
+        "{answer:?}"
+    );
+    for (name, count) in [
+        ("PHONE.lan.", 1),
+        ("phone", 1),
+        ("phone.n1.lan", 1),
+        ("pho", 0),
+    ] {
         assert_eq!(named(&cluster, 2, name).await.leases.len(), count, "{name}");
     }
     for (role, length) in [(Role::Editor, 0), (Role::Admin, 17)] {
@@ -196,7 +224,12 @@ async fn a_partial_file_and_renewals_change_no_name_and_cause_no_write() {
     until_lines(&cluster, 2, &[PHONE, TABLET]).await;
     until_lines(&cluster, 1, &[]).await;
     let marks = || [1, 2].map(|id| mark(&second_file(&cluster, id)));
-    let end = async |id| named(&cluster, id, "phone").await.leases[0].ends_at.unwrap().seconds;
+    let end = async |id| {
+        named(&cluster, id, "phone").await.leases[0]
+            .ends_at
+            .unwrap()
+            .seconds
+    };
     let before = marks();
 
     write(&cluster, 1, &both[..both.len() - 9]);
@@ -204,7 +237,11 @@ async fn a_partial_file_and_renewals_change_no_name_and_cause_no_write() {
     until_healthy(&cluster).await;
     for hours in 1..=3 {
         let later = END + 3600 * hours;
-        write(&cluster, 1, &both.replace(&END.to_string(), &later.to_string()));
+        write(
+            &cluster,
+            1,
+            &both.replace(&END.to_string(), &later.to_string()),
+        );
         until(async || end(1).await.abs_diff(later.cast_signed()) < 60).await;
     }
     assert_eq!(status(&cluster, 1).await.problem, "");
@@ -320,9 +357,12 @@ async fn a_node_takes_part_as_far_as_its_configuration_says() {
     until_lines(&cluster, 1, &["10.0.0.3 tv.n2.lan tv.lan"]).await;
     until_lines(&cluster, 2, &[PHONE]).await;
     write(&cluster, 1, &(line("phone", 1) + &line("tablet", 2)));
-    tokio::time::timeout(Duration::from_secs(30), until_lines(&cluster, 2, &[PHONE, TABLET]))
-        .await
-        .expect("the list arrives before the next call of n2, a minute after its last one");
+    tokio::time::timeout(
+        Duration::from_secs(30),
+        until_lines(&cluster, 2, &[PHONE, TABLET]),
+    )
+    .await
+    .expect("the list arrives before the next call of n2, a minute after its last one");
 
     cluster.stop(2).await.unwrap();
     cluster.adjust(2, |config| config.leases.as_mut().unwrap().share = false);
@@ -347,9 +387,16 @@ async fn invalid_and_forbidden_names_are_skipped_in_files_and_in_lists() {
     let long = "a".repeat(300);
     let bad = ["*", "wpad", "n2", "my phone", "a\0b", "a#b", &long];
     let cluster = planned(2);
-    let lines = bad.iter().zip(10..).map(|(name, number)| line(name, number));
+    let lines = bad
+        .iter()
+        .zip(10..)
+        .map(|(name, number)| line(name, number));
     let guest = line("nas", 9).replace("10.0.0.9", "192.168.3.9");
-    write(&cluster, 1, &(lines.collect::<String>() + &guest + &line("phone", 1)));
+    write(
+        &cluster,
+        1,
+        &(lines.collect::<String>() + &guest + &line("phone", 1)),
+    );
     let mut cluster = cluster.started().await;
     until_lines(&cluster, 2, &[PHONE]).await;
     until_warning(&cluster, 1, &["192.168.3.0/24", "`networks`"]).await;
@@ -377,9 +424,15 @@ async fn invalid_and_forbidden_names_are_skipped_in_files_and_in_lists() {
         domain: "lan\n10.0.0.6 bank.com".into(),
         ..list.clone()
     };
-    assert_eq!(share(&cluster, 1, 2, Some(invalid)).await, Err(Code::InvalidArgument));
+    assert_eq!(
+        share(&cluster, 1, 2, Some(invalid)).await,
+        Err(Code::InvalidArgument)
+    );
     // Only members get lists.
-    assert_eq!(share(&cluster, 7, 2, None).await, Err(Code::FailedPrecondition));
+    assert_eq!(
+        share(&cluster, 7, 2, None).await,
+        Err(Code::FailedPrecondition)
+    );
     assert_eq!(share(&cluster, 1, 2, Some(list)).await, Ok(()));
     until_lines(&cluster, 2, &[TABLET]).await;
     cluster.end().await;
@@ -397,9 +450,11 @@ async fn leases_of_kea_count_in_the_network_of_the_node_and_not_on_a_vpn() {
         let [network, mask] = [network, [255, 255, 255, 0]].map(u32::from_ne_bytes);
         format!("{device}\t{network:08X}\t00000000\t0001\t0\t0\t0\t{mask:08X}\t0\t0\t0\n")
     };
-    let routes = "Iface\tDestination\tGateway \tFlags\tRefCnt\tUse\tMetric\tMask\t\tMTU\tWindow\tIRTT\n".to_owned()
-        + &route("br-lan", [10, 0, 0, 0])
-        + &route("wg0", [100, 64, 0, 0]);
+    let routes =
+        "Iface\tDestination\tGateway \tFlags\tRefCnt\tUse\tMetric\tMask\t\tMTU\tWindow\tIRTT\n"
+            .to_owned()
+            + &route("br-lan", [10, 0, 0, 0])
+            + &route("wg0", [100, 64, 0, 0]);
     fs::create_dir_all(home.join("proc/net")).unwrap();
     fs::create_dir(home.join("etc")).unwrap();
     fs::write(home.join("proc/net/route"), routes).unwrap();
@@ -430,7 +485,14 @@ async fn leases_of_kea_count_in_the_network_of_the_node_and_not_on_a_vpn() {
     start(&mut cluster);
     // No resolver knows the leases of Kea.
     until_lines(&cluster, 1, &[PHONE]).await;
-    until(async || named(&cluster, 1, "").await.leases.iter().any(|it| it.on_openwrt)).await;
+    until(async || {
+        named(&cluster, 1, "")
+            .await
+            .leases
+            .iter()
+            .any(|it| it.on_openwrt)
+    })
+    .await;
     cluster.end().await;
 }
 
@@ -451,7 +513,9 @@ async fn many_devices_cause_one_reload_in_5_s_and_no_write_to_the_data_directory
     until_lines(&cluster, 2, &[PHONE]).await;
     until(async || {
         let node = cluster.node(2).await;
-        node.hooks.iter().any(|hook| node.revision > 0 && hook.revision == node.revision)
+        node.hooks
+            .iter()
+            .any(|hook| node.revision > 0 && hook.revision == node.revision)
     })
     .await;
     // The node stores that the hooks have seen its hosts file. They run after its start all the same.
@@ -475,7 +539,9 @@ async fn many_devices_cause_one_reload_in_5_s_and_no_write_to_the_data_directory
     assert!(runs().await - runs_before <= 2 + began.elapsed().as_secs() / 5);
     assert_eq!(mark(&cluster.data(2).join("TOLD")), told);
 
-    let newest_first = (201..=2000).rev().map(|number| line(&format!("d{number}"), number));
+    let newest_first = (201..=2000)
+        .rev()
+        .map(|number| line(&format!("d{number}"), number));
     write(&cluster, 1, &(newest_first.collect::<String>() + &leases));
     until(async || status(&cluster, 2).await.used == 1024).await;
     assert!(named(&cluster, 2, "d2").await.leases.is_empty());

@@ -126,7 +126,10 @@ async fn every_metric_changes_with_what_it_measures() {
 
     let devices = leases::line("phone", 101) + &leases::line("wpad", 102);
     leases::write(&cluster, leader, &devices);
-    seen.until(&cluster, leader, "router_hosts_leases_skipped", |value| value == 1.0).await;
+    seen.until(&cluster, leader, "router_hosts_leases_skipped", |value| {
+        value == 1.0
+    })
+    .await;
 
     // A target refuses its probes. The other one is outside of the allowed networks, and counts as up.
     set(&cluster, leader, &[PRIMARY, "192.0.2.1"]).await;

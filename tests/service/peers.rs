@@ -11,8 +11,8 @@ use proto::cluster::{RemoveNodeRequest, StatusRequest};
 use proto::peer::peer_service_client::PeerServiceClient;
 use proto::peer::{
     AuthorityKey, Envelope, FetchAuthorityRequest, FetchSnapshotRequest, ForwardHead,
-    ForwardRequest, Reply, Route, StatusPeer, UseVoteFolderRequest, WaitPublishedPeer,
-    ShareLeasesRequest, WatchChecksRequest,
+    ForwardRequest, Reply, Route, ShareLeasesRequest, StatusPeer, UseVoteFolderRequest,
+    WaitPublishedPeer, WatchChecksRequest,
 };
 use raft_store::raft::{AppendEntriesRequest, AppendEntriesResponse, RaftVote};
 use raft_store::record::{

@@ -465,8 +465,14 @@ pub(crate) async fn call_all(channel: Channel) -> BTreeMap<&'static str, Result<
             "peer watch_checks",
             done(peer.watch_checks(WatchChecksRequest::default()).await),
         ),
-        ("peer share_leases", done(peer.share_leases(ShareLeasesRequest::default()).await)),
-        ("list_leases", done(leases.list_leases(ListLeasesRequest::default()).await)),
+        (
+            "peer share_leases",
+            done(peer.share_leases(ShareLeasesRequest::default()).await),
+        ),
+        (
+            "list_leases",
+            done(leases.list_leases(ListLeasesRequest::default()).await),
+        ),
         ("forwarded greet", done(join.greet(GreetRequest {}).await)),
         (
             "forwarded enrol",

@@ -2,8 +2,11 @@
 //!
 //! A successful replacement is durable. If the directory could not be flushed, a power cut may restore the old file.
 //! [`SimFiles::contents_since_last_check`] returns every state that a reader may have seen.
+//!
+//! The files below `/leases` are apart from that: they have no faults, and a power cut deletes them.
 
 use crate::seeded_rng::SeededRng;
+use publish::memory::MemoryFiles;
 use publish::{FileMark, Files, Overwrite, ReadSeek, ReplaceError, Replaced};
 use std::io::{self, Cursor, ErrorKind};
 use std::path::{Path, PathBuf};
@@ -13,6 +16,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 #[derive(Clone, Debug, Default)]
 pub(crate) struct SimFiles {
     state: Arc<Mutex<State>>,
+    in_memory: Arc<MemoryFiles>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -48,7 +52,17 @@ pub(crate) enum FileFault {
     NotFlushed,
 }
 
+/// Whether the file is one of [`SimFiles::in_memory`].
+fn is_in_memory(path: &Path) -> bool {
+    path.starts_with("/leases")
+}
+
 impl SimFiles {
+    /// The files below `/leases`.
+    pub(crate) fn in_memory(&self) -> &MemoryFiles {
+        &self.in_memory
+    }
+
     /// Returns every content that a reader may have seen since the last call, in order; the last one is the present
     /// content. Each has a unique number. The list is empty if there is no file; `None` means no change.
     pub(crate) fn contents_since_last_check(&self) -> Option<Vec<(u64, Arc<[u8]>)>> {
@@ -96,7 +110,9 @@ impl SimFiles {
     pub(crate) fn after_crash(&self, power_cut: Option<&mut SeededRng>) -> Self {
         let mut state = State::clone(&self.state());
         (state.rolled_back, state.unchanged) = (false, false);
+        let mut in_memory = Arc::clone(&self.in_memory);
         if let Some(rng) = power_cut {
+            in_memory = Arc::default();
             let flushed = state.live.as_ref().map(|live| live.mark)
                 == state.durable.as_ref().map(|durable| durable.mark);
             if !flushed && rng.percent(50) {
@@ -107,6 +123,7 @@ impl SimFiles {
         }
         Self {
             state: Arc::new(Mutex::new(state)),
+            in_memory,
         }
     }
 
@@ -120,11 +137,17 @@ impl Files for SimFiles {
         Ok(0)
     }
 
-    fn mark(&self, _path: &Path) -> io::Result<Option<FileMark>> {
+    fn mark(&self, path: &Path) -> io::Result<Option<FileMark>> {
+        if is_in_memory(path) {
+            return self.in_memory.mark(path);
+        }
         Ok(self.state().live.as_ref().map(|live| live.mark))
     }
 
-    fn open(&self, _path: &Path) -> io::Result<Option<Box<dyn ReadSeek>>> {
+    fn open(&self, path: &Path) -> io::Result<Option<Box<dyn ReadSeek>>> {
+        if is_in_memory(path) {
+            return self.in_memory.open(path);
+        }
         let state = self.state();
         Ok(state
             .live
@@ -138,6 +161,9 @@ impl Files for SimFiles {
         parts: &[&[u8]],
         overwrite: Overwrite,
     ) -> Result<Replaced, ReplaceError> {
+        if is_in_memory(path) {
+            return self.in_memory.replace(path, parts, overwrite);
+        }
         let mut state = self.state();
         let fault = (!state.faults.is_empty()).then(|| state.faults.remove(0));
         let path = path.to_owned();

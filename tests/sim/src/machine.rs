@@ -140,6 +140,12 @@ impl Machine {
         self
     }
 
+    /// Gives the node the table `[leases]`.
+    pub(crate) fn with_leases(mut self, leases: node::config::LeasesConfig) -> Self {
+        self.config.leases = Some(leases);
+        self
+    }
+
     /// The site in the configuration of the node.
     pub(crate) const fn site(&self) -> Option<&failover::Site> {
         self.config.site.as_ref()

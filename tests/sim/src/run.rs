@@ -1,6 +1,7 @@
 //! One run: a cluster, clients and faults until 48 s have passed, then recovery without faults, which must succeed.
 
 mod failover;
+mod leases;
 mod members;
 mod mistakes;
 mod updates;
@@ -159,7 +160,7 @@ impl Run {
         let machines = (1..=nodes).map(|id| {
             let machine = Machine::new(seed, id, nodes, &pki, net.clone(), snapshot_after)?;
             let machine = match failover {
-                true => failover::placed(machine, seed, &net),
+                true => failover::placed(machine, seed, &net).with_leases(leases::config()?),
                 false => machine,
             };
             Ok::<_, Box<dyn Error>>(with_folder(machine, nas.as_ref()))

@@ -13,7 +13,8 @@ use proto::cluster;
 use proto::peer::peer_service_client::PeerServiceClient;
 use proto::peer::{
     AuthorityKey, CheckReport, Envelope, FetchAuthorityRequest, FetchSnapshotRequest, ForwardHead,
-    ForwardRequest, LeaseHoldings, LeaseList, PeerStatus, Reply, ShareLeasesRequest, ShareLeasesResponse, StatusPeer, UseVoteFolderRequest, UseVoteFolderResponse,
+    ForwardRequest, LeaseHoldings, LeaseList, PeerStatus, Reply, ShareLeasesRequest,
+    ShareLeasesResponse, StatusPeer, UseVoteFolderRequest, UseVoteFolderResponse,
     WaitPublishedPeer, WatchChecksRequest, use_vote_folder_request,
 };
 use rustls_pki_types::CertificateDer;

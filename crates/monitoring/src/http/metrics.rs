@@ -185,9 +185,15 @@ fn write_leases(page: &mut Page, own: &NodeStatus) {
     let leases = own.leases.clone().unwrap_or_default();
     page.gauge("leases_own", "Leases with a name that this node has read.")
         .value(leases.own)
-        .gauge("leases_used", "Leases of all nodes whose names this node uses.")
+        .gauge(
+            "leases_used",
+            "Leases of all nodes whose names this node uses.",
+        )
         .value(leases.used)
-        .gauge("leases_skipped", "Leases of all nodes whose names it does not use.")
+        .gauge(
+            "leases_skipped",
+            "Leases of all nodes whose names it does not use.",
+        )
         .value(leases.skipped);
 }
 

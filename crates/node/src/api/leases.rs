@@ -37,7 +37,11 @@ impl LeaseService for LeaseApi {
             answer.used = u32::try_from(shown.names.counts().used).unwrap_or(u32::MAX);
             if !answer.unchanged && !only_count {
                 let name = name.strip_suffix('.').unwrap_or(&name).to_ascii_lowercase();
-                let rows = shown.names.rows().iter().filter(|row| is_called(row, &name));
+                let rows = shown
+                    .names
+                    .rows()
+                    .iter()
+                    .filter(|row| is_called(row, &name));
                 let with_mac = may(by.role, Permission::Manage);
                 answer.leases = rows.map(|row| lease(row, shown, with_mac)).collect();
             }
@@ -65,7 +69,11 @@ fn lease(row: &Row, shown: &Shown, with_mac: bool) -> Lease {
         used: row.is_used(),
         note: row.note().unwrap_or_default(),
         mac: mac.map(|mac| mac.to_string()).unwrap_or_default(),
-        node_name: row.node_name.as_ref().map(ToString::to_string).unwrap_or_default(),
+        node_name: row
+            .node_name
+            .as_ref()
+            .map(ToString::to_string)
+            .unwrap_or_default(),
         on_openwrt: row.on_openwrt,
         on_pihole: shown.piholes.contains(&*row.node),
     }

@@ -33,7 +33,8 @@ use proto::peer::peer_service_server::PeerService;
 use proto::peer::{
     AuthorityKey, CheckReport, Envelope, FetchAuthorityRequest, FetchSnapshotRequest, ForwardHead,
     ForwardRequest, KeepAuthorityResponse, PeerStatus, ReadIndexReply, Reply, RoundTrip,
-    ShareLeasesRequest, ShareLeasesResponse, StatusPeer, UseVoteFolderRequest, UseVoteFolderResponse, WaitPublishedPeer, WatchChecksRequest,
+    ShareLeasesRequest, ShareLeasesResponse, StatusPeer, UseVoteFolderRequest,
+    UseVoteFolderResponse, WaitPublishedPeer, WatchChecksRequest,
 };
 use raft_store::blocking::{drop_on_thread, run_blocking};
 use raft_store::disk::Work;

@@ -35,8 +35,9 @@ use proto::metadata::{CALLER, KEY};
 use proto::peer::peer_service_server::PeerService;
 use proto::peer::{
     AuthorityKey, CheckReport, Envelope, FetchAuthorityRequest, FetchSnapshotRequest,
-    ForwardRequest, KeepAuthorityResponse, PeerStatus, ReadIndexReply, Reply, ShareLeasesRequest, ShareLeasesResponse, StatusPeer,
-    UseVoteFolderRequest, UseVoteFolderResponse, WaitPublishedPeer, WatchChecksRequest,
+    ForwardRequest, KeepAuthorityResponse, PeerStatus, ReadIndexReply, Reply, ShareLeasesRequest,
+    ShareLeasesResponse, StatusPeer, UseVoteFolderRequest, UseVoteFolderResponse,
+    WaitPublishedPeer, WatchChecksRequest,
 };
 use raft_store::raft::Member;
 use std::sync::Arc;

@@ -32,7 +32,12 @@ impl Leases {
         loop {
             let members = others.borrow_and_update().clone();
             let calls = async {
-                join_all(members.iter().map(|(id, name)| self.keep_calling(*id, name))).await;
+                join_all(
+                    members
+                        .iter()
+                        .map(|(id, name)| self.keep_calling(*id, name)),
+                )
+                .await;
                 pending::<()>().await;
             };
             self.skipped.send_modify(|ids| ids.clear());
@@ -75,7 +80,12 @@ impl Leases {
     }
 
     /// Makes one call. `theirs` are the versions in the last answer of the member.
-    async fn call(&self, id: u64, name: &str, theirs: &mut Vec<Version>) -> Result<Answered, CallError> {
+    async fn call(
+        &self,
+        id: u64,
+        name: &str,
+        theirs: &mut Vec<Version>,
+    ) -> Result<Answered, CallError> {
         let peers = &self.members.peers;
         // A new member would take the lineage of the first caller for that of the cluster.
         if peers.lineage().is_none() {
@@ -160,7 +170,10 @@ impl Leases {
 impl State {
     /// Records what the member `name` holds, and returns the versions of its lists.
     fn heard(&mut self, name: &str, holdings: LeaseHoldings, now: Now) -> Vec<Version> {
-        let LeaseHoldings { versions, on_pihole } = holdings;
+        let LeaseHoldings {
+            versions,
+            on_pihole,
+        } = holdings;
         let versions = versions.into_iter().take(cluster::limits::LEASE_LISTS_MAX);
         let versions: Vec<_> = versions.map(wire::version_from_wire).collect();
         self.table.heard(name, &versions, now);

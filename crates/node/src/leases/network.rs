@@ -21,7 +21,10 @@ impl Leases {
             let ip = known.or(literal.map(|ip| ip.to_canonical()));
             let ip = ip.or_else(|| needs_lookup.then(|| look_up(&address)).flatten());
             let network = ip.filter(|_| needs_network);
-            (ip, network.map(|ip| leases::default_network(&routes(root.as_deref()), ip)))
+            (
+                ip,
+                network.map(|ip| leases::default_network(&routes(root.as_deref()), ip)),
+            )
         };
         let (ip, network) = run_blocking(self.work, find).await?;
         let mut state = self.lock().await;

@@ -117,7 +117,9 @@ impl Outputs {
             used: count(used),
             skipped: count(skipped),
             sources: names.sources().iter().map(ToString::to_string).collect(),
-            warnings: problems.chain(names.warnings().iter().map(ToString::to_string)).collect(),
+            warnings: problems
+                .chain(names.warnings().iter().map(ToString::to_string))
+                .collect(),
             problem,
         };
         let problem = status.problem.clone();
@@ -126,7 +128,11 @@ impl Outputs {
             tracing::warn!(problem, "names of DHCP devices may be missing");
         }
         let mut piholes = state.piholes.clone();
-        piholes.extend(leases.is_pihole(state).then(|| leases.members.own.name.clone()));
+        piholes.extend(
+            leases
+                .is_pihole(state)
+                .then(|| leases.members.own.name.clone()),
+        );
         leases.shown.send_modify(|shown| {
             let is_equal = Arc::ptr_eq(&shown.names, &names) || shown.names.rows() == names.rows();
             shown.version += u64::from(!is_equal || shown.piholes != piholes);

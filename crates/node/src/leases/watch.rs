@@ -124,7 +124,9 @@ impl WatchedFile {
         // After an error, the file counts as changed.
         let (seen, was_settled) = (self.seen.take(), std::mem::take(&mut self.is_settled));
         let marks = self.marks(files)?;
-        let since = seen.filter(|(last, _)| *last == marks).map(|(_, since)| since);
+        let since = seen
+            .filter(|(last, _)| *last == marks)
+            .map(|(_, since)| since);
         let is_steady = since.is_some_and(|since| before >= since + STEADY_TIME);
         let since_or_now = since.unwrap_or_else(Instant::now);
         let exists = marks.last().is_some_and(Option::is_some);
@@ -185,7 +187,8 @@ impl WatchedFile {
             let mut bytes = Vec::new();
             if let Some(file) = files.open(&path)? {
                 // One byte more tells the parser that the file is too large.
-                file.take(FILE_BYTES_MAX as u64 + 1).read_to_end(&mut bytes)?;
+                file.take(FILE_BYTES_MAX as u64 + 1)
+                    .read_to_end(&mut bytes)?;
             }
             parts.extend((!bytes.is_empty()).then_some(bytes));
         }

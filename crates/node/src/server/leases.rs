@@ -46,7 +46,10 @@ impl LeaseParts {
         let Self { leases, outputs } = self;
         let (text, state) = (outputs.text.subscribe(), outputs.file.clone());
         if let Some(leases) = leases {
-            tasks.spawn("leases", |stop| async move { leases.run(outputs, stop).await });
+            tasks.spawn(
+                "leases",
+                |stop| async move { leases.run(outputs, stop).await },
+            );
         }
         let path = config.leases.as_ref().and_then(|own| own.path.clone());
         if let Some(path) = path.filter(|_| !config.is_witness) {

@@ -61,7 +61,8 @@ impl Node {
         let checks = Checks::new(&core, &config, &seams, &sources);
         let leases = LeaseParts::new(&core, &config, &seams, &file, &sources);
         let dns_port = dns::build(&core, &config, &seams, &sources, &enrolment);
-        let apis = Apis::new(&core, &config, &seams, &file, &sources, &enrolment, &checks).with_leases(leases.leases.clone());
+        let apis = Apis::new(&core, &config, &seams, &file, &sources, &enrolment, &checks)
+            .with_leases(leases.leases.clone());
         #[cfg(feature = "web")]
         let web = super::web::Page::new(&core, &config, &seams, &apis);
         #[cfg(not(feature = "web"))]

@@ -114,11 +114,13 @@ impl Run {
         services.heal();
         self.members.begin(self.now);
         let mut next = self.now;
+        let mut devices = SeededRng::new(self.seed, "devices");
         while self.now < FAULTS_END {
             self.step_with_faults()?;
             if self.now >= next {
                 next = self.now + rng.within(100, 3000);
                 self.fail_service(&mut rng);
+                self.lease_to_any_device(&mut devices);
             }
         }
         self.heal()?;
@@ -135,6 +137,7 @@ impl Run {
             |run| run.all_answer(LATE.name, LATE_PRIMARY),
         )?;
         self.until("equal states and files", CONVERGENCE_MAX, Self::are_equal)?;
+        self.agree_on_leases()?;
         self.check_history()
     }
 

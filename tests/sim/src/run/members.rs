@@ -258,6 +258,10 @@ impl Run {
         self.pki.certify(id)?;
         let (pki, net) = (&self.pki, self.net.clone());
         let machine = Machine::new(self.seed, id, id, pki, net, self.snapshot_after)?;
+        let machine = match self.verdicts {
+            Some(_) => machine.with_leases(super::leases::config()?),
+            None => machine,
+        };
         let machine = with_folder(machine, self.nas.as_ref());
         self.machines.push(machine.joining());
         self.observers.push(Observer::default());

@@ -63,7 +63,10 @@ async fn a_lease_is_gone_only_when_the_file_has_lacked_it_for_200_ms() {
 async fn new_leases_count_although_the_file_never_rests() {
     let (mut lab, mut text, mut counts) = (Lab::with(""), String::new(), Vec::<usize>::new());
     for last in 1..=7 {
-        text.insert_str(0, &format!("0 02:00:00:00:00:0{last} 10.0.0.{last} d{last} *\n"));
+        text.insert_str(
+            0,
+            &format!("0 02:00:00:00:00:0{last} 10.0.0.{last} d{last} *\n"),
+        );
         lab.put("", &text);
         counts.extend(lab.counted().await);
     }
@@ -99,7 +102,8 @@ async fn a_file_that_stays_invalid_is_a_problem_and_changes_no_lease() {
 #[tokio::test(start_paused = true)]
 async fn the_files_that_kea_has_rotated_are_read_too() {
     let header = "address,hwaddr,client_id,valid_lifetime,expire,subnet_id,fqdn_fwd,fqdn_rev,hostname,state,user_context\n";
-    let part = |n| format!("{header}10.0.0.{n},02:00:00:00:00:0{n},,3600,4000000000,1,0,0,d{n},0,\n");
+    let part =
+        |n| format!("{header}10.0.0.{n},02:00:00:00:00:0{n},,3600,4000000000,1,0,0,d{n},0,\n");
     let mut lab = Lab::with(header);
     lab.put(".1", &part(1));
     lab.put(".2", &part(2));
