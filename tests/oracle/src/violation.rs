@@ -65,7 +65,7 @@ pub enum Violation {
         revision: u64,
     },
     /// The log has another change than the requested one.
-    #[error("{request} requested {requested}, but the change at revision {revision} differs")]
+    #[error("{request} requested {requested}, but the change at revision {revision} is {found}")]
     WrongChange {
         /// The request id.
         request: String,
@@ -73,6 +73,8 @@ pub enum Violation {
         revision: u64,
         /// The requested change.
         requested: String,
+        /// The events in the log, and their outcome.
+        found: String,
     },
     /// The log has a change that no client requested.
     #[error("no client has sent {request}, which is in the log at revision {revision}")]

@@ -116,6 +116,7 @@ impl Check<'_> {
                     request: name.to_owned(),
                     revision: entry.0,
                     requested: format!("{:?}", first.call_kind),
+                    found: format!("{:?}, {:?}", entry.1.events, entry.2.outcome),
                 });
             }
             _ => {}
