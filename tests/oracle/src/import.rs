@@ -126,6 +126,11 @@ pub(crate) fn imported(
     // A hosts file has no tags and no disabled hosts, so these fields stay. An exact one publishes all its hosts.
     for entry in &mut entries {
         if let Some(old) = entry.replaces.and_then(|id| state.host(id)) {
+            // Only an exact import of all fields takes a TTL or an end away.
+            if mode != ConflictMode::Exact {
+                entry.facts.ttl = entry.facts.ttl.or(old.ttl);
+                entry.facts.expires = entry.facts.expires.or(old.expires);
+            }
             if matches!(mode, ConflictMode::ReplaceLine | ConflictMode::ExactLine) {
                 entry.facts.tags = old.tags.clone();
             }
