@@ -4,6 +4,7 @@
 //! other clients see its hosts, and may change them.
 
 use super::{FAULTS_END, Run};
+use crate::machine::Machine;
 use crate::seeded_rng::SeededRng;
 use crate::trace::{note, set_source};
 use cluster::forward::{FirstAttempt, WriteError, WriteRequest};
@@ -39,7 +40,7 @@ struct Sent {
     after: Vec<Address>,
     /// The last committed log index when it was sent.
     sent_at: u64,
-    /// Its result, and the last committed log index then; `None` if its node has crashed.
+    /// Its result, and the highest log index of any node then; `None` if its node has crashed.
     result: Option<(Result<Answer, WriteError>, u64)>,
 }
 
@@ -53,6 +54,10 @@ impl Run {
     /// Collects the answers to updates, and sends those that are due: often two for one name, through two nodes.
     pub(super) fn send_updates(&mut self) {
         let (updates, committed) = (&mut self.updates, self.committed.log.last().unwrap_or(0));
+        // The committed index can be too low: a node may commit, answer and exit within one step.
+        let nodes = self.machines.iter().filter_map(Machine::internals);
+        let logged = nodes.filter_map(|node| node.log.state().last);
+        let logged = logged.fold(committed, |highest, id| highest.max(id.index));
         set_source("updates");
         let finished = updates
             .in_flight
@@ -61,7 +66,7 @@ impl Run {
             let result = task.now_or_never().and_then(Result::ok);
             note!("{request}: {result:?}");
             let sent = updates.sent.get_mut(&request).expect("it was sent");
-            sent.result = result.map(|result| (result, committed));
+            sent.result = result.map(|result| (result, logged));
         }
         if self.now < updates.next || self.now >= FAULTS_END {
             return;
