@@ -10,7 +10,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 
-use hosts::{Hostname, Network, Projection, RecordType};
+use hosts::{Hostname, Network, Projection, RecordName, RecordType};
 
 use crate::file::Source;
 use crate::list::{Entry, Origin};
@@ -280,10 +280,13 @@ impl<'a> Rules<'a> {
 
     /// Who has a name already. A wildcard does not, and neither does a record such as TXT.
     fn holder(&self, name: &Hostname, address: Ipv4Addr) -> Option<Unused> {
-        let mut records = self.input.records.named(name);
+        let exact = RecordName {
+            hostname: name.clone(),
+            wildcard: false,
+        };
+        let mut records = self.input.records.stored_at(&exact);
         records.retain(|it| {
-            let is_cname = it.data.kind() == RecordType::CNAME && !it.data.is_wildcard();
-            it.enabled && (it.address().is_some() || is_cname)
+            it.enabled && (it.address().is_some() || it.data.kind() == RecordType::CNAME)
         });
         if records
             .iter()
