@@ -1,5 +1,7 @@
 //! The names of DHCP devices on whole nodes: the tests write lease files, and read the second files.
 
+mod containers;
+
 use crate::support::{CallerIdentity, Cluster, added, address, name, text, until, update};
 use hosts::Role;
 use node::Seams;

@@ -1,9 +1,10 @@
 //! The names of DHCP devices. They are only in memory, and need no leader and no quorum (ADR 40).
 //!
 //! The rules are in the crate `leases`, whose [`Table`] has the lists of all nodes. Here, `watch` reads the lease files
-//! into it, `network` finds the addresses that count, `exchange` shares lists with the other members, and `outputs`
-//! derives the second file, the names of the DNS port and the status. All of them run in one task.
+//! into it and `containers` the labels, `network` finds the addresses that count, `exchange` shares lists with the other
+//! members, and `outputs` derives the second file, the names of the DNS port and the status. All of them run in one task.
 
+mod containers;
 mod exchange;
 mod network;
 mod outputs;
@@ -129,6 +130,7 @@ impl Leases {
             tokio::try_join!(
                 self.follow_networks(),
                 self.watch_files(),
+                self.poll_containers(),
                 self.exchange(),
                 outputs.run(self),
             )
@@ -138,7 +140,7 @@ impl Leases {
     }
 
     /// Takes the result of a poll of the container engine. After an error, the last names stay.
-    pub async fn set_containers(&self, polled: Result<Containers, String>) {
+    async fn set_containers(&self, polled: Result<Containers, String>) {
         let mut state = self.lock().await;
         state.container_problem = match (polled, state.ip) {
             (Err(problem), _) => Some(problem),

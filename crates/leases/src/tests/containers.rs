@@ -28,6 +28,22 @@ fn run(house: &mut House, at: usize, created: u64, names: &str) {
 }
 
 #[test]
+fn an_answer_of_podman_is_read() {
+    // From Podman 4.3.1, with two running containers.
+    let answer = include_bytes!("samples/podman.http");
+    let found = parse_containers(answer, &["lan".parse().unwrap()]).unwrap();
+    let names: Vec<_> = found
+        .names
+        .iter()
+        .map(|it| (it.name.as_str(), it.created))
+        .collect();
+    assert_eq!(
+        names,
+        [("app.lan", 1_798_274_793), ("wiki.lan", 1_798_274_793)]
+    );
+}
+
+#[test]
 fn a_rule_of_traefik_gives_the_hosts_that_are_not_negated() {
     for (rule, names) in [
         ("Host(`App.lan`)", "app.lan"),

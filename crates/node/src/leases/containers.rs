@@ -1,0 +1,81 @@
+//! Asks Docker or Podman for the running containers.
+//!
+//! The socket gives root access, so the node sends one constant request. With HTTP/1.0 the answer has no chunks, and
+//! ends with the connection.
+
+use super::Leases;
+use crate::config::ContainersConfig;
+use cluster::tasks::PartResult;
+use leases::{ANSWER_BYTES_MAX, parse_containers};
+use raft_store::blocking::run_blocking;
+use std::io::{self, ErrorKind};
+use std::path::Path;
+use std::time::Duration;
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::net::UnixStream;
+use tokio::time::{sleep, timeout};
+
+impl Leases {
+    /// Keeps the names of containers current. Without `[leases.containers]` it returns at once.
+    pub(super) async fn poll_containers(&self) -> PartResult {
+        let Some(ContainersConfig { socket, domains }) = &self.config.containers else {
+            return Ok(());
+        };
+        let mut last = None;
+        loop {
+            let (answer, domains) = (ask(socket).await, domains.clone());
+            let parse = move || {
+                let answer = answer.map_err(|error| explained(&error))?;
+                parse_containers(&answer, &domains).map_err(|why| format!("{why}; {CHECK_SOCKET}"))
+            };
+            let polled = run_blocking(self.work, parse).await?;
+            let polled = polled.map_err(|why: String| {
+                format!("cannot list the containers at {}: {why}", socket.display())
+            });
+            // A problem may also be that the node has no address yet.
+            let has_problem = self.lock().await.container_problem.is_some();
+            if has_problem || last.as_ref() != Some(&polled) {
+                self.set_containers(polled.clone()).await;
+                last = Some(polled);
+            }
+            sleep(INTERVAL).await;
+        }
+    }
+}
+
+/// The answer of the engine, cut off one byte beyond the limit.
+async fn ask(socket: &Path) -> io::Result<Vec<u8>> {
+    let mut answer = Vec::new();
+    let exchange = async {
+        let mut stream = UnixStream::connect(socket).await?;
+        stream.write_all(REQUEST).await?;
+        let mut limited = stream.take(ANSWER_BYTES_MAX as u64 + 1);
+        limited.read_to_end(&mut answer).await
+    };
+    timeout(ANSWER_TIME, exchange).await??;
+    Ok(answer)
+}
+
+/// The cause of an error, and the next step.
+fn explained(error: &io::Error) -> String {
+    match error.kind() {
+        ErrorKind::TimedOut => format!(
+            "no complete answer within {} s; check the engine",
+            ANSWER_TIME.as_secs()
+        ),
+        ErrorKind::PermissionDenied => {
+            format!("{error}; add the service to the group of the socket")
+        }
+        _ => format!("{error}; start the engine, or {CHECK_SOCKET}"),
+    }
+}
+
+const REQUEST: &[u8] = b"GET /containers/json HTTP/1.0\r\nHost: localhost\r\n\r\n";
+
+const CHECK_SOCKET: &str = "check `socket` in [leases.containers]";
+
+/// Time between an answer and the next request.
+const INTERVAL: Duration = Duration::from_secs(5);
+
+/// Time limit for the connection, the request and the whole answer.
+const ANSWER_TIME: Duration = Duration::from_secs(2);
