@@ -9,14 +9,18 @@
 //! | no such name; no such type, or only names below it | NXDOMAIN; NOERROR; both with the SOA |
 //! | ANY | one set (RFC 8482) |
 //! | AXFR, IXFR | see [`Transfer`] |
+//!
+//! The name of a lease comes after hosts and CNAME records, and before wildcards. It makes no name above it exist.
 
 use crate::codes::{class, kind, opcode, rcode};
 use crate::request::{HEADER_BYTES, Header, NAME_BYTES_MAX, Request};
-use crate::response::{GENERATED_TTL, Owner, Rdata, Response, UDP_BYTES_MAX};
+use crate::response::{GENERATED_TTL, LEASE_TTL, Owner, Rdata, Response, UDP_BYTES_MAX};
 use crate::reverse;
 use crate::transfer::{self, Transfer};
 use crate::zone::{View, Zone};
-use hosts::{Host, Hostname, Lookup};
+use hosts::{Address, Host, Hostname, Lookup};
+use leases::Names;
+use std::net::IpAddr;
 use std::sync::Arc;
 
 /// How a request has arrived.
@@ -132,6 +136,8 @@ fn query<'a>(
     let bytes_max = usize::from(bytes_max).saturating_sub(asker.verified.unwrap_or(0));
     let mut search = Search {
         view,
+        // Clients of updates must see the records that their prerequisites are checked against.
+        leases: asker.verified.is_none().then_some(view.leases().as_ref()),
         wanted,
         is_loopback: asker.is_loopback,
         response: Response::to(&request, bytes_max, out),
@@ -144,6 +150,7 @@ fn query<'a>(
 /// Collects the records for one question.
 struct Search<'a> {
     view: &'a View,
+    leases: Option<&'a Names>,
     wanted: u16,
     is_loopback: bool,
     response: Response<'a>,
@@ -156,6 +163,8 @@ struct Node<'a> {
     rows: Vec<&'a Arc<Host>>,
     /// The target of its generated PTR record.
     reverse: Option<&'a Hostname>,
+    /// The A or PTR record of a lease.
+    leased: Option<Rdata<'a>>,
 }
 
 /// How the search at one name has ended.
@@ -179,7 +188,7 @@ impl<'a> Search<'a> {
             };
             let is_loop = target.as_str() == name || seen.contains(&target);
             let node = self.node(target.as_str());
-            let has_rows = node.as_ref().is_some_and(|node| !node.rows.is_empty());
+            let has_rows = node.as_ref().is_some_and(Node::has_records);
             let is_last = seen.len() + 1 == CNAMES_MAX && node.as_ref().is_some_and(Node::is_alias);
             let zone = view.zones().answering(target.as_str(), self.is_loopback);
             // The zone `.` has no authority over the names of the Internet.
@@ -204,11 +213,15 @@ impl<'a> Search<'a> {
         let addresses = reverse::addresses(name);
         let has_address =
             addresses.is_some_and(|(first, last)| visible.has_address_in(first, last));
+        let address = addresses.and_then(|(first, last)| (first == last).then_some(first));
+        let own_rows = if exists { rows.as_slice() } else { &[] };
+        let leased = self.leased(name, address, own_rows);
         let mut node = Node {
             rows,
             reverse: None,
+            leased,
         };
-        if !exists && (has_address || self.view.zones().has_within(name)) {
+        if !exists && (has_address || leased.is_some() || self.view.zones().has_within(name)) {
             // The name exists without stored rows, so no wildcard covers it.
             node.rows.clear();
         } else if !exists && node.rows.is_empty() {
@@ -218,11 +231,21 @@ impl<'a> Search<'a> {
             // A CNAME cannot be beside the SOA record, so transfers omit it, too.
             node.rows.clear();
         }
-        if let Some((address, _)) = addresses.filter(|(first, last)| first == last) {
+        if let Some(address) = address {
             let is_stored = node.rows.iter().any(|row| transfer::replaces_reverse(row));
             node.reverse = visible.reverse(address).filter(|_| !is_stored);
         }
         Some(node)
+    }
+
+    /// The record of a lease at a name with these rows. `address` is that of a reverse name.
+    fn leased(&self, name: &str, address: Option<Address>, rows: &[&Arc<Host>]) -> Option<Rdata<'a>> {
+        let has = |kinds: &[u16]| rows.iter().any(|row| kinds.contains(&row.data.kind().number()));
+        match address.map(Address::ip) {
+            None if !has(&[kind::A, kind::AAAA, kind::CNAME]) => self.leases?.address(name).map(Rdata::Leased),
+            Some(IpAddr::V4(ip)) if !has(&[kind::PTR, kind::CNAME]) => self.leases?.name(ip).map(Rdata::Reverse),
+            _ => None,
+        }
     }
 
     /// Adds the records of one name, which the response has at the offset `at`.
@@ -239,6 +262,11 @@ impl<'a> Search<'a> {
         };
         if let Some(data) = generated {
             self.response.answer(owner, GENERATED_TTL, data);
+            return Step::Done(code);
+        }
+        let is_wanted = |data: &Rdata<'_>| [data.kind(), kind::ANY].contains(&self.wanted);
+        if let Some(data) = node.leased.filter(is_wanted) {
+            self.response.answer(owner, LEASE_TTL, data);
             return Step::Done(code);
         }
         let kind_of = |row: &Host| row.data.kind().number();
@@ -270,6 +298,10 @@ impl<'a> Search<'a> {
 }
 
 impl Node<'_> {
+    const fn has_records(&self) -> bool {
+        !self.rows.is_empty() || self.leased.is_some()
+    }
+
     /// Whether it has a CNAME record, which is alone at its name.
     fn is_alias(&self) -> bool {
         let first = self.rows.first();

@@ -27,10 +27,12 @@ pub(crate) mod opcode {
 }
 
 pub(crate) mod kind {
+    pub(crate) const A: u16 = 1;
     pub(crate) const NS: u16 = 2;
     pub(crate) const CNAME: u16 = 5;
     pub(crate) const SOA: u16 = 6;
     pub(crate) const PTR: u16 = 12;
+    pub(crate) const AAAA: u16 = 28;
     pub(crate) const OPT: u16 = 41;
     pub(crate) const TSIG: u16 = 250;
     pub(crate) const IXFR: u16 = 251;

@@ -6,7 +6,7 @@
 use crate::codes::{class, kind};
 use crate::request::{Edns, HEADER_BYTES, Header, RESPONSE, Request};
 use hosts::{Data, Hostname};
-use std::net::IpAddr;
+use std::net::{IpAddr, Ipv4Addr};
 
 /// A response that is being written.
 pub(crate) struct Response<'a> {
@@ -34,7 +34,9 @@ pub(crate) struct Owner<'a> {
 #[derive(Copy, Clone, Debug)]
 pub(crate) enum Rdata<'a> {
     Stored(&'a Data),
-    /// A PTR record that is derived from a host.
+    /// The A record of a lease.
+    Leased(Ipv4Addr),
+    /// A PTR record that is derived from a host or a lease.
     Reverse(&'a Hostname),
     /// With its serial.
     Soa(u32),
@@ -46,6 +48,9 @@ pub const UDP_BYTES_MAX: u16 = 1232;
 
 /// The TTL of the generated records: SOA, NS and PTR.
 pub(crate) const GENERATED_TTL: u32 = 60;
+
+/// The TTL of the records of a lease: a device may move at any time.
+pub(crate) const LEASE_TTL: u32 = 5;
 
 /// How long a resolver may keep a negative answer, in seconds.
 const NEGATIVE_TTL: u32 = 5;
@@ -166,6 +171,7 @@ impl Rdata<'_> {
     pub(crate) fn kind(self) -> u16 {
         match self {
             Self::Stored(data) => data.kind().number(),
+            Self::Leased(_) => kind::A,
             Self::Reverse(_) => kind::PTR,
             Self::Soa(_) => kind::SOA,
             Self::Ns => kind::NS,
@@ -197,6 +203,7 @@ pub(crate) fn record(out: &mut Vec<u8>, owner: Owner<'_>, ttl: u32, data: Rdata<
             IpAddr::V6(ip) => out.extend(ip.octets()),
         },
         Rdata::Stored(Data::Record(record)) => out.extend_from_slice(record.rdata()),
+        Rdata::Leased(ip) => out.extend(ip.octets()),
         Rdata::Reverse(name) => {
             labels(out, name.as_str());
             out.push(0);

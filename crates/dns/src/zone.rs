@@ -4,6 +4,7 @@
 
 use hosts::failover::Site;
 use hosts::{Host, Hostname, InvalidHostname, Projection, Revision};
+use leases::Names;
 use std::fmt;
 use std::str::FromStr;
 use std::sync::Arc;
@@ -27,6 +28,7 @@ pub struct View {
     visible: Projection,
     /// All rows: the TTL of a name depends on the checks of its hidden hosts, too.
     all: Projection,
+    leases: Arc<Names>,
 }
 
 impl Zone {
@@ -135,7 +137,14 @@ impl View {
             zones,
             visible: projection.visible(site),
             all: projection.clone(),
+            leases: Arc::default(),
         }
+    }
+
+    /// The same view with these names of DHCP devices. Only unsigned queries see them.
+    #[must_use]
+    pub fn with_leases(self, leases: Arc<Names>) -> Self {
+        Self { leases, ..self }
     }
 
     /// The zones.
@@ -154,6 +163,10 @@ impl View {
     #[must_use]
     pub const fn revision(&self) -> Revision {
         self.all.revision()
+    }
+
+    pub(crate) const fn leases(&self) -> &Arc<Names> {
+        &self.leases
     }
 
     pub(crate) const fn visible(&self) -> &Projection {

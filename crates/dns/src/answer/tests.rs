@@ -1,3 +1,5 @@
+mod leases;
+
 use super::*;
 use crate::Zones;
 use hickory_proto::op::{Edns, Message, MessageType, OpCode, Query};
