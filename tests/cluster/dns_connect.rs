@@ -2,10 +2,9 @@
 //!
 //! Scripts take the place of systemd, procd, `uci` and Pi-hole's own commands.
 
-mod machine;
 mod records;
 
-use machine::Machine;
+use crate::support::namespaces::Machine;
 
 const INIT: &str = "router-hosts cluster init --name attic --address 127.0.0.1:50051";
 const ADD: &str = "router-hosts host add tv.lan 192.168.1.7 --wait";

@@ -9,16 +9,17 @@ use std::{env, fs};
 use serde_json::Value;
 use tempfile::TempDir;
 
-use crate::support::{Dnsmasq, wait_for};
+use super::{Dnsmasq, wait_for};
 
 /// Process 1 of the machine, with its files in `$1`. It ends with its standard input, and the kernel then ends all others.
-/// The programs are in /run/tools, because the build directory may be below /tmp.
+/// The programs are in /run/tools, because the build directory may be below /tmp. /run/disk is on a real disk.
 const BOOT: &str = r#"
 cp -a /etc "$1/etc"
 mount --bind "$1/etc" /etc
 mount -t tmpfs tmpfs /var/lib
 mount -t tmpfs -o mode=755 tmpfs /run
-mkdir -p /run/tools /run/systemd/system /etc/systemd/system
+mkdir -p /run/tools /run/systemd/system /etc/systemd/system /run/disk "$1/disk"
+mount --bind "$1/disk" /run/disk
 cp "$2" /run/tools/systemctl
 touch /run/tools/router-hosts
 mount --bind "$1/program" /run/tools/router-hosts
@@ -33,7 +34,7 @@ echo ready
 cat >/dev/null
 exit"#;
 
-pub(super) struct Machine {
+pub(crate) struct Machine {
     unshare: Child,
     /// The id of its process 1 outside of it.
     init: String,
@@ -42,7 +43,7 @@ pub(super) struct Machine {
 
 impl Machine {
     /// Starts a machine without a node or a resolver; `None` if this user or system cannot.
-    pub(super) fn boot() -> Option<Self> {
+    pub(crate) fn boot() -> Option<Self> {
         if !Dnsmasq::can_run() {
             return None;
         }
@@ -63,7 +64,7 @@ impl Machine {
             writeln!(console, "not run: needs root, namespaces and ip").unwrap();
             return None;
         }
-        let dir = tempfile::tempdir().unwrap();
+        let dir = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
         symlink(
             env!("CARGO_BIN_EXE_router-hosts"),
             dir.path().join("program"),
@@ -97,7 +98,7 @@ impl Machine {
     }
 
     /// Whether a program is installed. If not, prints `not run`, or fails if the tests for root are required.
-    pub(super) fn has_program(&self, name: &str) -> bool {
+    pub(crate) fn has_program(&self, name: &str) -> bool {
         let is_there = self.output(&format!("command -v {name}")).status.success();
         if !is_there {
             let required = env::var_os("ROUTER_HOSTS_REQUIRE_ROOT_TESTS");
@@ -110,6 +111,11 @@ impl Machine {
             writeln!(console, "not run: needs {name}").unwrap();
         }
         is_there
+    }
+
+    /// The id of its process 1 outside of it.
+    pub(super) fn process(&self) -> &str {
+        &self.init
     }
 
     fn output(&self, script: &str) -> Output {
@@ -125,7 +131,7 @@ impl Machine {
 
     /// Runs a script, which must succeed. Returns its standard output, and after that its standard error.
     #[track_caller]
-    pub(super) fn run(&self, script: &str) -> String {
+    pub(crate) fn run(&self, script: &str) -> String {
         let output = self.output(script);
         let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
         assert!(output.status.success(), "{script}: {text}{}", self.log());
@@ -134,7 +140,7 @@ impl Machine {
 
     /// Runs a script that prints JSON.
     #[track_caller]
-    pub(super) fn json(&self, script: &str) -> Value {
+    pub(crate) fn json(&self, script: &str) -> Value {
         let text = self.run(script);
         let mut values = serde_json::Deserializer::from_str(&text).into_iter();
         values.next().unwrap().unwrap()
@@ -142,7 +148,7 @@ impl Machine {
 
     /// Runs a script that must fail with a message that has all of `words`.
     #[track_caller]
-    pub(super) fn fails(&self, script: &str, words: &[&str]) {
+    pub(crate) fn fails(&self, script: &str, words: &[&str]) {
         let output = self.output(script);
         let text = String::from_utf8(output.stderr).unwrap();
         assert!(!output.status.success(), "{script}: {text}");
@@ -154,7 +160,7 @@ impl Machine {
 
     /// Waits until a script succeeds.
     #[track_caller]
-    pub(super) fn until(&self, script: &str) {
+    pub(crate) fn until(&self, script: &str) {
         wait_for(script, || match self.output(script) {
             ended if ended.status.success() => Ok(()),
             ended => Err(String::from_utf8_lossy(&ended.stderr).into_owned() + &self.log()),
@@ -163,7 +169,7 @@ impl Machine {
 
     /// The services that were restarted since the last call.
     #[track_caller]
-    pub(super) fn restarts(&self) -> String {
+    pub(crate) fn restarts(&self) -> String {
         let listed =
             self.run("touch /var/lib/restarts; cat /var/lib/restarts; rm /var/lib/restarts");
         listed.trim().replace('\n', " ")
