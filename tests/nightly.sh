@@ -68,7 +68,7 @@ run "third vote on sshfs" tests/nas/sshfs.sh
 for bounds in 3,4,4 3,3,6; do
     run "interleavings of two nodes" env ROUTER_HOSTS_MODEL=$bounds cargo test --profile campaign -p third-vote --test model -- --nocapture
 done
-# The tests that CI leaves out.
+# The tests that CI leaves out. Those with DHCP servers need the packages busybox-static, isc-dhcp-server and kea-dhcp4-server.
 run "slow tests" cargo test --profile campaign --workspace --all-features -- ${skip:+"$skip"} $(cat tests/slow.txt)
 # As many lines as a common block list.
 run "readers of a large hosts file" env ROUTER_HOSTS_LINES=42531 cargo test --profile campaign -p publish --test outputs -- --nocapture readers::

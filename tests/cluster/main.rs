@@ -37,6 +37,7 @@ mod joining;
 mod kill;
 mod large;
 mod lease_commands;
+mod leases;
 mod membership;
 mod monitoring;
 mod overload;

@@ -239,11 +239,23 @@ impl<'a> Search<'a> {
     }
 
     /// The record of a lease at a name with these rows. `address` is that of a reverse name.
-    fn leased(&self, name: &str, address: Option<Address>, rows: &[&Arc<Host>]) -> Option<Rdata<'a>> {
-        let has = |kinds: &[u16]| rows.iter().any(|row| kinds.contains(&row.data.kind().number()));
+    fn leased(
+        &self,
+        name: &str,
+        address: Option<Address>,
+        rows: &[&Arc<Host>],
+    ) -> Option<Rdata<'a>> {
+        let has = |kinds: &[u16]| {
+            rows.iter()
+                .any(|row| kinds.contains(&row.data.kind().number()))
+        };
         match address.map(Address::ip) {
-            None if !has(&[kind::A, kind::AAAA, kind::CNAME]) => self.leases?.address(name).map(Rdata::Leased),
-            Some(IpAddr::V4(ip)) if !has(&[kind::PTR, kind::CNAME]) => self.leases?.name(ip).map(Rdata::Reverse),
+            None if !has(&[kind::A, kind::AAAA, kind::CNAME]) => {
+                self.leases?.address(name).map(Rdata::Leased)
+            }
+            Some(IpAddr::V4(ip)) if !has(&[kind::PTR, kind::CNAME]) => {
+                self.leases?.name(ip).map(Rdata::Reverse)
+            }
             _ => None,
         }
     }

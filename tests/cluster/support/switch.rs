@@ -31,7 +31,8 @@ impl Switch {
         let cable = format!("link add port{number} up master lan type veth peer name eth0");
         let mut add = Command::new("nsenter");
         add.args(["--net", "--target", self.machine.process(), "ip"]);
-        add.args(cable.split(' ')).args(["netns", machine.process()]);
+        add.args(cable.split(' '))
+            .args(["netns", machine.process()]);
         assert!(add.status().unwrap().success(), "{add:?}");
         machine.run(&format!(
             "ip address add 192.168.1.{number}/24 dev eth0

@@ -42,7 +42,10 @@ fn a_lease_has_an_address_and_no_other_type_and_makes_no_other_name_exist() {
             ("phone.lan. PTR", EMPTY),
             ("attic.lan. A", ABSENT),
             ("x.phone.lan. A", ABSENT),
-            ("www.lan. A", "0, www.lan. 60 phone.lan., phone.lan. 5 10.0.1.1"),
+            (
+                "www.lan. A",
+                "0, www.lan. 60 phone.lan., phone.lan. 5 10.0.1.1",
+            ),
             ("www.lan. AAAA", "0, www.lan. 60 phone.lan. / lan. 5 SOA"),
         ],
     );
@@ -111,10 +114,15 @@ fn signed_queries_transfers_and_the_serial_do_not_show_leases() {
         ..LAN
     };
     let reverse = ("1.1.0.10.in-addr.arpa. PTR", "3 / 10.in-addr.arpa. 5 SOA");
-    assert_answers(&with_leases(rows), signed, &[("phone.lan. A", ABSENT), reverse]);
+    assert_answers(
+        &with_leases(rows),
+        signed,
+        &[("phone.lan. A", ABSENT), reverse],
+    );
     for question in ["lan. AXFR", "10.in-addr.arpa. AXFR", "lan. SOA"] {
         let bytes = query(question).to_vec().unwrap();
-        let [with, without] = [with_leases(rows), view(rows)].map(|view| exchange(&view, SECONDARY, &bytes));
+        let [with, without] =
+            [with_leases(rows), view(rows)].map(|view| exchange(&view, SECONDARY, &bytes));
         assert_eq!(with, without, "{question}");
     }
 }
