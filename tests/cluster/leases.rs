@@ -58,9 +58,13 @@ fn two_dnsmasq_know_all_devices_through_moves_deaths_and_a_reboot() {
     resolve(routers, &[("phone", 101), ("phone.cellar", 151)]);
 
     // A host wins over a lease, also at the server of the lease.
-    attic.machine.run("router-hosts host add tv.lan 192.168.1.20");
+    attic
+        .machine
+        .run("router-hosts host add tv.lan 192.168.1.20");
     resolve(routers, &[("tv", 20)]);
-    attic.machine.run("router-hosts host update tv.lan --disable");
+    attic
+        .machine
+        .run("router-hosts host update tv.lan --disable");
     resolve(routers, &[("tv", 102)]);
 
     one_range_gives_no_device_the_name_or_address_of_another(routers);

@@ -7,6 +7,7 @@ use dns::{Asker, Transport, View};
 use futures::future::{join, join_all, join3};
 use hosts::Address;
 use hosts::failover::Site;
+use leases::Names;
 use monitoring::cluster_status::StatusCollector;
 use monitoring::http::DnsCounts;
 use proto::cluster::DnsPort;
@@ -49,6 +50,7 @@ struct Newest {
     /// Dropped after the view, so that a large state is freed on another thread.
     applied: Arc<Applied>,
     changes: watch::Receiver<Arc<Applied>>,
+    leases: watch::Receiver<Arc<Names>>,
 }
 
 /// The transfers that run at once. Each keeps one revision in memory.
@@ -74,6 +76,7 @@ impl Port {
         collector: &StatusCollector,
         counts: Arc<DnsCounts>,
         signed: Signed,
+        mut leases: watch::Receiver<Arc<Names>>,
     ) -> Self {
         let permitted = config.permitted.iter().flatten();
         collector.dns_port.send_replace(Some(DnsPort {
@@ -88,6 +91,7 @@ impl Port {
         let applied = Arc::<Applied>::default();
         let mut changes = collector.applied.clone();
         changes.mark_changed();
+        leases.mark_changed();
         let view = Arc::new(View::new(&applied.projection, None, config.zones.clone()));
         Self {
             counts,
@@ -103,6 +107,7 @@ impl Port {
                 view,
                 applied,
                 changes,
+                leases,
             }),
             quiet_until: Mutex::new(Instant::now()),
             config,
@@ -127,16 +132,22 @@ impl Port {
         Ok(run_on_thread(Work::Threads, "dns", serve).await??)
     }
 
-    /// The view of the newest state that this node has applied.
+    /// The view of the newest state that this node has applied, with its newest leases.
     pub(super) fn view(&self) -> Arc<View> {
         let mut newest = lock(&self.newest);
         if matches!(newest.changes.has_changed(), Ok(true)) {
             let applied = Arc::clone(&newest.changes.borrow_and_update());
             if !Arc::ptr_eq(&applied.projection, &newest.applied.projection) {
                 let zones = self.config.zones.clone();
-                newest.view = Arc::new(View::new(&applied.projection, self.site.as_ref(), zones));
+                let view = View::new(&applied.projection, self.site.as_ref(), zones);
+                let leases = Arc::clone(&newest.leases.borrow());
+                newest.view = Arc::new(view.with_leases(leases));
             }
             newest.applied = applied;
+        }
+        if matches!(newest.leases.has_changed(), Ok(true)) {
+            let leases = Arc::clone(&newest.leases.borrow_and_update());
+            newest.view = Arc::new(View::clone(&newest.view).with_leases(leases));
         }
         Arc::clone(&newest.view)
     }

@@ -6,8 +6,10 @@ use crate::dns::{Port, Signed};
 use crate::join::Enrolment;
 use crate::seams::Seams;
 use cluster::tasks::Tasks;
+use leases::Names;
 use monitoring::http::Sources;
 use std::sync::Arc;
+use tokio::sync::watch;
 
 /// Builds the port, which reports to the status and the metrics of `sources`.
 pub(super) fn build(
@@ -16,6 +18,7 @@ pub(super) fn build(
     seams: &Seams,
     sources: &Sources,
     enrolment: &Enrolment,
+    leases: watch::Receiver<Arc<Names>>,
 ) -> Option<Port> {
     let (table, counts) = (config.dns.clone()?, Arc::clone(&sources.dns));
     let signed = Signed::new(
@@ -24,7 +27,14 @@ pub(super) fn build(
         Arc::clone(&enrolment.authorities),
         Arc::clone(&seams.clock),
     );
-    Some(Port::new(config, table, &sources.cluster, counts, signed))
+    Some(Port::new(
+        config,
+        table,
+        &sources.cluster,
+        counts,
+        signed,
+        leases,
+    ))
 }
 
 pub(super) fn spawn(tasks: &mut Tasks, port: Option<Port>) {

@@ -60,7 +60,8 @@ impl Node {
         let membership = Arc::clone(&enrolment.membership);
         let checks = Checks::new(&core, &config, &seams, &sources);
         let leases = LeaseParts::new(&core, &config, &seams, &file, &sources);
-        let dns_port = dns::build(&core, &config, &seams, &sources, &enrolment);
+        let names = leases.outputs.names.subscribe();
+        let dns_port = dns::build(&core, &config, &seams, &sources, &enrolment, names);
         let apis = Apis::new(&core, &config, &seams, &file, &sources, &enrolment, &checks)
             .with_leases(leases.leases.clone());
         #[cfg(feature = "web")]
