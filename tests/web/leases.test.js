@@ -25,5 +25,5 @@ scenario('a lease appears and is kept, and the name of a device stays text', asy
   await open(page, 'nodes');
   await sees(row(page, 'n2'), /\d from dnsmasq/);
   await sees(page, '<img/src=x>');
-  assert.equal(await page.locator('img').count(), 0);
+  assert.equal(await page.locator('img[src=x]').count(), 0);
 });

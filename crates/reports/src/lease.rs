@@ -17,7 +17,7 @@ use serde::Serialize;
 /// The name of a DHCP device or a container.
 #[derive(Serialize, Clone, PartialEq, Eq, Debug, utoipa::ToSchema)]
 pub struct Lease {
-    /// With its domain. Of a name that is not valid: its text, escaped and shortened.
+    /// With its domain, unless the name is forbidden.
     pub name: String,
     /// The address.
     pub ip_address: String,
