@@ -18,6 +18,7 @@ use crate::name::{Aliases, Hostname};
 use crate::record::{Data, Record, RecordCommand, RecordImport, RecordName, Ttl};
 use crate::snapshot::SnapshotId;
 use crate::snapshot_label::Label;
+use crate::recovery::RecoveryKind;
 use crate::stamp::Revision;
 use crate::tags::{Comment, Tags};
 use crate::time::Timestamp;
@@ -361,6 +362,13 @@ pub enum Outcome {
     Trust(TrustOutcome),
     /// The number of changed verdicts.
     Judged(u32),
+    /// One node continues the cluster.
+    Recovered {
+        /// From which state.
+        kind: RecoveryKind,
+        /// The last earlier revision that is a position in the history.
+        certain: Revision,
+    },
 }
 
 impl Outcome {
@@ -381,6 +389,10 @@ impl Outcome {
             Self::Withdrawn => "withdraw",
             Self::Trust(outcome) => outcome.action(),
             Self::Judged(_) => "judge",
+            Self::Recovered { kind, .. } => match kind {
+                RecoveryKind::Recover => "recover",
+                RecoveryKind::Restore => "restore",
+            },
         }
     }
 
@@ -399,6 +411,7 @@ impl Outcome {
             | Self::Expired(_)
             | Self::Withdrawn
             | Self::Trust(_)
+            | Self::Recovered { .. }
             | Self::Judged(_) => None,
         }
     }

@@ -12,6 +12,7 @@ use crate::failover::{Judgement, Policy, Verdict};
 use crate::host::{Host, HostId};
 use crate::name::{Aliases, Hostname};
 use crate::record::{Data, Ttl};
+use crate::recovery::RecoveryKind;
 use crate::snapshot::SnapshotId;
 use crate::snapshot_label::Label;
 use crate::stamp::{Revision, Stamp};
@@ -199,6 +200,13 @@ pub enum Event {
         /// The format.
         format: u32,
     },
+    /// One node continues the cluster, from its own log or from a backup.
+    Recovered {
+        /// Revisions above this one and below that of the change may have been used for changes that are lost.
+        certain: Revision,
+        /// The serial of the zones after the change.
+        serial: u32,
+    },
     /// A row of the trust table changed.
     Trust(TrustEvent),
     /// A target went down, or has recovered.
@@ -233,6 +241,7 @@ impl Event {
             | Self::RolledBack { .. }
             | Self::HistoryKept { .. }
             | Self::FormatRaised { .. }
+            | Self::Recovered { .. }
             | Self::Judged { .. }
             | Self::Trust(_) => return None,
         })
@@ -285,4 +294,6 @@ pub enum Reply {
     Trust(TrustReply),
     /// The number of changed verdicts.
     Judged(u32),
+    /// One node continues the cluster.
+    Recovered(RecoveryKind),
 }

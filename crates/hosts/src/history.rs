@@ -60,6 +60,17 @@ pub enum HistoryUnavailable {
         /// The oldest available revision.
         oldest: Revision,
     },
+    /// It may be of a change that a recovery has lost.
+    #[error(
+        "revision {requested} may be of a change that was lost: the cluster was recovered or restored at revision \
+         {oldest}"
+    )]
+    Lost {
+        /// The requested revision.
+        requested: Revision,
+        /// The revision of the recovery.
+        oldest: Revision,
+    },
     /// A later change touched so many hosts that their old records were not kept.
     #[error(
         "revision {requested} is not available: the change at {oldest} affected {hosts} hosts, too many to keep their \
@@ -428,6 +439,7 @@ impl Projection {
     /// # Errors
     /// [`HistoryUnavailable`] if the history does not reach back to it.
     pub fn as_of(&self, revision: Revision) -> Result<Self, HistoryUnavailable> {
+        self.check_position(revision)?;
         let mut old = OldHosts::new();
         for change in self.changes_after(revision)?.rev() {
             let Some(differences) = &change.differences else {

@@ -39,6 +39,7 @@ mod projection;
 mod query;
 mod record;
 mod records_touched;
+mod recovery;
 mod rejection;
 mod render_options;
 mod requests;
@@ -86,6 +87,7 @@ pub use record::{
     Data, InvalidRecord, InvalidTtl, Record, RecordAnswer, RecordCommand, RecordCounts,
     RecordImport, RecordName, RecordRejection, RecordType, RecordWarning, Ttl,
 };
+pub use recovery::{LastRecovery, Recovery, RecoveryKind};
 pub use rejection::{Holder, ImportConflict, Rejection};
 pub use render_options::RenderOptions;
 pub use requests::{RequestRow, shrink_request_tables};

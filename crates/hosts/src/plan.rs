@@ -15,6 +15,7 @@ use crate::limits::{CHANGE_EVENTS_MAX, HOSTS_MAX, SNAPSHOTS_MAX};
 use crate::name::Hostname;
 use crate::projection::Projection;
 use crate::record::{self, Data};
+use crate::recovery::LastRecovery;
 use crate::rejection::Rejection;
 use crate::snapshot::{Snapshot, SnapshotId};
 use crate::stamp::{Revision, Stamp};
@@ -35,6 +36,8 @@ pub(crate) struct Plan {
     pub(crate) forgotten: Option<Revision>,
     /// The record format that may be used from this change on, if it raises the level.
     pub(crate) format: Option<u32>,
+    /// The recovery that it is, if any.
+    pub(crate) recovery: Option<LastRecovery>,
     /// The trust table after the change, if it changes that.
     pub(crate) trust: Option<TrustPlan>,
     /// Its effect on verdicts and on the answers of names with a policy.
@@ -73,6 +76,7 @@ pub(crate) fn plan(hosts: &Projection, at: Revision, change: &Change) -> Result<
         dropped: BTreeSet::new(),
         forgotten: None,
         format: None,
+        recovery: None,
         trust: None,
         failover: FailoverPlan::default(),
     };
@@ -171,6 +175,9 @@ impl Plan {
             }
             Event::HistoryKept { after } => self.forgotten = self.forgotten.max(Some(*after)),
             Event::FormatRaised { format } => self.format = self.format.max(Some(*format)),
+            Event::Recovered { certain, serial } => {
+                self.recovery = Some(LastRecovery { revision: at, certain: *certain, serial: *serial });
+            }
             Event::Trust(event) => {
                 let trust = self
                     .trust
@@ -217,6 +224,7 @@ impl Plan {
             | Event::RolledBack { .. }
             | Event::HistoryKept { .. }
             | Event::FormatRaised { .. }
+            | Event::Recovered { .. }
             | Event::Judged { .. }
             | Event::Trust(_) => false,
             Event::IpAddressChanged { old, new, .. } => {

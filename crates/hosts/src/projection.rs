@@ -318,6 +318,11 @@ impl Projection {
             let level = FormatLevel::raised(self.position.level, format, plan.now);
             self.position.level = Some(level);
         }
+        if plan.recovery.is_some() {
+            self.position.recovery = plan.recovery;
+            // Hosts files and zones may be newer than the state before.
+            (self.position.rendered, self.position.rendered_with_comments) = (at, at);
+        }
         for (id, Touched { before, after }) in plan.touched {
             if before.is_some() || after.is_some() {
                 let after = after.map(Arc::new);
@@ -397,6 +402,7 @@ impl Projection {
             rendered_with_comments,
             last_stamp: _,
             level: _,
+            recovery: _,
         } = &mut self.position;
         for shown in [newest, rendered, rendered_with_comments] {
             *shown = revision.min(*shown);
@@ -492,6 +498,10 @@ impl Projection {
             Reply::Withdrawn => Outcome::Withdrawn,
             Reply::Trust(reply) => Outcome::Trust(self.trust.outcome(reply)),
             Reply::Judged(verdicts) => Outcome::Judged(*verdicts),
+            Reply::Recovered(kind) => Outcome::Recovered {
+                kind: *kind,
+                certain: self.position.recovery.map(|last| last.certain).unwrap_or_default(),
+            },
         }
     }
 

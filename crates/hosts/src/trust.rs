@@ -21,7 +21,7 @@ use std::time::Duration;
 
 pub use authority::{Accepts, Authority, AuthorityCertificate, InvalidAuthorityLength};
 pub use decide::decide;
-pub(crate) use decide::draft;
+pub(crate) use decide::{draft, end_all};
 pub use dns_key::{InvalidKeyName, KeyName};
 pub use invitation::{Admission, InvalidInvitationId, Invitation, InvitationId, Purpose};
 pub(crate) use login::check_domain;

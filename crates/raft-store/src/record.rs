@@ -17,6 +17,7 @@ mod history;
 mod host;
 mod peer;
 mod proposal;
+mod recovery;
 mod reply;
 mod row;
 mod snapshot;
@@ -64,7 +65,7 @@ pub(crate) use self::wire::is_newer;
 /// The newest record format that this version reads; newer records are rejected. A record is
 /// written in the oldest format that supports its content, so that older versions can still read
 /// it.
-pub const FORMAT: u32 = 11;
+pub const FORMAT: u32 = 12;
 
 /// The first format.
 const FIRST: u32 = 1;
@@ -105,6 +106,9 @@ pub const FAILOVER: u32 = FormatLevel::FAILOVER;
 
 /// Adds DNS records, and the TTL and the end of a host.
 pub const RECORDS: u32 = FormatLevel::RECORDS;
+
+/// Adds recoveries, and authorities that replace others.
+pub const RECOVERY: u32 = FormatLevel::RECOVERY;
 
 /// What a node reads that does not say it: versions before the level.
 pub const UNREPORTED: u32 = LINES;

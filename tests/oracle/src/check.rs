@@ -86,7 +86,7 @@ impl<'a> Check<'a> {
             match entry.2.outcome {
                 Outcome::Withdrawn => drop(withdrawn.insert(request, entry.0)),
                 // Nodes join without a recorded call, and that changes no host.
-                Outcome::Trust(_) | Outcome::Judged(_) => {}
+                Outcome::Trust(_) | Outcome::Judged(_) | Outcome::Recovered { .. } => {}
                 // Dynamic updates are no calls of the API: their sender checks them.
                 _ if KeyName::of(&entry.1.stamp.by).is_some() => {}
                 _ => accepted.entry(request).or_default().push(entry),

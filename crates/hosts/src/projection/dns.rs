@@ -189,12 +189,16 @@ impl Projection {
     }
 
     /// The serial of all zones: the second of the first format level plus the last revision that changed an answer,
-    /// modulo 2³². It is equal on all nodes, and rises when a cluster is created again.
+    /// modulo 2³². It is equal on all nodes, and rises when a cluster is created again. After a recovery it counts from
+    /// the serial and the revision of that.
     #[must_use]
     pub fn serial(&self) -> u32 {
         let level = self.position.level;
         let since = level.map_or(0, |level| level.since.as_millis() / 1000);
-        let [b0, b1, b2, b3, ..] = since
+        let base = self.position.recovery.map_or(since, |last| {
+            u64::from(last.serial).wrapping_sub(last.revision.get())
+        });
+        let [b0, b1, b2, b3, ..] = base
             .wrapping_add(self.position.rendered.get())
             .to_le_bytes();
         u32::from_le_bytes([b0, b1, b2, b3])

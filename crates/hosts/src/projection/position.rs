@@ -2,6 +2,7 @@
 
 use crate::digest::{Canon, Sum};
 use crate::format_level::FormatLevel;
+use crate::recovery::LastRecovery;
 use crate::stamp::Revision;
 use crate::time::Timestamp;
 
@@ -18,6 +19,8 @@ pub struct Position {
     pub last_stamp: Timestamp,
     /// The newest record format that changes may use; `None` before the first was set.
     pub level: Option<FormatLevel>,
+    /// The newest recovery, if there was one.
+    pub recovery: Option<LastRecovery>,
 }
 
 impl Position {
@@ -28,6 +31,7 @@ impl Position {
             rendered_with_comments,
             last_stamp,
             level,
+            recovery,
         } = self;
         let mut canon = Canon::new(b"position");
         canon
@@ -38,6 +42,9 @@ impl Position {
         // Without a level the digest is that of earlier versions, with which nodes compare theirs.
         if let Some(level) = level {
             level.add_to(&mut canon);
+        }
+        if let Some(LastRecovery { revision, certain, serial }) = recovery {
+            canon.number(revision.get()).number(certain.get()).number(u64::from(*serial));
         }
         canon.sum()
     }

@@ -276,6 +276,21 @@ fn revoke(hosts: &Projection, identity: &Actor, now: Timestamp) -> TrustDraft {
     TrustDraft::Change(events, TrustReply::Revoked(identity.clone()))
 }
 
+/// The events that delete all invitations, and revoke these different identities.
+pub(crate) fn end_all<'a>(
+    hosts: &Projection,
+    identities: impl IntoIterator<Item = &'a Actor>,
+    now: Timestamp,
+) -> Vec<TrustEvent> {
+    let mut events: Vec<_> = hosts.invitations().map(dropped).collect();
+    for identity in identities {
+        if let TrustDraft::Change(own, _) = revoke(hosts, identity, now) {
+            events.extend(own.into_iter().filter(|event| event.invitation().is_none()));
+        }
+    }
+    events
+}
+
 /// When no certificate can count any more that an identity has `now`, if the cluster has issued them all.
 fn end_of_certificates(hosts: &Projection, now: Timestamp) -> Option<Timestamp> {
     let level = hosts.position().level?;

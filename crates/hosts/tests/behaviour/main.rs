@@ -27,6 +27,7 @@ mod model;
 mod query;
 mod records;
 mod records_touched;
+mod recovery;
 mod render;
 mod rendered_lines;
 mod rendering;

@@ -261,6 +261,7 @@ fn model_outcome(outcome: &Outcome) -> ModelOutcome {
         | Outcome::Edited(_)
         | Outcome::Undone(_)
         | Outcome::Expired(_)
+        | Outcome::Recovered { .. }
         | Outcome::Withdrawn
         | Outcome::Trust(_)
         | Outcome::Judged(_) => unreachable!("they have models of their own"),

@@ -57,9 +57,10 @@ impl HostsApi {
     ) -> Result<Arc<Applied>, Status> {
         let mut view = self.view(metadata, consistency).await?;
         if let Some(revision) = revision
-            && check_reached(revision, &view).is_err()
         {
-            view = self.view(metadata, Consistency::Linearizable).await?;
+            if revision.get() > view.index().unwrap_or(0) {
+                view = self.view(metadata, Consistency::Linearizable).await?;
+            }
             check_reached(revision, &view)?;
         }
         Ok(view)
@@ -77,11 +78,13 @@ impl HostsApi {
     }
 }
 
-/// Checks that the view includes `revision`.
+/// Checks that the view includes `revision`, and that no recovery has lost it.
 pub(super) fn check_reached(revision: Revision, view: &Applied) -> Result<Revision, Status> {
     let newest = Revision::new(view.index().unwrap_or(0));
     if revision > newest {
         return Err(grpc_status::future_revision(revision, newest));
     }
+    let kept = view.projection.check_position(revision);
+    kept.map_err(|error| grpc_status::history_unavailable(&error))?;
     Ok(revision)
 }

@@ -22,6 +22,7 @@ use super::snapshot::{
     MadeShape, RolledBackShape, made_from, made_shape, rolled_back_from, rolled_back_shape,
     snapshot_id_bytes, snapshot_id_from,
 };
+use super::recovery::RecoveryShape;
 use super::trust::{
     TrustOutcomeShape, TrustRejectionShape, pass_format, trust_outcome_from, trust_outcome_shape,
     trust_rejection_from, trust_rejection_shape,
@@ -29,7 +30,7 @@ use super::trust::{
 use super::undo::{UndoRejectionShape, undo_rejection_from, undo_rejection_shape};
 use super::update::{UpdateRejectionShape, update_rejection_from, update_rejection_shape};
 use super::wire::{DecodeError, FieldError, Nothing, encoded, required, versioned};
-use super::{EDITS, EXACT, FAILOVER, FIRST, LOGINS, RECORDS, SNAPSHOTS, TRUST, WITHDRAWN};
+use super::{EDITS, EXACT, FAILOVER, FIRST, LOGINS, RECORDS, RECOVERY, SNAPSHOTS, TRUST, WITHDRAWN};
 use crate::limits::COMMAND_BYTES_MAX;
 
 /// Encodes an answer for a peer.
@@ -49,6 +50,7 @@ pub fn encode_answer(answer: &Answer) -> Bytes {
             Outcome::Trust(TrustOutcome::Login(_) | TrustOutcome::WebRootSet) => LOGINS,
             Outcome::Trust(_) => TRUST,
             Outcome::Judged(_) => FAILOVER,
+            Outcome::Recovered { .. } => RECOVERY,
         },
         answer: Some(answer_shape(answer)),
     })
@@ -115,7 +117,7 @@ pub(crate) struct AnswerShape {
     revision: u64,
     #[prost(
         oneof = "OutcomeShape",
-        tags = "2, 3, 4, 5, 16, 17, 18, 19, 20, 21, 22, 95, 96"
+        tags = "2, 3, 4, 5, 16, 17, 18, 19, 20, 21, 22, 95, 96, 110"
     )]
     outcome: Option<OutcomeShape>,
 }
@@ -148,6 +150,8 @@ enum OutcomeShape {
     Undone(EditedShape),
     #[prost(uint32, tag = "96")]
     Expired(u32),
+    #[prost(message, tag = "110")]
+    Recovered(RecoveryShape),
 }
 
 pub(crate) fn answer_shape(Answer { revision, outcome }: &Answer) -> AnswerShape {
@@ -167,6 +171,7 @@ pub(crate) fn answer_shape(Answer { revision, outcome }: &Answer) -> AnswerShape
             Outcome::Withdrawn => OutcomeShape::Withdrawn(Nothing {}),
             Outcome::Trust(outcome) => OutcomeShape::Trust(trust_outcome_shape(outcome)),
             Outcome::Judged(verdicts) => OutcomeShape::Judged(*verdicts),
+            Outcome::Recovered { kind, certain } => OutcomeShape::Recovered(RecoveryShape::of_outcome(*kind, *certain)),
         }),
     }
 }
@@ -200,6 +205,7 @@ pub(crate) fn answer_from(
             OutcomeShape::Expired(hosts) => Outcome::Expired(hosts),
             OutcomeShape::Withdrawn(Nothing {}) => Outcome::Withdrawn,
             OutcomeShape::Judged(verdicts) => Outcome::Judged(verdicts),
+            OutcomeShape::Recovered(shape) => shape.outcome()?,
             OutcomeShape::Trust(shape) => {
                 Outcome::Trust(trust_outcome_from(shape).map_err(|error| error.within("trust"))?)
             }

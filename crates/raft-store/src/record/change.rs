@@ -15,7 +15,7 @@ use super::reply::{ReplyShape, reply_from, reply_shape};
 use super::trust::pass_format;
 use super::wire::{FieldError, array, id, id_bytes, required};
 use super::{
-    EDITS, FAILOVER, FIRST, HISTORY, LEVEL, LINES, LOGINS, RECORDS, SNAPSHOTS, TRUST, WITHDRAWN,
+    EDITS, FAILOVER, FIRST, HISTORY, LEVEL, LINES, LOGINS, RECORDS, RECOVERY, SNAPSHOTS, TRUST, WITHDRAWN,
 };
 
 /// A change: events that take effect together.
@@ -60,6 +60,7 @@ pub fn change_format(change: &Change) -> u32 {
         Reply::Trust(TrustReply::Login(_) | TrustReply::WebRootSet) => LOGINS,
         Reply::Trust(_) => TRUST,
         Reply::Judged(_) => FAILOVER,
+        Reply::Recovered(_) => RECOVERY,
     };
     let of_event = |event: &Event| match event {
         Event::HostCreated {
@@ -77,6 +78,7 @@ pub fn change_format(change: &Change) -> u32 {
         | Event::SnapshotDeleted { .. }
         | Event::RolledBack { .. } => SNAPSHOTS,
         Event::HistoryKept { .. } => HISTORY,
+        Event::Recovered { .. } => RECOVERY,
         // A version that does not read this format must not continue after the event.
         Event::FormatRaised { format } => LEVEL.max(*format),
         Event::Trust(TrustEvent::PassChanged { old, new }) => {

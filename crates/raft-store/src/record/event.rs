@@ -14,6 +14,7 @@ use super::host::{
     aliases_from, comment_from, comment_text, facts_from, facts_shape, host_from, host_id_bytes,
     host_id_from, host_shape, hostname_from, tag_texts, tags_from,
 };
+use super::recovery::RecoveryShape;
 use super::snapshot::{
     DropShape, NamedShape, RollbackShape, drop_from, drop_shape, named_from, named_shape,
     rollback_from, rollback_shape,
@@ -29,7 +30,7 @@ pub(crate) struct EventShape {
     id: Bytes,
     #[prost(
         oneof = "EventKind",
-        tags = "2, 3, 4, 5, 6, 7, 8, 9, 10, 16, 17, 18, 19, 20, 21, 22, 23, 24, 60, 61"
+        tags = "2, 3, 4, 5, 6, 7, 8, 9, 10, 16, 17, 18, 19, 20, 21, 22, 23, 24, 60, 61, 110"
     )]
     kind: Option<EventKind>,
 }
@@ -78,6 +79,8 @@ enum EventKind {
     Ttl(TtlMove),
     #[prost(message, tag = "61")]
     Expiry(TimeMove),
+    #[prost(message, tag = "110")]
+    Recovered(RecoveryShape),
 }
 
 #[derive(Clone, PartialEq, prost::Message)]
@@ -198,6 +201,7 @@ pub(crate) fn event_shape(event: &Event) -> EventShape {
         Event::RolledBack { to, base } => EventKind::RolledBack(rollback_shape(*to, *base)),
         Event::HistoryKept { after } => EventKind::HistoryKept(after.get()),
         Event::FormatRaised { format } => EventKind::FormatRaised(*format),
+        Event::Recovered { certain, serial } => EventKind::Recovered(RecoveryShape::of_event(*certain, *serial)),
         Event::Trust(event) => EventKind::Trust(trust_event_shape(event)),
         Event::Judged { judgement, old } => {
             EventKind::Judged(Box::new(judged_shape(judgement, old.as_deref())))
@@ -245,6 +249,7 @@ pub(crate) fn event_from(EventShape { id, kind }: EventShape) -> Result<Event, F
             let format = level_from("format_raised", format)?;
             return Ok(Event::FormatRaised { format });
         }
+        EventKind::Recovered(shape) => return Ok(shape.event()),
         EventKind::Trust(shape) => {
             let event = trust_event_from(shape).map_err(|error| error.within("trust"));
             return Ok(Event::Trust(event?));
@@ -266,6 +271,7 @@ pub(crate) fn event_from(EventShape { id, kind }: EventShape) -> Result<Event, F
         | EventKind::RolledBack(_)
         | EventKind::HistoryKept(_)
         | EventKind::FormatRaised(_)
+        | EventKind::Recovered(_)
         | EventKind::Trust(_)
         | EventKind::Judged(_)
         | EventKind::Restored(_) => return Err(FieldError::missing("kind")), // decoded above

@@ -5,6 +5,7 @@ use hosts::{EditCounts, ImportCounts, LeftOut, Reply};
 
 use super::dns::{RecordCountsShape, record_counts_from, record_counts_shape};
 use super::host::{host_id_bytes, host_id_from};
+use super::recovery::{kind_from, kind_number};
 use super::snapshot::{
     RolledBackShape, rolled_back_from, rolled_back_shape, snapshot_id_bytes, snapshot_id_from,
 };
@@ -15,7 +16,7 @@ use super::wire::{FieldError, Nothing, required};
 pub(crate) struct ReplyShape {
     #[prost(
         oneof = "ReplyKind",
-        tags = "1, 2, 3, 4, 16, 17, 18, 19, 20, 21, 22, 95, 96"
+        tags = "1, 2, 3, 4, 16, 17, 18, 19, 20, 21, 22, 95, 96, 110"
     )]
     kind: Option<ReplyKind>,
 }
@@ -48,6 +49,8 @@ enum ReplyKind {
     Undone(EditedShape),
     #[prost(uint32, tag = "96")]
     Expired(u32),
+    #[prost(uint32, tag = "110")]
+    Recovered(u32),
 }
 
 pub(crate) fn reply_shape(reply: &Reply) -> ReplyShape {
@@ -65,6 +68,7 @@ pub(crate) fn reply_shape(reply: &Reply) -> ReplyShape {
         Reply::Withdrawn => ReplyKind::Withdrawn(Nothing {}),
         Reply::Trust(reply) => ReplyKind::Trust(trust_reply_shape(reply)),
         Reply::Judged(verdicts) => ReplyKind::Judged(*verdicts),
+        Reply::Recovered(kind) => ReplyKind::Recovered(kind_number(*kind)),
     };
     ReplyShape { kind: Some(kind) }
 }
@@ -89,6 +93,7 @@ pub(crate) fn reply_from(ReplyShape { kind }: ReplyShape) -> Result<Reply, Field
         ReplyKind::Expired(hosts) => Reply::Expired(hosts),
         ReplyKind::Withdrawn(Nothing {}) => Reply::Withdrawn,
         ReplyKind::Judged(verdicts) => Reply::Judged(verdicts),
+        ReplyKind::Recovered(kind) => Reply::Recovered(kind_from(kind)?),
         ReplyKind::Trust(shape) => {
             Reply::Trust(trust_reply_from(shape).map_err(|error| error.within("trust"))?)
         }

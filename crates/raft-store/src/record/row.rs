@@ -13,6 +13,7 @@ use super::entry::{
 };
 use super::event::level_from;
 use super::host::{HostShape, host_from, host_shape};
+use super::recovery::RecoveryShape;
 use super::wire::{
     DecodeError, FieldError, array, encoded, id, id_bytes, message, required, versioned,
 };
@@ -248,6 +249,9 @@ struct PositionShape {
     /// Absent before the first level.
     #[prost(message, optional, tag = "11")]
     level: Option<LevelShape>,
+    /// Absent before the first recovery.
+    #[prost(message, optional, tag = "110")]
+    recovery: Option<RecoveryShape>,
 }
 
 /// The newest record format that changes may use, and the time of the first such level.
@@ -270,6 +274,7 @@ fn position_shape(row: &PositionRow) -> PositionShape {
                 rendered_with_comments,
                 last_stamp,
                 level,
+                recovery,
             },
         digest,
         hosts,
@@ -287,6 +292,7 @@ fn position_shape(row: &PositionRow) -> PositionShape {
         hosts: *hosts,
         snapshots: *snapshots,
         changes: *changes,
+        recovery: recovery.map(RecoveryShape::of_position),
         level: level.map(|FormatLevel { format, since }| LevelShape {
             format,
             since: since.as_millis(),
@@ -307,6 +313,7 @@ fn position_from(
         snapshots,
         changes,
         level,
+        recovery,
     }: PositionShape,
 ) -> Result<PositionRow, FieldError> {
     Ok(PositionRow {
@@ -320,6 +327,7 @@ fn position_from(
             rendered_with_comments: Revision::new(rendered_with_comments),
             last_stamp: Timestamp::from_millis(last_stamp),
             level: level.map(format_level_from).transpose()?,
+            recovery: recovery.map(RecoveryShape::position),
         },
         digest: array("digest", &digest).map(Digest::from_bytes)?,
         hosts,

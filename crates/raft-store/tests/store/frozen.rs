@@ -9,6 +9,7 @@ mod files;
 mod logins;
 mod peer_messages;
 mod proposals;
+mod recovery;
 mod rejected;
 mod rows;
 mod samples;

@@ -154,6 +154,7 @@ impl Check<'_> {
             | Outcome::Trust(_)
             | Outcome::Judged(_)
             | Outcome::Undone(_)
+            | Outcome::Recovered { .. }
             | Outcome::Expired(_) => return,
         };
         if *effect != found {

@@ -160,6 +160,7 @@ fn position() -> PositionRow {
             rendered_with_comments: Revision::new(40),
             last_stamp: Timestamp::from_millis(1_795_197_600_456),
             level: None,
+            recovery: None,
         },
         digest: Digest::from_bytes([9; 32]),
         hosts: 1,
