@@ -118,7 +118,9 @@ pub(crate) fn draft(
 /// changes of access do not count.
 pub(crate) fn check_unchanged(hosts: &Projection, base: Revision) -> Result<(), Rejection> {
     let current = hosts.revision();
-    let later = hosts.check_position(base).and_then(|()| hosts.changes_after(base));
+    let later = hosts
+        .check_position(base)
+        .and_then(|()| hosts.changes_after(base));
     match base <= current && later.is_ok_and(|mut later| later.all(|change| change.hosts == 0)) {
         true => Ok(()),
         false => Err(Rejection::Overtaken { base, current }),

@@ -16,9 +16,9 @@ use crate::failover::{FailoverCommand, Judgement, Policy, Site, policy_bytes, wi
 use crate::host::{Host, HostId};
 use crate::name::{Aliases, Hostname};
 use crate::record::{Data, Record, RecordCommand, RecordImport, RecordName, Ttl};
+use crate::recovery::RecoveryKind;
 use crate::snapshot::SnapshotId;
 use crate::snapshot_label::Label;
-use crate::recovery::RecoveryKind;
 use crate::stamp::Revision;
 use crate::tags::{Comment, Tags};
 use crate::time::Timestamp;

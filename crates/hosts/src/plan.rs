@@ -176,7 +176,11 @@ impl Plan {
             Event::HistoryKept { after } => self.forgotten = self.forgotten.max(Some(*after)),
             Event::FormatRaised { format } => self.format = self.format.max(Some(*format)),
             Event::Recovered { certain, serial } => {
-                self.recovery = Some(LastRecovery { revision: at, certain: *certain, serial: *serial });
+                self.recovery = Some(LastRecovery {
+                    revision: at,
+                    certain: *certain,
+                    serial: *serial,
+                });
             }
             Event::Trust(event) => {
                 let trust = self

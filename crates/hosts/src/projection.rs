@@ -500,7 +500,11 @@ impl Projection {
             Reply::Judged(verdicts) => Outcome::Judged(*verdicts),
             Reply::Recovered(kind) => Outcome::Recovered {
                 kind: *kind,
-                certain: self.position.recovery.map(|last| last.certain).unwrap_or_default(),
+                certain: self
+                    .position
+                    .recovery
+                    .map(|last| last.certain)
+                    .unwrap_or_default(),
             },
         }
     }

@@ -239,8 +239,8 @@ fn row_sum(row: &RequestRow) -> Sum {
         Outcome::Trust(outcome) => outcome.add_to(canon.byte(11)),
         Outcome::Judged(verdicts) => canon.byte(12).number((*verdicts).into()),
         Outcome::Recovered { certain, .. } => {
- canon.byte(110).text(outcome.action()).number(certain.get())
-}
+            canon.byte(110).text(outcome.action()).number(certain.get())
+        }
     };
     // Only added if present, so that rows of earlier versions keep their sum.
     if let Some(from) = from {

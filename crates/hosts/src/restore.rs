@@ -138,7 +138,9 @@ impl Projection {
     ) -> Result<Self, RestoreError> {
         if position.rendered > position.rendered_with_comments
             || position.rendered_with_comments > position.revision
-            || position.recovery.is_some_and(|last| last.revision > position.rendered)
+            || position
+                .recovery
+                .is_some_and(|last| last.revision > position.rendered)
             || position
                 .level
                 .is_some_and(|level| level.since > position.last_stamp)

@@ -3,6 +3,7 @@
 //! | In the data directory | Content | Writer |
 //! |---|---|---|
 //! | `FORMED` | the node belongs to a formed cluster; the lineage of its log | `formation` |
+//! | `FORMER` | the index of the last recovery or restore, and the members before it | `renew` |
 //! | `REMOVED` | the cluster has removed the node, so it does not start | this module |
 //! | `STARTING` | a start is in its first minute | `server::start_mark` |
 //! | `MEMBER` | the place in the cluster, after `cluster init` or `cluster join` | `config::member_file` |
@@ -25,7 +26,8 @@ use cluster::peers::{Exclusion, Peers};
 use futures::future::join_all;
 use identity::uri_name::ClusterId;
 use raft_store::Identity;
-use raft_store::disk::{Disk, read_to_end};
+use raft_store::disk::{Disk, read_to_end, replace};
+use serde::{Deserialize, Serialize};
 use std::io;
 use std::path::{Path, PathBuf};
 use tokio::time::Instant;
@@ -35,6 +37,15 @@ pub(crate) const FORMED: &str = "FORMED";
 
 /// The maximum size of this marker in bytes. A lineage has 26.
 const FORMED_BYTES_MAX: usize = 64;
+
+/// Name of the file with the members before a recovery or restore.
+pub const FORMER: &str = "FORMER";
+
+/// The most nodes in that file.
+const FORMER_NODES_MAX: usize = 64;
+
+/// Its maximum size in bytes.
+const FORMER_BYTES_MAX: usize = 64 << 10;
 
 /// Name of the marker of a node that its cluster has removed, in the data directory.
 pub const REMOVED: &str = "REMOVED";
@@ -58,7 +69,7 @@ pub const PKI: &str = "pki";
 pub(crate) const SAVED_HOSTS: &str = "saved-hosts-";
 
 /// What a node deletes when it leaves its cluster. Saved hosts stay, and the directory may have files of others, too.
-pub(crate) const ENTRIES: [&str; 10] = [
+pub(crate) const ENTRIES: [&str; 11] = [
     MEMBER,
     "raft",
     PKI,
@@ -67,9 +78,57 @@ pub(crate) const ENTRIES: [&str; 10] = [
     "TOLD",
     "ALARMS",
     STARTING,
+    FORMER,
     FORMED,
     REMOVED,
 ];
+
+/// The content of the file [`FORMER`]. It is written before the recovery takes effect, so it counts only on a node that
+/// has applied `index`.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
+pub struct Former {
+    /// The log index of the recovery.
+    pub index: u64,
+    /// Its time, in milliseconds since the Unix epoch.
+    pub time: u64,
+    /// The other members before it, and before earlier recoveries.
+    pub nodes: Vec<InitialMember>,
+}
+
+impl Former {
+    /// Reads the file in `data_dir`; `None` if there is none.
+    ///
+    /// # Errors
+    /// It cannot be read, or is damaged.
+    pub fn read(disk: &dyn Disk, data_dir: &Path) -> io::Result<Option<Self>> {
+        let path = data_dir.join(FORMER);
+        if disk.len(&path)?.is_none() {
+            return Ok(None);
+        }
+        let bytes = read_to_end(disk, &path, FORMER_BYTES_MAX)?;
+        let former = toml::from_str(&String::from_utf8_lossy(&bytes));
+        former
+            .map(Some)
+            .map_err(|cause| io::Error::new(io::ErrorKind::InvalidData, cause))
+    }
+
+    /// Writes the file durably. It keeps the nodes that it had, which may still return.
+    pub(crate) fn add_to_file(mut self, disk: &dyn Disk, data_dir: &Path) -> io::Result<()> {
+        let earlier = match Self::read(disk, data_dir) {
+            // It must not prevent a recovery.
+            Err(cause) if cause.kind() == io::ErrorKind::InvalidData => None,
+            earlier => earlier?,
+        };
+        for node in earlier.into_iter().flat_map(|earlier| earlier.nodes) {
+            if self.nodes.iter().all(|known| known.id != node.id) {
+                self.nodes.push(node);
+            }
+        }
+        self.nodes.truncate(FORMER_NODES_MAX);
+        let text = toml::to_string(&self).map_err(io::Error::other)?;
+        replace(disk, &data_dir.join(FORMER), text.as_bytes()).map(drop)
+    }
+}
 
 /// The file `node.members` of the node with the configuration at `config`.
 pub(crate) fn members_file(config: &Path) -> PathBuf {
@@ -164,6 +223,16 @@ pub(crate) fn read_lineage(
             lineage.map(Some).map_err(damaged)
         }
     }
+}
+
+/// Replaces the lineage of the node in `directory` durably.
+pub(crate) fn write_lineage(
+    disk: &dyn Disk,
+    directory: &Path,
+    lineage: ClusterId,
+) -> io::Result<()> {
+    let text = format!("{lineage}\n");
+    replace(disk, &directory.join(FORMED), text.as_bytes()).map(drop)
 }
 
 /// Checks that the log of a node exists that had one before.

@@ -17,6 +17,7 @@ pub use crate::certificates::{
 };
 pub use error::EnrolError;
 pub(crate) use own_files::OwnFiles;
+pub(crate) use removed_nodes::identities;
 
 use crate::certificates::node_id;
 use crate::config::{FormedCluster, InitialMember};

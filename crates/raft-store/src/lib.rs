@@ -19,6 +19,7 @@ mod log_store;
 mod memory_limit;
 pub mod raft;
 pub mod record;
+pub mod renew;
 mod replacement;
 mod row_codec;
 pub mod snapshot;

@@ -43,8 +43,16 @@ impl Position {
         if let Some(level) = level {
             level.add_to(&mut canon);
         }
-        if let Some(LastRecovery { revision, certain, serial }) = recovery {
-            canon.number(revision.get()).number(certain.get()).number(u64::from(*serial));
+        if let Some(LastRecovery {
+            revision,
+            certain,
+            serial,
+        }) = recovery
+        {
+            canon
+                .number(revision.get())
+                .number(certain.get())
+                .number(u64::from(*serial));
         }
         canon.sum()
     }

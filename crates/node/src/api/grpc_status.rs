@@ -277,8 +277,9 @@ pub fn no_snapshot(id: hosts::SnapshotId) -> Status {
 /// An earlier state is no longer stored. The details contain the oldest revision that is.
 #[must_use]
 pub fn history_unavailable(error: &HistoryUnavailable) -> Status {
-    let (HistoryUnavailable::Compacted { oldest, .. } | HistoryUnavailable::Buried { oldest, .. } | HistoryUnavailable::Lost { oldest, .. }) =
-        error;
+    let (HistoryUnavailable::Compacted { oldest, .. }
+    | HistoryUnavailable::Buried { oldest, .. }
+    | HistoryUnavailable::Lost { oldest, .. }) = error;
     compacted(*oldest, error)
 }
 

@@ -56,8 +56,7 @@ impl HostsApi {
         revision: Option<Revision>,
     ) -> Result<Arc<Applied>, Status> {
         let mut view = self.view(metadata, consistency).await?;
-        if let Some(revision) = revision
-        {
+        if let Some(revision) = revision {
             if revision.get() > view.index().unwrap_or(0) {
                 view = self.view(metadata, Consistency::Linearizable).await?;
             }

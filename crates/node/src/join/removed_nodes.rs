@@ -96,7 +96,7 @@ fn note_left(left: &mut Names, members: Names, now: &Names) {
 }
 
 /// The identities that end with a node: its own, and that of its administrator if the name of the node is known.
-pub(super) fn identities(id: u64, name: Option<&str>) -> impl Iterator<Item = Actor> + use<> {
+pub(crate) fn identities(id: u64, name: Option<&str>) -> impl Iterator<Item = Actor> + use<> {
     // The administrator comes last: it may wait for the answer, and its connection closes soon.
     let all = [
         Some(node_identity(id)),

@@ -15,6 +15,7 @@ use super::host::{
     HostShape, address_bytes, address_from, host_format, host_from, host_id_bytes, host_id_from,
     host_shape, hostname_from,
 };
+use super::recovery::RecoveryShape;
 use super::reply::{
     CountsShape, EditedShape, counts_from, counts_shape, edited_from, edited_shape,
 };
@@ -22,7 +23,6 @@ use super::snapshot::{
     MadeShape, RolledBackShape, made_from, made_shape, rolled_back_from, rolled_back_shape,
     snapshot_id_bytes, snapshot_id_from,
 };
-use super::recovery::RecoveryShape;
 use super::trust::{
     TrustOutcomeShape, TrustRejectionShape, pass_format, trust_outcome_from, trust_outcome_shape,
     trust_rejection_from, trust_rejection_shape,
@@ -30,7 +30,9 @@ use super::trust::{
 use super::undo::{UndoRejectionShape, undo_rejection_from, undo_rejection_shape};
 use super::update::{UpdateRejectionShape, update_rejection_from, update_rejection_shape};
 use super::wire::{DecodeError, FieldError, Nothing, encoded, required, versioned};
-use super::{EDITS, EXACT, FAILOVER, FIRST, LOGINS, RECORDS, RECOVERY, SNAPSHOTS, TRUST, WITHDRAWN};
+use super::{
+    EDITS, EXACT, FAILOVER, FIRST, LOGINS, RECORDS, RECOVERY, SNAPSHOTS, TRUST, WITHDRAWN,
+};
 use crate::limits::COMMAND_BYTES_MAX;
 
 /// Encodes an answer for a peer.
@@ -171,7 +173,9 @@ pub(crate) fn answer_shape(Answer { revision, outcome }: &Answer) -> AnswerShape
             Outcome::Withdrawn => OutcomeShape::Withdrawn(Nothing {}),
             Outcome::Trust(outcome) => OutcomeShape::Trust(trust_outcome_shape(outcome)),
             Outcome::Judged(verdicts) => OutcomeShape::Judged(*verdicts),
-            Outcome::Recovered { kind, certain } => OutcomeShape::Recovered(RecoveryShape::of_outcome(*kind, *certain)),
+            Outcome::Recovered { kind, certain } => {
+                OutcomeShape::Recovered(RecoveryShape::of_outcome(*kind, *certain))
+            }
         }),
     }
 }

@@ -15,7 +15,8 @@ use super::reply::{ReplyShape, reply_from, reply_shape};
 use super::trust::pass_format;
 use super::wire::{FieldError, array, id, id_bytes, required};
 use super::{
-    EDITS, FAILOVER, FIRST, HISTORY, LEVEL, LINES, LOGINS, RECORDS, RECOVERY, SNAPSHOTS, TRUST, WITHDRAWN,
+    EDITS, FAILOVER, FIRST, HISTORY, LEVEL, LINES, LOGINS, RECORDS, RECOVERY, SNAPSHOTS, TRUST,
+    WITHDRAWN,
 };
 
 /// A change: events that take effect together.

@@ -201,7 +201,9 @@ pub(crate) fn event_shape(event: &Event) -> EventShape {
         Event::RolledBack { to, base } => EventKind::RolledBack(rollback_shape(*to, *base)),
         Event::HistoryKept { after } => EventKind::HistoryKept(after.get()),
         Event::FormatRaised { format } => EventKind::FormatRaised(*format),
-        Event::Recovered { certain, serial } => EventKind::Recovered(RecoveryShape::of_event(*certain, *serial)),
+        Event::Recovered { certain, serial } => {
+            EventKind::Recovered(RecoveryShape::of_event(*certain, *serial))
+        }
         Event::Trust(event) => EventKind::Trust(trust_event_shape(event)),
         Event::Judged { judgement, old } => {
             EventKind::Judged(Box::new(judged_shape(judgement, old.as_deref())))

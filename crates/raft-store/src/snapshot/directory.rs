@@ -203,6 +203,11 @@ impl Snapshots {
         {
             return Ok(current.clone());
         }
+        self.write(state, Origin::Built)
+    }
+
+    /// Writes a snapshot of `state` and makes it current.
+    pub(crate) fn write(&self, state: &Applied, origin: Origin) -> Result<Current, SnapshotError> {
         let path = self.inner.dir.join(format!("building{TEMPORARY}"));
         let io = |action| {
             let path = path.clone();
@@ -225,7 +230,7 @@ impl Snapshots {
             last_log_id: state.applied,
             last_membership: state.membership.clone(),
         };
-        self.make_current(meta, file, Origin::Built)
+        self.make_current(meta, file, origin)
     }
 
     /// Makes a verified snapshot from a peer current. A file in another directory is copied.

@@ -10,7 +10,7 @@ use hosts::{Projection, Revision};
 use crate::change_parts::Parts;
 use crate::log::Log;
 use crate::log_store::entry_from;
-use crate::raft::{RaftEntry, RaftPayload};
+use crate::raft::{RaftEntry, RaftMembership, RaftPayload};
 use crate::record::{Proposal, join_parts};
 
 /// The end of a log, committed or not.
@@ -24,6 +24,15 @@ impl LogTail {
         let start = end.min(applied.revision().get() + 1);
         let entries = log.read(start..end, None)?.into_iter().map(entry_from);
         entries.collect::<io::Result<_>>().map(Self)
+    }
+
+    /// The last membership in the entries after the index `applied`.
+    pub(crate) fn membership_after(&self, applied: Option<u64>) -> Option<&RaftMembership> {
+        let mut newest_first = self.0.iter().rev();
+        newest_first.find_map(|RaftEntry { log_id, payload }| match payload {
+            RaftPayload::Membership(members) if Some(log_id.index) > applied => Some(members),
+            _ => None,
+        })
     }
 
     /// Applies the changes that `projection` lacks, as if all were committed.
