@@ -99,6 +99,9 @@ impl<'a> Switch<'a> {
         let Some(service) = self.node.service else {
             return Ok(());
         };
+        // The restart blocks this thread, and a node that stops waits 5 s for open connections. So those of this
+        // command must close first.
+        sleep(PAUSE).await;
         for unit in resolvers.into_iter().map(Some).chain(node.then_some(None)) {
             self.restarted.push(unit);
             restart(service, unit)?;
