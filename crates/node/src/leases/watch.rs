@@ -12,6 +12,7 @@ use leases::{FILE_BYTES_MAX, KEA_SUFFIXES, LeaseFile};
 use publish::{FileMark, Files};
 use raft_store::blocking::run_blocking;
 use std::collections::BTreeSet;
+use std::fmt::Display;
 use std::io::{self, ErrorKind, Read as _};
 use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
@@ -113,7 +114,7 @@ impl WatchedFile {
                 _ => "check the file",
             };
             Look {
-                news: Some((self.problem(&format!("{cause}; {advice}")), None)),
+                news: Some((self.problem(&cause, advice), None)),
                 pause: self.absent_interval,
             }
         })
@@ -147,7 +148,7 @@ impl WatchedFile {
                     let found = if exists { Found::File } else { Found::Nothing };
                     Some((found, Some(content)))
                 }
-                Err(cause) if self.is_settled => Some((self.problem(&cause.to_string()), None)),
+                Err(cause) if self.is_settled => Some((self.problem(&cause, "check the file"), None)),
                 _ => None,
             };
         }
@@ -202,10 +203,10 @@ impl WatchedFile {
         })
     }
 
-    fn problem(&self, why: &str) -> Found {
+    fn problem(&self, why: &dyn Display, advice: &str) -> Found {
         let path = self.path.display();
         Found::Problem(format!(
-            "cannot read the leases in {path}: {why}, or name other `files` in [leases]"
+            "cannot read the leases in {path}: {why}; {advice}, or name other `files` in [leases]"
         ))
     }
 }
