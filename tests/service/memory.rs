@@ -8,6 +8,8 @@ use proto::certificates::RevokeRequest;
 use proto::certificates::certificate_service_client::CertificateServiceClient;
 use proto::cluster::cluster_service_client::ClusterServiceClient;
 use proto::cluster::{StatusRequest, Verdict, WaitPublishedRequest, publish_outcome};
+use proto::leases::ListLeasesRequest;
+use proto::leases::lease_service_client::LeaseServiceClient;
 use proto::v1::ListHostsRequest;
 use std::fmt::Write as _;
 use std::fs;
@@ -115,6 +117,10 @@ async fn a_suspended_node_keeps_its_hosts_file_and_returns_when_the_hosts_fit() 
     until(async || client.list_hosts(ListHostsRequest::default()).await.is_ok()).await;
     let more = added(client, "10.99.0.1", "more.lan").await;
     assert_eq!(listed(client).await.len(), 6001);
+    let viewer = cluster.channel(small, CallerIdentity::Client(Role::Viewer));
+    let mut leases = LeaseServiceClient::new(viewer);
+    let answer = leases.list_leases(ListLeasesRequest::default()).await;
+    assert!(!answer.unwrap().into_inner().is_configured);
     let request = WaitPublishedRequest {
         revision: more.version.parse().unwrap(),
         timeout_ms: 20_000,

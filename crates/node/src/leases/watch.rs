@@ -148,7 +148,9 @@ impl WatchedFile {
                     let found = if exists { Found::File } else { Found::Nothing };
                     Some((found, Some(content)))
                 }
-                Err(cause) if self.is_settled => Some((self.problem(&cause, "check the file"), None)),
+                Err(cause) if self.is_settled => {
+                    Some((self.problem(&cause, "check the file"), None))
+                }
                 _ => None,
             };
         }
