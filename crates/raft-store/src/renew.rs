@@ -13,20 +13,23 @@ use hosts::Projection;
 
 use crate::applied::Applied;
 use crate::data_dir::Identity;
+use crate::log::Log;
 use crate::log_id::{LogId, Vote};
 use crate::log_store::{log_id_of, raft_log_id};
 use crate::memory_limit::MemoryLimit;
 use crate::raft::{Member, RaftMembership, StoredMembership};
-use crate::snapshot::{Origin, SnapshotError};
-use crate::state::StateFault;
+use crate::snapshot::{Origin, SnapshotError, Snapshots};
 use crate::state_machine::LogTail;
-use crate::store::{OpenError, Seams, Store, StoreOptions};
+use crate::store::{OpenError, Seams, Store, StoreCloser, StoreOptions};
 
-/// The locked store of a node that does not run. All functions block.
+/// The locked store of a node that does not run. It is closed when it is dropped. All functions block.
 #[derive(Debug)]
 pub struct OfflineStore {
-    store: Store,
     node: u64,
+    log: Log,
+    applied: Arc<Applied>,
+    snapshots: Snapshots,
+    closer: Option<StoreCloser>,
 }
 
 /// What a store contains if every entry of its log counts, committed or not.
@@ -67,16 +70,20 @@ impl OfflineStore {
             memory,
             ..StoreOptions::default()
         };
+        let store = Store::open(seams, dir, identity, options)?;
+        let applied = Arc::clone(&store.applied.borrow());
         Ok(Self {
-            store: Store::open(seams, dir, identity, options)?,
             node: identity.node,
+            log: store.log.log().clone(),
+            applied,
+            snapshots: store.snapshots,
+            closer: Some(store.closer),
         })
     }
 
     /// Applies the whole log to a copy of the state: an acknowledged entry may lack its commit mark.
     pub fn logged(&self) -> io::Result<Logged> {
-        let (log, applied) = (self.store.log.log(), self.store.machine.applied());
-        let applied = Arc::clone(&applied.borrow());
+        let (log, applied) = (&self.log, &self.applied);
         let (state, stored) = (log.state(), applied.membership.membership());
         let tail = LogTail::read(log, &applied.projection)?;
         let membership = tail.membership_after(applied.index()).unwrap_or(stored);
@@ -96,22 +103,7 @@ impl OfflineStore {
     /// Makes `state` the content of the store, with this node as the only member, and closes it. The revision of `state`
     /// must be above the last index of the log.
     pub fn renew(self, state: Projection, own: Member) -> Result<(), RenewError> {
-        let written = self.write(state, own);
-        if let Err(fault) = self.close() {
-            // The state store is rebuilt from snapshot and log.
-            tracing::warn!(%fault, "the earlier state was not stored");
-        }
-        written
-    }
-
-    /// Closes the store, and unlocks its directory.
-    pub fn close(self) -> Result<(), StateFault> {
-        self.store.closer.close()
-    }
-
-    fn write(&self, state: Projection, own: Member) -> Result<(), RenewError> {
-        let log = self.store.log.log();
-        let applied = self.store.applied.borrow().applied.map(log_id_of);
+        let (log, applied) = (&self.log, self.applied.applied.map(log_id_of));
         let last = log.state().last.max(applied);
         let term = last.map_or(1, |last| last.term.max(1));
         let term = match log.state().vote {
@@ -138,9 +130,18 @@ impl OfflineStore {
             membership: StoredMembership::new(at, members),
             ..Applied::default()
         };
-        let written = self.store.snapshots.write(&state, Origin::Received);
+        let written = self.snapshots.write(&state, Origin::Received);
         written
             .map(drop)
             .map_err(|cause| RenewError::Snapshot(Box::new(cause)))
+    }
+}
+
+impl Drop for OfflineStore {
+    fn drop(&mut self) {
+        if let Some(Err(fault)) = self.closer.take().map(StoreCloser::close) {
+            // The next start rebuilds the state store from snapshot and log.
+            tracing::warn!(%fault, "the state was not stored");
+        }
     }
 }

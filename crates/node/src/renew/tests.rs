@@ -71,9 +71,7 @@ impl Machine {
     fn logged(&self) -> Logged {
         let memory = MemoryLimit::default();
         let store = open(&self.seams(), Path::new(DIR), CLUSTER, 1, memory).unwrap();
-        let logged = store.logged().unwrap();
-        store.close().unwrap();
-        logged
+        store.logged().unwrap()
     }
 
     fn former(&self) -> Former {
