@@ -87,7 +87,8 @@ impl StatusCollector {
 }
 
 /// The number of changes after revision `from` up to `to`. Those that are not in the history of `hosts` are counted by
-/// their log indexes, so the result is an upper bound then.
+/// their log indexes, so the result is an upper bound then. They count only from the last recovery on, which
+/// skips indexes.
 #[must_use]
 pub fn changes_between(hosts: &Projection, from: Revision, to: Revision) -> u64 {
     let (from_index, to_index) = (from.get(), to.get());
@@ -97,7 +98,11 @@ pub fn changes_between(hosts: &Projection, from: Revision, to: Revision) -> u64 
             let unknown = to_index.saturating_sub(from_index.max(hosts.revision().get()));
             unknown.saturating_add(known as u64)
         }
-        Err(_) => to_index.saturating_sub(from_index),
+        Err(_) => {
+            let recovery = hosts.position().recovery.map(|last| last.revision.get());
+            let skipped = recovery.filter(|at| *at <= to_index).map_or(0, |at| at.saturating_sub(1));
+            to_index.saturating_sub(from_index.max(skipped))
+        }
     }
 }
 
