@@ -27,6 +27,7 @@ use crate::support::{
 
 mod leaving;
 mod page;
+mod recovery;
 
 /// Above the timeout of `cluster join`.
 const LIMIT: Duration = Duration::from_secs(90);

@@ -199,6 +199,8 @@ fn set_up(global: &Global, command: &SetUp) -> ExitCode {
             #[cfg(feature = "node")]
             SetUp::Leave(arguments) => leave::run(arguments, &output).await,
             #[cfg(feature = "node")]
+            SetUp::Recover(arguments) => new_node::recover::run(arguments, &output).await,
+            #[cfg(feature = "node")]
             SetUp::Rejoin { dir, no_service } => {
                 let setup = SetupArgs {
                     dir: dir.clone(),

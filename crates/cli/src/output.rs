@@ -12,6 +12,8 @@ mod follower;
 mod health;
 #[cfg(feature = "node")]
 mod left;
+#[cfg(feature = "node")]
+mod recovered;
 mod updated_fields;
 mod vote;
 
@@ -31,6 +33,8 @@ pub(crate) use follower::Follower;
 pub(crate) use health::{Check, Checks};
 #[cfg(feature = "node")]
 pub(crate) use left::Left;
+#[cfg(feature = "node")]
+pub(crate) use recovered::Recovered;
 pub(crate) use reports::change::{Changed, CommitInfo, Deleted, Outcome};
 pub(crate) use reports::difference_lines::SHOWN_MAX;
 pub(crate) use reports::history::{ChangeView, Changes};

@@ -25,10 +25,11 @@ use crate::formation::{ANSWER_TIME, FormationError};
 use cluster::peers::{Exclusion, Peers};
 use futures::future::join_all;
 use identity::uri_name::ClusterId;
-use raft_store::Identity;
-use raft_store::disk::{Disk, read_to_end, replace};
+use raft_store::{Identity, IdentityError};
+use raft_store::disk::{Disk, RealDisk, read_to_end, replace};
 use serde::{Deserialize, Serialize};
-use std::io;
+use std::os::unix::fs::{MetadataExt as _, lchown};
+use std::{fs, io};
 use std::path::{Path, PathBuf};
 use tokio::time::Instant;
 
@@ -139,6 +140,41 @@ pub(crate) fn members_file(config: &Path) -> PathBuf {
 #[must_use]
 pub fn ticket_directory(config: &Path) -> PathBuf {
     config.with_extension("ticket")
+}
+
+/// Whether a node runs on `directory`.
+///
+/// # Errors
+/// The directory cannot be read.
+pub fn is_in_use(directory: &Path) -> Result<bool, IdentityError> {
+    Identity::is_in_use(&RealDisk, directory)
+}
+
+/// Gives the files that root has written in a recovery to the owner of `directory`, as which the node runs.
+///
+/// # Errors
+/// The disk fails.
+pub fn return_to_owner(directory: &Path) -> io::Result<()> {
+    let owner = match fs::metadata(directory) {
+        Err(cause) if cause.kind() == io::ErrorKind::NotFound => return Ok(()),
+        owner => owner?,
+    };
+    let mut left = Vec::from([FORMER, FORMED, MEMBER, "raft"].map(|name| directory.join(name)));
+    while let Some(path) = left.pop().filter(|_| owner.uid() != 0) {
+        let found = match fs::symlink_metadata(&path) {
+            Err(cause) if cause.kind() == io::ErrorKind::NotFound => continue,
+            found => found?,
+        };
+        if found.uid() == 0 {
+            lchown(&path, Some(owner.uid()), Some(owner.gid()))?;
+        }
+        if found.is_dir() {
+            for entry in fs::read_dir(&path)? {
+                left.push(entry?.path());
+            }
+        }
+    }
+    Ok(())
 }
 
 /// Checks that the cluster has not removed this node.

@@ -20,6 +20,7 @@ pub mod membership;
 pub mod memory_limit;
 mod own_changes;
 pub mod probes;
+pub mod recover;
 pub mod renew;
 pub mod resolver;
 mod seams;

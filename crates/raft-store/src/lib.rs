@@ -33,10 +33,8 @@ mod suspended;
 pub const REMEDY: &str = "Restore the data directory as it was when the node last stopped; an older \
      copy lacks newer votes. If that is impossible, remove its directory `raft`, and run \
      `router-hosts cluster rejoin` on this machine while a majority of the other nodes runs. If there \
-     is none, rebuild the whole cluster: export the hosts from another node (`router-hosts host \
-     export -o backup.json --consistency local`), stop all nodes, give each a new, empty data \
-     directory, remove the hosts file that each has written (in a shared file: the lines between its \
-     markers), start them and import backup.json";
+     is none, run `router-hosts cluster recover` on a node that has its data, or rebuild the whole \
+     cluster from a backup: see docs/recovery.md";
 
 pub use applied::Applied;
 pub use data_dir::{Identity, IdentityError};

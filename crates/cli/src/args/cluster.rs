@@ -42,10 +42,29 @@ pub(crate) enum SetUp {
         #[arg(long)]
         no_service: bool,
     },
+    /// Continue with this node alone, after the loss of the majority
+    #[cfg(feature = "node")]
+    #[command(after_help = RECOVER_HELP)]
+    Recover(Recover),
     /// Leave the cluster, and delete the node on this machine
     #[cfg(feature = "node")]
     #[command(after_help = LEAVE_HELP)]
     Leave(Leave),
+}
+
+/// Arguments of `cluster recover`.
+#[cfg(feature = "node")]
+#[derive(Args, Debug)]
+pub(crate) struct Recover {
+    /// Directory of the node, with its node.toml [default: that of the system]
+    #[arg(long, value_name = "DIR")]
+    pub(crate) dir: Option<PathBuf>,
+    /// Stop and start no service: stop the node first, and run it with `serve`
+    #[arg(long)]
+    pub(crate) no_service: bool,
+    /// Do not ask
+    #[arg(long, short)]
+    pub(crate) yes: bool,
 }
 
 /// Arguments of `cluster leave`.
@@ -239,6 +258,15 @@ in the hosts file. With the only node, all hosts are lost: export them first.
 
 Example:
   router-hosts cluster leave";
+
+#[cfg(feature = "node")]
+const RECOVER_HELP: &str = "\
+Use it if the other nodes are lost for good. It says what may be lost, asks, and makes this
+node the only member. History, snapshots and clients stay; the other nodes stop if they
+return. It refuses while a majority answers, or another voter has a newer log.
+
+Example:
+  router-hosts cluster recover";
 
 const REMOVE_HELP: &str = "\
 A node that does not answer can be removed, too. One that runs keeps its hosts file,

@@ -40,6 +40,7 @@ const NOT_RUN: &[(&str, &str)] = &[
     ("router-hosts cluster init", SETS_UP),
     ("router-hosts cluster join", SETS_UP),
     ("router-hosts cluster rejoin", SETS_UP),
+    ("router-hosts cluster recover", SETS_UP),
     ("router-hosts cluster leave", SETS_UP),
     ("router-hosts alarm", "it needs a node with an alarm hook"),
     ("router-hosts dns connect", CONNECTS),

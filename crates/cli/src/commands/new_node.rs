@@ -5,6 +5,7 @@ mod machine;
 mod open_port;
 mod own_address;
 pub(super) mod readers;
+pub(super) mod recover;
 mod running;
 
 use super::own_node::foreign_address;
@@ -122,8 +123,7 @@ pub(super) async fn rejoin(setup: &SetupArgs, output: &Output) -> Result<(), Fai
 
 /// The hint if the cluster does not admit a node again.
 const NO_MAJORITY: &str = "start the other nodes, and run the command again. If they have no majority without this one, or \
-    it held the third vote, create the cluster again: run `router-hosts host export -o backup.json --consistency local` on \
-    another node, `router-hosts cluster leave --force` on each, then `router-hosts cluster init`, and import the file";
+    it held the third vote, run `router-hosts cluster recover` on one of them, and invite this machine again";
 
 /// The failure for a configuration with which a node cannot join again.
 fn cannot_rejoin(error: ConfigError) -> Failure {

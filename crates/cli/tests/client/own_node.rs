@@ -299,7 +299,7 @@ fn a_rejoin_that_cannot_work_names_the_way_out() {
     };
     has_hint("invite --replaces");
     let place = init(home.path(), "");
-    has_hint("create the cluster again");
+    has_hint("cluster recover");
     fs::remove_dir_all(place.join("data")).unwrap();
     has_hint("invite --replaces");
 }

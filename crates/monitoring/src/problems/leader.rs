@@ -67,7 +67,7 @@ pub(super) const EFFECT: &str = "hosts cannot be changed, and the last hosts fil
 
 /// Where to continue if the nodes of a majority never come back.
 pub(super) const WAY_OUT: &str =
-    "if the majority is lost for good, see docs/operating.md, Create the cluster again";
+    "if the majority is lost for good, run `router-hosts cluster recover` on a node that is left";
 
 #[cfg(test)]
 mod tests {

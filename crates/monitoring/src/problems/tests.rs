@@ -31,7 +31,8 @@ const ROWS: &[Row] = &[
         },
         verdict: "no quorum",
         explanation: "only 1 of 3 voting nodes answers (not n2, n3): hosts cannot be changed, and the last hosts files \
-                      stay in use; if the majority is lost for good, see docs/operating.md, Create the cluster again",
+                      stay in use; if the majority is lost for good, run `router-hosts cluster recover` on a node \
+                      that is left",
         alarms: &[
             "NO_QUORUM by Everyone",
             "NODE_SILENT n2 by Leader",

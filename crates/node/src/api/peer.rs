@@ -449,6 +449,7 @@ impl PeerApi {
             passes: Vec::new(),
             accepts_lineage: true,
             instance: self.cluster.peers.instance(),
+            last_log_term: self.log.state().last.map(|last| last.term),
         }
     }
 

@@ -321,6 +321,7 @@ impl PeerService for SuspendedApi {
             round_trips: Vec::new(),
             passes: Vec::new(),
             accepts_lineage: true,
+            last_log_term: None,
             instance: self.0.peers.instance(),
         }))
     }

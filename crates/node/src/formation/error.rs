@@ -58,8 +58,8 @@ pub enum FormationError {
     },
     /// The cluster has removed this node.
     #[error(
-        "this node was removed from the cluster: disable its service; its hosts file stays as it is. Delete \
-         {directory} before this machine joins a cluster again"
+        "this node was removed from the cluster, or the cluster was recovered without it: disable its service; its \
+         hosts file stays as it is. Delete {directory} before this machine joins a cluster again"
     )]
     Removed {
         /// The data directory.
@@ -67,8 +67,8 @@ pub enum FormationError {
     },
     /// The cluster has revoked the certificate of this node.
     #[error(
-        "the other nodes refuse the certificate of this node as revoked: disable its service if it was removed, else \
-         use its newest certificate and key; its hosts file stays as it is"
+        "the other nodes refuse the certificate of this node as revoked: disable its service if it was removed or \
+         the cluster was recovered without it, else use its newest certificate and key; its hosts file stays as it is"
     )]
     Revoked,
     /// Another process runs under the id of this node.

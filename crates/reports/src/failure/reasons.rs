@@ -319,7 +319,8 @@ pub const UNREACHABLE: FailureReason = row(
 pub const NO_QUORUM_FOR_READ: FailureReason = row(
     "NO_QUORUM",
     Exit::Unavailable,
-    "read what one node has with --consistency local, or see `router-hosts cluster status`",
+    "read what one node has with --consistency local, or see `router-hosts cluster status`; if the majority is lost for \
+     good, run `router-hosts cluster recover` on a node that is left",
 );
 /// The user interrupted the command before it changed anything.
 pub const INTERRUPTED: FailureReason = row(

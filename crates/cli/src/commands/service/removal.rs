@@ -1,4 +1,4 @@
-//! Stops the service of a node that leaves, and removes what its setup has installed.
+//! Stops the service of a node: for a recovery, or when it leaves. Then it also removes what its setup has installed.
 
 use super::{OWN_UNIT, Service, UNITS, run};
 use client::failure::{Failure, reasons};
@@ -22,6 +22,30 @@ impl Service {
         match self {
             Self::Systemd => UNITS.iter().any(|directory| unit(directory).exists()),
             Self::Procd => Path::new(INIT_SCRIPT).exists(),
+        }
+    }
+
+    /// Stops the service until [`Self::restart`], or the next start of the machine.
+    ///
+    /// # Errors
+    /// It does not stop.
+    pub(in crate::commands) fn stop(self) -> Result<(), Failure> {
+        let stopped = self.tell("stop");
+        stopped.map_err(|failure| failure.hint("correct that, then run the command again"))
+    }
+
+    /// Starts the service as it is installed.
+    ///
+    /// # Errors
+    /// It does not start.
+    pub(in crate::commands) fn restart(self) -> Result<(), Failure> {
+        self.tell("restart")
+    }
+
+    fn tell(self, verb: &str) -> Result<(), Failure> {
+        match self {
+            Self::Systemd => run(&["systemctl", verb, "router-hosts"]),
+            Self::Procd => run(&[INIT_SCRIPT, verb]),
         }
     }
 

@@ -34,8 +34,8 @@ pub const PERMISSION_DENIED: FailureReason = row(
      admin: see --cert and --key",
 );
 /// The hint while no leader has a majority.
-const NO_MAJORITY: &str = "see `router-hosts cluster status`; if the majority is lost for good, see docs/operating.md, \
-    Create the cluster again";
+const NO_MAJORITY: &str = "see `router-hosts cluster status`; if the majority is lost for good, run \
+    `router-hosts cluster recover` on a node that is left";
 /// The cluster has no leader now.
 pub const NO_LEADER: FailureReason = row("NO_LEADER", Exit::Unavailable, NO_MAJORITY);
 /// The cluster has no such node.

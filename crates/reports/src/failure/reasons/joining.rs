@@ -19,6 +19,10 @@ pub(in crate::failure) const JOINING: &[FailureReason] = &[
     NEEDS_ROOT,
     NO_CLUSTER,
     NODE_RUNS,
+    MAJORITY_EXISTS,
+    NEWER_SURVIVOR,
+    CANNOT_SURVIVE,
+    RECOVERY,
     HOOK_FAILED,
     NO_RESOLVER,
     RESOLVER_MANUAL,
@@ -77,6 +81,22 @@ pub const NODE_RUNS: FailureReason = row(
     "NODE_RUNS",
     Exit::Conflict,
     "stop the node, then run the command again",
+);
+/// A node that has a majority needs no recovery.
+pub const MAJORITY_EXISTS: FailureReason = row(
+    "MAJORITY_EXISTS",
+    Exit::Conflict,
+    "start the node if it does not run, and replace a lost one with `router-hosts cluster invite --replaces NAME`",
+);
+/// Another node has a newer log than the one that is to continue alone. The message names the next step.
+pub const NEWER_SURVIVOR: FailureReason = row("NEWER_SURVIVOR", Exit::Conflict, "");
+/// A node without a vote or without its data cannot continue alone. The message names the next step.
+pub const CANNOT_SURVIVE: FailureReason = row("CANNOT_SURVIVE", Exit::Conflict, "");
+/// The data or the certificates of a node that is to continue alone cannot be used.
+pub const RECOVERY: FailureReason = row(
+    "RECOVERY_FAILED",
+    Exit::Failed,
+    "correct that, then run the command again; or run it on another node that is left",
 );
 /// A hook that a command has run failed.
 pub const HOOK_FAILED: FailureReason = row(

@@ -1,0 +1,156 @@
+//! Runs `cluster recover`: stops the node of this machine, lets it continue as the only member, and starts it again.
+
+use super::machine::Machine;
+use super::{refused, running, unusable};
+use crate::args::cluster::{Recover, SetupArgs};
+use crate::commands::join::client_of;
+use crate::commands::prompt::{self, Confirmation};
+use crate::commands::service::Service;
+use crate::output::Recovered;
+use client::failure::{Failure, chain, reasons};
+use client::output::{Output, harmless};
+use client::signals::Interrupt;
+use node::Seams;
+use node::config::Config;
+use node::data_dir::{is_in_use, return_to_owner};
+use node::recover::{RecoverError, Refusal, Survivor};
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+
+/// How long a running node has for its status.
+const STATUS_TIME: Duration = Duration::from_secs(5);
+
+/// How long a node may take to stop.
+const STOP_TIME: Duration = Duration::from_secs(60);
+
+/// Pause between two looks at the data directory.
+const PAUSE: Duration = Duration::from_millis(100);
+
+pub(in crate::commands) async fn run(arguments: &Recover, output: &Output) -> Result<(), Failure> {
+    let machine = Machine::of(&SetupArgs {
+        dir: arguments.dir.clone(),
+        no_service: arguments.no_service,
+        ..SetupArgs::default()
+    })?;
+    let config = Config::load(&machine.config).map_err(|error| refused(error.into()))?;
+    let service = machine.service.filter(|service| service.is_installed());
+    let was_running = is_running(&config)?;
+    if was_running {
+        refuse_majority(&machine, &config).await?;
+    }
+    // From here on, Ctrl-C must not leave the service stopped.
+    let mut interrupt = Interrupt::watch();
+    let stopped = service.filter(|_| was_running);
+    let result = match stop(stopped, &config).await {
+        Ok(()) => recover(&machine, &config, arguments.yes, &mut interrupt, output).await,
+        Err(failure) => Err(failure),
+    };
+    drop(interrupt);
+    let returned = return_to_owner(&config.data_dir);
+    let to_start = if result.is_ok() { service } else { stopped };
+    let started = returned
+        .map_err(|cause| unusable(&config.data_dir, &cause))
+        .and_then(|()| to_start.map_or(Ok(()), Service::restart));
+    if let (Err(_), Err(failure)) = (&result, &started) {
+        output.note(&harmless(&format!("warning: {}", failure.message)));
+    }
+    let mut report = result?;
+    report.is_running = service.is_some() && started.is_ok();
+    // An invitation would add an authority to a cluster whose certificates are made by hand.
+    if report.is_running && config.stage.is_some() {
+        report.next = running::next_invitation(&machine.client.config(), &config, output).await;
+    }
+    output.report(&report)?;
+    started
+}
+
+/// Examines the stopped node, asks, and recovers it.
+async fn recover(
+    machine: &Machine,
+    config: &Config,
+    yes: bool,
+    interrupt: &mut Interrupt,
+    output: &Output,
+) -> Result<Recovered, Failure> {
+    let unchanged = || Failure::of(reasons::INTERRUPTED, "nothing was changed");
+    let seams = Seams::real();
+    let survivor = tokio::select! {
+        biased;
+        () = interrupt.comes() => return Err(unchanged()),
+        survivor = Survivor::examine(config, &seams) => survivor.map_err(failure)?,
+    };
+    let (name, loss) = (config.name.clone(), survivor.loss.to_string());
+    let confirmation = Confirmation::new(yes).map_err(|_| {
+        Failure::of(reasons::NO_TERMINAL, loss.replace('\n', " "))
+            .hint(format!("nothing was changed: add --yes to continue with {name} alone"))
+    })?;
+    let question = harmless(&format!("{loss} Continue with {name} alone?"));
+    if !confirmation.is_interactive() {
+        output.note(&harmless(&loss));
+    } else if !prompt::affirms(&question, interrupt).await? {
+        return Err(unchanged());
+    }
+    let (removed, complete) = (survivor.loss.removed.clone(), survivor.loss.is_complete);
+    let recovered = survivor.recover().await.map_err(failure)?;
+    if let Some(why) = recovered.vote_file_problem {
+        output.note(&harmless(&format!("warning: the file of the third vote stays: {why}")));
+    }
+    Ok(Recovered {
+        identity: format!("node:{}", config.id),
+        name,
+        address: config.peer_address().to_owned(),
+        config: machine.config.clone(),
+        client: Some(machine.client.config()).filter(|path| path.exists()),
+        revision: recovered.revision.get(),
+        removed,
+        complete,
+        next: None,
+        is_running: false,
+        finds_client: machine.is_system,
+    })
+}
+
+/// Asks the running node, so that a cluster that works is not disturbed. The full check follows after its stop.
+async fn refuse_majority(machine: &Machine, config: &Config) -> Result<(), Failure> {
+    let ask = async || {
+        let own = vec![config.peer_address().to_owned()];
+        let mut client = client_of(&machine.client, own, Some(STATUS_TIME)).await?;
+        client.status_without_hashes().await
+    };
+    match ask().await {
+        Ok(status) if ["healthy", "degraded"].contains(&status.verdict) => {
+            let message = format!("{} needs no recovery: its cluster accepts changes", config.name);
+            Err(Failure::of(reasons::MAJORITY_EXISTS, message))
+        }
+        Ok(_) | Err(_) => Ok(()),
+    }
+}
+
+/// Stops the service, if there is one, and checks that no node runs on the data directory then.
+async fn stop(service: Option<Service>, config: &Config) -> Result<(), Failure> {
+    let deadline = Instant::now() + service.map_or(Duration::ZERO, |_| STOP_TIME);
+    service.map_or(Ok(()), Service::stop)?;
+    while is_running(config)? {
+        if Instant::now() >= deadline {
+            let message = format!("the node still runs on {}", config.data_dir.display());
+            return Err(Failure::of(reasons::NODE_RUNS, message));
+        }
+        sleep(PAUSE).await;
+    }
+    Ok(())
+}
+
+fn is_running(config: &Config) -> Result<bool, Failure> {
+    is_in_use(&config.data_dir).map_err(|error| Failure::of(reasons::RECOVERY, chain(&error)))
+}
+
+fn failure(error: RecoverError) -> Failure {
+    let row = match &error {
+        RecoverError::Refused(Refusal::Majority { .. }) => reasons::MAJORITY_EXISTS,
+        RecoverError::Refused(Refusal::Newer { .. }) => reasons::NEWER_SURVIVOR,
+        RecoverError::Refused(Refusal::Learner { .. } | Refusal::Excluded { .. }) => reasons::CANNOT_SURVIVE,
+        RecoverError::Formation(error) if error.is_final() => reasons::CANNOT_SURVIVE,
+        _ => reasons::RECOVERY,
+    };
+    Failure::of(row, chain(&error))
+}
