@@ -100,7 +100,9 @@ pub fn changes_between(hosts: &Projection, from: Revision, to: Revision) -> u64 
         }
         Err(_) => {
             let recovery = hosts.position().recovery.map(|last| last.revision.get());
-            let skipped = recovery.filter(|at| *at <= to_index).map_or(0, |at| at.saturating_sub(1));
+            let skipped = recovery
+                .filter(|at| *at <= to_index)
+                .map_or(0, |at| at.saturating_sub(1));
             to_index.saturating_sub(from_index.max(skipped))
         }
     }

@@ -25,12 +25,12 @@ use crate::formation::{ANSWER_TIME, FormationError};
 use cluster::peers::{Exclusion, Peers};
 use futures::future::join_all;
 use identity::uri_name::ClusterId;
-use raft_store::{Identity, IdentityError};
 use raft_store::disk::{Disk, RealDisk, read_to_end, replace};
+use raft_store::{Identity, IdentityError};
 use serde::{Deserialize, Serialize};
 use std::os::unix::fs::{MetadataExt as _, lchown};
-use std::{fs, io};
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 use tokio::time::Instant;
 
 /// Name of the marker of a node that belongs to a formed cluster, in the data directory.

@@ -162,17 +162,19 @@ async fn survey(config: &Config, seams: &Seams, logged: &Logged) -> Result<Surve
 
     let (peers, deadline) = (&peers, Instant::now() + ANSWER_TIME);
     let others = nodes_of(&logged.membership).into_iter();
-    let answers = others.filter(|other| other.id != node).map(|other| async move {
-        for _ in 0..ATTEMPTS {
-            match peers.status(other.id, deadline).await {
-                // One without a log has lost its data.
-                Ok(status) => return status.initialized.then_some((other.id, status)),
-                Err(error) => tracing::debug!(node = %other.name, %error, "no answer"),
+    let answers = others
+        .filter(|other| other.id != node)
+        .map(|other| async move {
+            for _ in 0..ATTEMPTS {
+                match peers.status(other.id, deadline).await {
+                    // One without a log has lost its data.
+                    Ok(status) => return status.initialized.then_some((other.id, status)),
+                    Err(error) => tracing::debug!(node = %other.name, %error, "no answer"),
+                }
+                sleep(PAUSE).await;
             }
-            sleep(PAUSE).await;
-        }
-        None
-    });
+            None
+        });
     let file = async {
         let id = vote_file(&logged.membership)?;
         Some(in_folder(config, seams, id, VoteFolder::poll).await)

@@ -6,7 +6,9 @@ use std::path::{Path, PathBuf};
 use serde_json::{Value, json};
 
 use super::{LIMIT, Machine, directory, join, until_in_all_files, until_voters};
-use crate::support::{Cli, Cluster, ClusterPermit, CommandOutput, binary, namespaces, output_within, wait_for};
+use crate::support::{
+    Cli, Cluster, ClusterPermit, CommandOutput, binary, namespaces, output_within, wait_for,
+};
 use crate::two_boxes::{TwoNodes, add_soon};
 
 fn recover(dir: &Path, more: &[&str]) -> CommandOutput {
@@ -48,7 +50,11 @@ fn one_of_three_continues_with_everything_and_the_others_stop() {
     cluster.kill(["n2", "n3"]);
 
     let question = recover(&dir, &[]).refused(2, "INVALID_ARGUMENT");
-    for words in ["n2 and n3 do not answer", "n1 has 2 hosts", "accepted are lost"] {
+    for words in [
+        "n2 and n3 do not answer",
+        "n1 has 2 hosts",
+        "accepted are lost",
+    ] {
         assert!(question.message.contains(words), "{question:?}");
     }
     assert!(question.hint.contains("--yes") && !dir.join("data/FORMER").exists());
@@ -70,14 +76,26 @@ fn one_of_three_continues_with_everything_and_the_others_stop() {
     assert_eq!(actions, ["create snapshot", "recover"]);
     assert!(client.run(&["snapshot", "list"]).stdout.contains("kept"));
     let past = client.run(&["host", "list", "--at", &first.to_string()]);
-    assert!(past.stdout.contains("first.lan") && !past.stdout.contains("second.lan"), "{past:?}");
-    for words in [&["host", "list", "--at"][..], &["log", "--since"], &["watch", "--from"]] {
-        let gone = client.run(&[words, &[lost.as_str()]].concat()).refused(4, "COMPACTED");
+    assert!(
+        past.stdout.contains("first.lan") && !past.stdout.contains("second.lan"),
+        "{past:?}"
+    );
+    for words in [
+        &["host", "list", "--at"][..],
+        &["log", "--since"],
+        &["watch", "--from"],
+    ] {
+        let gone = client
+            .run(&[words, &[lost.as_str()]].concat())
+            .refused(4, "COMPACTED");
         assert!(gone.message.contains(&revision.to_string()), "{gone:?}");
     }
 
     let refusal = recover(&node_dir(&cluster, "n3"), &["--yes"]).refused(3, "CANNOT_SURVIVE");
-    assert!(refusal.message.contains("recovered without it"), "{refusal:?}");
+    assert!(
+        refusal.message.contains("recovered without it"),
+        "{refusal:?}"
+    );
     let old = cluster.serve("n2");
     assert_eq!(old.status, 64, "{old:?}");
     assert!(old.stderr.contains("recovered without it"), "{old:?}");
@@ -101,7 +119,10 @@ fn one_of_two_continues_without_its_vote_file() {
 
     fs::remove_file(two.folder.join(&two.files()[0])).unwrap();
     let recovered = recover(&dir, &["--yes"]);
-    assert!(recovered.stderr.contains("n2 may have continued alone"), "{recovered:?}");
+    assert!(
+        recovered.stderr.contains("n2 may have continued alone"),
+        "{recovered:?}"
+    );
     assert_eq!(recovered.json()["complete"], false);
     cluster.restart(["n1"]);
     add_soon(&client, "after.lan");
@@ -200,8 +221,13 @@ fn the_service_runs_again_after_a_no_and_after_a_recovery() {
 
     machine.run("kill -9 $(cat /run/disk/pid)");
     machine.until("router-hosts cluster status | grep 'no quorum'");
-    let shown = machine.run("echo n | script -qec 'router-hosts cluster recover' /dev/null || true");
-    for words in ["No acknowledged change is lost.", "Continue with attic alone? [y/N]", "nothing was changed"] {
+    let shown =
+        machine.run("echo n | script -qec 'router-hosts cluster recover' /dev/null || true");
+    for words in [
+        "No acknowledged change is lost.",
+        "Continue with attic alone? [y/N]",
+        "nothing was changed",
+    ] {
         assert!(shown.contains(words), "{shown}");
     }
     assert_eq!(machine.restarts(), "router-hosts");
@@ -211,6 +237,9 @@ fn the_service_runs_again_after_a_no_and_after_a_recovery() {
     let report = machine.json("router-hosts cluster recover --yes");
     assert!(report["next"]["token"].is_string(), "{report}");
     assert_eq!(machine.restarts(), "router-hosts");
-    assert_eq!(machine.run("stat -c %U /var/lib/router-hosts/FORMER"), "nobody\n");
+    assert_eq!(
+        machine.run("stat -c %U /var/lib/router-hosts/FORMER"),
+        "nobody\n"
+    );
     machine.run("router-hosts host add nas.lan 192.168.1.8 --wait; grep tv.lan /etc/hosts");
 }

@@ -46,9 +46,13 @@ impl Report for Recovered {
             self.revision,
             self.removed.join(", ")
         );
-        text += "A removed machine can join again after `router-hosts cluster leave --force` on it.\n";
+        text +=
+            "A removed machine can join again after `router-hosts cluster leave --force` on it.\n";
         if !self.is_running {
-            text += &format!("\nStart the node:\n  router-hosts serve --config {}\n", word(&self.config));
+            text += &format!(
+                "\nStart the node:\n  router-hosts serve --config {}\n",
+                word(&self.config)
+            );
         }
         let flag = match self.client.as_deref().filter(|_| !self.finds_client) {
             Some(client) => format!(" --config {}", word(client)),
@@ -56,11 +60,16 @@ impl Report for Recovered {
         };
         match &self.next {
             Some(next) => format!("{}\n{}", harmless(&text), next.table(page)),
-            None => harmless(&format!("{text}\nInvite the next machine:\n  router-hosts cluster invite{flag}\n")),
+            None => harmless(&format!(
+                "{text}\nInvite the next machine:\n  router-hosts cluster invite{flag}\n"
+            )),
         }
     }
 
     fn csv(&self) -> Vec<Vec<String>> {
-        records(&["identity", "name", "revision", "removed", "complete"], [self])
+        records(
+            &["identity", "name", "revision", "removed", "complete"],
+            [self],
+        )
     }
 }

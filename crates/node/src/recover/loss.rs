@@ -197,7 +197,10 @@ impl fmt::Display for Loss {
             1 => "is removed: if it returns, it stops",
             _ => "are removed: if they return, they stop",
         };
-        write!(out, "\n{removed} {effect}. History, snapshots and clients stay.")
+        write!(
+            out,
+            "\n{removed} {effect}. History, snapshots and clients stay."
+        )
     }
 }
 

@@ -21,7 +21,11 @@ impl LogTail {
     /// Reads the entries after the last change of `applied`. Blocks.
     pub fn read(log: &Log, applied: &Projection) -> io::Result<Self> {
         let end = log.state().last.map_or(0, |last| last.index + 1);
-        let start = end.min(applied.revision().get() + 1);
+        let start = match applied.revision().get() {
+            // No change is applied, and entry 0 has the first members.
+            0 => 0,
+            last_change => end.min(last_change + 1),
+        };
         let entries = log.read(start..end, None)?.into_iter().map(entry_from);
         entries.collect::<io::Result<_>>().map(Self)
     }

@@ -81,8 +81,9 @@ async fn recover(
     };
     let (name, loss) = (config.name.clone(), survivor.loss.to_string());
     let confirmation = Confirmation::new(yes).map_err(|_| {
-        Failure::of(reasons::NO_TERMINAL, loss.replace('\n', " "))
-            .hint(format!("nothing was changed: add --yes to continue with {name} alone"))
+        Failure::of(reasons::NO_TERMINAL, loss.replace('\n', " ")).hint(format!(
+            "nothing was changed: add --yes to continue with {name} alone"
+        ))
     })?;
     let question = harmless(&format!("{loss} Continue with {name} alone?"));
     if !confirmation.is_interactive() {
@@ -93,7 +94,9 @@ async fn recover(
     let (removed, complete) = (survivor.loss.removed.clone(), survivor.loss.is_complete);
     let recovered = survivor.recover().await.map_err(failure)?;
     if let Some(why) = recovered.vote_file_problem {
-        output.note(&harmless(&format!("warning: the file of the third vote stays: {why}")));
+        output.note(&harmless(&format!(
+            "warning: the file of the third vote stays: {why}"
+        )));
     }
     Ok(Recovered {
         identity: format!("node:{}", config.id),
@@ -119,7 +122,10 @@ async fn refuse_majority(machine: &Machine, config: &Config) -> Result<(), Failu
     };
     match ask().await {
         Ok(status) if ["healthy", "degraded"].contains(&status.verdict) => {
-            let message = format!("{} needs no recovery: its cluster accepts changes", config.name);
+            let message = format!(
+                "{} needs no recovery: its cluster accepts changes",
+                config.name
+            );
             Err(Failure::of(reasons::MAJORITY_EXISTS, message))
         }
         Ok(_) | Err(_) => Ok(()),
@@ -148,7 +154,9 @@ fn failure(error: RecoverError) -> Failure {
     let row = match &error {
         RecoverError::Refused(Refusal::Majority { .. }) => reasons::MAJORITY_EXISTS,
         RecoverError::Refused(Refusal::Newer { .. }) => reasons::NEWER_SURVIVOR,
-        RecoverError::Refused(Refusal::Learner { .. } | Refusal::Excluded { .. }) => reasons::CANNOT_SURVIVE,
+        RecoverError::Refused(Refusal::Learner { .. } | Refusal::Excluded { .. }) => {
+            reasons::CANNOT_SURVIVE
+        }
         RecoverError::Formation(error) if error.is_final() => reasons::CANNOT_SURVIVE,
         _ => reasons::RECOVERY,
     };

@@ -10,7 +10,10 @@ const FILE: u64 = VoteFileId::new(7).voter_id();
 
 /// The log of n1 ends with entry 10 of term 3.
 fn logged(voters: &[&[u64]], learners: &[u64]) -> Logged {
-    let sets: Vec<BTreeSet<u64>> = voters.iter().map(|set| set.iter().copied().collect()).collect();
+    let sets: Vec<BTreeSet<u64>> = voters
+        .iter()
+        .map(|set| set.iter().copied().collect())
+        .collect();
     let member = |id: &u64| {
         let (name, address) = (format!("n{id}"), String::new());
         (*id, Member { name, address })
@@ -75,8 +78,14 @@ fn one_of_three_loses_the_later_changes_and_one_of_two_none() {
 fn a_majority_and_a_newer_voter_are_refusals() {
     let five = logged(&[&[1, 2, 3, 4, 5]], &[6]);
     for (answers, expected) in [
-        (&[(2, Some(3), 9), (3, Some(3), 9)][..], "a majority with n2 and n3"),
-        (&[(2, Some(3), 10), (6, Some(3), 10)], "n3, n4 and n5 do not answer"),
+        (
+            &[(2, Some(3), 9), (3, Some(3), 9)][..],
+            "a majority with n2 and n3",
+        ),
+        (
+            &[(2, Some(3), 10), (6, Some(3), 10)],
+            "n3, n4 and n5 do not answer",
+        ),
         (&[(2, Some(3), 11)], "run this on n2"),
         (&[(2, Some(4), 9)], "run this on n2"),
         (&[(2, None, 11)], "run this on n2"),
@@ -104,12 +113,20 @@ fn the_vote_file_tells_whether_the_other_node_has_continued() {
             state,
         })
     };
-    let held = |by| file(State::Held { by, since: 1_797_861_720 });
+    let held = |by| {
+        file(State::Held {
+            by,
+            since: 1_797_861_720,
+        })
+    };
     for (found, expected) in [
         (file(State::Free), "a majority with the third vote"),
         (held(1), "a majority with the third vote"),
         (held(2), "n2 has continued alone since 2026-12-21"),
-        (Err("it is gone".into()), "n2 may have continued alone (it is gone)"),
+        (
+            Err("it is gone".into()),
+            "n2 may have continued alone (it is gone)",
+        ),
     ] {
         let survey = Survey {
             vote_file: Some(found),
