@@ -28,6 +28,7 @@ use crate::support::{
 mod leaving;
 mod page;
 mod recovery;
+mod rotation;
 
 /// Above the timeout of `cluster join`.
 const LIMIT: Duration = Duration::from_secs(90);

@@ -4,6 +4,7 @@ mod clients;
 mod lost_data;
 mod removal;
 mod replacement;
+mod rotation;
 
 use crate::roles::call_all;
 use crate::support::{CallerIdentity, Cluster, address, reason, refused, until};

@@ -83,13 +83,14 @@ const WRITES: [&str; 17] = [
     "get_session",
     "diff_session",
 ];
-const MANAGES: [&str; 12] = [
+const MANAGES: [&str; 13] = [
     "create_dns_key",
     "get_dns_key",
     "break_session",
     "transfer_leader",
     "remove_node",
     "change_third_vote",
+    "rotate_authority",
     "invite",
     "revoke",
     "list access",
@@ -340,6 +341,16 @@ pub(crate) async fn call_all(channel: Channel) -> BTreeMap<&'static str, Result<
             done(
                 ops.change_third_vote(ChangeThirdVoteRequest::default())
                     .await,
+            ),
+        ),
+        (
+            "rotate_authority",
+            done(
+                ops.rotate_authority(proto::cluster::RotateAuthorityRequest {
+                    check_only: true,
+                    generation: 0,
+                })
+                .await,
             ),
         ),
         ("invite", done(ops.invite(InviteRequest::default()).await)),

@@ -21,7 +21,7 @@ pub(crate) use access::{AccessList, InvitationCancelled};
 pub(crate) use cert::{CertificateView, Certificates, RevokedIdentities};
 #[cfg(feature = "node")]
 pub(crate) use cluster::nodes_usual;
-pub(crate) use cluster::{Invited, Joined, LeaderView, NodeRemoved};
+pub(crate) use cluster::{Invited, Joined, LeaderView, NodeRemoved, Rotated};
 #[cfg(feature = "node")]
 pub(crate) use config::AlarmTested;
 pub(crate) use config::{Checked, Shown};

@@ -59,10 +59,13 @@ impl Client {
         let Some(own) = self.tls.own().filter(|own| own.is_renewable()) else {
             return;
         };
-        if !is_due(own.not_after, self.tls.now()) {
-            return;
+        if is_due(own.not_after, self.tls.now()) {
+            self.renew_now(&own.path.clone()).await;
         }
-        let path = own.path.clone();
+    }
+
+    /// Has the cluster sign the client certificate, at `path`, again. Returns whether it is replaced.
+    pub(super) async fn renew_now(&mut self, path: &Path) -> bool {
         let call = async |channel, attempt| {
             let request = request(pb::RenewRequest {}, None, attempt)?;
             service(channel).renew(request).await
@@ -72,10 +75,10 @@ impl Client {
             Ok(answer) => answer.into_inner().certificate,
             Err(failure) => {
                 tracing::info!(reason = %failure.reason, "the client certificate is not renewed yet");
-                return;
+                return false;
             }
         };
-        self.store_renewed(&path, &renewed);
+        self.store_renewed(path, &renewed)
     }
 
     /// Renews the client certificate if it has ended and the cluster has issued it: the client may have been unused for

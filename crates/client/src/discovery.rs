@@ -3,6 +3,7 @@
 use super::certificates::service;
 use super::{Client, load_tls};
 use crate::endpoint::Endpoint;
+use crate::tls::OwnCertificate;
 use proto::certificates::{DiscoverRequest, DiscoverResponse, Node};
 use rustls_pki_types::CertificateDer;
 use std::path::PathBuf;
@@ -29,7 +30,11 @@ impl Client {
         let mut node = service(self.connected.as_ref()?.channel.clone());
         let limit = self.limit(DISCOVERY_TIME).min(DISCOVERY_TIME);
         let answer = timeout(limit, node.discover(DiscoverRequest {})).await;
-        let DiscoverResponse { authorities, nodes } = match answer {
+        let DiscoverResponse {
+            authorities,
+            nodes,
+            open_authorities,
+        } = match answer {
             Ok(Ok(answer)) => answer.into_inner(),
             Ok(Err(status)) if status.code() == Code::Unimplemented => {
                 self.save_nodes(None).await;
@@ -45,8 +50,15 @@ impl Client {
             .await;
         let invited = nodes.iter().filter(|node| node.was_invited);
         let invited: Vec<_> = invited.filter_map(address).collect();
-        let authorities = authorities.iter().map(|der| der.to_vec().into());
-        self.save_authority(&authorities.collect::<Vec<_>>(), &invited)
+        let [all, open] = [authorities, open_authorities].map(|list| {
+            let list = list.iter().map(|der| CertificateDer::from(der.to_vec()));
+            list.collect::<Vec<_>>()
+        });
+        if self.tls.own().is_some_and(OwnCertificate::is_renewable) {
+            self.follow_rotation(&all, &open).await;
+            return None;
+        }
+        self.save_authority(&all, &invited)
     }
 
     fn save_authority(

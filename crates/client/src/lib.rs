@@ -32,6 +32,7 @@ mod node_client;
 pub mod output;
 mod records;
 mod retry;
+mod rotation;
 mod session;
 pub mod settings;
 pub mod signals;
@@ -54,6 +55,7 @@ pub use reports::status::{
     Alarm, Hook, HookState, Memory, NodeStatus, Publication, PublicationState, Published, Sink,
     Sinks, Status, StoreSize, ThirdVote,
 };
+pub use rotation::Rotation;
 pub use vote_folders::{FolderTest, InvalidVoteFolder, NodeFolder, VoteFolder};
 
 use crate::failure::{Failure, chain, reasons};

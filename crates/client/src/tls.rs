@@ -18,7 +18,7 @@ use hosts::{Sha256, Timestamp};
 use identity::InvalidCertificate;
 use identity::clock::{Clock, SystemClock};
 use identity::pem_files::{FILE_BYTES_MAX, PemFileError, read_certificates, read_key};
-use identity::tls::TlsTime;
+use identity::tls::{TlsTime, leads_to};
 use identity::uri_name::{Caller, ClusterId};
 use identity::x509::Certificate;
 use rustls::crypto::ring;
@@ -27,6 +27,7 @@ use rustls_pki_types::pem::PemObject as _;
 use rustls_pki_types::{CertificateDer, pem};
 use std::io;
 use std::path::{Path, PathBuf};
+use std::slice;
 use std::sync::Arc;
 use thiserror::Error;
 use tokio::net::TcpStream;
@@ -243,11 +244,11 @@ impl Tls {
     /// Whether the certificate `pem` can replace the client certificate: it has the same key, and nodes with this CA
     /// accept it.
     pub(crate) fn accepts_renewed(&self, pem: &str) -> bool {
-        let renewed = CertificateDer::from_pem_slice(pem.as_bytes()).ok();
-        let (Some(own), Some(renewed)) = (&self.own, renewed) else {
+        let chain: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(pem.as_bytes()).collect();
+        let (Some(own), Some(chain)) = (&self.own, chain.ok().filter(|chain| !chain.is_empty()))
+        else {
             return false;
         };
-        let chain = [renewed];
         let key = |one: &OwnCertificate| one.parsed().map(|one| one.public_key);
         OwnCertificate::of(&own.path, &chain).is_ok_and(|renewed| {
             key(&renewed) == key(own)
@@ -338,6 +339,14 @@ impl OwnCertificate {
     /// Whether the cluster has issued it, and renews it.
     pub(crate) fn is_renewable(&self) -> bool {
         self.parsed().is_some_and(|own| own.is_renewable)
+    }
+
+    /// Whether this CA has signed it itself, and not through a link.
+    pub(crate) fn is_signed_by(&self, authority: &CertificateDer<'_>) -> bool {
+        leads_to(
+            self.chain.get(..1).unwrap_or_default(),
+            slice::from_ref(authority),
+        )
     }
 
     fn parsed(&self) -> Option<Certificate> {

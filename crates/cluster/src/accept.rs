@@ -55,6 +55,8 @@ pub struct Connection {
     pub caller: Arc<Caller>,
     /// The certificate; `None` for a caller of the JSON API.
     pub certificate: Option<Arc<CertificateDer<'static>>>,
+    /// The certificate with its intermediate ones; empty for a caller of the JSON API.
+    pub chain: Arc<[CertificateDer<'static>]>,
     /// The hash of the public key in the certificate; `None` for a caller with a password or a token.
     pub key: Option<Sha256>,
     /// The end of the certificate, if the cluster has issued it.
@@ -239,7 +241,9 @@ fn member(
             caller: caller.clone(),
         })?;
     debug!(%remote, %caller, "connected");
-    let revoked = tls.revoked(stream.get_ref().1.peer_certificates());
+    let chain = stream.get_ref().1.peer_certificates();
+    let revoked = tls.revoked(chain);
+    let chain = chain.unwrap_or_default().into();
     let revoked_later = RevokedLater::default();
     let closing = revoked_later.closing(&caller.principal, revoked);
     let parsed = Certificate::parse(&certificate).ok();
@@ -250,6 +254,7 @@ fn member(
             issued_until: issued.map(|issued| issued.not_after),
             caller: Arc::new(caller),
             certificate: Some(Arc::new(certificate)),
+            chain,
             key: Some(key),
             remote,
             revocation: Arc::clone(tls.revocation()),

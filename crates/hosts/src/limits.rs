@@ -195,6 +195,9 @@ pub const SESSION_IDLE: Duration = Duration::from_secs(15 * 60);
 /// Certificate authorities in the trust table: some are made by hand, the others have succeeded each other.
 pub const AUTHORITIES_MAX: usize = 8;
 
+/// Replaced authorities that stay in the trust table. A node or client can miss as many replacements.
+pub const REPLACED_AUTHORITIES_KEPT: usize = 3;
+
 /// Bytes of the certificate of an authority: four times those of one with an RSA key of 4,096 bits.
 pub const AUTHORITY_BYTES_MAX: usize = 8 * 1024;
 

@@ -12,6 +12,7 @@ mod invitation;
 mod login;
 mod pass;
 mod rejection;
+mod rotation;
 mod table;
 mod web_root;
 
@@ -48,6 +49,15 @@ pub enum TrustCommand {
     Found {
         /// Their certificates, in the order of their generations.
         authorities: Vec<AuthorityCertificate>,
+    },
+    /// Replaces the authority that signs. Only keys with a pass count under the old one from then on.
+    ReplaceAuthority {
+        /// The generation of the old one.
+        replaces: u32,
+        /// The certificate of the new one.
+        certificate: AuthorityCertificate,
+        /// Its key, signed by the old one.
+        link: AuthorityCertificate,
     },
     /// Creates an invitation.
     Invite(NewInvitation),
@@ -122,6 +132,9 @@ pub type MemberNames = BTreeMap<u64, String>;
 pub enum TrustEvent {
     /// An authority was added, with the next generation.
     AuthorityAdded(Arc<Authority>),
+    /// This authority has replaced the newest one. All invitations and the root for browsers are deleted, and so are
+    /// replaced authorities beyond [`REPLACED_AUTHORITIES_KEPT`](crate::limits::REPLACED_AUTHORITIES_KEPT).
+    AuthorityReplaced(Arc<Authority>),
     /// An invitation was created.
     Invited(Arc<Invitation>),
     /// An invitation was deleted.
@@ -174,6 +187,8 @@ pub struct Admitted {
 pub enum TrustReply {
     /// The newest authority.
     Founded,
+    /// The authority that has replaced another one.
+    AuthorityReplaced,
     /// The changed account or token.
     Login(Arc<LoginChanged>),
     /// The table has a root for browsers.
@@ -198,6 +213,11 @@ pub enum TrustOutcome {
     /// The cluster has authorities up to this generation.
     Founded {
         /// The newest one.
+        generation: u32,
+    },
+    /// An authority has replaced another one.
+    AuthorityReplaced {
+        /// The new one.
         generation: u32,
     },
     /// The changed account or token.
@@ -245,6 +265,9 @@ impl TrustCommand {
     pub fn bytes(&self) -> usize {
         let certificates: usize = match self {
             Self::Found { authorities } => authorities.iter().map(|ca| ca.as_der().len()).sum(),
+            Self::ReplaceAuthority {
+                certificate, link, ..
+            } => certificate.as_der().len() + link.as_der().len(),
             Self::SetWebRoot(root) => root.bytes(),
             _ => 0,
         };
@@ -258,6 +281,7 @@ impl TrustOutcome {
     pub fn action(&self) -> &'static str {
         match self {
             Self::Founded { .. } => "add authority",
+            Self::AuthorityReplaced { .. } => "replace authority",
             Self::Login(changed) => changed.action(),
             Self::WebRootSet => "add web root",
             Self::Invited(_) => "invite",

@@ -10,21 +10,20 @@ mod page;
 mod parameters;
 mod private_file;
 mod request;
+mod successor;
 
 use std::fmt;
-use std::sync::Arc;
+use std::slice;
 use std::time::Duration;
 
+use hosts::limits::REPLACED_AUTHORITIES_KEPT;
 use hosts::{Role, Timestamp};
 use rcgen::{
     BasicConstraints, DnType, IsCa, Issuer, KeyPair, KeyUsagePurpose, PKCS_ECDSA_P256_SHA256,
     PublicKeyData, SubjectPublicKeyInfo,
 };
-use rustls::RootCertStore;
-use rustls::crypto::ring;
-use rustls::server::WebPkiClientVerifier;
+use rustls_pki_types::CertificateDer;
 use rustls_pki_types::pem::PemObject;
-use rustls_pki_types::{CertificateDer, UnixTime};
 use thiserror::Error;
 
 pub use page::{PAGE_VALID, cross_certificates, new_web_root};
@@ -33,6 +32,7 @@ pub use request::{OwnKey, RequestedKey};
 
 use crate::pem_files::to_pem;
 use crate::renewal::ISSUED_VALID;
+use crate::tls::leads_to;
 use crate::uri_name::{Caller, ClusterId, InvalidIdentity, Principal};
 use crate::x509::{Certificate, InvalidCertificate, RENEWABLE};
 use parameters::{COMMON_NAME_CHARS_MAX, date, params, with_subject};
@@ -43,6 +43,8 @@ pub struct Authority {
     ca_pem: String,
     certificate: CertificateDer<'static>,
     issuer: Issuer<'static, KeyPair>,
+    /// The keys of this CA and of those before it, each signed by the one that it has replaced; the newest first.
+    links: Vec<CertificateDer<'static>>,
 }
 
 /// A certificate and its private key, both PEM.
@@ -84,20 +86,23 @@ impl Authority {
             ca_pem: certificate.pem(),
             certificate: certificate.der().clone(),
             issuer: Issuer::new(params, key),
+            links: Vec::new(),
         })
     }
 
     /// Loads the CA of `cluster` from its certificate and key, as [`Authority::ca_pem`] and [`Authority::key_pem`]
-    /// return them.
+    /// return them. The last certificate in `ca_pem` counts, so both may be in one text, the key first.
     ///
     /// # Errors
     /// One of them cannot be parsed, or the key is not the key of the certificate.
     pub fn from_pem(cluster: ClusterId, ca_pem: &str, key_pem: &str) -> Result<Self, PkiError> {
-        let certificate = CertificateDer::from_pem_slice(ca_pem.as_bytes());
-        let certificate = certificate.map_err(|_| PkiError::Unreadable {
-            what: "certificate",
-            cause: rcgen::Error::CouldNotParseCertificate,
-        })?;
+        let certificate = CertificateDer::pem_slice_iter(ca_pem.as_bytes()).last();
+        let certificate = certificate
+            .and_then(Result::ok)
+            .ok_or(PkiError::Unreadable {
+                what: "certificate",
+                cause: rcgen::Error::CouldNotParseCertificate,
+            })?;
         Self::from_der(cluster, &certificate, key_pem)
     }
 
@@ -118,7 +123,13 @@ impl Authority {
         }
         let issuer =
             Issuer::from_ca_cert_der(certificate, key).map_err(unreadable("certificate"))?;
+        let links: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(key_pem.as_bytes()).collect();
+        let mut links =
+            links.map_err(|_| unreadable("links")(rcgen::Error::CouldNotParseCertificate))?;
+        links.retain(|link| link[..] != certificate[..]);
+        links.truncate(REPLACED_AUTHORITIES_KEPT);
         Ok(Self {
+            links,
             cluster,
             ca_pem: to_pem([certificate]),
             certificate: certificate.clone().into_owned(),
@@ -144,20 +155,21 @@ impl Authority {
         &self.ca_pem
     }
 
-    /// The CA's private key, PKCS#8. It can create any identity of the cluster: store it with [`write_private`].
+    /// The CA's private key, PKCS#8, followed by its links. It can create any identity of the cluster: store it with
+    /// [`write_private`].
     #[must_use]
     pub fn key_pem(&self) -> String {
-        self.issuer.key().serialize_pem()
+        self.with_links(self.issuer.key().serialize_pem())
     }
 
-    /// The same key in DER, from which the secrets of DNS keys are derived.
+    /// Only the key, in DER, from which the secrets of DNS keys are derived.
     #[must_use]
     pub fn key_der(&self) -> &[u8] {
         self.issuer.key().serialized_der()
     }
 
-    /// Signs `public_key`, a `SubjectPublicKeyInfo` in DER, for `subject`, and returns the certificate, PEM. From
-    /// then on, its private key is the proof of this identity.
+    /// Signs `public_key`, a `SubjectPublicKeyInfo` in DER, for `subject`, and returns the certificate with the
+    /// links, PEM. From then on, its private key is the proof of this identity.
     ///
     /// The certificate begins with the CA, so that it is valid on machines whose clocks are not set. It ends 400 days
     /// after `now`.
@@ -184,7 +196,7 @@ impl Authority {
         };
         let key = SubjectPublicKeyInfo::from_der(public_key).map_err(&failed)?;
         let signed = params.signed_by(&key, &self.issuer).map_err(&failed)?;
-        Ok(signed.pem())
+        Ok(self.with_links(signed.pem()))
     }
 
     /// Signs `certificate` again, for the same node or client and key. `addresses` are those of a node now, which may
@@ -198,10 +210,24 @@ impl Authority {
         addresses: &[String],
         now: Timestamp,
     ) -> Result<String, PkiError> {
-        let old = Certificate::parse(certificate).map_err(PkiError::Certificate)?;
-        if !self.has_signed(certificate, &old) {
-            return Err(PkiError::NotIssued);
+        Certificate::parse(certificate).map_err(PkiError::Certificate)?;
+        match self.has_issued(certificate) {
+            true => self.adopt(certificate, addresses, now),
+            false => Err(PkiError::NotIssued),
         }
+    }
+
+    /// As [`Authority::renew`], whichever CA has signed `certificate`. The caller knows that its key counts.
+    ///
+    /// # Errors
+    /// As [`Authority::sign`].
+    pub fn adopt(
+        &self,
+        certificate: &CertificateDer<'_>,
+        addresses: &[String],
+        now: Timestamp,
+    ) -> Result<String, PkiError> {
+        let old = Certificate::parse(certificate).map_err(PkiError::Certificate)?;
         let subject = Subject {
             identity: Caller::of(&old).map_err(|_| PkiError::NotIssued)?,
             addresses: addresses.to_vec(),
@@ -209,20 +235,13 @@ impl Authority {
         self.sign(&subject, &old.public_key, now)
     }
 
-    /// Checks the signature, not the name of the CA: one that was created by hand may have the same.
-    fn has_signed(&self, certificate: &CertificateDer<'_>, parsed: &Certificate) -> bool {
-        let mut roots = RootCertStore::empty();
-        if roots.add(self.certificate.clone()).is_err() {
-            return false;
-        }
-        let provider = Arc::new(ring::default_provider());
-        let verifier = WebPkiClientVerifier::builder_with_provider(Arc::new(roots), provider);
-        // The dates were checked in the handshake.
-        let valid = Duration::from_millis(parsed.not_before.as_millis());
-        let valid = UnixTime::since_unix_epoch(valid);
-        verifier
-            .build()
-            .is_ok_and(|verifier| verifier.verify_client_cert(certificate, &[], valid).is_ok())
+    /// Whether it has signed this certificate of a node or client.
+    #[must_use]
+    pub fn has_issued(&self, certificate: &CertificateDer<'_>) -> bool {
+        leads_to(
+            slice::from_ref(certificate),
+            slice::from_ref(&self.certificate),
+        )
     }
 
     fn parsed(&self) -> Result<Certificate, PkiError> {
@@ -295,7 +314,7 @@ impl Authority {
         let key = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256).map_err(&failed)?;
         let certificate = params.signed_by(&key, &self.issuer).map_err(&failed)?;
         Ok(Issued {
-            cert_pem: certificate.pem(),
+            cert_pem: self.with_links(certificate.pem()),
             key_pem: key.serialize_pem(),
         })
     }
@@ -355,7 +374,7 @@ pub enum PkiError {
     /// The CA's certificate or key cannot be read.
     #[error("cannot read the CA's {what}")]
     Unreadable {
-        /// `certificate` or `key`.
+        /// `certificate`, `key` or `links`.
         what: &'static str,
         /// The library's error.
         #[source]

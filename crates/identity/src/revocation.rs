@@ -5,15 +5,35 @@ use std::future::{Future, pending};
 use std::pin::Pin;
 
 use hosts::{Actor, Sha256};
+use rustls::CertificateError;
+use rustls_pki_types::CertificateDer;
 
 /// Tells which certificates are revoked.
 pub trait Revocation: fmt::Debug + Send + Sync + 'static {
     /// Whether the certificates of `identity` with this public key are revoked. `None` stands for any key: true if none
-    /// counts.
+    /// counts. After the only authority was replaced, a key also needs a pass: nobody can tell here who has signed it.
     fn is_revoked(&self, identity: &Actor, key: Option<&Sha256>) -> bool;
 
-    /// Completes when the certificates of `identity` with this public key are revoked.
-    fn revoked(&self, identity: Actor, key: Sha256) -> Revoked;
+    /// Why a certificate that a trusted CA has signed does not count; `None` if it does. It is the first of `chain`, and
+    /// has this identity and public key.
+    fn refusal(
+        &self,
+        identity: &Actor,
+        key: &Sha256,
+        _chain: &[CertificateDer<'_>],
+    ) -> Option<CertificateError> {
+        self.is_revoked(identity, Some(key))
+            .then_some(CertificateError::Revoked)
+    }
+
+    /// Completes when there is a [`refusal`](Self::refusal).
+    fn revoked(&self, identity: Actor, key: Sha256, chain: Vec<CertificateDer<'static>>)
+    -> Revoked;
+
+    /// The CAs whose certificates need no pass, last the one that signs; none until a CA was replaced.
+    fn open_authorities(&self) -> Vec<CertificateDer<'static>> {
+        Vec::new()
+    }
 }
 
 /// Completes when a certificate is revoked.
@@ -28,7 +48,7 @@ impl Revocation for NoRevocation {
         false
     }
 
-    fn revoked(&self, _: Actor, _: Sha256) -> Revoked {
+    fn revoked(&self, _: Actor, _: Sha256, _: Vec<CertificateDer<'static>>) -> Revoked {
         Box::pin(pending())
     }
 }

@@ -26,7 +26,7 @@ mod time;
 mod verify;
 
 pub use time::TlsTime;
-pub use verify::{ForeignCluster, WrongPeer};
+pub use verify::{ForeignCluster, WrongPeer, leads_to};
 
 use crate::clock::Clock;
 use crate::revocation::{NoRevocation, Revocation, Revoked};
@@ -40,6 +40,8 @@ use verify::{CallerVerifier, PeerVerifier};
 pub struct Tls {
     own: Arc<Caller>,
     certificate: CertificateDer<'static>,
+    /// Our certificate, and its intermediate certificates.
+    chain: Vec<CertificateDer<'static>>,
     not_after: Timestamp,
     server: Arc<ServerConfig>,
     key: Arc<SingleCertAndKey>,
@@ -110,6 +112,7 @@ impl Tls {
             .expect("a file without certificates is refused when it is read")
             .clone()
             .into_owned();
+        let chain = key.cert.clone();
         let key = Arc::new(SingleCertAndKey::from(key));
         let mut server = ServerConfig::builder_with_details(provider.clone(), time.clone())
             .with_protocol_versions(&[&version::TLS13])
@@ -127,6 +130,7 @@ impl Tls {
         Ok(Self {
             own: Arc::new(caller),
             certificate,
+            chain,
             not_after,
             server: Arc::new(server),
             key,
@@ -147,6 +151,20 @@ impl Tls {
     #[must_use]
     pub fn certificate(&self) -> &CertificateDer<'static> {
         &self.certificate
+    }
+
+    /// Our certificate, followed by its intermediate certificates.
+    #[must_use]
+    pub fn chain(&self) -> &[CertificateDer<'static>] {
+        &self.chain
+    }
+
+    /// Whether the cluster has issued our certificate, and has replaced that CA since.
+    #[must_use]
+    pub fn has_replaced_issuer(&self) -> bool {
+        let signing = self.revocation.open_authorities().pop();
+        signing.is_some_and(|signing| !leads_to(&self.chain, &[signing]))
+            && Certificate::parse(&self.certificate).is_ok_and(|own| own.is_renewable)
     }
 
     /// The earliest end of validity among our certificate, the intermediate certificates and the CA.
@@ -173,7 +191,14 @@ impl Tls {
         let own = chain.and_then(<[_]>::first);
         let own = own.and_then(|own| Certificate::parse(own).ok());
         match own.and_then(|own| Some((Caller::of(&own).ok()?, own.key_hash()))) {
-            Some((caller, key)) => self.revocation.revoked(caller.actor(), key),
+            Some((caller, key)) => {
+                let chain = chain
+                    .into_iter()
+                    .flatten()
+                    .map(|one| one.clone().into_owned());
+                self.revocation
+                    .revoked(caller.actor(), key, chain.collect())
+            }
             None => Box::pin(ready(())),
         }
     }

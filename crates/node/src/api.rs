@@ -24,6 +24,7 @@ mod metadata;
 pub mod peer;
 mod read_view;
 pub mod records;
+mod rotation;
 pub mod sessions;
 pub mod sign_in_links;
 mod snapshots;

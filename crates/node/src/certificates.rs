@@ -4,8 +4,8 @@
 //! (SIGHUP). New files are checked as at the start of the node before they are used, and the old certificates stay if
 //! they are invalid. New connections use the new certificates; no open one is closed.
 //!
-//! Certificates that the cluster has issued are renewed. Connections of revoked ones are refused, and open ones are
-//! closed.
+//! Certificates that the cluster has issued are renewed, at once if it has replaced their authority. Connections of
+//! revoked ones are refused, and open ones are closed.
 
 mod authorities;
 mod authority_keys;
@@ -17,11 +17,11 @@ mod renewal;
 mod seen;
 
 pub(crate) use authorities::signing_certificate;
-pub use authorities::{Authorities, AuthorityError, certificates};
+pub use authorities::{Authorities, AuthorityError, certificates, open_certificates};
 pub use authority_keys::{AuthorityKeyError, AuthorityKeys};
 pub use names::certified_names;
 pub(crate) use names::node_id;
-pub(crate) use passes::{Passes, passes_to_wire};
+pub(crate) use passes::{Passes, authorities_after_rotation, passes_to_wire};
 pub use seen::SeenCertificates;
 pub(crate) use seen::{Ends, keep_later};
 
@@ -41,7 +41,7 @@ use raft_store::disk::Work;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{Notify, watch};
-use tokio::time::{Instant, MissedTickBehavior, interval_at};
+use tokio::time::{Instant, MissedTickBehavior, interval_at, sleep_until};
 use tokio_util::sync::CancellationToken;
 
 /// The certificates of one node, and the task that replaces them.
@@ -62,6 +62,8 @@ pub(crate) struct Certificates {
     waits_for_date: bool,
     /// When the certificate may be renewed next.
     next_renewal: Instant,
+    /// The pause after the next attempt to follow a new authority.
+    rotation_pause: Duration,
     reload: Arc<Notify>,
     work: Work,
 }
@@ -109,6 +111,7 @@ impl Certificates {
             seen,
             waits_for_date: false,
             next_renewal: Instant::now(),
+            rotation_pause: Duration::ZERO,
             reload: Arc::clone(&seams.reload),
             work: seams.store.work,
         })
@@ -140,7 +143,15 @@ impl Certificates {
         let mut ticks = interval_at(Instant::now() + CHECK_INTERVAL, CHECK_INTERVAL);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
+            // Before the certificate is compared, so that no replacement is missed.
+            let rotated = self.passes.next_rotation();
+            let tls = Arc::clone(&self.current.borrow());
+            let is_behind = tls.has_replaced_issuer();
+            let retry = Instant::now() + self.rotation_pause;
             let requested = tokio::select! {
+                biased;
+                () = rotated => false,
+                () = sleep_until(retry), if is_behind => false,
                 _ = ticks.tick() => false,
                 () = self.reload.notified() => true,
             };

@@ -97,6 +97,8 @@ pub struct Config {
     pub stage: Option<Stage>,
     /// Where the node writes its [`FormedCluster`], if its configuration names no other node.
     pub record: Option<PathBuf>,
+    /// Where `cluster init` or `cluster join` has put the certificate of the administrator of this machine.
+    pub administrator_certificate: Option<PathBuf>,
     /// The folder in which the node finds the third vote of two nodes, from the file `VOTE_FOLDER` ([`vote_folder`]).
     pub vote_folder: Option<PathBuf>,
     /// How often the node reads that folder while it does not need it: every 10 minutes by default.

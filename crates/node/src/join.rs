@@ -7,13 +7,15 @@
 mod error;
 mod founding;
 mod issuing;
+mod missing_passes;
 mod own_files;
 mod removal;
 mod removed_nodes;
+mod rotation;
 
 pub use crate::certificates::{
     Authorities, AuthorityError, AuthorityKeyError, AuthorityKeys, SeenCertificates, certificates,
-    certified_names,
+    certified_names, open_certificates,
 };
 pub use error::EnrolError;
 pub(crate) use own_files::OwnFiles;
@@ -78,8 +80,8 @@ pub struct Enrolment {
     pub clock: Arc<dyn Clock>,
     /// Where files are read and written.
     pub work: Work,
-    /// Held while the first authorities are added. It keeps the new one of an attempt that has failed: nodes never
-    /// delete keys, and have place for few.
+    /// Held while authorities are added or replaced. It keeps the first one after an attempt that has failed: nodes have
+    /// place for few keys.
     pub founding: Mutex<Option<Arc<Authority>>>,
 }
 
@@ -175,7 +177,7 @@ impl Enrolment {
             return Err(EnrolError::UnexpectedAnswer);
         };
         let view = self.reads.linearizable(deadline).await?;
-        let pin = Pin::of(&certificates(&view.projection));
+        let pin = Pin::of(&open_certificates(&view.projection));
         let invitee = match invitation.purpose {
             Purpose::Voter | Purpose::Learner => Invitee::Node,
             Purpose::Witness => Invitee::Witness,
@@ -309,7 +311,13 @@ impl Enrolment {
         let (identity, old) = sender.member.clone().ok_or(EnrolError::NoCertificate)?;
         // A cluster of one node issues certificates before its first invitation.
         self.found(deadline).await?;
+        // Or a key could get its first pass after the replacement of its authority.
+        let _turn = self.founding.lock().await;
         let view = self.reads.linearizable(deadline).await?;
+        // The connection may be older than the replacement, or be that of a node that lags behind.
+        if view.projection.was_rotated() && view.projection.pass(&identity).is_none() {
+            return Err(EnrolError::NoCertificate);
+        }
         let authority = self.authorities.signing(&view.projection, deadline).await?;
         let subject = match node_id(&identity) {
             Some(id) => {
@@ -329,7 +337,7 @@ impl Enrolment {
         };
         self.change_as_node(renew, sender.from, deadline).await?;
         self.seen.note_signed(&certificate);
-        Ok((certificate, to_pem(&certificates(&view.projection))))
+        Ok((certificate, to_pem(&open_certificates(&view.projection))))
     }
 
     /// Creates an invitation with this secret for a node that has lost its data, and returns whether it did. The node

@@ -111,7 +111,17 @@ pub(crate) enum Manage {
         /// Name or id of the node
         #[arg(value_name = "NODE")]
         node: String,
+        /// Also replace the certificate authority, whose key the node has
+        #[arg(long)]
+        stolen: bool,
         /// Do not ask, also if no further node may fail afterwards
+        #[arg(long, short)]
+        yes: bool,
+    },
+    /// Replace the certificate authority of the cluster (role admin)
+    #[command(after_help = ROTATE_HELP)]
+    RotateCa {
+        /// Do not ask
         #[arg(long, short)]
         yes: bool,
     },
@@ -276,8 +286,20 @@ of the other nodes has no effect any more.
 The command refuses a removal after which too few of the answering nodes are left for
 changes, and asks before one after which no further node may fail.
 
+Examples:
+  router-hosts cluster remove cellar
+  router-hosts cluster remove cellar --stolen";
+
+const ROTATE_HELP: &str = "\
+Afterwards, the old key cannot give access to anyone. Nodes and clients keep working, and
+get new certificates by themselves, also those that are off now. Open invitations and
+browser sessions end, DNS keys get new secrets, and browsers need a new root.
+
+The command asks if a node does not answer, or if there are DNS keys or a root for
+browsers. For a stolen node, use `router-hosts cluster remove NODE --stolen`.
+
 Example:
-  router-hosts cluster remove cellar";
+  router-hosts cluster rotate-ca";
 
 const STATUS_HELP: &str = "\
 The exit status is 0 if a node answers, whatever the verdict. The JSON field

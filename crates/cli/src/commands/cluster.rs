@@ -14,6 +14,7 @@ use identity::clock::{Clock as _, SystemClock};
 use reports::status::Brief;
 use std::io::{self, IsTerminal as _};
 
+mod rotation;
 mod vote;
 
 pub(super) async fn run(
@@ -56,7 +57,17 @@ pub(super) async fn run(
             let leader = client.transfer_leader(to.as_ref()).await?;
             output.report(&LeaderView { leader })
         }
-        Manage::Remove { node, yes } => {
+        Manage::RotateCa { yes } => rotation::rotate(*yes, client, output).await,
+        Manage::Remove {
+            node,
+            stolen: true,
+            yes,
+        } => rotation::remove_stolen(node, *yes, client, output).await,
+        Manage::Remove {
+            node,
+            stolen: false,
+            yes,
+        } => {
             let removed = client.find_node(node).await?;
             let voters = remove_node(client, &removed, *yes).await?;
             output.report(&NodeRemoved { removed, voters })

@@ -79,9 +79,16 @@ fn renew_on(node: &Path, certificate: &Path) -> Result<bool, Box<dyn Error>> {
         return Ok(false);
     }
     let keys = AuthorityKeys::new(&config.data_dir, config.cluster);
-    let Some(renewed) = keys.renew(old, &[], now)? else {
+    // The cluster may have replaced the authority of the old certificate.
+    let own = read_certificates(&config.tls.cert)?;
+    let Some(authority) = own
+        .first()
+        .map(|own| keys.issuer_of(own))
+        .transpose()?
+        .flatten()
+    else {
         return Ok(false);
     };
-    write_private(certificate, &renewed)?;
+    write_private(certificate, &authority.adopt(old, &[], now)?)?;
     Ok(true)
 }

@@ -271,6 +271,65 @@ impl Report for NodeRemoved {
     }
 }
 
+/// Report of `cluster rotate-ca` and `cluster remove --stolen`.
+#[derive(Serialize, Clone, PartialEq, Eq, Debug)]
+pub(crate) struct Rotated {
+    #[serde(flatten)]
+    pub(crate) removal: Option<NodeRemoved>,
+    /// The number of the new authority.
+    pub(crate) generation: u32,
+    /// The SHA-256 of its certificate.
+    pub(crate) fingerprint: String,
+    /// The nodes that have confirmed it.
+    pub(crate) renewed: Vec<String>,
+    /// The other nodes.
+    pub(crate) pending: Vec<String>,
+    /// The clients with a pass.
+    pub(crate) clients: Vec<String>,
+}
+
+impl Report for Rotated {
+    fn done(&self) -> Option<String> {
+        Some("the certificate authority is replaced".to_owned())
+    }
+
+    fn table(&self, page: Page) -> String {
+        let mut lines = vec![
+            format!(
+                "replaced the certificate authority: generation {}",
+                self.generation
+            ),
+            format!("SHA-256: {}", self.fingerprint),
+        ];
+        for (names, text) in [
+            (
+                &self.renewed,
+                "these nodes refuse new certificates of the old key",
+            ),
+            (
+                &self.pending,
+                "these nodes may accept them until they have caught up",
+            ),
+            (&self.clients, "these clients keep their access"),
+        ] {
+            if !names.is_empty() {
+                lines.push(format!("{text}: {}", names.join(", ")));
+            }
+        }
+        let removal = self.removal.iter().map(|removal| removal.table(page));
+        removal
+            .chain(lines.iter().map(|line| format!("{}\n", harmless(line))))
+            .collect()
+    }
+
+    fn csv(&self) -> Vec<Vec<String>> {
+        records(
+            &["generation", "fingerprint", "renewed", "pending", "clients"],
+            [self],
+        )
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

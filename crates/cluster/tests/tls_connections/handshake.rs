@@ -146,7 +146,12 @@ impl Revocation for Revokes {
         identity.to_string() == self.0
     }
 
-    fn revoked(&self, _: Actor, _: Sha256) -> Revoked {
+    fn revoked(
+        &self,
+        _: Actor,
+        _: Sha256,
+        _: Vec<rustls_pki_types::CertificateDer<'static>>,
+    ) -> Revoked {
         Box::pin(std::future::pending())
     }
 }

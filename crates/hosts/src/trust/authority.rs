@@ -16,6 +16,8 @@ pub struct Authority {
     pub certificate: AuthorityCertificate,
     /// Which of its certificates count.
     pub accepts: Accepts,
+    /// Its key, signed by the authority that it has replaced; `None` if it has replaced none.
+    pub link: Option<AuthorityCertificate>,
 }
 
 /// Which certificates of an authority count.

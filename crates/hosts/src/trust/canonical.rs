@@ -13,6 +13,15 @@ impl TrustCommand {
             Self::Found { authorities } => canon
                 .byte(1)
                 .list(authorities, |canon, ca| canon.bytes(ca.as_der())),
+            Self::ReplaceAuthority {
+                replaces,
+                certificate,
+                link,
+            } => canon
+                .byte(140)
+                .number(u64::from(*replaces))
+                .bytes(certificate.as_der())
+                .bytes(link.as_der()),
             Self::Login(command) => command.add_to(canon.byte(85)),
             // Each attempt creates another root.
             Self::SetWebRoot(_) => canon.byte(86),
@@ -54,6 +63,9 @@ impl TrustOutcome {
     pub(crate) fn add_to<'c>(&self, canon: &'c mut Canon) -> &'c mut Canon {
         match self {
             Self::Founded { generation } => canon.byte(1).number(u64::from(*generation)),
+            Self::AuthorityReplaced { generation } => {
+                canon.byte(140).number(u64::from(*generation))
+            }
             Self::Login(changed) => changed.add_to(canon.byte(85)),
             Self::WebRootSet => canon.byte(86),
             Self::Invited(invitation) => add_invitation(canon.byte(2), invitation),
@@ -86,16 +98,22 @@ fn add_authority<'c>(
         generation,
         certificate,
         accepts,
+        link,
     }: &Authority,
 ) -> &'c mut Canon {
-    canon
+    let canon = canon
         .number(u64::from(*generation))
         .bytes(certificate.as_der())
         .byte(match accepts {
             Accepts::Anyone => 1,
             Accepts::Listed => 2,
             Accepts::Nobody => 3,
-        })
+        });
+    // Without a link, the hash is that of earlier versions.
+    match link {
+        Some(link) => canon.bytes(link.as_der()),
+        None => canon,
+    }
 }
 
 fn add_invitation<'c>(

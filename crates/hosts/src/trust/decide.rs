@@ -6,7 +6,7 @@ use super::table::Trust;
 use super::{
     Accepts, Admitted, Applicant, Authority, AuthorityCertificate, Invitation, InvitationId,
     KeyName, MemberNames, NewInvitation, Pass, TrustCommand, TrustEvent, TrustOutcome,
-    TrustRejection, TrustReply, invitation, login, web_root,
+    TrustRejection, TrustReply, invitation, login, rotation, web_root,
 };
 use crate::actor::{Actor, ActorName};
 use crate::command::{Decision, Outcome};
@@ -55,6 +55,11 @@ pub(crate) fn draft(
     let trust = hosts.trust();
     let drafted = match command {
         TrustCommand::Found { authorities } => found(hosts, authorities),
+        TrustCommand::ReplaceAuthority {
+            replaces,
+            certificate,
+            link,
+        } => rotation::draft(hosts, *replaces, certificate, link),
         TrustCommand::Login(command) => login::draft(hosts, command, stamp),
         TrustCommand::SetWebRoot(new) => web_root::draft(hosts, new),
         TrustCommand::Invite(new) => invite(hosts, new, stamp),
@@ -103,6 +108,7 @@ fn found(
             generation,
             certificate: certificate.clone(),
             accepts: Accepts::Anyone,
+            link: None,
         }))
     });
     Ok(TrustDraft::Change(added.collect(), TrustReply::Founded))
@@ -368,7 +374,7 @@ impl TrustEvent {
             Self::InvitationDropped { old, .. } => Some(old.id),
             Self::Admitted(admitted) => Some(admitted.invitation),
             Self::LoginChanged { .. } | Self::WebRootSet { .. } => None,
-            Self::AuthorityAdded(_) | Self::PassChanged { .. } => None,
+            Self::AuthorityAdded(_) | Self::AuthorityReplaced(_) | Self::PassChanged { .. } => None,
         }
     }
 }

@@ -1,6 +1,7 @@
 //! The rows of the trust table, and the effect of events on them.
 
 mod logins;
+mod rotation;
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -101,7 +102,7 @@ impl Projection {
     /// has that of the cluster.
     #[must_use]
     pub fn issues_all_certificates(&self) -> bool {
-        self.authorities().count() == 1
+        self.open_authorities().count() == 1
     }
 
     /// The invitation with this id, while the table has it.
@@ -276,7 +277,7 @@ impl Trust {
 
     pub(crate) fn check_reply(&self, reply: &TrustReply) -> Result<(), TrustRejection> {
         let fits = match reply {
-            TrustReply::Founded => !self.authorities.is_empty(),
+            TrustReply::Founded | TrustReply::AuthorityReplaced => !self.authorities.is_empty(),
             TrustReply::Login(_) => true,
             TrustReply::WebRootSet => self.web_root.is_some(),
             TrustReply::Invited(id) | TrustReply::Admitted(id) => self.invitations.contains_key(id),
@@ -303,6 +304,9 @@ impl Trust {
         };
         match reply {
             TrustReply::Founded => TrustOutcome::Founded {
+                generation: self.newest_generation(),
+            },
+            TrustReply::AuthorityReplaced => TrustOutcome::AuthorityReplaced {
                 generation: self.newest_generation(),
             },
             TrustReply::Login(changed) => TrustOutcome::Login(Arc::clone(changed)),
@@ -351,6 +355,7 @@ impl TrustPlan {
                 }
                 self.put(TrustRow::Authority(Arc::clone(authority)));
             }
+            TrustEvent::AuthorityReplaced(new) => self.replace_authority(new)?,
             TrustEvent::LoginChanged { old, new } => {
                 self.change_login(old.as_ref(), new.as_ref())?;
             }

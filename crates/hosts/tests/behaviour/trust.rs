@@ -4,6 +4,7 @@ mod dns_keys;
 mod logins;
 mod new_nodes;
 mod passes;
+mod rotation;
 
 use std::sync::Arc;
 use std::time::Duration;

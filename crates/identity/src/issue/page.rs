@@ -37,15 +37,9 @@ impl Authority {
         let key = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256).map_err(PkiError::Key)?;
         let certificate = params.signed_by(&key, &self.issuer).map_err(failed)?;
         Ok(Issued {
-            cert_pem: certificate.pem(),
+            cert_pem: self.with_links(certificate.pem()),
             key_pem: key.serialize_pem(),
         })
-    }
-
-    /// Whether it has signed this certificate of a node.
-    #[must_use]
-    pub fn has_issued(&self, certificate: &CertificateDer<'_>) -> bool {
-        Certificate::parse(certificate).is_ok_and(|parsed| self.has_signed(certificate, &parsed))
     }
 }
 

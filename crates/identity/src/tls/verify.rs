@@ -7,9 +7,9 @@ use std::sync::Arc;
 
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::client::verify_server_cert_signed_by_trust_anchor;
-use rustls::crypto::{CryptoProvider, WebPkiSupportedAlgorithms, verify_tls13_signature};
-use rustls::server::ParsedCertificate;
+use rustls::crypto::{CryptoProvider, WebPkiSupportedAlgorithms, ring, verify_tls13_signature};
 use rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
+use rustls::server::{ParsedCertificate, WebPkiClientVerifier};
 use rustls::{
     CertificateError, DigitallySignedStruct, DistinguishedName, Error, OtherError,
     PeerIncompatible, RootCertStore, SignatureScheme,
@@ -17,6 +17,7 @@ use rustls::{
 use rustls_pki_types::{CertificateDer, ServerName, UnixTime};
 use thiserror::Error as ThisError;
 
+use super::time::unix_time;
 use crate::revocation::Revocation;
 use crate::uri_name::{Caller, ClusterId, InvalidIdentity, Peer};
 use crate::x509::Certificate;
@@ -82,7 +83,13 @@ impl ClientCertVerifier for CallerVerifier {
                 cluster: self.cluster,
             }));
         }
-        check_revocation(&*self.revocation, &caller, &certificate)?;
+        check_revocation(
+            &*self.revocation,
+            &caller,
+            &certificate,
+            end_entity,
+            intermediates,
+        )?;
         Ok(verified)
     }
 
@@ -161,7 +168,13 @@ impl ServerCertVerifier for PeerVerifier {
                 server,
             }));
         }
-        check_revocation(&*self.revocation, &server, &certificate)?;
+        check_revocation(
+            &*self.revocation,
+            &server,
+            &certificate,
+            end_entity,
+            intermediates,
+        )?;
         Ok(ServerCertVerified::assertion())
     }
 
@@ -196,15 +209,42 @@ fn identified(certificate: &CertificateDer<'_>) -> Result<(Caller, Certificate),
     Ok((caller, parsed))
 }
 
-/// The other side receives the alert `certificate_revoked`.
+/// Whether one of `authorities` has signed the certificate of a node or client, the first of `chain`, directly or through
+/// the others. It checks signatures, because several CAs have the same name. The present time does not matter.
+#[must_use]
+pub fn leads_to(chain: &[CertificateDer<'_>], authorities: &[CertificateDer<'_>]) -> bool {
+    let parsed = chain.iter().filter_map(|one| Certificate::parse(one).ok());
+    let start = parsed.map(|one| one.not_before).max();
+    let (Some((own, intermediates)), Some(start)) = (chain.split_first(), start) else {
+        return false;
+    };
+    let mut roots = RootCertStore::empty();
+    roots.add_parsable_certificates(authorities.iter().cloned());
+    let provider = Arc::new(ring::default_provider());
+    let verifier = WebPkiClientVerifier::builder_with_provider(Arc::new(roots), provider);
+    verifier.build().is_ok_and(|verifier| {
+        let verified = verifier.verify_client_cert(own, intermediates, unix_time(start));
+        verified.is_ok()
+    })
+}
+
+/// The other side receives the alert `certificate_revoked`, or `unknown_ca` if its key has no pass and its CA was replaced.
 fn check_revocation(
     revocation: &dyn Revocation,
     identity: &Caller,
     certificate: &Certificate,
+    end_entity: &CertificateDer<'_>,
+    intermediates: &[CertificateDer<'_>],
 ) -> Result<(), Error> {
-    match revocation.is_revoked(&identity.actor(), Some(&certificate.key_hash())) {
-        true => Err(CertificateError::Revoked.into()),
-        false => Ok(()),
+    let mut chain = vec![CertificateDer::from(&end_entity[..])];
+    chain.extend(
+        intermediates
+            .iter()
+            .map(|one| CertificateDer::from(&one[..])),
+    );
+    match revocation.refusal(&identity.actor(), &certificate.key_hash(), &chain) {
+        Some(refusal) => Err(refusal.into()),
+        None => Ok(()),
     }
 }
 

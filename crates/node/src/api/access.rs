@@ -5,7 +5,7 @@ use super::certificates::CertificateApi;
 use super::grpc_status;
 use super::hosts::HostsApi;
 use super::sign_in_links::SignIn;
-use crate::join::certificates;
+use crate::join::open_certificates;
 use hosts::error_chain::chain;
 use hosts::trust::{LoginKind, LoginName, LoginRejection, TrustCommand, TrustOutcome};
 use hosts::{Outcome, Projection, Rejection};
@@ -86,7 +86,7 @@ impl AccessService for AccessApi {
         let mut view = api.view(&metadata, Consistency::Linearizable).await?;
         if create && !has_complete_root(&view.projection) {
             let by = caller(&request, Permission::Manage)?;
-            let (mut authorities, ca) = (certificates(&view.projection), self.ca.clone());
+            let (mut authorities, ca) = (open_certificates(&view.projection), self.ca.clone());
             let new = run_blocking(api.work, move || {
                 if authorities.is_empty() {
                     authorities = read_certificates(&ca).map_err(|error| chain(&error))?;
@@ -138,8 +138,8 @@ pub(super) async fn without_password<M>(
     Err(grpc_status::rejected(&Rejection::Trust(rejection.into())))
 }
 
-/// Whether there is a root with a cross-certificate for every authority.
+/// Whether there is a root with a cross-certificate for every authority that was not replaced.
 fn has_complete_root(hosts: &Projection) -> bool {
     let root = hosts.web_root();
-    root.is_some_and(|root| root.cross.len() >= hosts.authorities().count())
+    root.is_some_and(|root| root.cross.len() >= hosts.open_authorities().count())
 }

@@ -1,8 +1,10 @@
 //! Permissions of callers. The role is that in the certificate of the connection.
 
 use super::grpc_status;
+use crate::certificates::open_certificates;
 use cluster::accept::Connection;
-use hosts::{Actor, Command, Role, Sha256};
+use hosts::{Actor, Command, Projection, Role, Sha256};
+use identity::tls::leads_to;
 use identity::uri_name::{Caller, Principal};
 use proto::metadata;
 use std::net::IpAddr;
@@ -107,6 +109,24 @@ pub(super) fn check_revocation(
     match connection.revocation.is_revoked(identity, key) {
         true => Err(grpc_status::revoked(identity)),
         false => Ok(()),
+    }
+}
+
+/// Checks the certificate of `connection` against `hosts`, before the caller gets something from their newest authority.
+/// The connection may be older than that one, and is closed only a moment after the change.
+///
+/// # Errors
+/// `PERMISSION_DENIED` if an authority was replaced, and the certificate does not count any more.
+pub(super) fn check_certificate(connection: &Connection, hosts: &Projection) -> Result<(), Status> {
+    let identity = connection.caller.actor();
+    let counts = !hosts.was_rotated()
+        || match hosts.pass(&identity) {
+            Some(pass) => connection.key.is_some_and(|key| pass.permits(&key)),
+            None => leads_to(&connection.chain, &open_certificates(hosts)),
+        };
+    match counts {
+        true => Ok(()),
+        false => Err(grpc_status::revoked(&identity)),
     }
 }
 

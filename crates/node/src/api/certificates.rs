@@ -3,10 +3,10 @@
 mod dns_keys;
 mod list;
 
-use super::auth::{Permission, caller, connection};
+use super::auth::{Permission, caller, check_certificate, connection};
 use super::hosts::HostsApi;
 use super::{grpc_status, leader_proxy, metadata};
-use crate::certificates::{AuthorityKeys, SeenCertificates};
+use crate::certificates::{AuthorityKeys, SeenCertificates, authorities_after_rotation};
 use crate::join::{Enrolment, certificates, certified_names};
 use crate::limits;
 use hosts::error_chain::chain;
@@ -79,7 +79,14 @@ impl CertificateService for CertificateApi {
             address: member.address,
             was_invited: hosts.pass(&node_identity(id)).is_some(),
         });
+        let tls = Arc::clone(&self.tls.borrow());
+        // The client will trust only these, and may know no other node.
+        let mut open = tls.revocation().open_authorities();
+        if tls.has_replaced_issuer() {
+            open.clear();
+        }
         Ok(Response::new(DiscoverResponse {
+            open_authorities: open.iter().map(|der| der.to_vec().into()).collect(),
             authorities: authorities.map(|der| der.to_vec().into()).collect(),
             nodes: nodes.collect(),
         }))
@@ -151,7 +158,17 @@ impl CertificateService for CertificateApi {
             None => Vec::new(),
         };
         let (keys, now) = (self.keys.clone(), self.tls.borrow().now());
-        let renew = move || keys.renew(&certificate, &names, now);
+        let state = self.hosts.reads.local();
+        check_certificate(connection, &state.projection)?;
+        let mut signing = authorities_after_rotation(&state.projection).pop();
+        drop(state);
+        if connection.issued_until.is_none() {
+            signing = None;
+        }
+        let renew = move || match &signing {
+            Some(signing) => keys.adopt(signing, &certificate, &names, now),
+            None => keys.renew(&certificate, &names, now),
+        };
         let renewed = run_blocking(self.hosts.work, renew).await;
         let renewed = renewed.map_err(grpc_status::internal)?;
         match renewed.map_err(|error| grpc_status::internal(chain(&error)))? {

@@ -22,8 +22,9 @@ use proto::cluster::cluster_service_server::ClusterService;
 use proto::cluster::{
     ChangeThirdVoteRequest, ChangeThirdVoteResponse, CreateSignInLinkRequest,
     CreateSignInLinkResponse, InviteRequest, InviteResponse, RemoveNodeRequest, RemoveNodeResponse,
-    StatusRequest, StatusResponse, TransferLeaderRequest, TransferLeaderResponse, VoteFolder,
-    WaitPublishedRequest, WaitPublishedResponse, change_third_vote_request, invite_request,
+    RotateAuthorityRequest, RotateAuthorityResponse, StatusRequest, StatusResponse,
+    TransferLeaderRequest, TransferLeaderResponse, VoteFolder, WaitPublishedRequest,
+    WaitPublishedResponse, change_third_vote_request, invite_request,
 };
 use proto::convert::{Consistency, timestamp_to_wire};
 use std::collections::BTreeMap;
@@ -195,6 +196,19 @@ impl ClusterService for ClusterApi {
             |_, _, _| None,
             |api, message, deadline| api.remove_from_here(message, deadline).boxed(),
             |mut leader, request| async move { leader.remove_node(request).await }.boxed(),
+        )
+        .await
+    }
+
+    async fn rotate_authority(
+        &self,
+        request: Request<RotateAuthorityRequest>,
+    ) -> Result<Response<RotateAuthorityResponse>, Status> {
+        self.by_leader(
+            request,
+            |_, _, _| None,
+            |api, message, deadline| api.rotate_from_here(message, deadline).boxed(),
+            |mut leader, request| async move { leader.rotate_authority(request).await }.boxed(),
         )
         .await
     }

@@ -191,6 +191,9 @@ pub fn enrolment_failed(error: &EnrolError) -> Status {
         EnrolError::NoCertificate | EnrolError::NotAMember => {
             refused(Code::PermissionDenied, "NOT_A_MEMBER", error)
         }
+        EnrolError::NoPass { .. } | EnrolError::UnlistedAuthority => {
+            refused(Code::FailedPrecondition, "NO_PASS", error)
+        }
         EnrolError::NoName => refused(Code::InvalidArgument, "INVALID_ARGUMENT", error),
         EnrolError::OldVersion => refused(Code::FailedPrecondition, "OLD_VERSION", error),
         EnrolError::AddressTaken { .. } => refused(Code::AlreadyExists, "ADDRESS_TAKEN", error),

@@ -8,7 +8,8 @@ use super::grpc_status;
 use super::leader_calls::{answer_of_leader, may_have_moved};
 use super::metadata;
 use crate::join::{
-    Enrolment, Joined, Joining, JoiningNode, Sender, certificates, certified_names, format_in_use,
+    Enrolment, Joined, Joining, JoiningNode, Sender, certified_names, format_in_use,
+    open_certificates,
 };
 use crate::limits;
 use cluster::accept::{Connection, JoinConnection};
@@ -55,7 +56,7 @@ const PAUSE: Duration = Duration::from_millis(100);
 impl JoinService for JoinApi {
     async fn greet(&self, _: Request<GreetRequest>) -> Result<Response<GreetResponse>, Status> {
         let view = self.0.reads.local();
-        let authorities = certificates(&view.projection);
+        let authorities = open_certificates(&view.projection);
         Ok(Response::new(GreetResponse {
             authorities: authorities.iter().map(|der| der.to_vec().into()).collect(),
             node: self.0.members.own.name.clone(),

@@ -8,7 +8,9 @@ mod sender;
 mod snapshots;
 
 use super::{auth, grpc_status, metadata};
-use crate::certificates::{AuthorityKeys, passes_to_wire};
+use crate::certificates::{
+    AuthorityKeys, authorities_after_rotation, open_certificates, passes_to_wire,
+};
 use crate::formation::Formation;
 use crate::leases::Leases;
 use crate::limits;
@@ -288,6 +290,8 @@ impl PeerService for PeerApi {
         if with_passes {
             let applied = Arc::clone(&self.cluster.applied.borrow());
             status.passes = passes_to_wire(&applied.projection);
+            let open = authorities_after_rotation(&applied.projection);
+            status.open_authorities = open.iter().map(|der| der.to_vec().into()).collect();
         }
         Ok(Response::new(status))
     }
@@ -356,6 +360,7 @@ impl PeerService for PeerApi {
         request: Request<FetchAuthorityRequest>,
     ) -> Result<Response<AuthorityKey>, Status> {
         let from = auth::peer(&request)?;
+        let connection = auth::connection(&request)?.clone();
         let FetchAuthorityRequest { route, certificate } = request.into_inner();
         self.check(from, route.as_ref())?;
         let applied = Arc::clone(&self.cluster.applied.borrow());
@@ -364,14 +369,15 @@ impl PeerService for PeerApi {
             let code = Code::PermissionDenied;
             return Err(grpc_status::refused(code, "PERMISSION_DENIED", message));
         }
-        let (keys, wanted) = (
-            self.keys.clone(),
-            CertificateDer::from(certificate.to_vec()),
-        );
+        auth::check_certificate(&connection, &applied.projection)?;
+        let wanted = CertificateDer::from(certificate.to_vec());
+        // The key of the next authority is here before the change that excludes a thief of the present one.
+        let is_in_table = open_certificates(&applied.projection).contains(&wanted);
+        let keys = self.keys.clone();
         let read = run_blocking(self.work, move || keys.read(&wanted)).await;
         let read = read.map_err(grpc_status::internal)?;
         let read = read.map_err(|error| grpc_status::internal(chain(&error)))?;
-        let authority = read.ok_or_else(|| {
+        let authority = read.filter(|_| is_in_table).ok_or_else(|| {
             let message = "this node lacks the key of the authority";
             grpc_status::refused(Code::Unavailable, "NO_AUTHORITY_KEY", message)
         })?;
@@ -447,6 +453,7 @@ impl PeerApi {
                 .map(|(node, ms)| RoundTrip { node, ms })
                 .collect(),
             passes: Vec::new(),
+            open_authorities: Vec::new(),
             accepts_lineage: true,
             instance: self.cluster.peers.instance(),
             last_log_term: self.log.state().last.map(|last| last.term),

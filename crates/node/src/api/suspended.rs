@@ -26,9 +26,9 @@ use proto::cluster::cluster_service_server::ClusterService;
 use proto::cluster::{
     ChangeThirdVoteRequest, ChangeThirdVoteResponse, CreateSignInLinkRequest,
     CreateSignInLinkResponse, InviteRequest, InviteResponse, NodeMemory, NodeStatus,
-    PublishOutcome, RemoveNodeRequest, RemoveNodeResponse, Role, StatusRequest, StatusResponse,
-    TransferLeaderRequest, TransferLeaderResponse, Verdict, WaitPublishedRequest,
-    WaitPublishedResponse,
+    PublishOutcome, RemoveNodeRequest, RemoveNodeResponse, Role, RotateAuthorityRequest,
+    RotateAuthorityResponse, StatusRequest, StatusResponse, TransferLeaderRequest,
+    TransferLeaderResponse, Verdict, WaitPublishedRequest, WaitPublishedResponse,
 };
 use proto::convert::timestamp_to_wire;
 use proto::metadata::{CALLER, KEY};
@@ -225,6 +225,13 @@ impl ClusterService for SuspendedApi {
         Err(self.0.refusal())
     }
 
+    async fn rotate_authority(
+        &self,
+        _: Request<RotateAuthorityRequest>,
+    ) -> Result<Response<RotateAuthorityResponse>, Status> {
+        Err(self.0.refusal())
+    }
+
     async fn change_third_vote(
         &self,
         _: Request<ChangeThirdVoteRequest>,
@@ -320,6 +327,7 @@ impl PeerService for SuspendedApi {
             newest_format: self.0.newest_format,
             round_trips: Vec::new(),
             passes: Vec::new(),
+            open_authorities: Vec::new(),
             accepts_lineage: true,
             last_log_term: None,
             instance: self.0.peers.instance(),

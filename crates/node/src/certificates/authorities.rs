@@ -12,6 +12,8 @@ use cluster::forward::WriteError;
 use cluster::peers::Peers;
 use cluster::tasks::PartResult;
 use cluster::third_vote::ThirdVote;
+use futures::future::join_all;
+use hosts::error_chain::chain;
 use hosts::trust::{Accepts, AuthorityCertificate, TrustRejection};
 use hosts::{Projection, Rejection};
 use identity::issue::{Authority, PkiError};
@@ -74,7 +76,7 @@ pub enum AuthorityError {
     Panicked(#[from] JoinError),
 }
 
-/// How long the other voters may take to send a key.
+/// How long the other voters may take to send or store a key.
 const FETCH_TIME: Duration = Duration::from_secs(5);
 
 /// Pause after an attempt to get a key.
@@ -85,6 +87,7 @@ const PAUSE: Duration = Duration::from_millis(500);
 
 impl Authorities {
     /// Gets the key that signs whenever this voter lacks it, until `stop`. It may have been away when the others got the key.
+    /// Deletes the keys of replaced authorities.
     ///
     /// # Errors
     /// None: an attempt that fails is repeated.
@@ -106,7 +109,7 @@ impl Authorities {
                 newest.projection.trust_digest(),
                 *newest.membership.log_id(),
             );
-            let is_complete = complete == Some(version) || self.has_key(&newest).await;
+            let is_complete = complete == Some(version) || self.has_right_keys(&newest).await;
             // It would keep replaced hosts in memory.
             drop(newest);
             if !is_complete {
@@ -119,6 +122,38 @@ impl Authorities {
             }
             sleep(PAUSE).await;
         }
+    }
+
+    async fn has_right_keys(&self, newest: &Applied) -> bool {
+        let has_key = self.has_key(newest).await;
+        let deleted = self.delete_replaced(&newest.projection).await;
+        if let Err(error) = &deleted {
+            tracing::warn!(
+                error = chain(error),
+                "the key of a replaced authority is not deleted yet"
+            );
+        }
+        has_key && deleted.is_ok()
+    }
+
+    async fn delete_replaced(&self, hosts: &Projection) -> Result<(), AuthorityError> {
+        let newest = hosts.authorities().next_back();
+        let Some((signing, link)) =
+            newest.and_then(|one| Some((der(&one.certificate), one.link.clone()?)))
+        else {
+            return Ok(());
+        };
+        let replaced = hosts
+            .authorities()
+            .filter(|one| one.accepts != Accepts::Anyone);
+        let replaced: Vec<_> = replaced.map(|one| der(&one.certificate)).collect();
+        let keys = self.keys.clone();
+        let delete = move || keys.delete_replaced(&replaced, &signing, link.as_der());
+        let deleted = run_blocking(self.work, delete).await??;
+        if deleted > 0 {
+            tracing::info!(deleted, "the keys of replaced authorities are deleted");
+        }
+        Ok(())
     }
 
     /// Whether this node has the key that signs, if necessary from another voter, or needs none.
@@ -150,7 +185,7 @@ impl Authorities {
             return Ok(());
         }
         self.signing(hosts, deadline).await?;
-        for certificate in certificates(hosts) {
+        for certificate in open_certificates(hosts) {
             if let Some(authority) = self.here(&certificate).await? {
                 self.give(&authority, id, deadline).await?;
             }
@@ -188,13 +223,15 @@ impl Authorities {
         deadline: Instant,
     ) -> Result<(), AuthorityError> {
         let voters = self.voters();
-        let (mut stored, mut failed) = (0, None);
-        for id in &voters {
-            if is_third_vote(*id) {
-                stored += usize::from(self.third_vote.is_held());
-                continue;
-            }
-            match self.give(authority, *id, deadline).await {
+        let (files, nodes): (Vec<u64>, Vec<u64>) =
+            voters.iter().partition(|id| is_third_vote(**id));
+        // A node that is off must not use up the time of the others, or that for the change.
+        let deadline = deadline.min(Instant::now() + FETCH_TIME);
+        let given = join_all(nodes.iter().map(|id| self.give(authority, *id, deadline))).await;
+        let mut stored = usize::from(!files.is_empty() && self.third_vote.is_held());
+        let mut failed = None;
+        for (id, given) in nodes.iter().zip(given) {
+            match given {
                 Ok(()) => stored += 1,
                 // What this node lacks is more useful to know than that another one does not answer.
                 Err(error) if *id == self.own.node => failed = Some(error),
@@ -254,14 +291,21 @@ impl Authorities {
     }
 }
 
-/// The certificates of all authorities in the trust table, the oldest first. The pin of an invitation depends on their
-/// order.
+/// The certificates of all authorities in the trust table, also replaced ones, the oldest first.
 #[must_use]
 pub fn certificates(hosts: &Projection) -> Vec<CertificateDer<'static>> {
     let authorities = hosts.authorities();
     authorities
         .map(|authority| der(&authority.certificate))
         .collect()
+}
+
+/// The certificates of the authorities that were not replaced, the oldest first: those that a new machine trusts. The pin
+/// of an invitation depends on their order.
+#[must_use]
+pub fn open_certificates(hosts: &Projection) -> Vec<CertificateDer<'static>> {
+    let open = hosts.open_authorities();
+    open.map(|authority| der(&authority.certificate)).collect()
 }
 
 /// The certificate of the newest authority that accepts anyone.

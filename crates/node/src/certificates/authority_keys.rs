@@ -1,7 +1,7 @@
 //! The private keys of the cluster's certificate authorities, in files that only the user of this node can read.
 //!
 //! Every voter has them, so whichever leads can certify new members. The log and snapshots never contain them. A file
-//! has the key and the certificate of one authority. Its name is derived from the certificate, so a key never replaces
+//! has the key, the links and the certificate of one authority. Its name is derived from the certificate, so a key never replaces
 //! another one.
 
 use crate::data_dir::PKI;
@@ -139,7 +139,37 @@ impl AuthorityKeys {
     pub fn delete_all(&self) -> Result<usize, AuthorityKeyError> {
         let _turn = self.writing.lock().unwrap_or_else(PoisonError::into_inner);
         let files = self.files_named(|name| name.trim_start_matches('.').starts_with(PREFIX))?;
-        for path in &files {
+        self.delete(&files)
+    }
+
+    /// Deletes the keys of the `replaced` authorities durably. If this node has the key of `signing`, which has this
+    /// `link`, it also deletes those of failed attempts, but not one that is about to replace `signing`. Returns how many
+    /// there were.
+    ///
+    /// # Errors
+    /// The disk fails.
+    pub fn delete_replaced(
+        &self,
+        replaced: &[CertificateDer<'_>],
+        signing: &CertificateDer<'_>,
+        link: &[u8],
+    ) -> Result<usize, AuthorityKeyError> {
+        let _turn = self.writing.lock().unwrap_or_else(PoisonError::into_inner);
+        let (mut files, signing) = (self.files()?, self.path(signing));
+        // Without it, this node may be applying its log again, and have a much later key.
+        let is_current = files.contains(&signing);
+        let follows = |other: Authority| other.links().iter().any(|one| one[..] == *link);
+        files.retain(|path| {
+            replaced.iter().any(|old| self.path(old) == *path)
+                || (is_current
+                    && *path != signing
+                    && self.authority(path).is_ok_and(|other| !follows(other)))
+        });
+        self.delete(&files)
+    }
+
+    fn delete(&self, files: &[PathBuf]) -> Result<usize, AuthorityKeyError> {
+        for path in files {
             fs::remove_file(path).map_err(|cause| AuthorityKeyError::Delete {
                 path: path.clone(),
                 cause,
@@ -170,6 +200,24 @@ impl AuthorityKeys {
             }
         }
         Ok(None)
+    }
+
+    /// As [`AuthorityKeys::renew`], with the authority `signing`. The caller knows that the key in `certificate` counts.
+    ///
+    /// # Errors
+    /// The key cannot be used.
+    pub fn adopt(
+        &self,
+        signing: &CertificateDer<'_>,
+        certificate: &CertificateDer<'_>,
+        addresses: &[String],
+        now: Timestamp,
+    ) -> Result<Option<String>, AuthorityKeyError> {
+        let authority = self.read(signing)?;
+        let signed = authority.map(|authority| authority.adopt(certificate, addresses, now));
+        signed
+            .transpose()
+            .map_err(|cause| unusable(self.path(signing), cause))
     }
 
     /// The authority that has issued the certificate of a node; `None` if this node lacks its key.
@@ -315,6 +363,28 @@ mod tests {
         let mut left = keys.files_named(|_| true).unwrap();
         left.sort();
         assert_eq!(left, others.map(|name| keys.directory.join(name)));
+    }
+
+    #[test]
+    fn replaced_and_unused_keys_are_deleted_but_not_the_next_one() {
+        let dir = tempfile::tempdir().unwrap();
+        let keys = AuthorityKeys::new(dir.path(), CLUSTER);
+        let first = authority();
+        let [unused, signing] = [(); 2].map(|()| first.successor(NOW).unwrap());
+        let next = signing.successor(NOW).unwrap();
+        let all = [&first, &unused, &signing, &next];
+        let left = || {
+            let replaced = [first.certificate().clone()];
+            keys.delete_replaced(&replaced, signing.certificate(), &signing.links()[0])
+                .unwrap();
+            all.map(|one| keys.read(one.certificate()).unwrap().is_some())
+        };
+        for one in [&first, &unused, &next] {
+            keys.write(one).unwrap();
+        }
+        assert_eq!(left(), [false, true, false, true]);
+        keys.write(&signing).unwrap();
+        assert_eq!(left(), [false, false, true, true]);
     }
 
     #[test]

@@ -1,18 +1,22 @@
 //! The certificates that count, as far as this node has applied the log.
 //!
 //! A pass names the only key that counts for an identity, or none. An identity without a pass may use any key, so that
-//! a node that lags behind can follow a leader that it has not heard of.
+//! a node that lags behind can follow a leader that it has not heard of. Once an authority was replaced, its certificate
+//! must also lead to one that accepts anyone.
 //!
 //! A node that was removed before the cluster issued certificates has no pass. It is recognised by its id: every node
 //! that was admitted since has the revision of its admission as its id, and a pass from then on.
 
-use super::node_id;
+use super::{node_id, open_certificates};
 use bytes::Bytes;
 use cluster::tasks::PartResult;
 use hosts::{Actor, Projection, Sha256};
 use identity::revocation::{Revocation, Revoked};
+use identity::tls::leads_to;
 use proto::peer::Pass;
 use raft_store::Applied;
+use rustls::CertificateError;
+use rustls_pki_types::CertificateDer;
 use std::collections::{BTreeMap, BTreeSet};
 use std::future::pending;
 use std::sync::Arc;
@@ -31,6 +35,8 @@ struct Known {
     keys: Keys,
     /// `None` if the cluster does not issue certificates.
     members: Option<Members>,
+    /// The authorities that accept anyone; none until one was replaced.
+    open: Vec<CertificateDer<'static>>,
 }
 
 /// The keys that count, by identity. `None`: no key counts.
@@ -58,6 +64,7 @@ impl Passes {
                 ids: state.membership.nodes().map(|(id, _)| *id).collect(),
                 revision: hosts.revision().get(),
             }),
+            open: authorities_after_rotation(hosts),
         });
     }
 
@@ -80,6 +87,25 @@ impl Passes {
             Some(keys) if !keys.is_empty() => self.known.send_modify(|known| known.keys = keys),
             Some(_) => {}
             None => tracing::warn!("another node has answered with a malformed pass"),
+        }
+    }
+
+    /// The same for the authorities that accept anyone.
+    pub(crate) fn learn_authorities(&self, open: &[Bytes]) {
+        if !open.is_empty() {
+            let open = open.iter().map(|der| der.to_vec().into()).collect();
+            self.known.send_modify(|known| known.open = open);
+        }
+    }
+
+    /// Completes when another authority signs than at this call.
+    pub(super) fn next_rotation(&self) -> impl Future<Output = ()> + use<> {
+        let mut known = self.known.subscribe();
+        let before = known.borrow().open.clone();
+        async move {
+            if known.wait_for(|known| known.open != before).await.is_err() {
+                pending::<()>().await;
+            }
         }
     }
 
@@ -111,6 +137,14 @@ impl Passes {
                 () = stop.cancelled() => return Ok(()),
             }
         }
+    }
+}
+
+/// The authorities that accept anyone; none until one was replaced.
+pub(crate) fn authorities_after_rotation(hosts: &Projection) -> Vec<CertificateDer<'static>> {
+    match hosts.was_rotated() {
+        true => open_certificates(hosts),
+        false => Vec::new(),
     }
 }
 
@@ -147,6 +181,21 @@ impl Known {
         }
     }
 
+    /// The rule for a certificate. A replaced authority is not reported as a revocation: a node would stop for good.
+    fn refusal(
+        &self,
+        identity: &Actor,
+        key: &Sha256,
+        chain: &[CertificateDer<'_>],
+    ) -> Option<CertificateError> {
+        if self.forbids(identity, Some(key)) {
+            return Some(CertificateError::Revoked);
+        }
+        let counts =
+            self.open.is_empty() || self.keys.contains_key(identity) || leads_to(chain, &self.open);
+        (!counts).then_some(CertificateError::UnknownIssuer)
+    }
+
     /// Whether an identity without a pass is that of a node which is no member, and was not admitted later.
     fn has_removed(&self, identity: &Actor) -> bool {
         match (&self.members, node_id(identity)) {
@@ -158,13 +207,34 @@ impl Known {
 
 impl Revocation for Passes {
     fn is_revoked(&self, identity: &Actor, key: Option<&Sha256>) -> bool {
-        self.known.borrow().forbids(identity, key)
+        let known = self.known.borrow();
+        // The clients of an authority made by hand have no passes.
+        let needs_pass = key.is_some() && known.open.len() == 1;
+        known.forbids(identity, key) || (needs_pass && !known.keys.contains_key(identity))
     }
 
-    fn revoked(&self, identity: Actor, key: Sha256) -> Revoked {
+    fn refusal(
+        &self,
+        identity: &Actor,
+        key: &Sha256,
+        chain: &[CertificateDer<'_>],
+    ) -> Option<CertificateError> {
+        self.known.borrow().refusal(identity, key, chain)
+    }
+
+    fn open_authorities(&self) -> Vec<CertificateDer<'static>> {
+        self.known.borrow().open.clone()
+    }
+
+    fn revoked(
+        &self,
+        identity: Actor,
+        key: Sha256,
+        chain: Vec<CertificateDer<'static>>,
+    ) -> Revoked {
         let mut known = self.known.subscribe();
         Box::pin(async move {
-            let revoked = known.wait_for(|known| known.forbids(&identity, Some(&key)));
+            let revoked = known.wait_for(|known| known.refusal(&identity, &key, &chain).is_some());
             if revoked.await.is_err() {
                 // The node is stopping, and closes its connections in order.
                 pending::<()>().await;
@@ -182,6 +252,7 @@ mod tests {
         let known = |members| Known {
             keys: BTreeMap::new(),
             members,
+            open: Vec::new(),
         };
         let members = Members {
             ids: BTreeSet::from([1, 3]),
@@ -211,6 +282,7 @@ mod tests {
                 ids: BTreeSet::from([101, 102]),
                 revision: 60,
             }),
+            open: Vec::new(),
         });
         let removed: Actor = "node:103".parse().unwrap();
         for (revision, expected) in [(102, false), (103, true)] {
@@ -241,18 +313,36 @@ mod tests {
         }
     }
 
+    #[test]
+    fn after_a_rotation_a_forwarded_key_needs_a_pass_unless_an_authority_was_made_by_hand() {
+        let key = Sha256::of("key");
+        let [alice, forged] =
+            ["admin:alice", "admin:eve"].map(|text| text.parse::<Actor>().unwrap());
+        for (open, needs_pass) in [(0, false), (1, true), (2, false)] {
+            let passes = Passes::default();
+            passes
+                .known
+                .send_modify(|known| known.keys = Keys::from([(alice.clone(), Some(key))]));
+            passes.learn_authorities(&vec![Bytes::from_static(b"der"); open]);
+            assert_eq!(passes.is_revoked(&forged, Some(&key)), needs_pass, "{open}");
+            assert!(!passes.is_revoked(&alice, Some(&key)));
+            // An account or a token.
+            assert!(!passes.is_revoked(&forged, None));
+        }
+    }
+
     #[tokio::test]
     async fn a_pass_permits_one_key_or_none() {
         let key = |text: &str| Sha256::of(text);
         let identity = |text: &str| -> Actor { text.parse().unwrap() };
         let passes = Passes::default();
-        let open = passes.revoked(identity("admin:alice"), key("old"));
+        let open = passes.revoked(identity("admin:alice"), key("old"), Vec::new());
         passes.known.send_replace(Known {
             keys: BTreeMap::from([
                 (identity("admin:alice"), Some(key("new"))),
                 (identity("editor:bob"), None),
             ]),
-            members: None,
+            ..Known::default()
         });
         for (name, used, revoked) in [
             ("admin:alice", Some(key("new")), false),

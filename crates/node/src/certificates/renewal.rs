@@ -1,21 +1,25 @@
-//! Renews this node's certificate after half of its validity, and when the node has moved, if the cluster has issued
-//! it.
+//! Renews this node's certificate after half of its validity, when the node has moved, and when its authority was
+//! replaced, if the cluster has issued it.
 //!
 //! The key stays the same, so there is no moment at which key and certificate do not match. A node that has the key of
 //! the certificate authority signs for itself; others ask one that has it.
 
-use super::{Certificates, load};
+use super::{CHECK_INTERVAL, Certificates, load};
 use cluster::tasks::PartResult;
 use hosts::error_chain::chain;
 use identity::TlsFiles;
 use identity::issue::write_private;
 use identity::renewal::is_due;
+use identity::tls::leads_to;
 use identity::x509::Certificate;
 use proto::certificates::RenewRequest;
 use proto::certificates::certificate_service_client::CertificateServiceClient;
 use raft_store::blocking::run_blocking;
+use rustls_pki_types::CertificateDer;
+use rustls_pki_types::pem::PemObject as _;
 use std::error::Error;
 use std::fs;
+use std::slice;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{Instant, timeout};
@@ -23,28 +27,41 @@ use tokio::time::{Instant, timeout};
 /// Pause after an attempt: half a year is left for the next ones.
 const PAUSE: Duration = Duration::from_secs(60 * 60);
 
+/// The first pause after an attempt to follow a new authority. It doubles up to a minute.
+const ROTATION_PAUSE: Duration = Duration::from_millis(250);
+
 /// Timeout of a request to another node.
 const ANSWER_TIME: Duration = Duration::from_secs(5);
 
 impl Certificates {
-    /// Renews the certificate if it is time. A failure is logged, and tried again after an hour.
+    /// Renews the certificate if it is time. A failure is logged, and tried again later.
     pub(super) async fn renew_if_due(&mut self) -> PartResult {
         let tls = Arc::clone(&self.current.borrow());
         let own = Certificate::parse(tls.certificate())?;
         let [host, _] = &self.names;
         let has_moved = !own.addresses.contains(host);
         let is_due = own.is_renewable && (has_moved || is_due(own.not_after, tls.now()));
-        if !is_due || self.next_renewal > Instant::now() {
+        if tls.has_replaced_issuer() {
+            self.rotation_pause = (2 * self.rotation_pause).clamp(ROTATION_PAUSE, CHECK_INTERVAL);
+        } else if is_due && self.next_renewal <= Instant::now() {
+            self.next_renewal = Instant::now() + PAUSE;
+        } else {
             return Ok(());
         }
-        self.next_renewal = Instant::now() + PAUSE;
         let renewed = match self.renewed().await {
             Ok(renewed) => self.replace(renewed).await,
             Err(error) => Err(error),
         };
         match renewed {
-            // Logs the new end.
-            Ok(()) => self.check(true).await,
+            Ok(()) => {
+                // Logs the new end.
+                self.check(true).await?;
+                let tls = Arc::clone(&self.current.borrow());
+                if !tls.has_replaced_issuer() {
+                    self.rotation_pause = Duration::ZERO;
+                }
+                Ok(())
+            }
             Err(error) => {
                 let error = chain(&*error);
                 tracing::warn!(until = %own.not_after, error, "cannot renew the certificate of this node yet");
@@ -57,7 +74,12 @@ impl Certificates {
     async fn renewed(&self) -> Result<String, Box<dyn Error + Send + Sync>> {
         let tls = Arc::clone(&self.current.borrow());
         let (keys, names) = (self.keys.clone(), self.names.clone());
-        let sign = move || keys.renew(tls.certificate(), &names, tls.now());
+        let signing = tls.revocation().open_authorities().pop();
+        let wanted = signing.clone();
+        let sign = move || match &wanted {
+            Some(signing) => keys.adopt(signing, tls.certificate(), &names, tls.now()),
+            None => keys.renew(tls.certificate(), &names, tls.now()),
+        };
         if let Some(renewed) = run_blocking(self.work, sign).await?? {
             return Ok(renewed);
         }
@@ -69,7 +91,19 @@ impl Certificates {
             };
             let mut service = CertificateServiceClient::new(peer.forwarded_calls());
             match timeout(ANSWER_TIME, service.renew(RenewRequest {})).await {
-                Ok(Ok(answer)) => return Ok(answer.into_inner().certificate),
+                Ok(Ok(answer)) => {
+                    let pem = answer.into_inner().certificate;
+                    let chain: Vec<_> = CertificateDer::pem_slice_iter(pem.as_bytes())
+                        .flatten()
+                        .collect();
+                    // That node may not know the new authority yet.
+                    if signing
+                        .as_ref()
+                        .is_none_or(|signing| leads_to(&chain, slice::from_ref(signing)))
+                    {
+                        return Ok(pem);
+                    }
+                }
                 Ok(Err(status)) => last = Box::new(status),
                 Err(late) => last = Box::new(late),
             }

@@ -131,6 +131,8 @@ impl Check<'_> {
             forms,
             stage,
             record: is_alone.then(|| data_dir::members_file(self.path)),
+            administrator_certificate: stage
+                .map(|_| self.path.with_file_name("client").join("cert.pem")),
             vote_folder: None,
             vote_check_interval: self.vote_check_interval(third_vote)?,
             has_ticket: false,

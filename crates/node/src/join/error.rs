@@ -63,6 +63,22 @@ pub enum EnrolError {
          certificates made by hand, and the client could choose the name of one"
     )]
     NoName,
+    /// A new authority would lock out members.
+    #[error(
+        "the cluster does not know the key of {}, which a new authority would lock out: start or upgrade that node, or \
+         remove it",
+        nodes.join(", ")
+    )]
+    NoPass {
+        /// Their names.
+        nodes: Vec<String>,
+    },
+    /// A new authority would lock out the certificates of a CA that the trust table lacks.
+    #[error(
+        "the CA of the leader's certificate was configured after the first invitation, so a new authority would lock it \
+         out: create the cluster again (docs/certificates.md)"
+    )]
+    UnlistedAuthority,
     /// The file with the members cannot be written.
     #[error(
         "this node could form a second cluster after the loss of its data, because it cannot record which nodes join: let \

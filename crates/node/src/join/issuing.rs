@@ -1,8 +1,10 @@
 //! Issues the certificates of new members.
 
 use super::{
-    EnrolError, Enrolment, Joined, Joining, administrator, certificates, certified_names, node_id,
+    EnrolError, Enrolment, Joined, Joining, administrator, certified_names, node_id,
+    open_certificates,
 };
+use hosts::trust::TrustCommand;
 use hosts::{Actor, ActorName};
 use identity::issue::{RequestedKey, Subject};
 use identity::pem_files::to_pem;
@@ -28,6 +30,16 @@ impl Enrolment {
             (Some(node), Some(id)) => {
                 let administrator = administrator(name.as_str(), id);
                 let administrator = administrator.ok_or(EnrolError::UnexpectedAnswer)?;
+                // Its first call may be forwarded before its node has written the pass.
+                if view.projection.was_rotated() {
+                    let (identity, key) = (administrator.clone(), node.administrator.hash());
+                    let pass = TrustCommand::RenewPass {
+                        identity,
+                        old: key,
+                        new: key,
+                    };
+                    self.change_as_node(pass, None, deadline).await?;
+                }
                 let administrator = self.client_subject(administrator);
                 (
                     sign(self.node_subject(id, &node.address), &joining.key)?,
@@ -44,7 +56,7 @@ impl Enrolment {
             name,
             certificate,
             administrator_certificate,
-            authorities: to_pem(&certificates(&view.projection)),
+            authorities: to_pem(&open_certificates(&view.projection)),
             members: self.members.nodes(),
         })
     }

@@ -78,6 +78,13 @@ pub(super) fn spawn_certificates(
         Arc::clone(&enrolment.seen).save(core.work, stop)
     });
     tasks.spawn("passes", |stop| passes.follow(core.applied.clone(), stop));
+    tasks.spawn("missing-passes", |stop| {
+        let files = [
+            Some(config.tls.cert.clone()),
+            config.administrator_certificate.clone(),
+        ];
+        Arc::clone(enrolment).write_missing_passes(files, stop)
+    });
 }
 
 /// Spawns the task that forms the cluster with the lineage `new_lineage`, or joins it.

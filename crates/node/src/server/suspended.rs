@@ -361,6 +361,7 @@ impl Suspended<'_> {
         let applied = |status: &&PeerStatus| status.node.as_ref().map_or(0, |node| node.applied);
         if let Some(newest) = answers.iter().max_by_key(applied) {
             self.passes.learn(&newest.passes);
+            self.passes.learn_authorities(&newest.open_authorities);
         }
         // A node that was cut off still reports an earlier leader.
         let following = answers.iter().filter(|status| status.leader > 0);

@@ -201,6 +201,7 @@ impl web::Node for Page {
                 principal: Principal::Client(caller.actor.clone()),
             }),
             certificate: None,
+            chain: Arc::new([]),
             key: caller.key,
             issued_until: None,
             remote: caller.remote,
@@ -257,7 +258,9 @@ impl web::Node for Page {
         let applied = Arc::clone(&self.cluster.applied.borrow());
         // The first invitation replaces no authority: it stores that of `cluster init`, or adds one beside those made by hand.
         match applied.projection.authorities().next_back() {
-            Some(signing) if self.was_set_up && signing.generation > 1 => {
+            Some(signing)
+                if signing.link.is_some() || (self.was_set_up && signing.generation > 1) =>
+            {
                 Sha256::of(signing.certificate.as_der())
             }
             _ => Sha256::of(self.cluster.cluster.to_string()),

@@ -50,6 +50,7 @@ pub fn encode_answer(answer: &Answer) -> Bytes {
             Outcome::Trust(TrustOutcome::Revoked(ref pass)) => pass_format(pass),
             Outcome::Trust(TrustOutcome::KeyIssued(_)) => RECORDS,
             Outcome::Trust(TrustOutcome::Login(_) | TrustOutcome::WebRootSet) => LOGINS,
+            Outcome::Trust(TrustOutcome::AuthorityReplaced { .. }) => RECOVERY,
             Outcome::Trust(_) => TRUST,
             Outcome::Judged(_) => FAILOVER,
             Outcome::Recovered { .. } => RECOVERY,

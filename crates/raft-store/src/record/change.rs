@@ -59,6 +59,7 @@ pub fn change_format(change: &Change) -> u32 {
         Reply::Withdrawn => WITHDRAWN,
         Reply::Trust(TrustReply::KeyIssued(_)) => RECORDS,
         Reply::Trust(TrustReply::Login(_) | TrustReply::WebRootSet) => LOGINS,
+        Reply::Trust(TrustReply::AuthorityReplaced) => RECOVERY,
         Reply::Trust(_) => TRUST,
         Reply::Judged(_) => FAILOVER,
         Reply::Recovered(_) => RECOVERY,
@@ -87,6 +88,7 @@ pub fn change_format(change: &Change) -> u32 {
             passes.map(|pass| pass_format(pass)).fold(TRUST, u32::max)
         }
         Event::Trust(TrustEvent::LoginChanged { .. } | TrustEvent::WebRootSet { .. }) => LOGINS,
+        Event::Trust(TrustEvent::AuthorityReplaced(_)) => RECOVERY,
         Event::Trust(_) => TRUST,
         _ => FIRST,
     };

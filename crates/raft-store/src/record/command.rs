@@ -22,7 +22,9 @@ use super::trust::{TrustCommandShape, trust_command_from, trust_command_shape};
 use super::undo::UndoShape;
 use super::update::{NameUpdateShape, name_update_from, name_update_shape};
 use super::wire::{DecodeError, FieldError, Nothing, encoded, list, required, versioned};
-use super::{EXACT, FAILOVER, FIRST, LINES, LOGINS, RECORDS, SNAPSHOTS, TRUST, WITHDRAWN};
+use super::{
+    EXACT, FAILOVER, FIRST, LINES, LOGINS, RECORDS, RECOVERY, SNAPSHOTS, TRUST, WITHDRAWN,
+};
 use crate::limits::COMMAND_BYTES_MAX;
 
 /// The oldest format that supports a command. A leader that does not read it rejects the command.
@@ -63,6 +65,7 @@ pub fn command_format(command: &Command) -> u32 {
         Command::Withdraw => WITHDRAWN,
         Command::UpdateNames(_) | Command::Trust(TrustCommand::IssueKey { .. }) => RECORDS,
         Command::Trust(TrustCommand::Login(_) | TrustCommand::SetWebRoot(_)) => LOGINS,
+        Command::Trust(TrustCommand::ReplaceAuthority { .. }) => RECOVERY,
         Command::Trust(_) => TRUST,
     }
 }

@@ -102,6 +102,9 @@ struct AuthorityShape {
     certificate: Bytes,
     #[prost(uint32, tag = "3")]
     accepts: u32,
+    /// DER. Absent unless it has replaced another one, and in versions before format 12.
+    #[prost(bytes = "bytes", optional, tag = "140")]
+    link: Option<Bytes>,
 }
 
 #[derive(Clone, PartialEq, prost::Message)]
@@ -162,6 +165,7 @@ fn authority_shape(
         generation,
         certificate,
         accepts,
+        link,
     }: &Authority,
 ) -> AuthorityShape {
     AuthorityShape {
@@ -172,6 +176,9 @@ fn authority_shape(
             Accepts::Listed => LISTED,
             Accepts::Nobody => NOBODY,
         },
+        link: link
+            .as_ref()
+            .map(|link| Bytes::copy_from_slice(link.as_der())),
     }
 }
 
@@ -180,8 +187,10 @@ fn authority_from(
         generation,
         certificate,
         accepts,
+        link,
     }: &AuthorityShape,
 ) -> Result<Authority, FieldError> {
+    let link = link.as_ref().map(|link| certificate_from("link", link));
     Ok(Authority {
         generation: *generation,
         certificate: certificate_from("certificate", certificate)?,
@@ -191,6 +200,7 @@ fn authority_from(
             NOBODY => Accepts::Nobody,
             other => return Err(unknown("accepts", other)),
         },
+        link: link.transpose()?,
     })
 }
 

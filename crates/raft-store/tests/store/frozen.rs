@@ -11,6 +11,7 @@ mod peer_messages;
 mod proposals;
 mod recovery;
 mod rejected;
+mod rotation;
 mod rows;
 mod samples;
 mod trust;

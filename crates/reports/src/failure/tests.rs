@@ -102,6 +102,7 @@ fn every_reason_has_its_exit_status() {
         ("NOT_TRANSFERRED", 1),
         ("TOO_FEW_VOTERS", 3),
         ("NO_SPARE_VOTER", 2),
+        ("NO_PASS", 3),
         ("TOO_MANY_NODES", 1),
         ("VOTE_FOLDER", 3),
         ("NO_PAGE", 4),

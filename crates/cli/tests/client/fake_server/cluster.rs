@@ -101,6 +101,13 @@ impl ClusterService for Service {
     }
 
     /// Each node has the folder in the request, else its earlier one.
+    async fn rotate_authority(
+        &self,
+        _: Request<pb::RotateAuthorityRequest>,
+    ) -> Result<Response<pb::RotateAuthorityResponse>, Status> {
+        Err(Status::unimplemented(""))
+    }
+
     async fn change_third_vote(
         &self,
         request: Request<pb::ChangeThirdVoteRequest>,

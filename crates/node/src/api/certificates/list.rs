@@ -34,7 +34,7 @@ impl CertificateApi {
             seen_clients.chain(with_pass).cloned().map(named).collect();
         for node in status.nodes {
             let identity = node_identity(node.id);
-            // The administrator has got its certificate with the node, and has no pass.
+            // The administrator has got its certificate with the node, and may have no pass yet.
             if issues_all || hosts.pass(&identity).is_some() {
                 names.extend(administrator(&node.name, node.id).map(named));
             }

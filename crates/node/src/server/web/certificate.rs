@@ -41,7 +41,7 @@ pub(super) struct PageCertificate {
 #[derive(Clone)]
 struct Chosen {
     key: Arc<CertifiedKey>,
-    /// The content of the file if the node has signed it: key, certificate and authority.
+    /// The content of the file if the node has signed it: key, certificate, links and authority.
     signed: Option<String>,
 }
 
@@ -112,10 +112,11 @@ impl PageCertificate {
         let (mut applied, mut last, mut problem) = (self.cluster.applied.clone(), None, None);
         loop {
             let state = Arc::clone(&applied.borrow_and_update());
-            let time = self.time();
+            let (time, tls) = (self.time(), Arc::clone(&self.cluster.tls.borrow()));
             let inputs = Some((
                 names_in(&state.projection, &self.own_hosts()),
                 state.projection.trust_digest(),
+                tls.certificate().clone(),
                 *state.membership.log_id(),
                 (time.now.as_millis() / 60_000, time.is_set, time.is_starting),
             ));
@@ -290,12 +291,15 @@ fn renewed(
     Ok([mark, &new.key_pem, &new.cert_pem, authority.ca_pem()].concat())
 }
 
-/// The key and the first certificate in the content of the file; `None` if it is damaged.
+/// The key with its chain, and the first certificate, in the content of the file; `None` if it is damaged.
 fn parse(text: &str) -> Option<(CertifiedKey, Certificate)> {
-    let leaf = CertificateDer::from_pem_slice(text.as_bytes()).ok()?;
-    let parsed = Certificate::parse(&leaf).ok()?;
+    let chain: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(text.as_bytes()).collect();
+    let mut chain = chain.ok()?;
+    // The authority.
+    chain.pop();
+    let parsed = Certificate::parse(chain.first()?).ok()?;
     let key = PrivateKeyDer::from_pem_slice(text.as_bytes()).ok()?;
-    Some((pair(vec![leaf], key).ok()?, parsed))
+    Some((pair(chain, key).ok()?, parsed))
 }
 
 /// Reads the files of `[web] cert` and `key`.

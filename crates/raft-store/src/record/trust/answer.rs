@@ -16,7 +16,7 @@ use crate::record::wire::{FieldError, Nothing, required};
 
 #[derive(Clone, PartialEq, prost::Message)]
 pub(crate) struct TrustOutcomeShape {
-    #[prost(oneof = "OutcomeKind", tags = "1, 2, 3, 4, 5, 6, 70, 85, 86")]
+    #[prost(oneof = "OutcomeKind", tags = "1, 2, 3, 4, 5, 6, 70, 85, 86, 140")]
     kind: Option<OutcomeKind>,
 }
 
@@ -41,11 +41,17 @@ enum OutcomeKind {
     Login(Box<LoginChangedShape>),
     #[prost(message, tag = "86")]
     WebRootSet(Nothing),
+    /// The new generation.
+    #[prost(uint32, tag = "140")]
+    AuthorityReplaced(u32),
 }
 
 pub(crate) fn trust_outcome_shape(outcome: &TrustOutcome) -> TrustOutcomeShape {
     let kind = match outcome {
         TrustOutcome::Founded { generation } => OutcomeKind::Founded(*generation),
+        TrustOutcome::AuthorityReplaced { generation } => {
+            OutcomeKind::AuthorityReplaced(*generation)
+        }
         TrustOutcome::Login(changed) => OutcomeKind::Login(login::changed_shape(changed)),
         TrustOutcome::WebRootSet => OutcomeKind::WebRootSet(Nothing {}),
         TrustOutcome::Invited(invitation) => OutcomeKind::Invited(invitation_shape(invitation)),
@@ -73,6 +79,9 @@ pub(crate) fn trust_outcome_from(
     };
     Ok(match required("kind", kind)? {
         OutcomeKind::Founded(generation) => TrustOutcome::Founded { generation },
+        OutcomeKind::AuthorityReplaced(generation) => {
+            TrustOutcome::AuthorityReplaced { generation }
+        }
         OutcomeKind::Login(shape) => TrustOutcome::Login(login::changed_from(*shape)?),
         OutcomeKind::WebRootSet(Nothing {}) => TrustOutcome::WebRootSet,
         OutcomeKind::Invited(shape) => TrustOutcome::Invited(invitation("invited", &shape)?),

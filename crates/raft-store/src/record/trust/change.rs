@@ -16,7 +16,7 @@ use crate::record::wire::{FieldError, Nothing, required};
 
 #[derive(Clone, PartialEq, prost::Message)]
 pub(crate) struct TrustEventShape {
-    #[prost(oneof = "EventKind", tags = "1, 2, 3, 4, 5, 85, 86")]
+    #[prost(oneof = "EventKind", tags = "1, 2, 3, 4, 5, 85, 86, 140")]
     kind: Option<EventKind>,
 }
 
@@ -36,6 +36,8 @@ enum EventKind {
     LoginChanged(Box<LoginMove>),
     #[prost(message, tag = "86")]
     WebRootSet(WebRootMove),
+    #[prost(message, tag = "140")]
+    AuthorityReplaced(AuthorityShape),
 }
 
 #[derive(Clone, PartialEq, prost::Message)]
@@ -71,6 +73,7 @@ pub(crate) fn trust_event_shape(event: &TrustEvent) -> TrustEventShape {
         TrustEvent::AuthorityAdded(authority) => {
             EventKind::AuthorityAdded(authority_shape(authority))
         }
+        TrustEvent::AuthorityReplaced(new) => EventKind::AuthorityReplaced(authority_shape(new)),
         TrustEvent::LoginChanged { old, new } => EventKind::LoginChanged(Box::new(LoginMove {
             old: old.as_deref().map(login::login_shape),
             new: new.as_deref().map(login::login_shape),
@@ -116,6 +119,10 @@ pub(crate) fn trust_event_from(
             let authority = authority_from(&shape);
             let authority = authority.map_err(|error| error.within("authority_added"))?;
             TrustEvent::AuthorityAdded(Arc::new(authority))
+        }
+        EventKind::AuthorityReplaced(shape) => {
+            let new = authority_from(&shape).map_err(|error| error.within("authority_replaced"))?;
+            TrustEvent::AuthorityReplaced(Arc::new(new))
         }
         EventKind::LoginChanged(moved) => {
             let LoginMove { old, new } = *moved;
@@ -168,7 +175,7 @@ pub(crate) fn trust_event_from(
 
 #[derive(Clone, PartialEq, prost::Message)]
 pub(crate) struct TrustReplyShape {
-    #[prost(oneof = "ReplyKind", tags = "1, 2, 3, 4, 5, 6, 70, 85, 86")]
+    #[prost(oneof = "ReplyKind", tags = "1, 2, 3, 4, 5, 6, 70, 85, 86, 140")]
     kind: Option<ReplyKind>,
 }
 
@@ -192,11 +199,14 @@ enum ReplyKind {
     Login(Box<LoginChangedShape>),
     #[prost(message, tag = "86")]
     WebRootSet(Nothing),
+    #[prost(message, tag = "140")]
+    AuthorityReplaced(Nothing),
 }
 
 pub(crate) fn trust_reply_shape(reply: &TrustReply) -> TrustReplyShape {
     let kind = match reply {
         TrustReply::Founded => ReplyKind::Founded(Nothing {}),
+        TrustReply::AuthorityReplaced => ReplyKind::AuthorityReplaced(Nothing {}),
         TrustReply::Login(changed) => ReplyKind::Login(login::changed_shape(changed)),
         TrustReply::WebRootSet => ReplyKind::WebRootSet(Nothing {}),
         TrustReply::Invited(id) => ReplyKind::Invited(invitation_id_bytes(*id)),
@@ -216,6 +226,7 @@ pub(crate) fn trust_reply_from(
 ) -> Result<TrustReply, FieldError> {
     Ok(match required("kind", kind)? {
         ReplyKind::Founded(Nothing {}) => TrustReply::Founded,
+        ReplyKind::AuthorityReplaced(Nothing {}) => TrustReply::AuthorityReplaced,
         ReplyKind::Login(shape) => TrustReply::Login(login::changed_from(*shape)?),
         ReplyKind::WebRootSet(Nothing {}) => TrustReply::WebRootSet,
         ReplyKind::Invited(id) => TrustReply::Invited(invitation_id_from("invited", &id)?),

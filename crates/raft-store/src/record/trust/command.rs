@@ -14,7 +14,7 @@ use crate::record::wire::{FieldError, required};
 
 #[derive(Clone, PartialEq, prost::Message)]
 pub(crate) struct TrustCommandShape {
-    #[prost(oneof = "Kind", tags = "1, 2, 3, 4, 5, 6, 70, 85, 86")]
+    #[prost(oneof = "Kind", tags = "1, 2, 3, 4, 5, 6, 70, 85, 86, 140")]
     kind: Option<Kind>,
 }
 
@@ -38,6 +38,20 @@ enum Kind {
     Login(LoginCommandShape),
     #[prost(message, tag = "86")]
     SetWebRoot(WebRootShape),
+    #[prost(message, tag = "140")]
+    ReplaceAuthority(ReplaceShape),
+}
+
+#[derive(Clone, PartialEq, prost::Message)]
+struct ReplaceShape {
+    #[prost(uint32, tag = "1")]
+    replaces: u32,
+    /// DER.
+    #[prost(bytes = "bytes", tag = "2")]
+    certificate: Bytes,
+    /// DER.
+    #[prost(bytes = "bytes", tag = "3")]
+    link: Bytes,
 }
 
 #[derive(Clone, PartialEq, prost::Message)]
@@ -101,6 +115,15 @@ pub(crate) fn trust_command_shape(command: &TrustCommand) -> TrustCommandShape {
                     .collect(),
             })
         }
+        TrustCommand::ReplaceAuthority {
+            replaces,
+            certificate,
+            link,
+        } => Kind::ReplaceAuthority(ReplaceShape {
+            replaces: *replaces,
+            certificate: Bytes::copy_from_slice(certificate.as_der()),
+            link: Bytes::copy_from_slice(link.as_der()),
+        }),
         TrustCommand::Login(command) => Kind::Login(login::command_shape(command)),
         TrustCommand::SetWebRoot(root) => Kind::SetWebRoot(login::web_root_shape(root)),
         TrustCommand::Invite(NewInvitation {
@@ -154,6 +177,15 @@ pub(crate) fn trust_command_from(
                     .collect::<Result<_, _>>()?,
             }
         }
+        Kind::ReplaceAuthority(ReplaceShape {
+            replaces,
+            certificate,
+            link,
+        }) => TrustCommand::ReplaceAuthority {
+            replaces,
+            certificate: certificate_from("replace_authority.certificate", &certificate)?,
+            link: certificate_from("replace_authority.link", &link)?,
+        },
         Kind::Login(shape) => {
             TrustCommand::Login(login::command_from(shape).map_err(|error| error.within("login"))?)
         }

@@ -43,6 +43,7 @@ fn authority(generation: u32, accepts: Accepts) -> Arc<Authority> {
         generation,
         certificate: certificate(b"der"),
         accepts,
+        link: None,
     })
 }
 

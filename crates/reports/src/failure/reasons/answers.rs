@@ -347,6 +347,8 @@ pub(in crate::failure) const ANSWERED: &[FailureReason] = &[
         "start the nodes that do not answer, remove one of those first, or add a node and wait until it votes",
     ),
     NO_SPARE_VOTER,
+    // The message names the node and the next step.
+    row("NO_PASS", Exit::Conflict, ""),
     row(
         "TOO_MANY_NODES",
         Exit::Failed,

@@ -1,0 +1,202 @@
+//! Runs `cluster rotate-ca` and `cluster remove --stolen`.
+
+use super::remove_node;
+use crate::commands::prompt::{self, Confirmation};
+use crate::output::{NodeRemoved, Rotated};
+use client::failure::{Exit, Failure, reasons};
+use client::output::{Output, harmless};
+use client::signals::Interrupt;
+use client::{Client, Rotation};
+
+pub(super) async fn rotate(yes: bool, client: &mut Client, output: &Output) -> Result<(), Failure> {
+    let before = confirmed(client.check_rotation().await?, None, yes).await?;
+    let after = client.rotate_authority(before.generation).await?;
+    report(None, &before, &after, output)
+}
+
+/// The removal comes first: the node must not get the new key, and may be of a version that would prevent the change.
+pub(super) async fn remove_stolen(
+    node: &str,
+    yes: bool,
+    client: &mut Client,
+    output: &Output,
+) -> Result<(), Failure> {
+    let removed = client
+        .find_node(node)
+        .await
+        .map_err(|failure| match failure.exit {
+            Exit::NotFound => {
+                failure.hint("if the node is removed already, run `router-hosts cluster rotate-ca`")
+            }
+            _ => failure,
+        })?;
+    let checked = match client.check_rotation().await {
+        Ok(before) => Some(confirmed(before, Some(&removed.name), yes).await?),
+        // The stolen node may lead, with a version that lacks the call.
+        Err(failure)
+            if ["OLD_LEADER", reasons::UNIMPLEMENTED.reason()].contains(&&*failure.reason) =>
+        {
+            None
+        }
+        Err(failure) => return Err(failure),
+    };
+    let voters = remove_node(client, &removed, yes).await?;
+    let rotated = async {
+        let before = match checked {
+            Some(before) => before,
+            None => confirmed(client.check_rotation().await?, None, yes).await?,
+        };
+        let after = client.rotate_authority(before.generation).await?;
+        Ok((before, after))
+    };
+    let (before, after) = rotated.await.map_err(|failure: Failure| {
+        failure.hint(format!(
+            "{} is removed, but its key can still give access: run `router-hosts cluster rotate-ca` until it succeeds",
+            removed.name
+        ))
+    })?;
+    report(
+        Some(NodeRemoved { removed, voters }),
+        &before,
+        &after,
+        output,
+    )
+}
+
+/// Asks if the rotation has consequences that the user must know of.
+async fn confirmed(before: Rotation, stolen: Option<&str>, yes: bool) -> Result<Rotation, Failure> {
+    let text = consequences(&before, stolen).join("\n");
+    if yes || text.is_empty() {
+        return Ok(before);
+    }
+    if !Confirmation::given().has_terminal() {
+        let failure = Failure::of(reasons::NO_TERMINAL, text.replace('\n', " "));
+        return Err(failure.hint("use --yes to replace the certificate authority all the same"));
+    }
+    let question = format!("{text}\nReplace the certificate authority?");
+    match prompt::affirms(&question, &mut Interrupt::watch()).await? {
+        true => Ok(before),
+        false => Err(Failure::of(
+            reasons::INTERRUPTED,
+            "the certificate authority is not replaced",
+        )),
+    }
+}
+
+fn consequences(before: &Rotation, stolen: Option<&str>) -> Vec<String> {
+    let silent = before
+        .pending
+        .iter()
+        .filter(|name| Some(name.as_str()) != stolen);
+    let silent = silent.map(|name| {
+        format!(
+            "{name} does not answer. If {name} was stolen, use `router-hosts cluster remove {name} --stolen`; otherwise it \
+             gets the new key when it returns."
+        )
+    });
+    let mut lines: Vec<_> = silent.collect();
+    if !before.dns_keys.is_empty() {
+        let keys = before.dns_keys.join(", ");
+        lines.push(format!(
+            "These DNS keys get new secrets, and their users fail until they have them: {keys}."
+        ));
+    }
+    if before.has_web_root {
+        lines.push("Every browser needs a new root for the page.".to_owned());
+    }
+    lines.iter().map(|line| harmless(line)).collect()
+}
+
+fn report(
+    removal: Option<NodeRemoved>,
+    before: &Rotation,
+    after: &Rotation,
+    output: &Output,
+) -> Result<(), Failure> {
+    let steps = next_steps(after, before.has_web_root, removal.is_some());
+    output.report(&Rotated {
+        removal,
+        generation: after.generation,
+        fingerprint: after.fingerprint.clone(),
+        renewed: after.renewed.clone(),
+        pending: after.pending.clone(),
+        clients: after.clients.clone(),
+    })?;
+    for step in steps {
+        output.note(&harmless(&step));
+    }
+    Ok(())
+}
+
+fn next_steps(after: &Rotation, had_web_root: bool, was_stolen: bool) -> Vec<String> {
+    let mut steps = Vec::new();
+    let mut list = |names: &[String], text: &str| {
+        if !names.is_empty() {
+            steps.push(format!("{text}: {}", names.join(", ")));
+        }
+    };
+    list(&after.accounts, "These accounts keep their access");
+    list(&after.tokens, "These tokens keep their access");
+    list(
+        &after.dns_keys,
+        "Give the users of these DNS keys the new secrets, from `router-hosts dns key show NAME`",
+    );
+    if was_stolen {
+        steps.push(
+            "Check `router-hosts log` and these lists for what the thief has added.".to_owned(),
+        );
+        if !after.accounts.is_empty() {
+            steps.push("Set new passwords: the stolen node has their hashes.".to_owned());
+        }
+    }
+    if had_web_root {
+        steps.push(
+            "Remove the old root from every browser, because it still trusts the old key. Then run `router-hosts web trust`."
+                .to_owned(),
+        );
+    }
+    steps.push(
+        "Save the new recovery key (`router-hosts backup key`), and make a new backup.".to_owned(),
+    );
+    steps
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn silent_nodes_dns_keys_and_a_root_are_reasons_to_ask_but_not_the_stolen_node() {
+        let mut before = Rotation {
+            pending: vec!["nas".to_owned()],
+            ..Rotation::default()
+        };
+        assert_eq!(consequences(&before, Some("nas")), [""; 0]);
+        before.dns_keys.push("k8s.lan".to_owned());
+        before.has_web_root = true;
+        let lines = consequences(&before, None);
+        assert_eq!(lines.len(), 3);
+        for (line, words) in lines
+            .iter()
+            .zip(["remove nas --stolen", "k8s.lan", "browser"])
+        {
+            assert!(line.contains(words), "{line}");
+        }
+    }
+
+    #[test]
+    fn new_passwords_are_advised_only_after_a_theft() {
+        let after = Rotation {
+            accounts: vec!["admin:ada".to_owned()],
+            ..Rotation::default()
+        };
+        for was_stolen in [false, true] {
+            let text = next_steps(&after, false, was_stolen).join("\n");
+            assert_eq!(text.contains("new passwords"), was_stolen, "{text}");
+            assert!(
+                text.contains("admin:ada") && !text.contains("browser"),
+                "{text}"
+            );
+        }
+    }
+}

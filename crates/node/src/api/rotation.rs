@@ -1,0 +1,127 @@
+//! Answers `ClusterService.RotateAuthority` on the leader: the nodes that have followed, and who keeps access.
+
+use super::cluster::ClusterApi;
+use super::grpc_status;
+use futures::future::join_all;
+use hosts::trust::{KeyName, LoginKind};
+use hosts::{Projection, Role, Sha256};
+use proto::certificates::DiscoverRequest;
+use proto::certificates::certificate_service_client::CertificateServiceClient;
+use proto::cluster::{RotateAuthorityRequest, RotateAuthorityResponse};
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::{Instant, sleep, timeout_at};
+use tonic::Status;
+
+/// How long the nodes that answer may take for their new certificates.
+const FOLLOW_TIME: Duration = Duration::from_secs(10);
+
+/// The part of the caller's time that is left for the answer.
+const ANSWER_TIME: Duration = Duration::from_secs(1);
+
+/// Pause between two questions to a node.
+const PAUSE: Duration = Duration::from_millis(100);
+
+impl ClusterApi {
+    pub(super) async fn rotate_from_here(
+        &self,
+        RotateAuthorityRequest {
+            check_only,
+            generation,
+        }: RotateAuthorityRequest,
+        deadline: Instant,
+    ) -> Result<RotateAuthorityResponse, Status> {
+        let answering = self.enrolment.answering().await;
+        if !check_only {
+            let tls = Arc::clone(&self.cluster.tls.borrow());
+            let rotated = self
+                .enrolment
+                .rotate(generation, &answering, &tls, deadline);
+            rotated
+                .await
+                .map_err(|error| grpc_status::enrolment_failed(&error))?;
+        }
+        let view = self.enrolment.reads.linearizable(deadline).await;
+        let view = view.map_err(|error| grpc_status::read_failed(&error))?;
+        let mut response = describe(&view.projection);
+        let signing = view.projection.authorities().next_back().cloned();
+        drop(view);
+
+        let signing = signing.as_ref().map(|one| one.certificate.as_der());
+        let left = deadline.saturating_duration_since(Instant::now());
+        let until = Instant::now() + left.saturating_sub(ANSWER_TIME).min(FOLLOW_TIME);
+        let nodes = self.enrolment.members.nodes().into_iter();
+        let nodes = nodes.map(|(id, member)| {
+            let answers = answering.contains(&id);
+            async move {
+                let is_ready = answers
+                    && (check_only || timeout_at(until, self.followed(id, signing)).await.is_ok());
+                (member.name, is_ready)
+            }
+        });
+        for (name, is_ready) in join_all(nodes).await {
+            match is_ready {
+                true => response.renewed.push(name),
+                false => response.pending.push(name),
+            }
+        }
+        Ok(response)
+    }
+
+    /// Returns when node `id` applies the rule for the authority `signing`, and uses no certificate of a replaced one.
+    async fn followed(&self, id: u64, signing: Option<&[u8]>) {
+        loop {
+            let newest = match self.cluster.peers.get(id) {
+                _ if id == self.cluster.id => {
+                    let tls = Arc::clone(&self.cluster.tls.borrow());
+                    let newest = tls.revocation().open_authorities().pop();
+                    newest
+                        .filter(|_| !tls.has_replaced_issuer())
+                        .map(|der| der.to_vec())
+                }
+                Some(peer) => {
+                    let mut service = CertificateServiceClient::new(peer.forwarded_calls());
+                    let answer = service.discover(DiscoverRequest {}).await.ok();
+                    answer.and_then(|answer| {
+                        Some(answer.into_inner().open_authorities.pop()?.to_vec())
+                    })
+                }
+                None => None,
+            };
+            if newest.as_deref() == signing {
+                return;
+            }
+            sleep(PAUSE).await;
+        }
+    }
+}
+
+/// The authority that signs, and all that has access besides the nodes.
+fn describe(hosts: &Projection) -> RotateAuthorityResponse {
+    let mut response = RotateAuthorityResponse {
+        has_web_root: hosts.web_root().is_some(),
+        ..RotateAuthorityResponse::default()
+    };
+    if let Some(signing) = hosts.authorities().next_back() {
+        response.generation = signing.generation;
+        response.fingerprint = Sha256::of(signing.certificate.as_der()).to_string();
+    }
+    for pass in hosts.passes().filter(|pass| pass.key.is_some()) {
+        match KeyName::of(&pass.identity) {
+            Some(name) => response.dns_keys.push(name.to_string()),
+            None if pass.identity.role == Role::Node => {}
+            None => response.clients.push(pass.identity.to_string()),
+        }
+    }
+    for login in hosts.logins() {
+        match login.kind() == LoginKind::Token {
+            true => response.tokens.push(login.identity.to_string()),
+            false => response.accounts.push(login.identity.to_string()),
+        }
+    }
+    response.clients.sort();
+    response.accounts.sort();
+    response.tokens.sort();
+    response.dns_keys.sort();
+    response
+}
