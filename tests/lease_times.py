@@ -146,10 +146,12 @@ class House:
         return times
 
     def burst(self, count):
-        """Returns how long dnsmasq took for the leases, and their times. The first resolve before the last is given."""
+        """Returns how long dnsmasq took for the leases, and the times of every ninth. All must resolve."""
         with ThreadPoolExecutor(1) as relay:
             leases = [relay.submit(self.lease, device, device) for device in range(count)]
-            times = self.times(lease.result() for lease in leases)
+            # Queries for all would fall behind: a busy dnsmasq takes turns between DHCP and DNS.
+            times = self.times(lease.result() for lease in leases[::9])
+        self.times(lease.result() for lease in leases)
         return leases[-1].result()[2] - leases[0].result()[2], times
 
     def singles(self, first, rounds):
@@ -210,11 +212,8 @@ def measure(args):
         time_row(f"All leases within {longest:.1f} s", [times for _, times in bursts])
         time_row("A further lease", pool.map(lambda house: house.singles(args.leases, args.rounds), houses))
         time_row("A device moves", pool.map(lambda house: house.moves(args.moves), houses))
-        devices = [(device, device + (device < args.moves)) for device in range(args.leases)]
-        renewals = list(pool.map(lambda house: house.renewals(devices), houses))
-    written = [str(file) for files, _ in renewals for file in files]
-    reloads = sum(count for _, count in renewals)
-    print(f"| {args.leases:,} renewals in each house | {len(written)} files written, {reloads} reloads |")
+    written, reloads = houses[0].renewals((device, device + (device < args.moves)) for device in range(args.leases))
+    print(f"| {args.leases:,} renewals in one house | {len(written)} files written, {reloads} reloads |")
     for key, what in [("VmRSS", "Resident"), ("RssAnon", "Anonymous")]:
         more = [(router.resident_kib()[key] - before[key]) / 1024 for router, before in zip(routers, empty)]
         print(f"| {what} memory of a node at the end, less that without leases | {min(more):.1f} to {max(more):.1f} MiB |")
@@ -242,7 +241,7 @@ def main():
     with tempfile.TemporaryDirectory() as directory:
         unshare = ["unshare", "--mount", "--net", "--pid", "--fork", "--kill-child", "--mount-proc"]
         again = [sys.executable, __file__, *sys.argv[1:], "--in-namespaces", directory]
-        sys.exit(subprocess.run([*unshare, *again], check=False).returncode)
+        sys.exit(subprocess.run(["setpriv", "--pdeathsig", "KILL", *unshare, *again], check=False).returncode)
 
 
 if __name__ == "__main__":
