@@ -58,8 +58,9 @@ pub enum FormationError {
     },
     /// The cluster has removed this node.
     #[error(
-        "this node was removed from the cluster, or the cluster was recovered without it: disable its service; its \
-         hosts file stays as it is. Delete {directory} before this machine joins a cluster again"
+        "this node was removed from the cluster, or the cluster was recovered without it; its hosts file stays as it is. \
+         Run `router-hosts cluster leave --force`, or disable its service and delete {directory}, before this machine joins \
+         a cluster again"
     )]
     Removed {
         /// The data directory.
@@ -67,8 +68,9 @@ pub enum FormationError {
     },
     /// The cluster has revoked the certificate of this node.
     #[error(
-        "the other nodes refuse the certificate of this node as revoked: disable its service if it was removed or \
-         the cluster was recovered without it, else use its newest certificate and key; its hosts file stays as it is"
+        "the other nodes refuse the certificate of this node as revoked; its hosts file stays as it is. If it was removed, or \
+         the cluster was recovered without it, run `router-hosts cluster leave --force` and join again with an invitation; \
+         else use its newest certificate and key"
     )]
     Revoked,
     /// Another process runs under the id of this node.

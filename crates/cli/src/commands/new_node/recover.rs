@@ -23,7 +23,10 @@ const STATUS_TIME: Duration = Duration::from_secs(5);
 /// How long a node may take to stop.
 const STOP_TIME: Duration = Duration::from_secs(60);
 
-/// Pause between two looks at the data directory.
+/// How long a node may take to start.
+const START_TIME: Duration = Duration::from_secs(30);
+
+/// Pause between two looks at the node.
 const PAUSE: Duration = Duration::from_millis(100);
 
 pub(in crate::commands) async fn run(arguments: &Recover, output: &Output) -> Result<(), Failure> {
@@ -32,15 +35,35 @@ pub(in crate::commands) async fn run(arguments: &Recover, output: &Output) -> Re
         no_service: arguments.no_service,
         ..SetupArgs::default()
     })?;
+    if matches!(machine.config.try_exists(), Ok(false)) {
+        let message = format!(
+            "this machine is no node, because {} does not exist",
+            machine.config.display()
+        );
+        return Err(Failure::of(reasons::SETUP, message).hint(
+            "run the command on a node that is left, or name its directory with --dir; if none is left, restore a backup \
+             with `router-hosts cluster init --restore FILE`",
+        ));
+    }
     let config = Config::load(&machine.config).map_err(|error| refused(error.into()))?;
     let service = machine.service.filter(|service| service.is_installed());
     let was_running = is_running(&config)?;
-    if was_running {
-        refuse_majority(&machine, &config).await?;
+    // A cluster that works is not disturbed. The full check follows after the stop.
+    if was_running && accepts_changes(&machine, &config).await {
+        let message = format!(
+            "{} needs no recovery: its cluster accepts changes",
+            config.name
+        );
+        return Err(Failure::of(reasons::MAJORITY_EXISTS, message));
     }
     // From here on, Ctrl-C must not leave the service stopped.
     let mut interrupt = Interrupt::watch();
     let stopped = service.filter(|_| was_running);
+    if stopped.is_some() {
+        progress("stopping the node", output);
+        // The stop blocks this thread, and the node waits 5 s for open connections. So that of this command closes first.
+        sleep(PAUSE).await;
+    }
     let result = match stop(stopped, &config).await {
         Ok(()) => recover(&machine, &config, arguments.yes, &mut interrupt, output).await,
         Err(failure) => Err(failure),
@@ -58,6 +81,11 @@ pub(in crate::commands) async fn run(arguments: &Recover, output: &Output) -> Re
     report.is_running = service.is_some() && started.is_ok();
     // An invitation would add an authority to a cluster whose certificates are made by hand.
     if report.is_running && config.stage.is_some() {
+        // Until the node listens, the client would wait for the lost ones.
+        let deadline = Instant::now() + START_TIME;
+        while !accepts_changes(&machine, &config).await && Instant::now() < deadline {
+            sleep(PAUSE).await;
+        }
         report.next = running::next_invitation(&machine.client.config(), &config, output).await;
     }
     output.report(&report)?;
@@ -72,8 +100,9 @@ async fn recover(
     interrupt: &mut Interrupt,
     output: &Output,
 ) -> Result<Recovered, Failure> {
-    let unchanged = || Failure::of(reasons::INTERRUPTED, "nothing was changed");
+    let unchanged = || Failure::of(reasons::INTERRUPTED, "the cluster is not recovered");
     let seams = Seams::real();
+    progress("reading the log, and asking the other nodes", output);
     let survivor = tokio::select! {
         biased;
         () = interrupt.comes() => return Err(unchanged()),
@@ -113,22 +142,20 @@ async fn recover(
     })
 }
 
-/// Asks the running node, so that a cluster that works is not disturbed. The full check follows after its stop.
-async fn refuse_majority(machine: &Machine, config: &Config) -> Result<(), Failure> {
-    let ask = async || {
-        let own = vec![config.peer_address().to_owned()];
-        let mut client = client_of(&machine.client, own, Some(STATUS_TIME)).await?;
-        client.status_without_hashes().await
+/// Whether the node of this machine answers its own client, and has a majority.
+async fn accepts_changes(machine: &Machine, config: &Config) -> bool {
+    let own = vec![config.peer_address().to_owned()];
+    let Ok(mut client) = client_of(&machine.client, own, Some(STATUS_TIME)).await else {
+        return false;
     };
-    match ask().await {
-        Ok(status) if ["healthy", "degraded"].contains(&status.verdict) => {
-            let message = format!(
-                "{} needs no recovery: its cluster accepts changes",
-                config.name
-            );
-            Err(Failure::of(reasons::MAJORITY_EXISTS, message))
-        }
-        Ok(_) | Err(_) => Ok(()),
+    let status = client.status_without_hashes().await;
+    status.is_ok_and(|status| ["healthy", "degraded"].contains(&status.verdict))
+}
+
+/// Names a step that takes seconds, if a user waits for it.
+fn progress(step: &str, output: &Output) {
+    if Confirmation::given().has_terminal() {
+        output.note(step);
     }
 }
 
