@@ -16,6 +16,7 @@ if [ "${1:-}" = --hunt ]; then
   case $bug in
   third-vote-*) cluster=--two-boxes ;;
   verdict-*) cluster=--failover ;;
+  recovery-*) cluster=--recovery ;;
   *) cluster= ;;
   esac
   from=${PLANTED_FROM:-1}

@@ -128,6 +128,12 @@ impl Client {
         })
     }
 
+    /// Lets the client pause long between its requests.
+    pub(crate) fn slow(mut self) -> Self {
+        self.pause_max = self.pause_max.max(600);
+        self
+    }
+
     /// Adds a host with a new `name` through node `id`, and repeats the request until it is acknowledged.
     ///
     /// # Errors
@@ -445,7 +451,7 @@ pub(crate) fn channels(
     net: &Net,
     pki: &Pki,
 ) -> Result<Vec<Channel>, Box<dyn Error>> {
-    let issued = pki.client(role, &format!("client-{number}"))?;
+    let issued = pki.client(role, number)?;
     let tls = ClientTlsConfig::new()
         .ca_certificate(Certificate::from_pem(pki.ca_pem()))
         .identity(Identity::from_pem(&issued.cert_pem, &issued.key_pem));

@@ -12,8 +12,11 @@ use crate::pki::Pki;
 use crate::seeded_rng::SeededRng;
 use crate::trace::{note, set_source};
 use futures::FutureExt as _;
-use hosts::failover;
-use node::config::Config;
+use hosts::{Revision, failover};
+use identity::clock::Clock as _;
+use identity::uri_name::ClusterId;
+use node::config::{Config, InitialMember};
+use node::renew::{RenewalError, recover_directory, time_if_set};
 use node::{NodeError, NodeInternals, Seams};
 use openraft::ServerState;
 use openraft::async_runtime::WatchReceiver as _;
@@ -110,6 +113,7 @@ impl Machine {
         config.session_idle = SESSION_IDLE;
         // The simulation does not use it.
         config.health = None;
+        config.administrator_certificate = pki.root(id);
         Ok(Self {
             id,
             disk: MemoryDisk::new(),
@@ -239,11 +243,7 @@ impl Machine {
             files: Arc::new(self.files.clone()),
             shell: Arc::new(NoShell),
             reload: Arc::default(),
-            store: raft_store::Seams {
-                disk: Arc::new(self.disk.clone()),
-                states: Arc::new(self.states.clone()),
-                work: Work::Inline,
-            },
+            store: self.store_seams(),
             vote_folders: Arc::new(self.mount.clone()),
             kernel_files: None,
             newest_format: FORMAT,
@@ -268,6 +268,33 @@ impl Machine {
             suspended: false,
         });
         Ok(())
+    }
+
+    fn store_seams(&self) -> raft_store::Seams {
+        raft_store::Seams {
+            disk: Arc::new(self.disk.clone()),
+            states: Arc::new(self.states.clone()),
+            work: Work::Inline,
+        }
+    }
+
+    /// Runs the offline step of `cluster recover` while no node runs, and returns the revision of the recovery.
+    ///
+    /// # Errors
+    /// The disk fails.
+    pub(crate) fn recover(&self) -> Result<u64, RenewalError> {
+        let own = InitialMember {
+            id: self.id,
+            name: self.config.name.clone(),
+            address: address(self.id),
+        };
+        let (now, lineage) = (
+            time_if_set(&self.clock),
+            ClusterId::new(self.clock.now(), self.clock.seed()),
+        );
+        let (data_dir, cluster) = (&self.config.data_dir, self.config.cluster);
+        recover_directory(&self.store_seams(), data_dir, cluster, own, now, lineage)
+            .map(Revision::get)
     }
 
     /// Advances the node by one millisecond. Returns how the node exited, if it did.
@@ -430,7 +457,7 @@ impl Machine {
 
     /// The last log index of the newest snapshot, from its file name.
     pub(crate) fn snapshot(&self) -> Option<u64> {
-        let names = self.disk.list(Path::new(SNAPSHOTS)).ok()?;
+        let names = self.disk.list(&self.config.data_dir.join(SNAPSHOTS)).ok()?;
         let reached = names.iter().filter_map(|name| {
             let (reach, origin) = name.split_once('.')?;
             let (index, _term) = reach.split_once('-')?;
@@ -448,7 +475,7 @@ impl Machine {
 
     /// Whether the node found a corrupt snapshot although the disk never failed.
     pub(crate) fn has_corrupt_snapshot(&self) -> bool {
-        let names = self.disk.list(Path::new(SNAPSHOTS));
+        let names = self.disk.list(&self.config.data_dir.join(SNAPSHOTS));
         self.disk_never_failed
             && names.is_ok_and(|names| names.iter().any(|name| name.ends_with(".bad")))
     }
@@ -491,8 +518,8 @@ pub(crate) fn newest_state(machines: &[Machine]) -> Option<Arc<Applied>> {
     applied.max_by_key(|applied| applied.index())
 }
 
-/// The directory of the snapshots.
-const SNAPSHOTS: &str = "/data/raft/snapshots";
+/// The directory of the snapshots, in the data directory.
+const SNAPSHOTS: &str = "raft/snapshots";
 
 /// Longest time from a disk failure to the exit of the node, in milliseconds; covers the timeouts of calls and of the
 /// shutdown.

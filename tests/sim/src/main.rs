@@ -2,7 +2,8 @@
 //!
 //! `sim --seed N` runs one seed and prints a report as a line of JSON. `sim --seeds COUNT` runs many, each in its own
 //! process. Exit status 1: a check failed. With `--two-boxes`, the cluster has two nodes and a third vote. With
-//! `--failover`, it has failover names instead of clients.
+//! `--failover`, it has failover names instead of clients. With `--recovery`, it replaces its authority and loses its
+//! majority.
 
 #![expect(
     clippy::print_stdout,
@@ -31,6 +32,7 @@ mod services;
 mod trace;
 
 use clap::Parser;
+use run::Mode;
 use serde_json::json;
 use std::error::Error;
 use std::path::PathBuf;
@@ -52,6 +54,9 @@ struct Args {
     /// Run failover names, services that fail, sites and witnesses instead of clients
     #[arg(long)]
     failover: bool,
+    /// Replace the certificate authority, lose the majority, and recover a survivor
+    #[arg(long, conflicts_with_all = ["two_boxes", "failover"])]
+    recovery: bool,
     /// Lowest level of the nodes' log lines in the trace
     #[arg(long, default_value = "info")]
     log: tracing::Level,
@@ -83,6 +88,7 @@ fn main() -> Result<ExitCode, Box<dyn Error>> {
             stop_at_first: args.stop_at_first,
             two_boxes: args.two_boxes,
             failover: args.failover,
+            recovery: args.recovery,
             time_limit: args
                 .minutes
                 .map(|minutes| Duration::from_secs(60 * minutes)),
@@ -107,7 +113,12 @@ fn run_seed(seed: u64, args: &Args) -> Result<ExitCode, Box<dyn Error>> {
     hosts::shrink_request_tables(REQUESTS_MAX);
     trace::begin(args.trace.as_deref(), args.log, directory.path())?;
     entropy::begin(seed);
-    let report = run::run(seed, args.two_boxes, args.failover, directory)?;
+    let mode = match (args.failover, args.recovery) {
+        (true, _) => Mode::Failover,
+        (_, true) => Mode::Recovery,
+        _ => Mode::Clients,
+    };
+    let report = run::run(seed, args.two_boxes, mode, directory)?;
     entropy::end();
     let (digest, lines) = trace::end()?;
     let line = json!({

@@ -4,12 +4,15 @@ mod failover;
 mod leases;
 mod members;
 mod mistakes;
+mod recovery;
+mod rotation;
 mod updates;
 
 use crate::client::{self, Client, Follower, Shared, Watcher};
 use crate::faults::Faults;
 use crate::invariants::{
-    self, FileView, FinishedRun, Invariant, Step, VerdictsHaveAMajority, replayed,
+    self, FileView, FinishedRun, Invariant, LineagesStayApart, Step, VerdictsHaveAMajority,
+    replayed,
 };
 use crate::machine::{Exit, Machine};
 use crate::nas::{Nas, pair_with_file};
@@ -26,7 +29,7 @@ use node::formation::FormationError;
 use node::{NodeError, NodeInternals};
 use oracle::{History, Response};
 use std::cell::{Cell, RefCell};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::error::Error;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -73,21 +76,31 @@ const WATCHER: u32 = CLIENTS + 1;
 const FOLLOWER: u32 = CLIENTS + 2;
 const MILLISECOND: Duration = Duration::from_millis(1);
 
+/// What happens to the cluster besides the faults.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Mode {
+    Clients,
+    /// It has failover names instead of clients.
+    Failover,
+    /// It replaces its authority, and loses its majority.
+    Recovery,
+}
+
 /// Runs `seed` with its certificates in `directory`. With `two_boxes`, the cluster has two nodes and a third vote.
-/// With `failover`, it has failover names instead of clients.
 ///
 /// # Errors
 /// The cluster cannot be set up.
 pub(crate) fn run(
     seed: u64,
     two_boxes: bool,
-    failover: bool,
+    mode: Mode,
     directory: TempDir,
 ) -> Result<Report, Box<dyn Error>> {
-    let mut run = Run::new(seed, two_boxes, failover, directory)?;
-    let outcome = match failover {
-        true => run.run_failover(),
-        false => run.run(),
+    let mut run = Run::new(seed, two_boxes, mode, directory)?;
+    let outcome = match mode {
+        Mode::Clients => run.run(),
+        Mode::Failover => run.run_failover(),
+        Mode::Recovery => run.run_recovery(),
     };
     let mut report = Report {
         nodes: run.machines.len() as u64,
@@ -100,7 +113,7 @@ pub(crate) fn run(
     };
     let verdicts = run.verdicts.map(|checked| ("verdicts", checked.count));
     report.operations.extend(verdicts);
-    let updates = (!failover).then(|| ("updates", run.updates.acknowledged()));
+    let updates = (mode == Mode::Clients).then(|| ("updates", run.updates.acknowledged()));
     report.operations.extend(updates);
     if let Some(violation) = &mut report.violation {
         set_source("run");
@@ -131,6 +144,10 @@ struct Run {
     committed: invariants::CommittedStays,
     /// Only in a run with failover names.
     verdicts: Option<VerdictsHaveAMajority>,
+    /// Only in a run with a recovery.
+    lineages: Option<LineagesStayApart>,
+    /// The nodes that have stopped because another one was recovered.
+    fenced: BTreeSet<Site>,
     recovered: u64,
     /// Two nodes have continued alone, so the invariants no longer hold.
     is_split: bool,
@@ -145,16 +162,17 @@ impl Run {
     fn new(
         seed: u64,
         two_boxes: bool,
-        failover: bool,
+        mode: Mode,
         directory: TempDir,
     ) -> Result<Self, Box<dyn Error>> {
+        let (failover, recovery) = (mode == Mode::Failover, mode == Mode::Recovery);
         let mut rng = SeededRng::new(seed, "run");
         let nodes = if rng.percent(20) { 5 } else { 3 };
         let nodes = if two_boxes { 2 } else { nodes };
         let mut nas = two_boxes.then(|| Nas::new(seed));
         let snapshot_after = rng.pick(&[10, 30, 100, 400]);
         let net = Net::new(seed);
-        let pki = Pki::new(seed, nodes, directory)?;
+        let pki = Pki::new(seed, nodes, recovery, directory)?;
         set_source("run");
         note!("seed {seed}: {nodes} nodes, a snapshot every {snapshot_after} entries");
         let machines = (1..=nodes).map(|id| {
@@ -177,6 +195,9 @@ impl Run {
         if let Some(nas) = &mut nas {
             faults = faults.with_pauses(nas.pause_of_others());
         }
+        if recovery {
+            faults = faults.with_pauses(recovery::PAUSE_MAX);
+        }
         Ok(Self {
             now: 0,
             seed,
@@ -197,6 +218,8 @@ impl Run {
             invariants,
             committed,
             verdicts: failover.then(Default::default),
+            lineages: recovery.then(Default::default),
+            fenced: BTreeSet::new(),
             recovered: 0,
             is_split: false,
         })
@@ -330,6 +353,16 @@ impl Run {
                 {
                     self.shared.forget_node(node);
                 }
+                Ok(Some(Exit::Failed(NodeError::Formation(
+                    FormationError::Removed { .. } | FormationError::Revoked,
+                )))) if self
+                    .lineages
+                    .as_ref()
+                    .is_some_and(|all| all.is_former(node)) =>
+                {
+                    self.fenced.insert(node);
+                    *self.faults.counts.entry("node_fenced").or_default() += 1;
+                }
                 // An injected disk fault may prevent a start, but must not damage the data directory.
                 Ok(Some(Exit::Failed(error @ NodeError::Store { .. })))
                     if machine.must_open() || error.requires_intervention() =>
@@ -376,7 +409,7 @@ impl Run {
         for (machine, observer) in self.machines.iter().zip(&mut self.observers) {
             views.push(observer.observe(machine)?);
         }
-        let nodes: Vec<_> = views
+        let mut nodes: Vec<_> = views
             .into_iter()
             .zip(&self.observers)
             .filter_map(|(options, observer)| Some((options?, observer)))
@@ -407,6 +440,10 @@ impl Run {
                 "n{node} {vote:?} log to {last:?} committed {:?}",
                 options.committed
             );
+        }
+        if let Some(lineages) = &mut self.lineages {
+            lineages.check_step(&nodes)?;
+            nodes.retain(|(view, _)| lineages.of(view.node).is_none());
         }
         let step = Step {
             nodes: &nodes,

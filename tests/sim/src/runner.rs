@@ -19,6 +19,8 @@ pub(crate) struct Options {
     pub(crate) two_boxes: bool,
     /// Whether each cluster has failover names instead of clients.
     pub(crate) failover: bool,
+    /// Whether each cluster replaces its authority and loses its majority.
+    pub(crate) recovery: bool,
     /// No further seed starts after this time.
     pub(crate) time_limit: Option<Duration>,
 }
@@ -32,6 +34,9 @@ const REGRESSIONS_OF_TWO: &str = "seeds-two-boxes.txt";
 /// Those that failed with failover names.
 const REGRESSIONS_OF_FAILOVER: &str = "seeds-failover.txt";
 
+/// Those that failed with a recovery.
+const REGRESSIONS_OF_RECOVERY: &str = "seeds-recovery.txt";
+
 /// Runs the seeds, those that failed before first. The exit code is 1 if a seed failed, or if fewer seeds ran than
 /// requested although there was time.
 ///
@@ -41,11 +46,13 @@ pub(crate) fn run_seeds(options: &Options) -> Result<ExitCode, Box<dyn Error>> {
     let flags = [
         (options.two_boxes, "--two-boxes"),
         (options.failover, "--failover"),
+        (options.recovery, "--recovery"),
     ];
     let flags = flags.into_iter().filter(|(is_set, _)| *is_set);
     let flags: Vec<_> = flags.map(|(_, flag)| flag).collect();
     let file = match options.two_boxes {
         _ if options.failover => REGRESSIONS_OF_FAILOVER,
+        _ if options.recovery => REGRESSIONS_OF_RECOVERY,
         true => REGRESSIONS_OF_TWO,
         false => REGRESSIONS,
     };

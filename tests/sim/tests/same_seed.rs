@@ -14,9 +14,9 @@ fn a_seed_gives_the_same_trace_in_every_process() {
         .ok()
         .map(|seed| seed.parse().unwrap());
     let two = Some("--two-boxes");
-    let new = new
-        .into_iter()
-        .flat_map(|seed| [(seed, None), (seed, two), (seed, Some("--failover"))]);
+    let new = new.into_iter().flat_map(|seed| {
+        [None, two, Some("--failover"), Some("--recovery")].map(|mode| (seed, mode))
+    });
     for (seed, cluster) in [(5, None), (3, two)].into_iter().chain(new) {
         // Both processes run at the same time, so a shared resource would make a difference.
         let traces = ["one", "two"].map(|name| directory.path().join(format!("{seed}-{name}")));

@@ -217,7 +217,7 @@ impl Run {
     }
 
     /// Advances the run by so many milliseconds.
-    fn pass(&mut self, millis: u64) -> Result<(), String> {
+    pub(super) fn pass(&mut self, millis: u64) -> Result<(), String> {
         (0..millis).try_for_each(|_| self.step())
     }
 }
