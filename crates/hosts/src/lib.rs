@@ -11,6 +11,7 @@
 
 mod actor;
 mod address;
+pub mod backup;
 mod batch;
 mod command;
 mod composed;

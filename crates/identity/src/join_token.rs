@@ -259,7 +259,7 @@ impl FromStr for JoinToken {
 }
 
 /// What a pasted character stands for; `None` if it cannot be a part of a token.
-fn significant(c: char) -> Option<char> {
+pub(crate) fn significant(c: char) -> Option<char> {
     match c {
         '-' | '\u{2010}'..='\u{2015}' | '\u{2212}' | '\u{fe58}' | '\u{fe63}' | '\u{ff0d}' => {
             Some('-')
@@ -299,7 +299,7 @@ impl fmt::Debug for JoinToken {
 }
 
 /// Detects mistyped characters; it protects nothing.
-fn checksum(message: &[u8]) -> [u8; CHECKSUM_BYTES] {
+pub(crate) fn checksum(message: &[u8]) -> [u8; CHECKSUM_BYTES] {
     let [a, b, c, d, ..] = hosts::sha256(message);
     [a, b, c, d]
 }
@@ -336,10 +336,10 @@ impl<'a> Rest<'a> {
 }
 
 /// Crockford's base 32 in lower case, without padding: easy to read aloud, and selected by a double click.
-mod base32 {
+pub(crate) mod base32 {
     const ALPHABET: &[u8; 32] = b"0123456789abcdefghjkmnpqrstvwxyz";
 
-    pub(super) fn encode(bytes: &[u8]) -> String {
+    pub(crate) fn encode(bytes: &[u8]) -> String {
         let mut text = String::with_capacity(bytes.len() * 8 / 5 + 1);
         let (mut bits, mut count) = (0_u32, 0);
         for &byte in bytes {
@@ -358,7 +358,7 @@ mod base32 {
 
     /// Returns the bytes, and whether the text ends with the last one. `None` if a character is not in the alphabet. As
     /// Crockford proposes, the letters `o`, `i` and `l` count as the digits that they look like.
-    pub(super) fn decode(text: &str) -> Option<(Vec<u8>, bool)> {
+    pub(crate) fn decode(text: &str) -> Option<(Vec<u8>, bool)> {
         let mut bytes = Vec::with_capacity(text.len() * 5 / 8);
         let (mut bits, mut count) = (0_u32, 0);
         for character in text.bytes() {

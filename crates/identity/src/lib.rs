@@ -10,6 +10,7 @@ pub mod clock;
 pub mod issue;
 pub mod join_token;
 pub mod pem_files;
+pub mod recovery_key;
 pub mod renewal;
 pub mod revocation;
 pub mod tls;

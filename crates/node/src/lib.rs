@@ -6,6 +6,7 @@
 #![forbid(unsafe_code)]
 
 pub mod api;
+pub mod backup;
 mod certificates;
 pub mod chaos;
 pub mod config;

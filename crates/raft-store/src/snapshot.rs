@@ -11,6 +11,7 @@
 //! memory is bounded whatever their size.
 
 mod directory;
+mod embedded;
 mod error;
 mod file;
 mod frame;
@@ -20,6 +21,7 @@ mod writer;
 
 pub(crate) use self::directory::{Current, Origin, file_name, open_file};
 pub use self::directory::{OpenSnapshotsError, Snapshots};
+pub use self::embedded::{load_embedded, write_embedded};
 pub use self::error::SnapshotError;
 pub use self::file::SnapshotFile;
 pub use self::incoming::IncomingSnapshot;
