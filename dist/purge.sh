@@ -11,6 +11,10 @@ rm -rf /etc/router-hosts /var/lib/router-hosts
 # `router-hosts cluster init` and `join` write these.
 rm -rf /etc/systemd/system/router-hosts.service /etc/systemd/system/router-hosts.service.d
 rm -f /etc/systemd/system/multi-user.target.wants/router-hosts.service
+# `router-hosts backup schedule` writes these. The backups stay.
+rm -f /etc/systemd/system/router-hosts-backup.service /etc/systemd/system/router-hosts-backup.timer
+rm -f /etc/systemd/system/timers.target.wants/router-hosts-backup.timer
+[ ! -e /etc/crontabs/root ] || sed -i '/# router-hosts backup schedule$/d' /etc/crontabs/root
 # `router-hosts dns connect` writes these.
 rm -f /etc/dnsmasq.d/router-hosts-connect.conf /etc/dnsmasq.router-hosts
 rm -f /etc/unbound/unbound.conf.d/router-hosts-connect.conf /var/lib/unbound/router-hosts-*.zone

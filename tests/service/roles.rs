@@ -11,8 +11,8 @@ use proto::certificates::{
 };
 use proto::cluster::cluster_service_client::ClusterServiceClient;
 use proto::cluster::{
-    ChangeThirdVoteRequest, InviteRequest, RemoveNodeRequest, StatusRequest, TransferLeaderRequest,
-    WaitPublishedRequest,
+    BackupRequest, ChangeThirdVoteRequest, GetRecoveryKeyRequest, InviteRequest, RemoveNodeRequest,
+    StatusRequest, TransferLeaderRequest, WaitPublishedRequest,
 };
 use proto::history::history_service_client::HistoryServiceClient;
 use proto::history::{
@@ -83,7 +83,9 @@ const WRITES: [&str; 17] = [
     "get_session",
     "diff_session",
 ];
-const MANAGES: [&str; 13] = [
+const MANAGES: [&str; 15] = [
+    "backup",
+    "get_recovery_key",
     "create_dns_key",
     "get_dns_key",
     "break_session",
@@ -366,6 +368,11 @@ pub(crate) async fn call_all(channel: Channel) -> BTreeMap<&'static str, Result<
                     .create_dns_key(CreateDnsKeyRequest::default())
                     .await,
             ),
+        ),
+        ("backup", done(ops.backup(BackupRequest::default()).await)),
+        (
+            "get_recovery_key",
+            done(ops.get_recovery_key(GetRecoveryKeyRequest {}).await),
         ),
         (
             "get_dns_key",

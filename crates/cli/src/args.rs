@@ -3,6 +3,7 @@
 //! Addresses, names, tags and other values are parsed here, before anything is sent. docs/commands.md is generated from
 //! the help texts.
 
+pub(crate) mod backup;
 pub(crate) mod cert;
 pub(crate) mod cluster;
 #[cfg(feature = "node")]
@@ -118,6 +119,9 @@ pub(crate) enum Command {
   router-hosts snapshot list"
     )]
     Snapshot(Box<Snapshot>),
+    /// Save the whole cluster in a file, and check such files
+    #[command(subcommand, after_help = backup::HELP)]
+    Backup(backup::Backup),
     /// Move names between addresses, by health checks
     #[command(subcommand, after_help = failover::HELP)]
     Failover(Box<failover::Failover>),
@@ -224,6 +228,7 @@ impl Command {
                 record::Record::List { read, .. } | record::Record::Export { read, .. } => read,
                 _ => return false,
             },
+            Self::Backup(backup::Backup::Create(create)) => &create.read,
             Self::Explain(explain) => &explain.read,
             Self::Log(log) => &log.read,
             Self::Watch(watch) => &watch.read,

@@ -2,6 +2,7 @@
 
 #[cfg(feature = "node")]
 mod alarm;
+mod backup;
 mod cert;
 mod cluster;
 mod completion;
@@ -115,6 +116,7 @@ pub(crate) fn run(Cli { global, command }: Cli) -> ExitCode {
             client.enter(None);
             snapshot::run(*command, client, output).await
         }),
+        Command::Backup(command) => backup::run(command, &global, is_read),
         Command::Failover(command) => with_client(&global, is_read, async |client, output| {
             failover::run(*command, client, output).await
         }),

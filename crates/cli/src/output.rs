@@ -1,6 +1,7 @@
 //! Reports of the commands that work on this machine or on members. Those about hosts are in [`reports`].
 
 mod access;
+mod backup;
 mod cert;
 mod cluster;
 mod config;
@@ -18,6 +19,9 @@ mod updated_fields;
 mod vote;
 
 pub(crate) use access::{AccessList, InvitationCancelled};
+pub(crate) use backup::{BackupFile, BackupKey, BackupVerified};
+#[cfg(feature = "node")]
+pub(crate) use backup::{BackupScheduled, BackupUnscheduled};
 pub(crate) use cert::{CertificateView, Certificates, RevokedIdentities};
 #[cfg(feature = "node")]
 pub(crate) use cluster::nodes_usual;

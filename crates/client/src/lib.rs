@@ -8,6 +8,7 @@
 
 mod access;
 pub mod atomic_file;
+mod backup;
 mod certificates;
 mod changes;
 pub mod client_files;

@@ -49,7 +49,7 @@ pub(super) enum Verdict<T> {
 }
 
 /// The domain of nodes' reasons in gRPC error details.
-const DOMAIN: &str = "router-hosts";
+pub(super) const DOMAIN: &str = "router-hosts";
 
 /// Classifies the answer to a call that was sent; `None`: no answer before the deadline.
 pub(super) fn classify<T>(

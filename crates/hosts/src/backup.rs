@@ -162,7 +162,12 @@ pub fn check(file: &mut (impl Read + Seek)) -> Result<Checked, InvalidBackup> {
     file.seek(SeekFrom::Start(START))?;
     let mut snapshot = file.by_ref().take(snapshot_end - START);
     let mut piece = Vec::with_capacity(PIECE_BYTES);
-    while snapshot.by_ref().take(PIECE_BYTES as u64).read_to_end(&mut piece)? > 0 {
+    while snapshot
+        .by_ref()
+        .take(PIECE_BYTES as u64)
+        .read_to_end(&mut piece)?
+        > 0
+    {
         encoder.add(&piece);
         piece.clear();
     }
@@ -206,14 +211,20 @@ impl FileName {
     /// Parses a name; `None` unless it is displayed exactly like this.
     #[must_use]
     pub fn parse(name: &str) -> Option<Self> {
-        let parts = name.strip_prefix("router-hosts-")?.strip_suffix(".backup")?;
+        let parts = name
+            .strip_prefix("router-hosts-")?
+            .strip_suffix(".backup")?;
         let (cluster, rest) = parts.split_once('-')?;
         let (revision, date) = rest.split_once('-')?;
         let two = |at: usize| date.get(at..at + 2);
         let day = format!("{}-{}-{}", date.get(..4)?, two(4)?, two(6)?);
         let time = format!("{day}T{}:{}:{}.000Z", two(9)?, two(11)?, two(13)?);
         let cluster = cluster.parse::<HostId>().ok()?.as_u128();
-        let parsed = Self::new(cluster, revision.parse().ok()?, Timestamp::from_display(&time)?);
+        let parsed = Self::new(
+            cluster,
+            revision.parse().ok()?,
+            Timestamp::from_display(&time)?,
+        );
         (parsed.to_string() == name).then_some(parsed)
     }
 
@@ -239,7 +250,11 @@ impl FileName {
 
 impl fmt::Display for FileName {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { cluster, revision, seconds } = self;
+        let Self {
+            cluster,
+            revision,
+            seconds,
+        } = self;
         let time = Timestamp::from_millis(seconds.saturating_mul(1000)).to_string();
         // FAT and SMB permit no colon.
         let time = time.replace(['-', ':'], "").replace(".000", "");

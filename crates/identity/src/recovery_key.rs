@@ -92,13 +92,17 @@ pub fn seal(authority: &Authority, state_hash: &[u8]) -> std::io::Result<String>
         format!("{}{SEPARATOR}{}", authority.ca_pem(), authority.key_pem()).into_bytes();
     let sealed = cipher.seal_in_place_append_tag(nonce, Aad::from(state_hash), &mut bytes);
     sealed.expect("a key and a certificate are far below the limit of ChaCha20");
-    Ok(base32::encode(&[salt.as_slice(), bytes.as_slice()].concat()))
+    Ok(base32::encode(
+        &[salt.as_slice(), bytes.as_slice()].concat(),
+    ))
 }
 
 fn derive(salt: &[u8], secret: &[u8], purpose: &[u8]) -> [u8; 32] {
     let (mut key, info) = ([0; 32], [purpose]);
     let extracted = Salt::new(HKDF_SHA256, salt).extract(secret);
-    let filled = extracted.expand(&info, HKDF_SHA256).and_then(|bytes| bytes.fill(&mut key));
+    let filled = extracted
+        .expand(&info, HKDF_SHA256)
+        .and_then(|bytes| bytes.fill(&mut key));
     filled.expect("a SHA-256 has 32 bytes");
     key
 }

@@ -5,6 +5,7 @@
 pub mod access;
 mod address_warnings;
 pub mod auth;
+mod backup;
 mod bulk;
 pub mod certificates;
 mod changes;

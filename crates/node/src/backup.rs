@@ -82,7 +82,11 @@ pub fn open(
     })
 }
 
-fn load(path: &Path, key: Option<&RecoveryKey>, memory: &MemoryLimit) -> Result<Backup, BackupFault> {
+fn load(
+    path: &Path,
+    key: Option<&RecoveryKey>,
+    memory: &MemoryLimit,
+) -> Result<Backup, BackupFault> {
     // Opening a pipe would wait for its writer.
     if !fs::metadata(path).map_err(InvalidBackup::Io)?.is_file() {
         return Err(InvalidBackup::Foreign.into());
@@ -159,8 +163,14 @@ pub fn write(
 /// The trailer for `state`, without the authority.
 fn summary(cluster: ClusterId, state: &Applied, now: Timestamp) -> Trailer {
     let hosts: &Projection = &state.projection;
-    let accounts = hosts.logins().filter(|login| login.kind() == LoginKind::Account);
-    let nodes = state.membership.membership().nodes().filter(|(id, _)| !is_third_vote(**id));
+    let accounts = hosts
+        .logins()
+        .filter(|login| login.kind() == LoginKind::Account);
+    let nodes = state
+        .membership
+        .membership()
+        .nodes()
+        .filter(|(id, _)| !is_third_vote(**id));
     Trailer {
         cluster_id: cluster.to_string(),
         revision: hosts.revision().get(),

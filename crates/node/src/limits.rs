@@ -30,6 +30,12 @@ pub const COMMAND_BYTES_MAX: usize = raft_store::limits::COMMAND_BYTES_MAX;
 /// rows and as records.
 pub const IMPORTS_AT_ONCE: usize = 4;
 
+/// Backups that a node sends at once; further ones wait. Each has a thread, and keeps one state in memory.
+pub const BACKUPS_AT_ONCE: usize = 2;
+
+/// Time after which a backup ends that its client does not read.
+pub const BACKUP_STALL: Duration = Duration::from_secs(60);
+
 /// Streamed responses that render their next piece at once; the others wait. Rendering takes processor time, and small
 /// nodes have two cores. An open response holds one piece at most.
 pub const RENDERS_AT_ONCE: usize = 2;

@@ -3,6 +3,7 @@
 //! The attribute of a handler has its method and path. The router and the OpenAPI document are both made from that.
 #![allow(unused_qualifications, reason = "in the code that utoipa generates")]
 
+pub(crate) mod backup;
 pub(crate) mod changes;
 pub(crate) mod cluster;
 pub(crate) mod edits;
@@ -103,6 +104,7 @@ routes! {
     EDITOR snapshots::create_snapshot,
     EDITOR snapshots::delete_snapshot,
     EDITOR snapshots::roll_back,
+    ADMIN backup::download_backup,
     VIEWER cluster::status,
     ADMIN cluster::transfer_leader,
     ADMIN cluster::remove_node,

@@ -21,7 +21,7 @@ fn every_route_needs_the_role_that_its_description_names() {
                 public.push(path.as_str());
                 continue;
             };
-            let is_for_admins = ["/certificates", "/cluster/", "/tokens"]
+            let is_for_admins = ["/backup", "/certificates", "/cluster/", "/tokens"]
                 .iter()
                 .any(|start| path.starts_with(start));
             let may_view = method == "get" || path == "/qr" || path.ends_with("/password");

@@ -9,11 +9,14 @@ use clap::{Arg, Command};
 pub(super) const GROUPS: &[Group] = &[
     Group::described("Everyday", &["host", "edit", "status", "log", "snapshot"]),
     Group::described("Setup", &["init", "join", "cluster"]),
-    Group::named("Names", &["record", "lease", "failover", "explain", "undo"]),
+    Group::named(
+        "Names",
+        &["record", "lease", "failover", "explain", "undo", "import"],
+    ),
     Group::named(
         "Operation",
         &[
-            "import", "web", "dns", "health", "alarm", "cert", "user", "token", "config", "serve",
+            "backup", "web", "dns", "health", "alarm", "cert", "user", "token", "config", "serve",
         ],
     ),
     Group::named("Scripts", &["session", "watch", "completion", "man"]),

@@ -1,7 +1,10 @@
 //! Installs and starts the service of a node, with systemd or with procd of OpenWrt.
 
+mod daily_backup;
 mod hosts_file;
 mod removal;
+
+pub(super) use daily_backup::DailyBackup;
 
 use client::failure::{Failure, reasons};
 use node::config::Config;

@@ -1,7 +1,7 @@
 //! Progress bars on standard error; hidden with `--quiet`, or if it is not a terminal.
 
 use super::Output;
-use indicatif::{ProgressBar, ProgressStyle};
+use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
 use std::io::{self, IsTerminal as _};
 use std::time::Duration;
 
@@ -25,6 +25,18 @@ impl Output {
         let bar = self.bar(count, "{spinner} {msg} {bar:30} {pos}/{len}");
         bar.set_message(what);
         bar
+    }
+
+    /// A counter of bytes whose total is unknown; `what` is its label. It disappears when it is dropped.
+    pub fn receiving(&self, what: &'static str) -> ProgressBar {
+        let bar = self.bar(u64::MAX, "{spinner} {msg} {bytes} {elapsed}");
+        bar.with_message(what).with_finish(ProgressFinish::AndClear)
+    }
+
+    /// A spinner with the label `what`. It disappears when it is dropped.
+    pub fn waiting(&self, what: &'static str) -> ProgressBar {
+        let bar = self.bar(1, "{spinner} {msg} {elapsed}");
+        bar.with_message(what).with_finish(ProgressFinish::AndClear)
     }
 
     fn bar(&self, length: u64, template: &str) -> ProgressBar {

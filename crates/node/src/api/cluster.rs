@@ -4,6 +4,7 @@ use super::access::without_password;
 use super::auth::{Permission, caller};
 use super::hosts::HostsApi;
 use super::sign_in_links::{LINK_TIME, SignIn, SignInLinks};
+use super::streaming::AnswerStream;
 use super::vote_folder::{folder_from_wire, millis};
 use super::{auth, grpc_status, metadata};
 use crate::join::Enrolment;
@@ -20,8 +21,9 @@ use identity::x509::Certificate;
 use monitoring::cluster_status::{StatusCollector, WebState};
 use proto::cluster::cluster_service_server::ClusterService;
 use proto::cluster::{
-    ChangeThirdVoteRequest, ChangeThirdVoteResponse, CreateSignInLinkRequest,
-    CreateSignInLinkResponse, InviteRequest, InviteResponse, RemoveNodeRequest, RemoveNodeResponse,
+    BackupRequest, BackupResponse, ChangeThirdVoteRequest, ChangeThirdVoteResponse,
+    CreateSignInLinkRequest, CreateSignInLinkResponse, GetRecoveryKeyRequest,
+    GetRecoveryKeyResponse, InviteRequest, InviteResponse, RemoveNodeRequest, RemoveNodeResponse,
     RotateAuthorityRequest, RotateAuthorityResponse, StatusRequest, StatusResponse,
     TransferLeaderRequest, TransferLeaderResponse, VoteFolder, WaitPublishedRequest,
     WaitPublishedResponse, change_third_vote_request, invite_request,
@@ -31,6 +33,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
+use tokio::sync::Semaphore;
 use tokio::time::Instant;
 use tonic::{Code, Request, Response, Status};
 
@@ -47,10 +50,28 @@ pub struct ClusterApi {
     pub enrolment: Arc<Enrolment>,
     /// The open links to the page of this node.
     pub links: Arc<SignInLinks>,
+    /// A permit for each backup that may be sent at once.
+    pub backups: Arc<Semaphore>,
 }
 
 #[tonic::async_trait]
 impl ClusterService for ClusterApi {
+    type BackupStream = AnswerStream<BackupResponse>;
+
+    async fn backup(
+        &self,
+        request: Request<BackupRequest>,
+    ) -> Result<Response<AnswerStream<BackupResponse>>, Status> {
+        self.stream_backup(request).await
+    }
+
+    async fn get_recovery_key(
+        &self,
+        request: Request<GetRecoveryKeyRequest>,
+    ) -> Result<Response<GetRecoveryKeyResponse>, Status> {
+        self.recovery_key(request).await
+    }
+
     async fn status(
         &self,
         request: Request<StatusRequest>,

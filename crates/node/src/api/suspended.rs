@@ -24,11 +24,12 @@ use monitoring::cluster_status::{CONFIRMATION_TIME, peer_status, usable_format};
 use proto::cluster::cluster_service_client::ClusterServiceClient;
 use proto::cluster::cluster_service_server::ClusterService;
 use proto::cluster::{
-    ChangeThirdVoteRequest, ChangeThirdVoteResponse, CreateSignInLinkRequest,
-    CreateSignInLinkResponse, InviteRequest, InviteResponse, NodeMemory, NodeStatus,
-    PublishOutcome, RemoveNodeRequest, RemoveNodeResponse, Role, RotateAuthorityRequest,
-    RotateAuthorityResponse, StatusRequest, StatusResponse, TransferLeaderRequest,
-    TransferLeaderResponse, Verdict, WaitPublishedRequest, WaitPublishedResponse,
+    BackupRequest, BackupResponse, ChangeThirdVoteRequest, ChangeThirdVoteResponse,
+    CreateSignInLinkRequest, CreateSignInLinkResponse, GetRecoveryKeyRequest,
+    GetRecoveryKeyResponse, InviteRequest, InviteResponse, NodeMemory, NodeStatus, PublishOutcome,
+    RemoveNodeRequest, RemoveNodeResponse, Role, RotateAuthorityRequest, RotateAuthorityResponse,
+    StatusRequest, StatusResponse, TransferLeaderRequest, TransferLeaderResponse, Verdict,
+    WaitPublishedRequest, WaitPublishedResponse,
 };
 use proto::convert::timestamp_to_wire;
 use proto::metadata::{CALLER, KEY};
@@ -167,6 +168,22 @@ impl SuspendedNode {
 
 #[tonic::async_trait]
 impl ClusterService for SuspendedApi {
+    type BackupStream = BoxStream<'static, Result<BackupResponse, Status>>;
+
+    async fn backup(
+        &self,
+        _: Request<BackupRequest>,
+    ) -> Result<Response<BoxStream<'static, Result<BackupResponse, Status>>>, Status> {
+        Err(self.0.refusal())
+    }
+
+    async fn get_recovery_key(
+        &self,
+        _: Request<GetRecoveryKeyRequest>,
+    ) -> Result<Response<GetRecoveryKeyResponse>, Status> {
+        Err(self.0.refusal())
+    }
+
     async fn status(
         &self,
         request: Request<StatusRequest>,

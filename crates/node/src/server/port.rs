@@ -41,7 +41,7 @@ use proto::records::record_service_server::RecordServiceServer;
 use proto::session::session_service_server::SessionServiceServer;
 use proto::v1::hosts_service_server::HostsServiceServer;
 use std::sync::Arc;
-use tokio::sync::watch;
+use tokio::sync::{Semaphore, watch};
 use tokio_util::sync::CancellationToken;
 use tonic::service::Routes;
 use tonic::service::interceptor::{InterceptedService, InterceptorLayer};
@@ -116,6 +116,7 @@ impl Apis {
                 membership: Arc::clone(membership),
                 enrolment: Arc::clone(enrolment),
                 links: Arc::default(),
+                backups: Arc::new(Semaphore::new(limits::BACKUPS_AT_ONCE)),
             },
             join: JoinApi(Arc::clone(enrolment)),
             calls: Arc::clone(&sources.calls),

@@ -382,6 +382,21 @@ pub const OUTPUT_FILE: FailureReason =
 /// An output directory cannot be written.
 pub const OUTPUT_DIRECTORY: FailureReason =
     row("OUTPUT", Exit::Failed, "name a writable directory");
+/// A backup cannot be written.
+pub const BACKUP_NOT_WRITTEN: FailureReason = row(
+    "OUTPUT",
+    Exit::Failed,
+    "no backup was deleted; check that the directory is mounted, writable and has free space",
+);
+/// A file is no intact backup that this version reads. The message names the next step.
+pub const INVALID_BACKUP: FailureReason = row("INVALID_BACKUP", Exit::Usage, "");
+/// A recovery key cannot be read, or does not fit a backup.
+pub const RECOVERY_KEY: FailureReason = row(
+    "RECOVERY_KEY",
+    Exit::Usage,
+    "use the key that `router-hosts backup key` printed when the backup was made; without a key, a restore keeps all \
+     data, but not the access of clients",
+);
 /// A bug in this program.
 pub const INTERNAL: FailureReason = row("INTERNAL", Exit::Failed, REPORT);
 
@@ -510,6 +525,9 @@ pub(super) const OWN: &[FailureReason] = &[
     OUTPUT,
     OUTPUT_FILE,
     OUTPUT_DIRECTORY,
+    BACKUP_NOT_WRITTEN,
+    INVALID_BACKUP,
+    RECOVERY_KEY,
     INTERNAL,
     NO_NODE,
     NOTHING_TO_READ,

@@ -13,6 +13,23 @@ const FOLDER: &str = "/mnt/nas/home";
 
 #[tonic::async_trait]
 impl ClusterService for Service {
+    type BackupStream = futures::stream::Empty<Result<pb::BackupResponse, Status>>;
+
+    /// As a node of an earlier version.
+    async fn backup(
+        &self,
+        _: Request<pb::BackupRequest>,
+    ) -> Result<Response<Self::BackupStream>, Status> {
+        Err(Status::unimplemented(""))
+    }
+
+    async fn get_recovery_key(
+        &self,
+        _: Request<pb::GetRecoveryKeyRequest>,
+    ) -> Result<Response<pb::GetRecoveryKeyResponse>, Status> {
+        Err(Status::unimplemented(""))
+    }
+
     async fn status(
         &self,
         request: Request<pb::StatusRequest>,

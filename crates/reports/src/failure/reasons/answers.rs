@@ -339,6 +339,8 @@ pub(in crate::failure) const ANSWERED: &[FailureReason] = &[
     NODE_NOT_FOUND,
     CLIENT_NOT_FOUND,
     KEY_NOT_FOUND,
+    row("NO_AUTHORITY_KEY", Exit::Unavailable, "use a node that votes: `router-hosts cluster status` shows them"),
+    row("NO_RECOVERY_KEY", Exit::NotFound, "its backups need none: a restore keeps all data, and clients get invitations"),
     row("CANNOT_LEAD", Exit::Conflict, SEE_STATUS),
     row("NOT_TRANSFERRED", Exit::Failed, SEE_STATUS),
     row(

@@ -1,0 +1,45 @@
+//! Runs `backup`.
+
+mod create;
+mod file;
+mod retention;
+#[cfg(feature = "node")]
+mod schedule;
+
+pub(crate) use file::*;
+
+use super::with_client;
+use crate::args::backup::Backup;
+use crate::output::BackupKey;
+use client::command::ended;
+use client::flags::Global;
+use client::output::Output;
+use std::process::ExitCode;
+
+pub(super) fn run(command: Backup, global: &Global, is_read: bool) -> ExitCode {
+    match command {
+        Backup::Create(arguments) => with_client(global, is_read, async |client, output| {
+            let consistency = arguments.read.consistency.into();
+            let made = create::run(&arguments.path, arguments.keep, consistency, client, output);
+            output.report(&made.await?)
+        }),
+        Backup::Key => with_client(global, is_read, async |client, output| {
+            let recovery_key = client.recovery_key().await?;
+            output.report(&BackupKey { recovery_key })?;
+            output.note("keep this key outside the cluster, and apart from the backups");
+            Ok(())
+        }),
+        Backup::Verify {
+            file,
+            recovery_key_file,
+        } => {
+            let output = Output::new(global.format, global.notes());
+            ended(
+                &output,
+                verify(&file, recovery_key_file.as_deref(), &output),
+            )
+        }
+        #[cfg(feature = "node")]
+        Backup::Schedule(arguments) => schedule::run(&arguments, global),
+    }
+}

@@ -1,0 +1,262 @@
+//! Runs `backup create`: receives a backup into a temporary file, verifies it, and renames it.
+//!
+//! No directory is created: a missing one may be a share that is not mounted. A failure changes no other file.
+
+use super::file::{check, check_new_rows};
+use super::retention::{self, KEEP};
+use crate::output::BackupFile;
+use client::Client;
+use client::atomic_file::directory;
+use client::failure::{Failure, reasons};
+use client::output::{Output, to_stderr};
+use hosts::backup::{BACKUP_BYTES_MAX, FileName, InvalidBackup, Trailer};
+use proto::cluster::BackupResponse;
+use proto::convert::Consistency;
+use std::fs::{self, File, OpenOptions};
+use std::io::{self, Write as _};
+use std::ops::ControlFlow;
+use std::os::unix::fs::OpenOptionsExt as _;
+use std::path::{Path, PathBuf};
+
+pub(super) async fn run(
+    path: &Path,
+    keep: Option<u32>,
+    consistency: Consistency,
+    client: &mut Client,
+    output: &Output,
+) -> Result<BackupFile, Failure> {
+    // A link stays a link.
+    let target = if path.is_symlink() {
+        fs::canonicalize(path)
+    } else {
+        Ok(path.to_owned())
+    };
+    let target = target.map_err(|cause| unwritten(path, &cause))?;
+    let mut download = Download {
+        is_directory: is_directory(&target, keep.is_some())?,
+        target: &target,
+        plan: None,
+    };
+    let bar = output.receiving("receiving the backup");
+    let take = |message: BackupResponse| {
+        bar.inc(message.chunk.len() as u64);
+        download.take(&message)
+    };
+    client.backup(consistency, take).await?;
+    drop(bar);
+    let (name, plan) = download.plan.ok_or_else(|| malformed("it is empty"))?;
+    let (path, trailer, bytes) = match plan {
+        Plan::Write(unfinished) => unfinished.finish(output)?,
+        Plan::Exists(path, trailer, bytes) => {
+            output.note("this state has a backup already: nothing is written");
+            (path, trailer, bytes)
+        }
+    };
+    // A backup of one node may be outdated, and has no key: it replaces no other one.
+    if download.is_directory && consistency == Consistency::Linearizable {
+        retention::prune(&target, name, keep.unwrap_or(KEEP), output)?;
+    }
+    if trailer.accounts > 0 {
+        output.note("keep the file private: it has the password hashes of the accounts");
+    }
+    match (trailer.has_authority_key(), consistency) {
+        (true, _) => {}
+        // Also with --quiet.
+        (false, Consistency::Local) => to_stderr(
+            "warning: with --consistency local, the backup may be outdated, and lacks the key of the cluster's \
+             authority: after a restore, clients need invitations\n",
+        ),
+        (false, Consistency::Linearizable) => output.note(
+            "the cluster issues no certificates, so the backup has no key: after a restore, clients need invitations",
+        ),
+    }
+    Ok(BackupFile::new(&path, bytes, &trailer))
+}
+
+/// Whether `path` is a directory and not a file. A missing directory must not become a file.
+fn is_directory(path: &Path, must_be: bool) -> Result<bool, Failure> {
+    let name = path.display();
+    let is_file_name =
+        path.extension().is_some() && !path.as_os_str().as_encoded_bytes().ends_with(b"/");
+    let problem = match fs::metadata(path) {
+        Ok(found) if found.is_dir() => return Ok(true),
+        Ok(_) if must_be => format!("{name} is not a directory: name one, or omit --keep"),
+        Ok(found) if found.is_file() => return Ok(false),
+        Ok(_) => format!("{name} is neither a file nor a directory: name one of them"),
+        Err(cause) if cause.kind() != io::ErrorKind::NotFound => {
+            return Err(unwritten(path, &cause));
+        }
+        Err(_) if must_be => format!("the directory {name} does not exist: mount or create it"),
+        Err(_) if !is_file_name => format!(
+            "the directory {name} does not exist: mount or create it, or name a file with an extension, such as \
+             home.backup"
+        ),
+        Err(_) if directory(path).is_dir() => return Ok(false),
+        Err(_) => format!(
+            "the directory {} does not exist: mount or create it",
+            directory(path).display()
+        ),
+    };
+    Err(Failure::usage(problem))
+}
+
+/// A backup that is being received.
+struct Download<'a> {
+    target: &'a Path,
+    is_directory: bool,
+    /// The name that it has in a directory, and what becomes of it; `None` before the first message.
+    plan: Option<(FileName, Plan)>,
+}
+
+enum Plan {
+    Write(Unfinished),
+    /// The directory has this backup of the same state, with this size.
+    Exists(PathBuf, Trailer, u64),
+}
+
+impl Download<'_> {
+    fn take(&mut self, message: &BackupResponse) -> Result<ControlFlow<()>, Failure> {
+        if !message.file_name.is_empty() {
+            // This deletes the part that another node has sent.
+            self.plan = None;
+            self.plan = Some(self.begin(message)?);
+        }
+        match &mut self.plan {
+            Some((_, Plan::Write(unfinished))) => {
+                unfinished.append(&message.chunk).map(ControlFlow::Continue)
+            }
+            Some((_, Plan::Exists(..))) => Ok(ControlFlow::Break(())),
+            None => Err(malformed("it has no name")),
+        }
+    }
+
+    fn begin(&self, first: &BackupResponse) -> Result<(FileName, Plan), Failure> {
+        let mut name =
+            FileName::parse(&first.file_name).ok_or_else(|| malformed("its name is not valid"))?;
+        if !self.is_directory {
+            may_replace(self.target, name, first.has_authority_key)?;
+            return Ok((
+                name,
+                Plan::Write(Unfinished::create(self.target.to_owned())?),
+            ));
+        }
+        let path_of = |name: FileName| self.target.join(name.to_string());
+        let listed =
+            retention::list(self.target, name).map_err(|cause| unwritten(self.target, &cause))?;
+        for old in listed
+            .into_iter()
+            .filter(|old| old.revision() == name.revision())
+        {
+            // After a restore, an equal revision may have another content.
+            if let Ok((checked, bytes)) = check(&path_of(old))
+                && checked.trailer.digest == first.digest
+                && (checked.trailer.has_authority_key() || !first.has_authority_key)
+            {
+                return Ok((old, Plan::Exists(path_of(old), checked.trailer, bytes)));
+            }
+        }
+        while fs::symlink_metadata(path_of(name)).is_ok() {
+            name = name.following();
+        }
+        Ok((name, Plan::Write(Unfinished::create(path_of(name))?)))
+    }
+}
+
+/// Refuses to replace a file that has something that the new backup lacks.
+fn may_replace(path: &Path, new: FileName, has_authority_key: bool) -> Result<(), Failure> {
+    let what = match check(path).map(|(checked, _)| checked.trailer) {
+        Err(InvalidBackup::Io(cause)) if cause.kind() != io::ErrorKind::NotFound => {
+            return Err(unwritten(path, &cause));
+        }
+        Err(InvalidBackup::Io(_) | InvalidBackup::Damaged(_)) => return Ok(()),
+        Err(InvalidBackup::Foreign) => "is not a backup",
+        Err(InvalidBackup::Newer(_)) => "is a backup of a newer version",
+        Ok(old) if old.cluster_id != new.cluster_id() => "is a backup of another cluster",
+        Ok(old) if old.revision > new.revision() => "is a backup of a later revision",
+        Ok(old) if old.has_authority_key() && !has_authority_key => {
+            "has the authority's key, which the new backup lacks"
+        }
+        Ok(_) => return Ok(()),
+    };
+    let path = path.display();
+    Err(Failure::usage(format!(
+        "{path} exists and {what}: choose another name, or delete it first"
+    )))
+}
+
+/// A temporary file, which is deleted unless it is finished.
+struct Unfinished {
+    file: File,
+    temporary: PathBuf,
+    path: PathBuf,
+    bytes: u64,
+}
+
+impl Unfinished {
+    fn create(path: PathBuf) -> Result<Self, Failure> {
+        let temporary = retention::temporary(directory(&path))?;
+        let file = OpenOptions::new()
+            .write(true)
+            .create_new(true)
+            .mode(0o600)
+            .open(&temporary);
+        Ok(Self {
+            file: file.map_err(|cause| unwritten(&path, &cause))?,
+            temporary,
+            path,
+            bytes: 0,
+        })
+    }
+
+    fn append(&mut self, chunk: &[u8]) -> Result<(), Failure> {
+        self.bytes += chunk.len() as u64;
+        if self.bytes > BACKUP_BYTES_MAX {
+            return Err(malformed("it is too large"));
+        }
+        self.file
+            .write_all(chunk)
+            .map_err(|cause| unwritten(&self.path, &cause))
+    }
+
+    /// Flushes, verifies and renames the file. Returns its path, trailer and size.
+    fn finish(self, output: &Output) -> Result<(PathBuf, Trailer, u64), Failure> {
+        let failed = |cause: io::Error| unwritten(&self.path, &cause);
+        let _bar = output.waiting("verifying the backup");
+        self.file.sync_all().map_err(failed)?;
+        let (checked, bytes) = check(&self.temporary).map_err(|cause| {
+            let message = format!(
+                "the new backup for {} fails its check: {cause}",
+                self.path.display()
+            );
+            Failure::of(reasons::BACKUP_NOT_WRITTEN, message)
+        })?;
+        check_new_rows(&self.temporary, output)?;
+        fs::rename(&self.temporary, &self.path).map_err(failed)?;
+        match File::open(directory(&self.path)).and_then(|directory| directory.sync_all()) {
+            // Some network file systems cannot flush a directory.
+            Err(cause) if cause.kind() != io::ErrorKind::InvalidInput => Err(failed(cause)),
+            _ => Ok((self.path.clone(), checked.trailer, bytes)),
+        }
+    }
+}
+
+impl Drop for Unfinished {
+    fn drop(&mut self) {
+        // It is missing after its rename. Otherwise the first error matters more.
+        fs::remove_file(&self.temporary).ok();
+    }
+}
+
+fn unwritten(path: &Path, cause: &io::Error) -> Failure {
+    Failure::of(
+        reasons::BACKUP_NOT_WRITTEN,
+        format!("cannot write {}: {cause}", path.display()),
+    )
+}
+
+fn malformed(why: &str) -> Failure {
+    Failure::of(
+        reasons::MALFORMED_ANSWER,
+        format!("the node sent no valid backup: {why}"),
+    )
+}

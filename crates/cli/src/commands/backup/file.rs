@@ -1,0 +1,153 @@
+//! Reads backups and recovery keys, and runs `backup verify`.
+
+use crate::output::{BackupFile, BackupVerified};
+use client::failure::{Failure, reasons};
+use client::output::Output;
+use hosts::backup::{self, Checked, InvalidBackup};
+use identity::recovery_key::RecoveryKey;
+#[cfg(feature = "node")]
+use node::backup::{Backup, BackupError, BackupFault};
+use std::fs::{self, File};
+use std::io::Read as _;
+use std::path::Path;
+
+const VARIABLE: &str = "ROUTER_HOSTS_RECOVERY_KEY";
+
+/// Only the start of a longer file is searched for a key.
+const KEY_FILE_BYTES_MAX: u64 = 1 << 20;
+
+/// The recovery key in `file`, else that in the environment.
+pub(crate) fn recovery_key(file: Option<&Path>) -> Result<Option<RecoveryKey>, Failure> {
+    let Some(path) = file else {
+        let set = std::env::var_os(VARIABLE).filter(|text| !text.is_empty());
+        return set
+            .map(|text| parse_key(text.as_encoded_bytes(), VARIABLE))
+            .transpose();
+    };
+    let (name, mut bytes) = (path.display().to_string(), Vec::new());
+    let read =
+        File::open(path).and_then(|file| file.take(KEY_FILE_BYTES_MAX).read_to_end(&mut bytes));
+    read.map_err(|cause| match RecoveryKey::find(name.as_bytes()) {
+        // The message must not repeat the secret.
+        Ok(_) => Failure::usage(format!(
+            "--recovery-key-file takes a file: put the key into one, or into {VARIABLE}"
+        )),
+        Err(_) => Failure::of(
+            reasons::RECOVERY_KEY,
+            format!("cannot read {name}: {cause}"),
+        ),
+    })?;
+    parse_key(&bytes, &name).map(Some)
+}
+
+/// The recovery key in `bytes`; `source` names them in an error.
+pub(crate) fn parse_key(bytes: &[u8], source: &str) -> Result<RecoveryKey, Failure> {
+    RecoveryKey::find(bytes).map_err(|cause| {
+        Failure::of(
+            reasons::RECOVERY_KEY,
+            format!("cannot use {source}: {cause}"),
+        )
+    })
+}
+
+/// Loads a backup within the memory of this machine.
+#[cfg(feature = "node")]
+pub(crate) fn open(path: &Path, key: Option<&RecoveryKey>) -> Result<Backup, Failure> {
+    node::backup::open(path, key, memory_bytes()).map_err(|error| refused(&error))
+}
+
+#[cfg(feature = "node")]
+fn memory_bytes() -> Option<u64> {
+    node::memory_limit::memory_limit(None, Some(Path::new("/")))
+}
+
+#[cfg(feature = "node")]
+fn refused(error: &BackupError) -> Failure {
+    let row = match error.fault {
+        BackupFault::NoAuthority | BackupFault::WrongKey => reasons::RECOVERY_KEY,
+        _ => reasons::INVALID_BACKUP,
+    };
+    Failure::of(row, client::failure::chain(error))
+}
+
+/// Checks the hash of a backup. Also returns its size in bytes.
+pub(super) fn check(path: &Path) -> Result<(Checked, u64), InvalidBackup> {
+    let metadata = fs::metadata(path)?;
+    // Opening a pipe would wait for its writer.
+    if !metadata.is_file() {
+        return Err(InvalidBackup::Foreign);
+    }
+    Ok((backup::check(&mut File::open(path)?)?, metadata.len()))
+}
+
+/// Loads the rows of a new backup whose hash matches. A client may be older or smaller than its cluster, and must get
+/// its backup all the same.
+#[cfg(feature = "node")]
+pub(super) fn check_new_rows(path: &Path, output: &Output) -> Result<(), Failure> {
+    // A node may run on this machine, too.
+    let memory = memory_bytes().map(|bytes| bytes / 2);
+    match node::backup::open(path, None, memory) {
+        Ok(_) => Ok(()),
+        Err(BackupError {
+            fault: fault @ (BackupFault::Newer(_) | BackupFault::Memory(_)),
+            ..
+        }) => {
+            output.note(&format!(
+                "only the checksum of the backup is verified, because {fault}"
+            ));
+            Ok(())
+        }
+        Err(error) => Err(refused(&error)),
+    }
+}
+
+#[cfg(not(feature = "node"))]
+pub(super) fn check_new_rows(_: &Path, output: &Output) -> Result<(), Failure> {
+    output.note("only the checksum of the backup is verified, because this build has no node");
+    Ok(())
+}
+
+pub(super) fn verify(path: &Path, key_file: Option<&Path>, output: &Output) -> Result<(), Failure> {
+    let key = recovery_key(key_file)?;
+    let name = path.display();
+    let bar = output.waiting("verifying the backup");
+    let (
+        Checked {
+            trailer,
+            state_hash,
+            ..
+        },
+        bytes,
+    ) = check(path).map_err(|cause| {
+        Failure::of(
+            reasons::INVALID_BACKUP,
+            format!("cannot use {name}: {cause}"),
+        )
+    })?;
+    #[cfg(feature = "node")]
+    open(path, None)?;
+    drop(bar);
+    #[cfg(not(feature = "node"))]
+    check_new_rows(path, output)?;
+    let key_matches = key.map(|key| {
+        let parts = trailer
+            .authority
+            .as_ref()
+            .zip(trailer.cluster_id.parse().ok());
+        parts.is_some_and(|(sealed, cluster)| key.open(sealed, &state_hash, cluster).is_some())
+    });
+    output.report(&BackupVerified {
+        file: BackupFile::new(path, bytes, &trailer),
+        members: trailer.members.clone(),
+        key_matches,
+    })?;
+    let why = match (key_matches, trailer.has_authority_key()) {
+        (None | Some(true), _) => return Ok(()),
+        (_, true) => "it is that of another cluster or authority, or the file was altered",
+        (_, false) => "this backup was made without the key of the cluster's authority",
+    };
+    Err(Failure::of(
+        reasons::RECOVERY_KEY,
+        format!("the recovery key does not fit {name}: {why}"),
+    ))
+}

@@ -1,0 +1,86 @@
+//! The backups in a directory. Files with other names, and those of other clusters, are never touched.
+
+use client::failure::{Failure, reasons};
+use client::output::Output;
+use hosts::backup::FileName;
+use std::fs::{self, DirEntry};
+use std::io;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+/// Backups that stay, without `--keep`.
+pub(super) const KEEP: u32 = 14;
+
+/// The start of the name of a temporary file.
+const UNFINISHED: &str = ".router-hosts-backup.";
+
+/// After this time without a write, a temporary file is that of a command that was killed.
+const ABANDONED: Duration = Duration::from_secs(24 * 60 * 60);
+
+/// The backups of the same cluster as `like`, the newest first.
+pub(super) fn list(directory: &Path, like: FileName) -> io::Result<Vec<FileName>> {
+    let mut names = Vec::new();
+    for entry in fs::read_dir(directory)? {
+        let entry = entry?;
+        let name = entry.file_name().to_str().and_then(FileName::parse);
+        if let Some(name) = name.filter(|name| name.cluster_id() == like.cluster_id())
+            && entry.file_type()?.is_file()
+        {
+            names.push(name);
+        }
+    }
+    names.sort_unstable_by(|one, other| other.cmp(one));
+    Ok(names)
+}
+
+/// Deletes backups until `keep` are left with `newest`, which is verified. Those with a higher revision neither count
+/// nor are deleted: they are of a cluster that was restored from this one.
+pub(super) fn prune(
+    directory: &Path,
+    newest: FileName,
+    keep: u32,
+    output: &Output,
+) -> Result<(), Failure> {
+    let failed = |path: &Path, cause: io::Error| {
+        let message = format!(
+            "the backup {newest} is complete, but older ones stay: {}: {cause}",
+            path.display()
+        );
+        Failure::of(reasons::OUTPUT_DIRECTORY, message)
+    };
+    let listed = list(directory, newest).map_err(|cause| failed(directory, cause))?;
+    let older = listed
+        .into_iter()
+        .filter(|name| *name != newest && name.revision() <= newest.revision());
+    for name in older.skip(keep.saturating_sub(1) as usize) {
+        let path = directory.join(name.to_string());
+        match fs::remove_file(&path) {
+            Ok(()) => output.note(&format!("deleted {name}")),
+            // Another machine uses the same directory.
+            Err(cause) if cause.kind() == io::ErrorKind::NotFound => {}
+            Err(cause) => return Err(failed(&path, cause)),
+        }
+    }
+    Ok(())
+}
+
+/// A new name for a temporary file in `directory`. Abandoned ones are deleted: they may fill the disk.
+pub(super) fn temporary(directory: &Path) -> Result<PathBuf, Failure> {
+    let entries = fs::read_dir(directory).into_iter().flatten().flatten();
+    for entry in entries.filter(is_abandoned) {
+        if let Err(cause) = fs::remove_file(entry.path()) {
+            tracing::info!(%cause, path = %entry.path().display(), "an unfinished backup stays");
+        }
+    }
+    // Not the process id: several machines may write to a share.
+    let random = crate::commands::request_id(None)?;
+    Ok(directory.join(format!("{UNFINISHED}{random}.tmp")))
+}
+
+fn is_abandoned(entry: &DirEntry) -> bool {
+    let name = entry.file_name().to_string_lossy().into_owned();
+    let age = || entry.metadata().ok()?.modified().ok()?.elapsed().ok();
+    name.starts_with(UNFINISHED)
+        && name.ends_with(".tmp")
+        && age().is_some_and(|age| age > ABANDONED)
+}

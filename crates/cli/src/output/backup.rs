@@ -1,0 +1,184 @@
+//! Reports of `backup`.
+
+use super::{Page, Report};
+use client::failure::escaped;
+use client::output::table::{pairs, records};
+use hosts::backup::Trailer;
+use serde::Serialize;
+use std::path::Path;
+
+/// Report of `backup create`.
+#[derive(Serialize, Debug)]
+pub(crate) struct BackupFile {
+    path: String,
+    bytes: u64,
+    cluster_id: String,
+    revision: u64,
+    created_at: String,
+    hosts: u64,
+    snapshots: u64,
+    changes: u64,
+    pub(crate) has_authority_key: bool,
+}
+
+const FILE: [&str; 9] = [
+    "path",
+    "bytes",
+    "cluster_id",
+    "revision",
+    "created_at",
+    "hosts",
+    "snapshots",
+    "changes",
+    "has_authority_key",
+];
+
+impl BackupFile {
+    pub(crate) fn new(path: &Path, bytes: u64, trailer: &Trailer) -> Self {
+        Self {
+            path: path.display().to_string(),
+            bytes,
+            cluster_id: trailer.cluster_id.clone(),
+            revision: trailer.revision,
+            created_at: trailer.created_at().to_string(),
+            hosts: trailer.hosts,
+            snapshots: trailer.snapshots,
+            changes: trailer.changes,
+            has_authority_key: trailer.has_authority_key(),
+        }
+    }
+
+    fn rows(&self) -> Vec<(&'static str, String)> {
+        let key = if self.has_authority_key {
+            "encrypted"
+        } else {
+            "not included"
+        };
+        vec![
+            ("backup", self.path.clone()),
+            ("bytes", self.bytes.to_string()),
+            ("cluster", escaped(&self.cluster_id)),
+            ("revision", self.revision.to_string()),
+            ("created", self.created_at.clone()),
+            ("hosts", self.hosts.to_string()),
+            ("snapshots", self.snapshots.to_string()),
+            ("changes", self.changes.to_string()),
+            ("authority's key", key.to_owned()),
+        ]
+    }
+}
+
+impl Report for BackupFile {
+    fn done(&self) -> Option<String> {
+        Some(format!("the backup is {}", self.path))
+    }
+
+    fn table(&self, page: Page) -> String {
+        pairs(page, self.rows())
+    }
+
+    fn csv(&self) -> Vec<Vec<String>> {
+        records(&FILE, [self])
+    }
+}
+
+/// Report of `backup verify`.
+#[derive(Serialize, Debug)]
+pub(crate) struct BackupVerified {
+    #[serde(flatten)]
+    pub(crate) file: BackupFile,
+    pub(crate) members: Vec<String>,
+    /// `None` without a key.
+    pub(crate) key_matches: Option<bool>,
+}
+
+impl Report for BackupVerified {
+    fn table(&self, page: Page) -> String {
+        let key = match self.key_matches {
+            Some(true) => "fits",
+            Some(false) => "does not fit",
+            None => "not checked",
+        };
+        let mut rows = self.file.rows();
+        rows.push(("recovery key", key.to_owned()));
+        rows.push(("members", escaped(&self.members.join(", "))));
+        rows.push(("file", "intact".to_owned()));
+        pairs(page, rows)
+    }
+
+    fn csv(&self) -> Vec<Vec<String>> {
+        records(&[&FILE[..], &["members", "key_matches"]].concat(), [self])
+    }
+}
+
+/// Report of `backup key`.
+#[derive(Serialize)]
+pub(crate) struct BackupKey {
+    pub(crate) recovery_key: String,
+}
+
+impl Report for BackupKey {
+    fn table(&self, _: Page) -> String {
+        format!("{}\n", self.recovery_key)
+    }
+
+    fn csv(&self) -> Vec<Vec<String>> {
+        records(&["recovery_key"], [self])
+    }
+}
+
+/// Report of `backup schedule`.
+#[cfg(feature = "node")]
+#[derive(Serialize, Debug)]
+pub(crate) struct BackupScheduled {
+    /// The first backup.
+    #[serde(flatten)]
+    pub(crate) file: BackupFile,
+    /// The timer or the crontab; `None` if nothing is installed.
+    pub(crate) installed: Option<&'static str>,
+    pub(crate) crontab_line: String,
+}
+
+#[cfg(feature = "node")]
+impl Report for BackupScheduled {
+    fn table(&self, page: Page) -> String {
+        let schedule = match self.installed {
+            Some(path) => format!("{path} makes a backup every day"),
+            None => format!(
+                "for a daily backup, add this line with `crontab -e`:\n{}",
+                self.crontab_line
+            ),
+        };
+        format!("{}\n{schedule}\n", self.file.table(page))
+    }
+
+    fn csv(&self) -> Vec<Vec<String>> {
+        records(
+            &[&FILE[..], &["installed", "crontab_line"]].concat(),
+            [self],
+        )
+    }
+}
+
+/// Report of `backup schedule --off`.
+#[cfg(feature = "node")]
+#[derive(Serialize, Debug)]
+pub(crate) struct BackupUnscheduled {
+    /// Whether there was a schedule.
+    pub(crate) removed: bool,
+}
+
+#[cfg(feature = "node")]
+impl Report for BackupUnscheduled {
+    fn table(&self, _: Page) -> String {
+        match self.removed {
+            true => "the daily backup is removed; the files stay\n".to_owned(),
+            false => "no daily backup is installed; a line that you added to a crontab stays\n"
+                .to_owned(),
+        }
+    }
+
+    fn csv(&self) -> Vec<Vec<String>> {
+        records(&["removed"], [self])
+    }
+}
