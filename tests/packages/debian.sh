@@ -42,8 +42,27 @@ wait_for on router-hosts host get nas.lan
 on router-hosts host add --ip 10.9.0.8 --hostname tv.lan >/dev/null
 serves /etc/hosts tv.lan
 
+# The daily backup stays at an upgrade, and its command works.
+daily=/etc/systemd/system/router-hosts-backup
+mkdir "$root/mnt/my nas"
+on router-hosts backup schedule "/mnt/my nas" >/dev/null || fail "backup schedule"
+install_version 1.1.0 --reinstall
+[ -e "$root/run/timer" ] || fail "the timer does not run"
+rm "$root/mnt/my nas"/*.backup
+wait_for on sh -c "$(sed -n 's/^ExecStart=//p' "$root$daily.service")"
+cp "$root/mnt/my nas"/*.backup "$work/daily.backup" || fail "the unit made no backup"
+if command -v systemd-analyze >/dev/null; then
+    mkdir "$work/units"
+    cp "$root$daily.timer" "$work/units"
+    sed "s,^ExecStart=\",&$root," "$root$daily.service" >"$work/units/${daily##*/}.service"
+    # It only warns of a line that it ignores.
+    warnings=$(systemd-analyze verify "$work/units"/* 2>&1) || fail "$warnings"
+    ! echo "$warnings" | grep router-hosts-backup || fail "systemd ignores lines of the units"
+fi
+
 on apt-get remove -qy router-hosts >"$work/apt" 2>&1 || fail "$(cat "$work/apt")"
-is_gone /usr/bin/router-hosts /run/node
+is_gone /usr/bin/router-hosts /run/node /run/timer $daily.service $daily.timer
+cmp "$root/mnt/my nas"/*.backup "$work/daily.backup" || fail "the removal deleted the backup"
 [ -e "$root/var/lib/router-hosts/MEMBER" ] || fail "the removal deleted the data"
 install_version 1.1.0
 wait_for on router-hosts host get tv.lan
@@ -75,7 +94,9 @@ on router-hosts host add --ip 10.9.0.7 --hostname nas.lan >/dev/null
 serves /etc/hosts nas.lan
 ! on setpriv --reuid nobody env -u HOME router-hosts host list 2>"$work/errors" || fail "every user has access"
 grep -q "with sudo" "$work/errors" || fail "$(cat "$work/errors")"
+on router-hosts backup schedule "/mnt/my nas" >/dev/null || fail "backup schedule"
 on router-hosts cluster leave --yes >/dev/null || fail "cluster leave"
+is_gone /run/timer $daily.service $daily.timer
 is_gone /run/node /run/enabled /var/lib/router-hosts /etc/router-hosts/client /etc/.hosts.before-router-hosts \
     /etc/systemd/system/router-hosts.service /etc/systemd/system/router-hosts.service.d
 [ "$(cat "$root/etc/hosts")" = "127.0.0.1 localhost" ] || fail "/etc/hosts has: $(cat "$root/etc/hosts")"

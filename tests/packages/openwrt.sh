@@ -48,7 +48,11 @@ cat >"$root/bin/uci" <<'END'
 #!/bin/sh
 [ "$*" = "show dhcp" ] && echo "dhcp.guest.ignore_hosts_dir='1'"
 END
-chmod +x "$root/bin/pgrep" "$root/bin/ubus" "$root/etc/init.d/dnsmasq" "$root/bin/uci"
+cat >"$root/etc/init.d/cron" <<'END'
+#!/bin/sh
+echo "$1" >>/tmp/cron
+END
+chmod +x "$root/etc/init.d/cron" "$root/bin/pgrep" "$root/bin/ubus" "$root/etc/init.d/dnsmasq" "$root/bin/uci"
 # An upgrade starts no service that is disabled.
 cat >"$root/lib/functions.sh" <<'END'
 default_postinst() {
@@ -99,6 +103,17 @@ wait_for test -s "$root/tmp/signals"
 ! grep INFO "$root/tmp/errors" || fail "procd logs these lines as errors"
 first=$(cat "$root/tmp/node")
 
+# The daily backup is one line among those of the user, also after a second command.
+crontab=$root/etc/crontabs/root
+mkdir -p "$root/etc/crontabs" "$root/mnt/it's 50%"
+echo "0 4 * * * reboot" >"$crontab"
+for _ in 1 2; do on router-hosts backup schedule "/mnt/it's 50%" >/dev/null 2>"$work/notes" || fail "$(cat "$work/notes")"; done
+[ "$(grep -c . "$crontab")" = 2 ] || fail "the crontab has: $(cat "$crontab")"
+grep -q restart "$root/tmp/cron" || fail "cron was not started"
+rm "$root/mnt/it's 50%"/*.backup
+on sh -c "logger() { cat; }; $(sed -n '2s/^\([^ ]* \)\{5\}//p' "$crontab")"
+cp "$root/mnt/it's 50%"/*.backup "$work/daily.backup" || fail "the line in the crontab made no backup"
+
 # The configuration of version 0.1.
 cp "$config" "$work/config"
 sed -i 's/^command = .*/command = "killall -HUP dnsmasq"/' "$config"
@@ -134,7 +149,9 @@ install_version 1.1.0
 wait_for on router-hosts host get nas.lan
 [ "$(stat -c %a "$root/etc/router-hosts/data")" = 700 ] || fail "other users can read the data"
 
+grep -q "backup create" "$crontab" || fail "an upgrade removed the daily backup"
 on /tmp/control/prerm remove
+[ "$(cat "$crontab")" = "0 4 * * * reboot" ] || fail "after the removal, the crontab has: $(cat "$crontab")"
 is_gone /tmp/node /etc/rc.d/S95router-hosts /etc/rc.d/K10router-hosts
 [ -e "$root/etc/router-hosts/data/MEMBER" ] || fail "the removal deleted the data"
 

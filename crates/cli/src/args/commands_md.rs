@@ -42,6 +42,9 @@ const NOT_RUN: &[(&str, &str)] = &[
     ("router-hosts cluster rejoin", SETS_UP),
     ("router-hosts cluster recover", SETS_UP),
     ("router-hosts cluster leave", SETS_UP),
+    ("router-hosts backup create", BACKS_UP),
+    ("router-hosts backup verify", BACKS_UP),
+    ("router-hosts backup schedule", "it changes services; tests/packages runs it"),
     ("router-hosts alarm", "it needs a node with an alarm hook"),
     ("router-hosts dns connect", CONNECTS),
     (
@@ -55,6 +58,7 @@ const NOT_RUN: &[(&str, &str)] = &[
 ];
 
 const SETS_UP: &str = "tests/cluster/joining.rs sets up machines";
+const BACKS_UP: &str = "it needs a share or a saved key; tests/cluster/backup.rs runs it";
 const CONNECTS: &str = "it changes services; tests/cluster/dns_connect.rs runs it";
 const DEV_DNS: &str = "it needs a cluster of its own; tests/cluster/dev_dns.rs runs it";
 const NEEDS_TWO: &str = "it needs two nodes; tests/cluster/two_boxes.rs has them";

@@ -36,7 +36,10 @@ impl ClusterApi {
     ) -> Result<Response<AnswerStream<BackupResponse>>, Status> {
         let by = caller(&request, Permission::Manage)?;
         let (metadata, _, BackupRequest { local }) = request.into_parts();
-        let consistency = match local { true => Consistency::Local, false => Consistency::Linearizable };
+        let consistency = match local {
+            true => Consistency::Local,
+            false => Consistency::Linearizable,
+        };
         let deadline = metadata::deadline(&metadata, limits::CALL_TIME);
         let turn = Arc::clone(&self.backups).acquire_owned();
         let Ok(Ok(turn)) = timeout_at(deadline, turn).await else {
