@@ -1,7 +1,7 @@
 // History: undo with its preview, snapshots and edit sessions.
 
 import assert from 'node:assert/strict';
-import { button, field, scenario, sees, signIn } from './browser.js';
+import { button, field, link, scenario, sees, signIn } from './browser.js';
 import { addHost, api, cli, hostsNamed } from './cluster.js';
 
 scenario('an undo shows what it would do, and leaves later changes alone', async ({ page }) => {
@@ -36,4 +36,13 @@ scenario('a snapshot is compared and rolled back, and an edit session is ended',
   await button(page, 'Roll back').click();
   await sees(page, 'No difference.');
   assert.deepEqual(await hostsNamed('later.undo.lan'), []);
+});
+
+scenario('an admin downloads a backup that the command line verifies', async ({ page }) => {
+  const { revision } = await api('POST', '/snapshots', { name: 'in the backup' });
+  await signIn(page, 'history');
+  const [download] = await Promise.all([page.waitForEvent('download'), link(page, 'Download a backup').click()]);
+  const verified = await cli('backup', 'verify', await download.path());
+  assert(verified.revision >= revision && verified.snapshots > 0);
+  assert(download.suggestedFilename().startsWith(`router-hosts-${verified.cluster_id}-${verified.revision}-`));
 });
