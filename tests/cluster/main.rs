@@ -13,6 +13,7 @@
 )]
 
 mod assertion;
+mod backup;
 mod certificates;
 mod chaos;
 mod copies;

@@ -9,6 +9,7 @@
     reason = "a target reports a failure by a panic"
 )]
 
+pub mod backup;
 pub mod block;
 pub mod certificate;
 pub mod checks;
@@ -52,6 +53,7 @@ pub struct Target {
 
 /// All targets.
 pub const TARGETS: &[Target] = &[
+    target("backup", backup::run),
     target("block", block::run),
     target("certificate", certificate::run),
     target("checks", checks::run),

@@ -44,7 +44,10 @@ const NOT_RUN: &[(&str, &str)] = &[
     ("router-hosts cluster leave", SETS_UP),
     ("router-hosts backup create", BACKS_UP),
     ("router-hosts backup verify", BACKS_UP),
-    ("router-hosts backup schedule", "it changes services; tests/packages runs it"),
+    (
+        "router-hosts backup schedule",
+        "it changes services; tests/packages runs it",
+    ),
     ("router-hosts alarm", "it needs a node with an alarm hook"),
     ("router-hosts dns connect", CONNECTS),
     (

@@ -46,3 +46,17 @@ fn an_older_node_fails_the_commands_for_leases_and_gives_no_hints() {
         assert!(is_plain && seen.contains(end), "{seen}");
     }
 }
+
+#[test]
+fn a_backup_is_requested_from_each_older_node_and_then_the_cause_is_named() {
+    let Setup { place, node } = Setup::new();
+    let (next, file) = (place.node(), place.path("a.backup"));
+    for words in [&["create", file.to_str().unwrap()][..], &["key"]] {
+        let words = [&["backup", "-f", "json"], words].concat();
+        let refused = place.run(&[&node.address, &next.address], &words);
+        refused.refused(1, "OLD_VERSION");
+        let message = refused.error()["message"].to_string();
+        assert_eq!(message.matches("earlier version").count(), 2, "{message}");
+    }
+    assert!(!file.exists());
+}

@@ -1,0 +1,189 @@
+//! Backups in a directory: retention, a missing or full one, and the line for a crontab.
+
+use std::collections::BTreeSet;
+use std::fs::{self, File};
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::time::SystemTime;
+
+use hosts::backup::Trailer;
+
+use super::files::{joined, parts};
+use super::{LIMIT, create, one_node, verify};
+use crate::joining::directory;
+use crate::support::{ClusterPermit, CommandOutput, in_mount_namespace, output_within};
+
+fn files(directory: &Path) -> BTreeSet<PathBuf> {
+    let entries = fs::read_dir(directory).unwrap();
+    entries.map(|entry| entry.unwrap().path()).collect()
+}
+
+fn path_of(made: &CommandOutput) -> PathBuf {
+    made.json()["path"].as_str().unwrap().into()
+}
+
+#[test]
+fn a_directory_keeps_the_newest_states_of_its_cluster_and_all_other_files() {
+    let _permit = ClusterPermit::take();
+    let home = directory();
+    let machine = one_node(&home);
+    let cli = machine.client();
+    let nas = home.path().join(r#"it's 50% "my" \$HOME; nas"#);
+
+    // The share is not mounted.
+    for (path, more) in [
+        (nas.clone(), &[][..]),
+        (nas.join("a.backup"), &[]),
+        (home.path().join("nas.d/"), &[]),
+        (home.path().join("nas.d"), &["--keep", "2"]),
+    ] {
+        let refused = create(&cli, &path, more).refused(2, "INVALID_ARGUMENT");
+        assert!(
+            refused.message.contains("mount or create it"),
+            "{refused:?}"
+        );
+    }
+    assert_eq!(files(home.path()), [home.path().join("attic")].into());
+
+    fs::create_dir(&nas).unwrap();
+    let keep = |count| path_of(&create(&cli, &nas, &["--keep", count]));
+    let local = path_of(&create(&cli, &nas, &["--consistency", "local"]));
+    let first = keep("9");
+    assert_ne!(
+        first, local,
+        "a backup without the key does not stand for one with it"
+    );
+    assert_eq!(keep("9"), first);
+    assert_eq!(files(&nas), [local, first.clone()].into());
+
+    // The same revision with another content, as after a restore; then a damaged file.
+    let (snapshot, trailer) = parts(&fs::read(&first).unwrap());
+    let (cluster, digest) = (trailer.cluster_id.clone(), "0".repeat(64));
+    fs::write(&first, joined(&snapshot, &Trailer { digest, ..trailer })).unwrap();
+    let second = keep("9");
+    fs::write(&second, &fs::read(&second).unwrap()[..100]).unwrap();
+    let third = keep("9");
+    verify(&third, None).json();
+    assert_eq!(files(&nas).len(), 4);
+
+    let others = [
+        "notes.txt".to_owned(),
+        ".router-hosts-backup.running.tmp".to_owned(),
+        "router-hosts-01ARYZ6S41TSV4RRFFQ69G5FAV-1-20200101T000000Z.backup".to_owned(),
+        format!("router-hosts-{cluster}-1-20200101T000000Z (copy).backup"),
+        // Of a cluster that was restored from this one.
+        format!("router-hosts-{cluster}-1798000000000-20200101T000000Z.backup"),
+    ];
+    let others = others.map(|name| nas.join(name));
+    // A wrong clock does not protect an old revision.
+    let future = nas.join(format!("router-hosts-{cluster}-1-20990101T000000Z.backup"));
+    for path in others.iter().chain([&future]) {
+        fs::write(path, "text").unwrap();
+    }
+    let abandoned = File::create(nas.join(".router-hosts-backup.killed.tmp")).unwrap();
+    abandoned.set_modified(SystemTime::UNIX_EPOCH).unwrap();
+    cli.add("tv.lan", "10.0.0.8");
+    let newest = keep("2");
+    let with_others = |own: &[&PathBuf]| -> BTreeSet<_> {
+        others.iter().chain(own.iter().copied()).cloned().collect()
+    };
+    assert_eq!(files(&nas), with_others(&[&third, &newest]));
+    cli.add("pc.lan", "10.0.0.9");
+    let local = path_of(&create(
+        &cli,
+        &nas,
+        &["--consistency", "local", "--keep", "1"],
+    ));
+    assert_eq!(files(&nas), with_others(&[&third, &newest, &local]));
+
+    // A file is replaced only by a later backup of its cluster.
+    create(&cli, &newest, &[]).json();
+    let refused = create(&cli, &others[0], &[]).refused(2, "INVALID_ARGUMENT");
+    assert!(refused.message.contains("is not a backup"), "{refused:?}");
+    let (snapshot, trailer) = parts(&fs::read(&third).unwrap());
+    let cluster_id = "01ARYZ6S41TSV4RRFFQ69G5FAV".to_owned();
+    fs::write(
+        &others[2],
+        joined(
+            &snapshot,
+            &Trailer {
+                cluster_id,
+                ..trailer
+            },
+        ),
+    )
+    .unwrap();
+    let refused = create(&cli, &others[2], &[]).refused(2, "INVALID_ARGUMENT");
+    assert!(refused.message.contains("another cluster"), "{refused:?}");
+
+    let schedule = |directory: &Path, more: &[&str]| {
+        let words = [
+            "backup",
+            "schedule",
+            directory.to_str().unwrap(),
+            "--no-service",
+        ];
+        cli.run(&[&words[..], more].concat())
+    };
+    assert_eq!(schedule(&nas, &["--off"]).status, 2);
+    schedule(&home.path().join("missing"), &[]).refused(2, "INVALID_ARGUMENT");
+    let two_lines = home.path().join("two\nlines");
+    fs::create_dir(&two_lines).unwrap();
+    schedule(&two_lines, &[]).refused(2, "INVALID_ARGUMENT");
+    let scheduled = schedule(&nas, &["--keep", "1"]);
+    assert!(scheduled.stderr.contains("backup key"), "{scheduled:?}");
+    assert_eq!(files(&nas), with_others(&[&path_of(&scheduled)]));
+    let line = scheduled.json()["crontab_line"]
+        .as_str()
+        .unwrap()
+        .to_owned();
+    let command = line.splitn(6, ' ').last().unwrap();
+    // The cron of busybox passes it to the shell as it is; others end it at a `%` without a backslash.
+    assert!(!command.replace(r"\%", "").contains('%'), "{command}");
+    for (number, command) in [command.to_owned(), command.replace(r"\%", "%")]
+        .iter()
+        .enumerate()
+    {
+        let revision = cli.add(&format!("h{number}.lan"), "10.0.1.1");
+        let mut shell = Command::new("sh");
+        shell
+            .env_clear()
+            .arg("-c")
+            .arg(format!("logger() {{ /bin/cat; }}\n{command}"));
+        let ran = CommandOutput::of(output_within(&mut shell, LIMIT));
+        assert_eq!((ran.stdout.as_str(), ran.stderr.as_str()), ("", ""));
+        let own: Vec<_> = files(&nas)
+            .into_iter()
+            .filter(|path| !others.contains(path))
+            .collect();
+        assert_eq!(own.len(), 1, "{own:?}");
+        assert_eq!(verify(&own[0], None).json()["revision"], revision);
+    }
+}
+
+#[test]
+fn a_full_disk_costs_no_backup() {
+    in_mount_namespace("backup::directory::a_full_disk_costs_no_backup", |disk| {
+        let mut mount = Command::new("mount");
+        mount
+            .args(["-t", "tmpfs", "-o", "size=256k", "backups"])
+            .arg(disk);
+        assert!(mount.status().unwrap().success());
+        let home = directory();
+        let machine = one_node(&home);
+        let cli = machine.client();
+        let old = path_of(&create(&cli, disk, &[]));
+        let (filler, content) = (disk.join("filler"), fs::read(&old).unwrap());
+        fs::write(&filler, vec![1; 1 << 20]).unwrap_err();
+        cli.add("tv.lan", "10.0.0.8");
+        for (path, more) in [(disk, &["--keep", "1"][..]), (old.as_path(), &[])] {
+            let refused = create(&cli, path, more).refused(1, "OUTPUT");
+            assert!(refused.message.contains("No space left"), "{refused:?}");
+            assert_eq!(files(disk), [old.clone(), filler.clone()].into());
+            assert_eq!(fs::read(&old).unwrap(), content);
+        }
+        fs::remove_file(&filler).unwrap();
+        let new = path_of(&create(&cli, disk, &["--keep", "1"]));
+        assert_eq!(files(disk), [new].into());
+    });
+}

@@ -1,0 +1,182 @@
+//! Damaged, altered, foreign and newer backups, and recovery keys as people save them.
+
+use std::fs;
+use std::io::Cursor;
+
+use hosts::Timestamp;
+use hosts::backup::{Encoder, MAGIC, Trailer, check};
+use identity::issue::Authority;
+use identity::recovery_key::RecoveryKey;
+use identity::uri_name::ClusterId;
+use node::backup::{BackupFault, open};
+use serde_json::Value;
+
+use super::{LIMIT, create, one_node, verify};
+use crate::joining::directory;
+use crate::support::{ClusterPermit, CommandOutput, binary, output_within};
+
+/// The snapshot and the trailer of a backup.
+pub(super) fn parts(backup: &[u8]) -> (Vec<u8>, Trailer) {
+    let checked = check(&mut Cursor::new(backup)).unwrap();
+    let end = usize::try_from(checked.snapshot.end).unwrap();
+    (backup[MAGIC.len()..end].to_vec(), checked.trailer)
+}
+
+/// A backup with a matching hash.
+pub(super) fn joined(snapshot: &[u8], trailer: &Trailer) -> Vec<u8> {
+    let mut encoder = Encoder::after_magic();
+    encoder.add(snapshot);
+    [MAGIC.as_slice(), snapshot, &encoder.end(trailer)].concat()
+}
+
+/// The snapshot with a head of this record format, and the matching CRC32C.
+fn with_format(snapshot: &[u8], format: u8) -> Vec<u8> {
+    let mut changed = snapshot.to_vec();
+    // After the magic: length, checksum, kind, and the tag of the first field.
+    assert_eq!(changed[16..18], [1, 8]);
+    changed[18] = format;
+    let len = u32::from_le_bytes(changed[8..12].try_into().unwrap()) as usize;
+    let crc = changed[16..16 + len].iter().fold(!0_u32, |crc, byte| {
+        (0..8).fold(crc ^ u32::from(*byte), |crc, _| {
+            (crc >> 1) ^ (0x82f6_3b78 * (crc & 1))
+        })
+    });
+    changed[12..16].copy_from_slice(&(!crc).to_le_bytes());
+    changed
+}
+
+#[test]
+fn a_backup_that_is_not_intact_or_a_wrong_key_is_refused_with_the_cause() {
+    let _permit = ClusterPermit::take();
+    let home = directory();
+    let machine = one_node(&home);
+    let cli = machine.client();
+    let [path, other, key_file] =
+        ["a.backup", "b.backup", "key"].map(|name| home.path().join(name));
+    assert_eq!(create(&cli, &path, &[]).json()["has_authority_key"], true);
+    let printed = cli.run(&["backup", "key"]);
+    let text = printed.json()["recovery_key"].as_str().unwrap().to_owned();
+    let key = RecoveryKey::find(text.as_bytes()).unwrap();
+    let good = fs::read(&path).unwrap();
+
+    // The certificate of the authority is only in the encrypted part.
+    let backup = open(&path, Some(&key), None).unwrap();
+    assert_eq!(backup.state.projection.authorities().count(), 0);
+    let ca = fs::read_to_string(home.path().join("attic/data/pki/ca.pem")).unwrap();
+    assert_eq!(backup.authority.unwrap().ca_pem(), ca);
+    let small = open(&path, None, Some(1)).unwrap_err();
+    assert!(matches!(small.fault, BackupFault::Memory(_)), "{small:?}");
+
+    for at in 0..good.len() {
+        let mut flipped = good.clone();
+        flipped[at] ^= 1 << (at % 8);
+        assert!(check(&mut Cursor::new(flipped)).is_err(), "{at}");
+        assert!(check(&mut Cursor::new(&good[..at])).is_err(), "{at}");
+    }
+    let (snapshot, trailer) = parts(&good);
+    let flipped = |bytes: &[u8]| {
+        let mut bytes = bytes.to_vec();
+        bytes[60] ^= 4;
+        bytes
+    };
+    let more_hosts = Trailer {
+        hosts: 2,
+        ..trailer.clone()
+    };
+    let export = cli.run(&["host", "export", "--to", "json"]).stdout;
+    for (bytes, cause) in [
+        (Vec::new(), "its end is missing"),
+        (good[..good.len() - 100].to_vec(), "its end is missing"),
+        ([&good[..], b"\n"].concat(), "damaged or incomplete"),
+        (flipped(&good), "its checksum does not match"),
+        (
+            joined(&flipped(&snapshot), &trailer),
+            "its content was altered",
+        ),
+        (joined(&snapshot, &more_hosts), "does not match its content"),
+        (export.into_bytes(), "it is not a backup"),
+        (
+            [b"RHBACKUP2\n", &good[10..]].concat(),
+            "file format 2 of a newer version",
+        ),
+        (
+            joined(&with_format(&snapshot, 100), &trailer),
+            "record format 100 of a newer version",
+        ),
+    ] {
+        fs::write(&other, bytes).unwrap();
+        let refused = verify(&other, None).refused(2, "INVALID_BACKUP");
+        assert!(refused.message.contains(cause), "{cause}: {refused:?}");
+        assert!(refused.message.contains("b.backup"), "{refused:?}");
+    }
+    verify(home.path(), None).refused(2, "INVALID_BACKUP");
+
+    let (start, end) = text.split_at(20);
+    let utf16 = format!("\u{feff}{text}\r\n");
+    for bytes in [
+        printed.stdout.clone().into_bytes(),
+        format!(
+            "\u{feff}My key begins with rhk1-:\r\n\r\n {} \r\nof attic",
+            text.to_uppercase()
+        )
+        .into_bytes(),
+        format!("{start} \n{end}").into_bytes(),
+        utf16.encode_utf16().flat_map(u16::to_le_bytes).collect(),
+        utf16.encode_utf16().flat_map(u16::to_be_bytes).collect(),
+    ] {
+        fs::write(&key_file, bytes).unwrap();
+        assert_eq!(verify(&path, Some(&key_file)).json()["key_matches"], true);
+    }
+    let mut command = binary(["backup", "verify", "-f", "json"]);
+    command.arg(&path).env("ROUTER_HOSTS_RECOVERY_KEY", &text);
+    let verified = CommandOutput::of(output_within(&mut command, LIMIT));
+    assert_eq!(verified.json()["key_matches"], true);
+    let typed = verify(&path, Some(text.as_ref()));
+    assert!(!typed.refused(2, "INVALID_ARGUMENT").message.contains(end));
+
+    // Another trust table with all checksums, and the encrypted authority of the first backup.
+    cli.run(&["cluster", "invite", "--role", "admin", "eve"])
+        .json();
+    assert_eq!(cli.run(&["backup", "key"]).stdout, printed.stdout);
+    fs::remove_file(&other).unwrap();
+    create(&cli, &other, &[]).json();
+    let (edited, summary) = parts(&fs::read(&other).unwrap());
+    let summary = Trailer {
+        authority: trailer.authority,
+        ..summary
+    };
+    fs::write(&other, joined(&edited, &summary)).unwrap();
+    verify(&other, None).json();
+    let forged = verify(&other, Some(&key_file));
+    assert!(
+        forged
+            .refused(2, "RECOVERY_KEY")
+            .message
+            .contains("altered")
+    );
+    assert_eq!(
+        serde_json::from_str::<Value>(&forged.stdout).unwrap()["key_matches"],
+        false
+    );
+    let forged = open(&other, Some(&key), None).unwrap_err();
+    assert!(matches!(forged.fault, BackupFault::WrongKey), "{forged:?}");
+
+    let foreign = Authority::new(ClusterId::from_u128(1), Timestamp::from_millis(1 << 40));
+    let wrong = if end.starts_with('2') { '3' } else { '2' };
+    for (text, cause) in [
+        (
+            RecoveryKey::of(&foreign.unwrap()).to_string(),
+            "another cluster",
+        ),
+        (
+            format!("{start}{wrong}{}", &end[1..]),
+            "wrong or missing character",
+        ),
+        (start.to_owned(), "wrong or missing character"),
+        (String::new(), "no recovery key"),
+    ] {
+        fs::write(&key_file, text).unwrap();
+        let refused = verify(&path, Some(&key_file)).refused(2, "RECOVERY_KEY");
+        assert!(refused.message.contains(cause), "{cause}: {refused:?}");
+    }
+}
