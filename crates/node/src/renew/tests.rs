@@ -8,7 +8,7 @@ use raft_store::disk::memory::MemoryDisk;
 use raft_store::log::Entry;
 use raft_store::log_id::{LogId, Vote};
 use raft_store::raft::{EncodedProposal, RaftPayload};
-use raft_store::record::{encode_payload, split_change};
+use raft_store::record::{Proposal, encode_payload, split_change};
 use raft_store::state::MemoryStates;
 use raft_store::{Store, StoreOptions};
 use std::collections::{BTreeMap, BTreeSet};
@@ -116,8 +116,8 @@ fn addition(number: u8) -> Change {
 }
 
 fn add(number: u8) -> RaftPayload {
-    let proposals = EncodedProposal::of_change(TERM, 0, &addition(number));
-    RaftPayload::Normal(proposals.unwrap().remove(0))
+    let (term, change) = (TERM, addition(number));
+    RaftPayload::Normal(EncodedProposal::new(&Proposal::Change { term, change }))
 }
 
 fn names(logged: &Logged) -> Vec<String> {
