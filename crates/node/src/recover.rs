@@ -6,7 +6,7 @@ mod loss;
 
 pub use loss::{Loss, Refusal};
 
-use crate::certificates::Certificates;
+use crate::certificates::{AuthorityKeys, Certificates, signing_certificate};
 use crate::config::{Config, InitialMember, MemberFile, Stage};
 use crate::data_dir::{read_lineage, refuse_missing_log, refuse_removed};
 use crate::formation::FormationError;
@@ -180,7 +180,10 @@ async fn survey(config: &Config, seams: &Seams, logged: &Logged) -> Result<Surve
         Some(in_folder(config, seams, id, VoteFolder::poll).await)
     };
     let (answers, vote_file) = tokio::join!(join_all(answers), file);
+    let keys = AuthorityKeys::new(&config.data_dir, cluster);
+    let signing = signing_certificate(&logged.projection);
     Ok(Survey {
+        lacks_key: signing.is_some_and(|signing| !matches!(keys.read(&signing), Ok(Some(_)))),
         own: node,
         name: config.name.clone(),
         answers: answers.into_iter().flatten().collect(),

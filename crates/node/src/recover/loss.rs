@@ -18,6 +18,8 @@ pub(super) struct Survey {
     pub(super) answers: BTreeMap<u64, PeerStatus>,
     /// Whether one refuses this node as removed or revoked.
     pub(super) is_excluded: bool,
+    /// Whether this node lacks the key of the authority that signs.
+    pub(super) lacks_key: bool,
     /// The file of the third vote, or why it cannot be read; `None` without a third vote.
     pub(super) vote_file: Option<Result<VoteFile, String>>,
 }
@@ -72,6 +74,7 @@ pub struct Loss {
     silent: Vec<String>,
     /// Learners that answer, and have a newer log.
     newer: Vec<String>,
+    lacks_key: bool,
     vote_file: Option<Result<VoteFile, String>>,
     hosts: usize,
     revision: Revision,
@@ -121,6 +124,7 @@ impl Survey {
             is_complete: is_complete(&logged.membership, own),
             silent: names(&|id| !self.takes_part(id)),
             newer: names(&|id| end(id).is_some()),
+            lacks_key: self.lacks_key,
             vote_file: self.vote_file.clone(),
             hosts: logged.projection.len(),
             revision: logged.projection.revision(),
@@ -191,6 +195,13 @@ impl fmt::Display for Loss {
             write!(
                 out,
                 " {learner} has a newer log, but no vote: export its hosts first, with `--consistency local`."
+            )?;
+        }
+        if self.lacks_key {
+            write!(
+                out,
+                " {name} lacks the key of the cluster's authority, so it could admit no node or client and renew no \
+                 certificate: use another voter, or run `backup create --consistency local` and restore that."
             )?;
         }
         let effect = match self.removed.len() {

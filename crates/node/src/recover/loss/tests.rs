@@ -47,6 +47,7 @@ fn survey(answers: &[(u64, Option<u64>, u64)]) -> Survey {
         name: "n1".into(),
         answers: answers.collect(),
         is_excluded: false,
+        lacks_key: false,
         vote_file: None,
     }
 }
@@ -135,4 +136,13 @@ fn the_vote_file_tells_whether_the_other_node_has_continued() {
         let text = text(survey, &logged(&[&[1, 2, FILE]], &[]));
         assert!(text.contains(expected), "{text}");
     }
+}
+
+#[test]
+fn a_voter_without_the_key_of_the_authority_is_warned() {
+    let survey = Survey {
+        lacks_key: true,
+        ..survey(&[])
+    };
+    assert!(text(survey, &logged(&[&[1, 2, 3]], &[])).contains("n1 lacks the key"));
 }
