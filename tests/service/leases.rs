@@ -129,6 +129,12 @@ async fn share(cluster: &Cluster, from: u64, to: u64, list: Option<LeaseList>) -
     answer.map(drop).map_err(|status| status.code())
 }
 
+/// A line of /proc/net/route for a network of 256 addresses.
+fn route(device: &str, network: [u8; 4]) -> String {
+    let [network, mask] = [network, [255, 255, 255, 0]].map(u32::from_ne_bytes);
+    format!("{device}\t{network:08X}\t00000000\t0001\t0\t0\t0\t{mask:08X}\t0\t0\t0\n")
+}
+
 const PHONE: &str = "10.0.0.1 phone.n1.lan phone.lan";
 const TABLET: &str = "10.0.0.2 tablet.n1.lan tablet.lan";
 
@@ -381,6 +387,14 @@ async fn a_node_takes_part_as_far_as_its_configuration_says() {
     until(async || !named(&cluster, 2, "phone").await.leases.is_empty()).await;
     let phone = &named(&cluster, 2, "phone").await.leases[0];
     assert!(!phone.used && phone.note.contains("site"), "{phone:?}");
+
+    // It loses the table again, which n1 learns from its next call.
+    until(async || !named(&cluster, 1, "tv").await.leases.is_empty()).await;
+    cluster.stop(2).await.unwrap();
+    cluster.adjust(2, |config| config.leases = None);
+    cluster.start(2);
+    write(&cluster, 1, &line("phone", 1));
+    until(async || named(&cluster, 1, "tv").await.leases.is_empty()).await;
     cluster.end().await;
 }
 
@@ -410,6 +424,8 @@ async fn invalid_and_forbidden_names_are_skipped_in_files_and_in_lists() {
         name: name.into(),
         address: Ipv4Addr::new(10, 0, 0, number).into(),
         source: "dnsmasq".into(),
+        left_ms: Some(u64::MAX),
+        age_ms: u64::MAX,
         ..Default::default()
     };
     let list = LeaseList {
@@ -422,14 +438,17 @@ async fn invalid_and_forbidden_names_are_skipped_in_files_and_in_lists() {
         leases: names.zip(numbers).map(lease).collect(),
         ..Default::default()
     };
-    let invalid = LeaseList {
-        domain: "lan\n10.0.0.6 bank.com".into(),
-        ..list.clone()
-    };
-    assert_eq!(
-        share(&cluster, 1, 2, Some(invalid)).await,
-        Err(Code::InvalidArgument)
-    );
+    let changes: [fn(&mut LeaseList); 3] = [
+        |list| list.domain = "lan\n10.0.0.6 bank.com".into(),
+        |list| list.site = "a b".into(),
+        |list| list.leases.resize(1025, SharedLease::default()),
+    ];
+    for change in changes {
+        let mut invalid = list.clone();
+        change(&mut invalid);
+        let answer = share(&cluster, 1, 2, Some(invalid)).await;
+        assert_eq!(answer, Err(Code::InvalidArgument));
+    }
     // Only members get lists.
     assert_eq!(
         share(&cluster, 7, 2, None).await,
@@ -448,10 +467,6 @@ async fn leases_of_kea_count_in_the_network_of_the_node_and_not_on_a_vpn() {
     write(&cluster, 1, header);
     let rotated = format!("{header}10.0.0.1,02:00:00:00:00:01,,3600,{END},1,0,0,phone,0,\n");
     fs::write(home.join("dhcp.leases.1"), rotated).unwrap();
-    let route = |device, network: [u8; 4]| {
-        let [network, mask] = [network, [255, 255, 255, 0]].map(u32::from_ne_bytes);
-        format!("{device}\t{network:08X}\t00000000\t0001\t0\t0\t0\t{mask:08X}\t0\t0\t0\n")
-    };
     let routes =
         "Iface\tDestination\tGateway \tFlags\tRefCnt\tUse\tMetric\tMask\t\tMTU\tWindow\tIRTT\n"
             .to_owned()
@@ -495,6 +510,71 @@ async fn leases_of_kea_count_in_the_network_of_the_node_and_not_on_a_vpn() {
             .any(|it| it.on_openwrt)
     })
     .await;
+    cluster.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_that_starts_before_its_network_shares_no_lease_as_outside_of_it() {
+    let cluster = planned(2);
+    write(&cluster, 1, &line("phone", 1));
+    let mut cluster = cluster.started().await;
+    cluster.stop(2).await.unwrap();
+    cluster.stop(1).await.unwrap();
+    cluster.adjust(1, |config| {
+        config.leases.as_mut().unwrap().networks = None;
+        config.initial[0].address = "10.0.0.254:50051".into();
+    });
+    let home = cluster.home(1);
+    let seams = Seams {
+        kernel_files: Some(home.clone()),
+        ..cluster.seams(1)
+    };
+    cluster.start_on(1, seams);
+    let has_lease = async |cluster: &Cluster, id| {
+        let mut client =
+            LeaseServiceClient::new(cluster.channel(id, CallerIdentity::Client(Role::Viewer)));
+        let answer = client.list_leases(ListLeasesRequest::default()).await;
+        answer.is_ok_and(|answer| !answer.into_inner().leases.is_empty())
+    };
+    until(async || has_lease(&cluster, 1).await).await;
+    assert_eq!(named(&cluster, 1, "phone").await.used, 0);
+
+    fs::create_dir_all(home.join("proc/net")).unwrap();
+    fs::write(home.join("proc/net/route"), route("br-lan", [10, 0, 0, 0])).unwrap();
+    cluster.start(2);
+    until(async || has_lease(&cluster, 2).await).await;
+    assert_eq!(named(&cluster, 2, "phone").await.used, 1);
+    cluster.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn of_a_journal_beyond_the_limit_the_last_entries_count() {
+    let header = "address,hwaddr,valid_lifetime,expire,hostname,state\n";
+    let kea = |n, name| format!("10.0.0.{n},02:00:00:00:00:0{n},3600,{END},{name},0\n");
+    let isc = |n, name| format!("lease 10.0.0.{n} {{\n  client-hostname \"{name}\";\n}}\n");
+    let cluster = planned(1);
+    write(
+        &cluster,
+        1,
+        &(header.to_owned() + &kea(1, "old").repeat(30_000) + &kea(1, "phone")),
+    );
+    let cluster = cluster.started().await;
+    until_lines(&cluster, 1, &[PHONE]).await;
+    until_warning(&cluster, 1, &["dhcp.leases", "1 MiB", "older entries"]).await;
+    write(
+        &cluster,
+        1,
+        &(isc(2, "old").repeat(30_000) + &isc(2, "tablet")),
+    );
+    until_lines(&cluster, 1, &[TABLET]).await;
+    assert_eq!(status(&cluster, 1).await.problem, "");
+
+    // What is no file is not opened, and the last leases stay.
+    let path = cluster.home(1).join("dhcp.leases");
+    std::os::unix::fs::symlink("/dev/zero", path.with_extension("new")).unwrap();
+    fs::rename(path.with_extension("new"), &path).unwrap();
+    until(async || status(&cluster, 1).await.problem.contains("not a file")).await;
+    until_lines(&cluster, 1, &[TABLET]).await;
     cluster.end().await;
 }
 

@@ -31,31 +31,16 @@ pub fn parse_containers(answer: &[u8], domains: &[Hostname]) -> Result<Container
             }
         }
     }
-    let names = names
-        .into_iter()
-        .map(|(name, created)| Container { name, created });
-    Ok(Containers {
-        names: names.collect(),
-        left_out,
-    })
+    Ok(Containers { names, left_out })
 }
 
 /// The names of the running containers of one machine.
 #[derive(Clone, Default, PartialEq, Eq, Debug)]
 pub struct Containers {
-    /// Each name once, in order; at most 256, those of the newest containers.
-    pub names: Vec<Container>,
+    /// The full names of the newest containers, each with the creation of the newest that has it, in seconds since 1970.
+    pub(crate) names: BTreeMap<Hostname, u64>,
     /// Names that are invalid, in other domains, or beyond the limit.
     pub(crate) left_out: LeftOut,
-}
-
-/// A name in a label.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Container {
-    /// The full name.
-    pub name: Hostname,
-    /// When the newest container with this name was created, in seconds since 1970.
-    pub created: u64,
 }
 
 /// Why an answer cannot be used.

@@ -126,8 +126,10 @@ pub enum InvalidFile {
 /// Where a name comes from.
 #[derive(Copy, Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Source {
-    /// dnsmasq, also as a part of Pi-hole.
+    /// dnsmasq.
     Dnsmasq,
+    /// The dnsmasq in Pi-hole. Only the place of its file tells it from another one.
+    PiHole,
     /// Kea.
     Kea,
     /// ISC dhcpd.
@@ -144,6 +146,7 @@ impl Source {
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Dnsmasq => "dnsmasq",
+            Self::PiHole => "pihole",
             Self::Kea => "kea",
             Self::Isc => "isc",
             Self::AdGuard => "adguard",
@@ -156,6 +159,7 @@ impl Source {
     pub fn parse(text: &str) -> Option<Self> {
         let all = [
             Self::Dnsmasq,
+            Self::PiHole,
             Self::Kea,
             Self::Isc,
             Self::AdGuard,
@@ -197,12 +201,3 @@ impl fmt::Display for Mac {
 
 /// The largest lease file.
 pub const FILE_BYTES_MAX: usize = 1 << 20;
-
-/// The lease files of OpenWrt, dnsmasq on Debian, Pi-hole, Kea and ISC dhcpd.
-pub const USUAL_FILES: [&str; 5] = [
-    "/tmp/dhcp.leases",
-    "/var/lib/misc/dnsmasq.leases",
-    "/etc/pihole/dhcp.leases",
-    "/var/lib/kea/kea-leases4.csv",
-    "/var/lib/dhcp/dhcpd.leases",
-];

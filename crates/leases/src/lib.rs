@@ -27,16 +27,13 @@ mod tests;
 mod time;
 mod warnings;
 
-pub use containers::{ANSWER_BYTES_MAX, Container, Containers, InvalidAnswer, parse_containers};
+pub use containers::{ANSWER_BYTES_MAX, Containers, InvalidAnswer, parse_containers};
 pub use dnsmasq::DnsmasqLine;
-pub use file::{
-    End, FILE_BYTES_MAX, FileLease, InvalidFile, LeaseFile, Mac, Source, USUAL_FILES, parse,
-};
+pub use file::{End, FILE_BYTES_MAX, FileLease, InvalidFile, LeaseFile, Mac, Source, parse};
 pub use kea::{KEA_SUFFIXES, is_kea, parse_kea};
-pub use list::{InvalidList, LEASES_MAX, LIST_BYTES_MAX, List, Shared, Version};
+pub use list::{Entry, LEASES_MAX, List, Version};
 pub use names::{Counts, Names};
 pub use notes::{Row, Unused};
 pub use route::default_network;
-pub use table::{Due, Member, Settings, Table};
-pub use time::Now;
-pub use warnings::Warning;
+pub use table::{Due, Settings, Table};
+pub use time::{Millis, Now};

@@ -7,17 +7,16 @@
 //! dnsmasq would take them as the addresses of reservations.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 
-use hosts::{Hostname, Network, Projection, RecordName, RecordType};
+use hosts::{Hostname, Network, Projection, RecordName, RecordType, Timestamp};
 
 use crate::file::Source;
-use crate::list::{Entry, Origin};
+use crate::list::{Entry, List};
 use crate::notes::{Row, Unused};
-use crate::table::Member;
-use crate::time::Now;
-use crate::warnings::{Omissions, Warning, warnings};
+use crate::time::{Millis, Now};
+use crate::warnings::{Omissions, warnings};
 
 /// The leases of all nodes, and the names that they give on this node.
 #[derive(Clone, Default, PartialEq, Eq, Debug)]
@@ -26,9 +25,8 @@ pub struct Names {
     /// Sorted by name.
     addresses: Vec<(Hostname, Ipv4Addr)>,
     names: BTreeMap<Ipv4Addr, Hostname>,
-    /// In the order of the file.
     lines: Vec<Line>,
-    warnings: Vec<Warning>,
+    warnings: Vec<String>,
     counts: Counts,
     sources: Vec<Source>,
 }
@@ -44,19 +42,21 @@ pub struct Counts {
     pub skipped: usize,
 }
 
-#[derive(Clone, PartialEq, Eq, Debug)]
+/// A line of the second file. Its order does not depend on ranks, which change with renewals.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 struct Line {
     address: Ipv4Addr,
+    /// Whether the lease has lost `name`.
+    is_unused: bool,
     first: Hostname,
-    /// `None` if the lease has lost its name.
-    name: Option<Hostname>,
+    name: Hostname,
 }
 
 /// What the rules need besides the lists.
 pub(crate) struct Input<'a> {
-    pub(crate) own: &'a Origin,
+    pub(crate) own: &'a List,
     pub(crate) networks: &'a [Network],
-    pub(crate) members: &'a [Member],
+    pub(crate) members: &'a BTreeMap<u64, String>,
     pub(crate) omissions: &'a Omissions,
     pub(crate) records: &'a Projection,
     pub(crate) now: Now,
@@ -65,11 +65,11 @@ pub(crate) struct Input<'a> {
 impl Names {
     pub(crate) fn new<'a>(
         input: &'a Input<'a>,
-        mut entries: Vec<(&'a Origin, &'a Entry)>,
+        mut entries: Vec<(&'a List, &'a Entry)>,
         sources: Vec<Source>,
     ) -> Self {
         entries
-            .sort_by_key(|&(of, it)| (!it.is_container(), Reverse(it.rank), &of.node, it.address));
+            .sort_by_key(|&(of, it)| (!it.is_container(), Reverse(it.rank), of.node(), it.address));
         let mut rules = Rules {
             input,
             owners: BTreeMap::new(),
@@ -77,26 +77,25 @@ impl Names {
         let mut rows: Vec<Row> = entries.iter().map(|&(of, it)| rules.row(of, it)).collect();
         // Of several leases with one address, the first gives the answer for PTR.
         rows.sort_by_key(|row| !row.is_used());
-        let (mut names, mut lines) = (BTreeMap::new(), Vec::new());
+        let (mut names, mut lines) = (BTreeMap::new(), BTreeSet::new());
         for row in &rows {
-            let is_current = row.node == input.own.node && !row.remembered;
-            let is_in_resolver =
-                is_current && matches!(row.source, Source::Dnsmasq | Source::AdGuard);
-            if row.is_used() && is_in_resolver {
+            let is_current = row.node == *input.own.node() && !row.remembered;
+            let is_of_resolver = matches!(
+                row.source,
+                Source::Dnsmasq | Source::PiHole | Source::AdGuard
+            );
+            if row.is_used() && is_current && is_of_resolver {
                 names.entry(row.address).or_insert_with(|| row.name.clone());
             } else if let Some(first) = &row.node_name {
                 names.entry(row.address).or_insert_with(|| first.clone());
-                let name = row.is_used().then(|| row.name.clone());
-                lines.push(Line {
+                lines.insert(Line {
                     address: row.address,
+                    is_unused: !row.is_used(),
                     first: first.clone(),
-                    name,
+                    name: row.name.clone(),
                 });
             }
         }
-        // Ranks change with renewals, and must not change the file.
-        lines.sort_by(|a, b| a.order().cmp(&b.order()));
-        lines.dedup();
         rows.sort_by(|a, b| {
             (&a.name, !a.is_used(), a.address).cmp(&(&b.name, !b.is_used(), b.address))
         });
@@ -108,10 +107,13 @@ impl Names {
                 .map(|(name, (_, it))| (name, it.address))
                 .collect(),
             names,
-            lines,
+            lines: lines.into_iter().collect(),
             warnings: warnings(input, &rows),
             counts: Counts {
-                own: rows.iter().filter(|row| row.node == input.own.node).count(),
+                own: rows
+                    .iter()
+                    .filter(|row| row.node == *input.own.node())
+                    .count(),
                 used,
                 skipped: rows.len() - used + input.omissions.names(),
             },
@@ -130,15 +132,11 @@ impl Names {
     #[must_use]
     pub fn file(&self) -> String {
         let mut text = String::from(HEADER);
-        for Line {
-            address,
-            first,
-            name,
-        } in &self.lines
-        {
-            text += &match name {
-                Some(name) => format!("{address} {first} {name}\n"),
-                None => format!("{address} {first}\n"),
+        for line in &self.lines {
+            let (address, first) = (line.address, &line.first);
+            text += &match line.is_unused {
+                true => format!("{address} {first}\n"),
+                false => format!("{address} {first} {}\n", line.name),
             };
         }
         text
@@ -161,7 +159,7 @@ impl Names {
 
     /// What the operator should know about this node's leases.
     #[must_use]
-    pub fn warnings(&self) -> &[Warning] {
+    pub fn warnings(&self) -> &[String] {
         &self.warnings
     }
 
@@ -178,54 +176,43 @@ impl Names {
     }
 }
 
-impl Line {
-    const fn order(&self) -> (Ipv4Addr, bool, &Hostname, Option<&Hostname>) {
-        (
-            self.address,
-            self.name.is_none(),
-            &self.first,
-            self.name.as_ref(),
-        )
-    }
-}
-
 /// Gives names to entries, the strongest first.
 struct Rules<'a> {
     input: &'a Input<'a>,
-    owners: BTreeMap<Hostname, (&'a Origin, &'a Entry)>,
+    owners: BTreeMap<Hostname, (&'a List, &'a Entry)>,
 }
 
 impl<'a> Rules<'a> {
-    fn row(&mut self, origin: &'a Origin, entry: &'a Entry) -> Row {
+    fn row(&mut self, list: &'a List, entry: &'a Entry) -> Row {
         let mut row = Row {
             name: entry.name.clone(),
             node_name: None,
             address: entry.address,
-            node: origin.node.clone(),
-            on_openwrt: origin.on_openwrt,
+            node: list.node().clone(),
+            on_openwrt: list.on_openwrt,
             source: entry.source,
             mac: entry.mac,
-            ends: entry.ends.map(|ends| self.input.now.wall_at(ends)),
+            ends: entry.ends.map(|ends| whole_second(self.input.now, ends)),
             remembered: entry.remembered,
             unused: None,
         };
-        row.unused = self.give_names(&mut row, origin, entry).err();
+        row.unused = self.give_names(&mut row, list, entry).err();
         row
     }
 
     fn give_names(
         &mut self,
         row: &mut Row,
-        origin: &'a Origin,
+        list: &'a List,
         entry: &'a Entry,
     ) -> Result<(), Unused> {
-        if self.is_forbidden(origin, entry) {
+        if self.is_forbidden(list, entry) {
             return Err(Unused::Forbidden);
         }
         if !entry.is_container() {
-            row.name = joined(&[entry.name.as_str(), origin.domain.as_str()])?;
+            row.name = joined(&[entry.name.as_str(), list.domain.as_str()])?;
         }
-        if origin.site != self.input.own.site {
+        if list.site != self.input.own.site {
             return Err(Unused::OtherSite);
         }
         if entry.outside {
@@ -238,8 +225,8 @@ impl<'a> Rules<'a> {
         {
             return Err(why);
         }
-        let node = self.node_label(&origin.node);
-        let below_node = |label: &str| joined(&[label, &node, origin.domain.as_str()]);
+        let node = self.node_label(list.node());
+        let below_node = |label: &str| joined(&[label, &node, list.domain.as_str()]);
         let mut first = below_node(if entry.is_container() {
             "containers"
         } else {
@@ -255,27 +242,25 @@ impl<'a> Rules<'a> {
             }
             first = below_node(&format!("ip-{}", entry.address).replace('.', "-"))?;
         }
-        self.owners.entry(first.clone()).or_insert((origin, entry));
+        self.owners.entry(first.clone()).or_insert((list, entry));
         row.node_name = Some(first);
         if let Some(why) = lost {
             return Err(why);
         }
-        self.owners.insert(row.name.clone(), (origin, entry));
+        self.owners.insert(row.name.clone(), (list, entry));
         Ok(())
     }
 
-    fn is_forbidden(&self, origin: &Origin, entry: &Entry) -> bool {
+    fn is_forbidden(&self, list: &List, entry: &Entry) -> bool {
         let name = entry.name.as_str();
-        let (label, domain) = name
-            .split_once('.')
-            .unwrap_or((name, origin.domain.as_str()));
-        let is_node = |member: &Member| {
-            let node = member.name.split('.').next().unwrap_or_default();
-            let is_beside_leases = domain == origin.domain.as_str();
-            name.eq_ignore_ascii_case(&member.name)
+        let (label, domain) = name.split_once('.').unwrap_or((name, list.domain.as_str()));
+        let is_node = |member: &String| {
+            let node = member.split('.').next().unwrap_or_default();
+            let is_beside_leases = domain == list.domain.as_str();
+            name.eq_ignore_ascii_case(member)
                 || (is_beside_leases && label.eq_ignore_ascii_case(node))
         };
-        FORBIDDEN.contains(&label) || self.input.members.iter().any(is_node)
+        FORBIDDEN.contains(&label) || self.input.members.values().any(is_node)
     }
 
     /// Who has a name already. A wildcard does not, and neither does a record such as TXT.
@@ -299,8 +284,8 @@ impl<'a> Rules<'a> {
                 address: record.address(),
             });
         }
-        let (origin, entry) = self.owners.get(name)?;
-        let node = origin.node.clone();
+        let (list, entry) = self.owners.get(name)?;
+        let node = list.node().clone();
         Some(if entry.is_container() {
             Unused::Container { node }
         } else {
@@ -317,9 +302,14 @@ impl<'a> Rules<'a> {
         if !label.contains('.') && Hostname::stored(&label).is_ok() {
             return label;
         }
-        let member = self.input.members.iter().find(|member| member.name == node);
-        format!("node-{}", member.map_or(0, |member| member.id))
+        let member = self.input.members.iter().find(|(_, name)| *name == node);
+        format!("node-{}", member.map_or(0, |(id, _)| *id))
     }
+}
+
+/// The nearest second of the wall clock. The two clocks are not read at once, which must not change a row.
+fn whole_second(now: Now, instant: Millis) -> Timestamp {
+    Timestamp::from_millis((now.wall_at(instant).as_millis() + 500) / 1000 * 1000)
 }
 
 fn joined(parts: &[&str]) -> Result<Hostname, Unused> {

@@ -104,27 +104,21 @@ impl Own {
     }
 
     pub(crate) fn set_containers(&mut self, containers: Containers, address: Ipv4Addr, now: Now) {
-        for tracked in self
-            .tracked
-            .values_mut()
-            .filter(|it| it.entry.is_container())
-        {
-            tracked
-                .entry
-                .ends
-                .get_or_insert(now.instant() + CONTAINER_LINGER);
+        for Tracked { entry, .. } in self.tracked.values_mut() {
+            if entry.is_container() {
+                entry.ends.get_or_insert(now.instant() + CONTAINER_LINGER);
+            }
         }
-        for container in containers.names {
-            let renewed = Some(container.created);
+        for (name, created) in containers.names {
             let lease = FileLease {
                 address,
                 mac: None,
                 name: None,
                 end: End::Never,
-                renewed,
+                renewed: Some(created),
             };
-            let key = Key::Container(container.name.clone());
-            let new = Tracked::new(container.name, &lease, Source::Container, true, now);
+            let key = Key::Container(name.clone());
+            let new = Tracked::new(name, &lease, Source::Container, true, now);
             let old = self.tracked.remove(&key);
             let old = old.filter(|old| old.written == new.written && old.entry.address == address);
             let mut tracked = old.unwrap_or(new);

@@ -6,31 +6,33 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::mem::take;
 use std::net::Ipv4Addr;
-use std::time::Duration;
+use std::sync::Arc;
 
 use hosts::failover::Site;
 use hosts::{Hostname, Network, Projection, sha256};
 
 use crate::containers::Containers;
 use crate::file::LeaseFile;
-use crate::list::{Entry, Held, InvalidList, List, Origin, Version};
+use crate::list::{Entry, List, Version};
 use crate::names::{Input, Names};
 use crate::own::Own;
-use crate::time::{MINUTE, Millis, Now, millis};
+use crate::time::{MINUTE, Millis, Now, shifted};
 use crate::warnings::Omissions;
 
 /// This node's leases and the lists of the other members. Changes take effect with the next [`Table::tick`].
 #[derive(Clone, Debug)]
 pub struct Table {
-    origin: Origin,
     networks: Vec<Network>,
     share: bool,
-    members: Vec<Member>,
+    /// The names of all nodes, by id.
+    members: BTreeMap<u64, String>,
     own: Own,
-    /// This node's list with all renewals, and what it lacks.
-    current: (Vec<Entry>, Omissions),
+    /// This node's list with all renewals.
+    current: List,
+    /// What `current` lacks.
+    omissions: Omissions,
     /// This node's list as the others get it.
-    offered: Option<Held>,
+    offered: Option<List>,
     /// The highest counter of this node's lists; `None` until another node has told it.
     counter: Option<u64>,
     /// The hashes of the last offered lists, which a slow answer may bring back.
@@ -38,7 +40,7 @@ pub struct Table {
     /// The first renewal that `offered` lacks.
     renewed_since: Option<Millis>,
     /// By node, each with the number of entries that counted at the last tick.
-    others: BTreeMap<String, (Held, usize)>,
+    others: BTreeMap<Arc<str>, (List, usize)>,
     /// The lead of the wall clock in the last names.
     offset: Millis,
     due: Due,
@@ -61,15 +63,6 @@ pub struct Settings {
     pub on_openwrt: bool,
 }
 
-/// A node of the cluster.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Member {
-    /// Its id, for the names of its leases if its own name is no DNS label.
-    pub id: u64,
-    /// Its name.
-    pub name: String,
-}
-
 /// What the node has to do after a [`Table::tick`].
 #[derive(Copy, Clone, Default, PartialEq, Eq, Debug)]
 pub struct Due {
@@ -83,26 +76,26 @@ impl Table {
     /// A table without leases and members.
     #[must_use]
     pub fn new(settings: Settings) -> Self {
-        let Settings {
-            node,
-            site,
-            domain,
-            networks,
-            share,
-            on_openwrt,
-        } = settings;
+        let version = Version {
+            node: settings.node.into(),
+            counter: 0,
+            hash: 0,
+            // A node always has news of itself.
+            heard: Millis::MAX,
+        };
         Self {
-            origin: Origin {
-                node: node.into(),
-                site,
-                domain,
-                on_openwrt,
-            },
-            networks,
-            share,
-            members: Vec::new(),
+            networks: settings.networks,
+            share: settings.share,
+            members: BTreeMap::new(),
             own: Own::default(),
-            current: Default::default(),
+            current: List {
+                version,
+                site: settings.site,
+                domain: settings.domain,
+                on_openwrt: settings.on_openwrt,
+                entries: Vec::new(),
+            },
+            omissions: Omissions::default(),
             offered: None,
             counter: None,
             recent: VecDeque::new(),
@@ -113,11 +106,11 @@ impl Table {
         }
     }
 
-    /// Sets the members, with this node, and drops the lists of all other nodes.
-    pub fn set_members(&mut self, members: Vec<Member>) {
+    /// Sets the names of the members by id, with this node, and drops the lists of all other nodes.
+    pub fn set_members(&mut self, members: BTreeMap<u64, String>) {
         if members != self.members {
             self.others
-                .retain(|node, _| members.iter().any(|member| member.name == *node));
+                .retain(|node, _| members.values().any(|name| **name == **node));
             self.members = members;
             self.due = Due {
                 share: true,
@@ -148,58 +141,37 @@ impl Table {
     /// The versions of all lists that this node can send.
     #[must_use]
     pub fn versions(&self, now: Now) -> Vec<Version> {
-        let versions = self.lists().map(|held| held.version(now.instant()));
-        versions.map(|version| self.never_silent(version)).collect()
+        let versions = self.lists().map(|list| list.version.sent(now.instant()));
+        versions.collect()
     }
 
     /// The lists that a node with these versions lacks.
     #[must_use]
     pub fn newer_than(&self, theirs: &[Version], now: Now) -> Vec<List> {
-        let lists = self
-            .lists()
-            .filter_map(|held| self.if_newer(held, theirs, now));
+        let lists = self.lists().filter_map(|list| if_newer(list, theirs, now));
         lists.collect()
     }
 
     /// This node's list, if a node with these versions lacks it.
     #[must_use]
     pub fn own_if_newer(&self, theirs: &[Version], now: Now) -> Option<List> {
-        self.if_newer(self.offered.as_ref()?, theirs, now)
+        if_newer(self.offered.as_ref()?, theirs, now)
     }
 
-    fn lists(&self) -> impl Iterator<Item = &Held> {
-        self.offered
-            .iter()
-            .chain(self.others.values().map(|(held, _)| held))
-    }
-
-    fn if_newer(&self, held: &Held, theirs: &[Version], now: Now) -> Option<List> {
-        let is_known = |it: &Version| it.node == *held.origin.node && it.order() >= held.order;
-        (!theirs.iter().any(is_known)).then(|| {
-            let mut list = held.list(now.instant());
-            list.version = self.never_silent(list.version);
-            list
-        })
-    }
-
-    fn never_silent(&self, mut version: Version) -> Version {
-        if version.node == *self.origin.node {
-            version.silent = Duration::ZERO;
-        }
-        version
+    fn lists(&self) -> impl Iterator<Item = &List> {
+        let others = self.others.values().map(|(list, _)| list);
+        self.offered.iter().chain(others)
     }
 
     /// Notes a request or an answer of the node `from` with its versions, after its lists were received.
     pub fn heard(&mut self, from: &str, theirs: &[Version], now: Now) {
-        let news = theirs
-            .iter()
-            .map(|it| (it.node.as_str(), millis(it.silent)));
-        for (node, silent) in news.chain([(from, 0)]) {
-            if let Some((held, _)) = self.others.get_mut(node) {
-                held.heard = held.heard.max(now.instant() - silent);
+        let news = theirs.iter().map(|it| (&*it.node, it.heard));
+        for (node, heard) in news.chain([(from, 0)]) {
+            if let Some((List { version, .. }, _)) = self.others.get_mut(node) {
+                version.heard = version.heard.max(shifted(heard, now.instant()));
             }
         }
-        if self.counter.is_none() && theirs.iter().all(|it| it.node != *self.origin.node) {
+        if self.counter.is_none() && theirs.iter().all(|it| it.node != *self.current.node()) {
             self.counter = Some(0);
             self.due.names = true;
         }
@@ -207,51 +179,56 @@ impl Table {
 
     /// Takes a list if it is newer than the one that is held, and from a member. A list of this node is from an earlier
     /// run: its leases are remembered, and the counter continues above it.
-    ///
-    /// # Errors
-    /// The list is invalid as a whole. Single invalid entries are left out.
-    pub fn receive(&mut self, list: List, now: Now) -> Result<(), InvalidList> {
-        let (node, order) = (&list.version.node, list.version.order());
-        if *node == *self.origin.node {
+    pub fn receive(&mut self, list: List, now: Now) {
+        let mut list = list.received(now.instant());
+        let (node, order) = (Arc::clone(list.node()), list.version.order());
+        if node == *self.current.node() {
+            self.counter = self.counter.max(Some(list.version.counter));
+            self.offered.take_if(|own| own.version.order() < order);
+            if self.share && !self.recent.contains(&list.version.hash) {
+                self.own.recall(list.entries, now);
+            }
             self.due.names = true;
-            self.counter = self.counter.max(Some(order.0));
-            self.offered.take_if(|offered| offered.order < order);
-            if self.share && !self.recent.contains(&order.1) {
-                self.own
-                    .recall(Held::received(&list, now.instant())?.entries, now);
-            }
-        } else if self.members.iter().any(|member| member.name == *node) {
-            let mut new = Held::received(&list, now.instant())?;
-            if let Some((old, _)) = self.others.get(node) {
-                if old.order >= order {
-                    return Ok(());
+        } else if self.members.values().any(|name| **name == *node) {
+            if let Some((old, _)) = self.others.get(&node) {
+                if old.version.order() >= order {
+                    return;
                 }
-                new.heard = new.heard.max(old.heard);
+                list.version.heard = list.version.heard.max(old.version.heard);
             }
-            self.others.insert(list.version.node, (new, 0));
+            self.others.insert(node, (list, 0));
             self.due.names = true;
         }
-        Ok(())
+    }
+
+    /// Empties the list of a member that no longer takes part, and so cannot send an empty one itself. This counts as its
+    /// next version: other nodes would otherwise bring the old one back.
+    pub fn withdraw(&mut self, node: &str) {
+        if let Some((list, _)) = self.others.get_mut(node)
+            && !list.entries.is_empty()
+        {
+            list.entries = Vec::new();
+            list.version.counter = list.version.counter.saturating_add(1);
+            list.version.hash = hash(list);
+            self.due.names = true;
+        }
     }
 
     /// Applies the changes since the last call and the passing of time.
     pub fn tick(&mut self, now: Now) -> Due {
         let instant = now.instant();
         self.due.names |= self.own.expire(now);
-        for (held, counted) in self.others.values_mut() {
-            let live = held.live(instant).count();
+        for (list, counted) in self.others.values_mut() {
+            let live = list.live(instant).count();
             self.due.names |= live != *counted;
             *counted = live;
         }
         // The ends in rows are on the wall clock.
         self.due.names |= (now.offset() - self.offset).abs() > MINUTE;
         let is_urgent = self.due.names && self.settle(now);
-        if is_urgent
-            || self
-                .renewed_since
-                .is_some_and(|since| instant - since >= RENEWAL_DELAY)
-        {
-            self.offer(instant);
+        let is_late = |since| instant - since >= RENEWAL_DELAY;
+        if is_urgent || self.renewed_since.is_some_and(is_late) {
+            self.offer();
         }
         take(&mut self.due)
     }
@@ -262,23 +239,18 @@ impl Table {
         self.offset = now.offset();
         self.own.mark_outside(&self.networks);
         let mut rivals = Vec::new();
-        for (node, (held, _)) in &self.others {
-            let competes =
-                |it: &&Entry| it.is_container() || held.origin.domain == self.origin.domain;
-            if held.origin.site == self.origin.site {
-                let entries = held
-                    .live(now.instant())
-                    .filter(|it| !it.outside)
-                    .filter(competes);
-                rivals.extend(entries.map(|entry| (entry, node.as_str())));
+        for (node, (list, _)) in &self.others {
+            let competes = |it: &&Entry| {
+                !it.outside && (it.is_container() || list.domain == self.current.domain)
+            };
+            if list.site == self.current.site {
+                let entries = list.live(now.instant()).filter(competes);
+                rivals.extend(entries.map(|entry| (entry, &**node)));
             }
         }
-        let contested = self.own.outrank(&self.origin.node, rivals);
-        self.current = self.own.list();
-        let Some(Held {
-            entries: offered, ..
-        }) = &self.offered
-        else {
+        let contested = self.own.outrank(self.current.node(), rivals);
+        (self.current.entries, self.omissions) = self.own.list();
+        let Some(offered) = self.offered.as_ref().map(|list| &list.entries) else {
             return true;
         };
         let current = self.shared_entries();
@@ -294,40 +266,41 @@ impl Table {
     }
 
     fn shared_entries(&self) -> &[Entry] {
-        if self.share { &self.current.0 } else { &[] }
+        if self.share {
+            &self.current.entries
+        } else {
+            &[]
+        }
     }
 
     /// Makes the current list the next version.
-    fn offer(&mut self, now: Millis) {
+    fn offer(&mut self) {
         let Some(counter) = self.counter.map(|counter| counter.saturating_add(1)) else {
             return;
         };
-        let entries = self.shared_entries().to_vec();
-        let hash = hash(&self.origin, &entries);
+        let mut list = List {
+            entries: self.shared_entries().to_vec(),
+            ..self.current.clone()
+        };
+        list.version.counter = counter;
+        list.version.hash = hash(&list);
         self.recent.truncate(RECENT_MAX - 1);
-        self.recent.push_front(hash);
-        self.offered = Some(Held {
-            origin: self.origin.clone(),
-            order: (counter, hash),
-            heard: now,
-            entries,
-        });
+        self.recent.push_front(list.version.hash);
+        self.offered = Some(list);
         (self.counter, self.renewed_since, self.due.share) = (Some(counter), None, true);
     }
 
     /// Applies the rules for names to all lists, as of the last [`Table::tick`].
     #[must_use]
     pub fn names(&self, records: &Projection, now: Now) -> Names {
-        let own = self.current.0.iter().map(|entry| (&self.origin, entry));
-        let others = self.others.values().flat_map(|(held, _)| {
-            held.live(now.instant())
-                .map(move |entry| (&held.origin, entry))
-        });
+        let own = self.current.entries.iter().map(|it| (&self.current, it));
+        let others = self.others.values().map(|(list, _)| list);
+        let others = others.flat_map(|list| list.live(now.instant()).map(move |it| (list, it)));
         let input = Input {
-            own: &self.origin,
+            own: &self.current,
             networks: &self.networks,
             members: &self.members,
-            omissions: &self.current.1,
+            omissions: &self.omissions,
             records,
             now,
         };
@@ -335,11 +308,16 @@ impl Table {
     }
 }
 
+fn if_newer(list: &List, theirs: &[Version], now: Now) -> Option<List> {
+    let is_known = |it: &Version| it.node == *list.node() && it.order() >= list.version.order();
+    (!theirs.iter().any(is_known)).then(|| list.sent(now.instant()))
+}
+
 /// The hash of a list. A rank stands for the times, which differ between runs.
-fn hash(origin: &Origin, entries: &[Entry]) -> u64 {
-    let (site, domain) = (Site::text_of(origin.site.as_ref()), origin.domain.as_str());
-    let mut bytes = format!("{site} {domain} {}\n", origin.on_openwrt).into_bytes();
-    for entry in entries {
+fn hash(list: &List) -> u64 {
+    let (site, domain) = (Site::text_of(list.site.as_ref()), list.domain.as_str());
+    let mut bytes = format!("{site} {domain} {}\n", list.on_openwrt).into_bytes();
+    for entry in &list.entries {
         bytes.extend(entry.name.as_str().bytes());
         bytes.extend([
             0,

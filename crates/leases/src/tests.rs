@@ -6,15 +6,16 @@ mod files;
 mod lists;
 mod rules;
 
+use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 use std::time::Duration;
 
 use hosts::{Command, Decision, NewHost, Projection, Revision, Stamp, Timestamp};
 
 use crate::{
-    ANSWER_BYTES_MAX, Containers, Counts, End, FILE_BYTES_MAX, FileLease, InvalidAnswer,
-    InvalidFile, InvalidList, LEASES_MAX, LeaseFile, List, Mac, Member, Names, Now, Row, Settings,
-    Shared, Source, Table, Version, default_network, is_kea, parse, parse_containers, parse_kea,
+    ANSWER_BYTES_MAX, Containers, Counts, End, Entry, FILE_BYTES_MAX, FileLease, InvalidAnswer,
+    InvalidFile, LeaseFile, List, Mac, Names, Now, Row, Settings, Source, Table, Version,
+    default_network, is_kea, parse, parse_containers, parse_kea,
 };
 
 /// When the samples were taken, in seconds since 1970.
@@ -81,14 +82,9 @@ impl House {
         house
     }
 
-    fn members(&self) -> Vec<Member> {
-        let members = (1..).zip(&self.nodes);
-        members
-            .map(|(id, node)| Member {
-                id,
-                name: node.settings.node.clone(),
-            })
-            .collect()
+    fn members(&self) -> BTreeMap<u64, String> {
+        let names = self.nodes.iter().map(|node| node.settings.node.clone());
+        (1..).zip(names).collect()
     }
 
     fn now(&self, at: usize) -> Now {
@@ -158,7 +154,7 @@ impl House {
         let node = &mut self.nodes[to];
         node.lists_received += lists.len();
         for list in lists {
-            node.table.receive(list, now).unwrap();
+            node.table.receive(list, now);
         }
         node.table.heard(&sender, versions, now);
         self.tick(to);
@@ -196,11 +192,7 @@ impl House {
     }
 
     fn warnings(&self, at: usize) -> Vec<String> {
-        self.names(at)
-            .warnings()
-            .iter()
-            .map(ToString::to_string)
-            .collect()
+        self.names(at).warnings().to_vec()
     }
 
     fn notes(&self, at: usize) -> Vec<String> {

@@ -14,8 +14,8 @@ pub struct Now {
     pub wall: Timestamp,
 }
 
-/// Milliseconds: a duration, or an instant on the monotonic clock, which is negative before its start.
-pub(crate) type Millis = i64;
+/// Milliseconds: a duration, or an instant, which is negative before the start of its clock.
+pub type Millis = i64;
 
 impl Now {
     pub(crate) fn instant(self) -> Millis {
@@ -42,19 +42,17 @@ impl Now {
     }
 }
 
-/// Converts a duration, and limits it so that sums cannot overflow.
-pub(crate) fn millis(duration: Duration) -> Millis {
-    const MAX: Millis = 1 << 50;
-    Millis::try_from(duration.as_millis()).map_or(MAX, |millis| millis.min(MAX))
+fn millis(duration: Duration) -> Millis {
+    Millis::try_from(duration.as_millis()).map_or(TIME_MAX, |millis| millis.min(TIME_MAX))
 }
 
 pub(crate) fn seconds(count: u64) -> Millis {
     millis(Duration::from_secs(count))
 }
 
-/// Converts back; a negative duration is zero.
-pub(crate) fn duration(millis: Millis) -> Duration {
-    Duration::from_millis(millis.max(0).unsigned_abs())
+/// Moves an instant, which may come from a message, to another clock.
+pub(crate) fn shifted(instant: Millis, by: Millis) -> Millis {
+    instant.clamp(-TIME_MAX, TIME_MAX) + by
 }
 
 /// The seconds since 1970 of a date and time in UTC: six numbers from the year to the second, with any separators.
@@ -74,6 +72,9 @@ pub(crate) fn unix_seconds(text: &str) -> Option<u64> {
     let seconds = ((days * 24 + hour) * 60 + minute) * 60 + second;
     Some(seconds.max(0).unsigned_abs())
 }
+
+/// Times are limited to this, so that sums cannot overflow.
+const TIME_MAX: Millis = 1 << 50;
 
 /// Lower numbers (before September 2001) are durations, or come from a clock that was never set.
 pub(crate) const DATE_SECONDS_MIN: u64 = 1_000_000_000;

@@ -2,7 +2,6 @@
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
-use std::fmt;
 use std::net::Ipv4Addr;
 
 use hosts::{Address, Network};
@@ -13,16 +12,6 @@ use crate::list::LEASES_MAX;
 use crate::names::Input;
 use crate::notes::{Row, Unused};
 use crate::route::network;
-
-/// One line of text, with the next step. Names that are not valid are escaped.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Warning(String);
-
-impl fmt::Display for Warning {
-    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        out.write_str(&self.0)
-    }
-}
 
 /// What this node has read, and has not put into its list.
 #[derive(Clone, Default, Debug)]
@@ -66,9 +55,11 @@ impl LeftOut {
     }
 }
 
-pub(crate) fn warnings(input: &Input<'_>, rows: &[Row]) -> Vec<Warning> {
+/// Each is one line with the next step. Names that are not valid are escaped.
+pub(crate) fn warnings(input: &Input<'_>, rows: &[Row]) -> Vec<String> {
     let leases = rows.iter().filter(|row| row.source != Source::Container);
-    let (own, others): (Vec<&Row>, Vec<&Row>) = leases.partition(|row| row.node == input.own.node);
+    let (own, others): (Vec<&Row>, Vec<&Row>) =
+        leases.partition(|row| row.node == *input.own.node());
     let (outside, own): (Vec<&Row>, Vec<&Row>) = own
         .into_iter()
         .partition(|row| row.unused == Some(Unused::Outside));
@@ -76,7 +67,7 @@ pub(crate) fn warnings(input: &Input<'_>, rows: &[Row]) -> Vec<Warning> {
     texts.extend(overlap(&own, &others));
     texts.extend(missing_reservation(&own, input));
     texts.extend(omitted(input.omissions));
-    texts.into_iter().map(Warning).collect()
+    texts
 }
 
 fn outside_networks(rows: &[&Row], networks: &[Network]) -> Vec<String> {

@@ -45,7 +45,7 @@ pub(crate) use check::{is_loopback, is_peer_address};
 pub use checks::AllowedNetworks;
 pub use dns::{DNS_LISTEN, DNS_ZONES_MAX, DnsConfig};
 pub use formed_cluster::FormedCluster;
-pub use leases::{ContainersConfig, LEASE_FILES, LeasesConfig};
+pub use leases::{ContainersConfig, LeasesConfig, usual_lease_files};
 pub(crate) use member_file::more_cas;
 pub use member_file::{MemberFile, MemberFileError, Stage, member_tls};
 pub use resolver::resolver_address;

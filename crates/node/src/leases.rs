@@ -18,7 +18,7 @@ use crate::seams::Seams;
 use cluster::members::Members;
 use cluster::tasks::PartResult;
 use identity::clock::Clock;
-use leases::{Containers, Member, Now, Settings, Table};
+use leases::{Now, Settings, Table};
 use publish::{Files, Work};
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
@@ -62,8 +62,6 @@ struct State {
     table: Table,
     /// The last result for each lease file, by its index.
     found: BTreeMap<usize, Found>,
-    /// The names of the other nodes that have said that they read the leases of Pi-hole.
-    piholes: BTreeSet<String>,
     /// Why the names of containers are not current.
     container_problem: Option<String>,
     /// The IP address of this node, if it is known.
@@ -90,14 +88,13 @@ impl Leases {
         let state = State {
             table,
             found: BTreeMap::new(),
-            piholes: BTreeSet::new(),
             container_problem: None,
             ip: None,
             has_networks: false,
             has_answer: false,
         };
         Self {
-            paths: watch::paths(&own, on_openwrt),
+            paths: own.lease_files(on_openwrt),
             config: own,
             address: config.peer_address().to_owned(),
             members,
@@ -139,36 +136,13 @@ impl Leases {
         stop.run_until_cancelled(parts).await.unwrap_or(Ok(()))
     }
 
-    /// Takes the result of a poll of the container engine. After an error, the last names stay.
-    async fn set_containers(&self, polled: Result<Containers, String>) {
-        let mut state = self.lock().await;
-        state.container_problem = match (polled, state.ip) {
-            (Err(problem), _) => Some(problem),
-            (Ok(containers), Some(IpAddr::V4(ip))) => {
-                state.table.set_containers(containers, ip, self.now());
-                None
-            }
-            (Ok(_), _) => Some(format!(
-                "containers get no names, because {} has no IPv4 address: give this node one as its address",
-                self.address
-            )),
-        };
-        self.changed.notify_one();
-    }
-
     /// Locks the state, whose table then has the present members.
     async fn lock(&self) -> OwnedMutexGuard<State> {
         let mut state = Arc::clone(&self.state).lock_owned().await;
         let nodes = self.members.nodes().into_iter();
         let mut names: BTreeMap<_, _> = nodes.map(|(id, node)| (id, node.name)).collect();
-        let members = names.iter().map(|(&id, name)| Member {
-            id,
-            name: name.clone(),
-        });
-        state.table.set_members(members.collect());
+        state.table.set_members(names.clone());
         names.remove(&self.members.id);
-        let is_member = |name: &String| names.values().any(|other| other == name);
-        state.piholes.retain(is_member);
         send_if_differs(&self.others, names);
         state
     }
@@ -178,14 +152,6 @@ impl Leases {
             monotonic: self.started.elapsed(),
             wall: self.clock.now(),
         }
-    }
-
-    /// Whether this node reads the leases of Pi-hole, whose reservations are made in another place.
-    fn is_pihole(&self, state: &State) -> bool {
-        let is_of_pihole = |(index, path): (usize, &PathBuf)| {
-            path.starts_with("/etc/pihole") && state.found.get(&index) == Some(&Found::File)
-        };
-        self.paths.iter().enumerate().any(is_of_pihole)
     }
 }
 

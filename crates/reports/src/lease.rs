@@ -23,7 +23,7 @@ pub struct Lease {
     pub ip_address: String,
     /// The node that has read it.
     pub node: String,
-    /// `dnsmasq`, `kea`, `isc`, `adguard` or `container`. Later versions may have more.
+    /// `dnsmasq`, `pihole`, `kea`, `isc`, `adguard` or `container`. Later versions may have more.
     pub source: String,
     /// Its end, RFC 3339.
     pub ends_at: Option<String>,
@@ -38,8 +38,6 @@ pub struct Lease {
     end: Option<Timestamp>,
     #[serde(skip)]
     on_openwrt: bool,
-    #[serde(skip)]
-    on_pihole: bool,
 }
 
 impl From<pb::Lease> for Lease {
@@ -53,10 +51,7 @@ impl From<pb::Lease> for Lease {
             used,
             note,
             mac,
-            // It follows from the name and the node.
-            node_name: _,
             on_openwrt,
-            on_pihole,
         } = message;
         let end = timestamp_from_wire("ends_at", ends_at).ok();
         let some = |text: String| (!text.is_empty()).then_some(text);
@@ -71,7 +66,6 @@ impl From<pb::Lease> for Lease {
             mac: some(mac),
             end,
             on_openwrt,
-            on_pihole,
         }
     }
 }

@@ -5,7 +5,7 @@ use std::net::Ipv4Addr;
 use std::time::Duration;
 
 use hosts::{Hostname, Projection, Timestamp};
-use leases::{LEASES_MAX, Member, Now, Settings, Table, parse, parse_kea};
+use leases::{LEASES_MAX, Now, Settings, Table, parse, parse_kea};
 
 /// Reads the input as one file, and as the two parts of a journal of Kea.
 pub fn run(bytes: &[u8]) {
@@ -31,10 +31,7 @@ pub(crate) fn table(node: &str) -> Table {
         share: true,
         on_openwrt: false,
     });
-    let members = [(1, "attic"), (2, "cellar")].map(|(id, name)| Member {
-        id,
-        name: name.into(),
-    });
+    let members = [(1, "attic".to_owned()), (2, "cellar".to_owned())];
     table.set_members(members.into());
     table
 }
@@ -44,19 +41,14 @@ pub(crate) fn check_on_another_node(mut own: Table) {
     own.heard("cellar", &[], NOW);
     assert!(own.tick(NOW).share);
     let mut other = table("cellar");
-    other
-        .receive(own.own_if_newer(&[], NOW).unwrap(), NOW)
-        .unwrap();
+    other.receive(own.own_if_newer(&[], NOW).unwrap(), NOW);
     other.tick(NOW);
     let [own, other] = [own, other].map(|table| table.names(&Projection::new(), NOW));
     assert_eq!(own.rows(), other.rows());
     assert!(own.rows().len() <= LEASES_MAX);
     for warning in own.warnings() {
         assert!(
-            warning
-                .to_string()
-                .bytes()
-                .all(|byte| (b' '..=b'~').contains(&byte)),
+            warning.bytes().all(|byte| (b' '..=b'~').contains(&byte)),
             "{warning:?}"
         );
     }

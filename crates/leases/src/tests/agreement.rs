@@ -1,6 +1,5 @@
 //! Random histories with wrong clocks, delays, partitions and reboots.
 
-use std::collections::BTreeMap;
 use std::panic::catch_unwind;
 
 use super::*;

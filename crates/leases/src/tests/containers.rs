@@ -13,8 +13,8 @@ fn listed(containers: &Value) -> Containers {
 fn names_in(labels: &Value) -> String {
     let names = listed(&json!([{"Created": 1, "Labels": labels}])).names;
     names
-        .iter()
-        .map(|it| it.name.as_str())
+        .keys()
+        .map(|name| name.as_str())
         .collect::<Vec<_>>()
         .join(" ")
 }
@@ -35,7 +35,7 @@ fn an_answer_of_podman_is_read() {
     let names: Vec<_> = found
         .names
         .iter()
-        .map(|it| (it.name.as_str(), it.created))
+        .map(|(name, created)| (name.as_str(), *created))
         .collect();
     assert_eq!(
         names,
@@ -99,8 +99,8 @@ fn labels_give_names_only_in_the_domains() {
 fn the_names_of_the_newest_containers_are_used() {
     let container = |n: u64| json!({"Created": n, "Labels": {"router-hosts.names": format!("all.lan,c{n}.lan")}});
     let names = listed(&(1..=300).map(container).collect()).names;
-    assert_eq!((names.len(), names[0].created), (256, 300));
-    assert_eq!(names.iter().map(|it| it.created).min(), Some(46));
+    assert_eq!((names.len(), names.values().next()), (256, Some(&300)));
+    assert_eq!(names.values().min(), Some(&46));
 }
 
 #[test]

@@ -134,7 +134,7 @@ fn a_restarted_node_continues_its_counter_and_takes_no_name_back() {
         let versions = house.nodes[SHED].table.versions(house.now(SHED));
         versions
             .iter()
-            .find(|it| it.node == "attic")
+            .find(|it| &*it.node == "attic")
             .unwrap()
             .counter
     };
@@ -274,10 +274,33 @@ fn names_disappear_when_their_node_stops_sharing_or_is_removed() {
     assert_eq!(house.notes(ATTIC), ["mower.lan", "phone.lan"]);
     assert_eq!(house.notes(CELLAR), ["mower.lan"]);
 
-    let members = house.members()[..SHED].to_vec();
+    let members = house.members().into_iter().take(SHED).collect();
     house.nodes[CELLAR].table.set_members(members);
     house.wait(60);
     assert!(house.notes(CELLAR).is_empty());
+}
+
+#[test]
+fn the_list_of_a_node_that_no_longer_takes_part_ends_on_all_nodes_until_it_is_back() {
+    let mut house = House::new();
+    let file = "0 02:00:00:00:00:01 10.0.0.1 nas *\n";
+    house.write(ATTIC, file);
+    house.nodes[ATTIC].is_connected = false;
+    house.nodes[CELLAR].table.withdraw("attic");
+    house.wait(60);
+    house.assert_resolves("nas.lan", None);
+    house.start(ATTIC, file);
+    house.settle();
+    house.assert_resolves("nas.lan", Some(1));
+}
+
+#[test]
+fn an_end_does_not_change_with_the_time_between_the_reads_of_the_two_clocks() {
+    let mut house = House::new();
+    house.write(ATTIC, &house.line(ATTIC, 1, 1, "phone", HOUR));
+    let before = house.names(ATTIC);
+    house.nodes[ATTIC].wall_millis -= 1;
+    assert_eq!(house.names(ATTIC), before);
 }
 
 #[test]
@@ -287,54 +310,21 @@ fn a_list_of_another_node_is_validated_again() {
     let now = house.now(ATTIC);
     let mut list = house.nodes[ATTIC].table.own_if_newer(&[], now).unwrap();
     list.version.counter += 1;
-    let valid = list.leases[0].clone();
-    for name in [
-        "*",
-        "a b",
-        "a\0",
-        "a\n10.0.0.9 bank.com",
-        "bank.com",
-        "",
-        &"a".repeat(300),
-        "wpad",
+    (list.entries[0].ends, list.entries[0].renewed) = (Some(i64::MAX), i64::MIN);
+    let valid = list.entries[0].clone();
+    for (name, address) in [
+        ("bank.com", ip(2)),
+        ("wpad", ip(3)),
+        ("all", Ipv4Addr::BROADCAST),
     ] {
-        list.leases.push(Shared {
-            name: name.into(),
+        list.entries.push(Entry {
+            name: name.parse().unwrap(),
+            address,
             ..valid.clone()
         });
     }
-    list.leases.push(Shared {
-        name: "all".into(),
-        address: Ipv4Addr::BROADCAST,
-        ..valid.clone()
-    });
-    let table = &mut house.nodes[CELLAR].table;
-    for (invalid, why) in [
-        (
-            List {
-                domain: "lan\n".into(),
-                ..list.clone()
-            },
-            InvalidList::Domain,
-        ),
-        (
-            List {
-                site: "a b".into(),
-                ..list.clone()
-            },
-            InvalidList::Site,
-        ),
-        (
-            List {
-                leases: vec![valid; LEASES_MAX + 1],
-                ..list.clone()
-            },
-            InvalidList::TooLong,
-        ),
-    ] {
-        assert_eq!(table.receive(invalid, now), Err(why));
-    }
-    table.receive(list, now).unwrap();
+    house.millis += 1000;
+    house.deliver(ATTIC, CELLAR, vec![list], &[]);
     assert_eq!(
         house.notes(CELLAR),
         ["phone.lan", "wpad not used: forbidden name"]

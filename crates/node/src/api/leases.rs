@@ -37,13 +37,10 @@ impl LeaseService for LeaseApi {
             answer.used = u32::try_from(shown.names.counts().used).unwrap_or(u32::MAX);
             if !answer.unchanged && !only_count {
                 let name = name.strip_suffix('.').unwrap_or(&name).to_ascii_lowercase();
-                let rows = shown
-                    .names
-                    .rows()
-                    .iter()
-                    .filter(|row| is_called(row, &name));
+                let rows = shown.names.rows().iter();
+                let rows = rows.filter(|row| is_called(row, &name));
                 let with_mac = may(by.role, Permission::Manage);
-                answer.leases = rows.map(|row| lease(row, shown, with_mac)).collect();
+                answer.leases = rows.map(|row| lease(row, with_mac)).collect();
             }
         }
         Ok(Response::new(answer))
@@ -58,7 +55,7 @@ fn is_called(row: &Row, name: &str) -> bool {
         || row.node_name.as_ref().is_some_and(|it| it.as_str() == name)
 }
 
-fn lease(row: &Row, shown: &Shown, with_mac: bool) -> Lease {
+fn lease(row: &Row, with_mac: bool) -> Lease {
     let mac = row.mac.filter(|_| with_mac);
     Lease {
         name: row.name.to_string(),
@@ -69,12 +66,6 @@ fn lease(row: &Row, shown: &Shown, with_mac: bool) -> Lease {
         used: row.is_used(),
         note: row.note().unwrap_or_default(),
         mac: mac.map(|mac| mac.to_string()).unwrap_or_default(),
-        node_name: row
-            .node_name
-            .as_ref()
-            .map(ToString::to_string)
-            .unwrap_or_default(),
         on_openwrt: row.on_openwrt,
-        on_pihole: shown.piholes.contains(&*row.node),
     }
 }

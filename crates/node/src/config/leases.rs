@@ -30,7 +30,7 @@ struct ContainersTable {
 /// The settings for the names of DHCP devices.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LeasesConfig {
-    /// The lease files of the DHCP servers on this machine; `None`: [`LEASE_FILES`].
+    /// The lease files of the DHCP servers on this machine; `None`: [`usual_lease_files`].
     pub files: Option<Vec<PathBuf>>,
     /// The second file for the resolver; `None`: the node writes none.
     pub path: Option<PathBuf>,
@@ -53,8 +53,19 @@ pub struct ContainersConfig {
     pub domains: Vec<Hostname>,
 }
 
-/// The usual places of lease files: dnsmasq on OpenWrt and on Debian, Pi-hole, Kea and ISC dhcpd.
-pub const LEASE_FILES: [&str; 5] = leases::USUAL_FILES;
+/// The lease files of dnsmasq, Pi-hole, Kea and ISC dhcpd. That of OpenWrt counts only there: on other systems, every
+/// user could create it, and claim names.
+#[must_use]
+pub fn usual_lease_files(on_openwrt: bool) -> Vec<PathBuf> {
+    let openwrt = on_openwrt.then_some("/tmp/dhcp.leases");
+    let all = openwrt.into_iter().chain([
+        "/var/lib/misc/dnsmasq.leases",
+        "/etc/pihole/dhcp.leases",
+        "/var/lib/kea/kea-leases4.csv",
+        "/var/lib/dhcp/dhcpd.leases",
+    ]);
+    all.map(PathBuf::from).collect()
+}
 
 const FILES_MAX: usize = 8;
 const NETWORKS_MAX: usize = 64;
@@ -66,8 +77,8 @@ const DOMAIN_BYTES_MAX: usize = 253 - 2 * 64;
 impl LeasesConfig {
     /// The lease files that the node looks for.
     #[must_use]
-    pub fn lease_files(&self) -> Vec<PathBuf> {
-        let usual = || LEASE_FILES.map(PathBuf::from).into();
+    pub fn lease_files(&self, on_openwrt: bool) -> Vec<PathBuf> {
+        let usual = || usual_lease_files(on_openwrt);
         self.files.clone().unwrap_or_else(usual)
     }
 }
@@ -107,7 +118,7 @@ impl Check<'_> {
             domain,
         };
         let servers_file = config.dns.iter().flat_map(|dns| &dns.servers_file);
-        let mut taken = leases.lease_files();
+        let mut taken = leases.lease_files(true);
         taken.extend(servers_file.map(|(path, _)| path.clone()));
         taken.push(config.hosts_path.clone());
         match leases.path.as_ref().filter(|path| taken.contains(path)) {

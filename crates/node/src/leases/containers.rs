@@ -6,9 +6,10 @@
 use super::Leases;
 use crate::config::ContainersConfig;
 use cluster::tasks::PartResult;
-use leases::{ANSWER_BYTES_MAX, parse_containers};
+use leases::{ANSWER_BYTES_MAX, Containers, parse_containers};
 use raft_store::blocking::run_blocking;
 use std::io::{self, ErrorKind};
+use std::net::IpAddr;
 use std::path::Path;
 use std::time::Duration;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
@@ -21,23 +22,34 @@ impl Leases {
         let Some(ContainersConfig { socket, domains }) = &self.config.containers else {
             return Ok(());
         };
-        let mut last = None;
+        let mut last: Option<Containers> = None;
         loop {
             let (answer, domains) = (ask(socket).await, domains.clone());
             let parse = move || {
                 let answer = answer.map_err(|error| explained(&error))?;
                 parse_containers(&answer, &domains).map_err(|why| format!("{why}; {CHECK_SOCKET}"))
             };
-            let polled = run_blocking(self.work, parse).await?;
-            let polled = polled.map_err(|why: String| {
-                format!("cannot list the containers at {}: {why}", socket.display())
-            });
-            // A problem may also be that the node has no address yet.
-            let has_problem = self.lock().await.container_problem.is_some();
-            if has_problem || last.as_ref() != Some(&polled) {
-                self.set_containers(polled.clone()).await;
-                last = Some(polled);
-            }
+            let polled: Result<_, String> = run_blocking(self.work, parse).await?;
+            let mut state = self.lock().await;
+            // After an error, the last names stay.
+            state.container_problem = match (polled, state.ip) {
+                (Err(why), _) => Some(format!(
+                    "cannot list the containers at {}: {why}",
+                    socket.display()
+                )),
+                (Ok(containers), Some(IpAddr::V4(ip))) => {
+                    if last.replace(containers.clone()).as_ref() != Some(&containers) {
+                        state.table.set_containers(containers, ip, self.now());
+                    }
+                    None
+                }
+                (Ok(_), _) => Some(format!(
+                    "containers get no names, because {} has no IPv4 address: give this node one as its address",
+                    self.address
+                )),
+            };
+            drop(state);
+            self.changed.notify_one();
             sleep(INTERVAL).await;
         }
     }

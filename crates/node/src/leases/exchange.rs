@@ -5,6 +5,7 @@
 
 use super::{Leases, State, wire};
 use crate::api::grpc_status;
+use cluster::limits::LEASE_LISTS_MAX;
 use cluster::peers::CallError;
 use cluster::tasks::PartResult;
 use futures::future::join_all;
@@ -32,12 +33,10 @@ impl Leases {
         loop {
             let members = others.borrow_and_update().clone();
             let calls = async {
-                join_all(
-                    members
-                        .iter()
-                        .map(|(id, name)| self.keep_calling(*id, name)),
-                )
-                .await;
+                let calls = members
+                    .iter()
+                    .map(|(id, name)| self.keep_calling(*id, name));
+                join_all(calls).await;
                 pending::<()>().await;
             };
             self.skipped.send_modify(|ids| ids.clear());
@@ -60,6 +59,7 @@ impl Leases {
                     INTERVAL
                 }
                 Ok(Answered::NoPart) => {
+                    self.lock().await.table.withdraw(name);
                     self.skipped.send_modify(|ids| _ = ids.insert(id));
                     self.changed.notify_one();
                     // After an upgrade or a new configuration, it calls this node.
@@ -94,19 +94,27 @@ impl Leases {
         let (list, holdings) = {
             let (state, now) = (self.lock().await, self.now());
             let list = state.table.own_if_newer(theirs, now);
-            (list.map(wire::list_to_wire), self.holdings(&state, now))
+            (list.map(wire::list_to_wire), state.holdings(now))
         };
         let deadline = Instant::now() + CALL_TIME;
         let Some(answer) = peers.share_leases(id, list, holdings, deadline).await? else {
             return Ok(Answered::NoPart);
         };
+        // After a boot, the network may be newer than the last look at the routes. The leases that come back would then be
+        // shared as outside of it.
+        let is_first_answer = !self.lock().await.has_answer;
+        if is_first_answer && let Err(error) = self.find_networks().await {
+            tracing::warn!(%error, "cannot find the network of this node");
+        }
         let (mut state, now) = (self.lock().await, self.now());
         self.changed.notify_one();
         for ShareLeasesResponse { list, holdings } in answer {
-            if let Some(list) = list
-                && let Err(error) = state.table.receive(wire::list_from_wire(list), now)
-            {
-                tracing::warn!(node = id, %error, "a list of leases is ignored");
+            match list.map(wire::list_from_wire) {
+                Some(Ok(list)) => state.table.receive(list, now),
+                Some(Err(error)) => {
+                    tracing::warn!(node = id, %error, "a list of leases is ignored")
+                }
+                None => {}
             }
             if let Some(holdings) = holdings {
                 *theirs = state.heard(name, holdings, now);
@@ -142,8 +150,8 @@ impl Leases {
         self.skipped.send_if_modified(|ids| ids.remove(&id));
         self.changed.notify_one();
         if let Some(list) = list {
-            let received = state.table.receive(wire::list_from_wire(list), now);
-            received.map_err(|error| grpc_status::invalid(&error))?;
+            let list = wire::list_from_wire(list).map_err(|error| grpc_status::invalid(&error))?;
+            state.table.receive(list, now);
         }
         let theirs = state.heard(&name, holdings.unwrap_or_default(), now);
         let lists = state.table.newer_than(&theirs, now).into_iter();
@@ -153,34 +161,25 @@ impl Leases {
         });
         let last = ShareLeasesResponse {
             list: None,
-            holdings: Some(self.holdings(&state, now)),
+            holdings: Some(state.holdings(now)),
         };
         Ok(lists.chain([last]).collect())
-    }
-
-    fn holdings(&self, state: &State, now: Now) -> LeaseHoldings {
-        let versions = state.table.versions(now).into_iter();
-        LeaseHoldings {
-            versions: versions.map(wire::version_to_wire).collect(),
-            on_pihole: self.is_pihole(state),
-        }
     }
 }
 
 impl State {
+    fn holdings(&self, now: Now) -> LeaseHoldings {
+        let versions = self.table.versions(now);
+        LeaseHoldings {
+            versions: versions.iter().map(wire::version_to_wire).collect(),
+        }
+    }
+
     /// Records what the member `name` holds, and returns the versions of its lists.
     fn heard(&mut self, name: &str, holdings: LeaseHoldings, now: Now) -> Vec<Version> {
-        let LeaseHoldings {
-            versions,
-            on_pihole,
-        } = holdings;
-        let versions = versions.into_iter().take(cluster::limits::LEASE_LISTS_MAX);
+        let versions = holdings.versions.into_iter().take(LEASE_LISTS_MAX);
         let versions: Vec<_> = versions.map(wire::version_from_wire).collect();
         self.table.heard(name, &versions, now);
-        match on_pihole {
-            true => self.piholes.insert(name.to_owned()),
-            false => self.piholes.remove(name),
-        };
         versions
     }
 }

@@ -10,7 +10,6 @@ use publish::Published;
 use publish::lease_file::LeaseFileState;
 use raft_store::Applied;
 use raft_store::blocking::run_blocking;
-use std::collections::BTreeSet;
 use std::mem;
 use std::sync::Arc;
 use std::time::Duration;
@@ -36,8 +35,6 @@ pub(crate) struct Shown {
     /// Rises with each change, and is never 0.
     pub(crate) version: u64,
     pub(crate) names: Arc<Names>,
-    /// The nodes that read the leases of Pi-hole. One that has not answered since the start is missing.
-    pub(crate) piholes: BTreeSet<String>,
 }
 
 impl Shown {
@@ -46,7 +43,6 @@ impl Shown {
         Self {
             version: now.as_millis().max(1),
             names: Arc::default(),
-            piholes: BTreeSet::new(),
         }
     }
 }
@@ -105,21 +101,23 @@ impl Outputs {
         let names = Arc::clone(&self.names.borrow());
         let Counts { own, used, skipped } = names.counts();
         let count = |number| u32::try_from(number).unwrap_or(u32::MAX);
-        let unread = state.found.values().filter_map(|found| match found {
-            Found::Problem(problem) => Some(problem.clone()),
-            Found::Nothing | Found::File => None,
-        });
-        let mut problems = write_error.into_iter().chain(unread);
+        let (mut problems, mut cut) = (Vec::from_iter(write_error), Vec::new());
+        for found in state.found.values() {
+            match found {
+                Found::Whole => {}
+                Found::Cut(warning) => cut.push(warning.clone()),
+                Found::Problem(problem) => problems.push(problem.clone()),
+            }
+        }
+        let mut problems = problems.into_iter();
         let problem = problems.next().unwrap_or_default();
-        let problems = problems.chain(state.container_problem.clone());
+        let warnings = problems.chain(cut).chain(state.container_problem.clone());
         let status = LeaseStatus {
             own: count(own),
             used: count(used),
             skipped: count(skipped),
             sources: names.sources().iter().map(ToString::to_string).collect(),
-            warnings: problems
-                .chain(names.warnings().iter().map(ToString::to_string))
-                .collect(),
+            warnings: warnings.chain(names.warnings().iter().cloned()).collect(),
             problem,
         };
         let problem = status.problem.clone();
@@ -127,16 +125,10 @@ impl Outputs {
         if !problem.is_empty() && problem != last.problem {
             tracing::warn!(problem, "names of DHCP devices may be missing");
         }
-        let mut piholes = state.piholes.clone();
-        piholes.extend(
-            leases
-                .is_pihole(state)
-                .then(|| leases.members.own.name.clone()),
-        );
         leases.shown.send_modify(|shown| {
             let is_equal = Arc::ptr_eq(&shown.names, &names) || shown.names.rows() == names.rows();
-            shown.version += u64::from(!is_equal || shown.piholes != piholes);
-            (shown.names, shown.piholes) = (names, piholes);
+            shown.version += u64::from(!is_equal);
+            shown.names = names;
         });
     }
 }

@@ -5,36 +5,29 @@
 //! if it lacks no address of the last one: while many devices ask, the file is never unchanged for that long.
 
 use super::Leases;
-use crate::config::LeasesConfig;
 use cluster::tasks::PartResult;
 use futures::future::try_join_all;
-use leases::{FILE_BYTES_MAX, KEA_SUFFIXES, LeaseFile};
+use leases::{FILE_BYTES_MAX, InvalidFile, KEA_SUFFIXES, LeaseFile, Source};
 use publish::{FileMark, Files};
 use raft_store::blocking::run_blocking;
 use std::collections::BTreeSet;
 use std::fmt::Display;
-use std::io::{self, ErrorKind, Read as _};
+use std::io::{self, BufRead as _, BufReader, ErrorKind, Read, Seek, SeekFrom};
 use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
-/// What is at the path of a lease file.
+/// How much of a lease file was read.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Found {
-    Nothing,
-    File,
+    /// All of it, or there is none.
+    Whole,
+    /// Only the end of a journal. The text is a warning.
+    Cut(String),
     /// The last leases stay. The text has the path and the next step.
     Problem(String),
-}
-
-/// The lease files of a node.
-pub(super) fn paths(config: &LeasesConfig, on_openwrt: bool) -> Vec<PathBuf> {
-    let mut paths = config.lease_files();
-    // On other systems, every user could create a file there, and claim names.
-    paths.retain(|path| on_openwrt || config.files.is_some() || !path.starts_with("/tmp"));
-    paths
 }
 
 impl Leases {
@@ -52,11 +45,14 @@ impl Leases {
             let look;
             (look, file) = run_blocking(self.work, move || (file.look(&*files), file)).await?;
             if let Some((found, content)) = look.news {
-                let mut state = self.lock().await;
-                if let Some(content) = content {
-                    state.table.set_file(index, content, self.now());
-                }
-                state.found.insert(index, found);
+                let (mut state, now) = (self.lock().await, self.now());
+                let update = move || {
+                    if let Some(content) = content {
+                        state.table.set_file(index, content, now);
+                    }
+                    state.found.insert(index, found);
+                };
+                run_blocking(self.work, update).await?;
                 self.changed.notify_one();
             }
             sleep(look.pause).await;
@@ -143,9 +139,10 @@ impl WatchedFile {
             let is_whole = self.marks(files)? == marks;
             self.is_settled = is_whole && is_steady;
             news = match content {
-                Ok(content) if self.is_settled || (is_whole && self.loses_nothing(&content)) => {
+                Ok((found, content))
+                    if self.is_settled || (is_whole && self.loses_nothing(&content)) =>
+                {
                     self.addresses = Some(content.leases.iter().map(|it| it.address).collect());
-                    let found = if exists { Found::File } else { Found::Nothing };
                     Some((found, Some(content)))
                 }
                 Err(cause) if self.is_settled => {
@@ -184,24 +181,40 @@ impl WatchedFile {
         self.parts().map(|path| files.mark(&path)).collect()
     }
 
-    fn read(&mut self, files: &dyn Files) -> io::Result<Result<LeaseFile, leases::InvalidFile>> {
-        let mut parts: Vec<Vec<u8>> = Vec::new();
+    fn read(&mut self, files: &dyn Files) -> io::Result<Result<(Found, LeaseFile), InvalidFile>> {
+        let (mut parts, mut is_cut) = (Vec::<Vec<u8>>::new(), false);
         for path in self.parts() {
-            let mut bytes = Vec::new();
             if let Some(file) = files.open(&path)? {
-                // One byte more tells the parser that the file is too large.
-                file.take(FILE_BYTES_MAX as u64 + 1)
-                    .read_to_end(&mut bytes)?;
+                let (bytes, is_too_large) = read_limited(file)?;
+                is_cut |= is_too_large;
+                parts.extend((!bytes.is_empty()).then_some(bytes));
             }
-            parts.extend((!bytes.is_empty()).then_some(bytes));
         }
         let Some(newest) = parts.last() else {
-            return Ok(Ok(LeaseFile::default()));
+            return Ok(Ok((Found::Whole, LeaseFile::default())));
         };
         self.is_kea = leases::is_kea(newest);
-        Ok(match self.is_kea {
+        let mut content = match self.is_kea {
             true => leases::parse_kea(&parts.iter().map(Vec::as_slice).collect::<Vec<_>>()),
             false => leases::parse(newest),
+        };
+        if let Ok(LeaseFile { source, .. }) = &mut content
+            && *source == Some(Source::Dnsmasq)
+            && self.path.starts_with("/etc/pihole")
+        {
+            *source = Some(Source::PiHole);
+        }
+        Ok(match content {
+            content if !is_cut => content.map(|content| (Found::Whole, content)),
+            Ok(journal) if matches!(journal.source, Some(Source::Kea | Source::Isc)) => {
+                let path = self.path.display();
+                let warning = format!(
+                    "the journal {path} is larger than 1 MiB, and its older entries are left out; if names are missing, \
+                     use longer leases or a smaller range"
+                );
+                Ok((Found::Cut(warning), journal))
+            }
+            _ => Err(InvalidFile::TooLarge),
         })
     }
 
@@ -212,6 +225,26 @@ impl WatchedFile {
         ))
     }
 }
+
+/// The bytes of a file, and whether it is too large. It then gives its first line and its last lines: a journal grows
+/// with each renewal until its server cleans it up, and has the newest entries at its end.
+fn read_limited(file: impl Read + Seek) -> io::Result<(Vec<u8>, bool)> {
+    let (mut file, mut bytes) = (BufReader::new(file), Vec::new());
+    let (size, limit) = (file.seek(SeekFrom::End(0))?, FILE_BYTES_MAX as u64);
+    file.rewind()?;
+    if size > limit {
+        let mut header = file.by_ref().take(HEADER_BYTES_MAX);
+        header.read_until(b'\n', &mut bytes)?;
+        file.seek(SeekFrom::Start(size - limit + HEADER_BYTES_MAX))?;
+        file.by_ref().take(limit).skip_until(b'\n')?;
+    }
+    let mut rest = file.take(limit - bytes.len() as u64);
+    rest.read_to_end(&mut bytes)?;
+    Ok((bytes, size > limit))
+}
+
+/// Several times the header of Kea.
+const HEADER_BYTES_MAX: u64 = 1024;
 
 /// Time between two polls of a file.
 const INTERVAL: Duration = Duration::from_millis(500);

@@ -1,22 +1,18 @@
-//! Lists of leases in the calls between nodes. The table validates what it receives.
+//! Lists of leases in the calls between nodes.
 
 use bytes::Bytes;
-use leases::{List, Mac, Shared, Source, Version};
+use hosts::Hostname;
+use hosts::failover::Site;
+use leases::{Entry, LEASES_MAX, List, Mac, Millis, Source, Version};
 use proto::peer::{LeaseList, LeaseVersion, SharedLease};
-use std::time::Duration;
+use thiserror::Error;
 
-pub(super) fn version_to_wire(version: Version) -> LeaseVersion {
-    let Version {
-        node,
-        counter,
-        hash,
-        silent,
-    } = version;
+pub(super) fn version_to_wire(version: &Version) -> LeaseVersion {
     LeaseVersion {
-        node,
-        counter,
-        hash,
-        silent_ms: millis(silent),
+        node: version.node.to_string(),
+        counter: version.counter,
+        hash: version.hash,
+        silent_ms: unsigned(-version.heard),
     }
 }
 
@@ -28,32 +24,25 @@ pub(super) fn version_from_wire(version: LeaseVersion) -> Version {
         silent_ms,
     } = version;
     Version {
-        node,
+        node: node.into(),
         counter,
         hash,
-        silent: Duration::from_millis(silent_ms),
+        heard: -signed(silent_ms),
     }
 }
 
 pub(super) fn list_to_wire(list: List) -> LeaseList {
-    let List {
-        version,
-        site,
-        domain,
-        on_openwrt,
-        leases,
-    } = list;
     LeaseList {
-        version: Some(version_to_wire(version)),
-        site,
-        domain,
-        on_openwrt,
-        leases: leases.into_iter().map(lease_to_wire).collect(),
+        version: Some(version_to_wire(&list.version)),
+        site: Site::text_of(list.site.as_ref()),
+        domain: list.domain.to_string(),
+        on_openwrt: list.on_openwrt,
+        leases: list.entries.iter().map(entry_to_wire).collect(),
     }
 }
 
-/// A list without a version belongs to no member, and the table ignores it.
-pub(super) fn list_from_wire(list: LeaseList) -> List {
+/// Leaves out invalid entries. A list without a version belongs to no member, and the table ignores it.
+pub(super) fn list_from_wire(list: LeaseList) -> Result<List, InvalidList> {
     let LeaseList {
         version,
         site,
@@ -61,42 +50,46 @@ pub(super) fn list_from_wire(list: LeaseList) -> List {
         on_openwrt,
         leases,
     } = list;
-    List {
+    if leases.len() > LEASES_MAX {
+        return Err(InvalidList::TooLong);
+    }
+    Ok(List {
         version: version_from_wire(version.unwrap_or_default()),
-        site,
-        domain,
+        site: Site::parse_optional(&site).map_err(|_| InvalidList::Site)?,
+        domain: Hostname::stored(&domain).map_err(|_| InvalidList::Domain)?,
         on_openwrt,
-        leases: leases.into_iter().filter_map(lease_from_wire).collect(),
-    }
+        entries: leases.into_iter().filter_map(entry_from_wire).collect(),
+    })
 }
 
-fn lease_to_wire(lease: Shared) -> SharedLease {
-    let Shared {
-        name,
-        address,
-        mac,
-        source,
-        left,
-        age,
-        rank,
-        remembered,
-        outside,
-    } = lease;
+/// Why a list of another node is rejected.
+#[derive(Debug, Error)]
+pub(super) enum InvalidList {
+    #[error("the list has more than {LEASES_MAX} leases")]
+    TooLong,
+    #[error("the domain of the list is invalid")]
+    Domain,
+    #[error("the site of the list is invalid")]
+    Site,
+}
+
+fn entry_to_wire(entry: &Entry) -> SharedLease {
+    let mac = entry.mac.map(|Mac(mac)| Bytes::copy_from_slice(&mac));
     SharedLease {
-        name,
-        address: address.into(),
-        mac: mac.map_or_else(Bytes::new, |Mac(mac)| Bytes::copy_from_slice(&mac)),
-        source: source.as_str().into(),
-        left_ms: left.map(millis),
-        age_ms: millis(age),
-        rank,
-        remembered,
-        outside,
+        name: entry.name.to_string(),
+        address: entry.address.into(),
+        mac: mac.unwrap_or_default(),
+        source: entry.source.as_str().into(),
+        left_ms: entry.ends.map(unsigned),
+        age_ms: unsigned(-entry.renewed),
+        rank: entry.rank,
+        remembered: entry.remembered,
+        outside: entry.outside,
     }
 }
 
-/// `None` for a source of a later version.
-fn lease_from_wire(lease: SharedLease) -> Option<Shared> {
+/// `None` for an invalid name, and for a source of a later version.
+fn entry_from_wire(lease: SharedLease) -> Option<Entry> {
     let SharedLease {
         name,
         address,
@@ -108,19 +101,23 @@ fn lease_from_wire(lease: SharedLease) -> Option<Shared> {
         remembered,
         outside,
     } = lease;
-    Some(Shared {
-        name,
+    Some(Entry {
+        name: Hostname::stored(&name).ok()?,
         address: address.into(),
         mac: mac[..].try_into().ok().map(Mac),
         source: Source::parse(&source)?,
-        left: left_ms.map(Duration::from_millis),
-        age: Duration::from_millis(age_ms),
+        ends: left_ms.map(signed),
+        renewed: -signed(age_ms),
         rank,
         remembered,
         outside,
     })
 }
 
-fn millis(time: Duration) -> u64 {
-    u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
+fn unsigned(time: Millis) -> u64 {
+    u64::try_from(time).unwrap_or(0)
+}
+
+fn signed(time: u64) -> Millis {
+    Millis::try_from(time).unwrap_or(Millis::MAX)
 }

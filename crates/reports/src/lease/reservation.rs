@@ -34,7 +34,7 @@ impl Reservation {
                     "uci commit dhcp && service dnsmasq restart".to_owned(),
                 ],
             ),
-            "dnsmasq" if lease.on_pihole => (
+            "pihole" => (
                 "among the static DHCP leases of Pi-hole (dhcp.hosts)",
                 vec![format!("{mac},{ip}")],
             ),

@@ -63,11 +63,10 @@ fn a_name_means_its_used_lease() {
 
 #[test]
 fn each_server_has_its_reservation() {
-    let lines = |source: &str, on_openwrt, on_pihole| {
+    let lines = |source: &str, on_openwrt| {
         let lease = Lease {
             source: source.to_owned(),
             on_openwrt,
-            on_pihole,
             ..lease("phone.lan", true)
         };
         Reservation::of(&lease).map(|found| found.lines.join("\n").replace(MAC, "M"))
@@ -82,14 +81,14 @@ fn each_server_has_its_reservation() {
             "isc",
             "host phone.lan { hardware ethernet M; fixed-address 192.168.1.120; }",
         ),
+        ("pihole", "M,192.168.1.120"),
         ("adguard", "M 192.168.1.120 phone"),
     ] {
-        assert_eq!(lines(source, false, false).unwrap(), expected);
+        assert_eq!(lines(source, false).unwrap(), expected);
     }
-    assert_eq!(lines("dnsmasq", false, true).unwrap(), "M,192.168.1.120");
-    let uci = lines("dnsmasq", true, false).unwrap();
+    let uci = lines("dnsmasq", true).unwrap();
     assert!(uci.contains("\nuci set 'dhcp.@host[-1].mac=M'\n"), "{uci}");
-    assert_eq!(lines("container", true, false), None);
+    assert_eq!(lines("container", true), None);
 }
 
 #[test]

@@ -13,7 +13,7 @@ pub struct NodeLeases {
     pub used: u32,
     /// The leases of all nodes whose names it does not use.
     pub skipped: u32,
-    /// What it has found on its machine: `dnsmasq`, `kea`, `isc`, `adguard`, `container`.
+    /// What it has found on its machine: `dnsmasq`, `pihole`, `kea`, `isc`, `adguard`, `container`.
     pub sources: Vec<String>,
     /// Why it cannot read a lease file, or write the second file.
     pub problem: Option<String>,

@@ -6,7 +6,7 @@ use super::{config_path, settings};
 use client::failure::Failure;
 use dns::dnsmasq::Settings;
 use hosts::Hostname;
-use node::config::{Config, LEASE_FILES};
+use node::config::{Config, usual_lease_files};
 use std::collections::BTreeSet;
 use std::fs;
 use std::os::unix::fs::MetadataExt as _;
@@ -17,9 +17,9 @@ use toml::Value;
 pub(super) type Key = (&'static str, String);
 
 /// The table of a new node in the directories of the system, in the block of `dns connect`. `hosts` is its hosts file,
-/// unless it is a witness.
+/// unless it is a witness. `dnsmasq` has the settings of OpenWrt; on other systems, none.
 pub(in crate::commands) fn first_table(hosts: Option<&Path>, dnsmasq: &Settings) -> String {
-    let mut keys = keys_for(dnsmasq);
+    let mut keys = keys_for(dnsmasq, true);
     keys.extend(hosts.and_then(no_file_on_disk));
     in_block(&table(&keys))
 }
@@ -41,7 +41,7 @@ fn is_in_memory(path: &Path) -> bool {
 }
 
 /// The keys in which a dnsmasq with these settings differs from the defaults.
-pub(super) fn keys_for(dnsmasq: &Settings) -> Vec<Key> {
+pub(super) fn keys_for(dnsmasq: &Settings, on_openwrt: bool) -> Vec<Key> {
     // A domain with a range is that of one network only.
     let general = dnsmasq
         .values("domain")
@@ -51,7 +51,8 @@ pub(super) fn keys_for(dnsmasq: &Settings) -> Vec<Key> {
         .find_map(|domain| Hostname::parse(domain).ok());
     let domain = domain.filter(|domain| domain.as_str() != "lan");
     let file = dnsmasq.values("dhcp-leasefile").last();
-    let file = file.filter(|file| file.starts_with('/') && !LEASE_FILES.contains(file));
+    let usual = usual_lease_files(on_openwrt);
+    let file = file.filter(|file| file.starts_with('/') && !usual.contains(&PathBuf::from(*file)));
     let domain = domain.map(|domain| ("domain", Value::from(domain.as_str()).to_string()));
     let files = file.map(|file| ("files", Value::from(vec![file]).to_string()));
     domain.into_iter().chain(files).collect()
@@ -68,11 +69,8 @@ pub(in crate::commands) fn permit_reading(config: &Config) -> Result<(), Failure
 
 /// The missing groups of a service of systemd. It has no capabilities, so even as root it obeys the modes of files.
 pub(super) fn groups(config: &Config) -> Option<Step> {
-    let named = config
-        .leases
-        .as_ref()
-        .and_then(|leases| leases.files.clone());
-    let files = named.unwrap_or_else(|| LEASE_FILES.iter().map(PathBuf::from).collect());
+    let configured = config.leases.as_ref().map(|own| own.lease_files(false));
+    let files = configured.unwrap_or_else(|| usual_lease_files(false));
     let paths = files.iter().flat_map(|file| file.ancestors().take(2));
     let ids: BTreeSet<_> = paths.filter_map(needed_group).collect();
     let (all, present) = (
@@ -131,9 +129,15 @@ mod tests {
                 "files = [\"/mnt/usb/leases\"]\n",
             ),
         ] {
-            let found = keys_for(&Settings::of_file(settings));
+            let found = keys_for(&Settings::of_file(settings), true);
             assert_eq!(table(&found), format!("[leases]\n{keys}"));
         }
+    }
+
+    #[test]
+    fn a_lease_file_in_tmp_is_named_unless_the_system_is_openwrt() {
+        let found = keys_for(&Settings::of_file("dhcp-leasefile=/tmp/dhcp.leases"), false);
+        assert_eq!(table(&found), "[leases]\nfiles = [\"/tmp/dhcp.leases\"]\n");
     }
 
     #[test]

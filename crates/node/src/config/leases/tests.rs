@@ -52,11 +52,20 @@ fn every_key_has_an_effect_and_a_line_in_deploy() {
 fn paths_start_at_the_configuration_and_containers_have_the_domain() {
     let keys = "files = ['a', 'a']\npath = 'b'\ndomain = 'home'\ncontainers.socket = 'c'";
     let (leases, here) = (with(keys).unwrap(), Path::new("/etc/router-hosts"));
-    assert_eq!(leases.lease_files(), [here.join("a")]);
+    assert_eq!(leases.lease_files(false), [here.join("a")]);
     assert_eq!(leases.path, Some(here.join("b")));
     let containers = leases.containers.unwrap();
     assert_eq!(containers.socket, here.join("c"));
     assert_eq!(containers.domains, [leases.domain]);
+}
+
+#[test]
+fn a_file_in_tmp_is_a_default_only_on_openwrt() {
+    let (usual, in_tmp) = (with("").unwrap(), PathBuf::from("/tmp/dhcp.leases"));
+    assert!(usual.lease_files(true).contains(&in_tmp));
+    assert!(!usual.lease_files(false).contains(&in_tmp));
+    let named = with("files = ['/tmp/dhcp.leases']").unwrap();
+    assert_eq!(named.lease_files(false), [in_tmp]);
 }
 
 #[test]

@@ -1,5 +1,4 @@
 use super::*;
-use crate::config::LEASE_FILES;
 use publish::memory::MemoryFiles;
 use tokio::time::advance;
 
@@ -115,19 +114,9 @@ async fn the_files_that_kea_has_rotated_are_read_too() {
 }
 
 #[test]
-fn a_file_in_tmp_is_a_default_only_on_openwrt() {
-    let mut config = LeasesConfig {
-        files: None,
-        path: None,
-        domain: "lan".parse().unwrap(),
-        networks: None,
-        share: true,
-        containers: None,
-    };
-    let in_tmp = PathBuf::from("/tmp/dhcp.leases");
-    assert!(paths(&config, true).contains(&in_tmp));
-    assert!(!paths(&config, false).contains(&in_tmp));
-    assert_eq!(paths(&config, false).len(), LEASE_FILES.len() - 1);
-    config.files = Some(vec![in_tmp.clone()]);
-    assert_eq!(paths(&config, false), [in_tmp]);
+fn a_file_in_the_directory_of_pi_hole_is_of_pi_hole() {
+    let (files, path) = (MemoryFiles::new(), Path::new("/etc/pihole/dhcp.leases"));
+    files.put(path, PHONE.as_bytes());
+    let (_, content) = WatchedFile::new(path, false).read(&files).unwrap().unwrap();
+    assert_eq!(content.source, Some(Source::PiHole));
 }

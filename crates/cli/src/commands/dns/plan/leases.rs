@@ -28,7 +28,7 @@ impl Plan {
             Kind::OpenWrt => OPENWRT_FILE,
             _ => FILE,
         };
-        let mut keys = keys_for(&self.resolver.settings);
+        let mut keys = keys_for(&self.resolver.settings, self.resolver.kind == Kind::OpenWrt);
         match (is_dnsmasq, present) {
             (true, None) => keys.push(("path", format!("\"{usual}\""))),
             (false, _) if config.is_none() => keys.extend(no_file_on_disk(&node.config.hosts_path)),
