@@ -118,7 +118,12 @@ fn dnsmasq_is_connected_once_and_disconnected_completely() {
 
     machine.run("sed -i s/10s/20s/ /etc/router-hosts/node.toml");
     let edited = machine.run(FILES);
-    has(&machine.run(APPLY), &["No step is missing."]);
+    // dnsmasq now serves DHCP, without a domain.
+    machine.run("mkdir -p /var/lib/misc; touch /var/lib/misc/dnsmasq.leases");
+    has(
+        &machine.run(APPLY),
+        &["No step is missing.", "add `domain=lan`"],
+    );
     assert_eq!(
         (machine.run(FILES), machine.restarts()),
         (edited, String::new())
@@ -136,7 +141,7 @@ fn dnsmasq_is_connected_once_and_disconnected_completely() {
         &["local=/lan/", "local=/example.com/", "20s"],
     );
 
-    machine.run(UNDO);
+    has(&machine.run(UNDO), &["add the line `[leases]`"]);
     assert_eq!(
         (machine.run(FILES), machine.restarts()),
         (before, "dnsmasq router-hosts".into())

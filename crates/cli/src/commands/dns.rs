@@ -39,11 +39,17 @@ pub(super) async fn connect(arguments: &Connect, output: &Output) -> Result<(), 
     }
     let node = OwnNode::find()?;
     if arguments.undo {
-        let undone = undo(&node).await?;
+        let mut undone = undo(&node).await?;
+        let leases = load(&node.path)?.leases;
+        if node.config.leases.is_some() && leases.is_none() {
+            undone.notes.push(format!(
+                "The block had the table [leases], so this node no longer has or shares the names of DHCP devices. To \
+                 keep them, add the line `[leases]` to {}, and restart the node.",
+                node.path.display()
+            ));
+        }
         // The dnsmasq of OpenWrt would go on reading a second file that no node writes any more.
-        let has_second_file = load(&node.path)?
-            .leases
-            .is_some_and(|leases| leases.path.is_some());
+        let has_second_file = leases.is_some_and(|leases| leases.path.is_some());
         if !has_second_file && withdraw_leases(&node.config)? && Kind::OpenWrt.runs() {
             reload_resolver(&node.config, &node.config.name, output).await?;
         }

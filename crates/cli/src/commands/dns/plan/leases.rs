@@ -42,6 +42,7 @@ impl Plan {
         if !is_dnsmasq {
             return Ok(());
         }
+        self.lease_domain(config.map_or("lan", |leases| leases.domain.as_str()));
         let path = present.unwrap_or(Path::new(usual));
         if is_systemd && path == Path::new(FILE) {
             self.lease_directory(node)?;
@@ -55,6 +56,22 @@ impl Plan {
             _ => self.line(addn_hosts(path), "so it reads the names of DHCP devices"),
         }
         Ok(())
+    }
+
+    /// The second file lacks the leases of this dnsmasq, which gives them full names only with `domain`. That line also
+    /// changes what DHCP clients are told, so it is left to the user.
+    fn lease_domain(&mut self, domain: &str) {
+        let settings = &self.resolver.settings;
+        let file = settings.values("dhcp-leasefile").last();
+        if self.resolver.kind == Kind::Dnsmasq
+            && settings.values("domain").next().is_none()
+            && Path::new(file.unwrap_or("/var/lib/misc/dnsmasq.leases")).exists()
+        {
+            self.notes.push(format!(
+                "dnsmasq has no domain, so it answers `phone` but not `phone.{domain}` for a device that it has given an \
+                 address: add `domain={domain}` to its configuration."
+            ));
+        }
     }
 
     /// The table, or the keys that it lacks. A table that the user has written gets a note for a missing `path` instead.
