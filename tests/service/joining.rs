@@ -1,6 +1,7 @@
 //! Machines join a running cluster with an invitation.
 
 mod clients;
+mod former_nodes;
 mod lost_data;
 mod removal;
 mod replacement;

@@ -100,7 +100,7 @@ const MANAGES: [&str; 15] = [
     "change_login",
     "cancel_invitation",
 ];
-const PEERS: [&str; 20] = [
+const PEERS: [&str; 21] = [
     "peer append",
     "peer vote",
     "peer pre_vote",
@@ -121,6 +121,7 @@ const PEERS: [&str; 20] = [
     "forwarded greet",
     "forwarded enrol",
     "forwarded renew",
+    "forwarded supersede",
 ];
 const EVERYONE: [&str; 6] = [
     "liveness",
@@ -499,6 +500,10 @@ pub(crate) async fn call_all(channel: Channel) -> BTreeMap<&'static str, Result<
         (
             "forwarded renew",
             done(join.renew(join::RenewRequest::default()).await),
+        ),
+        (
+            "forwarded supersede",
+            done(join.supersede(join::SupersedeRequest::default()).await),
         ),
     ])
 }

@@ -5,6 +5,7 @@
 //! call would wait minutes for the TCP timeout.
 
 mod addresses;
+mod any_node;
 mod revocable_stream;
 
 use std::io;
@@ -29,6 +30,7 @@ use crate::network::{Io, Network};
 use crate::tls_errors::chain;
 use crate::{limits, tls_errors};
 pub use addresses::Addresses;
+pub use any_node::AnyNode;
 use identity::revocation::Revoked;
 use identity::tls::Tls;
 use identity::uri_name::Peer;

@@ -107,6 +107,8 @@ pub struct StatusCollector {
     pub leases: watch::Sender<Option<wire::LeaseStatus>>,
     /// The files with hosts that this node had before it took the leader's state.
     pub saved_hosts: watch::Receiver<Vec<String>>,
+    /// The nodes that a recovery or a restore of this one has left behind, and that do not stop.
+    pub former_nodes: watch::Sender<Vec<String>>,
     /// The third vote of two nodes, as this node uses it.
     pub third_vote: Arc<ThirdVote>,
     /// Where the hash of the hosts file is calculated.
@@ -254,6 +256,7 @@ impl StatusCollector {
             vote_obstacle: self.vote_obstacle().unwrap_or_default().into(),
             vote_folder: Some(third_vote::to_wire(self.third_vote.report())),
             health_port_problem: self.health_port_problem.borrow().clone(),
+            former_nodes: self.former_nodes.borrow().clone(),
             saved_hosts: self.saved_hosts.borrow().clone(),
             clock_problem: clock_problem.unwrap_or_default(),
             loses_data: self.loses_data,

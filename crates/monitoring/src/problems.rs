@@ -104,6 +104,8 @@ pub(crate) enum Problem<'a> {
     StatesDiffer { differences: String },
     /// A node has saved its hosts in these files before it took the leader's state.
     HostsSaved { node: &'a str, files: &'a [String] },
+    /// A node that the recovery or restore of `node` has left behind still runs. `former` is its name and address.
+    FormerNode { node: &'a str, former: &'a str },
     /// The clock of this node was not set since the machine started, nor was any other.
     NoClock { node: &'a str, shown: Timestamp },
     /// The flushes of a disk take so long that a user notices it.
@@ -425,6 +427,18 @@ impl<'a> Problem<'a> {
                     sentence + ".",
                     format!("The saved hosts of {node} were deleted."),
                 )
+            }
+            Self::FormerNode { node, former } => {
+                let sentence = format!(
+                    "the former node {former} still runs, and may accept changes that this cluster lacks: stop its \
+                     service (docs/recovery.md, Former nodes)"
+                );
+                let described = Degrades.says(sentence.clone()).raises(
+                    (AlarmKind::FormerNode, node, Reporter::Node),
+                    sentence.replacen("the", "The", 1) + ".",
+                    format!("The former node {former} no longer answers."),
+                );
+                described.about(former)
             }
             // Changes succeed without a clock, and a site without Internet may have none.
             Self::NoClock { node, shown } => Remark.says(format!(

@@ -4,7 +4,8 @@
 //! |---|---|---|
 //! | `FORMED` | the node belongs to a formed cluster; the lineage of its log | `formation` |
 //! | `FORMER` | the index of the last recovery or restore, and the members before it | `renew` |
-//! | `REMOVED` | the cluster has removed the node, so it does not start | this module |
+//! | `REMOVED` | the cluster has removed the node, so it does not start; not empty: another node has superseded it | this module |
+//! | `RESTORING/` | a restore is incomplete; it has the future `MEMBER` | `setup::restore` |
 //! | `STARTING` | a start is in its first minute | `server::start_mark` |
 //! | `MEMBER` | the place in the cluster, after `cluster init` or `cluster join` | `config::member_file` |
 //! | `VOTE_FOLDER` | the folder with the third vote | `config::vote_folder` |
@@ -51,6 +52,9 @@ const FORMER_BYTES_MAX: usize = 64 << 10;
 /// Name of the marker of a node that its cluster has removed, in the data directory.
 pub const REMOVED: &str = "REMOVED";
 
+/// Name of the directory that marks an incomplete restore.
+pub(crate) const RESTORING: &str = "RESTORING";
+
 /// Name of the marker of a start that is in its first minute.
 pub(crate) const STARTING: &str = "STARTING";
 
@@ -70,7 +74,7 @@ pub const PKI: &str = "pki";
 pub(crate) const SAVED_HOSTS: &str = "saved-hosts-";
 
 /// What a node deletes when it leaves its cluster. Saved hosts stay, and the directory may have files of others, too.
-pub(crate) const ENTRIES: [&str; 11] = [
+pub(crate) const ENTRIES: [&str; 12] = [
     MEMBER,
     "raft",
     PKI,
@@ -81,6 +85,7 @@ pub(crate) const ENTRIES: [&str; 11] = [
     STARTING,
     FORMER,
     FORMED,
+    RESTORING,
     REMOVED,
 ];
 
@@ -182,11 +187,12 @@ pub fn return_to_owner(directory: &Path) -> io::Result<()> {
 /// # Errors
 /// [`FormationError::Removed`], or [`FormationError::Marker`] if the directory cannot be read.
 pub fn refuse_removed(disk: &dyn Disk, directory: &Path) -> Result<(), FormationError> {
-    match has_marker(disk, directory, REMOVED)? {
-        true => Err(FormationError::Removed {
-            directory: directory.to_owned(),
-        }),
-        false => Ok(()),
+    let bytes = marker_bytes(disk, directory, REMOVED)?;
+    let directory = directory.to_owned();
+    match bytes {
+        None => Ok(()),
+        Some(0) => Err(FormationError::Removed { directory }),
+        Some(_) => Err(FormationError::Superseded { directory }),
     }
 }
 
@@ -198,6 +204,14 @@ pub(crate) fn leave(disk: &dyn Disk, directory: &Path, why: Exclusion) -> Format
         Exclusion::Copy => {
             let directory = directory.to_owned();
             return FormationError::Copy { directory };
+        }
+        Exclusion::Superseded => {
+            if let Err(cause) = write_superseded(disk, directory) {
+                // After the next start, the other node says it again.
+                tracing::warn!(%cause, directory = %directory.display(), "cannot save that this node was superseded");
+            }
+            let directory = directory.to_owned();
+            return FormationError::Superseded { directory };
         }
         Exclusion::Removed => {}
     }
@@ -215,13 +229,26 @@ pub(crate) fn has_marker(
     directory: &Path,
     file: &'static str,
 ) -> Result<bool, FormationError> {
+    Ok(marker_bytes(disk, directory, file)?.is_some())
+}
+
+fn marker_bytes(
+    disk: &dyn Disk,
+    directory: &Path,
+    file: &'static str,
+) -> Result<Option<u64>, FormationError> {
     let found = disk.len(&directory.join(file));
-    let found = found.map_err(|cause| FormationError::Marker {
+    found.map_err(|cause| FormationError::Marker {
         file,
         directory: directory.to_owned(),
         cause,
-    })?;
-    Ok(found.is_some())
+    })
+}
+
+/// Writes the marker with a text, atomically: with an empty one, the node would delete the key of the authority.
+fn write_superseded(disk: &dyn Disk, directory: &Path) -> io::Result<()> {
+    let text = b"superseded by a recovery or a restore\n";
+    replace(disk, &directory.join(REMOVED), text).map(drop)
 }
 
 fn write_marker(disk: &dyn Disk, directory: &Path, file: &str) -> io::Result<()> {

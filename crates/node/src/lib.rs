@@ -13,6 +13,7 @@ pub mod config;
 pub mod data_dir;
 mod dns;
 pub mod formation;
+mod former_nodes;
 pub mod join;
 pub mod leases;
 pub mod limits;

@@ -13,6 +13,7 @@ mod dns;
 mod error;
 mod failover;
 mod fetch;
+mod former_nodes;
 mod hosts_file;
 mod leases;
 mod members;

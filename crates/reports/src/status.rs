@@ -303,6 +303,7 @@ pub(crate) fn node(message: pb::NodeStatus) -> NodeStatus {
         slow_majority_ms: _,
         // The explanation and the alarms name them.
         saved_hosts: _,
+        former_nodes: _,
         memory,
         // Its other fields are in the third vote of the cluster.
         vote_folder,

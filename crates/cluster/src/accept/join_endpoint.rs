@@ -58,6 +58,8 @@ pub struct KnownMember {
     pub is_renewable: bool,
     /// The end of its certificate.
     pub not_after: Timestamp,
+    /// Its certificate, and those that it has sent with it.
+    pub chain: Arc<[CertificateDer<'static>]>,
 }
 
 impl JoinEndpoint {
@@ -98,12 +100,13 @@ impl JoinEndpoint {
         let config = config.map_err(|cause| failed(io::Error::other(cause)))?;
         let stream = hello.into_stream(config).await.map_err(failed)?;
         let member = match stream.get_ref().1.peer_certificates() {
-            Some([own, ..]) => Some(KnownMember::of(own)),
+            Some(chain @ [own, ..]) => Some(KnownMember::of(own, chain)),
             _ => None,
         };
         let member = member.transpose();
         let member = member.map_err(|cause| RejectedConnection::NoIdentity { remote, cause })?;
-        debug!(%remote, ?member, "connected to join");
+        let caller = member.as_ref().map(|member| &member.caller);
+        debug!(%remote, ?caller, "connected to join");
         Ok(Accepted {
             // A node that joins again revokes its old certificate with this request.
             stream: RevocableStream::new(stream, Box::pin(pending())),
@@ -121,13 +124,14 @@ impl JoinEndpoint {
 }
 
 impl KnownMember {
-    fn of(certificate: &CertificateDer<'_>) -> Result<Self, InvalidIdentity> {
+    fn of(certificate: &CertificateDer<'_>, chain: &[CertificateDer<'static>]) -> Result<Self, InvalidIdentity> {
         let certificate = Certificate::parse(certificate).map_err(InvalidIdentity::Certificate)?;
         Ok(Self {
             caller: Arc::new(Caller::of(&certificate)?),
             key: certificate.key_hash(),
             is_renewable: certificate.is_renewable,
             not_after: certificate.not_after,
+            chain: chain.into(),
         })
     }
 }

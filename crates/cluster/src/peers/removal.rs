@@ -24,6 +24,8 @@ pub enum Exclusion {
     Revoked,
     /// Another process runs under its id.
     Copy,
+    /// Another node continues the cluster, after a recovery or a restore.
+    Superseded,
 }
 
 /// What this node knows of its removal.
@@ -39,6 +41,8 @@ pub(super) struct Removal {
     is_revoked: CancellationToken,
     /// Cancelled when another process of this node is found.
     is_copy: CancellationToken,
+    /// Cancelled when another node says that it continues the cluster.
+    is_superseded: CancellationToken,
 }
 
 impl Removal {
@@ -88,6 +92,11 @@ impl Peers {
         self.removal.note_copy();
     }
 
+    /// Records that another node continues the cluster without this one, which must stop.
+    pub fn note_superseded(&self) {
+        self.removal.is_superseded.cancel();
+    }
+
     /// Returns when a member has answered that this node cannot take part any more.
     pub async fn until_excluded(&self) -> Exclusion {
         tokio::select! {
@@ -95,6 +104,7 @@ impl Peers {
             () = self.removal.is_removed.cancelled() => Exclusion::Removed,
             () = self.removal.is_revoked.cancelled() => Exclusion::Revoked,
             () = self.removal.is_copy.cancelled() => Exclusion::Copy,
+            () = self.removal.is_superseded.cancelled() => Exclusion::Superseded,
         }
     }
 }

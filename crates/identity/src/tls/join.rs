@@ -80,6 +80,31 @@ impl Tls {
         server.send_tls13_tickets = 0;
         Ok(Arc::new(server))
     }
+
+    /// As [`join_client`], with our certificate. Check the server with [`Tls::node_of`].
+    #[must_use]
+    pub fn join_client(&self) -> Arc<ClientConfig> {
+        let verifier = AnyServer(self.provider.signature_verification_algorithms);
+        let mut config =
+            ClientConfig::builder_with_details(self.provider.clone(), self.time.clone())
+                .with_protocol_versions(&[&version::TLS13])
+                .expect("the server's configuration was built with the same provider and version")
+                .dangerous() // rustls requires this call for a custom verifier
+                .with_custom_certificate_verifier(Arc::new(verifier))
+                .with_client_cert_resolver(self.key.clone());
+        config.alpn_protocols = vec![JOIN.to_vec()];
+        config.resumption = Resumption::disabled();
+        config.enable_sni = false;
+        Arc::new(config)
+    }
+
+    /// As [`node_of_cluster`], with our authorities. The node may be revoked.
+    ///
+    /// # Errors
+    /// [`NotOfCluster`].
+    pub fn node_of(&self, server: &[CertificateDer<'_>]) -> Result<Peer, NotOfCluster> {
+        node_signed_by(server, &self.roots)
+    }
 }
 
 /// The configuration of a new member, with its certificate if it has one. It accepts every server: check its
@@ -115,19 +140,23 @@ pub fn node_of_cluster(
     server: &[CertificateDer<'_>],
     authorities: &[CertificateDer<'static>],
 ) -> Result<Peer, NotOfCluster> {
-    let (own, intermediates) = server.split_first().ok_or(NotOfCluster::NoCertificate)?;
     let mut roots = RootCertStore::empty();
     for authority in authorities {
         let added = roots.add(authority.clone());
         added.map_err(NotOfCluster::Authority)?;
     }
+    node_signed_by(server, &roots)
+}
+
+fn node_signed_by(server: &[CertificateDer<'_>], roots: &RootCertStore) -> Result<Peer, NotOfCluster> {
+    let (own, intermediates) = server.split_first().ok_or(NotOfCluster::NoCertificate)?;
     let first_day = first_day(own).map_err(NotOfCluster::Malformed)?;
     let algorithms = ring::default_provider().signature_verification_algorithms;
     ParsedCertificate::try_from(own)
         .and_then(|own| {
             verify_server_cert_signed_by_trust_anchor(
                 &own,
-                &roots,
+                roots,
                 intermediates,
                 first_day,
                 algorithms.all,

@@ -69,6 +69,7 @@ impl Survey {
         all.extend(each().filter_map(data_in_memory));
         all.extend(self.different_states());
         all.extend(each().filter_map(saved_hosts));
+        all.extend(each().flat_map(former_nodes));
         all.extend(self.no_clock());
         all.extend(each().filter_map(slow_disk));
         all.extend(self.learners());
@@ -268,6 +269,13 @@ fn saved_hosts(node: &NodeStatus) -> Option<Problem<'_>> {
     (!node.saved_hosts.is_empty()).then(|| Problem::HostsSaved {
         node: &node.name,
         files: &node.saved_hosts,
+    })
+}
+
+fn former_nodes(node: &NodeStatus) -> impl Iterator<Item = Problem<'_>> {
+    node.former_nodes.iter().map(|former| Problem::FormerNode {
+        node: &node.name,
+        former,
     })
 }
 

@@ -251,7 +251,7 @@ const ROWS: &[Row] = &[
         cause: |s| (node(s, 1).digest, node(s, 2).digest) = ("a".into(), "b".into()),
         verdict: "degraded",
         explanation: "n1 and n2 differ at log index 5: one may have run on an older copy of its data \
-                      (docs/operating.md, Backups)",
+                      (docs/operating.md, An older copy of the data)",
         alarms: &["STATES_DIFFER by Leader"],
     },
     Row {
@@ -261,6 +261,14 @@ const ROWS: &[Row] = &[
         explanation: "n2 had changes that the cluster lacks, and has saved its hosts in /data/saved.json: compare them \
                       with `router-hosts host import --dry-run FILE`, repeat what is missing, and delete the file",
         alarms: &["HOSTS_SAVED n2 by Node"],
+    },
+    Row {
+        problem: "FormerNode",
+        cause: |s| node(s, 2).former_nodes = vec!["nas at nas:50051".into()],
+        verdict: "degraded",
+        explanation: "the former node nas at nas:50051 still runs, and may accept changes that this cluster lacks: stop \
+                      its service (docs/recovery.md, Former nodes)",
+        alarms: &["FORMER_NODE n2 by Node"],
     },
     Row {
         problem: "SlowDisk",

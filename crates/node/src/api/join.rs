@@ -7,6 +7,7 @@ use super::auth::key_hash;
 use super::grpc_status;
 use super::leader_calls::{answer_of_leader, may_have_moved};
 use super::metadata;
+use crate::former_nodes::supersede;
 use crate::join::{
     Enrolment, Joined, Joining, JoiningNode, Sender, certified_names, format_in_use,
     open_certificates,
@@ -26,7 +27,7 @@ use proto::join::join_service_client::JoinServiceClient;
 use proto::join::join_service_server::JoinService;
 use proto::join::{
     EnrolRequest, EnrolResponse, GreetRequest, GreetResponse, Member, NewNode, RenewRequest,
-    RenewResponse,
+    RenewResponse, SupersedeRequest, SupersedeResponse,
 };
 use proto::metadata::{CALLER, FROM, KEY};
 use rustls_pki_types::ServerName;
@@ -93,6 +94,22 @@ impl JoinService for JoinApi {
             |mut leader, request| async move { leader.renew(request).await }.boxed(),
         )
         .await
+    }
+
+    async fn supersede(
+        &self,
+        request: Request<SupersedeRequest>,
+    ) -> Result<Response<SupersedeResponse>, Status> {
+        let SupersedeRequest { index } = *request.get_ref();
+        let connection = request.extensions().get::<JoinConnection>();
+        let connection = connection.ok_or_else(|| invalid("this call is never forwarded"))?;
+        let member = connection.member.as_ref();
+        let stops = member.and_then(|member| supersede(&self.0, member, index));
+        let stops = stops.ok_or_else(|| {
+            let message = "only a node that was not removed may stop another one";
+            grpc_status::refused(Code::PermissionDenied, "PERMISSION_DENIED", message)
+        })?;
+        Ok(Response::new(SupersedeResponse { stops }))
     }
 }
 

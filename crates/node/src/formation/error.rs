@@ -66,6 +66,16 @@ pub enum FormationError {
         /// The data directory.
         directory: PathBuf,
     },
+    /// Another node continues the cluster. This one keeps the key of the authority: the restore may be a mistake.
+    #[error(
+        "this node was removed from the cluster by a restore or a recovery on another machine; its hosts file stays as \
+         it is. Delete {directory} before this machine joins again. If that was a mistake, stop the other node, and \
+         delete only the file REMOVED there (docs/recovery.md, Former nodes)"
+    )]
+    Superseded {
+        /// The data directory.
+        directory: PathBuf,
+    },
     /// The cluster has revoked the certificate of this node.
     #[error(
         "the other nodes refuse the certificate of this node as revoked; its hosts file stays as it is. If it was removed, or \
@@ -100,6 +110,7 @@ impl FormationError {
                 | Self::Record(_)
                 | Self::Emptied { .. }
                 | Self::Removed { .. }
+                | Self::Superseded { .. }
                 | Self::Revoked
                 | Self::Copy { .. }
         )

@@ -53,6 +53,7 @@ pub(super) fn build(
         led_since: watch::Sender::default(),
         dns_port: watch::Sender::default(),
         leases: watch::Sender::default(),
+        former_nodes: watch::Sender::default(),
         saved_hosts: file.saved_hosts.subscribe(),
         third_vote: Arc::clone(&core.third_vote),
         work: core.work,

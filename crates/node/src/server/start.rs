@@ -10,7 +10,7 @@ use super::hosts_file::{self, HostsFile};
 use super::leases::LeaseParts;
 use super::port::Apis;
 use super::{
-    Node, NodeError, NodeInternals, Serving, dns, members, monitoring, replication, resolver,
+    Node, NodeError, NodeInternals, Serving, dns, former_nodes, members, monitoring, replication, resolver,
     schedule,
 };
 use crate::certificates::Certificates;
@@ -62,6 +62,7 @@ impl Node {
         let leases = LeaseParts::new(&core, &config, &seams, &file, &sources);
         let names = leases.outputs.names.subscribe();
         let dns_port = dns::build(&core, &config, &seams, &sources, &enrolment, names);
+        let former = former_nodes::build(&config, &seams, &sources)?;
         let apis = Apis::new(&core, &config, &seams, &file, &sources, &enrolment, &checks)
             .with_leases(leases.leases.clone());
         #[cfg(feature = "web")]
@@ -103,6 +104,7 @@ impl Node {
         dns::spawn(&mut tasks, dns_port);
         schedule::spawn(&mut tasks, &core, &config, &seams);
         leases.spawn(&mut tasks, &config, &seams);
+        former_nodes::spawn(&mut tasks, former);
 
         let serving = Serving {
             name: config.name,

@@ -81,6 +81,8 @@ pub enum AlarmKind {
     NameDown,
     /// The check of an address fails.
     AddressDown,
+    /// A node that a recovery or a restore has left behind still runs.
+    FormerNode,
 }
 
 impl AlarmKind {
@@ -104,6 +106,7 @@ impl AlarmKind {
             Self::NameMoved => "NAME_MOVED",
             Self::NameDown => "NAME_DOWN",
             Self::AddressDown => "ADDRESS_DOWN",
+            Self::FormerNode => "FORMER_NODE",
         }
     }
 
