@@ -28,6 +28,7 @@ use crate::support::{
 mod leaving;
 mod page;
 mod recovery;
+mod restore;
 mod rotation;
 
 /// Above the timeout of `cluster join`.

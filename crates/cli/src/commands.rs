@@ -197,7 +197,14 @@ fn set_up(global: &Global, command: &SetUp) -> ExitCode {
                 setup,
             } => join::run(invitation, *mode, setup, &output).await,
             #[cfg(feature = "node")]
-            SetUp::Init(setup) => new_node::init(setup, &output).await,
+            SetUp::Init {
+                setup,
+                restore,
+                recovery_key_file: key,
+            } => match restore {
+                Some(file) => new_node::restore::run(setup, file, key.as_deref(), &output).await,
+                None => new_node::init(setup, &output).await,
+            },
             #[cfg(feature = "node")]
             SetUp::Leave(arguments) => leave::run(arguments, &output).await,
             #[cfg(feature = "node")]

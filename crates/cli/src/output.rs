@@ -24,7 +24,7 @@ pub(crate) use backup::{BackupFile, BackupKey, BackupVerified};
 pub(crate) use backup::{BackupScheduled, BackupUnscheduled};
 pub(crate) use cert::{CertificateView, Certificates, RevokedIdentities};
 #[cfg(feature = "node")]
-pub(crate) use cluster::nodes_usual;
+pub(crate) use cluster::{Restored, nodes_usual};
 pub(crate) use cluster::{Invited, Joined, LeaderView, NodeRemoved, Rotated};
 #[cfg(feature = "node")]
 pub(crate) use config::AlarmTested;

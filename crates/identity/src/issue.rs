@@ -149,6 +149,16 @@ impl Authority {
         &self.certificate
     }
 
+    /// When it was created. Its validity may begin earlier, with that of the first authority of its cluster.
+    ///
+    /// # Errors
+    /// Its certificate cannot be parsed.
+    pub fn created(&self) -> Result<Timestamp, PkiError> {
+        let end = self.parsed()?.not_after.as_millis();
+        let valid = AUTHORITY_VALID.as_secs().saturating_mul(1000);
+        Ok(Timestamp::from_millis(end.saturating_sub(valid)))
+    }
+
     /// The CA certificate, the `ca` file of every node and client.
     #[must_use]
     pub fn ca_pem(&self) -> &str {

@@ -25,10 +25,12 @@ use std::{fs, io};
 use toml::Value;
 
 mod leaving;
+mod restore;
 pub mod ticket;
 mod vote_folder;
 
 pub use leaving::LeavingNode;
+pub use restore::Restore;
 
 /// How a machine is to become a node. All functions block on the disk.
 #[derive(Clone, Copy, Debug)]
@@ -180,6 +182,9 @@ pub enum SetupError {
         /// The reason, with the next step.
         why: String,
     },
+    /// The state of a backup cannot be changed or written.
+    #[error("cannot restore the backup")]
+    Restore(#[source] Box<dyn std::error::Error + Send + Sync>),
     /// The name of the node is too long for a certificate.
     #[error("the name {name} is too long or has invalid characters: name the node with --name")]
     Name {
@@ -192,7 +197,7 @@ pub enum SetupError {
 const FIRST: u64 = 1;
 
 impl NewNode {
-    /// Checks that this machine can become such a node.
+    /// Checks that this machine can become such a node. Deletes the remains of an interrupted restore.
     ///
     /// # Errors
     /// It is or was a node already, or has the data or the configuration of another one, or the configuration is not
@@ -222,6 +227,7 @@ impl NewNode {
                 config: path,
             });
         }
+        restore::discard_interrupted(&config.data_dir)?;
         if let Some(found) = Identity::read(&RealDisk, &config.data_dir)? {
             return Err(SetupError::HasData {
                 directory: config.data_dir,
@@ -318,13 +324,7 @@ impl NewNode {
         // The clock of a new machine may not be set yet.
         let now = clock.now().max(clock.earliest());
         let cluster = ClusterId::new(now, clock.seed());
-        let invalid = || SetupError::Name { name: name.clone() };
-        let client = administrator(name, FIRST).ok_or_else(invalid)?;
-        let client = Caller::client(cluster, client.role, client.name.as_str());
-        let client = Subject {
-            identity: client.map_err(|_| invalid())?,
-            addresses: Vec::new(),
-        };
+        let client = administrator_subject(cluster, name, FIRST)?;
         let node = Peer {
             cluster,
             node: FIRST,
@@ -410,6 +410,19 @@ impl NewNode {
             cause,
         })
     }
+}
+
+/// The administrator of the node with this name and id, for a certificate.
+fn administrator_subject(cluster: ClusterId, name: &str, id: u64) -> Result<Subject, SetupError> {
+    let invalid = || SetupError::Name {
+        name: name.to_owned(),
+    };
+    let client = administrator(name, id).ok_or_else(invalid)?;
+    let client = Caller::client(cluster, client.role, client.name.as_str());
+    Ok(Subject {
+        identity: client.map_err(|_| invalid())?,
+        addresses: Vec::new(),
+    })
 }
 
 impl SetupOptions<'_> {

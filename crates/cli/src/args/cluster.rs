@@ -19,7 +19,16 @@ pub(crate) enum SetUp {
     /// Create a cluster, with this machine as its first node
     #[cfg(feature = "node")]
     #[command(after_help = INIT_HELP)]
-    Init(SetupArgs),
+    Init {
+        #[command(flatten)]
+        setup: SetupArgs,
+        /// Begin with the data of this backup; see `backup create`
+        #[arg(long, value_name = "FILE")]
+        restore: Option<PathBuf>,
+        /// File with the recovery key, which keeps the access of clients
+        #[arg(long, value_name = "FILE", requires = "restore")]
+        recovery_key_file: Option<PathBuf>,
+    },
     /// Join a cluster with an invitation, as a node or a client
     #[command(after_help = JOIN_HELP)]
     Join {
@@ -221,9 +230,14 @@ With --dir and --no-service it needs no privileges. It then writes DIR/node.toml
 
 With --vote on both of two nodes, either of them may fail: they need no third node.
 
+With --restore and the recovery key, the node continues the cluster of the backup, and
+stops its old nodes. Without the key, it begins a separate cluster with the same data.
+ROUTER_HOSTS_RECOVERY_KEY can hold the key; in a terminal, the command asks for it.
+
 Examples:
   router-hosts cluster init
   router-hosts cluster init --vote /mnt/nas/home
+  router-hosts cluster init --restore home.backup --recovery-key-file key.json
   router-hosts cluster init --dir attic --address 127.0.0.1:50051 --no-service";
 
 const INVITE_HELP: &str = "\

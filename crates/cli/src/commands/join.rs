@@ -155,6 +155,7 @@ async fn join(setup: &SetupArgs, token: &JoinToken, output: &Output) -> Result<(
         is_in_memory: false,
         third_vote: None,
         next: None,
+        restored: None,
     })
 }
 

@@ -6,13 +6,14 @@ mod open_port;
 mod own_address;
 pub(super) mod readers;
 pub(super) mod recover;
+pub(super) mod restore;
 mod running;
 
 use super::own_node::foreign_address;
 use super::serve::IN_MEMORY;
 use super::service::Service;
 use crate::args::cluster::{NodeMode, SetupArgs};
-use crate::output::{Joined, nodes_usual};
+use crate::output::{Joined, Restored, nodes_usual};
 use client::failure::{Exit, Failure, chain, reasons};
 use client::join::{self, Applicant, Enrolled, Greeted, JoinTarget, Known, enrol, greet};
 use client::output::{Output, harmless};
@@ -359,6 +360,18 @@ async fn start(
     taken: Option<String>,
     output: &Output,
 ) -> Result<(), Failure> {
+    start_with(machine, setup, config, taken, None, output).await
+}
+
+/// As [`start`], for a node that may be `restored` from a backup.
+async fn start_with(
+    machine: Machine,
+    setup: &SetupArgs,
+    config: &Config,
+    taken: Option<String>,
+    restored: Option<Restored>,
+    output: &Output,
+) -> Result<(), Failure> {
     let client = machine.client.config();
     let nodes = config.initial.len();
     if machine.service == Some(Service::Systemd) {
@@ -409,6 +422,7 @@ async fn start(
         is_in_memory,
         third_vote: tested.as_ref().ok().and_then(Clone::clone),
         next,
+        restored,
     })?;
     tested?;
     connected.map_err(|failure| {

@@ -66,6 +66,20 @@ pub(crate) struct Joined {
     /// The invitation for the next node, if one was created.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) next: Option<Invited>,
+    /// What `cluster init --restore` adds.
+    #[serde(flatten)]
+    pub(crate) restored: Option<Restored>,
+}
+
+/// The result of a restore.
+#[derive(Serialize, Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) struct Restored {
+    /// The revision of the restore.
+    pub(crate) revision: u64,
+    /// The last one in the backup.
+    pub(crate) backup_revision: u64,
+    /// Whether the cluster is that of the backup, and no separate one.
+    pub(crate) clients_kept: bool,
 }
 
 impl Joined {
@@ -106,9 +120,18 @@ impl Joined {
     }
 
     fn node_text(&self, config: &Path, page: Page) -> String {
-        let mut text = match self.nodes {
-            1 => format!("{} is the first node of a new cluster.", self.name),
-            nodes => format!("{} is one of the {nodes} nodes of the cluster.", self.name),
+        let mut text = match (self.restored, self.nodes) {
+            (Some(restored), _) => format!(
+                "{} is the first node of {}, at revision {}.",
+                self.name,
+                match restored.clients_kept {
+                    true => "the restored cluster",
+                    false => "a new cluster with the data of the backup",
+                },
+                restored.revision
+            ),
+            (None, 1) => format!("{} is the first node of a new cluster.", self.name),
+            (None, nodes) => format!("{} is one of the {nodes} nodes of the cluster.", self.name),
         };
         text += &match &self.hosts {
             Some(hosts) => harmless(&format!(
@@ -371,6 +394,7 @@ mod tests {
             has_vote_folder: false,
             is_in_memory: false,
             third_vote: None,
+            restored: None,
             next: (is_running && nodes < nodes_usual(false)).then(|| invited(None)),
         }
     }
