@@ -23,9 +23,9 @@ pub(crate) use backup::{BackupFile, BackupKey, BackupVerified};
 #[cfg(feature = "node")]
 pub(crate) use backup::{BackupScheduled, BackupUnscheduled};
 pub(crate) use cert::{CertificateView, Certificates, RevokedIdentities};
+pub(crate) use cluster::{Invited, Joined, LeaderView, NodeRemoved, Rotated};
 #[cfg(feature = "node")]
 pub(crate) use cluster::{Restored, nodes_usual};
-pub(crate) use cluster::{Invited, Joined, LeaderView, NodeRemoved, Rotated};
 #[cfg(feature = "node")]
 pub(crate) use config::AlarmTested;
 pub(crate) use config::{Checked, Shown};

@@ -104,7 +104,12 @@ fn with_the_key_clients_keep_their_access_and_without_it_the_cluster_is_separate
     root.add("late.lan", "10.0.0.9");
     until_in_all_files(&[&attic], "late.lan");
     let lists = |output: &CommandOutput, heading: &str| {
-        let names = ["clients: editor:laptop\n", "family", "ci\n", "DNS keys: k8s\n"];
+        let names = [
+            "clients: editor:laptop\n",
+            "family",
+            "ci\n",
+            "DNS keys: k8s\n",
+        ];
         for words in names.iter().chain([&heading]) {
             assert!(output.stderr.contains(words), "{words}: {output:?}");
         }
@@ -137,7 +142,11 @@ fn with_the_key_clients_keep_their_access_and_without_it_the_cluster_is_separate
     fs::copy(attic.dir.join("hosts"), shed.dir.join("hosts")).unwrap();
     let restored = shed.set_up(&saved.with_key());
     lists(&restored, "have access again");
-    assert!(restored.stderr.contains("Its certificate authority is that of 20"));
+    assert!(
+        restored
+            .stderr
+            .contains("Its certificate authority is that of 20")
+    );
     let report = restored.json();
     let mut fields: Vec<_> = report.as_object().unwrap().keys().cloned().collect();
     fields.sort();
@@ -259,7 +268,9 @@ fn a_restore_is_refused_before_any_write_and_repeated_after_an_interruption() {
     let first = first["revision"].as_u64().unwrap();
     wait_for("a second has passed", || {
         let now = SystemClock.now();
-        (now.as_millis() > first + 1000).then_some(()).ok_or_else(|| now.to_string())
+        (now.as_millis() > first + 1000)
+            .then_some(())
+            .ok_or_else(|| now.to_string())
     });
     let shown = type_key(&barn, &saved, &home.path().join("terminal"));
     assert!(shown.contains("Recovery key (Enter: none): "), "{shown}");
@@ -273,7 +284,9 @@ fn type_key(machine: &Machine, saved: &Saved, log: &Path) -> String {
     let program = binary([""]).get_program().display().to_string();
     let words = machine.words(&["init", "--restore", &saved.file]).join(" ");
     let mut script = Command::new("script");
-    script.args(["-qec", &format!("{program} {words}")]).arg(log);
+    script
+        .args(["-qec", &format!("{program} {words}")])
+        .arg(log);
     let script = script.stdin(Stdio::piped()).stdout(Stdio::null());
     let mut script = script.spawn().unwrap();
     writeln!(script.stdin.as_ref().unwrap(), "{}", saved.key).unwrap();
@@ -327,7 +340,9 @@ fn until_reported(machine: &Machine, former: &Machine) {
     wait_for("the status names the former node", || {
         let status = client.status()?;
         let is_named = status.verdict == "degraded" && status.explanation.contains(&sentence);
-        is_named.then_some(()).ok_or(status.explanation + &machine.log())
+        is_named
+            .then_some(())
+            .ok_or(status.explanation + &machine.log())
     });
 }
 

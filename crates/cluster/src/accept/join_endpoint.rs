@@ -124,7 +124,10 @@ impl JoinEndpoint {
 }
 
 impl KnownMember {
-    fn of(certificate: &CertificateDer<'_>, chain: &[CertificateDer<'static>]) -> Result<Self, InvalidIdentity> {
+    fn of(
+        certificate: &CertificateDer<'_>,
+        chain: &[CertificateDer<'static>],
+    ) -> Result<Self, InvalidIdentity> {
         let certificate = Certificate::parse(certificate).map_err(InvalidIdentity::Certificate)?;
         Ok(Self {
             caller: Arc::new(Caller::of(&certificate)?),

@@ -148,7 +148,10 @@ pub fn node_of_cluster(
     node_signed_by(server, &roots)
 }
 
-fn node_signed_by(server: &[CertificateDer<'_>], roots: &RootCertStore) -> Result<Peer, NotOfCluster> {
+fn node_signed_by(
+    server: &[CertificateDer<'_>],
+    roots: &RootCertStore,
+) -> Result<Peer, NotOfCluster> {
     let (own, intermediates) = server.split_first().ok_or(NotOfCluster::NoCertificate)?;
     let first_day = first_day(own).map_err(NotOfCluster::Malformed)?;
     let algorithms = ring::default_provider().signature_verification_algorithms;

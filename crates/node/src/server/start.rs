@@ -10,8 +10,8 @@ use super::hosts_file::{self, HostsFile};
 use super::leases::LeaseParts;
 use super::port::Apis;
 use super::{
-    Node, NodeError, NodeInternals, Serving, dns, former_nodes, members, monitoring, replication, resolver,
-    schedule,
+    Node, NodeError, NodeInternals, Serving, dns, former_nodes, members, monitoring, replication,
+    resolver, schedule,
 };
 use crate::certificates::Certificates;
 use crate::config::Config;

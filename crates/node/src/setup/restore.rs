@@ -22,10 +22,10 @@ use identity::tls::join::{join_client, node_of_cluster};
 use identity::uri_name::{ClusterId, Peer};
 use raft_store::Identity;
 use raft_store::disk::{Disk as _, RealDisk};
+use std::fs;
 use std::io::{self, ErrorKind};
 use std::path::Path;
 use std::sync::Arc;
-use std::fs;
 
 /// A restore that is checked, and has written nothing yet. Its functions block.
 pub struct Restore {

@@ -53,7 +53,10 @@ pub(in crate::commands) async fn run(
     let seams = Seams::real();
     let answering = restore.answering(&*seams.network).await;
     if !answering.is_empty() {
-        let message = format!("the cluster of this backup still runs: {}", nodes(answering));
+        let message = format!(
+            "the cluster of this backup still runs: {}",
+            nodes(answering)
+        );
         return Err(Failure::of(reasons::SETUP, message).hint(STILL_RUNS));
     }
     // Finds out early whether the node could start.
