@@ -71,6 +71,18 @@ fn a_voter_signs_its_page_for_the_names_that_the_root_permits() {
         before
     );
 
+    // A new authority needs a new root. Until then, its link serves programs with the old CA file.
+    let old_root = home.path().join("old-root.pem");
+    fs::copy(&root, &old_root).unwrap();
+    let asked = cli.run(&["cluster", "rotate-ca"]).refused(2, "INVALID_ARGUMENT");
+    assert!(asked.message.contains("browser"), "{asked:?}");
+    cli.run(&["cluster", "rotate-ca", "--yes"]).json();
+    until_trusted("attic.lan", &dir.join("client/ca.pem"));
+    until_trusted("attic.lan", &ca);
+    trust();
+    until_trusted("attic.lan", &root);
+    assert!(fetch("attic.lan", port, &old_root).is_err());
+
     // The configured certificate replaces it.
     let now = SystemClock.now();
     let other = Authority::new(ClusterId::from_u128(7), now).unwrap();
@@ -89,7 +101,7 @@ fn a_voter_signs_its_page_for_the_names_that_the_root_permits() {
 }
 
 #[test]
-fn a_session_outlasts_the_first_invitation() {
+fn a_session_outlasts_the_first_invitation_and_ends_with_the_authority() {
     let (_permit, home) = (ClusterPermit::take(), directory());
     let mut attic = Machine::new(&home, "attic");
     attic.set_up(&["init"]).json();
@@ -106,4 +118,6 @@ fn a_session_outlasts_the_first_invitation() {
     let browser = crate::web::curl::Web::by_link(&link, attic.dir.join("data/pki/ca.pem"));
     attic.invitation(&[]);
     browser.get("/cluster/invitations").json(200);
+    attic.client().run(&["cluster", "rotate-ca"]).json();
+    browser.get("/cluster/invitations").json(401);
 }

@@ -100,7 +100,10 @@ impl PageCertificate {
         let mut key = CertifiedKey::clone(&chosen.key);
         let root = self.cluster.applied.borrow().projection.web_root().cloned();
         if let (Some(root), Some(Ok(leaf))) = (root, key.cert.first().map(Certificate::parse)) {
+            // Before the links to earlier authorities: OpenSSL tries only the first certificate of an issuer.
+            let links = key.cert.split_off(1);
             key.cert.extend(cross_certificates(&root, &leaf));
+            key.cert.extend(links);
         }
         let mut server = Arc::unwrap_or_clone(tls.web_server());
         server.cert_resolver = Arc::new(SingleCertAndKey::from(key));
