@@ -74,7 +74,9 @@ fn a_voter_signs_its_page_for_the_names_that_the_root_permits() {
     // A new authority needs a new root. Until then, its link serves programs with the old CA file.
     let old_root = home.path().join("old-root.pem");
     fs::copy(&root, &old_root).unwrap();
-    let asked = cli.run(&["cluster", "rotate-ca"]).refused(2, "INVALID_ARGUMENT");
+    let asked = cli
+        .run(&["cluster", "rotate-ca"])
+        .refused(2, "INVALID_ARGUMENT");
     assert!(asked.message.contains("browser"), "{asked:?}");
     cli.run(&["cluster", "rotate-ca", "--yes"]).json();
     until_trusted("attic.lan", &dir.join("client/ca.pem"));

@@ -196,6 +196,12 @@ fn a_single_node_that_has_never_invited_replaces_its_authority() {
     until_voters(&[&attic]);
     let rotated = attic.client().run(&["cluster", "rotate-ca"]).json();
     assert_eq!(rotated["clients"], json!(["admin:root@attic.1"]));
+    let log = attic.client().run(&["log", "-f", "csv"]).stdout;
+    let line = log.lines().find(|line| line.contains("replace authority"));
+    assert!(
+        line.is_some_and(|line| line.contains("root@attic.1")),
+        "{log}"
+    );
     until_followed(&attic, &rotated);
     attic.kill();
     attic.serve();

@@ -225,11 +225,15 @@ impl ClusterService for ClusterApi {
         &self,
         request: Request<RotateAuthorityRequest>,
     ) -> Result<Response<RotateAuthorityResponse>, Status> {
+        let by = caller(&request, Permission::Manage)?;
         self.by_leader(
-            request,
+            request.map(|message| (message, by)),
             |_, _, _| None,
-            |api, message, deadline| api.rotate_from_here(message, deadline).boxed(),
-            |mut leader, request| async move { leader.rotate_authority(request).await }.boxed(),
+            |api, (message, by), deadline| api.rotate_from_here(message, by, deadline).boxed(),
+            |mut leader, request| {
+                let request = request.map(|(message, _)| message);
+                async move { leader.rotate_authority(request).await }.boxed()
+            },
         )
         .await
     }

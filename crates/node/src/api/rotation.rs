@@ -4,7 +4,7 @@ use super::cluster::ClusterApi;
 use super::grpc_status;
 use futures::future::join_all;
 use hosts::trust::{KeyName, LoginKind};
-use hosts::{Projection, Role, Sha256};
+use hosts::{Actor, Projection, Role, Sha256};
 use proto::certificates::DiscoverRequest;
 use proto::certificates::certificate_service_client::CertificateServiceClient;
 use proto::cluster::{RotateAuthorityRequest, RotateAuthorityResponse};
@@ -29,6 +29,7 @@ impl ClusterApi {
             check_only,
             generation,
         }: RotateAuthorityRequest,
+        by: Actor,
         deadline: Instant,
     ) -> Result<RotateAuthorityResponse, Status> {
         let answering = self.enrolment.answering().await;
@@ -36,7 +37,7 @@ impl ClusterApi {
             let tls = Arc::clone(&self.cluster.tls.borrow());
             let rotated = self
                 .enrolment
-                .rotate(generation, &answering, &tls, deadline);
+                .rotate(generation, by, &answering, &tls, deadline);
             rotated
                 .await
                 .map_err(|error| grpc_status::enrolment_failed(&error))?;

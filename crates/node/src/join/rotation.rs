@@ -7,8 +7,8 @@
 use super::{EnrolError, Enrolment, administrator, format_in_use, open_certificates};
 use cluster::forward::WriteError;
 use futures::future::join_all;
-use hosts::Projection;
 use hosts::trust::{AuthorityCertificate, TrustCommand, node_identity};
+use hosts::{Actor, Projection};
 use identity::tls::{Tls, leads_to};
 use raft_store::Applied;
 use raft_store::record::{OutdatedMembers, RECOVERY};
@@ -38,6 +38,7 @@ impl Enrolment {
     pub(crate) async fn rotate(
         &self,
         generation: u32,
+        by: Actor,
         answering: &BTreeSet<u64>,
         tls: &Tls,
         deadline: Instant,
@@ -66,7 +67,7 @@ impl Enrolment {
             link: AuthorityCertificate::from_der(link)?,
         };
         self.authorities.spread(&new, deadline).await?;
-        self.change_as_node(replace, None, deadline).await?;
+        self.change(replace, by, None, None, deadline).await?;
         tracing::info!(replaces, "the cluster has a new authority");
         Ok(())
     }
