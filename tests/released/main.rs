@@ -81,6 +81,43 @@ fn two_nodes_of_a_release_continue_with_the_changes_of_the_holder_of_the_third_v
     }
 }
 
+#[test]
+fn a_backup_of_a_release_is_verified_and_restored_with_its_key() {
+    for release in releases_with("backup") {
+        let copy = Copy::of(&release.join("backup"));
+        let (file, key) = (copy.path("cluster.backup"), copy.path("key.json"));
+        let verified = run(&["backup", "verify", &file, "--recovery-key-file", &key]).unwrap();
+        let then = fs::read(copy.path("verified.json")).unwrap();
+        same("", &verified, &serde_json::from_slice(&then).unwrap()).unwrap();
+
+        // The address of the old node: at another one, the new node would keep calling it.
+        let (dir, address) = (copy.path("new"), "127.0.39.1:19051");
+        let restore = [
+            "cluster",
+            "init",
+            "--restore",
+            &file,
+            "--recovery-key-file",
+            &key,
+        ];
+        let place = [
+            "--dir",
+            &dir,
+            "--name",
+            "new",
+            "--address",
+            address,
+            "--no-service",
+        ];
+        let restored = run(&[&restore[..], &place].concat()).unwrap();
+        assert_eq!(restored.get("clients_kept"), Some(&Value::Bool(true)));
+        let words = ["serve", "--config", &copy.path("new/node.toml")];
+        let mut cluster = Cluster::start(&words, &copy, "new/client.toml");
+        cluster.answers_as_in(&release.join("backup/answers.jsonl"));
+        cluster.add_a_host();
+    }
+}
+
 /// Starts these nodes of the copy of the cluster `name` on other ports, and checks their answers and files.
 fn continued(release: &Path, name: &str, copy: &Copy, nodes: &[&str]) -> Vec<Cluster> {
     for port in 50051..=50053 {
@@ -130,19 +167,16 @@ fn the_configurations_of_a_release_are_taken() {
     }
 }
 
-/// The folders of all releases.
+/// The folders of all releases with data directories.
 fn releases() -> Vec<PathBuf> {
+    releases_with("dev")
+}
+
+/// The folders of the releases that have files of this kind.
+fn releases_with(kind: &str) -> Vec<PathBuf> {
     let here = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/released");
     let entries = fs::read_dir(here).unwrap();
     let mut found: Vec<_> = entries.map(|entry| entry.unwrap().path()).collect();
-    found.retain(|path| path.is_dir());
-    assert!(!found.is_empty(), "no release");
-    found
-}
-
-/// The folders of the releases that could make a cluster of this kind.
-fn releases_with(kind: &str) -> Vec<PathBuf> {
-    let mut found = releases();
     found.retain(|release| release.join(kind).is_dir());
     assert!(!found.is_empty(), "no release has {kind}");
     found

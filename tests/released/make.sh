@@ -338,6 +338,9 @@ router-hosts cluster status | jq -c '.nodes[0] as {$revision, $digest, $hosts}
 stop KILL
 prolong "$pair"
 
+# A backup, with its recovery key.
+sh "$here/make_backup.sh" "$work/bin/router-hosts" "$2"
+
 # The store makes this again from snapshot and log, as ARCHITECTURE.md says; the first node of each cluster keeps it.
 rm -r "$dev"/n[23]/data/raft/state "$joined/cellar/data/raft/state" "$joined/shed/data/raft/state"
 cp -R "$dev" "$box" "$joined" "$pair" "$release"

@@ -1,0 +1,46 @@
+#!/bin/sh
+# sh tests/released/make_backup.sh BINARY REVISION
+# Writes to tests/released/REVISION/backup a backup of that version, its recovery key, and the answers of its cluster.
+# make.sh runs it. Needs jq, and the port 19051 of 127.0.39.1, at which the test restores the node, too.
+set -eu
+program=$1
+out=$(cd "$(dirname "$0")" && pwd)/$2/backup
+[ ! -e "$out" ] || exit 1
+mkdir -p "$out"
+work=$(mktemp -d)
+node=
+trap 'test -z "$node" || { kill "$node"; wait "$node"; }; rm -r "$work"' EXIT
+export ROUTER_HOSTS_FORMAT=json
+
+"$program" cluster init --dir "$work/attic" --name attic --address 127.0.39.1:19051 --no-service
+"$program" serve --config "$work/attic/node.toml" &
+node=$!
+export ROUTER_HOSTS_CONFIG="$work/attic/client.toml"
+until "$program" host add nas.home.arpa 192.168.7.10 --alias nas --tag storage --comment 'in the attic' --request-id nas; do
+    kill -0 "$node"
+    sleep 0.1
+done
+"$program" cluster join "$("$program" cluster invite --role editor laptop | jq -r .token)" --dir "$work/laptop"
+"$program" record add files.home.arpa CNAME nas.home.arpa
+"$program" failover set db.home.arpa --to 192.168.7.21 --to 192.168.7.22
+"$program" snapshot create --name 'before the move'
+"$program" host update nas.home.arpa --ip 192.168.7.11
+"$program" token create ci --role viewer >/dev/null
+"$program" backup create "$out/cluster.backup"
+"$program" backup key >"$out/key.json"
+"$program" backup verify "$out/cluster.backup" --recovery-key-file "$out/key.json" | jq 'del(.path)' >"$out/verified.json"
+
+ask() {
+    "$program" "$@" | jq -c '{ask: $ARGS.positional, answer: .}' --args -- "$@"
+}
+{
+    # The test repeats this question until the node answers.
+    echo '{"ask":["cluster","status"],"answer":{"verdict":"healthy"}}'
+    ask host list
+    ask host history nas.home.arpa
+    ask record list
+    ask snapshot list
+    ask snapshot show 'before the move'
+    ask token list
+} >"$out/answers.jsonl"
+chmod -R u=rwX,go=rX "$out"
