@@ -161,6 +161,14 @@ fn a_backup_that_is_not_intact_or_a_wrong_key_is_refused_with_the_cause() {
     let forged = open(&other, Some(&key), None).unwrap_err();
     assert!(matches!(forged.fault, BackupFault::WrongKey), "{forged:?}");
 
+    // The key changes with the authority, and the old one still fits the old backup.
+    cli.run(&["cluster", "rotate-ca", "--yes"]).json();
+    create(&cli, &other, &[]).json();
+    verify(&other, Some(&key_file)).refused(2, "RECOVERY_KEY");
+    assert_eq!(verify(&path, Some(&key_file)).json()["key_matches"], true);
+    fs::write(&key_file, cli.run(&["backup", "key"]).stdout).unwrap();
+    assert_eq!(verify(&other, Some(&key_file)).json()["key_matches"], true);
+
     let foreign = Authority::new(ClusterId::from_u128(1), Timestamp::from_millis(1 << 40));
     let wrong = if end.starts_with('2') { '3' } else { '2' };
     for (text, cause) in [

@@ -181,3 +181,22 @@ fn from_thread(
     });
     chunks.chain(end).boxed()
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use tokio::sync::oneshot;
+
+    #[tokio::test(start_paused = true)]
+    async fn a_backup_that_is_not_read_holds_few_pieces_and_ends_with_an_error() {
+        let (ended, count) = oneshot::channel();
+        let unread = from_thread(move |sender| {
+            let sent = (0..100).take_while(|_| sender.blocking_send(Bytes::new()).is_ok());
+            ended.send(sent.count()).unwrap();
+            Ok(())
+        });
+        assert!(count.await.unwrap() <= 3);
+        let error = unread.collect::<Vec<_>>().await.pop().unwrap().unwrap_err();
+        assert!(error.message().contains("was not read"), "{error:?}");
+    }
+}
