@@ -59,17 +59,17 @@ impl Run {
         former.rotate_left(rng.pick(&[0, 1, 2]));
         let survivors = former.split_off(all.len() - rng.pick(&[1, 1, 1, 2]));
         let rotates_during_loss = issues && rng.percent(35);
-        let mut writers = Vec::new();
+        let mut tasks = Vec::new();
         for &id in &all {
             let rng = SeededRng::new(self.seed, &format!("writer {id}"));
-            writers.push(self.spawn(write(self.writer(id, 1)?, id, rng)));
+            tasks.push(self.spawn(write(self.writer(id, 1)?, id, rng)));
         }
-        let operator = self.administrator(survivors[0], &all)?;
-        let loss_in = rng.within(300, 3000);
-        let rotation = self.rotate_until(rng, operator, rotates_during_loss.into(), loss_in)?;
-        self.count("rotation_during_loss", rotates_during_loss.into());
+        (0..rng.within(300, 3000)).try_for_each(|_| self.step_with_faults())?;
+        if rotates_during_loss {
+            let operator = self.administrator(survivors[0], &all)?;
+            tasks.push(self.begin_rotation(rng, operator)?);
+        }
         self.lose_majority(rng, &survivors, &former)?;
-        self.abandon(rotation)?;
 
         for &id in &survivors {
             // Also gives the lineages different revisions.
@@ -91,9 +91,9 @@ impl Run {
                 .crash(self.now, &mut self.machines, &survivors, Crash::PowerCut);
         }
         self.let_return(rng, &survivors, &former)?;
-        writers
+        tasks
             .into_iter()
-            .try_for_each(|writer| self.abandon(writer))?;
+            .try_for_each(|task| self.abandon(task))?;
         self.write_through(&survivors, 3)?;
         // Only a majority gets a new key before the change, so a survivor may have the change without the key.
         let mut signers = survivors.clone();
@@ -117,7 +117,7 @@ impl Run {
         let clients =
             [self.client(1)?, self.client(2)?].map(|client| self.spawn(client.slow().run()));
         let operator = self.administrator(1, all)?;
-        let rotation = self.rotate_until(rng, operator, times, FAULT_TIME)?;
+        let rotation = self.rotate_until(rng, operator, times)?;
         self.heal()?;
         self.shared.stopping.set(true);
         self.finish("the authority is replaced", rotation)?;
@@ -136,17 +136,16 @@ impl Run {
         Ok(())
     }
 
-    /// Injects faults for `millis`, while the operator rotates so many `times`. Often a node is killed meanwhile.
+    /// Injects the first faults, while the operator rotates so many `times`. Often a node is killed meanwhile.
     fn rotate_until(
         &mut self,
         rng: &mut SeededRng,
         operator: Operator,
         times: u64,
-        millis: u64,
     ) -> Result<Task, String> {
         let has_begun = Rc::clone(&operator.has_begun);
-        let rotation = self.spawn(operator.rotate(times, millis / times.max(1)));
-        let (end, mut kill) = (self.now + millis, None);
+        let rotation = self.spawn(operator.rotate(times, FAULT_TIME / times.max(1)));
+        let (end, mut kill) = (self.now + FAULT_TIME, None);
         while self.now < end {
             self.step_with_faults()?;
             if has_begun.take() && rng.percent(70) {
@@ -171,6 +170,22 @@ impl Run {
         Ok(rotation)
     }
 
+    /// Injects faults until shortly after the operator has requested a new authority. The operator goes on after that.
+    fn begin_rotation(&mut self, rng: &mut SeededRng, operator: Operator) -> Result<Task, String> {
+        let has_begun = Rc::clone(&operator.has_begun);
+        let rotation = self.spawn(operator.rotate(1, 1));
+        let mut end = self.now + FAULT_TIME;
+        while self.now < end {
+            self.step_with_faults()?;
+            if has_begun.take() {
+                let within = rng.pick(&[20, 100, 1000]);
+                end = self.now + rng.within(0, within);
+                self.count("rotation_during_loss", 1);
+            }
+        }
+        Ok(rotation)
+    }
+
     /// Cuts each survivor off from all nodes, and ends the other faults. The former nodes may lose their power.
     fn lose_majority(
         &mut self,
@@ -179,6 +194,7 @@ impl Run {
         former: &[Site],
     ) -> Result<(), String> {
         self.heal()?;
+        set_source("recovery");
         note!("{survivors:?} lose {former:?}");
         self.link_survivors(survivors, CUT);
         if rng.percent(50) {
