@@ -354,7 +354,9 @@ impl Run {
                     self.shared.forget_node(node);
                 }
                 Ok(Some(Exit::Failed(NodeError::Formation(
-                    FormationError::Removed { .. } | FormationError::Revoked,
+                    FormationError::Removed { .. }
+                    | FormationError::Revoked
+                    | FormationError::Superseded { .. },
                 )))) if self
                     .lineages
                     .as_ref()

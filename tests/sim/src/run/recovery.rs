@@ -91,9 +91,7 @@ impl Run {
                 .crash(self.now, &mut self.machines, &survivors, Crash::PowerCut);
         }
         self.let_return(rng, &survivors, &former)?;
-        tasks
-            .into_iter()
-            .try_for_each(|task| self.abandon(task))?;
+        tasks.into_iter().try_for_each(|task| self.abandon(task))?;
         self.write_through(&survivors, 3)?;
         // Only a majority gets a new key before the change, so a survivor may have the change without the key.
         let mut signers = survivors.clone();
