@@ -47,6 +47,7 @@ mod power_cut;
 mod python;
 mod quorum;
 mod records;
+mod recovery_manual;
 mod resolver;
 mod restored_folder;
 mod session;

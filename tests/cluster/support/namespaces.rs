@@ -1,4 +1,4 @@
-//! A machine for commands that need root: its own network, processes, `/etc`, `/run`, `/var/lib` and `/tmp`.
+//! A machine for commands that need root: its own network, host name, processes, `/etc`, `/run`, `/var/lib` and `/tmp`.
 
 use std::io::{BufRead as _, BufReader, Write as _, stderr};
 use std::os::unix::fs::symlink;
@@ -13,12 +13,14 @@ use super::{Dnsmasq, wait_for};
 
 /// Process 1 of the machine, with its files in `$1`. It ends with its standard input, and the kernel then ends all others.
 /// The programs are in /run/tools, because the build directory may be below /tmp. /run/disk is on a real disk.
+/// /run/shared is `CARGO_TARGET_TMPDIR`, for files that several machines use.
 const BOOT: &str = r#"
 cp -a /etc "$1/etc"
 mount --bind "$1/etc" /etc
 mount -t tmpfs tmpfs /var/lib
 mount -t tmpfs -o mode=755 tmpfs /run
-mkdir -p /run/tools /run/systemd/system /etc/systemd/system /run/disk "$1/disk"
+mkdir -p /run/tools /run/systemd/system /etc/systemd/system /run/disk /run/shared "$1/disk"
+mount --bind "$1/.." /run/shared
 mount --bind "$1/disk" /run/disk
 cp "$2" /run/tools/systemctl
 touch /run/tools/router-hosts
@@ -49,7 +51,8 @@ impl Machine {
         }
         let unshare = || {
             let mut command = Command::new("unshare");
-            command.args(["--mount", "--net", "--pid", "--fork", "--mount-proc"]);
+            command.args(["--mount", "--net", "--uts"]);
+            command.args(["--pid", "--fork", "--mount-proc"]);
             command
         };
         let tried = unshare().args(["ip", "link"]).output();
@@ -120,7 +123,7 @@ impl Machine {
 
     fn output(&self, script: &str) -> Output {
         Command::new("nsenter")
-            .args(["--mount", "--net", "--pid", "--target", &self.init])
+            .args(["--mount", "--net", "--uts", "--pid", "--target", &self.init])
             .args(["sh", "-euc", script])
             .env_clear()
             .env("PATH", "/run/tools:/usr/sbin:/usr/bin:/sbin:/bin")
