@@ -113,7 +113,9 @@ fn one_of_two_nodes_continues_without_the_vote_file_and_gets_a_new_one() {
     home.until_published(SHED);
     home.assert_stop_on_return(&[CELLAR]);
     home.lose(ATTIC);
-    shed.until("router-hosts -s 127.0.0.1:50051 host add alone.lan 192.168.1.10 --request-id alone");
+    shed.until(
+        "router-hosts -s 127.0.0.1:50051 host add alone.lan 192.168.1.10 --request-id alone",
+    );
 }
 
 #[test]
@@ -172,7 +174,9 @@ fn the_key_of_a_stolen_node_gives_no_access_after_its_removal() {
     home.assert_keeps(&before);
     assert!(home.add("after.lan") > before.revision());
     let verify = |backup: &str, key: &str| {
-        format!("router-hosts backup verify /mnt/nas/backups/{backup}.backup --recovery-key-file /mnt/key/{key}.json")
+        format!(
+            "router-hosts backup verify /mnt/nas/backups/{backup}.backup --recovery-key-file /mnt/key/{key}.json"
+        )
     };
     attic.run(&verify("home", "key"));
     attic.run(&verify("new", "new-key"));

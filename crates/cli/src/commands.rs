@@ -202,7 +202,10 @@ fn set_up(global: &Global, command: &SetUp) -> ExitCode {
                 restore,
                 recovery_key_file: key,
             } => match restore {
-                Some(file) => new_node::restore::run(setup, file, key.as_deref(), &output).await,
+                Some(file) => {
+                    backup::refuse_key_flag(global, key.as_deref())?;
+                    new_node::restore::run(setup, file, key.as_deref(), &output).await
+                }
                 None => new_node::init(setup, &output).await,
             },
             #[cfg(feature = "node")]

@@ -4,7 +4,7 @@ use std::fs;
 use std::io::Cursor;
 
 use hosts::Timestamp;
-use hosts::backup::{Encoder, MAGIC, Trailer, check};
+use hosts::backup::{Encoder, FileName, MAGIC, Trailer, check};
 use identity::issue::Authority;
 use identity::recovery_key::RecoveryKey;
 use identity::uri_name::ClusterId;
@@ -110,6 +110,9 @@ fn a_backup_that_is_not_intact_or_a_wrong_key_is_refused_with_the_cause() {
         assert!(refused.message.contains("b.backup"), "{refused:?}");
     }
     verify(home.path(), None).refused(2, "INVALID_BACKUP");
+    let imported = cli.run(&["import", path.to_str().unwrap()]);
+    let hint = imported.refused(2, "INVALID_ARGUMENT").hint;
+    assert!(hint.contains("cluster init --restore"), "{hint}");
 
     let (start, end) = text.split_at(20);
     let utf16 = format!("\u{feff}{text}\r\n");
@@ -186,5 +189,33 @@ fn a_backup_that_is_not_intact_or_a_wrong_key_is_refused_with_the_cause() {
         fs::write(&key_file, text).unwrap();
         let refused = verify(&path, Some(&key_file)).refused(2, "RECOVERY_KEY");
         assert!(refused.message.contains(cause), "{cause}: {refused:?}");
+    }
+}
+
+#[test]
+fn a_command_that_is_typed_in_another_way_names_the_right_one() {
+    let home = directory();
+    let [older, newer] = [9, 10]
+        .map(|revision| FileName::new(1, revision, Timestamp::from_millis(1 << 40)).to_string());
+    for name in [&older, &newer] {
+        fs::write(home.path().join(name), "").unwrap();
+    }
+    let restore = "cluster init --dir node --address 127.0.0.1 --no-service --restore";
+    for (typed, answer) in [
+        ("backup restore a".to_owned(), "cluster init --restore"),
+        ("restore a.backup".to_owned(), "cluster init --restore"),
+        ("restore first".to_owned(), "snapshot rollback"),
+        ("backup list".to_owned(), "backup --help"),
+        ("backup verify a --key k".to_owned(), "--recovery-key-file"),
+        (format!("{restore} a --key k"), "--recovery-key-file"),
+        ("backup verify .".to_owned(), newer.as_str()),
+        (format!("{restore} ."), newer.as_str()),
+    ] {
+        let mut command = binary(typed.split(' '));
+        let ended = CommandOutput::of(output_within(command.current_dir(home.path()), LIMIT));
+        assert!(
+            ended.status == 2 && ended.stderr.contains(answer),
+            "{typed}: {ended:?}"
+        );
     }
 }

@@ -42,10 +42,17 @@ pub(super) fn right_form(program: &Command, words: &[&str], unknown: &str) -> Op
             return Some(line(&[&path[..], &["--help"]].concat()));
         }
         "version" => return Some(line(&["--version"])),
+        "restore" if matches!(path[..], ["backup" | "cluster"]) || next.contains("backup") => {
+            return Some(line(&["cluster", "init", "--restore", "FILE"]));
+        }
         _ => {}
     }
     if let Some(name) = child(parent, unknown) {
         return Some(line(&[&path[..], &[name]].concat()));
+    }
+    // Backups are files: `host list` and `host delete` are not what `backup list` and `backup delete` mean.
+    if path == ["backup"] {
+        return Some(line(&["backup", "--help"]));
     }
     if let Some(command) = program.find_subcommand(unknown) {
         return Some(line(&[command.get_name()]));

@@ -34,10 +34,10 @@ pub(super) fn run(command: Backup, global: &Global, is_read: bool) -> ExitCode {
             recovery_key_file,
         } => {
             let output = Output::new(global.format, global.notes());
-            ended(
-                &output,
-                verify(&file, recovery_key_file.as_deref(), &output),
-            )
+            let key_file = recovery_key_file.as_deref();
+            let verified =
+                refuse_key_flag(global, key_file).and_then(|()| verify(&file, key_file, &output));
+            ended(&output, verified)
         }
         #[cfg(feature = "node")]
         Backup::Schedule(arguments) => schedule::run(&arguments, global),

@@ -2,8 +2,9 @@
 
 use crate::output::{BackupFile, BackupVerified};
 use client::failure::{Failure, reasons};
+use client::flags::Global;
 use client::output::Output;
-use hosts::backup::{self, Checked, InvalidBackup};
+use hosts::backup::{self, Checked, FileName, InvalidBackup};
 use identity::recovery_key::RecoveryKey;
 #[cfg(feature = "node")]
 use node::backup::{Backup, BackupError, BackupFault};
@@ -40,6 +41,16 @@ pub(crate) fn recovery_key(file: Option<&Path>) -> Result<Option<RecoveryKey>, F
     parse_key(&bytes, &name).map(Some)
 }
 
+/// Refuses `--key` in place of `--recovery-key-file`: it is a global flag, and would be ignored.
+pub(crate) fn refuse_key_flag(global: &Global, file: Option<&Path>) -> Result<(), Failure> {
+    match (&global.key, &global.cert, file) {
+        (Some(_), None, None) => Err(Failure::usage(
+            "--key is for the key of a client certificate: name the recovery key with --recovery-key-file",
+        )),
+        _ => Ok(()),
+    }
+}
+
 /// The recovery key in `bytes`; `source` names them in an error.
 pub(crate) fn parse_key(bytes: &[u8], source: &str) -> Result<RecoveryKey, Failure> {
     RecoveryKey::find(bytes).map_err(|cause| {
@@ -53,7 +64,26 @@ pub(crate) fn parse_key(bytes: &[u8], source: &str) -> Result<RecoveryKey, Failu
 /// Loads a backup within the memory of this machine.
 #[cfg(feature = "node")]
 pub(crate) fn open(path: &Path, key: Option<&RecoveryKey>) -> Result<Backup, Failure> {
+    refuse_directory(path)?;
     node::backup::open(path, key, memory_bytes()).map_err(|error| refused(&error))
+}
+
+/// Refuses a directory, such as that of the schedule, and names the last backup in it.
+fn refuse_directory(path: &Path) -> Result<(), Failure> {
+    if !path.is_dir() {
+        return Ok(());
+    }
+    let entries = fs::read_dir(path).into_iter().flatten().flatten();
+    let names = entries.filter_map(|entry| FileName::parse(entry.file_name().to_str()?));
+    let step = match names.max() {
+        Some(last) => format!(
+            "name a backup in it, such as {}",
+            path.join(last.to_string()).display()
+        ),
+        None => "name the file of a backup".to_owned(),
+    };
+    let message = format!("{} is a directory: {step}", path.display());
+    Err(Failure::of(reasons::INVALID_BACKUP, message))
 }
 
 #[cfg(feature = "node")]
@@ -109,6 +139,7 @@ pub(super) fn check_new_rows(_: &Path, output: &Output) -> Result<(), Failure> {
 
 pub(super) fn verify(path: &Path, key_file: Option<&Path>, output: &Output) -> Result<(), Failure> {
     let key = recovery_key(key_file)?;
+    refuse_directory(path)?;
     let name = path.display();
     let bar = output.waiting("verifying the backup");
     let (

@@ -40,6 +40,14 @@ pub(in crate::commands) async fn run(
     } = arguments;
     let bytes = input::read(&path, no_follow_symlinks)?;
     let name = path.display().to_string();
+    if bytes.starts_with(hosts::backup::MAGIC) {
+        let failure = Failure::usage(format!(
+            "{name} is a backup of a cluster, and no file of hosts"
+        ));
+        return Err(failure.hint(
+            "restore it with `router-hosts cluster init --restore FILE`, on a machine that is no node",
+        ));
+    }
     let refused = |error| not_imported(&name, &error);
     let invalid = invalid.into();
     let mut content = Content::read(
