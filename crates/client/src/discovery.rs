@@ -3,7 +3,6 @@
 use super::certificates::service;
 use super::{Client, load_tls};
 use crate::endpoint::Endpoint;
-use crate::tls::OwnCertificate;
 use proto::certificates::{DiscoverRequest, DiscoverResponse, Node};
 use rustls_pki_types::CertificateDer;
 use std::path::PathBuf;
@@ -54,7 +53,7 @@ impl Client {
             let list = list.iter().map(|der| CertificateDer::from(der.to_vec()));
             list.collect::<Vec<_>>()
         });
-        if self.tls.own().is_some_and(OwnCertificate::is_renewable) {
+        if self.tls.own().is_some_and(|own| own.is_of_cluster(&open)) {
             self.follow_rotation(&all, &open).await;
             return None;
         }

@@ -18,7 +18,7 @@ use hosts::{Sha256, Timestamp};
 use identity::InvalidCertificate;
 use identity::clock::{Clock, SystemClock};
 use identity::pem_files::{FILE_BYTES_MAX, PemFileError, read_certificates, read_key};
-use identity::tls::{TlsTime, leads_to};
+use identity::tls::{TlsTime, is_of_cluster, leads_to};
 use identity::uri_name::{Caller, ClusterId};
 use identity::x509::Certificate;
 use rustls::crypto::ring;
@@ -339,6 +339,11 @@ impl OwnCertificate {
     /// Whether the cluster has issued it, and renews it.
     pub(crate) fn is_renewable(&self) -> bool {
         self.parsed().is_some_and(|own| own.is_renewable)
+    }
+
+    /// Whether it is of the cluster's own authority, the last of the `open` ones, or of one that this has replaced.
+    pub(crate) fn is_of_cluster(&self, open: &[CertificateDer<'_>]) -> bool {
+        is_of_cluster(&self.chain, open)
     }
 
     /// Whether this CA has signed it itself, and not through a link.

@@ -26,7 +26,7 @@ mod time;
 mod verify;
 
 pub use time::TlsTime;
-pub use verify::{ForeignCluster, WrongPeer, leads_to};
+pub use verify::{ForeignCluster, WrongPeer, is_of_cluster, leads_to};
 
 use crate::clock::Clock;
 use crate::revocation::{NoRevocation, Revocation, Revoked};
@@ -162,8 +162,9 @@ impl Tls {
     /// Whether the cluster has issued our certificate, and has replaced that CA since.
     #[must_use]
     pub fn has_replaced_issuer(&self) -> bool {
-        let signing = self.revocation.open_authorities().pop();
-        signing.is_some_and(|signing| !leads_to(&self.chain, &[signing]))
+        let open = self.revocation.open_authorities();
+        !open.is_empty()
+            && !leads_to(&self.chain, &open)
             && Certificate::parse(&self.certificate).is_ok_and(|own| own.is_renewable)
     }
 

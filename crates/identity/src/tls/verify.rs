@@ -228,6 +228,18 @@ pub fn leads_to(chain: &[CertificateDer<'_>], authorities: &[CertificateDer<'_>]
     })
 }
 
+/// Whether a trusted certificate, the first of `chain`, is of the cluster's own authority or of one that it has replaced.
+/// `open` are the authorities that were not replaced: those made by hand, then the cluster's. The mark as renewable does
+/// not tell that, because `router-hosts dev` sets it with a CA of its own.
+#[must_use]
+pub fn is_of_cluster(chain: &[CertificateDer<'_>], open: &[CertificateDer<'_>]) -> bool {
+    let own = chain.first().and_then(|own| Certificate::parse(own).ok());
+    own.is_some_and(|own| own.is_renewable)
+        && open
+            .split_last()
+            .is_some_and(|(_, by_hand)| !leads_to(chain, by_hand))
+}
+
 /// The other side receives the alert `certificate_revoked`, or `unknown_ca` if its key has no pass and its CA was replaced.
 fn check_revocation(
     revocation: &dyn Revocation,

@@ -12,7 +12,7 @@ use crate::limits;
 use hosts::error_chain::chain;
 use hosts::trust::{TrustCommand, node_identity};
 use hosts::{Actor, Answer, Command};
-use identity::tls::Tls;
+use identity::tls::{Tls, is_of_cluster};
 use monitoring::cluster_status::StatusCollector;
 use proto::certificates::certificate_service_server::CertificateService;
 use proto::certificates::{
@@ -160,11 +160,12 @@ impl CertificateService for CertificateApi {
         let (keys, now) = (self.keys.clone(), self.tls.borrow().now());
         let state = self.hosts.reads.local();
         check_certificate(connection, &state.projection)?;
-        let mut signing = authorities_after_rotation(&state.projection).pop();
+        let open = authorities_after_rotation(&state.projection);
         drop(state);
-        if connection.issued_until.is_none() {
-            signing = None;
-        }
+        let signing = open
+            .last()
+            .filter(|_| is_of_cluster(&connection.chain, &open))
+            .cloned();
         let renew = move || match &signing {
             Some(signing) => keys.adopt(signing, &certificate, &names, now),
             None => keys.renew(&certificate, &names, now),

@@ -10,7 +10,7 @@ use hosts::error_chain::chain;
 use identity::TlsFiles;
 use identity::issue::write_private;
 use identity::renewal::is_due;
-use identity::tls::leads_to;
+use identity::tls::{is_of_cluster, leads_to};
 use identity::x509::Certificate;
 use proto::certificates::RenewRequest;
 use proto::certificates::certificate_service_client::CertificateServiceClient;
@@ -74,7 +74,11 @@ impl Certificates {
     async fn renewed(&self) -> Result<String, Box<dyn Error + Send + Sync>> {
         let tls = Arc::clone(&self.current.borrow());
         let (keys, names) = (self.keys.clone(), self.names.clone());
-        let signing = tls.revocation().open_authorities().pop();
+        let open = tls.revocation().open_authorities();
+        let signing = open
+            .last()
+            .filter(|_| is_of_cluster(tls.chain(), &open))
+            .cloned();
         let wanted = signing.clone();
         let sign = move || match &wanted {
             Some(signing) => keys.adopt(signing, tls.certificate(), &names, tls.now()),

@@ -3,17 +3,19 @@
 //! Without a pass, a thief of the authority's key could take such an identity, and a new authority would lock out its owner.
 //! Certificates made by hand get none: their owner may replace their keys.
 
-use super::{EnrolError, Enrolment, administrator};
+use super::{EnrolError, Enrolment, administrator, open_certificates};
 use cluster::forward::WriteError;
 use cluster::tasks::PartResult;
 use hosts::error_chain::chain;
 use hosts::trust::{TrustCommand, node_identity};
 use hosts::{Actor, Rejection, Sha256};
 use identity::pem_files::read_certificates;
+use identity::tls::is_of_cluster;
 use identity::uri_name::{Caller, ClusterId};
 use identity::x509::Certificate;
 use raft_store::Applied;
 use raft_store::blocking::run_blocking;
+use rustls_pki_types::CertificateDer;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
@@ -77,8 +79,11 @@ impl Enrolment {
             return Ok(());
         }
         let (file, cluster, identity) = (file.to_owned(), self.own.cluster, identity.clone());
-        let owner = identity.clone();
-        let read = run_blocking(self.work, move || issued_key(&file, cluster, &owner));
+        let (owner, open) = (
+            identity.clone(),
+            open_certificates(&self.reads.local().projection),
+        );
+        let read = run_blocking(self.work, move || issued_key(&file, cluster, &open, &owner));
         let Some(key) = read.await? else {
             tracing::debug!(%identity, "this machine has no certificate that the cluster has issued for this identity");
             return Ok(());
@@ -93,10 +98,17 @@ impl Enrolment {
     }
 }
 
-/// The key in the certificate in `file`, if `cluster` has issued it to `identity`.
-fn issued_key(file: &Path, cluster: ClusterId, identity: &Actor) -> Option<Sha256> {
-    let certificate = Certificate::parse(read_certificates(file).ok()?.first()?).ok()?;
+/// The key in the certificate in `file`, if `cluster` has issued it to `identity`. `open` are its authorities.
+fn issued_key(
+    file: &Path,
+    cluster: ClusterId,
+    open: &[CertificateDer<'_>],
+    identity: &Actor,
+) -> Option<Sha256> {
+    let chain = read_certificates(file).ok()?;
+    let certificate = Certificate::parse(chain.first()?).ok()?;
     let owner = Caller::of(&certificate).ok()?;
-    let fits = certificate.is_renewable && owner.cluster == cluster && owner.actor() == *identity;
+    let fits =
+        is_of_cluster(&chain, open) && owner.cluster == cluster && owner.actor() == *identity;
     fits.then(|| certificate.key_hash())
 }
