@@ -102,7 +102,7 @@ const STILL_RUNS: &str = "use `router-hosts cluster recover` there, which loses 
 fn describe(backup: &Backup) -> Result<Vec<String>, Failure> {
     let trailer = &backup.trailer;
     let mut lines = vec![format!(
-        "The backup of {} has revision {}; hosts and records: {}, snapshots: {}, changes: {}. Later changes are lost.",
+        "The backup of {} has revision {}; hosts: {}, snapshots: {}, changes: {}. Later changes are lost.",
         trailer.created_at(),
         trailer.revision,
         trailer.hosts,
