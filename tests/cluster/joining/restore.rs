@@ -7,11 +7,13 @@ use std::process::{Command, Stdio};
 
 use hickory_proto::rr::{RData, RecordType};
 use identity::clock::{Clock as _, SystemClock};
-use serde_json::Value;
+use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use super::{LIMIT, Machine, directory, join, until_in_all_files, until_voters};
-use crate::support::{Cli, ClusterPermit, CommandOutput, binary, output_within, wait_for, wire};
+use crate::support::{
+    Cli, ClusterPermit, CommandOutput, binary, output_within, replace_in, wait_for, wire,
+};
 
 /// A backup, and its recovery key.
 struct Saved {
@@ -51,7 +53,10 @@ fn run(client: &Cli, line: &str) -> Value {
 /// A cluster of one node that has the host nas.lan, and has never invited.
 fn first_node(home: &TempDir) -> Machine {
     let mut attic = Machine::new(home, "attic");
-    attic.start(&["init"]);
+    attic.set_up(&["init"]).json();
+    // An account needs the page, and other tests may have its usual port.
+    replace_in(&attic.dir.join("node.toml"), ":8053\"", ":0\"");
+    attic.serve();
     until_voters(&[&attic]);
     attic.client().add("nas.lan", "10.0.0.7");
     attic
@@ -106,9 +111,9 @@ fn with_the_key_clients_keep_their_access_and_without_it_the_cluster_is_separate
     let lists = |output: &CommandOutput, heading: &str| {
         let names = [
             "clients: editor:laptop\n",
-            "family",
-            "ci\n",
-            "DNS keys: k8s\n",
+            "accounts: viewer:family\n",
+            "tokens: editor:ci\n",
+            "DNS keys: k8s.lan\n",
         ];
         for words in names.iter().chain([&heading]) {
             assert!(output.stderr.contains(words), "{words}: {output:?}");
@@ -123,9 +128,8 @@ fn with_the_key_clients_keep_their_access_and_without_it_the_cluster_is_separate
     until_voters(&[&copy]);
     assert_eq!(data(&copy.client()), before);
     for line in ["user list", "token list", "dns key list"] {
-        let listed = run(&copy.client(), line).to_string();
-        let has = |name| listed.contains(&format!("\"{name}\""));
-        assert!(!["family", "ci", "k8s"].into_iter().any(has), "{listed}");
+        assert_ne!(run(&root, line), json!([]));
+        assert_eq!(run(&copy.client(), line), json!([]));
     }
     let stranger = root.at(vec![copy.address.clone()]).get("nas.lan");
     assert_ne!(stranger.status, 0, "{stranger:?}");
