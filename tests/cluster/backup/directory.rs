@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::SystemTime;
 
-use hosts::backup::Trailer;
+use hosts::backup::{MAGIC, Trailer};
 
 use super::files::{joined, parts};
 use super::{LIMIT, create, one_node, verify};
@@ -64,7 +64,8 @@ fn a_directory_keeps_the_newest_states_of_its_cluster_and_all_other_files() {
     fs::write(&second, &fs::read(&second).unwrap()[..100]).unwrap();
     let third = keep("9");
     verify(&third, None).json();
-    assert_eq!(files(&nas).len(), 4);
+    let mut own = files(&nas);
+    assert_eq!(own.len(), 4);
 
     let others = [
         "notes.txt".to_owned(),
@@ -83,18 +84,23 @@ fn a_directory_keeps_the_newest_states_of_its_cluster_and_all_other_files() {
     let abandoned = File::create(nas.join(".router-hosts-backup.killed.tmp")).unwrap();
     abandoned.set_modified(SystemTime::UNIX_EPOCH).unwrap();
     cli.add("tv.lan", "10.0.0.8");
-    let newest = keep("2");
-    let with_others = |own: &[&PathBuf]| -> BTreeSet<_> {
-        others.iter().chain(own.iter().copied()).cloned().collect()
-    };
-    assert_eq!(files(&nas), with_others(&[&third, &newest]));
+    // A damaged file does not count, and the four of one revision count once.
+    let damaged = keep("9");
+    fs::write(&damaged, MAGIC).unwrap();
     cli.add("pc.lan", "10.0.0.9");
-    let local = path_of(&create(
+    let newest = keep("2");
+    own.extend([damaged, newest.clone()]);
+    let with_others =
+        |own: &BTreeSet<PathBuf>| -> BTreeSet<_> { others.iter().chain(own).cloned().collect() };
+    assert_eq!(files(&nas), with_others(&own));
+    cli.add("phone.lan", "10.0.0.10");
+    own.insert(path_of(&create(
         &cli,
         &nas,
         &["--consistency", "local", "--keep", "1"],
-    ));
-    assert_eq!(files(&nas), with_others(&[&third, &newest, &local]));
+    )));
+    assert_eq!(files(&nas), with_others(&own));
+    cli.add("tablet.lan", "10.0.0.11");
 
     // A file is replaced only by a later backup of its cluster.
     create(&cli, &newest, &[]).json();
@@ -127,12 +133,14 @@ fn a_directory_keeps_the_newest_states_of_its_cluster_and_all_other_files() {
     };
     assert_eq!(schedule(&nas, &["--off"]).status, 2);
     schedule(&home.path().join("missing"), &[]).refused(2, "INVALID_ARGUMENT");
-    let two_lines = home.path().join("two\nlines");
-    fs::create_dir(&two_lines).unwrap();
-    schedule(&two_lines, &[]).refused(2, "INVALID_ARGUMENT");
+    for name in ["two\nlines", "#backups"] {
+        let unfit = home.path().join(name);
+        fs::create_dir(&unfit).unwrap();
+        schedule(&unfit, &[]).refused(2, "INVALID_ARGUMENT");
+    }
     let scheduled = schedule(&nas, &["--keep", "1"]);
     assert!(scheduled.stderr.contains("backup key"), "{scheduled:?}");
-    assert_eq!(files(&nas), with_others(&[&path_of(&scheduled)]));
+    assert_eq!(files(&nas), with_others(&[path_of(&scheduled)].into()));
     let line = scheduled.json()["crontab_line"]
         .as_str()
         .unwrap()

@@ -1,5 +1,6 @@
 //! The backups in a directory. Files with other names, and those of other clusters, are never touched.
 
+use super::file::check;
 use client::failure::{Failure, reasons};
 use client::output::Output;
 use hosts::backup::FileName;
@@ -33,8 +34,8 @@ pub(super) fn list(directory: &Path, like: FileName) -> io::Result<Vec<FileName>
     Ok(names)
 }
 
-/// Deletes backups until `keep` are left with `newest`, which is verified. Those with a higher revision neither count
-/// nor are deleted: they are of a cluster that was restored from this one.
+/// Deletes the backups below the newest `keep` revisions that have an intact one. `newest` is verified. Those with a
+/// higher revision neither count nor are deleted: they are of a cluster that was restored from this one.
 pub(super) fn prune(
     directory: &Path,
     newest: FileName,
@@ -49,11 +50,18 @@ pub(super) fn prune(
         Failure::of(reasons::OUTPUT_DIRECTORY, message)
     };
     let listed = list(directory, newest).map_err(|cause| failed(directory, cause))?;
-    let older = listed
-        .into_iter()
-        .filter(|name| *name != newest && name.revision() <= newest.revision());
-    for name in older.skip(keep.saturating_sub(1) as usize) {
+    let (mut kept, mut oldest_kept) = (1, newest.revision());
+    for name in listed {
         let path = directory.join(name.to_string());
+        if name.revision() >= oldest_kept {
+            continue;
+        }
+        if kept < keep {
+            if check(&path).is_ok() {
+                (kept, oldest_kept) = (kept + 1, name.revision());
+            }
+            continue;
+        }
         match fs::remove_file(&path) {
             Ok(()) => output.note(&format!("deleted {name}")),
             // Another machine uses the same directory.

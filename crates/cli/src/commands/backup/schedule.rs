@@ -34,6 +34,12 @@ pub(super) fn run(arguments: &Schedule, global: &Global) -> ExitCode {
         };
         let keep = arguments.keep.unwrap_or(KEEP);
         let daily = daily(directory, keep, &settings(global)?)?;
+        let cut = daily.words.iter().find(|word| word.contains('#'));
+        if let Some(word) = cut.filter(|_| service != Some(Service::Systemd)) {
+            return Err(Failure::usage(format!(
+                "a crontab cannot name {word}, because busybox ends the line at `#`: name a link without it"
+            )));
+        }
         // Nothing is installed that does not work now.
         let file = create::run(
             directory,
