@@ -380,6 +380,7 @@ async fn a_node_takes_part_as_far_as_its_configuration_says() {
     until(async || named(&cluster, 2, "").await.used == 3).await;
 
     cluster.stop(2).await.unwrap();
+    cluster.adjust(2, |_| {});
     cluster.set_site(2, "berlin");
     cluster.start(2);
     until_lines(&cluster, 2, &[]).await;

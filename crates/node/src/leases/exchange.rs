@@ -100,12 +100,7 @@ impl Leases {
         let Some(answer) = peers.share_leases(id, list, holdings, deadline).await? else {
             return Ok(Answered::NoPart);
         };
-        // After a boot, the network may be newer than the last look at the routes. The leases that come back would then be
-        // shared as outside of it.
-        let is_first_answer = !self.lock().await.has_answer;
-        if is_first_answer && let Err(error) = self.find_networks().await {
-            tracing::warn!(%error, "cannot find the network of this node");
-        }
+        self.find_networks_at_first_contact().await;
         let (mut state, now) = (self.lock().await, self.now());
         self.changed.notify_one();
         for ShareLeasesResponse { list, holdings } in answer {
@@ -141,6 +136,7 @@ impl Leases {
             list,
             holdings,
         } = request;
+        self.find_networks_at_first_contact().await;
         let (mut state, now) = (self.lock().await, self.now());
         let name = self.others.borrow().get(&id).cloned();
         let Some(name) = name.filter(|_| state.has_networks) else {

@@ -35,6 +35,15 @@ impl Leases {
         Ok(())
     }
 
+    /// Looks again before the first list is shared. After a boot, the network may be newer than the last look, and all
+    /// leases would count as outside of it.
+    pub(super) async fn find_networks_at_first_contact(&self) {
+        let has_answer = self.lock().await.has_answer;
+        if !has_answer && let Err(error) = self.find_networks().await {
+            tracing::warn!(%error, "cannot find the network of this node");
+        }
+    }
+
     /// Looks again while the result can change: after a boot, the node may start before the network.
     pub(super) async fn follow_networks(&self) -> PartResult {
         loop {
