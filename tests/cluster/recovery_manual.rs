@@ -63,11 +63,11 @@ fn one_of_three_nodes_continues_and_the_others_stop_when_they_return() {
     };
     let [attic, cellar] = [ATTIC, CELLAR].map(|name| home.machine(name));
     let [recover] = blocks(MOST_LOST);
-    attic.fails(recover.text, &["MAJORITY_EXISTS"]);
+    attic.fails(recover.text, &["needs no recovery"]);
     let before = home.state();
     attic.until("grep -q tv.lan /etc/hosts");
     attic.run("ip link set eth0 down");
-    let lost = home.add_lost_host(CELLAR);
+    let lost = home.add_lost_host();
     home.lose(CELLAR);
     home.lose(NAS);
     attic.run("ip link set eth0 up");
@@ -97,7 +97,7 @@ fn one_of_two_nodes_continues_without_the_vote_file_and_gets_a_new_one() {
     attic.until("grep -q tv.lan /etc/hosts");
     // cellar takes the vote, and continues alone.
     attic.run(&format!("ip link set eth0 down; umount -l {VOTE_FOLDER}"));
-    let lost = home.add_lost_host(CELLAR);
+    let lost = home.add_lost_host();
     home.lose(CELLAR);
     attic.run("rm /mnt/share/*; ip link set eth0 up");
 
@@ -114,7 +114,7 @@ fn one_of_two_nodes_continues_without_the_vote_file_and_gets_a_new_one() {
     home.assert_stop_on_return(&[CELLAR]);
     home.lose(ATTIC);
     shed.until(
-        "router-hosts -s 127.0.0.1:50051 host add alone.lan 192.168.1.10 --request-id alone",
+        "router-hosts -s 192.168.1.14:50051 host add alone.lan 192.168.1.10 --request-id alone",
     );
 }
 
@@ -128,7 +128,7 @@ fn a_backup_and_its_key_restore_a_cluster_that_has_lost_all_nodes() {
         home.follow(block);
     }
     let before = home.state();
-    let lost = home.add_lost_host(CELLAR);
+    let lost = home.add_lost_host();
     // The timer's command saves the next state beside the first one.
     attic.run("sed -n 's/^ExecStart=//p' /etc/systemd/system/router-hosts-backup.service | sh -e");
     let scheduled = attic.run("ls /mnt/nas/backups/router-hosts-*.backup");
@@ -169,7 +169,10 @@ fn the_key_of_a_stolen_node_gives_no_access_after_its_removal() {
     let removed = report(&home.follow(remove));
     assert_eq!(removed["renewed"], json!([ATTIC, NAS]));
     for node in ["192.168.1.11:50051", "192.168.1.13:50051"] {
-        shed.fails(&format!("{as_thief} -s {node} host list"), &["TLS_"]);
+        shed.fails(
+            &format!("{as_thief} -s {node} host list"),
+            &["certificate /mnt/cert.pem is not signed by a CA"],
+        );
     }
     home.assert_keeps(&before);
     assert!(home.add("after.lan") > before.revision());

@@ -160,11 +160,12 @@ impl Home {
         added["revision"].as_u64().unwrap()
     }
 
-    /// Adds lost.lan through this node as soon as it has a majority, and returns the revision.
+    /// Adds lost.lan through cellar as soon as it has a majority, and returns the revision.
     #[track_caller]
-    pub(super) fn add_lost_host(&self, name: &str) -> u64 {
-        let node = self.machine(name);
-        let add = "router-hosts -s 127.0.0.1:50051 host add lost.lan 192.168.1.9 --request-id lost";
+    pub(super) fn add_lost_host(&self) -> u64 {
+        let node = self.machine(CELLAR);
+        let add =
+            "router-hosts -s 192.168.1.12:50051 host add lost.lan 192.168.1.9 --request-id lost";
         node.until(add);
         node.until("grep -q lost.lan /etc/hosts");
         node.json(add)["revision"].as_u64().unwrap()
@@ -209,7 +210,7 @@ impl Home {
         assert!(self.add("after.lan") > renewal);
         let earlier = self.client(&format!("host list --at {}", before.revision()));
         assert_eq!(earlier, before.hosts);
-        let at_lost = format!("{AS_CLIENT} host list --at {lost}");
+        let at_lost = format!("{AS_CLIENT} host list --at {lost} -f json");
         self.laptop().fails(&at_lost, &["COMPACTED"]);
         self.until_published(name);
     }
