@@ -133,7 +133,8 @@ fn a_client_made_by_hand_follows_its_cluster_to_an_invited_node() {
     shed.start(&["join", &token]);
     wait_for("both nodes vote", || {
         let status = shed.client().status()?;
-        match status.nodes.iter().all(|node| node.role != "learner") {
+        let votes = |role: &str| ["leader", "voter"].contains(&role);
+        match status.nodes.iter().filter(|node| votes(&node.role)).count() == 2 {
             true => Ok(()),
             false => Err(format!("{status:?}")),
         }
