@@ -36,6 +36,9 @@ pub(crate) struct FormerNodes {
 /// How long former nodes are called.
 const CALLING_TIME: Duration = Duration::from_secs(90 * 24 * 60 * 60);
 
+/// The lowest id of a restored node: the jump of the revision without a clock.
+const RESTORED_ID_MIN: u64 = 1_000_000_000;
+
 /// Pause between two calls of an address.
 const INTERVAL: Duration = Duration::from_secs(10);
 
@@ -133,8 +136,12 @@ pub(crate) fn supersede(enrolment: &Enrolment, member: &KnownMember, index: u64)
     let counts = match hosts.pass(&node_identity(caller)) {
         Some(pass) => pass.permits(&member.key),
         None if hosts.was_rotated() && !leads_to(&member.chain, &open_certificates(hosts)) => false,
-        // A restored node has an id that this log has not reached. Other ids are those of removed nodes.
-        None => caller > applied || enrolment.members.nodes().contains_key(&caller),
+        None if enrolment.members.nodes().contains_key(&caller) => true,
+        // A node that was restored or has joined since has an id that this log has not reached. Without invitations,
+        // a low id was chosen by hand, and its node was removed.
+        None => {
+            caller > applied && (caller >= RESTORED_ID_MIN || hosts.authorities().next().is_some())
+        }
     };
     // A node that has joined after the recovery has a higher id, also while its log is empty.
     let stops = counts && applied.max(enrolment.own.node) < index;

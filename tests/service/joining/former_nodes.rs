@@ -33,18 +33,22 @@ async fn supersede(
 async fn only_a_node_that_was_not_removed_stops_another_one_which_keeps_its_data() {
     let mut cluster = Cluster::with_lasting_leader(3).await;
     let leader = cluster.leader().await;
-    let (gone, other) = (cluster.others(leader)[0], cluster.others(leader)[1]);
+    // Node 1 must stay: it gets the calls that create invitations.
+    let (other, gone) = (cluster.others(leader)[0], cluster.others(leader)[1]);
     let request = RemoveNodeRequest {
         id: gone,
         without_spare: true,
     };
     cluster.admin(leader).remove_node(request).await.unwrap();
     cluster.ended(gone).await.unwrap_err();
-    until(async || cluster.node(leader).await.applied >= 3).await;
 
     // Without a trust table, the handshake accepts the removed node.
     let removed = certificate(&cluster, CallerIdentity::Node(gone));
     let answer = supersede(&cluster, leader, Some(&removed), J).await;
+    refused(answer, Code::PermissionDenied, "PERMISSION_DENIED", &[]);
+    // An id that was chosen by hand may be above the log index.
+    let unknown = certificate(&cluster, CallerIdentity::Node(101));
+    let answer = supersede(&cluster, leader, Some(&unknown), J).await;
     refused(answer, Code::PermissionDenied, "PERMISSION_DENIED", &[]);
     // Strangers may connect from now on.
     invite(&cluster, &invitation(1, Purpose::Viewer)).await;
