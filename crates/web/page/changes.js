@@ -111,6 +111,6 @@ const TITLES = {
   'cancel invitation': 'Cancelled an invitation', 'add web root': 'Created the root certificate', 'add user': 'Added an account',
   'update user': 'Changed an account', 'remove user': 'Removed an account', 'create token': 'Created a token', 'update token': 'Changed a token',
   'revoke token': 'Revoked a token', 'reset password': 'Reset a password', 'set password': 'Set a password', 'sign out': 'Signed out everywhere',
-  recover: 'Recovered the cluster', restore: 'Restored a backup',
+  recover: 'Recovered the cluster', restore: 'Restored a backup', 'replace authority': 'Replaced the certificate authority',
 };
 const DIFFERENCES_MAX = 50;
