@@ -97,6 +97,9 @@ pub struct Former {
     pub index: u64,
     /// Its time, in milliseconds since the Unix epoch.
     pub time: u64,
+    /// The lineage before it and its own; `None` after a restore.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub lineages: Option<[String; 2]>,
     /// The other members before it, and before earlier recoveries.
     pub nodes: Vec<InitialMember>,
 }
@@ -286,6 +289,38 @@ pub(crate) fn read_lineage(
             lineage.map(Some).map_err(damaged)
         }
     }
+}
+
+/// Gives a node its earlier lineage back if a recovery has replaced only that, so that the other members accept it again.
+/// `last_index` is the end of its log, or of its snapshot if that is later.
+pub(crate) fn revert_unfinished_recovery(
+    disk: &dyn Disk,
+    directory: &Path,
+    last_index: u64,
+) -> Result<(), FormationError> {
+    let failed = |file: &'static str| {
+        move |cause: io::Error| FormationError::Marker {
+            file,
+            directory: directory.to_owned(),
+            cause,
+        }
+    };
+    let former = match Former::read(disk, directory) {
+        // It must prevent neither a start nor a recovery.
+        Err(cause) if cause.kind() == io::ErrorKind::InvalidData => None,
+        former => former.map_err(failed(FORMER))?,
+    };
+    let unfinished = former.filter(|former| last_index < former.index);
+    let Some([before, new]) = unfinished.and_then(|former| former.lineages) else {
+        return Ok(());
+    };
+    let (Ok(before), Ok(new)) = (before.parse::<ClusterId>(), new.parse::<ClusterId>()) else {
+        return Ok(());
+    };
+    if read_lineage(disk, directory, before, false)? == Some(new) {
+        write_lineage(disk, directory, before).map_err(failed(FORMED))?;
+    }
+    Ok(())
 }
 
 /// Replaces the lineage of the node in `directory` durably.

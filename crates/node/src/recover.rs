@@ -10,7 +10,7 @@ use crate::certificates::{AuthorityKeys, Certificates, signing_certificate};
 use crate::config::{Config, InitialMember, MemberFile, Stage};
 use crate::data_dir::{read_lineage, refuse_missing_log, refuse_removed};
 use crate::formation::FormationError;
-use crate::renew::{self, Renewal, RenewalError, disk_error, nodes_of, time_if_set};
+use crate::renew::{self, Renewal, RenewalError, nodes_of, time_if_set};
 use crate::seams::Seams;
 use cluster::connect::{Dialer, Timing};
 use cluster::peers::Peers;
@@ -90,7 +90,7 @@ impl<'a> Survivor<'a> {
         let memory = MemoryLimit::new(seams.memory(config));
         let store = renew::open(&seams.store, dir, config.cluster, config.id, memory);
         let store = store.map_err(RenewalError::from)?;
-        let logged = store.logged().map_err(disk_error(dir))?;
+        let logged = renew::read_log(&store, &seams.store, dir)?;
         let loss = survey(config, seams, &logged).await?.judge(&logged)?;
         Ok(Self {
             config,

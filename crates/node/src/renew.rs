@@ -1,10 +1,11 @@
 //! The step that `cluster recover` and `cluster init --restore` share: a stopped node becomes the only member (ADR 41).
 //!
 //! The order of the writes is `FORMER`, the new lineage, the snapshot. After a power cut the node has its old state or
-//! the new one, and never the new one with the old lineage. All functions block on the disk.
+//! the new one, and never the new one with the old lineage. With the old state, it gets the old lineage back at its next
+//! start or attempt. All functions block on the disk.
 
 use crate::config::InitialMember;
-use crate::data_dir::{Former, write_lineage};
+use crate::data_dir::{Former, read_lineage, revert_unfinished_recovery, write_lineage};
 use crate::join::identities;
 use hosts::{Actor, Projection, Recovery, RecoveryKind, Rejection, Revision, Timestamp};
 use identity::clock::Clock;
@@ -102,9 +103,15 @@ impl Renewal {
         store: Option<OfflineStore>,
     ) -> Result<(), RenewalError> {
         let disk = &*seams.disk;
+        let before = match &store {
+            Some(_) => read_lineage(disk, data_dir, self.cluster, true).map_err(io::Error::other),
+            None => Ok(None),
+        };
+        let before = before.map_err(disk_error(data_dir))?;
         let former = Former {
             index: self.state.revision().get(),
             time: self.state.last_stamp().as_millis(),
+            lineages: before.map(|before| [before.to_string(), self.lineage.to_string()]),
             nodes: self.former,
         };
         disk.create_dir_all(data_dir)
@@ -133,11 +140,25 @@ pub fn recover_directory(
     lineage: ClusterId,
 ) -> Result<Revision, RenewalError> {
     let store = open(seams, data_dir, cluster, own.id, MemoryLimit::default())?;
-    let logged = store.logged().map_err(disk_error(data_dir))?;
+    let logged = read_log(&store, seams, data_dir)?;
     let renewal = Renewal::of_survivor(logged, cluster, own, now, lineage)?;
     let revision = renewal.state.revision();
     renewal.write(seams, data_dir, Some(store))?;
     Ok(revision)
+}
+
+/// Reads the whole log of a survivor, and gives it the lineage that belongs to that log.
+pub(crate) fn read_log(
+    store: &OfflineStore,
+    seams: &Seams,
+    data_dir: &Path,
+) -> Result<Logged, RenewalError> {
+    let logged = store.logged().map_err(disk_error(data_dir))?;
+    let last = logged.last.map_or(0, |last| last.index);
+    revert_unfinished_recovery(&*seams.disk, data_dir, last)
+        .map_err(io::Error::other)
+        .map_err(disk_error(data_dir))?;
+    Ok(logged)
 }
 
 pub(crate) fn open(

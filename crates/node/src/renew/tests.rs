@@ -71,7 +71,7 @@ impl Machine {
     fn logged(&self) -> Logged {
         let memory = MemoryLimit::default();
         let store = open(&self.seams(), Path::new(DIR), CLUSTER, 1, memory).unwrap();
-        store.logged().unwrap()
+        read_log(&store, &self.seams(), Path::new(DIR)).unwrap()
     }
 
     fn former(&self) -> Former {
@@ -153,6 +153,7 @@ fn a_power_cut_after_any_write_leaves_the_old_state_or_the_new_one() {
             } else {
                 old += 1;
                 assert!(!is_done, "{place}");
+                assert_eq!(lineage, Some(CLUSTER), "{place}");
                 assert_eq!(nodes_of(&logged.membership).len(), 3, "{place}");
             }
 

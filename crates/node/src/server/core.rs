@@ -3,7 +3,10 @@
 use super::NodeError;
 use crate::certificates::Certificates;
 use crate::config::{Config, Stage};
-use crate::data_dir::{read_lineage, refuse_lost_data, refuse_missing_log, refuse_second_cluster};
+use crate::data_dir::{
+    read_lineage, refuse_lost_data, refuse_missing_log, refuse_second_cluster,
+    revert_unfinished_recovery,
+};
 use crate::formation::Formation;
 use crate::own_changes::OwnChanges;
 use crate::seams::Seams;
@@ -110,6 +113,11 @@ impl Core {
         // Before the first message of Raft, which names it.
         let logged = read_log.state();
         let has_log = logged.last.is_some() || logged.vote.is_some();
+        let last = logged
+            .last
+            .map(|last| last.index)
+            .max(applied.borrow().index());
+        revert_unfinished_recovery(&**disk, &config.data_dir, last.unwrap_or(0))?;
         let lineage = read_lineage(&**disk, &config.data_dir, config.cluster, has_log)?;
         if let Some(lineage) = lineage {
             peers.set_lineage(lineage);
