@@ -176,17 +176,13 @@ fn a_cluster_from_invitations_keeps_its_clients_and_takes_a_new_node() {
     attic.kill();
     let refusal = recover(&learner.dir, &["--yes"]).refused(3, "CANNOT_SURVIVE");
     assert!(refusal.message.contains("has no vote"), "{refusal:?}");
-    let lacks_key = || {
-        let question = recover(&attic.dir, &[]).refused(2, "INVALID_ARGUMENT");
-        question.message.contains("lacks the key")
-    };
-    assert!(!lacks_key());
     let pki = fs::read_dir(attic.dir.join("data/pki")).unwrap();
     let mut files = pki.map(|file| file.unwrap());
     let key = files.find(|file| file.file_name().to_string_lossy().starts_with("authority-"));
     let (key, away) = (key.unwrap().path(), home.path().join("key"));
     fs::rename(&key, &away).unwrap();
-    assert!(lacks_key());
+    let refusal = recover(&attic.dir, &["--yes"]).refused(3, "CANNOT_SURVIVE");
+    assert!(refusal.message.contains("lacks the key"), "{refusal:?}");
     fs::rename(&away, &key).unwrap();
     let report = recover(&attic.dir, &["--yes"]).json();
     assert_eq!(report["removed"], json!(["cellar", "learner"]), "{report}");

@@ -52,6 +52,16 @@ pub enum Refusal {
         /// This node.
         name: String,
     },
+    /// It votes, but has not got the key of the authority. Voters that return would delete the last copies.
+    #[error(
+        "{name} lacks the key of the cluster's authority, so it could admit no node and renew no certificate: run this on \
+         another voter. If none is left, save what {name} has with `router-hosts backup create --consistency local`, and \
+         restore that with `router-hosts cluster init --restore`"
+    )]
+    NoKey {
+        /// This node.
+        name: String,
+    },
     /// The cluster continues without it.
     #[error(
         "another node refuses {name}, because the cluster has removed it or was recovered without it: run `router-hosts \
@@ -74,7 +84,6 @@ pub struct Loss {
     silent: Vec<String>,
     /// Learners that answer, and have a newer log.
     newer: Vec<String>,
-    lacks_key: bool,
     vote_file: Option<Result<VoteFile, String>>,
     hosts: usize,
     revision: Revision,
@@ -118,13 +127,15 @@ impl Survey {
             let newer = newer.clone();
             return Err(Refusal::Newer { name, newer });
         }
+        if self.lacks_key {
+            return Err(Refusal::NoKey { name });
+        }
         Ok(Loss {
             name,
             removed: names(&|_| true),
             is_complete: is_complete(&logged.membership, own),
             silent: names(&|id| !self.takes_part(id)),
             newer: names(&|id| end(id).is_some()),
-            lacks_key: self.lacks_key,
             vote_file: self.vote_file.clone(),
             hosts: logged.projection.len(),
             revision: logged.projection.revision(),
@@ -195,13 +206,6 @@ impl fmt::Display for Loss {
             write!(
                 out,
                 " {learner} has a newer log, but no vote: export its hosts first, with `--consistency local`."
-            )?;
-        }
-        if self.lacks_key {
-            write!(
-                out,
-                " {name} lacks the key of the cluster's authority, so it could admit no node or client and renew no \
-                 certificate: use another voter, or run `backup create --consistency local` and restore that."
             )?;
         }
         let effect = match self.removed.len() {

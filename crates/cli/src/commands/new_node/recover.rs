@@ -181,9 +181,9 @@ fn failure(error: RecoverError) -> Failure {
     let row = match &error {
         RecoverError::Refused(Refusal::Majority { .. }) => reasons::MAJORITY_EXISTS,
         RecoverError::Refused(Refusal::Newer { .. }) => reasons::NEWER_SURVIVOR,
-        RecoverError::Refused(Refusal::Learner { .. } | Refusal::Excluded { .. }) => {
-            reasons::CANNOT_SURVIVE
-        }
+        RecoverError::Refused(
+            Refusal::Learner { .. } | Refusal::NoKey { .. } | Refusal::Excluded { .. },
+        ) => reasons::CANNOT_SURVIVE,
         RecoverError::Formation(error) if error.is_final() => reasons::CANNOT_SURVIVE,
         _ => reasons::RECOVERY,
     };

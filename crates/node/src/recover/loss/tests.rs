@@ -139,7 +139,7 @@ fn the_vote_file_tells_whether_the_other_node_has_continued() {
 }
 
 #[test]
-fn a_voter_without_the_key_of_the_authority_is_warned() {
+fn a_voter_without_the_key_of_the_authority_is_refused() {
     let survey = Survey {
         lacks_key: true,
         ..survey(&[])
