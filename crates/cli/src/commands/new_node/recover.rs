@@ -15,6 +15,7 @@ use node::config::Config;
 use node::data_dir::{is_in_use, return_to_owner};
 use node::recover::{RecoverError, Refusal, Survivor};
 use std::time::Duration;
+use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::{Instant, sleep};
 
 /// How long a running node has for its status.
@@ -25,6 +26,9 @@ const STOP_TIME: Duration = Duration::from_secs(60);
 
 /// How long a node may take to start.
 const START_TIME: Duration = Duration::from_secs(30);
+
+/// Pause before a look at the lock of a node that starts.
+const LOCK_PAUSE: Duration = Duration::from_secs(2);
 
 /// Pause between two looks at the node.
 const PAUSE: Duration = Duration::from_millis(100);
@@ -56,7 +60,9 @@ pub(in crate::commands) async fn run(arguments: &Recover, output: &Output) -> Re
         );
         return Err(Failure::of(reasons::MAJORITY_EXISTS, message));
     }
-    // From here on, Ctrl-C must not leave the service stopped.
+    // From here on, neither Ctrl-C nor a lost terminal may leave the service stopped. The latter ends the question.
+    let _hangup =
+        signal(SignalKind::hangup()).map_err(|cause| Failure::of(reasons::RECOVERY, cause))?;
     let mut interrupt = Interrupt::watch();
     let stopped = service.filter(|_| was_running);
     if stopped.is_some() {
@@ -78,14 +84,13 @@ pub(in crate::commands) async fn run(arguments: &Recover, output: &Output) -> Re
         output.note(&harmless(&format!("warning: {}", failure.message)));
     }
     let mut report = result?;
+    let started = match started {
+        Ok(()) if service.is_some() => until_running(&machine, &config).await,
+        started => started,
+    };
     report.is_running = service.is_some() && started.is_ok();
     // An invitation would add an authority to a cluster whose certificates are made by hand.
     if report.is_running && config.stage.is_some() {
-        // Until the node listens, the client would wait for the lost ones.
-        let deadline = Instant::now() + START_TIME;
-        while !accepts_changes(&machine, &config).await && Instant::now() < deadline {
-            sleep(PAUSE).await;
-        }
         report.next = running::next_invitation(&machine.client.config(), &config, output).await;
     }
     output.report(&report)?;
@@ -140,6 +145,29 @@ async fn recover(
         is_running: false,
         finds_client: machine.is_system,
     })
+}
+
+/// Waits until the node of the service accepts changes. One that was set up by hand has no client, so only its lock shows.
+async fn until_running(machine: &Machine, config: &Config) -> Result<(), Failure> {
+    let deadline = Instant::now() + START_TIME;
+    while Instant::now() < deadline {
+        // A look at the lock takes it for a moment, in which the node could not start.
+        let runs = match config.stage {
+            Some(_) => accepts_changes(machine, config).await,
+            None => {
+                sleep(LOCK_PAUSE).await;
+                is_running(config)?
+            }
+        };
+        if runs {
+            return Ok(());
+        }
+        sleep(PAUSE).await;
+    }
+    let (name, seconds) = (&config.name, START_TIME.as_secs());
+    let message = format!("{name} is recovered, but its node has not come up in {seconds} s");
+    Err(Failure::of(reasons::SERVICE, message)
+        .hint("see the log of its service, and start that again"))
 }
 
 /// Whether the node of this machine answers its own client, and has a majority.
