@@ -30,22 +30,20 @@ pub(super) async fn remove_stolen(
             }
             _ => failure,
         })?;
-    let checked = match client.check_rotation().await {
-        Ok(before) => Some(confirmed(before, Some(&removed.name), yes).await?),
+    let was_confirmed = match client.check_rotation().await {
+        Ok(before) => confirmed(before, Some(&removed.name), yes).await.map(|_| true)?,
         // The stolen node may lead, with a version that lacks the call.
         Err(failure)
             if ["OLD_LEADER", reasons::UNIMPLEMENTED.reason()].contains(&&*failure.reason) =>
         {
-            None
+            false
         }
         Err(failure) => return Err(failure),
     };
     let voters = remove_node(client, &removed, yes).await?;
     let rotated = async {
-        let before = match checked {
-            Some(before) => before,
-            None => confirmed(client.check_rotation().await?, None, yes).await?,
-        };
+        // Again: the node may have got the key of an authority that is newer than the first answer.
+        let before = confirmed(client.check_rotation().await?, None, yes || was_confirmed).await?;
         let after = client.rotate_authority(before.generation).await?;
         Ok((before, after))
     };
