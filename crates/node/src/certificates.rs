@@ -9,6 +9,7 @@
 
 mod authorities;
 mod authority_keys;
+mod ca_file;
 mod corrected_clock;
 mod file_marks;
 mod names;
@@ -27,6 +28,7 @@ pub(crate) use seen::{Ends, keep_later};
 
 use crate::config::Config;
 use crate::seams::Seams;
+use ca_file::CaFile;
 use cluster::peers::Peers;
 use cluster::tasks::PartResult;
 use corrected_clock::{CorrectedClock, OtherNodes};
@@ -64,6 +66,8 @@ pub(crate) struct Certificates {
     next_renewal: Instant,
     /// The pause after the next attempt to follow a new authority.
     rotation_pause: Duration,
+    /// `None` if the CA file is that of the user.
+    ca_file: Option<CaFile>,
     reload: Arc<Notify>,
     work: Work,
 }
@@ -112,6 +116,7 @@ impl Certificates {
             waits_for_date: false,
             next_renewal: Instant::now(),
             rotation_pause: Duration::ZERO,
+            ca_file: CaFile::of(config),
             reload: Arc::clone(&seams.reload),
             work: seams.store.work,
         })
@@ -158,6 +163,10 @@ impl Certificates {
             self.others.set_members(peers.members());
             self.check(requested).await?;
             self.renew_if_due().await?;
+            if let Some(file) = self.ca_file.clone() {
+                let tls = Arc::clone(&self.current.borrow());
+                run_blocking(self.work, move || file.follow(&tls)).await?;
+            }
             let not_after = self.current.borrow().not_after();
             if self.clock.now() > not_after {
                 self.clock.correct_with(&self.others, not_after).await;

@@ -97,6 +97,8 @@ pub struct Config {
     pub stage: Option<Stage>,
     /// Where the node writes its [`FormedCluster`], if its configuration names no other node.
     pub record: Option<PathBuf>,
+    /// The file of this configuration, if the node has a [`MemberFile`].
+    pub set_up_at: Option<PathBuf>,
     /// Where `cluster init` or `cluster join` has put the certificate of the administrator of this machine.
     pub administrator_certificate: Option<PathBuf>,
     /// The folder in which the node finds the third vote of two nodes, from the file `VOTE_FOLDER` ([`vote_folder`]).

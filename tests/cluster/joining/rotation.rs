@@ -208,3 +208,45 @@ fn a_single_node_that_has_never_invited_replaces_its_authority() {
     until_voters(&[&attic]);
     attic.client().add("nas.lan", "10.0.0.7");
 }
+
+#[test]
+fn a_node_with_its_data_in_memory_returns_after_four_rotations() {
+    let _permit = ClusterPermit::take();
+    let home = directory();
+    let [mut first, mut router] = ["first", "router"].map(|name| Machine::new(&home, name));
+    first.start(&["init"]);
+    first.invitation(&["--role", "viewer", "early"]);
+    first.client().add("nas.lan", "10.0.0.7");
+    router.start(&["join", &first.invitation(&[]), "--in-memory"]);
+    until_in_all_files(&[&router], "nas.lan");
+    for _ in 0..4 {
+        let rotated = first
+            .client()
+            .run(&["cluster", "rotate-ca", "--yes"])
+            .json();
+        for pki in [
+            first.dir.join("data/pki"),
+            router.dir.join("node.ticket/pki"),
+        ] {
+            wait_for(
+                "a node that joins again trusts only the new authority",
+                || {
+                    let [trusted, own] = ["ca.pem", "cert.pem"]
+                        .map(|name| read_certificates(&pki.join(name)).unwrap());
+                    let is_new = trusted
+                        .iter()
+                        .map(fingerprint)
+                        .eq([rotated["fingerprint"].clone()]);
+                    let is_complete = is_new && identity::tls::leads_to(&own[..1], &trusted);
+                    is_complete.then_some(()).ok_or_else(|| router.log())
+                },
+            );
+        }
+    }
+    // A reboot deletes what is in memory.
+    router.kill();
+    fs::remove_dir_all(router.dir.join("data")).unwrap();
+    router.serve();
+    first.client().add("tv.lan", "10.0.0.8");
+    until_in_all_files(&[&router], "tv.lan");
+}

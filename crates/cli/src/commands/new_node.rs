@@ -205,7 +205,9 @@ fn rejoin_target(config: &Config) -> Result<JoinTarget, Failure> {
     let tls = &config.tls;
     let read = |path: &Path| read_certificates(path).map_err(|error| unusable(path, &error));
     let mut authorities = read(&tls.ca)?;
-    for path in tls.more_cas.iter().filter(|path| path.exists()) {
+    // That file also has replaced authorities. A node that has joined has all others in its CA file.
+    let more = tls.more_cas.iter().filter(|_| config.stage.is_none());
+    for path in more.filter(|path| path.exists()) {
         authorities.extend(read(path)?);
     }
     let formed = config.formed_cluster();

@@ -31,7 +31,9 @@ pub(super) async fn remove_stolen(
             _ => failure,
         })?;
     let was_confirmed = match client.check_rotation().await {
-        Ok(before) => confirmed(before, Some(&removed.name), yes).await.map(|_| true)?,
+        Ok(before) => confirmed(before, Some(&removed.name), yes)
+            .await
+            .map(|_| true)?,
         // The stolen node may lead, with a version that lacks the call.
         Err(failure)
             if ["OLD_LEADER", reasons::UNIMPLEMENTED.reason()].contains(&&*failure.reason) =>
