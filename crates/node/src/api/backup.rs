@@ -9,7 +9,6 @@ use super::{grpc_status, metadata};
 use crate::certificates::signing_certificate;
 use crate::{backup, limits};
 use bytes::Bytes;
-use futures::future::ready;
 use futures::{StreamExt as _, stream};
 use hosts::Projection;
 use hosts::backup::FileName;
@@ -21,11 +20,10 @@ use proto::cluster::{
     BackupRequest, BackupResponse, GetRecoveryKeyRequest, GetRecoveryKeyResponse,
 };
 use proto::convert::Consistency;
-use raft_store::blocking::{run_blocking, run_on_thread};
-use raft_store::disk::Work;
-use std::io;
-use std::sync::Arc;
-use tokio::sync::mpsc;
+use raft_store::blocking::run_blocking;
+use std::sync::{Arc, Mutex, PoisonError, mpsc};
+use std::time::Duration;
+use std::{io, thread};
 use tokio::time::timeout_at;
 use tonic::{Code, Request, Response, Status};
 
@@ -64,19 +62,10 @@ impl ClusterApi {
             chunk: Bytes::new(),
         };
         tracing::info!(%by, %revision, "a backup is requested");
-        let chunks = from_thread(move |sender| {
+        let chunks = from_thread(limits::BACKUP_STALL, move |take| {
             let _turn = turn;
-            backup::write(
-                cluster,
-                &view,
-                authority.as_deref(),
-                now,
-                &mut |bytes: &[u8]| {
-                    let sent = sender.blocking_send(Bytes::copy_from_slice(bytes));
-                    sent.map_err(|_| io::Error::from(io::ErrorKind::BrokenPipe))
-                },
-            )
-        });
+            backup::write(cluster, &view, authority.as_deref(), now, take)
+        })?;
         let answers = stream::iter([Ok(first)]).chain(chunks).boxed();
         Ok(self.hosts.respond_at(answers, revision))
     }
@@ -137,49 +126,48 @@ impl ClusterApi {
     }
 }
 
-/// Runs `write` on a thread, and streams what it sends. Its sends fail when the client has left, or has stopped
-/// reading; the stream then ends with an error.
+/// Takes the next bytes of a backup.
+type Take<'a> = dyn FnMut(&[u8]) -> io::Result<()> + Send + Sync + 'a;
+
+/// Runs `write` on a thread, and streams its pieces. The thread waits until each is taken. It ends when the client has
+/// left, or has taken none for `stall`; the stream then ends with an error.
 fn from_thread(
-    write: impl FnOnce(mpsc::Sender<Bytes>) -> io::Result<()> + Send + 'static,
-) -> AnswerStream<BackupResponse> {
-    let (made, mut pieces) = mpsc::channel(1);
-    let (sender, mut receiver) = mpsc::channel(1);
-    // A task, because nothing polls the stream of a client that does not read.
-    let pass_on = async move {
-        while let Some(piece) = pieces.recv().await {
-            if sender
-                .send_timeout(piece, limits::BACKUP_STALL)
-                .await
-                .is_err()
-            {
-                let seconds = limits::BACKUP_STALL.as_secs();
-                let message = format!("the backup was not read for {seconds} s");
-                return Err(grpc_status::refused(Code::Unavailable, "BUSY", message));
+    stall: Duration,
+    write: impl FnOnce(&mut Take<'_>) -> io::Result<()> + Send + 'static,
+) -> Result<AnswerStream<BackupResponse>, Status> {
+    // Each has one message at most, and the error.
+    let (sender, pieces) = futures::channel::mpsc::unbounded::<io::Result<Bytes>>();
+    let (taken, was_taken) = mpsc::channel::<()>();
+    let run = move || {
+        let was_taken = Mutex::new(was_taken);
+        let written = write(&mut |bytes: &[u8]| {
+            let sent = sender.unbounded_send(Ok(Bytes::copy_from_slice(bytes)));
+            let was_taken = was_taken.lock().unwrap_or_else(PoisonError::into_inner);
+            match sent.is_ok() && was_taken.recv_timeout(stall).is_ok() {
+                true => Ok(()),
+                false => Err(io::Error::other(
+                    "the client has stopped reading the backup",
+                )),
             }
+        });
+        if let Err(error) = written {
+            tracing::info!(%error, "a backup is incomplete");
+            // This fails if the client has left.
+            sender.unbounded_send(Err(error)).ok();
         }
-        Ok(())
     };
-    let task = tokio::spawn(async move {
-        // Never inline: `write` waits for this task.
-        let thread = run_on_thread(Work::Threads, "backup", move || write(made));
-        let (written, passed) = tokio::join!(thread, pass_on);
-        passed?;
-        written
-            .and_then(|written| written)
-            .map_err(grpc_status::internal)
-    });
-    let end = stream::once(task).filter_map(|ended| {
-        let ended: Result<(), Status> =
-            ended.unwrap_or_else(|cause| Err(grpc_status::internal(cause)));
-        ready(ended.err().map(Err))
-    });
-    let chunks = stream::poll_fn(move |context| receiver.poll_recv(context)).map(|chunk| {
-        Ok(BackupResponse {
+    let thread = thread::Builder::new().name("backup".to_owned());
+    thread.spawn(run).map_err(grpc_status::internal)?;
+    let chunks = pieces.map(move |piece| {
+        // This fails if the thread has ended.
+        taken.send(()).ok();
+        let message = |chunk| BackupResponse {
             chunk,
             ..BackupResponse::default()
-        })
+        };
+        piece.map(message).map_err(grpc_status::internal)
     });
-    chunks.chain(end).boxed()
+    Ok(chunks.boxed())
 }
 
 #[cfg(test)]
@@ -187,16 +175,19 @@ mod tests {
     use super::*;
     use tokio::sync::oneshot;
 
-    #[tokio::test(start_paused = true)]
-    async fn a_backup_that_is_not_read_holds_few_pieces_and_ends_with_an_error() {
-        let (ended, count) = oneshot::channel();
-        let unread = from_thread(move |sender| {
-            let sent = (0..100).take_while(|_| sender.blocking_send(Bytes::new()).is_ok());
-            ended.send(sent.count()).unwrap();
-            Ok(())
+    #[tokio::test]
+    async fn a_backup_that_is_not_read_holds_one_piece_and_ends_with_an_error() {
+        let (ended, has_ended) = oneshot::channel();
+        let unread = from_thread(Duration::from_millis(1), move |take| {
+            let written = (0..100).try_for_each(|_| take(b"piece"));
+            ended.send(()).unwrap();
+            written
         });
-        assert!(count.await.unwrap() <= 3);
-        let error = unread.collect::<Vec<_>>().await.pop().unwrap().unwrap_err();
-        assert!(error.message().contains("was not read"), "{error:?}");
+        has_ended.await.unwrap();
+        let messages: Vec<_> = unread.unwrap().collect().await;
+        let [Ok(_), Err(error)] = messages.as_slice() else {
+            panic!("{messages:?}");
+        };
+        assert!(error.message().contains("stopped reading"), "{error:?}");
     }
 }
