@@ -73,7 +73,10 @@ async fn confirmed(before: Rotation, stolen: Option<&str>, yes: bool) -> Result<
         let failure = Failure::of(reasons::NO_TERMINAL, text.replace('\n', " "));
         return Err(failure.hint("use --yes to replace the certificate authority all the same"));
     }
-    let question = format!("{text}\nReplace the certificate authority?");
+    let question = match stolen.map(harmless) {
+        Some(name) => format!("{text}\nRemove {name}, and replace the certificate authority?"),
+        None => format!("{text}\nReplace the certificate authority?"),
+    };
     match prompt::affirms(&question, &mut Interrupt::watch()).await? {
         true => Ok(before),
         false => Err(Failure::of(
