@@ -42,6 +42,7 @@ const RARE: &[&str] = &[
     "payload",
     "prefix",
     "ready-file",
+    "recovery-key-file",
     "request-id",
     "request-since",
     "require-all",
