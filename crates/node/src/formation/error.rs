@@ -69,7 +69,7 @@ pub enum FormationError {
     /// Another node continues the cluster. This one keeps the key of the authority: the restore may be a mistake.
     #[error(
         "this node was removed from the cluster by a restore or a recovery on another machine; its hosts file stays as \
-         it is. Delete {directory} before this machine joins again. If that was a mistake, stop the other node, and \
+         it is. Delete {directory} before this machine joins again. If it was a restore by mistake, stop the restored node, and \
          delete only the file REMOVED there (docs/recovery.md, Former nodes)"
     )]
     Superseded {

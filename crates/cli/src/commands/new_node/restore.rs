@@ -115,7 +115,7 @@ fn describe(backup: &Backup) -> Result<Vec<String>, Failure> {
             let created = authority.created().map_err(|cause| refused(cause.into()))?;
             lines.push(format!(
                 "Its certificate authority is that of {created}. If it was replaced since, run `router-hosts cluster \
-                 rotate-ca` again."
+                 rotate-ca` again, and invite the clients that were used since."
             ));
             "These have access again, also if they were revoked after the backup:"
         }
@@ -165,7 +165,8 @@ fn access(state: &Projection) -> Vec<String> {
 /// What becomes of the `former` nodes, and of their clients, if the restored node has `address`.
 fn describe_former(former: &[InitialMember], address: &str) -> Vec<String> {
     let mut lines = vec![format!(
-        "These nodes and their root users are removed; this node stops them whenever it reaches them: {}.",
+        "These nodes and their root users are removed; this node stops them whenever it reaches them: {}. It does not \
+         know nodes that were added after the backup: stop those yourself.",
         nodes(former)
     )];
     if former.iter().all(|node| node.address != address) {
