@@ -4,6 +4,7 @@ use super::{line, planned, status, until_healthy, until_lines, until_warning, wr
 use crate::support::{in_time, until};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{UnixListener, UnixStream};
+use tokio::task::JoinSet;
 
 const LIST: &str = "HTTP/1.0 200 OK\r\n\r\n[{\"Created\":1700000000,\"Labels\":{\
                     \"router-hosts.names\":\"app.apps.lan,other.lan,bank.com\",\
@@ -36,7 +37,8 @@ async fn a_label_gives_a_name_on_all_nodes_and_a_bad_engine_only_a_warning() {
     let sockets = [1, 2, 3].map(|id| cluster.home(id).join("engine"));
     let _hanging = UnixListener::bind(&sockets[1]).unwrap();
     let endless = UnixListener::bind(&sockets[2]).unwrap();
-    let endless = tokio::spawn(async move {
+    let mut engines = JoinSet::new();
+    let endless = engines.spawn(async move {
         loop {
             let mut stream = polled(&endless).await;
             while stream.write_all(&[b'x'; 16_384]).await.is_ok() {}
@@ -49,7 +51,7 @@ async fn a_label_gives_a_name_on_all_nodes_and_a_bad_engine_only_a_warning() {
     // Containers get the address of their node, which so far is a name.
     cluster.stop(1).await.unwrap();
     cluster.move_node(1, "10.0.0.201:50051");
-    let engine = tokio::spawn(serve(UnixListener::bind(&sockets[0]).unwrap(), LIST));
+    let engine = engines.spawn(serve(UnixListener::bind(&sockets[0]).unwrap(), LIST));
     cluster.start(1);
     let lines = [
         "10.0.0.1 phone.n2.lan phone.lan",
@@ -63,7 +65,7 @@ async fn a_label_gives_a_name_on_all_nodes_and_a_bad_engine_only_a_warning() {
 
     engine.abort();
     std::fs::remove_file(&sockets[0]).unwrap();
-    let garbage = tokio::spawn(serve(
+    let garbage = engines.spawn(serve(
         UnixListener::bind(&sockets[0]).unwrap(),
         "\u{1b}[2J garbage",
     ));
