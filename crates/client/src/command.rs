@@ -50,21 +50,23 @@ pub fn settings(global: &Global) -> Result<Settings, Failure> {
 /// The output for these settings, after the note about the configuration file. If the settings are not valid, the format
 /// comes from the flags or the environment.
 pub fn output(global: &Global, settings: &Result<Settings, Failure>) -> Output {
-    let configured = match settings {
-        Ok(settings) => settings.format.value,
-        Err(_) => global.format.or_else(|| {
-            let set = std::env::var("ROUTER_HOSTS_FORMAT").ok()?;
-            Format::from_str(&set, false).ok()
-        }),
+    let Ok(settings) = settings else {
+        return output_without_settings(global);
     };
-    let output = Output::new(configured, global.notes());
-    if let Ok(Settings {
-        note: Some(note), ..
-    }) = settings
-    {
+    let output = Output::new(settings.format.value, global.notes());
+    if let Some(note) = &settings.note {
         output.note(note);
     }
     output
+}
+
+/// The output in the format of the flags or the environment.
+pub fn output_without_settings(global: &Global) -> Output {
+    let format = global.format.or_else(|| {
+        let set = std::env::var("ROUTER_HOSTS_FORMAT").ok()?;
+        Format::from_str(&set, false).ok()
+    });
+    Output::new(format, global.notes())
 }
 
 /// Starts the log on standard error, with the level of `-v` and `-q`, else with the filter of `RUST_LOG`.

@@ -11,9 +11,8 @@ pub(crate) use file::*;
 use super::with_client;
 use crate::args::backup::Backup;
 use crate::output::BackupKey;
-use client::command::ended;
+use client::command::{ended, output_without_settings};
 use client::flags::Global;
-use client::output::Output;
 use std::process::ExitCode;
 
 pub(super) fn run(command: Backup, global: &Global, is_read: bool) -> ExitCode {
@@ -33,7 +32,7 @@ pub(super) fn run(command: Backup, global: &Global, is_read: bool) -> ExitCode {
             file,
             recovery_key_file,
         } => {
-            let output = Output::new(global.format, global.notes());
+            let output = output_without_settings(global);
             let key_file = recovery_key_file.as_deref();
             let verified =
                 refuse_key_flag(global, key_file).and_then(|()| verify(&file, key_file, &output));

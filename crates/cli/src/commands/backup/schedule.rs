@@ -7,10 +7,9 @@ use crate::commands::join::absolute;
 use crate::commands::service::{DailyBackup, Service};
 use crate::commands::with_client;
 use crate::output::{BackupScheduled, BackupUnscheduled};
-use client::command::{ended, settings};
+use client::command::{ended, output_without_settings, settings};
 use client::failure::{Failure, escaped, reasons};
 use client::flags::Global;
-use client::output::Output;
 use client::settings::{Settings, Source};
 use proto::convert::Consistency;
 use std::path::Path;
@@ -18,7 +17,7 @@ use std::process::ExitCode;
 
 pub(super) fn run(arguments: &Schedule, global: &Global) -> ExitCode {
     let Some(directory) = &arguments.directory else {
-        let output = Output::new(global.format, global.notes());
+        let output = output_without_settings(global);
         let removed =
             service().and_then(|service| service.map_or(Ok(false), Service::unschedule_backup));
         return ended(
