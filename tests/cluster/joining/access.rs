@@ -148,7 +148,9 @@ fn a_client_made_by_hand_follows_its_cluster_to_an_invited_node() {
     at_shed.add("nas.lan", "10.0.0.7");
 
     // Its certificate and that of n1 are not touched when the cluster replaces its own authority.
-    let rotated = admin.run(&["cluster", "rotate-ca"]).json();
+    let rotated = admin.run(&["cluster", "rotate-ca"]);
+    assert!(rotated.stderr.contains("made by hand is not replaced"));
+    let rotated = rotated.json();
     assert_eq!(rotated["pending"], Value::Array(Vec::new()));
     admin.get("nas.lan").json();
     at_shed.get("nas.lan").json();

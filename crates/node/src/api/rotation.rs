@@ -101,6 +101,7 @@ impl ClusterApi {
 fn describe(hosts: &Projection) -> RotateAuthorityResponse {
     let mut response = RotateAuthorityResponse {
         has_web_root: hosts.web_root().is_some(),
+        keeps_other_authority: hosts.open_authorities().count() > 1,
         ..RotateAuthorityResponse::default()
     };
     if let Some(signing) = hosts.authorities().next_back() {

@@ -144,6 +144,13 @@ fn next_steps(after: &Rotation, had_web_root: bool, was_stolen: bool) -> Vec<Str
         &after.dns_keys,
         "Give the users of these DNS keys the new secrets, from `router-hosts dns key show NAME`",
     );
+    if after.keeps_other_authority {
+        steps.push(
+            "The certificate authority that was made by hand is not replaced, and its certificates still give access. If \
+             its key is stolen, too, see docs/certificates.md."
+                .to_owned(),
+        );
+    }
     if was_stolen {
         steps.push(
             "Check `router-hosts log` and these lists for what the thief has added.".to_owned(),
