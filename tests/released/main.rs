@@ -72,13 +72,32 @@ fn nodes_that_have_joined_a_release_continue_with_their_clients() {
 #[test]
 fn two_nodes_of_a_release_continue_with_the_changes_of_the_holder_of_the_third_vote() {
     for release in releases_with("pair") {
-        let copy = Copy::of(&release.join("pair"));
-        for node in ["attic", "cellar"] {
-            let file = copy.path(&format!("{node}/data/VOTE_FOLDER"));
-            fs::write(file, copy.path("nas\n")).unwrap();
-        }
-        continued(&release, "pair", &copy, &["attic", "cellar"]);
+        continued(&release, "pair", &pair_of(&release), &["attic", "cellar"]);
     }
+}
+
+#[test]
+fn the_first_change_after_an_upgrade_can_be_a_new_authority() {
+    for release in releases_with("pair") {
+        let copy = pair_of(&release);
+        let nodes = started(&release, "pair", &copy, &["attic", "cellar"]);
+        let rotate = ["cluster", "rotate-ca"];
+        let rotated = nodes.first().unwrap().ask(&rotate).unwrap();
+        assert_eq!(rotated.get("pending"), Some(&Value::Array(Vec::new())));
+        for node in &nodes {
+            node.ask(&["host", "get", "nas.home.arpa"]).unwrap();
+        }
+    }
+}
+
+/// A copy of the two nodes of a release, with their vote folder.
+fn pair_of(release: &Path) -> Copy {
+    let copy = Copy::of(&release.join("pair"));
+    for node in ["attic", "cellar"] {
+        let file = copy.path(&format!("{node}/data/VOTE_FOLDER"));
+        fs::write(file, copy.path("nas\n")).unwrap();
+    }
+    copy
 }
 
 #[test]
@@ -118,8 +137,8 @@ fn a_backup_of_a_release_is_verified_and_restored_with_its_key() {
     }
 }
 
-/// Starts these nodes of the copy of the cluster `name` on other ports, and checks their answers and files.
-fn continued(release: &Path, name: &str, copy: &Copy, nodes: &[&str]) -> Vec<Cluster> {
+/// Starts these nodes of the copy of the cluster `name` on other ports, and checks their answers.
+fn started(release: &Path, name: &str, copy: &Copy, nodes: &[&str]) -> Vec<Cluster> {
     for port in 50051..=50053 {
         copy.replace(&format!("127.0.0.1:{port}"), &free_address());
     }
@@ -132,7 +151,13 @@ fn continued(release: &Path, name: &str, copy: &Copy, nodes: &[&str]) -> Vec<Clu
     // Its client has asked the release: a request id belongs to its caller.
     let first = running.first_mut().unwrap();
     first.answers_as_in(&release.join(format!("{name}.jsonl")));
-    first.add_a_host();
+    running
+}
+
+/// As [`started`], and checks that a change reaches their files.
+fn continued(release: &Path, name: &str, copy: &Copy, nodes: &[&str]) -> Vec<Cluster> {
+    let running = started(release, name, copy, nodes);
+    running.first().unwrap().add_a_host();
     for node in nodes {
         let published = copy.path(&format!("{node}/hosts"));
         has_one_host_more(&published, &release.join(name).join("attic/hosts"));

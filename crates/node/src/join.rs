@@ -50,7 +50,7 @@ use std::net::IpAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::Mutex;
+use tokio::sync::{Mutex, Notify};
 use tokio::time::{Instant, timeout};
 
 /// Invites and admits new members.
@@ -83,6 +83,8 @@ pub struct Enrolment {
     /// Held while authorities are added or replaced. It keeps the first one after an attempt that has failed: nodes have
     /// place for few keys.
     pub founding: Mutex<Option<Arc<Authority>>>,
+    /// Makes this node write its missing passes now.
+    pub prepares_rotation: Notify,
 }
 
 /// The sender of a request to join or to renew a certificate.

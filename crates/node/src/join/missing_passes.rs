@@ -2,8 +2,11 @@
 //!
 //! Without a pass, a thief of the authority's key could take such an identity, and a new authority would lock out its owner.
 //! Certificates made by hand get none: their owner may replace their keys.
+//!
+//! An upgrade alone changes nothing in the log, so a node waits for a change that raises the record format. A leader that
+//! prepares a rotation does not wait: its own pass is that change.
 
-use super::{EnrolError, Enrolment, administrator, open_certificates};
+use super::{EnrolError, Enrolment, administrator, format_in_use, open_certificates};
 use cluster::forward::WriteError;
 use cluster::tasks::PartResult;
 use hosts::error_chain::chain;
@@ -15,6 +18,7 @@ use identity::uri_name::{Caller, ClusterId};
 use identity::x509::Certificate;
 use raft_store::Applied;
 use raft_store::blocking::run_blocking;
+use raft_store::record::RECOVERY;
 use rustls_pki_types::CertificateDer;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -48,8 +52,15 @@ impl Enrolment {
 
     async fn write_passes(&self, files: [Option<PathBuf>; 2]) {
         let mut applied = self.reads.follow();
-        let has_authority = |state: &Arc<Applied>| state.projection.authorities().next().is_some();
-        if applied.wait_for(has_authority).await.is_err() {
+        let is_due = |state: &Arc<Applied>| {
+            let hosts = &state.projection;
+            hosts.authorities().next().is_some() && format_in_use(hosts) >= RECOVERY
+        };
+        let is_running = tokio::select! {
+            is_running = async { applied.wait_for(is_due).await.is_ok() } => is_running,
+            () = self.prepares_rotation.notified() => true,
+        };
+        if !is_running {
             return;
         }
         let identities = [

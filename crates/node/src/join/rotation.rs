@@ -45,6 +45,7 @@ impl Enrolment {
     ) -> Result<(), EnrolError> {
         self.check_versions()?;
         self.found(deadline).await?;
+        self.prepares_rotation.notify_one();
         self.await_passes(answering, deadline).await;
         let _turn = self.founding.lock().await;
         let view = self.reads.linearizable(deadline).await?;

@@ -9,7 +9,7 @@ use crate::seams::Seams;
 use cluster::tasks::Tasks;
 use identity::uri_name::ClusterId;
 use std::sync::Arc;
-use tokio::sync::Mutex;
+use tokio::sync::{Mutex, Notify};
 
 /// Builds the part that admits members. It holds the others: membership, authorities and seen certificates.
 pub(super) fn build(core: &Core, config: &Config, seams: &Seams) -> Arc<Enrolment> {
@@ -48,6 +48,7 @@ pub(super) fn build(core: &Core, config: &Config, seams: &Seams) -> Arc<Enrolmen
         clock: Arc::clone(&seams.clock),
         work: core.work,
         founding: Mutex::new(None),
+        prepares_rotation: Notify::new(),
     })
 }
 
