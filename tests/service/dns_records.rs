@@ -12,7 +12,7 @@ use proto::records::{
     AddRecordRequest, DeleteRecordsRequest, ListRecordsRequest, UpdateRecordRequest,
 };
 use proto::v1;
-use raft_store::record::RECORDS;
+use raft_store::record::{FORMAT, RECORDS};
 use tonic::transport::Channel;
 
 fn service(cluster: &Cluster, to: u64, role: Role) -> RecordServiceClient<Channel> {
@@ -43,7 +43,7 @@ async fn until_format(cluster: &Cluster, format: u32) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_requests_of_earlier_clients_get_no_records() {
     let cluster = Cluster::of(1).await;
-    until_format(&cluster, RECORDS).await;
+    until_format(&cluster, FORMAT).await;
     let (mut hosts, mut records) = (cluster.editor(1), service(&cluster, 1, Role::Editor));
     let mut history =
         HistoryServiceClient::new(cluster.channel(1, CallerIdentity::Client(Role::Editor)));
@@ -127,7 +127,7 @@ async fn records_wait_for_all_members_and_are_then_changed_through_a_follower() 
     cluster.stop(3).await.unwrap();
     cluster.start(3);
     cluster.until_ready(3).await;
-    until_format(&cluster, RECORDS).await;
+    until_format(&cluster, FORMAT).await;
 
     let file = |scope: &str| {
         vec![v1::ImportHostsRequest {
