@@ -83,8 +83,13 @@ impl Page {
 
     /// Serves until the ports close, and ends with `stop`.
     pub(super) async fn run(self, stop: CancellationToken) -> PartResult {
-        stop.run_until_cancelled(Arc::new(self).serve().boxed())
-            .await;
+        let closing = self.closing.clone();
+        let mut served = Arc::new(self).serve().boxed();
+        let has_ended = stop.run_until_cancelled(&mut served).await.is_some();
+        // The connections end in order, within a limit of their own. Dropped ones would be reset.
+        if !has_ended && closing.is_cancelled() {
+            served.await;
+        }
         stop.cancelled().await;
         Ok(())
     }
