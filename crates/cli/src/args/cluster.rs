@@ -313,7 +313,7 @@ The command asks if a node does not answer, or if there are DNS keys or a root f
 browsers. For a stolen node, use `router-hosts cluster remove NODE --stolen`.
 
 Example:
-  router-hosts cluster rotate-ca";
+  router-hosts cluster rotate-ca --yes";
 
 const STATUS_HELP: &str = "\
 The exit status is 0 if a node answers, whatever the verdict. The JSON field
