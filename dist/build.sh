@@ -50,11 +50,14 @@ if printf '2.36\n%s\n' "${glibc:-0}" | sort -CV; then
 else
     link=''
 fi
+# The script saves 2 MB.
+set --
+[ "$profile" != router ] || set -- -C "link-arg=-T$PWD/dist/router.ld"
 # Older versions load modules of the machine even for /etc/hosts and DNS (crates/cli/src/name_lookup.rs).
 if ! printf '2.34\n%s\n' "${glibc:-2.34}" | sort -CV; then
     echo "warning: with glibc $glibc, the program can crash in a name lookup on other systems; build with 2.34 or newer" >&2
 fi
 
 # shellcheck disable=SC2086 # several arguments, or none
-cargo rustc --locked -p router-hosts --bin router-hosts --target "$target" --profile "$profile" $features -- $link >&2
+cargo rustc --locked -p router-hosts --bin router-hosts --target "$target" --profile "$profile" $features -- $link "$@" >&2
 echo "${CARGO_TARGET_DIR:-target}/$target/$profile/router-hosts"
