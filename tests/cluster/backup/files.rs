@@ -206,6 +206,7 @@ fn a_command_that_is_typed_in_another_way_names_the_right_one() {
         ("restore a.backup".to_owned(), "cluster init --restore"),
         ("restore first".to_owned(), "snapshot rollback"),
         ("backup list".to_owned(), "backup --help"),
+        ("backup verfy".to_owned(), "'verify'"),
         ("backup verify a --key k".to_owned(), "--recovery-key-file"),
         (format!("{restore} a --key k"), "--recovery-key-file"),
         ("backup verify .".to_owned(), newer.as_str()),

@@ -51,7 +51,8 @@ pub(super) fn right_form(program: &Command, words: &[&str], unknown: &str) -> Op
         return Some(line(&[&path[..], &[name]].concat()));
     }
     // Backups are files: `host list` and `host delete` are not what `backup list` and `backup delete` mean.
-    if path == ["backup"] {
+    let is_elsewhere = |command| child(command, unknown).is_some();
+    if path == ["backup"] && program.get_subcommands().chain([program]).any(is_elsewhere) {
         return Some(line(&["backup", "--help"]));
     }
     if let Some(command) = program.find_subcommand(unknown) {
