@@ -121,5 +121,11 @@ fn a_session_outlasts_the_first_invitation_and_ends_with_the_authority() {
     attic.invitation(&[]);
     browser.get("/cluster/invitations").json(200);
     attic.client().run(&["cluster", "rotate-ca"]).json();
-    browser.get("/cluster/invitations").json(401);
+    // The node replaces the CA file just before the certificate of the page.
+    let answer = wait_for("the page has a certificate of the new authority", || {
+        Some(browser.get("/cluster/invitations"))
+            .filter(|answer| answer.status != 0)
+            .ok_or_else(String::new)
+    });
+    answer.json(401);
 }

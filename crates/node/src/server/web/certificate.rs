@@ -113,9 +113,10 @@ impl PageCertificate {
     /// Refreshes the certificate whenever its inputs change. It never returns.
     pub(super) async fn follow(self: &Arc<Self>) {
         let (mut applied, mut last, mut problem) = (self.cluster.applied.clone(), None, None);
+        let mut own = self.cluster.tls.clone();
         loop {
             let state = Arc::clone(&applied.borrow_and_update());
-            let (time, tls) = (self.time(), Arc::clone(&self.cluster.tls.borrow()));
+            let (time, tls) = (self.time(), Arc::clone(&own.borrow_and_update()));
             let inputs = Some((
                 names_in(&state.projection, &self.own_hosts()),
                 state.projection.trust_digest(),
@@ -133,10 +134,17 @@ impl PageCertificate {
                 }
                 problem = failed;
             }
-            match timeout(INTERVAL, applied.changed()).await {
-                Ok(Ok(())) => sleep(PAUSE).await,
-                Ok(Err(_)) => return std::future::pending().await,
-                Err(_) => {}
+            let changed = async {
+                match timeout(INTERVAL, applied.changed()).await {
+                    Ok(Ok(())) => sleep(PAUSE).await,
+                    Ok(Err(_)) => std::future::pending().await,
+                    Err(_) => {}
+                }
+            };
+            // At once after a new authority: callers may already trust only that one.
+            tokio::select! {
+                () = changed => {}
+                Ok(()) = own.changed() => {}
             }
         }
     }
