@@ -1,7 +1,7 @@
 //! The recovery key, which encrypts the key of the cluster's authority in a backup.
 //!
 //! It has 128 bits and is derived from the authority's private key with HKDF-SHA256 (RFC 5869). So every voter can
-//! derive it, nobody stores or chooses it, and it changes with the authority. Its text is `rhk1-`, then the bits and a
+//! derive it, no node stores it, and it changes with the authority. Its text is `rhk1-`, then the bits and a
 //! checksum in Crockford's base 32.
 
 use std::fmt;

@@ -11,7 +11,7 @@ use rustls_pki_types::CertificateDer;
 /// Tells which certificates are revoked.
 pub trait Revocation: fmt::Debug + Send + Sync + 'static {
     /// Whether the certificates of `identity` with this public key are revoked. `None` stands for any key: true if none
-    /// counts. After the only authority was replaced, a key also needs a pass: nobody can tell here who has signed it.
+    /// counts. After the only authority was replaced, a key also needs a pass: its issuer is not known here.
     fn is_revoked(&self, identity: &Actor, key: Option<&Sha256>) -> bool;
 
     /// Why a certificate that a trusted CA has signed does not count; `None` if it does. It is the first of `chain`, and
