@@ -33,7 +33,6 @@ pub struct PercentileStats {
 
 impl<T> Histogram<T> {
     /// Nothing was recorded.
-    #[must_use]
     pub fn new() -> Self {
         Self {
             total: 0,
@@ -52,13 +51,11 @@ impl<T> Histogram<T> {
     }
 
     /// How many values were recorded.
-    #[must_use]
     pub fn total(&self) -> u64 {
         self.total
     }
 
     /// How many they were, and zeros.
-    #[must_use]
     pub fn percentile_stats(&self) -> PercentileStats {
         PercentileStats {
             samples: self.total,
@@ -87,7 +84,6 @@ pub struct AsciiChart {
 
 impl AsciiChart {
     /// Without rows.
-    #[must_use]
     pub fn new() -> Self {
         Self::default()
     }

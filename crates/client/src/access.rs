@@ -75,7 +75,6 @@ impl Client {
 
 impl Access {
     /// Whether this identity has or had a certificate, or is invited.
-    #[must_use]
     pub fn knows(&self, identity: &Actor) -> bool {
         let identity = identity.to_string();
         let mut holders = self.certificates.iter();
@@ -85,7 +84,6 @@ impl Access {
     }
 
     /// Whether this identity is revoked, and not invited again.
-    #[must_use]
     pub fn is_revoked(&self, identity: &Actor) -> bool {
         let identity = identity.to_string();
         let mut holders = self.certificates.iter();
@@ -95,7 +93,6 @@ impl Access {
     }
 
     /// The failure for an identity that the cluster does not know. It names the clients, the most similar first.
-    #[must_use]
     pub fn not_found(&self, wanted: &str, name: &str) -> Failure {
         let active = self.certificates.iter();
         let active = active.filter(|holder| holder.state != "revoked");

@@ -23,7 +23,6 @@ pub struct ClientFiles {
 
 impl ClientFiles {
     /// The files in `directory`.
-    #[must_use]
     pub fn new(directory: impl Into<PathBuf>) -> Self {
         Self {
             directory: directory.into(),
@@ -31,13 +30,11 @@ impl ClientFiles {
     }
 
     /// The configuration. It is written last.
-    #[must_use]
     pub fn config(&self) -> PathBuf {
         self.directory.join("client.toml")
     }
 
     /// The client that has a certificate here, if there is one.
-    #[must_use]
     pub fn identity(&self) -> Option<Actor> {
         let chain = read_certificates(&self.directory.join(CERTIFICATE)).ok()?;
         let own = Certificate::parse(chain.first()?).ok()?;
@@ -111,13 +108,11 @@ impl ClientFiles {
     }
 
     /// Whether the configuration exists, and names these files.
-    #[must_use]
     pub fn are_in_use(&self) -> bool {
         fs::read(self.config()).is_ok_and(|content| self.are_named_in(&content))
     }
 
     /// Whether certificate and key exist.
-    #[must_use]
     pub fn are_complete(&self) -> bool {
         [KEY, CERTIFICATE]
             .iter()

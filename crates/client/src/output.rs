@@ -257,7 +257,6 @@ fn failure_as_text(failure: &Failure, color: bool) -> String {
 
 /// The text as one word of a shell command, in quotes if it needs them. `printf` supplies control characters, which could
 /// change the content of the terminal.
-#[must_use]
 pub fn shell_word(text: &str) -> String {
     let is_plain = |c: char| c.is_ascii_alphanumeric() || "/._-+,:@".contains(c);
     if !text.is_empty() && text.chars().all(is_plain) {

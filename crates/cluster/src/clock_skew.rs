@@ -48,7 +48,6 @@ const CLOCKS_MIN: usize = 3;
 
 impl Clocks {
     /// No verdict yet. A clock that shows a time before `earliest` is not set.
-    #[must_use]
     pub fn new(earliest: Timestamp) -> Self {
         Self {
             earliest,
@@ -58,7 +57,6 @@ impl Clocks {
 
     /// Whether this node may stamp changes while its clock shows `now`: it has polled the others, its clock was not
     /// found wrong, and it has not jumped since.
-    #[must_use]
     pub fn may_stamp(&self, now: Timestamp) -> bool {
         let steady = |reading: ClockReading| !reading.has_jumped(now, Instant::now());
         self.own_off_ms.is_none() && self.last_reading.is_some_and(steady)
@@ -66,7 +64,6 @@ impl Clocks {
 
     /// The verdict after a poll that began and ended at these readings. If the clock jumped during the poll, the
     /// answers say nothing: the old verdict stands, and this node does not stamp until the next poll.
-    #[must_use]
     pub fn judged(
         &self,
         ahead: &BTreeMap<u64, i64>,

@@ -161,14 +161,12 @@ impl Dialer {
 /// Creates a channel to `peer`. It connects at the first call, to the first of the `addresses` where the peer answers; a
 /// call without a connection fails with a status for which [`never_connected`] is true. `pings` selects when pings are
 /// sent.
-#[must_use]
 pub fn channel(dialer: &Dialer, addresses: &Arc<Addresses>, peer: Peer, pings: Pings) -> Channel {
     lazy_channel(endpoint(dialer, pings), dialer, addresses, peer)
 }
 
 /// Like [`channel`], for responses that a client may leave unread: the flow-control windows are such that one unread
 /// response does not block the others on the connection.
-#[must_use]
 pub(crate) fn shared_channel(dialer: &Dialer, addresses: &Arc<Addresses>, peer: Peer) -> Channel {
     let endpoint = endpoint(dialer, Pings::WhileUsed)
         .initial_stream_window_size(limits::SHARED_WINDOW_BYTES)
@@ -213,7 +211,6 @@ fn lazy_channel(
 }
 
 /// Whether a call failed because there was no connection, so that it had no effect on the peer.
-#[must_use]
 pub fn never_connected(status: &Status) -> bool {
     chain(status)
         .into_iter()
@@ -221,7 +218,6 @@ pub fn never_connected(status: &Status) -> bool {
 }
 
 /// Whether a call failed because the peer refuses the certificate of this node as revoked.
-#[must_use]
 pub(crate) fn is_revoked(status: &Status) -> bool {
     let causes = chain(status).into_iter();
     let mut causes = causes.filter_map(|cause| cause.downcast_ref::<ConnectError>());

@@ -36,7 +36,6 @@ pub struct Diverged {
 
 impl Divergence {
     /// Compares with this log and state.
-    #[must_use]
     pub fn new(
         raft: Raft,
         log: Log,

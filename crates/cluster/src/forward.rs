@@ -109,7 +109,6 @@ enum Attempt {
 
 impl Router {
     /// Creates the router of node `id`. `proposer` takes submissions for this node's own leader task.
-    #[must_use]
     pub fn new(
         id: u64,
         raft: Raft,
@@ -311,7 +310,6 @@ impl Router {
     }
 
     /// The number of calls, and of further attempts, that this node has sent to the leader.
-    #[must_use]
     pub fn forwarded(&self) -> u64 {
         self.forwarded.load(Relaxed)
     }

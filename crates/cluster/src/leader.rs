@@ -104,7 +104,6 @@ const HELD_CHECK_INTERVAL: Duration = Duration::from_millis(100);
 
 impl Leader {
     /// Creates the task, the handle for submissions and the handle for edit sessions.
-    #[must_use]
     pub fn new(
         raft: Raft,
         peers: Arc<Peers>,
@@ -139,7 +138,6 @@ impl Leader {
     }
 
     /// How long the changes that this node proposed took until they were applied.
-    #[must_use]
     pub fn commits(&self) -> Arc<Histogram> {
         Arc::clone(&self.commits)
     }

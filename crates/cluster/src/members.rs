@@ -27,7 +27,6 @@ pub struct Members {
 impl Members {
     /// The nodes among the members in the log, each with its current address. Before the log has any, those of the
     /// configuration. This node is always one of them.
-    #[must_use]
     pub fn nodes(&self) -> BTreeMap<u64, Member> {
         let newest = {
             let metrics = self.raft.metrics();
@@ -49,7 +48,6 @@ impl Members {
     }
 
     /// The ids of all voters in the log, with that of the third vote.
-    #[must_use]
     pub fn voters(&self) -> Vec<u64> {
         let metrics = self.raft.metrics();
         let metrics = metrics.borrow_watched();

@@ -66,7 +66,6 @@ pub struct Tcp {
 
 impl Tcp {
     /// The network of this machine, with an empty cache of names.
-    #[must_use]
     pub fn new() -> Self {
         Self {
             dns: DnsCache::of_the_system(),

@@ -117,7 +117,6 @@ pub(crate) enum Purpose {
 
 impl Peers {
     /// Creates channels to the nodes in `initial`. `dialer` connects as `own`, which may use `memory` bytes.
-    #[must_use]
     pub fn new(
         own: PeerIdentity,
         memory: Option<u64>,
@@ -235,20 +234,17 @@ impl Peers {
     }
 
     /// The peer with this id, if it is known.
-    #[must_use]
     pub fn get(&self, id: u64) -> Option<Arc<Peer>> {
         self.known.get(&id).map(|peer| Arc::clone(&peer))
     }
 
     /// Whether the peer answered the last call.
-    #[must_use]
     pub fn answers(&self, id: u64) -> bool {
         self.get(id)
             .is_some_and(|peer| peer.answers.load(Ordering::Relaxed))
     }
 
     /// The address fields of a message from this node to `to`.
-    #[must_use]
     pub fn route(&self, to: u64) -> Route {
         let lineage = self.lineage().unwrap_or(self.own.cluster);
         Route {
@@ -263,7 +259,6 @@ impl Peers {
 
 impl Peer {
     /// The peer's name and its current address, as far as this is known.
-    #[must_use]
     pub(crate) fn member(&self) -> Member {
         Member {
             name: self.name.clone(),
@@ -272,13 +267,11 @@ impl Peer {
     }
 
     /// The peer's name.
-    #[must_use]
     pub fn name(&self) -> &str {
         &self.name
     }
 
     /// A client on the channel for `purpose`. Clones share the connection.
-    #[must_use]
     pub(crate) fn client(&self, purpose: Purpose) -> PeerServiceClient<Channel> {
         match purpose {
             Purpose::Calls => self.calls.clone(),
@@ -289,13 +282,11 @@ impl Peer {
     }
 
     /// The channel for short client calls that are forwarded to the peer.
-    #[must_use]
     pub fn forwarded_calls(&self) -> Channel {
         self.forwarded_calls.clone()
     }
 
     /// The channel for forwarded calls with long responses. An unread response does not delay other calls.
-    #[must_use]
     pub fn forwarded_streams(&self) -> Channel {
         self.forwarded_streams.clone()
     }

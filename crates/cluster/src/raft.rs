@@ -66,7 +66,6 @@ pub async fn read_index(raft: &Raft) -> Result<u64, ReadIndexError> {
 }
 
 /// The leader that this node knows of; it may have died since.
-#[must_use]
 pub fn known_leader(raft: &Raft) -> Option<u64> {
     raft.server_metrics().borrow_watched().current_leader
 }
@@ -100,7 +99,6 @@ pub async fn term_over(raft: &Raft, term: u64) {
 
 /// The term that this node leads in, if a majority has answered it within the longest election timeout. After that, the
 /// others may have elected another leader: a change that is appended then may never get an outcome, so it is refused.
-#[must_use]
 pub fn led_term(raft: &Raft) -> Option<u64> {
     led_term_within(raft, lease(raft))
 }
@@ -152,7 +150,6 @@ const LEADERSHIP_CHECK_INTERVAL: Duration = Duration::from_millis(100);
 
 /// How long ago the newest message was sent that a majority has answered. `None`: no message yet, or this node does not
 /// lead.
-#[must_use]
 pub fn quorum_silence(raft: &Raft) -> Option<Duration> {
     let metrics = raft.metrics();
     let metrics = metrics.borrow_watched();

@@ -36,7 +36,6 @@ const WAITERS_MAX: usize = 4096;
 
 impl Reads {
     /// Creates the handle and its task.
-    #[must_use]
     pub fn new(router: Arc<Router>, applied: watch::Receiver<Arc<Applied>>) -> (Self, Rounds) {
         let (rounds, waiters) = mpsc::channel(WAITERS_MAX);
         let reads = Self {
@@ -48,13 +47,11 @@ impl Reads {
     }
 
     /// Returns what this node has applied, without waiting; other nodes may be ahead.
-    #[must_use]
     pub fn local(&self) -> Arc<Applied> {
         Arc::clone(&self.applied.borrow())
     }
 
     /// Returns a receiver of the applied state, now and later.
-    #[must_use]
     pub fn follow(&self) -> watch::Receiver<Arc<Applied>> {
         self.applied.clone()
     }

@@ -150,7 +150,6 @@ const LEAVE_TIME: Duration = Duration::from_secs(1);
 
 impl ThirdVote {
     /// The third vote as a node sees it that has just started: it does not hold the file, whatever its name says.
-    #[must_use]
     pub fn new(parts: ThirdVoteParts) -> Arc<Self> {
         let ThirdVoteParts {
             own,
@@ -185,7 +184,6 @@ impl ThirdVote {
     }
 
     /// The folder of this node.
-    #[must_use]
     pub fn folder(&self) -> Option<PathBuf> {
         self.inner().folder.clone()
     }
@@ -207,7 +205,6 @@ impl ThirdVote {
     }
 
     /// Whether this node holds the file and answers for it.
-    #[must_use]
     pub fn is_held(&self) -> bool {
         *self.is_held.borrow()
     }
@@ -221,7 +218,6 @@ impl ThirdVote {
     }
 
     /// Why this node could not continue alone now; `None` if it could, or if there is no third vote.
-    #[must_use]
     pub fn unavailable_reason(&self) -> Option<String> {
         let inner = self.inner();
         let file = inner.voter().filter(|file| file.name.is_none())?;
@@ -237,7 +233,6 @@ impl ThirdVote {
     }
 
     /// What this node knows of the third vote.
-    #[must_use]
     pub fn report(&self) -> VoteReport {
         let inner = self.inner();
         let file = inner.voter();

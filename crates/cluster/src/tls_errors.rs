@@ -13,7 +13,6 @@ use tonic::Status;
 
 /// Formats an error and its causes on one line, joined by `: `, without repetitions. TLS errors become sentences that
 /// also say what to do.
-#[must_use]
 pub fn explain(error: &(dyn Error + 'static)) -> String {
     let mut messages: Vec<String> = Vec::new();
     for text in chain(error).into_iter().filter_map(own_message) {

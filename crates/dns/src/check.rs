@@ -81,7 +81,6 @@ const SHOWN_CHARS_MAX: usize = 60;
 
 impl Check {
     /// Begins with a round for the name that was changed last: a resolver that has missed a change lacks it.
-    #[must_use]
     pub fn new(revision: Revision, names: Names) -> Self {
         let mut check = Self {
             sample: names.newest(),
@@ -96,7 +95,6 @@ impl Check {
     }
 
     /// Whether these are the names of the last write. Then [`Self::written`] compares nothing.
-    #[must_use]
     pub fn has(&self, names: &Names) -> bool {
         self.names.is_clone_of(names)
     }
@@ -166,19 +164,16 @@ impl Check {
     }
 
     /// The revision of the open round.
-    #[must_use]
     pub fn round(&self) -> Option<Revision> {
         self.round.as_ref().map(|round| round.revision)
     }
 
     /// The newest revision whose round has ended.
-    #[must_use]
     pub const fn answered(&self) -> Option<Revision> {
         self.answered
     }
 
     /// The queries of the open round: for each name, the types that it has or had. Others would only go upstream.
-    #[must_use]
     pub fn queries(&self) -> Vec<Ask> {
         let mut queries = Vec::new();
         for one in self.round.iter().flat_map(|round| &round.names) {
@@ -257,7 +252,6 @@ impl Expected {
 
 impl Mismatch {
     /// Compares the answer for a name with addresses that it must have.
-    #[must_use]
     pub fn of(name: &Hostname, answer: Answers, expected: Answers) -> Option<Self> {
         (!expected.is_subset(&answer)).then(|| Self {
             name: name.clone(),
@@ -267,7 +261,6 @@ impl Mismatch {
     }
 
     /// Whether the name is no longer in the file. The resolver may then have it from DHCP.
-    #[must_use]
     pub fn is_deleted(&self) -> bool {
         self.expected.is_empty()
     }
@@ -294,7 +287,6 @@ impl fmt::Display for Mismatch {
 }
 
 /// Addresses for a message.
-#[must_use]
 pub fn listed(addresses: &Answers) -> String {
     let shown = addresses.iter().take(SHOWN_MAX);
     let shown = shown.map(text).collect::<Vec<_>>().join(", ");

@@ -26,7 +26,6 @@ pub const OPENWRT_HOSTS: &str = "/tmp/hosts";
 
 impl Settings {
     /// Parses a configuration file.
-    #[must_use]
     pub fn of_file(text: &str) -> Self {
         let option = |line: &str| {
             // `#` within a word is part of a value, as in `server=10.0.0.1#53`.
@@ -40,7 +39,6 @@ impl Settings {
     }
 
     /// Parses the arguments of a process.
-    #[must_use]
     pub fn of_arguments<'a>(mut words: impl Iterator<Item = &'a str>) -> Self {
         let mut options = Vec::new();
         while let Some(word) = words.next() {
@@ -65,7 +63,6 @@ impl Settings {
     }
 
     /// Parses the first instance in the output of `uci show dhcp`, with the defaults of the service script.
-    #[must_use]
     pub fn of_uci(text: &str) -> Self {
         let section = text.lines().find_map(|line| line.strip_suffix("=dnsmasq"));
         let (mut settings, mut is_protected) = (Self::default(), true);
@@ -117,13 +114,11 @@ impl Settings {
     }
 
     /// Whether an option is set.
-    #[must_use]
     pub fn has(&self, key: &str) -> bool {
         self.values(key).next().is_some()
     }
 
     /// Whether dnsmasq reads this hosts file.
-    #[must_use]
     pub fn reads(&self, hosts: &Path) -> bool {
         let mut more = self.values("addn-hosts").chain(self.values("hostsdir"));
         (hosts == Path::new(SYSTEM_HOSTS) && !self.has("no-hosts"))
@@ -131,7 +126,6 @@ impl Settings {
     }
 
     /// An address at which dnsmasq answers its own machine; `None` with `port=0`, as on a pure DHCP server.
-    #[must_use]
     pub fn address(&self) -> Option<SocketAddr> {
         let ports = self.values("port").filter_map(|port| port.parse().ok());
         let port = ports.last().unwrap_or(53);
@@ -146,7 +140,6 @@ impl Settings {
     }
 
     /// The rules of `server`, `local` and `address` for single domains.
-    #[must_use]
     pub fn rules(&self) -> Vec<Rule> {
         let servers = self.values("server").chain(self.values("local"));
         // With an address, queries of other types are still forwarded.
@@ -184,7 +177,6 @@ impl Settings {
 }
 
 /// Whether `conf-dir=DIRECTORY,FILTER,…` with these filters includes the file `name`.
-#[must_use]
 pub fn is_included(name: &str, filters: &[&str]) -> bool {
     let is_backup = name.ends_with('~') || (name.starts_with('#') && name.ends_with('#'));
     let mut wanted = filters

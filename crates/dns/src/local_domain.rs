@@ -94,13 +94,11 @@ fn candidates<'a>(settings: &Settings, names: impl Iterator<Item = &'a Hostname>
 }
 
 /// Whether dnsmasq forwards no query for this domain.
-#[must_use]
 pub fn is_local(settings: &Settings, domain: &Hostname) -> bool {
     rule_for(&settings.rules(), domain.as_str()).is_some_and(|rule| rule.server.is_none())
 }
 
 /// The domain of a name: its parent, but never a public top-level domain.
-#[must_use]
 pub fn domain_of(name: &Hostname) -> Option<Hostname> {
     let (_, parent) = name.as_str().split_once('.')?;
     match parent.contains('.') || is_private(parent) {
@@ -110,7 +108,6 @@ pub fn domain_of(name: &Hostname) -> Option<Hostname> {
 }
 
 /// Whether a server at this address is part of the own network, and so may have names of its own.
-#[must_use]
 pub fn is_private_server(address: IpAddr) -> bool {
     match address {
         IpAddr::V4(ip) => {

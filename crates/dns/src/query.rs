@@ -87,7 +87,6 @@ impl Question {
     }
 
     /// The message, without the length that precedes it over TCP.
-    #[must_use]
     pub fn bytes(&self) -> &[u8] {
         &self.bytes
     }
@@ -143,7 +142,6 @@ fn data(rdata: &RData) -> Option<Data> {
 
 impl Family {
     /// The family of an address.
-    #[must_use]
     pub const fn of(address: IpAddr) -> Self {
         match address {
             IpAddr::V4(_) => Self::V4,

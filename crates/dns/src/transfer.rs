@@ -71,7 +71,6 @@ pub(crate) fn begin<'a>(
 }
 
 /// Whether the bytes are a query of type AXFR or IXFR.
-#[must_use]
 pub fn is_transfer(bytes: &[u8]) -> bool {
     let request = Header::read(bytes).and_then(|header| Request::read(header, bytes));
     request.is_some_and(|request| matches!(request.kind, kind::AXFR | kind::IXFR))
@@ -79,7 +78,6 @@ pub fn is_transfer(bytes: &[u8]) -> bool {
 
 impl Transfer<'_> {
     /// The zone.
-    #[must_use]
     pub const fn zone(&self) -> &Zone {
         self.zone
     }
@@ -168,7 +166,6 @@ pub(crate) fn replaces_reverse(row: &Host) -> bool {
 const NOTIFY: u16 = (opcode::NOTIFY << 11) | 0x0400;
 
 /// The NOTIFY request for a zone, with its SOA record.
-#[must_use]
 pub fn notify(id: u16, zone: &Zone, serial: u32) -> Vec<u8> {
     let header = [id, NOTIFY, 1, 1, 0, 0].map(u16::to_be_bytes);
     let mut out = header.as_flattened().to_vec();
@@ -181,7 +178,6 @@ pub fn notify(id: u16, zone: &Zone, serial: u32) -> Vec<u8> {
 }
 
 /// The id and the code of a response to NOTIFY; `None` if the bytes are something else.
-#[must_use]
 pub fn notified(bytes: &[u8]) -> Option<(u16, u16)> {
     let &[id_high, id_low, high, low, ..] = bytes.first_chunk::<HEADER_BYTES>()?;
     let flags = u16::from_be_bytes([high, low]);

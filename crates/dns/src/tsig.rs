@@ -15,7 +15,6 @@ pub struct Secret(Vec<u8>);
 impl Secret {
     /// The secret of the key `name`, whose pass has the bytes `salt`, in a cluster whose signing authority has this
     /// private key (ADR 37).
-    #[must_use]
     pub fn derive(authority_key: &[u8], name: &KeyName, salt: &Sha256) -> Self {
         let mut mac = hmac::Context::with_key(&hmac::Key::new(hmac::HMAC_SHA256, authority_key));
         mac.update(b"router-hosts TSIG secret\0");
@@ -25,13 +24,11 @@ impl Secret {
     }
 
     /// A secret with these bytes.
-    #[must_use]
     pub fn new(bytes: &[u8]) -> Self {
         Self(bytes.to_vec())
     }
 
     /// Its bytes.
-    #[must_use]
     pub fn as_bytes(&self) -> &[u8] {
         &self.0
     }
@@ -166,19 +163,16 @@ impl<'a> Signature<'a> {
     }
 
     /// The name of the key, in visible ASCII characters.
-    #[must_use]
     pub fn key(&self) -> &str {
         &self.fields.key.text
     }
 
     /// The name in the question, or the zone of an update: in lower case, without a final dot.
-    #[must_use]
     pub fn question(&self) -> &str {
         &self.question
     }
 
     /// The MAC. Once it is verified, it identifies the message.
-    #[must_use]
     pub const fn mac(&self) -> &[u8] {
         self.mac
     }
@@ -243,7 +237,6 @@ impl<'a> Signature<'a> {
 
 impl Signer {
     /// The number of bytes that [`sign`](Self::sign) adds.
-    #[must_use]
     pub fn record_len(&self) -> usize {
         let mac = self.key.as_ref().map_or(0, |key| mac_len(key.algorithm()));
         self.fields.record(&vec![0; mac]).len()

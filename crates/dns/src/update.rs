@@ -36,7 +36,6 @@ pub enum Code {
 
 impl Code {
     /// Whether it says that a prerequisite does not hold. Clients provoke that to learn what exists.
-    #[must_use]
     pub const fn is_of_prerequisite(self) -> bool {
         matches!(
             self,
@@ -84,7 +83,6 @@ impl From<&Rejection> for Failure {
 }
 
 /// Whether `message` has the opcode UPDATE.
-#[must_use]
 pub fn is_update(message: &[u8]) -> bool {
     message.get(2).is_some_and(|flags| flags >> 3 & 0xf == 5)
 }

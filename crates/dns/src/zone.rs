@@ -33,25 +33,21 @@ pub struct View {
 
 impl Zone {
     /// The zone `.`, which contains all names.
-    #[must_use]
     pub const fn root() -> Self {
         Self(None)
     }
 
     /// Whether this is the zone `.`.
-    #[must_use]
     pub const fn is_root(&self) -> bool {
         self.0.is_none()
     }
 
     /// The name; empty for the root.
-    #[must_use]
     pub fn as_str(&self) -> &str {
         self.0.as_ref().map_or("", Hostname::as_str)
     }
 
     /// Whether `name` is the zone's own name or one below it.
-    #[must_use]
     pub fn contains(&self, name: &str) -> bool {
         is_within(name, self.as_str())
     }
@@ -88,7 +84,6 @@ impl fmt::Display for Zone {
 impl Zones {
     /// With `root_for_loopback`, queries from loopback for names outside `zones` are answered from the zone `.`, which
     /// is neither transferred nor updated.
-    #[must_use]
     pub fn new(mut zones: Vec<Zone>, root_for_loopback: bool) -> Self {
         zones.sort();
         zones.dedup();
@@ -104,14 +99,12 @@ impl Zones {
     }
 
     /// The innermost configured zone that contains `name`.
-    #[must_use]
     pub fn find(&self, name: &str) -> Option<&Zone> {
         let around = self.iter().filter(|zone| zone.contains(name));
         around.max_by_key(|zone| zone.as_str().len())
     }
 
     /// The configured zone with this name.
-    #[must_use]
     pub fn exactly(&self, name: &str) -> Option<&Zone> {
         self.iter().find(|zone| zone.as_str() == name)
     }
@@ -131,7 +124,6 @@ impl Zones {
 
 impl View {
     /// The view of a node of `site`. The cost grows with the names that have a policy, and not with the others.
-    #[must_use]
     pub fn new(projection: &Projection, site: Option<&Site>, zones: Zones) -> Self {
         Self {
             zones,
@@ -148,19 +140,16 @@ impl View {
     }
 
     /// The zones.
-    #[must_use]
     pub const fn zones(&self) -> &Zones {
         &self.zones
     }
 
     /// The serial of all zones. It is the same at all sites.
-    #[must_use]
     pub fn serial(&self) -> u32 {
         self.all.serial()
     }
 
     /// The last change that it contains.
-    #[must_use]
     pub const fn revision(&self) -> Revision {
         self.all.revision()
     }

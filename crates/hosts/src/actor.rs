@@ -33,7 +33,6 @@ pub enum Role {
 
 impl Role {
     /// The role as it is written in a certificate.
-    #[must_use]
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Node => "node",
@@ -64,7 +63,6 @@ impl ActorName {
     }
 
     /// The name.
-    #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0
     }

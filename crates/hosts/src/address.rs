@@ -41,7 +41,6 @@ impl Address {
     }
 
     /// The canonical form of an address.
-    #[must_use]
     pub fn new(ip: IpAddr) -> Self {
         Self(ip.to_canonical())
     }
@@ -69,7 +68,6 @@ impl Address {
     }
 
     /// The address as a standard library type.
-    #[must_use]
     pub const fn ip(self) -> IpAddr {
         self.0
     }

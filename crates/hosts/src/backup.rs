@@ -50,13 +50,11 @@ pub struct Trailer {
 
 impl Trailer {
     /// When the backup was made.
-    #[must_use]
     pub const fn created_at(&self) -> Timestamp {
         Timestamp::from_millis(self.created_at_ms)
     }
 
     /// Whether a restore with the recovery key keeps the access of clients.
-    #[must_use]
     pub const fn has_authority_key(&self) -> bool {
         self.authority.is_some()
     }
@@ -68,7 +66,6 @@ pub struct Encoder(Hasher);
 
 impl Encoder {
     /// An encoder for a file that has [`MAGIC`] so far.
-    #[must_use]
     pub fn after_magic() -> Self {
         let mut hasher = Hasher::new();
         hasher.add(MAGIC);
@@ -81,13 +78,11 @@ impl Encoder {
     }
 
     /// The hash so far: after the snapshot, the [state hash](Checked::state_hash).
-    #[must_use]
     pub fn state_hash(&self) -> [u8; HASH_BYTES] {
         self.0.clone().finish()
     }
 
     /// The bytes after the snapshot.
-    #[must_use]
     pub fn end(mut self, trailer: &Trailer) -> Vec<u8> {
         let mut end = serde_json::to_vec(trailer).expect("a trailer has only texts and numbers");
         let len = u32::try_from(end.len()).unwrap_or(u32::MAX);
@@ -199,7 +194,6 @@ pub struct FileName {
 
 impl FileName {
     /// The name of a backup of the cluster with these bits.
-    #[must_use]
     pub const fn new(cluster: u128, revision: u64, at: Timestamp) -> Self {
         Self {
             cluster: HostId::from_u128(cluster),
@@ -209,7 +203,6 @@ impl FileName {
     }
 
     /// Parses a name; `None` unless it is displayed exactly like this.
-    #[must_use]
     pub fn parse(name: &str) -> Option<Self> {
         let parts = name
             .strip_prefix("router-hosts-")?
@@ -229,13 +222,11 @@ impl FileName {
     }
 
     /// The ULID of the cluster.
-    #[must_use]
     pub fn cluster_id(&self) -> String {
         self.cluster.to_string()
     }
 
     /// The last accepted change.
-    #[must_use]
     pub const fn revision(&self) -> u64 {
         self.revision
     }

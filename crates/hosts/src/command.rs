@@ -139,7 +139,6 @@ pub struct NewHost {
 
 impl NewHost {
     /// An enabled host or record without the optional fields.
-    #[must_use]
     pub fn new(data: impl Into<Data>, hostname: Hostname) -> Self {
         Self {
             data: data.into(),
@@ -155,25 +154,21 @@ impl NewHost {
     }
 
     /// The address, unless it is a record.
-    #[must_use]
     pub const fn address(&self) -> Option<Address> {
         self.data.address()
     }
 
     /// The record, unless it is a host.
-    #[must_use]
     pub const fn record(&self) -> Option<&Record> {
         self.data.record()
     }
 
     /// Whether it is a record, and so in no hosts file.
-    #[must_use]
     pub const fn is_record(&self) -> bool {
         self.record().is_some()
     }
 
     /// The hostname, with the wildcard of a record.
-    #[must_use]
     pub fn name(&self) -> RecordName {
         RecordName {
             hostname: self.hostname.clone(),
@@ -254,7 +249,6 @@ pub struct HostPatch {
 
 impl HostPatch {
     /// The fields of `host` with this patch applied. The aliases may still contain the hostname.
-    #[must_use]
     pub fn applied_to(&self, host: &Host) -> NewHost {
         let Self {
             address,
@@ -307,7 +301,6 @@ pub enum ConflictMode {
 
 impl ConflictMode {
     /// Whether hosts that are not in the file are deleted.
-    #[must_use]
     pub const fn is_exact(self) -> bool {
         matches!(self, Self::Exact | Self::ExactLine)
     }
@@ -373,7 +366,6 @@ pub enum Outcome {
 
 impl Outcome {
     /// The kind of the command in one or two words, stable across versions.
-    #[must_use]
     pub fn action(&self) -> &'static str {
         match self {
             Self::Added(_) => "add",
@@ -397,7 +389,6 @@ impl Outcome {
     }
 
     /// The host after the change, if the command was about one host that still exists.
-    #[must_use]
     pub const fn host(&self) -> Option<&Arc<Host>> {
         match self {
             Self::Added(host) | Self::Updated(host) => Some(host),
@@ -419,7 +410,6 @@ impl Outcome {
 
 impl Command {
     /// An import of hosts without ids, which deletes none.
-    #[must_use]
     pub fn import(hosts: Vec<NewHost>, mode: ConflictMode) -> Self {
         Self::ImportHosts {
             rows: hosts.into_iter().map(ImportRow::from).collect(),
@@ -430,7 +420,6 @@ impl Command {
     }
 
     /// Its approximate size in memory, in bytes.
-    #[must_use]
     pub fn bytes(&self) -> usize {
         match self {
             Self::IfUnchanged { import, .. } => import.bytes(),
@@ -478,7 +467,6 @@ impl Command {
 
     /// The fingerprint of a command about the host called `name`. It does not depend on the host's id, so a retry has
     /// the same fingerprint even if another host has the name by then.
-    #[must_use]
     pub fn fingerprint_by_name(command: impl Fn(HostId) -> Self, name: &Hostname) -> Fingerprint {
         let mut canon = Canon::new(b"command by name");
         let without_id = command(HostId::from_u128(0)).fingerprint();
@@ -487,7 +475,6 @@ impl Command {
     }
 
     /// The first 16 bytes of the SHA-256 of its canonical encoding. Equal commands have equal fingerprints.
-    #[must_use]
     pub fn fingerprint(&self) -> Fingerprint {
         let mut canon = Canon::new(b"command");
         match self {

@@ -18,7 +18,6 @@ use crate::tags::{Comment, Tags};
 use crate::time::Timestamp;
 
 /// The SHA-256 of `bytes` (FIPS 180-4).
-#[must_use]
 pub fn sha256(bytes: impl AsRef<[u8]>) -> [u8; 32] {
     let mut hasher = Hasher::new();
     hasher.add(bytes.as_ref());
@@ -52,13 +51,11 @@ pub struct Fingerprint([u8; 16]);
 
 impl Fingerprint {
     /// The fingerprint with these bytes.
-    #[must_use]
     pub const fn from_bytes(bytes: [u8; 16]) -> Self {
         Self(bytes)
     }
 
     /// Its bytes.
-    #[must_use]
     pub const fn as_bytes(&self) -> &[u8; 16] {
         &self.0
     }
@@ -70,19 +67,16 @@ pub struct Sha256([u8; 32]);
 
 impl Sha256 {
     /// The hash of `bytes`.
-    #[must_use]
     pub fn of(bytes: impl AsRef<[u8]>) -> Self {
         Self(sha256(bytes))
     }
 
     /// The hash with these bytes.
-    #[must_use]
     pub const fn from_bytes(bytes: [u8; 32]) -> Self {
         Self(bytes)
     }
 
     /// Its bytes.
-    #[must_use]
     pub const fn as_bytes(&self) -> &[u8; 32] {
         &self.0
     }
@@ -95,13 +89,11 @@ pub struct Digest([u8; 32]);
 
 impl Digest {
     /// The digest with these bytes.
-    #[must_use]
     pub const fn from_bytes(bytes: [u8; 32]) -> Self {
         Self(bytes)
     }
 
     /// Its bytes.
-    #[must_use]
     pub const fn as_bytes(&self) -> &[u8; 32] {
         &self.0
     }

@@ -91,7 +91,6 @@ pub enum EditFault {
 
 impl EditFault {
     /// The reason code, stable across versions.
-    #[must_use]
     pub fn reason(&self) -> &'static str {
         match self {
             Self::Line(fault) => fault.reason(),
@@ -109,13 +108,11 @@ const MARK: &str = "##! ";
 
 impl EditableText {
     /// The text of these hosts, in this order.
-    #[must_use]
     pub const fn of(hosts: Vec<Arc<Host>>) -> Self {
         Self { hosts }
     }
 
     /// One line per host.
-    #[must_use]
     pub fn text(&self) -> String {
         let lines = self.hosts.iter().map(|host| line(&host.facts()) + "\n");
         lines.collect()
@@ -172,7 +169,6 @@ impl EditableText {
 
     /// The number of deleted hosts if no host remains, or only disabled ones: the editor may have lost the text. `None`
     /// if the only host is replaced by others.
-    #[must_use]
     pub fn all_deleted(&self, edits: &[Edit]) -> Option<usize> {
         let deleted = edits.iter().filter_map(|edit| match edit {
             Edit::Delete(host) => Some(host),
@@ -199,7 +195,6 @@ impl Edit {
     }
 
     /// The line before and after the edit; `None` where there is no host.
-    #[must_use]
     pub fn lines(&self) -> (Option<String>, Option<String>) {
         match self {
             Self::Add(host) => (None, Some(line(host))),
@@ -212,7 +207,6 @@ impl Edit {
 impl EditErrors {
     /// The text with a note above each line in `shown`; notes of an earlier call are removed. Lines end with LF, and
     /// UTF-16 becomes UTF-8. A text that is too large or has mixed encodings is returned as it is.
-    #[must_use]
     pub fn marked(&self, text: &[u8]) -> Vec<u8> {
         let Ok(lines) = convert_utf16(text) else {
             return text.to_vec();

@@ -16,13 +16,11 @@ impl fmt::Display for Chain<'_> {
 }
 
 /// An error and its causes as one line: `error: cause: cause`.
-#[must_use]
 pub fn chain(error: &dyn Error) -> String {
     Chain(error).to_string()
 }
 
 /// Appends the causes of `error` to `line`, which stands for the error itself.
-#[must_use]
 pub fn with_causes(mut line: String, error: &dyn Error) -> String {
     let mut cause = error.source();
     while let Some(error) = cause {

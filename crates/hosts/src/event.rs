@@ -220,7 +220,6 @@ pub enum Event {
 
 impl Event {
     /// The host that it changes, if any.
-    #[must_use]
     pub fn host(&self) -> Option<HostId> {
         Some(match self {
             Self::HostCreated { id, .. }

@@ -40,7 +40,6 @@ impl Lifetime {
     }
 
     /// Its length in seconds.
-    #[must_use]
     pub const fn seconds(self) -> u64 {
         self.0
     }
@@ -67,7 +66,6 @@ pub enum ExpiryRejection {
 
 impl ExpiryRejection {
     /// The reason code, stable across versions.
-    #[must_use]
     pub const fn reason(&self) -> &'static str {
         match self {
             Self::NoClock => "CLOCK_NOT_SET",
@@ -104,7 +102,6 @@ impl Ends {
 
 impl Projection {
     /// The earliest end of a host. O(log n).
-    #[must_use]
     pub fn next_expiry(&self) -> Option<Timestamp> {
         self.ends().0.get_min().map(|(end, _)| *end)
     }

@@ -200,7 +200,6 @@ impl HistoryEntry {
     }
 
     /// The difference of one host, if the change touched it and the differences were kept.
-    #[must_use]
     pub fn difference(&self, id: HostId) -> Option<&Difference> {
         let differences = self.differences.as_deref()?;
         let at = differences.binary_search_by_key(&Some(id), Difference::id);
@@ -208,7 +207,6 @@ impl HistoryEntry {
     }
 
     /// Its approximate size in memory, without sharing of records; at least its size in a message.
-    #[must_use]
     pub fn bytes(&self) -> usize {
         let verdicts = self.verdicts.iter().map(Judgement::bytes);
         let timeline: usize = verdicts.chain(self.moves.iter().map(Move::bytes)).sum();
@@ -250,7 +248,6 @@ impl HistoryEntry {
     }
 
     /// Its differences in pieces: the first of about 1 KiB, possibly empty, the others of about 7 KiB.
-    #[must_use]
     pub fn pieces(&self) -> Vec<&[Difference]> {
         let differences = self.differences.as_deref().unwrap_or_default();
         split(differences, difference_bytes, HISTORY_FIRST_ROW_BYTES)
@@ -362,13 +359,11 @@ impl Projection {
     }
 
     /// The number of changes in the history.
-    #[must_use]
     pub fn history_len(&self) -> usize {
         self.kept_history().len()
     }
 
     /// The oldest revision from which the history is complete.
-    #[must_use]
     pub fn history_begins(&self) -> Revision {
         let oldest = self.kept_history().iter().next();
         oldest.map_or(self.revision(), |oldest| oldest.previous)
@@ -392,7 +387,6 @@ impl Projection {
 
     /// The changes that touched a host, the oldest first. If a change was too large to keep its differences, only the
     /// last change of a host can be recognised, by the host's version.
-    #[must_use]
     pub fn changes_of(&self, id: HostId) -> Vec<&Arc<HistoryEntry>> {
         let mut version = self.host(id).map(|host| host.version);
         let mut changes = Vec::new();
@@ -409,7 +403,6 @@ impl Projection {
     }
 
     /// The host that last had this name in the history. It may have been deleted or renamed since.
-    #[must_use]
     pub fn last_named(&self, name: &Hostname) -> Option<HostId> {
         let named = |difference: &&Difference| {
             let mut hosts = difference.before.iter().chain(&difference.after);
@@ -423,7 +416,6 @@ impl Projection {
 
     /// The revision of the last change at or before `time`: 0 before the first change, `None` if that change was
     /// removed.
-    #[must_use]
     pub fn revision_at(&self, time: Timestamp) -> Option<Revision> {
         if time >= self.last_stamp() {
             return Some(self.revision());

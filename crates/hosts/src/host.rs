@@ -46,25 +46,21 @@ pub struct Host {
 
 impl Host {
     /// The address, unless it is a record.
-    #[must_use]
     pub const fn address(&self) -> Option<Address> {
         self.data.address()
     }
 
     /// The record, unless it is a host.
-    #[must_use]
     pub const fn record(&self) -> Option<&Record> {
         self.data.record()
     }
 
     /// Whether it is a record, and so in no hosts file.
-    #[must_use]
     pub const fn is_record(&self) -> bool {
         self.record().is_some()
     }
 
     /// The hostname, with the wildcard of a record.
-    #[must_use]
     pub fn name(&self) -> RecordName {
         RecordName {
             hostname: self.hostname.clone(),
@@ -105,7 +101,6 @@ impl Host {
     }
 
     /// The fields that a user sets: all but id, version and times.
-    #[must_use]
     pub fn facts(&self) -> NewHost {
         NewHost {
             data: self.data.clone(),

@@ -113,7 +113,6 @@ pub const fn check_parts(bytes: u64, limit: u64) -> Result<(), OverMemory> {
 }
 
 /// About how many hosts can be imported into an empty cluster whose smallest member has this limit.
-#[must_use]
 pub fn hosts_within(limit: u64) -> u64 {
     let room = usable(limit).saturating_sub(EMPTY_BYTES);
     let kept = room.saturating_sub(TABLES_BYTES) / HOST_BYTES;
@@ -143,7 +142,6 @@ const fn within(needed: u64, most: u64, limit: u64) -> Result<(), OverMemory> {
 
 impl RowCounts {
     /// Hosts with one name each.
-    #[must_use]
     pub const fn of_hosts(hosts: u64) -> Self {
         Self {
             hosts,
@@ -171,7 +169,6 @@ impl RowCounts {
     }
 
     /// The estimated memory of a node with these records, in bytes.
-    #[must_use]
     pub const fn memory_bytes(self) -> u64 {
         let aliases = self.names.saturating_sub(self.hosts);
         (EMPTY_BYTES + TABLES_BYTES)
@@ -184,13 +181,11 @@ impl RowCounts {
 
 impl Projection {
     /// The estimated memory of a node with these hosts and snapshots, in bytes. O(1).
-    #[must_use]
     pub fn memory_bytes(&self) -> u64 {
         self.record_counts().memory_bytes()
     }
 
     /// The part of [`Projection::memory_bytes`] that this projection takes now: a node that loads another one has both.
-    #[must_use]
     pub fn own_bytes(&self) -> u64 {
         self.memory_bytes() - EMPTY_BYTES - self.unused_table_bytes()
     }
@@ -214,7 +209,6 @@ impl Projection {
     }
 
     /// The memory that `change` needs.
-    #[must_use]
     pub fn memory_for(&self, change: &Change) -> ChangeMemory {
         let (mut added, mut removed) = (RowCounts::default(), RowCounts::default());
         let (mut written, mut last) = (0, Texts::default());
@@ -260,7 +254,6 @@ impl Projection {
 
     /// The memory that a change with this reply needs at least. A node can thus recognise a change that is too large for
     /// it before it decodes the events, which need memory, too.
-    #[must_use]
     pub fn memory_for_reply(&self, reply: &Reply) -> ChangeMemory {
         let (created, updated, deleted, records) = match reply {
             Reply::Imported(it) => (it.created, it.updated, it.deleted, it.records),

@@ -59,13 +59,11 @@ impl Hostname {
     }
 
     /// The canonical text.
-    #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0
     }
 
     /// Whether a label contains `_`, which some readers (systemd-resolved) do not accept.
-    #[must_use]
     pub fn has_underscore(&self) -> bool {
         self.0.contains('_')
     }
@@ -309,7 +307,6 @@ impl Aliases {
     }
 
     /// The aliases in their order.
-    #[must_use]
     pub fn as_slice(&self) -> &[Hostname] {
         &self.0
     }
@@ -320,13 +317,11 @@ impl Aliases {
     }
 
     /// How many there are.
-    #[must_use]
     pub fn len(&self) -> usize {
         self.0.len()
     }
 
     /// Whether there are none.
-    #[must_use]
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }

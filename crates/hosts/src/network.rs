@@ -65,7 +65,6 @@ impl Network {
     }
 
     /// Whether `address` is one of them.
-    #[must_use]
     pub fn contains(self, address: Address) -> bool {
         (self.first..=self.last).contains(&address)
     }

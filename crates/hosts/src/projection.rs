@@ -78,7 +78,6 @@ pub struct AppliedChange {
 
 impl Projection {
     /// The empty projection, before any change.
-    #[must_use]
     pub fn new() -> Self {
         Self::default()
     }
@@ -123,13 +122,11 @@ impl Projection {
     }
 
     /// The revision of the last accepted change.
-    #[must_use]
     pub const fn revision(&self) -> Revision {
         self.position.revision
     }
 
     /// The last revision that affected a rendering with these options.
-    #[must_use]
     pub const fn rendered(&self, options: &RenderOptions) -> Revision {
         if options.comments {
             self.position.rendered_with_comments
@@ -139,25 +136,21 @@ impl Projection {
     }
 
     /// The time of the last accepted change; later changes have the same time or a later one.
-    #[must_use]
     pub const fn last_stamp(&self) -> Timestamp {
         self.position.last_stamp
     }
 
     /// Its position, which is stored beside the rows.
-    #[must_use]
     pub const fn position(&self) -> Position {
         self.position
     }
 
     /// How many hosts there are, disabled ones included.
-    #[must_use]
     pub fn len(&self) -> usize {
         self.hosts.len() - self.records_len()
     }
 
     /// Whether there are no hosts.
-    #[must_use]
     pub fn is_empty(&self) -> bool {
         self.by_address.is_empty()
     }
@@ -168,13 +161,11 @@ impl Projection {
     }
 
     /// How many hosts are enabled.
-    #[must_use]
     pub const fn enabled_len(&self) -> usize {
         self.enabled
     }
 
     /// The answer to a request of this caller, while the table has it.
-    #[must_use]
     pub fn answered(&self, by: &Actor, request: &RequestId) -> Option<(&Fingerprint, &Answer)> {
         self.requests
             .get(by, request)
@@ -234,7 +225,6 @@ impl Projection {
     }
 
     /// The number of [`Projection::rows`], without iterating over them.
-    #[must_use]
     pub fn rows_len(&self) -> usize {
         let snapshots = self.snapshots.len() + self.snapshots.rows();
         let others = self.history.rows() + self.failover.verdicts_len();
@@ -242,20 +232,17 @@ impl Projection {
     }
 
     /// How many rows the request table has. O(1).
-    #[must_use]
     pub fn requests_len(&self) -> usize {
         self.requests.len()
     }
 
     /// The row of the request that made this revision, while the table has it.
-    #[must_use]
     pub fn request_at(&self, revision: Revision) -> Option<&Arc<RequestRow>> {
         self.requests.at(revision)
     }
 
     /// The hash of hosts, requests, snapshots, history, trust table, verdicts and positions. O(1): `apply` keeps it up
     /// to date.
-    #[must_use]
     pub fn digest(&self) -> Digest {
         let mut sum = self.hosts_sum;
         sum.add(self.requests.sum());
@@ -268,7 +255,6 @@ impl Projection {
     }
 
     /// The hash of the enabled hosts with all their fields. O(1); equal on every node with the same enabled hosts.
-    #[must_use]
     pub fn enabled_digest(&self) -> Digest {
         self.enabled_sum.digest()
     }

@@ -60,14 +60,12 @@ impl Query {
     }
 
     /// The query `is:enabled`.
-    #[must_use]
     pub fn enabled() -> Self {
         let terms = vec![Term::Enabled(true)];
         Self { terms }
     }
 
     /// Whether a host matches every term.
-    #[must_use]
     pub fn matches(&self, host: &Host) -> bool {
         self.terms.iter().all(|term| term.matches(host))
     }

@@ -97,7 +97,6 @@ impl Data {
     }
 
     /// The address of a host.
-    #[must_use]
     pub const fn address(&self) -> Option<Address> {
         match self {
             Self::Address(address) => Some(*address),
@@ -106,7 +105,6 @@ impl Data {
     }
 
     /// The record, if it is no host.
-    #[must_use]
     pub const fn record(&self) -> Option<&Record> {
         match self {
             Self::Address(_) => None,
@@ -115,7 +113,6 @@ impl Data {
     }
 
     /// Its type; A or AAAA for a host.
-    #[must_use]
     pub fn kind(&self) -> RecordType {
         match self {
             Self::Address(address) if address.ip().is_ipv4() => RecordType::A,
@@ -125,7 +122,6 @@ impl Data {
     }
 
     /// Its bytes in wire format.
-    #[must_use]
     pub fn rdata(&self) -> Vec<u8> {
         match self {
             Self::Address(address) => wire::octets(address.ip()),
@@ -134,7 +130,6 @@ impl Data {
     }
 
     /// Whether it belongs to a wildcard.
-    #[must_use]
     pub fn is_wildcard(&self) -> bool {
         self.record().is_some_and(Record::is_wildcard)
     }
@@ -148,31 +143,26 @@ impl Data {
 
 impl Record {
     /// Its type.
-    #[must_use]
     pub fn kind(&self) -> RecordType {
         self.0.kind
     }
 
     /// Whether its name is a wildcard.
-    #[must_use]
     pub fn is_wildcard(&self) -> bool {
         self.0.wildcard
     }
 
     /// Its data in wire format, with uncompressed names in lower case.
-    #[must_use]
     pub fn rdata(&self) -> &[u8] {
         &self.0.rdata
     }
 
     /// The address of a wildcard of the type A or AAAA.
-    #[must_use]
     pub fn ip(&self) -> Option<IpAddr> {
         wire::ip(self.kind(), self.rdata())
     }
 
     /// The name in the data of a CNAME, PTR, MX or SRV, unless that is the root.
-    #[must_use]
     pub fn target(&self) -> Option<Hostname> {
         let numbers = self.kind().numbers_before_name()?;
         wire::name(self.rdata().get(2 * numbers..)?)?
@@ -215,7 +205,6 @@ impl PartialEq<Address> for Data {
 
 impl RecordName {
     /// Whether data of this type at this name is a host, and no record.
-    #[must_use]
     pub fn is_host(&self, kind: RecordType) -> bool {
         !self.wildcard && [RecordType::A, RecordType::AAAA].contains(&kind)
     }

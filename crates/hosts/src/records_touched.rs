@@ -10,7 +10,6 @@ impl Projection {
     /// About how many records [`Projection::apply`] writes or removes for `change`; its time is proportional to that. A
     /// change with one event can touch many: when a snapshot is deleted, its old records are removed or move to an older
     /// snapshot.
-    #[must_use]
     pub fn records_touched(&self, change: &Change) -> usize {
         change.events.len() + self.old_records_of(change) + self.past_records_of(change)
     }

@@ -62,7 +62,6 @@ pub struct Recovery {
 impl Recovery {
     /// The revision of a recovery of a log that ends at `last_index`: the Unix time in milliseconds, so that two restores
     /// of one backup get different ones.
-    #[must_use]
     pub fn revision_after(last_index: u64, now: Option<Timestamp>) -> Revision {
         let time = now.map(Timestamp::as_millis);
         let time = time.filter(|time| *time > last_index);

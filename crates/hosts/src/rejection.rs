@@ -181,7 +181,6 @@ pub enum Rejection {
 
 impl Rejection {
     /// Whether the cause is the request id, not the command: another attempt with this id fails, too.
-    #[must_use]
     pub const fn is_of_request(&self) -> bool {
         matches!(
             self,
@@ -192,7 +191,6 @@ impl Rejection {
     }
 
     /// The reason code, stable across versions.
-    #[must_use]
     pub const fn reason(&self) -> &'static str {
         match self {
             Self::NotFound { .. } => "NOT_FOUND",

@@ -81,7 +81,6 @@ impl ReverseName {
 impl ReverseNames {
     /// Finds them after an import of `rows`, which has turned `before` into `after`. `is_list` says that the rows are
     /// the output of `host list`.
-    #[must_use]
     pub fn of_rows(
         before: &Projection,
         after: &Projection,

@@ -87,7 +87,6 @@ pub struct PastRow {
 
 impl Row {
     /// Its key.
-    #[must_use]
     pub fn key(&self) -> RowKey {
         match self {
             Self::Host(host) => RowKey::Host(host.id),
@@ -103,7 +102,6 @@ impl Row {
 
 impl Projection {
     /// The row with this key.
-    #[must_use]
     pub fn row(&self, key: RowKey) -> Option<Row> {
         match key {
             RowKey::Host(id) => self.host(id).cloned().map(Row::Host),

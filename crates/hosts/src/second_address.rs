@@ -44,7 +44,6 @@ impl SecondAddress {
     /// Finds the names of `host`, an added or updated host, that have other addresses in `after`. `before` may contain
     /// the host as it was: names that it had at this address are no news. `after` may lack the change itself. Nothing is
     /// found if the host has changed since: a late retry gets the answer to the first attempt.
-    #[must_use]
     pub fn of_host(before: &Projection, after: &Projection, host: &Host) -> Vec<Self> {
         let has_changed = match after.host(host.id) {
             Some(current) => current.version > host.version,
@@ -89,7 +88,6 @@ impl SecondAddress {
 
 impl SecondAddresses {
     /// Finds the names that an import of `rows` has given a second address: it turned `before` into `after`.
-    #[must_use]
     pub fn of_rows(before: &Projection, after: &Projection, rows: &[ImportRow]) -> Self {
         let mut found = Self::default();
         let mut names: BTreeSet<&Hostname> = BTreeSet::new();

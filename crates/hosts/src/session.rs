@@ -168,7 +168,6 @@ const ENDED_MAX: usize = 16;
 
 impl Sessions {
     /// No session is open yet. A session expires after `idle_max` without use.
-    #[must_use]
     pub const fn new(term: u64, idle_max: Duration) -> Self {
         Self {
             term,
@@ -181,7 +180,6 @@ impl Sessions {
     }
 
     /// The term of their leader.
-    #[must_use]
     pub const fn term(&self) -> u64 {
         self.term
     }
@@ -313,14 +311,12 @@ impl Sessions {
     }
 
     /// When the open session expires without further use.
-    #[must_use]
     pub fn expires(&self) -> Option<Duration> {
         let open = self.open.as_ref()?;
         Some(open.used + self.idle_max)
     }
 
     /// The open session.
-    #[must_use]
     pub fn open(&self, now: Duration) -> Option<SessionState> {
         let open = self.open.as_ref()?;
         Some(SessionState {
@@ -371,7 +367,6 @@ impl Sessions {
 
 impl SessionError {
     /// The reason code, stable across versions.
-    #[must_use]
     pub const fn reason(&self) -> &'static str {
         match self {
             Self::Held { .. } => "SESSION_HELD",

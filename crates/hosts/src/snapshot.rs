@@ -295,39 +295,33 @@ impl Projection {
     }
 
     /// The snapshot with this id.
-    #[must_use]
     pub fn snapshot(&self, id: SnapshotId) -> Option<&Arc<Snapshot>> {
         self.kept_snapshots().get(id)
     }
 
     /// The number of snapshots.
-    #[must_use]
     pub fn snapshots_len(&self) -> usize {
         self.kept_snapshots().len()
     }
 
     /// The number of old records in all snapshots.
-    #[must_use]
     pub fn snapshot_rows(&self) -> usize {
         self.kept_snapshots().rows()
     }
 
     /// The approximate size of these records in memory, in bytes.
-    #[must_use]
     pub fn snapshot_bytes(&self) -> usize {
         self.kept_snapshots().bytes()
     }
 
     /// A projection with the hosts of a snapshot, for lists, searches and exports. Time and work grow with the number
     /// of hosts changed since. Positions, requests and snapshots are the current ones.
-    #[must_use]
     pub fn as_of_snapshot(&self, id: SnapshotId) -> Option<Self> {
         Some(self.overlaid(&self.kept_snapshots().overlay(id)?))
     }
 
     /// The differences between two states, in the order of lists; `None` if a snapshot does not exist. A different
     /// version or time alone does not count.
-    #[must_use]
     pub fn differences(&self, from: Point, to: Point) -> Option<Vec<Difference>> {
         let [from, to] = [self.overlay_of(from)?, self.overlay_of(to)?];
         let record = |overlay: &OldHosts, id| match overlay.get(&id) {
@@ -385,14 +379,12 @@ impl Difference {
     }
 
     /// The host's id. Always `Some` for a valid difference.
-    #[must_use]
     pub fn id(&self) -> Option<HostId> {
         let host = self.before.as_ref().or(self.after.as_ref());
         host.map(|host| host.id)
     }
 
     /// Whether it is about a record.
-    #[must_use]
     pub fn is_record(&self) -> bool {
         self.before
             .iter()

@@ -30,7 +30,6 @@ impl Snapshot {
 
 impl Command {
     /// The command with which a leader creates a scheduled snapshot.
-    #[must_use]
     pub fn scheduled_snapshot() -> Self {
         Self::CreateSnapshot {
             name: None,
@@ -42,7 +41,6 @@ impl Command {
 impl Projection {
     /// Whether a scheduled snapshot is due at `now`: the first one as soon as there are hosts or records, and each further
     /// one `every` after the first change that the one before lacks.
-    #[must_use]
     pub fn is_snapshot_due(&self, every: Duration, now: Timestamp) -> bool {
         let Some(last) = self.snapshots().rev().find(|one| one.is_scheduled()) else {
             return self.len() + self.records_len() > 0;

@@ -41,13 +41,11 @@ pub struct Revision(u64);
 
 impl Revision {
     /// The revision of the log entry at `index`.
-    #[must_use]
     pub const fn new(index: u64) -> Self {
         Self(index)
     }
 
     /// The log index.
-    #[must_use]
     pub const fn get(self) -> u64 {
         self.0
     }
@@ -81,7 +79,6 @@ impl RequestId {
     }
 
     /// The id.
-    #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0
     }

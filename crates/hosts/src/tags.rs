@@ -50,7 +50,6 @@ impl Tag {
     }
 
     /// The text.
-    #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0
     }
@@ -103,7 +102,6 @@ impl Comment {
     }
 
     /// The text.
-    #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0
     }
@@ -144,7 +142,6 @@ impl Tags {
     }
 
     /// The tags in their order.
-    #[must_use]
     pub fn as_slice(&self) -> &[Tag] {
         &self.0
     }
@@ -155,13 +152,11 @@ impl Tags {
     }
 
     /// How many there are.
-    #[must_use]
     pub fn len(&self) -> usize {
         self.0.len()
     }
 
     /// Whether there are none.
-    #[must_use]
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }

@@ -12,13 +12,11 @@ pub struct Timestamp(u64);
 
 impl Timestamp {
     /// The time `millis` milliseconds after the Unix epoch.
-    #[must_use]
     pub const fn from_millis(millis: u64) -> Self {
         Self(millis)
     }
 
     /// Milliseconds since the Unix epoch.
-    #[must_use]
     pub const fn as_millis(self) -> u64 {
         self.0
     }

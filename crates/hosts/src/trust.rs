@@ -239,7 +239,6 @@ pub enum TrustOutcome {
 }
 
 /// The identity of a node in stamps, passes and permission checks.
-#[must_use]
 pub fn node_identity(id: u64) -> Actor {
     Actor {
         role: Role::Node,
@@ -249,19 +248,16 @@ pub fn node_identity(id: u64) -> Actor {
 
 impl TrustCommand {
     /// Whether a caller with this role may send it.
-    #[must_use]
     pub const fn is_permitted_to(role: Role) -> bool {
         matches!(role, Role::Admin | Role::Node)
     }
 
     /// Whether it is about the caller's own account, and so needs no role.
-    #[must_use]
     pub const fn is_own(&self) -> bool {
         matches!(self, Self::Login(command) if command.is_own())
     }
 
     /// Its approximate size in memory, in bytes.
-    #[must_use]
     pub fn bytes(&self) -> usize {
         let certificates: usize = match self {
             Self::Found { authorities } => authorities.iter().map(|ca| ca.as_der().len()).sum(),
@@ -277,7 +273,6 @@ impl TrustCommand {
 
 impl TrustOutcome {
     /// The kind of the command in one or two words, stable across versions.
-    #[must_use]
     pub fn action(&self) -> &'static str {
         match self {
             Self::Founded { .. } => "add authority",

@@ -11,20 +11,17 @@ macro_rules! ulid_type {
 
         impl $id {
             /// The id with these 128 bits.
-            #[must_use]
             pub const fn from_u128(bits: u128) -> Self {
                 Self(bits)
             }
 
             /// Its 128 bits.
-            #[must_use]
             pub const fn as_u128(self) -> u128 {
                 self.0
             }
 
             /// The n-th id of a change: its time, then the low 80 bits of its seed plus `n` (wrapping). Only the low 48
             /// bits of `at` are used, which last until the year 10889.
-            #[must_use]
             pub const fn nth(at: $crate::time::Timestamp, seed: u128, n: u32) -> Self {
                 Self($crate::ulid::nth(at, seed, n))
             }

@@ -51,7 +51,6 @@ pub enum UndoRejection {
 
 impl UndoRejection {
     /// The reason code, stable across versions.
-    #[must_use]
     pub const fn reason(&self) -> &'static str {
         match self {
             Self::NotFound(_) => "CHANGE_NOT_FOUND",

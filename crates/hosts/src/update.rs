@@ -90,7 +90,6 @@ pub enum UpdateFault {
 
 impl UpdateRejection {
     /// The reason code, stable across versions.
-    #[must_use]
     pub const fn reason(&self) -> &'static str {
         match self.fault {
             UpdateFault::NameInUse
@@ -104,7 +103,6 @@ impl UpdateRejection {
 
 impl NameUpdate {
     /// The number of its prerequisites and operations.
-    #[must_use]
     pub const fn parts(&self) -> usize {
         self.prerequisites.len() + self.operations.len()
     }
@@ -154,7 +152,6 @@ fn add_row<'c>(canon: &'c mut Canon, hostname: &Hostname, data: &Data) -> &'c mu
 
 impl NameSet {
     /// The set of the row with this name and data.
-    #[must_use]
     pub fn of(hostname: &Hostname, data: &Data) -> Self {
         Self {
             name: RecordName {

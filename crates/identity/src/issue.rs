@@ -138,13 +138,11 @@ impl Authority {
     }
 
     /// The cluster that this CA signs for.
-    #[must_use]
     pub fn cluster(&self) -> ClusterId {
         self.cluster
     }
 
     /// The CA certificate, DER.
-    #[must_use]
     pub fn certificate(&self) -> &CertificateDer<'static> {
         &self.certificate
     }
@@ -160,20 +158,17 @@ impl Authority {
     }
 
     /// The CA certificate, the `ca` file of every node and client.
-    #[must_use]
     pub fn ca_pem(&self) -> &str {
         &self.ca_pem
     }
 
     /// The CA's private key, PKCS#8, followed by its links. It can create any identity of the cluster: store it with
     /// [`write_private`].
-    #[must_use]
     pub fn key_pem(&self) -> String {
         self.with_links(self.issuer.key().serialize_pem())
     }
 
     /// Only the key, in DER, from which the secrets of DNS keys are derived.
-    #[must_use]
     pub fn key_der(&self) -> &[u8] {
         self.issuer.key().serialized_der()
     }
@@ -246,7 +241,6 @@ impl Authority {
     }
 
     /// Whether it has signed this certificate of a node or client.
-    #[must_use]
     pub fn has_issued(&self, certificate: &CertificateDer<'_>) -> bool {
         leads_to(
             slice::from_ref(certificate),

@@ -67,7 +67,6 @@ pub enum InvalidJoinToken {
 impl JoinToken {
     /// A token for the invitation with this secret. Of `addresses`, `HOST:PORT`, it has the first three that are at
     /// most 255 bytes long.
-    #[must_use]
     pub fn new(
         invitee: Invitee,
         secret: [u8; SECRET_BYTES],
@@ -88,25 +87,21 @@ impl JoinToken {
     }
 
     /// What the machine becomes.
-    #[must_use]
     pub const fn invitee(&self) -> Invitee {
         self.invitee
     }
 
     /// The secret. It is sent only to a cluster with the right [`Pin`], which keeps its hash.
-    #[must_use]
     pub const fn secret(&self) -> &[u8; SECRET_BYTES] {
         &self.secret
     }
 
     /// The pin of the cluster's authorities.
-    #[must_use]
     pub const fn pin(&self) -> Pin {
         self.pin
     }
 
     /// Addresses of nodes, `HOST:PORT`, in the order in which to try them.
-    #[must_use]
     pub fn addresses(&self) -> &[String] {
         &self.addresses
     }
@@ -173,7 +168,6 @@ impl JoinToken {
 
 impl Pin {
     /// The pin of these authorities.
-    #[must_use]
     pub fn of(authorities: &[CertificateDer<'_>]) -> Self {
         let hashes = authorities.iter().map(hosts::sha256);
         let hash = hosts::sha256(hashes.collect::<Vec<_>>().concat());

@@ -61,7 +61,6 @@ pub fn read_certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, Pe
 }
 
 /// The certificates as PEM, in order.
-#[must_use]
 pub fn to_pem<'a>(certificates: impl IntoIterator<Item = &'a CertificateDer<'a>>) -> String {
     let pem = |der: &CertificateDer<'_>| Pem::new("CERTIFICATE", der.to_vec());
     let all: Vec<_> = certificates.into_iter().map(pem).collect();

@@ -31,7 +31,6 @@ pub enum InvalidRecoveryKey {
 
 impl RecoveryKey {
     /// The key that belongs to `authority`.
-    #[must_use]
     pub fn of(authority: &Authority) -> Self {
         let derived = derive(&[], authority.key_der(), b"router-hosts recovery key 1");
         let mut key = [0; KEY_BYTES];
@@ -60,7 +59,6 @@ impl RecoveryKey {
     }
 
     /// Decrypts what [`seal`] has returned. `None`: this is another key, or `sealed` or `state_hash` differ.
-    #[must_use]
     pub fn open(&self, sealed: &str, state_hash: &[u8], cluster: ClusterId) -> Option<Authority> {
         let (mut bytes, _) = base32::decode(sealed)?;
         let (salt, encrypted) = bytes.split_at_mut_checked(SALT_BYTES)?;

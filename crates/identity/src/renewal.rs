@@ -12,7 +12,6 @@ pub const ISSUED_VALID: Duration = Duration::from_secs(400 * 24 * 60 * 60);
 pub const RENEWED_WITH: Duration = Duration::from_secs(200 * 24 * 60 * 60);
 
 /// Whether a certificate that ends at `not_after` should be renewed at `now`.
-#[must_use]
 pub fn is_due(not_after: Timestamp, now: Timestamp) -> bool {
     let left = not_after.as_millis().saturating_sub(now.as_millis());
     Duration::from_millis(left) <= RENEWED_WITH
@@ -23,7 +22,6 @@ pub fn is_due(not_after: Timestamp, now: Timestamp) -> bool {
 const CLIENT_AWAY_MAX: Duration = ISSUED_VALID;
 
 /// Whether the certificate of a client that ended at `not_after` can still be renewed at `now`.
-#[must_use]
 pub fn client_may_return(not_after: Timestamp, now: Timestamp) -> bool {
     let since = now.as_millis().saturating_sub(not_after.as_millis());
     Duration::from_millis(since) < CLIENT_AWAY_MAX

@@ -142,25 +142,21 @@ impl Tls {
     }
 
     /// The identity in our certificate.
-    #[must_use]
     pub fn own(&self) -> &Arc<Caller> {
         &self.own
     }
 
     /// Our certificate.
-    #[must_use]
     pub fn certificate(&self) -> &CertificateDer<'static> {
         &self.certificate
     }
 
     /// Our certificate, followed by its intermediate certificates.
-    #[must_use]
     pub fn chain(&self) -> &[CertificateDer<'static>] {
         &self.chain
     }
 
     /// Whether the cluster has issued our certificate, and has replaced that CA since.
-    #[must_use]
     pub fn has_replaced_issuer(&self) -> bool {
         let open = self.revocation.open_authorities();
         !open.is_empty()
@@ -169,19 +165,16 @@ impl Tls {
     }
 
     /// The earliest end of validity among our certificate, the intermediate certificates and the CA.
-    #[must_use]
     pub fn not_after(&self) -> Timestamp {
         self.not_after
     }
 
     /// The time that certificates are checked against: that of the clock, if it is set.
-    #[must_use]
     pub fn now(&self) -> Timestamp {
         self.time.now()
     }
 
     /// Tells which certificates are revoked.
-    #[must_use]
     pub fn revocation(&self) -> &Arc<dyn Revocation> {
         &self.revocation
     }
@@ -229,13 +222,11 @@ impl Tls {
     }
 
     /// The configuration for incoming connections: the handshake fails without a certificate of our cluster.
-    #[must_use]
     pub fn server(&self) -> Arc<ServerConfig> {
         self.server.clone()
     }
 
     /// The configuration for browsers and other HTTP clients: our certificate, and none of theirs.
-    #[must_use]
     pub fn web_server(&self) -> Arc<ServerConfig> {
         let mut config =
             ServerConfig::builder_with_details(self.provider.clone(), self.time.clone())
@@ -251,7 +242,6 @@ impl Tls {
 
     /// The configuration for connections to `peer`. Any other server fails the handshake before it receives our
     /// certificate.
-    #[must_use]
     pub fn client(&self, peer: Peer) -> Arc<ClientConfig> {
         let verifier = PeerVerifier::new(
             self.roots.clone(),
@@ -483,7 +473,6 @@ pub enum TlsError {
 impl TlsError {
     /// Whether only a date is wrong, of a certificate or of the clock. Such an error can disappear when the clock is
     /// set, so a service manager may restart the node. All others need a change of the files.
-    #[must_use]
     pub fn is_expiry_or_clock(&self) -> bool {
         match self {
             Self::Expired { .. } | Self::NotYetValid { .. } => true,

@@ -25,19 +25,16 @@ pub struct ClusterId(u128);
 
 impl ClusterId {
     /// Creates an id from the time `at` and `seed`, new random bits of which 80 are used.
-    #[must_use]
     pub const fn new(at: Timestamp, seed: u128) -> Self {
         Self(HostId::nth(at, seed, 0).as_u128())
     }
 
     /// The id with these bits.
-    #[must_use]
     pub const fn from_u128(bits: u128) -> Self {
         Self(bits)
     }
 
     /// The bits of the ULID.
-    #[must_use]
     pub const fn as_u128(self) -> u128 {
         self.0
     }
@@ -110,7 +107,6 @@ impl Caller {
     }
 
     /// The actor in stamps and permission checks. Node 2 is the actor `node:2`.
-    #[must_use]
     pub fn actor(&self) -> Actor {
         match &self.principal {
             Principal::Node(id) => Actor {
@@ -122,7 +118,6 @@ impl Caller {
     }
 
     /// The node, if this is the identity of a node.
-    #[must_use]
     pub fn peer(&self) -> Option<Peer> {
         match self.principal {
             Principal::Node(node) => Some(Peer {

@@ -88,7 +88,6 @@ impl Certificate {
     }
 
     /// The hash of its public key, as the passes of the cluster have it.
-    #[must_use]
     pub fn key_hash(&self) -> Sha256 {
         Sha256::of(&self.public_key)
     }

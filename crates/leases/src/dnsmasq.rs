@@ -25,7 +25,6 @@ pub struct DnsmasqLine<'a> {
 
 impl<'a> DnsmasqLine<'a> {
     /// Splits a line; `None` if it is no lease.
-    #[must_use]
     pub fn parse(line: &'a str) -> Option<Self> {
         // Several times as fast as with all blanks of Unicode.
         let mut rest = line.split_ascii_whitespace();

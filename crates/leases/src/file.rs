@@ -142,7 +142,6 @@ pub enum Source {
 
 impl Source {
     /// Its name in messages and in JSON.
-    #[must_use]
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Dnsmasq => "dnsmasq",
@@ -155,7 +154,6 @@ impl Source {
     }
 
     /// The source with this name.
-    #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
         let all = [
             Self::Dnsmasq,
@@ -181,7 +179,6 @@ pub struct Mac(pub [u8; 6]);
 
 impl Mac {
     /// Parses six hexadecimal numbers with colons between them.
-    #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
         let (mut parts, mut bytes) = (text.split(':'), [0; 6]);
         for byte in &mut bytes {

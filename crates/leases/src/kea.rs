@@ -3,7 +3,6 @@
 use crate::file::{End, FileLease, InvalidFile, LeaseFile, Mac, Source, content, device_name};
 
 /// Whether a file begins with the header of Kea for DHCPv4.
-#[must_use]
 pub fn is_kea(bytes: &[u8]) -> bool {
     content(bytes).is_ok_and(|bytes| bytes.starts_with(b"address,hwaddr,"))
 }

@@ -123,13 +123,11 @@ impl Names {
     }
 
     /// The leases of all nodes by name, a used one before the others of its name.
-    #[must_use]
     pub fn rows(&self) -> &[Row] {
         &self.rows
     }
 
     /// The second file: the names that this node's resolver cannot know. Equal names give equal bytes.
-    #[must_use]
     pub fn file(&self) -> String {
         let mut text = String::from(HEADER);
         for line in &self.lines {
@@ -143,7 +141,6 @@ impl Names {
     }
 
     /// The address of a name in lower case and without a last dot.
-    #[must_use]
     pub fn address(&self, name: &str) -> Option<Ipv4Addr> {
         let place = self
             .addresses
@@ -152,25 +149,21 @@ impl Names {
     }
 
     /// The name of an address, for PTR.
-    #[must_use]
     pub fn name(&self, address: Ipv4Addr) -> Option<&Hostname> {
         self.names.get(&address)
     }
 
     /// What the operator should know about this node's leases.
-    #[must_use]
     pub fn warnings(&self) -> &[String] {
         &self.warnings
     }
 
     /// The numbers for the status and the metrics.
-    #[must_use]
     pub const fn counts(&self) -> Counts {
         self.counts
     }
 
     /// The kinds of this node's lease files that are not empty, and its containers.
-    #[must_use]
     pub fn sources(&self) -> &[Source] {
         &self.sources
     }

@@ -35,13 +35,11 @@ pub struct Row {
 
 impl Row {
     /// Whether its name resolves to its address because of it.
-    #[must_use]
     pub const fn is_used(&self) -> bool {
         self.unused.is_none()
     }
 
     /// The text for the column NOTE.
-    #[must_use]
     pub fn note(&self) -> Option<String> {
         match &self.unused {
             Some(why) => Some(format!("not used: {why}")),

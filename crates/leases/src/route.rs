@@ -6,7 +6,6 @@ use hosts::Network;
 
 /// The network of a node's address: the narrowest route without a gateway in the text of `/proc/net/route` that has
 /// it. For a loopback address, all of IPv4; without such a route, only the address itself.
-#[must_use]
 pub fn default_network(proc_net_route: &str, address: IpAddr) -> Network {
     match address.to_canonical() {
         address if address.is_loopback() => network(Ipv4Addr::UNSPECIFIED.into(), 0),

@@ -74,7 +74,6 @@ pub struct Due {
 
 impl Table {
     /// A table without leases and members.
-    #[must_use]
     pub fn new(settings: Settings) -> Self {
         let version = Version {
             node: settings.node.into(),
@@ -139,21 +138,18 @@ impl Table {
     }
 
     /// The versions of all lists that this node can send.
-    #[must_use]
     pub fn versions(&self, now: Now) -> Vec<Version> {
         let versions = self.lists().map(|list| list.version.sent(now.instant()));
         versions.collect()
     }
 
     /// The lists that a node with these versions lacks.
-    #[must_use]
     pub fn newer_than(&self, theirs: &[Version], now: Now) -> Vec<List> {
         let lists = self.lists().filter_map(|list| if_newer(list, theirs, now));
         lists.collect()
     }
 
     /// This node's list, if a node with these versions lacks it.
-    #[must_use]
     pub fn own_if_newer(&self, theirs: &[Version], now: Now) -> Option<List> {
         if_newer(self.offered.as_ref()?, theirs, now)
     }
@@ -291,7 +287,6 @@ impl Table {
     }
 
     /// Applies the rules for names to all lists, as of the last [`Table::tick`].
-    #[must_use]
     pub fn names(&self, records: &Projection, now: Now) -> Names {
         let own = self.current.entries.iter().map(|it| (&self.current, it));
         let others = self.others.values().map(|(list, _)| list);

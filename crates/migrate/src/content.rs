@@ -160,7 +160,6 @@ impl Content {
     /// The records for the request; `None` if the import leaves records alone.
     ///
     /// An exact import of both deletes records only if the file could have some: a hosts file says nothing about them.
-    #[must_use]
     pub fn record_import(&self, mode: ConflictMode) -> Option<RecordImport> {
         let is_converted = self.lines.is_some();
         let is_sent = match self.take {
@@ -270,13 +269,11 @@ impl Content {
     }
 
     /// Whether it has aliases whose targets may be among the existing hosts.
-    #[must_use]
     pub const fn has_unknown_targets(&self) -> bool {
         self.has_unknown_targets
     }
 
     /// Whether it is a file of another program, and has aliases. They may exist as CNAME records.
-    #[must_use]
     pub const fn has_aliases(&self) -> bool {
         self.unresolved.is_some()
     }
@@ -380,7 +377,6 @@ impl Content {
     }
 
     /// Translates the lines in an answer of a node to those of the original file.
-    #[must_use]
     pub fn original(&self, lines: Notes) -> Notes {
         match &self.lines {
             Some(places) => Origin(places).translate(lines),

@@ -37,7 +37,6 @@ pub use records::Migrated;
 
 /// The program that a file belongs to, by its first [`DETECTED_BYTES_MAX`]; `None` for a hosts file, CSV, JSON and
 /// unknown content.
-#[must_use]
 pub fn detect(file: &[u8]) -> Option<Program> {
     if archive::is_archive(file) {
         // One that cannot be read is reported by `read`.

@@ -73,7 +73,6 @@ impl Program {
     }
 
     /// Its name, as the command line has it.
-    #[must_use]
     pub const fn as_str(self) -> &'static str {
         self.format().name
     }

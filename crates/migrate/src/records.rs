@@ -44,7 +44,6 @@ impl Migrated {
     }
 
     /// Whether an alias is left out because no host has its target.
-    #[must_use]
     pub fn has_unknown_targets(&self) -> bool {
         let mut left_out = self.left_out.iter();
         left_out.any(|record| matches!(record.why, WhyLeftOut::UnknownTarget(_)))

@@ -135,7 +135,6 @@ pub const CONFIRMATION_TIME: Duration = Duration::from_millis(1500);
 
 impl StatusCollector {
     /// The state of this node, without the hash of its hosts file.
-    #[must_use]
     pub fn own_status(&self) -> NodeStatus {
         let published = self.published.borrow().clone();
         self.status_of(published, None)
@@ -281,7 +280,6 @@ impl StatusCollector {
     }
 
     /// Whether a request with this `Host` header is meant for this node. `more` are further names or `HOST:PORT`.
-    #[must_use]
     pub fn is_own_host(&self, header: &str, more: &[&str]) -> bool {
         let Member { name, address } = &self.members.own;
         let own = OwnNames::new(
@@ -541,7 +539,6 @@ impl StatusCollector {
 }
 
 /// The newest record format that all these nodes report; 0 if one does not answer or is of an earlier version.
-#[must_use]
 pub fn usable_format(nodes: &[NodeStatus]) -> u32 {
     let formats = nodes.iter().map(|node| node.newest_format);
     formats.min().unwrap_or(0)

@@ -64,7 +64,6 @@ impl ClusterView {
     }
 
     /// The newest revision that any other node has reported.
-    #[must_use]
     pub fn newest_revision(&self) -> Revision {
         let reported = self.others.values().filter_map(|node| node.status.as_ref());
         let newest = reported.map(|status| status.revision).max();
@@ -74,7 +73,6 @@ impl ClusterView {
 
 impl StatusCollector {
     /// How many more voters may fail before changes stop, as far as this node knows. 0 if they have stopped.
-    #[must_use]
     pub fn spare_voters(&self) -> usize {
         let voters = self.members.voters();
         let own = self.own_status();
@@ -89,7 +87,6 @@ impl StatusCollector {
 /// The number of changes after revision `from` up to `to`. Those that are not in the history of `hosts` are counted by
 /// their log indexes, so the result is an upper bound then. They count only from the last recovery on, which
 /// skips indexes.
-#[must_use]
 pub fn changes_between(hosts: &Projection, from: Revision, to: Revision) -> u64 {
     let (from_index, to_index) = (from.get(), to.get());
     match hosts.changes_after(from) {

@@ -69,14 +69,12 @@ impl LeaderContact {
     }
 
     /// How often the leader has changed since the start of this node.
-    #[must_use]
     pub(crate) fn changes(&self) -> u64 {
         self.leaders().changes
     }
 
     /// For how long this node has heard no leader; zero while one works. A leader itself counts the time since a
     /// majority last answered it.
-    #[must_use]
     pub(crate) fn silence(&self, cluster: &StatusCollector) -> Duration {
         let StatusCollector {
             raft, peers, id, ..
@@ -98,7 +96,6 @@ impl LeaderContact {
     }
 
     /// Whether changes can be committed, as far as this node knows: it hears a leader, and that one reaches a majority.
-    #[must_use]
     pub(crate) fn has_quorum(&self, cluster: &StatusCollector) -> bool {
         let (voters, leader) = (cluster.members.voters(), known_leader(&cluster.raft));
         let is_heard = self.silence(cluster) == Duration::ZERO;

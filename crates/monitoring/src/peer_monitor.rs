@@ -292,7 +292,6 @@ impl PeerMonitor {
 /// Returns an alarm for each pair of nodes that have different states at one log index or revision: a bug in
 /// router-hosts, a damaged disk or old data. Two groups of nodes may have one revision at different indexes, because
 /// elections add entries, too.
-#[must_use]
 pub(crate) fn diverging(own: &NodeStatus, others: &[NodeStatus]) -> Vec<String> {
     let nodes: Vec<&NodeStatus> = std::iter::once(own)
         .chain(others)

@@ -36,7 +36,6 @@ pub struct Wrong {
 
 impl ResolverState {
     /// The state before the first query.
-    #[must_use]
     pub const fn new(address: SocketAddr) -> Self {
         Self {
             address,
@@ -48,7 +47,6 @@ impl ResolverState {
     }
 
     /// How long the answers have been wrong; zero during the first 5 s.
-    #[must_use]
     pub fn wrong_for(&self) -> Duration {
         self.wrong
             .as_ref()
@@ -56,7 +54,6 @@ impl ResolverState {
     }
 
     /// The wrong answer as a sentence.
-    #[must_use]
     pub fn problem(&self) -> Option<String> {
         self.wrong
             .as_ref()

@@ -125,26 +125,22 @@ impl Watchers {
     }
 
     /// Number of watching streams.
-    #[must_use]
     pub fn watchers(&self) -> usize {
         self.table().watchers()
     }
 
     /// Number of streams that receive changes.
-    #[must_use]
     pub fn change_readers(&self) -> usize {
         self.table().change_readers
     }
 
     /// Number of streams that receive sets.
-    #[must_use]
     pub fn sink_count(&self) -> usize {
         let table = self.table();
         table.watchers() - table.change_readers
     }
 
     /// The reports of all known sinks, failing ones first.
-    #[must_use]
     pub fn reports(&self) -> Vec<SinkReport> {
         let table = self.table();
         let reports = table

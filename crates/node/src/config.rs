@@ -281,7 +281,6 @@ impl Config {
     /// The address of this node for the others: that in `initial`. Only clients use `advertise`, which may be a name
     /// that does not exist before the cluster runs. A node with a [`MemberFile`] has no other key for its address, so an
     /// IP address there is for the others, too.
-    #[must_use]
     pub fn peer_address(&self) -> &str {
         let has_moved = self.stage.is_some() && self.advertise.parse::<SocketAddr>().is_ok();
         let own = self.initial.iter().find(|member| member.id == self.id);
@@ -293,14 +292,12 @@ impl Config {
 
     /// Whether data in memory is no mistake: the node joins again after a reboot, or it has formed a cluster on one
     /// machine, as `router-hosts dev` does.
-    #[must_use]
     pub fn expects_data_in_memory(&self) -> bool {
         self.has_ticket || (self.forms && is_loopback(self.peer_address()))
     }
 
     /// Whether the data directory is in memory (tmpfs), like `/var` on OpenWrt, or on an overlay that keeps its changes
     /// in memory: a reboot deletes them, and the node must join again. So must a node with a ticket.
-    #[must_use]
     pub fn data_is_in_memory(&self) -> bool {
         if self.has_ticket {
             return true;

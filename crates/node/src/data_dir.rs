@@ -145,7 +145,6 @@ pub(crate) fn members_file(config: &Path) -> PathBuf {
 }
 
 /// The ticket of the node with the configuration at `config`. If it exists, the node keeps its data in memory.
-#[must_use]
 pub fn ticket_directory(config: &Path) -> PathBuf {
     config.with_extension("ticket")
 }

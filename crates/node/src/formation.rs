@@ -91,13 +91,11 @@ impl Formation {
     }
 
     /// Whether this node may take part in Raft.
-    #[must_use]
     pub fn is_formed(&self) -> bool {
         self.formed.load(Ordering::Acquire)
     }
 
     /// Whether the node has a log entry, a snapshot, or had a vote when it started.
-    #[must_use]
     pub fn is_initialized(&self) -> bool {
         self.has_log || self.has_entries()
     }

@@ -466,7 +466,6 @@ impl Enrolment {
 
 /// Whether a machine without a certificate may have an invitation now. One that was used counts until its end, because
 /// another machine with it must learn who was faster, and for `REPETITION_TIME`.
-#[must_use]
 pub fn has_invitation(hosts: &Projection, now: Timestamp) -> bool {
     // A clock that is not set would show a time before the end of all invitations.
     let now = now.max(hosts.last_stamp());
@@ -491,7 +490,6 @@ fn earlier_ids(hosts: &Projection, key: &Sha256, before: Option<Revision>) -> Ve
 }
 
 /// The newest record format that changes use.
-#[must_use]
 pub fn format_in_use(hosts: &Projection) -> u32 {
     let level = hosts.position().level;
     level.map_or(record::UNREPORTED, |level| level.format)
@@ -499,7 +497,6 @@ pub fn format_in_use(hosts: &Projection) -> u32 {
 
 /// The identity of the administrator of a node; `None` if its name would be too long. Ids are never used again, so the
 /// administrator of a removed node can be revoked for ever.
-#[must_use]
 pub fn administrator(node: &str, id: u64) -> Option<Actor> {
     let name = ActorName::parse(&format!("{ROOT}{node}.{id}")).ok()?;
     let role = Role::Admin;
@@ -507,7 +504,6 @@ pub fn administrator(node: &str, id: u64) -> Option<Actor> {
 }
 
 /// Whether this is the administrator of a node.
-#[must_use]
 pub fn is_administrator(client: &Actor) -> bool {
     client.role == Role::Admin && client.name.as_str().starts_with(ROOT)
 }

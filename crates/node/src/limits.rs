@@ -15,7 +15,6 @@ pub const SMALL_REQUEST_BYTES_MAX: usize = 16 * 1024;
 
 /// Largest imported file on a node with this memory limit: a quarter of it, between the limits of texts and of exports.
 /// The hosts in a larger export do not fit into that node.
-#[must_use]
 pub fn import_bytes_max(memory: Option<u64>) -> usize {
     let share = memory.and_then(|limit| usize::try_from(limit / 4).ok());
     share.map_or(FILE_BYTES_MAX, |share| {

@@ -119,7 +119,6 @@ const PAUSE: Duration = Duration::from_millis(50);
 
 impl Membership {
     /// The members that a node sees.
-    #[must_use]
     pub fn new(parts: MembershipParts) -> Self {
         let MembershipParts {
             own,
@@ -366,7 +365,6 @@ impl Membership {
     }
 
     /// The member with this id, as the log has it.
-    #[must_use]
     pub fn member(&self, id: u64) -> Option<Member> {
         self.stored().membership().get_node(&id).cloned()
     }

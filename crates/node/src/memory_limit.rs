@@ -16,7 +16,6 @@ const RESERVE_MIN: u64 = 16 << 20;
 /// configuration limits the memory. A limit too small for any node counts as [`LIMIT_MIN`].
 ///
 /// The configured limit counts even if it is above the others: the operator may know better.
-#[must_use]
 pub fn memory_limit(configured: Option<u64>, root: Option<&Path>) -> Option<u64> {
     let detected = || {
         let root = root?;

@@ -184,13 +184,11 @@ pub(crate) fn is_complete(membership: &RaftMembership, own: u64) -> bool {
 }
 
 /// The time; `None` if the clock is not set.
-#[must_use]
 pub fn time_if_set(clock: &dyn Clock) -> Option<Timestamp> {
     Some(clock.now()).filter(|now| *now >= clock.earliest())
 }
 
 /// The members without the third vote.
-#[must_use]
 pub fn nodes_of(membership: &RaftMembership) -> Vec<InitialMember> {
     nodes_among(membership.nodes())
 }
@@ -208,7 +206,6 @@ pub(crate) fn nodes_among<'a>(
 }
 
 /// The identities of these nodes and of their root users.
-#[must_use]
 pub fn identities_of(nodes: &[InitialMember]) -> Vec<Actor> {
     let of_node = |node: &InitialMember| identities(node.id, Some(&node.name));
     nodes.iter().flat_map(of_node).collect()

@@ -38,7 +38,6 @@ pub struct Seams {
 
 impl Seams {
     /// The network, clock, disks and shell of this machine.
-    #[must_use]
     pub fn real() -> Self {
         Self {
             network: Arc::new(Tcp::new()),

@@ -281,13 +281,11 @@ impl NewNode {
     }
 
     /// The configuration. Its id, cluster and members are not valid yet.
-    #[must_use]
     pub const fn config(&self) -> &Config {
         &self.config
     }
 
     /// The file of the new private key.
-    #[must_use]
     pub fn key_file(&self) -> &Path {
         &self.key
     }

@@ -23,7 +23,6 @@ pub struct RealFiles {
 
 impl RealFiles {
     /// The file system of this machine.
-    #[must_use]
     pub fn new() -> Self {
         Self {
             rename: |from, to| fs::rename(from, to),

@@ -45,7 +45,6 @@ impl FileHash {
     }
 
     /// The hash. The first call for a large file takes long, so make it on a thread for blocking work.
-    #[must_use]
     pub fn get(&self) -> [u8; 32] {
         match &*self.source {
             Source::Known(sha256) => *sha256,

@@ -190,7 +190,6 @@ impl ReplaceError {
     }
 
     /// The failure, its cause and what the operator can do, in one line.
-    #[must_use]
     pub fn report(&self) -> String {
         match self.cause() {
             None if matches!(self, Self::Changed { .. }) => {

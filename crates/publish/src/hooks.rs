@@ -62,7 +62,6 @@ pub struct Hook {
 impl Hook {
     /// Returns the program with which the command begins, if that is an absolute path where nothing exists. Only the
     /// shell can find other programs.
-    #[must_use]
     pub fn missing_program(&self) -> Option<&Path> {
         let program = self.command.split_whitespace().next()?;
         let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"/._+-".contains(&byte);
@@ -85,7 +84,6 @@ pub enum Event {
 
 impl Event {
     /// The value of `ROUTER_HOSTS_EVENT`.
-    #[must_use]
     pub fn as_str(self) -> &'static str {
         match self {
             Self::Success => "success",

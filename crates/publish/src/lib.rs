@@ -108,7 +108,6 @@ pub enum Mode {
 
 impl Published {
     /// The state before the file at `path` was read.
-    #[must_use]
     pub fn nothing(path: PathBuf) -> Self {
         Self {
             path,
@@ -162,7 +161,6 @@ pub struct PublishOptions {
 impl PublishOptions {
     /// Options for a node of `cluster` with its hosts file at `path`: whole file, no comments, no site, at most one write
     /// in 100 ms, a check every 30 s, work on a thread.
-    #[must_use]
     pub fn new(path: PathBuf, cluster: ClusterId) -> Self {
         Self {
             path,

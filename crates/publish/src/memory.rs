@@ -49,7 +49,6 @@ enum Stage {
 
 impl MemoryFiles {
     /// Creates an empty file system.
-    #[must_use]
     pub fn new() -> Self {
         Self::default()
     }
@@ -98,25 +97,21 @@ impl MemoryFiles {
     }
 
     /// Returns the content of the file; `None` if there is none.
-    #[must_use]
     pub fn bytes(&self, path: &Path) -> Option<Vec<u8>> {
         self.state().files.get(path).map(|file| file.bytes.clone())
     }
 
     /// The number of calls of [`Files::replace`], failed ones included.
-    #[must_use]
     pub fn attempts(&self) -> u64 {
         self.state().attempts
     }
 
     /// The number of calls of [`Files::open`].
-    #[must_use]
     pub fn reads(&self) -> u64 {
         self.state().reads
     }
 
     /// Everything [`Files::replace`] has written, in order.
-    #[must_use]
     pub fn written(&self) -> Vec<Vec<u8>> {
         self.state().written.clone()
     }

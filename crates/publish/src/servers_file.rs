@@ -26,7 +26,6 @@ const HEADER: &str =
 
 impl ServersFile {
     /// One line for each name with an enabled record, except for PTR and DHCID.
-    #[must_use]
     pub fn render(&self, hosts: &Projection) -> String {
         let records = hosts
             .records()

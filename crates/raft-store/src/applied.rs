@@ -37,7 +37,6 @@ impl Applied {
     }
 
     /// The same log position with another projection.
-    #[must_use]
     pub fn with_projection(&self, projection: Projection) -> Arc<Self> {
         let projection = Arc::new(projection);
         let release = self.release.next();

@@ -304,7 +304,6 @@ impl OpenError {
     /// Whether the next start may succeed: the error came from the disk or the operating system, or
     /// another process uses the directory. Damaged data, another node's directory and a newer
     /// format need an operator.
-    #[must_use]
     pub fn is_transient(&self) -> bool {
         match self {
             Self::State(cause) if matches!(**cause, OpenStateError::Newer(_)) => false,

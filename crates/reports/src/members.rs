@@ -67,21 +67,18 @@ pub struct OpenInvitation {
 
 impl OpenInvitation {
     /// Whether the revocation of `identity` cancels it: it is for that client, or that caller has created it.
-    #[must_use]
     pub fn ends_with(&self, identity: &Actor) -> bool {
         let identity = identity.to_string();
         self.created_by == identity || self.identity() == Some(identity)
     }
 
     /// `ROLE:NAME`, if it has a name.
-    #[must_use]
     pub fn identity(&self) -> Option<String> {
         Some(format!("{}:{}", self.role, self.name.as_ref()?))
     }
 }
 
 /// Converts a node or client in an answer.
-#[must_use]
 pub fn holder(wire: pb::Holder) -> Holder {
     let state = match wire.state() {
         State::Valid => "valid",
@@ -108,7 +105,6 @@ pub fn holder(wire: pb::Holder) -> Holder {
 }
 
 /// Converts an invitation in an answer.
-#[must_use]
 pub fn invitation(wire: pb::Invitation) -> OpenInvitation {
     let pb::Invitation {
         id,

@@ -11,13 +11,11 @@ pub struct VoteFileId(u128);
 
 impl VoteFileId {
     /// An id of 128 random bits.
-    #[must_use]
     pub const fn new(random: u128) -> Self {
         Self(random)
     }
 
     /// The id of the voter: 2^52 + the lowest 52 bits. JSON keeps such numbers exactly.
-    #[must_use]
     pub const fn voter_id(self) -> u64 {
         #[allow(clippy::cast_possible_truncation, reason = "the mask leaves 52 bits")]
         let low = (self.0 & (FIRST_VOTER_ID - 1) as u128) as u64;
@@ -25,13 +23,11 @@ impl VoteFileId {
     }
 
     /// The address of the member: `file:` and 32 hexadecimal digits.
-    #[must_use]
     pub fn address(self) -> String {
         format!("{SCHEME}{self}")
     }
 
     /// The file id in an address of exactly that form.
-    #[must_use]
     pub fn from_address(address: &str) -> Option<Self> {
         address.strip_prefix(SCHEME)?.parse().ok()
     }
@@ -66,7 +62,6 @@ impl FromStr for VoteFileId {
 pub struct InvalidVoteFileId;
 
 /// Whether a voter with this id is a file. Nodes have lower ids.
-#[must_use]
 pub const fn is_third_vote(id: u64) -> bool {
     id >> 52 == 1
 }
@@ -80,7 +75,6 @@ pub struct Pair {
 
 impl Pair {
     /// The pair of two nodes, in any order.
-    #[must_use]
     pub fn new(one: u64, other: u64) -> Self {
         Self {
             low: one.min(other),
@@ -89,13 +83,11 @@ impl Pair {
     }
 
     /// Whether `id` is one of the two.
-    #[must_use]
     pub const fn has(self, id: u64) -> bool {
         id == self.low || id == self.high
     }
 
     /// The other one; `None` if `id` is neither.
-    #[must_use]
     pub const fn other(self, id: u64) -> Option<u64> {
         if id == self.low {
             Some(self.high)
@@ -137,7 +129,6 @@ pub enum State {
 impl VoteFile {
     /// Reads a name of exactly the form that `Display` writes. Anything else with this id is a copy that another
     /// program has made.
-    #[must_use]
     pub fn parse(name: &str) -> Option<Self> {
         let mut parts = name.strip_prefix(PREFIX)?.split('.');
         let file_id = parts.next()?.parse().ok()?;

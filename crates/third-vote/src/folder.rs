@@ -23,7 +23,6 @@ pub struct VoteFolder {
 
 impl VoteFolder {
     /// The file with this id in the folder `path`, for the node `own`. Reads nothing yet.
-    #[must_use]
     pub fn new(
         access: Arc<dyn FolderAccess>,
         path: PathBuf,

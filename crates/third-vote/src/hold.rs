@@ -39,7 +39,6 @@ impl Hold {
     }
 
     /// Whether this node may answer in the name of the file.
-    #[must_use]
     pub const fn is_held(&self) -> bool {
         matches!(self.phase, Phase::Held)
     }
@@ -75,7 +74,6 @@ impl Hold {
     }
 
     /// Whether the file has answered for `last` or a later entry before, so that this node has flushed it.
-    #[must_use]
     pub fn is_flushed(&self, last: Option<Position>) -> bool {
         last <= self.answered
     }

@@ -32,7 +32,6 @@ pub struct Racer {
 
 impl Racer {
     /// The part of the node `own` in the race with this random `token`.
-    #[must_use]
     pub fn new(access: Arc<dyn FolderAccess>, folder: PathBuf, token: u128, own: u64) -> Self {
         let prefix = format!("router-hosts-test-{token:032x}.");
         let result = RaceResult::default();
@@ -112,7 +111,6 @@ impl Racer {
     }
 
     /// What this node has won and lost so far.
-    #[must_use]
     pub fn finish(self) -> RaceResult {
         self.result
     }

@@ -60,7 +60,6 @@ pub fn login_command(
 }
 
 /// A login without its secret, at the time `now`.
-#[must_use]
 pub fn login_to_wire(login: &Login, now: Timestamp) -> pb::Login {
     let Login {
         identity,

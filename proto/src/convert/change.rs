@@ -145,7 +145,6 @@ impl TryFrom<history::FindRevisionRequest> for FindRevision {
 
 /// Creates the message of a change with these differences. `more` announces another message with further ones; the
 /// last message has the verdicts and moves.
-#[must_use]
 pub fn change_to_wire(
     change: &HistoryEntry,
     request: &RequestRow,

@@ -153,7 +153,6 @@ pub enum FailoverFilter {
 
 impl FailoverFilter {
     /// The hostname; `None` for all.
-    #[must_use]
     pub const fn name(&self) -> Option<&Hostname> {
         match self {
             Self::All => None,
@@ -162,7 +161,6 @@ impl FailoverFilter {
     }
 
     /// The value of the field `failover`.
-    #[must_use]
     pub fn to_wire(&self) -> String {
         self.name().map(Hostname::to_string).unwrap_or_default()
     }
@@ -174,7 +172,6 @@ impl FailoverFilter {
 }
 
 /// The messages of these hostnames, one for each site of their hosts. The candidates have no observations.
-#[must_use]
 pub fn names_to_wire(hosts: &Projection, names: &[&Hostname]) -> Vec<wire::Name> {
     let last_moves = hosts.last_moves();
     let mut messages = Vec::new();

@@ -34,7 +34,6 @@ pub enum ImportScope {
 
 impl ImportScope {
     /// Its name on the wire.
-    #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
             Self::Hosts => "",
@@ -133,7 +132,6 @@ impl TryFrom<&v1::ImportHostsRequest> for ImportOptions {
 }
 
 /// The name of a conflict mode on the wire.
-#[must_use]
 pub const fn conflict_mode_name(mode: ConflictMode) -> &'static str {
     match mode {
         ConflictMode::Skip => "skip",
@@ -203,7 +201,6 @@ pub fn change_messages(
 }
 
 /// A message about a position in the file.
-#[must_use]
 pub fn import_line(place: Place, reason: &str, message: String) -> v1::ImportLine {
     let Place { line, record } = place;
     v1::ImportLine {

@@ -33,7 +33,6 @@ impl Consistency {
     }
 
     /// The number of the enum.
-    #[must_use]
     pub fn to_wire(self) -> i32 {
         match self {
             Self::Linearizable => v1::Consistency::Linearizable.into(),

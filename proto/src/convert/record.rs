@@ -132,7 +132,6 @@ pub struct ListRecords {
 
 impl ListRecords {
     /// Whether it asks for this record.
-    #[must_use]
     pub fn matches(&self, record: &Host) -> bool {
         let has_name = |name: &RecordName| match record
             .hostname
@@ -197,7 +196,6 @@ impl From<&RecordAnswer> for failover::Answer {
 
 impl v1::RecordCounts {
     /// The message of these counts; none if no record was changed.
-    #[must_use]
     pub fn of(counts: RecordCounts) -> Option<Self> {
         let RecordCounts {
             created,

@@ -33,7 +33,6 @@ pub enum SessionUse {
 
 impl SessionUse {
     /// The value for a method, given as `/package.Service/Method`.
-    #[must_use]
     pub fn method(path: &str) -> Self {
         const HOSTS: &str = "/router_hosts.v1.HostsService/";
         const SESSIONS: &str = "/router_hosts.session.v1.SessionService/";
@@ -55,7 +54,6 @@ impl SessionUse {
 
 /// Whether a message of a [`SessionUse::WithToken`] method has a token. False for an invalid message: the handler of
 /// the call reports the error.
-#[must_use]
 pub fn has_token(message: &[u8]) -> bool {
     let token = TokenField::decode(message).ok().and_then(|m| m.edit_token);
     token.is_some_and(|token| !token.is_empty())
@@ -127,7 +125,6 @@ impl TryFrom<session::BreakSessionRequest> for SessionId {
 
 impl v1::FinishEditResponse {
     /// The response for these counts at `revision`.
-    #[must_use]
     pub fn of(counts: EditCounts, revision: Revision) -> Self {
         let EditCounts {
             created,

@@ -23,7 +23,6 @@ pub struct SinkState {
 
 impl SinkState {
     /// Whether its last write or reload failed.
-    #[must_use]
     pub const fn is_failing(&self) -> bool {
         self.consecutive_failures > 0 || self.reload_failed
     }

@@ -191,7 +191,6 @@ impl From<RollBack> for v1::RollbackToSnapshotRequest {
 
 impl v1::RollbackToSnapshotResponse {
     /// The response for these counts.
-    #[must_use]
     pub fn of(counts: &RollbackCounts, dry_run: bool) -> Self {
         let RollbackCounts {
             backup,

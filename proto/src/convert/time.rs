@@ -4,7 +4,6 @@ use super::InvalidMessage;
 use prost_types::Timestamp as Wire;
 
 /// Converts a timestamp to its message.
-#[must_use]
 pub fn timestamp_to_wire(time: hosts::Timestamp) -> Wire {
     let (seconds, millis) = (time.as_millis() / 1000, time.as_millis() % 1000);
     Wire {

@@ -64,7 +64,6 @@ impl From<Undo> for history::UndoChangeRequest {
 
 impl history::UndoChangeResponse {
     /// The answer to an undo with these counts; only a dry run has differences.
-    #[must_use]
     pub fn of(
         EditCounts {
             created,

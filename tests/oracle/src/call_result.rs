@@ -24,13 +24,11 @@ pub struct CallResult {
 
 impl CallResult {
     /// The result of a call without an answer.
-    #[must_use]
     pub const fn nothing() -> Self {
         Self::unknown(0)
     }
 
     /// The result of one row of a bulk call. Rows have a reason but no code. `metadata` is that of the whole answer.
-    #[must_use]
     pub fn of_row(answer: BulkAddHostsResponse, metadata: &MetadataMap) -> Self {
         let BulkAddHostsResponse { id, error, reason } = answer;
         if let Some(id) = id {
@@ -99,7 +97,6 @@ impl From<&Status> for CallResult {
 }
 
 /// Whether a node refused a request because it has discarded the history.
-#[must_use]
 pub fn is_compacted(status: &Status) -> bool {
     let info = status.get_details_error_info();
     info.is_some_and(|info| info.domain == DOMAIN && info.reason == "COMPACTED")

@@ -159,7 +159,6 @@ pub enum CallKind {
 
 impl CallKind {
     /// The request id of a change.
-    #[must_use]
     pub fn request(&self) -> Option<&str> {
         match self {
             Self::Add { request, .. }

@@ -31,7 +31,6 @@ pub struct LinearizabilityReport {
 
 /// Searches for a valid order for each name, within `timeout` each. The history must contain the calls that added
 /// these hosts.
-#[must_use]
 pub fn check_linearizability(
     history: &History,
     replay: &Replay,

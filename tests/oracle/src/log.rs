@@ -65,13 +65,11 @@ impl CommittedLog {
     }
 
     /// The index of the last entry.
-    #[must_use]
     pub fn last(&self) -> Option<u64> {
         self.entries.keys().next_back().copied()
     }
 
     /// The term of the entry at this index.
-    #[must_use]
     pub fn term(&self, index: u64) -> Option<u64> {
         self.entries.get(&index).map(|(term, _)| *term)
     }

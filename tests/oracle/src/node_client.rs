@@ -40,7 +40,6 @@ pub struct Attempt {
 
 impl NodeClient {
     /// A client on this channel.
-    #[must_use]
     pub fn new(channel: Channel) -> Self {
         Self {
             history: HistoryServiceClient::new(channel.clone()),

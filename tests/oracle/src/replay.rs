@@ -46,7 +46,6 @@ impl Replay {
     }
 
     /// The projection of a node that has applied the entry at `index`.
-    #[must_use]
     pub fn at(&self, index: u64) -> &Projection {
         self.states
             .range(..=index)
@@ -56,19 +55,16 @@ impl Replay {
     }
 
     /// The revision of that projection: the last accepted change up to `index`.
-    #[must_use]
     pub fn revision_at(&self, index: u64) -> u64 {
         self.at(index).revision().get()
     }
 
     /// The term of the log entry with this revision.
-    #[must_use]
     pub fn term(&self, revision: u64) -> Option<u64> {
         self.terms.get(&revision).copied()
     }
 
     /// The projection after the last change.
-    #[must_use]
     pub fn last(&self) -> &Projection {
         self.at(u64::MAX)
     }
@@ -94,7 +90,6 @@ impl Replay {
     }
 
     /// The number of log entries whose change was refused when it was applied.
-    #[must_use]
     pub fn refused(&self) -> usize {
         self.refused.len()
     }

@@ -24,7 +24,6 @@ const CLIENT_TIME: Duration = Duration::from_millis(500);
 
 impl RevokedLater {
     /// Whether the connection takes no further calls.
-    #[must_use]
     pub fn is_set(&self) -> bool {
         self.0.load(Ordering::Relaxed)
     }

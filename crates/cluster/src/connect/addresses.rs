@@ -21,7 +21,6 @@ struct Known {
 
 impl Addresses {
     /// An address from the configuration.
-    #[must_use]
     pub fn configured(address: &str) -> Self {
         Self(Mutex::new(Known {
             configured: Some(address.to_owned()),

@@ -39,7 +39,6 @@ impl AnyNode {
     }
 
     /// The certificates that the server has sent. It has the key of the first one.
-    #[must_use]
     pub fn certificates(&self) -> &[CertificateDer<'static>] {
         self.0.get_ref().1.peer_certificates().unwrap_or_default()
     }

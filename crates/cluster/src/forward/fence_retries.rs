@@ -141,7 +141,6 @@ impl WriteError {
 
 impl FirstAttempt {
     /// A log index from before the first attempt; `None` if this call is the first.
-    #[must_use]
     pub const fn known(self) -> Option<Revision> {
         match self {
             Self::New(_) => None,

@@ -263,7 +263,6 @@ impl Stage {
     }
 
     /// Notes that the submission may take effect from now on; returns false if its caller gave up.
-    #[must_use]
     pub(super) fn take_effect(&self) -> bool {
         let mut at = self.at();
         let wanted = *at != At::GivenUp;

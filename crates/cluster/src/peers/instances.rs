@@ -61,7 +61,6 @@ impl Peers {
     }
 
     /// The instance of this process.
-    #[must_use]
     pub const fn instance(&self) -> u64 {
         self.instance
     }

@@ -39,7 +39,6 @@ impl Peers {
     }
 
     /// Whether node `id` has taken no part in Raft for this time, or never.
-    #[must_use]
     pub fn is_silent(&self, id: u64, time: Duration) -> bool {
         let last = self.last_heard(id);
         last.is_none_or(|last| last.elapsed() >= time)

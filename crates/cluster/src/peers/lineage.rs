@@ -13,7 +13,6 @@ use std::sync::PoisonError;
 
 impl Peers {
     /// The lineage of this node's log; `None` before the node belongs to one.
-    #[must_use]
     pub fn lineage(&self) -> Option<ClusterId> {
         *self.lineage.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -25,13 +24,11 @@ impl Peers {
 }
 
 /// A lineage as messages contain it.
-#[must_use]
 pub fn lineage_bytes(lineage: ClusterId) -> [u8; 16] {
     lineage.as_u128().to_be_bytes()
 }
 
 /// Reads a lineage from a message; `None` if it has a wrong length.
-#[must_use]
 pub fn lineage_from(bytes: &[u8]) -> Option<ClusterId> {
     let bytes = bytes.try_into().ok()?;
     Some(ClusterId::from_u128(u128::from_be_bytes(bytes)))

@@ -25,13 +25,11 @@ pub struct PolicyParts {
 
 impl PolicyParts {
     /// The set as a number: 1 for the site plus 2 for the place.
-    #[must_use]
     pub fn bits(self) -> u8 {
         u8::from(self.site) | u8::from(self.failover) << 1
     }
 
     /// The reverse of [`PolicyParts::bits`].
-    #[must_use]
     pub const fn from_bits(bits: u8) -> Self {
         Self {
             site: bits & 1 != 0,
@@ -42,7 +40,6 @@ impl PolicyParts {
 
 impl ImportRow {
     /// Whether it sets or clears a part of a policy, which earlier versions would ignore.
-    #[must_use]
     pub fn has_policy(&self) -> bool {
         self.host.policy.is_some() || self.cleared != PolicyParts::default()
     }

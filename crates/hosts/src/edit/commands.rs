@@ -16,7 +16,6 @@ use crate::record::Data;
 ///
 /// Deletions come first, new hosts last. Hosts that exchange names first give up their old ones, so they are changed in
 /// up to three steps.
-#[must_use]
 pub fn commands(edits: &[Edit]) -> Vec<Command> {
     let (mut deletes, mut adds, mut updates) = (Vec::new(), Vec::new(), Vec::new());
     for edit in edits {

@@ -13,7 +13,6 @@ use crate::tags::{Comment, Tag, Tags};
 const TAG: &str = "tag:";
 
 /// Formats a host as a line, without the line end. It has no policy, TTL or end.
-#[must_use]
 pub fn line(host: &NewHost) -> String {
     let NewHost {
         data,

@@ -7,7 +7,6 @@ use super::{Edit, EditableText, NOTE, line};
 
 /// Returns the text of the current hosts with `edits` applied again. A host that others have changed, too, gets a note
 /// with their version.
-#[must_use]
 pub fn reapply(edits: &[Edit], now: &EditableText) -> Vec<u8> {
     let mut by_host = BTreeMap::new();
     let mut lines = Vec::new();

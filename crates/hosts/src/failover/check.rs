@@ -92,14 +92,12 @@ impl Probe {
     }
 
     /// Its port.
-    #[must_use]
     pub const fn port(&self) -> u16 {
         let (Self::Tcp { port } | Self::Http { port, .. } | Self::Https { port, .. }) = self;
         *port
     }
 
     /// Its path; `None` for TCP.
-    #[must_use]
     pub const fn path(&self) -> Option<&HttpPath> {
         match self {
             Self::Tcp { .. } => None,
@@ -115,7 +113,6 @@ impl Probe {
 
 impl HttpPath {
     /// The path.
-    #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0
     }
@@ -155,25 +152,21 @@ impl Timing {
     }
 
     /// The time from the start of one probe to the start of the next.
-    #[must_use]
     pub fn interval(self) -> Duration {
         Duration::from_millis(self.interval_ms.into())
     }
 
     /// The time after which a probe without an answer has failed.
-    #[must_use]
     pub fn timeout(self) -> Duration {
         Duration::from_millis(self.timeout_ms.into())
     }
 
     /// The interval in milliseconds.
-    #[must_use]
     pub const fn interval_ms(self) -> u32 {
         self.interval_ms
     }
 
     /// The timeout in milliseconds.
-    #[must_use]
     pub const fn timeout_ms(self) -> u32 {
         self.timeout_ms
     }

@@ -86,31 +86,26 @@ impl SetFailover {
     }
 
     /// The hostname.
-    #[must_use]
     pub const fn name(&self) -> &Hostname {
         &self.name
     }
 
     /// The site of the hosts.
-    #[must_use]
     pub const fn site(&self) -> Option<&Site> {
         self.site.as_ref()
     }
 
     /// The addresses, in the order of preference.
-    #[must_use]
     pub fn pools(&self) -> &[Vec<Address>] {
         &self.pools
     }
 
     /// The check of all addresses.
-    #[must_use]
     pub const fn check(&self) -> Option<&Check> {
         self.check.as_ref()
     }
 
     /// The mode of all addresses.
-    #[must_use]
     pub const fn mode(&self) -> Mode {
         self.mode
     }

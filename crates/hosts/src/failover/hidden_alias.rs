@@ -27,7 +27,6 @@ impl HiddenAlias {
 
     /// The first such alias between `host`, which was added or updated, and another host of its name. `hosts` may lack
     /// the change itself.
-    #[must_use]
     pub fn of_host(hosts: &Projection, host: &Host) -> Option<Self> {
         if host.policy.is_none() && !hosts.has_policy(&host.hostname) {
             return None;

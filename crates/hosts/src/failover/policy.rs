@@ -137,7 +137,6 @@ pub enum InvalidPolicy {
 
 impl Policy {
     /// The policy with these parts; `None` if there is neither.
-    #[must_use]
     pub fn new(site: Option<Site>, failover: Option<Failover>) -> Option<Arc<Self>> {
         (site.is_some() || failover.is_some()).then(|| Arc::new(Self { site, failover }))
     }
@@ -202,7 +201,6 @@ impl Mode {
     };
 
     /// Its name, stable across versions.
-    #[must_use]
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Failback => "failback",
@@ -212,7 +210,6 @@ impl Mode {
     }
 
     /// The time of [`Mode::Stay`].
-    #[must_use]
     pub const fn stay_since(self) -> Option<Timestamp> {
         match self {
             Self::Stay { since } => Some(since),
@@ -260,13 +257,11 @@ impl Site {
     }
 
     /// The site.
-    #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0
     }
 
     /// The text of an optional site; the reverse of [`Site::parse_optional`].
-    #[must_use]
     pub fn text_of(site: Option<&Self>) -> String {
         site.map(Self::to_string).unwrap_or_default()
     }
@@ -288,19 +283,16 @@ impl fmt::Display for Site {
 
 impl Host {
     /// Its site.
-    #[must_use]
     pub fn site(&self) -> Option<&Site> {
         self.policy.as_ref()?.site.as_ref()
     }
 
     /// Its place in a failover name.
-    #[must_use]
     pub fn failover(&self) -> Option<&Failover> {
         self.policy.as_ref()?.failover.as_ref()
     }
 
     /// Its check.
-    #[must_use]
     pub fn check(&self) -> Option<&Check> {
         self.failover()?.check.as_ref()
     }

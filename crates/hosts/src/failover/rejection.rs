@@ -132,7 +132,6 @@ pub enum FailoverLimit {
 
 impl FailoverRejection {
     /// The reason code, stable across versions.
-    #[must_use]
     pub const fn reason(&self) -> &'static str {
         match self {
             Self::UnknownName { .. } | Self::UnknownAddress { .. } => "NO_FAILOVER",

@@ -80,13 +80,11 @@ pub enum Why {
 
 impl Projection {
     /// The selection among the hosts with this hostname, for the nodes of `site`.
-    #[must_use]
     pub fn select(&self, name: &Hostname, site: Option<&Site>) -> Selection {
         self.select_among(self.with_hostname(name), site, None)
     }
 
     /// As [`Projection::select`], after a recovery of `target` that is later than all changes.
-    #[must_use]
     pub fn select_assuming_up(
         &self,
         name: &Hostname,
@@ -98,7 +96,6 @@ impl Projection {
 
     /// The selection among the hosts with this hostname or alias. A host is published or hidden as a whole, by the
     /// selection of its hostname.
-    #[must_use]
     pub fn explain(&self, name: &Hostname, site: Option<&Site>) -> Selection {
         let hostnames = self.named(name).into_iter().map(|host| &host.hostname);
         let (mut by_address, mut why) = (BTreeMap::new(), Why::NoAddress);
@@ -131,7 +128,6 @@ impl Projection {
     }
 
     /// The sites of the hosts with this hostname, in order; `None` is first if a host has no site.
-    #[must_use]
     pub fn sites_of(&self, name: &Hostname) -> Vec<Option<Site>> {
         let sites = self.with_hostname(name).map(|host| host.site().cloned());
         sites.collect::<BTreeSet<_>>().into_iter().collect()
@@ -190,19 +186,16 @@ impl Selection {
     }
 
     /// The published addresses, in order.
-    #[must_use]
     pub fn addresses(&self) -> Vec<Address> {
         self.answer().filter_map(|it| it.host.address()).collect()
     }
 
     /// Whether there is an answer, and it is up.
-    #[must_use]
     pub const fn is_healthy(&self) -> bool {
         !matches!(self.why, Why::AllDown | Why::NoAddress)
     }
 
     /// Whether a host of the site, or without a site, has [`Mode::Elected`].
-    #[must_use]
     pub fn is_elected(&self) -> bool {
         let candidates = self.candidates.iter();
         let own = candidates.filter(|it| it.standing != Standing::OtherSite);
@@ -272,7 +265,6 @@ impl Candidate {
     }
 
     /// Whether its target is up, or it has none.
-    #[must_use]
     pub fn is_up(&self) -> bool {
         self.verdict.as_deref().is_none_or(Verdict::is_up)
     }
@@ -308,7 +300,6 @@ impl Candidate {
 
 impl Standing {
     /// Its name, stable across versions.
-    #[must_use]
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Answer => "answer",
@@ -323,7 +314,6 @@ impl Standing {
 
 impl Why {
     /// Its name, stable across versions.
-    #[must_use]
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Plain => "plain",
@@ -339,7 +329,6 @@ impl Why {
     }
 
     /// Whether the name is healthy but not on its first choice, for another reason than maintenance.
-    #[must_use]
     pub const fn is_moved(self) -> bool {
         matches!(self, Self::Failover | Self::Stayed)
     }

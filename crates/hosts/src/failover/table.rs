@@ -36,7 +36,6 @@ pub struct TargetState {
 
 impl TargetState {
     /// Whether the target is up.
-    #[must_use]
     pub fn is_up(&self) -> bool {
         self.verdict.as_deref().is_none_or(Verdict::is_up)
     }
@@ -96,20 +95,17 @@ impl FailoverTable {
 
 impl Projection {
     /// Whether any host has a policy. O(1).
-    #[must_use]
     pub fn has_policies(&self) -> bool {
         !self.failover().hosts.is_empty()
     }
 
     /// Whether a host with this hostname has a policy.
-    #[must_use]
     pub fn has_policy(&self, name: &Hostname) -> bool {
         self.has_policies() && self.failover().of_name(name).next().is_some()
     }
 
     /// Whether `other` is known to have the same hosts with a policy and the same verdicts. O(1): it compares pointers,
     /// so it is false for equal projections that were restored separately.
-    #[must_use]
     pub fn same_failover(&self, other: &Self) -> bool {
         let (own, other) = (self.failover(), other.failover());
         let both_empty = own.hosts.is_empty() && other.hosts.is_empty();
@@ -122,7 +118,6 @@ impl Projection {
     }
 
     /// The hostnames of these hosts, in order.
-    #[must_use]
     pub fn policy_names(&self) -> Vec<&Hostname> {
         let mut names: Vec<_> = self.policy_hosts().map(|host| &host.hostname).collect();
         names.dedup();
@@ -130,7 +125,6 @@ impl Projection {
     }
 
     /// All targets.
-    #[must_use]
     pub fn targets(&self) -> BTreeMap<Target, TargetState> {
         let mut targets = BTreeMap::new();
         for host in self.policy_hosts() {
@@ -151,7 +145,6 @@ impl Projection {
     }
 
     /// The verdict on a target; `None` if it has never been down.
-    #[must_use]
     pub fn verdict(&self, target: &Target) -> Option<&Arc<Verdict>> {
         self.failover().verdicts.get(target)
     }

@@ -55,7 +55,6 @@ pub(crate) fn moves(old: &Projection, new: &Projection, names: &BTreeSet<Hostnam
 impl HistoryEntry {
     /// Whether it has a verdict or a move of `name`, or of any name for `None`. A verdict on a TCP target counts for the
     /// names that have this target in `hosts`.
-    #[must_use]
     pub fn is_about_failover(&self, name: Option<&Hostname>, hosts: &Projection) -> bool {
         let Some(name) = name else {
             return !self.verdicts.is_empty() || !self.moves.is_empty();
@@ -71,7 +70,6 @@ impl HistoryEntry {
 
 impl Projection {
     /// For each name and site, the last change in the history that has moved its answer.
-    #[must_use]
     pub fn last_moves(&self) -> BTreeMap<(&Hostname, Option<&Site>), &HistoryEntry> {
         let mut last = BTreeMap::new();
         for change in self.history() {

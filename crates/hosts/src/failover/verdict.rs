@@ -98,7 +98,6 @@ pub struct Verdict {
 
 impl Host {
     /// The target of its check. A disabled or drained host has one, too: its verdict is needed when it returns.
-    #[must_use]
     pub fn target(&self) -> Option<Target> {
         let probe = &self.check()?.probe;
         Some(Target {
@@ -112,7 +111,6 @@ impl Host {
 
 impl Target {
     /// The hash that is the key of its verdict's row.
-    #[must_use]
     pub fn key(&self) -> Fingerprint {
         Canon::new(b"target").target(self).fingerprint()
     }
@@ -153,7 +151,6 @@ impl Fault {
     ];
 
     /// Its name, stable across versions.
-    #[must_use]
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Refused => "refused",
@@ -168,14 +165,12 @@ impl Fault {
     }
 
     /// The fault with this name; [`Fault::Other`] for that of a later version.
-    #[must_use]
     pub fn from_name(name: &str) -> Self {
         let known = Self::ALL.into_iter().find(|fault| fault.as_str() == name);
         known.unwrap_or(Self::Other)
     }
 
     /// The name of an optional fault; empty for none.
-    #[must_use]
     pub fn name_of(fault: Option<Self>) -> &'static str {
         fault.map_or("", Self::as_str)
     }
@@ -183,7 +178,6 @@ impl Fault {
 
 impl Opinion {
     /// Its name, stable across versions.
-    #[must_use]
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Up => "up",
@@ -194,7 +188,6 @@ impl Opinion {
     }
 
     /// The opinion with this name, and with `fault` if it has one.
-    #[must_use]
     pub fn from_name(name: &str, fault: Fault) -> Option<Self> {
         let all = [
             Self::Up,
@@ -206,7 +199,6 @@ impl Opinion {
     }
 
     /// Why the probes fail.
-    #[must_use]
     pub const fn fault(self) -> Option<Fault> {
         match self {
             Self::Down(fault) | Self::NeverUp(fault) => Some(fault),
@@ -217,7 +209,6 @@ impl Opinion {
 
 impl Judgement {
     /// Whether the target is up.
-    #[must_use]
     pub const fn is_up(&self) -> bool {
         self.fault.is_none()
     }
@@ -247,7 +238,6 @@ impl Judgement {
 
 impl Verdict {
     /// Whether the target is up.
-    #[must_use]
     pub const fn is_up(&self) -> bool {
         self.fault.is_none()
     }

@@ -114,7 +114,6 @@ pub enum InvalidMarkers {
 
 impl<'a> Block<'a> {
     /// The parts of the file with a new rendering, which has these parts, in its block.
-    #[must_use]
     pub fn with(&self, rendering: &[&'a [u8]]) -> Vec<&'a [u8]> {
         let rendering = rendering.iter().copied();
         iter::once(self.before)
@@ -125,7 +124,6 @@ impl<'a> Block<'a> {
 }
 
 /// The file with a block after its last line. A missing last line end is added.
-#[must_use]
 pub fn append(file: &[u8], rendering: &[u8]) -> Vec<u8> {
     let whole_lines = file.is_empty() || file.ends_with(b"\n");
     let line_end: &[u8] = if whole_lines { b"" } else { b"\n" };
@@ -144,7 +142,6 @@ pub struct Shadows {
 }
 
 /// Finds names of enabled `hosts` before and after a block. `inside` is the number of lines in the block.
-#[must_use]
 pub fn shadows(block: Block<'_>, inside: usize, hosts: &Projection) -> Shadows {
     let is_end = |&b: &u8| b == b'\n';
     let before = block.before.split_inclusive(is_end);

@@ -50,7 +50,6 @@ const OPTIONS: RenderOptions = RenderOptions {
 
 impl Export {
     /// An export of these hosts. Pass a clone of the projection, which costs a few pointers.
-    #[must_use]
     pub fn new(hosts: Projection, format: FileFormat) -> Self {
         Self {
             rest: LineOrder::new(hosts.clone()),

@@ -22,7 +22,6 @@ impl FileFormat {
     pub const ALL: [Self; 3] = [Self::Hosts, Self::Json, Self::Csv];
 
     /// Its name: `hosts`, `json` or `csv`.
-    #[must_use]
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Hosts => "hosts",
@@ -33,7 +32,6 @@ impl FileFormat {
 
     /// The format for the suffix of a file name, in either case: `.json`, `.jsonl` and `.ndjson` are JSON, `.csv` is
     /// CSV. Everything else is a hosts file, which has no suffix of its own.
-    #[must_use]
     pub fn of_suffix(suffix: Option<&str>) -> Self {
         match suffix.map(str::to_ascii_lowercase).as_deref() {
             Some("json" | "jsonl" | "ndjson") => Self::Json,

@@ -455,7 +455,6 @@ impl ParseErrors {
     }
 
     /// The end of a message about a rejected file that has too many errors to be checked completely; else empty.
-    #[must_use]
     pub const fn unchecked_rest(&self) -> &'static str {
         match self.total < FILE_ERRORS_MAX {
             true => "",

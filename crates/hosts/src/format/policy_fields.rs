@@ -165,13 +165,11 @@ pub struct PolicyRecord {
 
 impl PolicyRecord {
     /// The names of the CSV columns.
-    #[must_use]
     pub fn names() -> [&'static str; 7] {
         PolicyColumn::ALL.map(PolicyColumn::name)
     }
 
     /// The fields in CSV, in the order of [`PolicyRecord::names`]. None begins like a formula.
-    #[must_use]
     pub fn texts(&self) -> [String; 7] {
         fn text(value: Option<impl ToString>) -> String {
             value.map(|value| value.to_string()).unwrap_or_default()

@@ -20,7 +20,6 @@ use crate::tags::Comment;
 
 /// Renders the enabled hosts, under a header with the last revision that affected this rendering, and the SHA-256 of
 /// everything after the header. An empty projection renders only the header.
-#[must_use]
 pub fn render(hosts: &Projection, options: &RenderOptions) -> Vec<u8> {
     Rendering::new(hosts, options).text().to_vec()
 }
@@ -37,19 +36,16 @@ pub struct Header {
 }
 
 /// Parses the header; `None` if the first line is not one.
-#[must_use]
 pub fn header(bytes: &[u8]) -> Option<Header> {
     split(bytes).map(|(header, _)| header)
 }
 
 /// Whether these bytes are a complete rendering: a header, and the body with its hash.
-#[must_use]
 pub fn verify(bytes: &[u8]) -> bool {
     split(bytes).is_some_and(|(header, body)| sha256(body) == header.sha256)
 }
 
 /// Whether a line is the header of a rendering. Its hash may be wrong, because the file may have been edited since.
-#[must_use]
 pub fn is_header(line: &str) -> bool {
     line.starts_with(TITLE)
 }

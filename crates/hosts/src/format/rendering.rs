@@ -66,7 +66,6 @@ const UPDATED_PART: usize = 8;
 
 impl Rendering {
     /// Renders the enabled hosts.
-    #[must_use]
     pub fn new(hosts: &Projection, options: &RenderOptions) -> Self {
         let mut order = LineOrder::new(hosts.clone()).filter(|host| host.enabled);
         let (mut pieces, mut lines) = (Vec::new(), Lines::default());
@@ -120,13 +119,11 @@ impl Rendering {
     }
 
     /// Its first line.
-    #[must_use]
     pub const fn header(&self) -> Header {
         self.header
     }
 
     /// Its bytes. This costs little, because the parts are shared.
-    #[must_use]
     pub fn text(&self) -> RenderedText {
         let header: Arc<str> = self.header.line().into();
         let pieces = self.pieces.iter().map(|piece| Arc::clone(&piece.text));
@@ -300,20 +297,17 @@ impl RenderedText {
     }
 
     /// The length of the file in bytes.
-    #[must_use]
     pub fn bytes(&self) -> usize {
         self.parts().map(<[u8]>::len).sum()
     }
 
     /// The number of its lines.
-    #[must_use]
     pub fn lines(&self) -> usize {
         let ends = |part: &[u8]| part.iter().filter(|&&byte| byte == b'\n').count();
         self.parts().map(ends).sum()
     }
 
     /// The SHA-256 of the whole file.
-    #[must_use]
     pub fn sha256(&self) -> [u8; 32] {
         let mut digest = Hasher::new();
         for part in self.parts() {
@@ -323,7 +317,6 @@ impl RenderedText {
     }
 
     /// The file in one piece.
-    #[must_use]
     pub fn to_vec(&self) -> Vec<u8> {
         self.parts().collect::<Vec<_>>().concat()
     }

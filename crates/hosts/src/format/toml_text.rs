@@ -32,7 +32,6 @@ pub struct TomlCharacter {
 
 impl TomlCharacter {
     /// Finds the character that explains a syntax error at the byte `offset`: the first one on this line.
-    #[must_use]
     pub fn at(text: &str, offset: usize) -> Option<Self> {
         let before = text.get(..offset)?;
         let begins = before.rfind('\n').map_or(0, |end| end + 1);

@@ -35,13 +35,11 @@ impl Projection {
     }
 
     /// How many records there are, disabled ones included.
-    #[must_use]
     pub fn records_len(&self) -> usize {
         self.records.0.len()
     }
 
     /// The hosts with this hostname or alias, then the records with this name; disabled ones included.
-    #[must_use]
     pub fn stored_at(&self, name: &RecordName) -> Vec<&Arc<Host>> {
         let hosts = self.by_name.at(&name.hostname);
         let hosts = hosts.take_while(|_| !name.wildcard);
@@ -58,7 +56,6 @@ impl Projection {
     }
 
     /// The host or record with this data and name.
-    #[must_use]
     pub fn owner_of(&self, data: &Data, name: &Hostname) -> Option<HostId> {
         match data {
             Data::Address(address) => self.owner(*address, name),
@@ -67,7 +64,6 @@ impl Projection {
     }
 
     /// Looks a name up. A wildcard covers the names below its domain, except existing ones and the names below those.
-    #[must_use]
     pub fn lookup(&self, name: &str) -> Lookup<'_> {
         let (rows, has_below) = self.node(name);
         if !rows.is_empty() {
@@ -118,7 +114,6 @@ impl Projection {
     }
 
     /// Whether an enabled host, record or wildcard is below this name.
-    #[must_use]
     pub fn has_below(&self, name: &str) -> bool {
         self.node(name).1
     }
@@ -135,7 +130,6 @@ impl Projection {
     }
 
     /// The first name of an address in the hosts file. The unspecified addresses of block lists have none.
-    #[must_use]
     pub fn reverse(&self, address: Address) -> Option<&Hostname> {
         if address.ip().is_unspecified() {
             return None;
@@ -155,14 +149,12 @@ impl Projection {
     }
 
     /// Whether an address in `first..=last` has a reverse name.
-    #[must_use]
     pub fn has_address_in(&self, first: Address, last: Address) -> bool {
         self.reverse_rows(first, last).next().is_some()
     }
 
     /// The TTL of a row: its own, or the default. That is short for a name with a health check, and for a CNAME that
     /// leads to one. [`Projection::visible`] may lack the host with the check.
-    #[must_use]
     pub fn ttl(&self, row: &Host) -> Ttl {
         row.ttl.unwrap_or_else(
             || match self.has_policies() && self.is_checked(row, CNAME_STEPS) {
@@ -191,7 +183,6 @@ impl Projection {
     /// The serial of all zones: the second of the first format level plus the last revision that changed an answer,
     /// modulo 2³². It is equal on all nodes, and rises when a cluster is created again. After a recovery it counts from
     /// the serial and the revision of that.
-    #[must_use]
     pub fn serial(&self) -> u32 {
         let level = self.position.level;
         let since = level.map_or(0, |level| level.since.as_millis() / 1000);

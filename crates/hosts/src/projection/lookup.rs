@@ -12,7 +12,6 @@ use crate::name::Hostname;
 
 impl Projection {
     /// The host or record with this id.
-    #[must_use]
     pub fn host(&self, id: HostId) -> Option<&Arc<Host>> {
         self.hosts.get(&id)
     }
@@ -66,13 +65,11 @@ impl Projection {
     }
 
     /// The hosts with this hostname or alias, by address.
-    #[must_use]
     pub fn named(&self, name: &Hostname) -> Vec<&Arc<Host>> {
         self.by_name.at(name).collect()
     }
 
     /// The host with this address and name.
-    #[must_use]
     pub fn owner(&self, address: Address, name: &Hostname) -> Option<HostId> {
         self.by_address
             .get(&(address, name.clone()))

@@ -36,7 +36,6 @@ const KINDS: [RecordType; 6] = [
 
 impl Names {
     /// The names of the hosts of this projection.
-    #[must_use]
     pub fn of(projection: &Projection) -> Self {
         Self {
             hosts: projection.by_name.clone(),
@@ -52,13 +51,11 @@ impl Names {
     }
 
     /// Whether one is a clone of the other. Equal names of two projections need not be.
-    #[must_use]
     pub fn is_clone_of(&self, other: &Self) -> bool {
         self.hosts.0.ptr_eq(&other.hosts.0) && self.records.0.ptr_eq(&other.records.0)
     }
 
     /// The data of a name, as a resolver answers it: a CNAME of a host also has the addresses of that host.
-    #[must_use]
     pub fn data(&self, name: &Hostname) -> BTreeSet<Data> {
         let mut data: BTreeSet<_> = self.addresses(name).collect();
         let domain = name.as_str().strip_prefix(COVERED).map(Hostname::bound);
@@ -100,7 +97,6 @@ impl Names {
     }
 
     /// The name of the row that was changed last. Reads all names.
-    #[must_use]
     pub fn newest(&self) -> Option<Hostname> {
         let all = self.hosts.0.values().chain(self.records.0.values());
         let newest = all

@@ -59,7 +59,6 @@ pub struct RecordCounts {
 
 impl RecordCounts {
     /// Counts the records among these differences.
-    #[must_use]
     pub fn of(differences: &[Difference]) -> Self {
         let mut counts = Self::default();
         for difference in differences {
@@ -69,7 +68,6 @@ impl RecordCounts {
     }
 
     /// Their sum.
-    #[must_use]
     pub const fn total(self) -> u32 {
         let changed = self.created.saturating_add(self.updated);
         changed.saturating_add(self.deleted)

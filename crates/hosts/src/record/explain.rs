@@ -20,7 +20,6 @@ pub struct RecordAnswer {
 
 impl Projection {
     /// The part of the answer for a name that records decide; `None` if they have no part in it.
-    #[must_use]
     pub fn explain_records(&self, name: &Hostname) -> Option<RecordAnswer> {
         let (mut rows, why, explanation) = match self.lookup(name.as_str()) {
             Lookup::Rows(rows) => (rows, "record", "its own records".to_owned()),

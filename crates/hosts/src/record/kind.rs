@@ -55,27 +55,23 @@ impl RecordType {
     pub const CAA: Self = Self(257);
 
     /// The type with this number, if it is supported.
-    #[must_use]
     pub fn from_number(number: u16) -> Option<Self> {
         let mut kinds = NAMES.into_iter().map(|(kind, _)| kind);
         kinds.find(|kind| kind.0 == number)
     }
 
     /// Its number.
-    #[must_use]
     pub const fn number(self) -> u16 {
         self.0
     }
 
     /// Whether it answers a query for an address.
-    #[must_use]
     pub const fn gives_address(self) -> bool {
         matches!(self, Self::A | Self::AAAA | Self::CNAME)
     }
 
     /// Whether dnsmasq forwards the names that have it to the node. DHCP servers add PTR and DHCID for every lease, and
     /// dnsmasq answers reverse lookups from the hosts file.
-    #[must_use]
     pub const fn is_in_servers_file(self) -> bool {
         !matches!(self, Self::PTR | Self::DHCID)
     }

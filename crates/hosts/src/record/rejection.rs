@@ -104,7 +104,6 @@ pub enum RecordRejection {
 
 impl RecordRejection {
     /// The reason code, stable across versions.
-    #[must_use]
     pub const fn reason(&self) -> &'static str {
         match self {
             Self::Duplicate { .. } => "DUPLICATE_RECORD",

@@ -30,7 +30,6 @@ impl Ttl {
     }
 
     /// The TTL of so many seconds, if they are in its range.
-    #[must_use]
     pub const fn new(seconds: u32) -> Option<Self> {
         match seconds < 1 << 31 {
             true => Some(Self::of(seconds)),
@@ -39,7 +38,6 @@ impl Ttl {
     }
 
     /// Its seconds.
-    #[must_use]
     pub const fn seconds(self) -> u32 {
         self.0.get() - 1
     }

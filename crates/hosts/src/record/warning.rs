@@ -59,14 +59,12 @@ const REGISTRIES: [&str; 6] = ["co", "com", "org", "net", "ac", "or"];
 
 impl RecordWarning {
     /// The warnings for an added or updated row. `hosts` may lack that change.
-    #[must_use]
     pub fn of(hosts: &Projection, row: &Host) -> Vec<Self> {
         Self::compared_with(hosts, hosts, row)
     }
 
     /// The warnings for those of `rows` that an import has created, each once and with its first record. Those about
     /// whole domains come first.
-    #[must_use]
     pub fn of_import(
         before: &Projection,
         after: &Projection,
@@ -150,7 +148,6 @@ impl RecordWarning {
     }
 
     /// The reason code, stable across versions.
-    #[must_use]
     pub const fn reason(&self) -> &'static str {
         match self {
             Self::UnknownTarget { .. } => "UNKNOWN_TARGET",

@@ -55,31 +55,26 @@ impl Session {
     }
 
     /// Its owner.
-    #[must_use]
     pub const fn by(&self) -> &Actor {
         &self.by
     }
 
     /// When it was opened.
-    #[must_use]
     pub const fn began(&self) -> Timestamp {
         self.began
     }
 
     /// The revision it was opened at.
-    #[must_use]
     pub const fn base(&self) -> Revision {
         self.base.revision()
     }
 
     /// The number of staged commands that changed something.
-    #[must_use]
     pub const fn staged(&self) -> u32 {
         self.staged
     }
 
     /// The number of hosts that its commands changed or relied on.
-    #[must_use]
     pub fn touched(&self) -> usize {
         self.touched.len()
     }
@@ -131,13 +126,11 @@ impl Session {
     }
 
     /// The hosts with the staged changes, at the revision the session was opened at.
-    #[must_use]
     pub fn hosts(&self) -> Projection {
         self.overlay.with_position_of(&self.base)
     }
 
     /// The differences that finishing it would apply, in the order of lists.
-    #[must_use]
     pub fn differences(&self) -> Vec<Difference> {
         Difference::all(self.touched.iter().copied(), |id| Difference {
             before: self.base.host(id).cloned(),

@@ -28,14 +28,12 @@ pub struct EditToken {
 
 impl EditToken {
     /// The token of `session` with these random bits.
-    #[must_use]
     pub const fn new(session: SessionId, secret: u128) -> Self {
         Self { session, secret }
     }
 
     /// The fingerprint of the request to finish the session. It does not depend on `rebase`, so a retry with another
     /// value is still recognised.
-    #[must_use]
     pub fn fingerprint(&self) -> Fingerprint {
         let mut canon = Canon::new(b"finish edit");
         canon.text(&self.to_string());

@@ -48,7 +48,6 @@ impl AuthorityCertificate {
     }
 
     /// Its bytes.
-    #[must_use]
     pub fn as_der(&self) -> &[u8] {
         &self.0
     }

@@ -32,7 +32,6 @@ const PREFIX: &str = "tsig.";
 
 impl KeyName {
     /// The key with this identity; `None` for other callers.
-    #[must_use]
     pub fn of(identity: &Actor) -> Option<Self> {
         let text = identity.name.as_str().strip_prefix(PREFIX)?;
         let name: Self = text.parse().ok()?;
@@ -40,19 +39,16 @@ impl KeyName {
     }
 
     /// Whether only a DNS key may get this name.
-    #[must_use]
     pub fn is_reserved(name: &ActorName) -> bool {
         name.as_str().starts_with(PREFIX)
     }
 
     /// The name, without a final dot.
-    #[must_use]
     pub fn as_str(&self) -> &str {
         self.0.as_str()
     }
 
     /// Its identity in passes and in the history: `editor:tsig.k8s.lan`.
-    #[must_use]
     pub fn identity(&self) -> Actor {
         let name = ActorName::parse(&format!("{PREFIX}{self}"));
         Actor {
@@ -62,26 +58,22 @@ impl KeyName {
     }
 
     /// The tag of the rows that it owns: `tsig:k8s.lan`.
-    #[must_use]
     pub fn tag(&self) -> Tag {
         Tag::parse(&format!("tsig:{self}")).expect("the name is short enough for a tag")
     }
 
     /// The domain that it may change; empty for the root.
-    #[must_use]
     pub fn domain(&self) -> &str {
         let labels = self.as_str().split_once('.');
         labels.map_or("", |(_, domain)| domain)
     }
 
     /// Whether `name` is its domain or below it.
-    #[must_use]
     pub fn covers(&self, name: &str) -> bool {
         is_within(name, self.domain())
     }
 
     /// Whether the zone has names that it covers. The root is the empty text.
-    #[must_use]
     pub fn overlaps(&self, zone: &str) -> bool {
         self.covers(zone) || is_within(self.domain(), zone)
     }

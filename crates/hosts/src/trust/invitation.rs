@@ -65,13 +65,11 @@ pub enum Purpose {
 
 impl Invitation {
     /// Whether it was not used and has not ended.
-    #[must_use]
     pub fn is_open(&self, now: Timestamp) -> bool {
         self.used.is_none() && self.end > now
     }
 
     /// Whether the revocation of `identity` cancels it: it is for that client, or that caller has created it.
-    #[must_use]
     pub fn ends_with(&self, identity: &Actor) -> bool {
         let is_for_it = !self.purpose.is_node()
             && self.purpose.role() == identity.role
@@ -80,14 +78,12 @@ impl Invitation {
     }
 
     /// The identity of the node or client that it has admitted.
-    #[must_use]
     pub fn admitted(&self) -> Option<Actor> {
         let used = self.used.as_ref()?;
         Some(identity(self.purpose, used.revision, &used.name))
     }
 
     /// The id of the node that it has admitted.
-    #[must_use]
     pub fn node(&self) -> Option<u64> {
         let used = self.used.as_ref().filter(|_| self.purpose.is_node());
         used.map(|used| used.revision.get())
@@ -107,7 +103,6 @@ pub(super) fn identity(purpose: Purpose, revision: Revision, name: &ActorName) -
 
 impl Purpose {
     /// The role in the new certificate.
-    #[must_use]
     pub const fn role(self) -> Role {
         match self {
             Self::Voter | Self::Witness | Self::Learner => Role::Node,
@@ -118,13 +113,11 @@ impl Purpose {
     }
 
     /// Whether it admits a node.
-    #[must_use]
     pub const fn is_node(self) -> bool {
         matches!(self, Self::Voter | Self::Witness | Self::Learner)
     }
 
     /// Its name in one word.
-    #[must_use]
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Voter => "voter",

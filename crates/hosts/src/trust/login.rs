@@ -167,14 +167,12 @@ pub enum InvalidLoginName {
 }
 
 /// The text of the token with these random bytes.
-#[must_use]
 pub fn token_text(random: &[u8; 32]) -> String {
     format!("rht_{}", hex(random))
 }
 
 impl Login {
     /// Whether it is an account or a token.
-    #[must_use]
     pub const fn kind(&self) -> LoginKind {
         match self.proof {
             Proof::Account { .. } => LoginKind::Account,
@@ -183,7 +181,6 @@ impl Login {
     }
 
     /// The version of an account.
-    #[must_use]
     pub const fn version(&self) -> Option<u64> {
         match self.proof {
             Proof::Account { version, .. } => Some(version),
@@ -192,7 +189,6 @@ impl Login {
     }
 
     /// The password of an account that has one.
-    #[must_use]
     pub const fn password(&self) -> Option<PasswordHash> {
         match self.proof {
             Proof::Account { password, .. } => password,
@@ -201,7 +197,6 @@ impl Login {
     }
 
     /// Whether it is a token that has ended at `now`.
-    #[must_use]
     pub fn has_ended(&self, now: Timestamp) -> bool {
         matches!(self.proof, Proof::Token { ends: Some(end), .. } if end <= now)
     }
@@ -229,7 +224,6 @@ pub(super) fn key_of(name: &str) -> Sha256 {
 
 impl LoginCommand {
     /// Whether it is about the caller's own account, and so needs no role.
-    #[must_use]
     pub const fn is_own(&self) -> bool {
         matches!(
             self.action,
@@ -256,7 +250,6 @@ impl LoginChanged {
 
 impl LoginName {
     /// The name.
-    #[must_use]
     pub fn as_str(&self) -> &str {
         self.0.as_str()
     }

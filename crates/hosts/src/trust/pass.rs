@@ -21,13 +21,11 @@ pub struct Pass {
 
 impl Pass {
     /// Whether a certificate with this public key counts.
-    #[must_use]
     pub fn permits(&self, key: &Sha256) -> bool {
         self.key.as_ref() == Some(key)
     }
 
     /// Its key in the table.
-    #[must_use]
     pub fn id(&self) -> PassId {
         PassId::of(&self.identity)
     }
@@ -39,7 +37,6 @@ pub struct PassId([u8; 16]);
 
 impl PassId {
     /// The key of the pass of this identity.
-    #[must_use]
     pub fn of(identity: &Actor) -> Self {
         let mut first = [0; 16];
         for (place, byte) in first.iter_mut().zip(sha256(identity.to_string())) {
@@ -49,7 +46,6 @@ impl PassId {
     }
 
     /// Its bytes.
-    #[must_use]
     pub const fn as_bytes(&self) -> &[u8; 16] {
         &self.0
     }

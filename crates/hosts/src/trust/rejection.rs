@@ -116,7 +116,6 @@ pub enum TrustRejection {
 
 impl TrustRejection {
     /// The reason code, stable across versions.
-    #[must_use]
     pub const fn reason(&self) -> &'static str {
         match self {
             Self::Forbidden { .. } => "PERMISSION_DENIED",

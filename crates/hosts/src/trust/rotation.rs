@@ -16,7 +16,6 @@ impl Projection {
     }
 
     /// Whether the authority that signs has replaced another one.
-    #[must_use]
     pub fn was_rotated(&self) -> bool {
         let newest = self.authorities().next_back();
         newest.is_some_and(|newest| newest.link.is_some())

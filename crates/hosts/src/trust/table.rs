@@ -67,7 +67,6 @@ pub enum TrustKey {
 
 impl TrustRow {
     /// Its key.
-    #[must_use]
     pub fn key(&self) -> TrustKey {
         match self {
             Self::Authority(authority) => TrustKey::Authority(authority.generation),
@@ -100,19 +99,16 @@ impl Projection {
 
     /// Whether the cluster has issued all certificates that count. Beside an authority that was made by hand, the table
     /// has that of the cluster.
-    #[must_use]
     pub fn issues_all_certificates(&self) -> bool {
         self.open_authorities().count() == 1
     }
 
     /// The invitation with this id, while the table has it.
-    #[must_use]
     pub fn invitation(&self, id: InvitationId) -> Option<&Arc<Invitation>> {
         self.trust().invitations.get(&id)
     }
 
     /// The invitation whose secret has this hash, while the table has it.
-    #[must_use]
     pub fn invitation_with(&self, secret: &Sha256) -> Option<&Arc<Invitation>> {
         self.trust().invitation_with(secret)
     }
@@ -123,13 +119,11 @@ impl Projection {
     }
 
     /// The pass of this identity, if it has one.
-    #[must_use]
     pub fn pass(&self, identity: &Actor) -> Option<&Arc<Pass>> {
         self.trust().pass(identity)
     }
 
     /// Whether no key counts for this identity any more.
-    #[must_use]
     pub fn is_revoked(&self, identity: &Actor) -> bool {
         let pass = self.pass(identity);
         pass.is_some_and(|pass| pass.key.is_none())
@@ -141,7 +135,6 @@ impl Projection {
     }
 
     /// The hash of the trust table. O(1): tells whether one of its rows has changed.
-    #[must_use]
     pub fn trust_digest(&self) -> Digest {
         self.trust().sum.digest()
     }

@@ -34,7 +34,6 @@ impl WebRoot {
     ];
 
     /// Whether it counts for this DNS name or IP address.
-    #[must_use]
     pub fn permits(name: &str) -> bool {
         let Ok(ip) = name.parse::<IpAddr>() else {
             let name = format!(".{}", name.to_ascii_lowercase());

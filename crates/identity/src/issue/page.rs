@@ -81,7 +81,6 @@ pub fn new_web_root(authorities: &[CertificateDer<'_>]) -> Result<WebRoot, PkiEr
 
 /// The cross-certificates that lead from `leaf` to `root`. None if it has a name for which the root does not count:
 /// browsers would reject it, also for its other names.
-#[must_use]
 pub fn cross_certificates(root: &WebRoot, leaf: &Certificate) -> Vec<CertificateDer<'static>> {
     let is_private = leaf.addresses.iter().all(|name| WebRoot::permits(name));
     let all = root.cross.iter().filter(|_| is_private);

@@ -39,13 +39,11 @@ impl OwnKey {
     }
 
     /// The key as PEM, PKCS #8. Store it with [`write_private`](super::write_private).
-    #[must_use]
     pub fn pem(&self) -> String {
         self.0.serialize_pem()
     }
 
     /// The public key, a `SubjectPublicKeyInfo` in DER.
-    #[must_use]
     pub fn public_key(&self) -> Vec<u8> {
         self.0.subject_public_key_info()
     }
@@ -74,13 +72,11 @@ impl RequestedKey {
     }
 
     /// The key, a `SubjectPublicKeyInfo` in DER.
-    #[must_use]
     pub fn public_key(&self) -> Vec<u8> {
         self.0.subject_public_key_info()
     }
 
     /// The SHA-256 of the key. It identifies the key in the cluster.
-    #[must_use]
     pub fn hash(&self) -> Sha256 {
         Sha256::of(self.public_key())
     }

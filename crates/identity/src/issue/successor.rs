@@ -52,7 +52,6 @@ impl Authority {
     }
 
     /// The links to earlier CAs, its own first; none if it has replaced no CA.
-    #[must_use]
     pub fn links(&self) -> &[CertificateDer<'static>] {
         &self.links
     }

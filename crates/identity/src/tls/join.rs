@@ -82,7 +82,6 @@ impl Tls {
     }
 
     /// As [`join_client`], with our certificate. Check the server with [`Tls::node_of`].
-    #[must_use]
     pub fn join_client(&self) -> Arc<ClientConfig> {
         let verifier = AnyServer(self.provider.signature_verification_algorithms);
         let mut config =

@@ -23,7 +23,6 @@ pub struct TlsTime {
 
 impl TlsTime {
     /// `chain` is our certificate with its intermediate certificates, `cas` are the CAs of the CA file.
-    #[must_use]
     pub fn new(clock: Arc<dyn Clock>, chain: &[Certificate], cas: &[Certificate]) -> Self {
         let issuer = chain.last().map(|last| &last.issuer);
         let signers = cas.iter().filter(|ca| Some(&ca.subject) == issuer);
@@ -34,7 +33,6 @@ impl TlsTime {
     }
 
     /// The current time.
-    #[must_use]
     pub fn now(&self) -> Timestamp {
         self.clock.now().max(self.floor)
     }

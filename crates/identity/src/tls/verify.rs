@@ -211,7 +211,6 @@ fn identified(certificate: &CertificateDer<'_>) -> Result<(Caller, Certificate),
 
 /// Whether one of `authorities` has signed the certificate of a node or client, the first of `chain`, directly or through
 /// the others. It checks signatures, because several CAs have the same name. The present time does not matter.
-#[must_use]
 pub fn leads_to(chain: &[CertificateDer<'_>], authorities: &[CertificateDer<'_>]) -> bool {
     let parsed = chain.iter().filter_map(|one| Certificate::parse(one).ok());
     let start = parsed.map(|one| one.not_before).max();
@@ -231,7 +230,6 @@ pub fn leads_to(chain: &[CertificateDer<'_>], authorities: &[CertificateDer<'_>]
 /// Whether a trusted certificate, the first of `chain`, is of the cluster's own authority or of one that it has replaced.
 /// `open` are the authorities that were not replaced: those made by hand, then the cluster's. The mark as renewable does
 /// not tell that, because `router-hosts dev` sets it with a CA of its own.
-#[must_use]
 pub fn is_of_cluster(chain: &[CertificateDer<'_>], open: &[CertificateDer<'_>]) -> bool {
     let own = chain.first().and_then(|own| Certificate::parse(own).ok());
     own.is_some_and(|own| own.is_renewable)

@@ -24,7 +24,6 @@ impl ImportFormat {
     }
 
     /// Its name on the command line.
-    #[must_use]
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::File(format) => format.as_str(),
@@ -33,7 +32,6 @@ impl ImportFormat {
     }
 
     /// Its name in a sentence.
-    #[must_use]
     pub fn words(self) -> &'static str {
         match self.as_str() {
             "hosts" => "hosts file",

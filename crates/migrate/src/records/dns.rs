@@ -134,7 +134,6 @@ impl Records {
 
 impl Migrated {
     /// Whether some entries that are left out are valid records.
-    #[must_use]
     pub fn has_records(&self) -> bool {
         self.candidates.iter().any(|one| one.record.is_ok())
     }

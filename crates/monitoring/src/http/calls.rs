@@ -53,7 +53,6 @@ const BETWEEN_NODES: &str = "router_hosts.peer.v1";
 
 impl Calls {
     /// Counters for all methods of the API, each at zero.
-    #[must_use]
     pub fn new() -> Self {
         let api = FileDescriptorSet::decode(proto::DESCRIPTORS);
         let api = api.expect("the build has encoded the descriptors");

@@ -36,7 +36,6 @@ const TABLE: [(Role, &[Permission]); 4] = [
 ];
 
 /// Whether `role` has the permission `need`.
-#[must_use]
 pub fn may(role: Role, need: Permission) -> bool {
     TABLE
         .iter()
@@ -47,7 +46,6 @@ pub fn may(role: Role, need: Permission) -> bool {
 /// they have verified, and can withdraw such a request. Which roles may change that table is decided with the command.
 /// Any account may change its own password.
 /// No role may send verdicts or expiries: the leader derives them from the opinions of the nodes and from its clock.
-#[must_use]
 pub fn may_send(role: Role, command: &Command) -> bool {
     match command {
         Command::Trust(_) | Command::Withdraw if role == Role::Node => true,

@@ -33,20 +33,17 @@ const NO_ANSWER: &str = "NO_ANSWER";
 pub const DOMAIN: &str = "router-hosts";
 
 /// Creates a status with a reason.
-#[must_use]
 pub fn refused(code: Code, reason: &str, message: impl Display) -> Status {
     let details = ErrorDetails::with_error_info(reason, DOMAIN, HashMap::new());
     Status::with_error_details(code, message.to_string(), details)
 }
 
 /// The request is invalid.
-#[must_use]
 pub fn invalid(error: &dyn Error) -> Status {
     refused(Code::InvalidArgument, "INVALID_ARGUMENT", chain(error))
 }
 
 /// Something exceeds its size limit.
-#[must_use]
 pub fn too_large(what: impl Display) -> Status {
     refused(Code::ResourceExhausted, "TOO_LARGE", what)
 }
@@ -61,7 +58,6 @@ pub fn with_bound<B: Default>(response: http::Response<B>) -> http::Response<B> 
 
 /// Replaces the code `OUT_OF_RANGE`, which tonic uses for messages above the size limit, by that of [`too_large`]. No
 /// other code here uses `OUT_OF_RANGE`.
-#[must_use]
 pub fn bounded(status: Status) -> Status {
     match status.code() {
         Code::OutOfRange => too_large(status.message()),
@@ -71,7 +67,6 @@ pub fn bounded(status: Status) -> Status {
 
 /// The caller of a forwarded call is revoked. The request was not looked up, so this is not `REVOKED`, which tells that
 /// no attempt was applied.
-#[must_use]
 pub fn revoked(actor: &Actor) -> Status {
     let identity = actor.clone();
     let error = TrustRejection::Revoked { identity };
@@ -79,7 +74,6 @@ pub fn revoked(actor: &Actor) -> Status {
 }
 
 /// The role in the certificate does not permit the call.
-#[must_use]
 pub fn forbidden(actor: &Actor, need: Permission) -> Status {
     let what = match need {
         Permission::Read => "read hosts",
@@ -98,13 +92,11 @@ pub fn forbidden(actor: &Actor, need: Permission) -> Status {
 }
 
 /// An error in this node.
-#[must_use]
 pub fn internal(what: impl Display) -> Status {
     refused(Code::Internal, "INTERNAL", what)
 }
 
 /// Only the leader answers this call, and no leader is available.
-#[must_use]
 pub fn no_leader() -> Status {
     refused(
         Code::Unavailable,
@@ -114,7 +106,6 @@ pub fn no_leader() -> Status {
 }
 
 /// The leader is of a version without this call.
-#[must_use]
 pub fn old_leader(name: &str) -> Status {
     let message = format!(
         "{name} leads the cluster, and its version does not know this call: upgrade it; nothing was changed"
@@ -123,7 +114,6 @@ pub fn old_leader(name: &str) -> Status {
 }
 
 /// The leader got a call about the leader or the members, and did not answer it in time.
-#[must_use]
 pub fn unanswered() -> Status {
     refused(
         Code::DeadlineExceeded,
@@ -133,7 +123,6 @@ pub fn unanswered() -> Status {
 }
 
 /// The leader got a call about the leader or the members, and was lost before its answer. The next one can answer.
-#[must_use]
 pub fn leader_lost() -> Status {
     refused(
         Code::Unavailable,
@@ -143,13 +132,11 @@ pub fn leader_lost() -> Status {
 }
 
 /// Whether a leader got a call about the leader or the members, and did not answer it: the change may take effect.
-#[must_use]
 pub fn is_unanswered(status: &Status) -> bool {
     reason(status).is_none_or(|reason| reason == NO_ANSWER)
 }
 
 /// The leader or the members were not changed.
-#[must_use]
 pub fn membership_refused(error: &MembershipError) -> Status {
     match error {
         MembershipError::NotLeader => no_leader(),
@@ -182,7 +169,6 @@ pub fn membership_refused(error: &MembershipError) -> Status {
 }
 
 /// A machine was not admitted, or a certificate not issued.
-#[must_use]
 pub fn enrolment_failed(error: &EnrolError) -> Status {
     match error {
         EnrolError::Write(error) => write_failed(error),
@@ -214,20 +200,17 @@ pub fn enrolment_failed(error: &EnrolError) -> Status {
 }
 
 /// The calling node was removed from the cluster.
-#[must_use]
 pub fn removed(node: u64) -> Status {
     let message = format!("node {node} was removed from the cluster");
     refused(Code::FailedPrecondition, REMOVED, message)
 }
 
 /// The limit of watching streams is reached.
-#[must_use]
 pub fn too_many_watchers(error: &TooManyWatchers) -> Status {
     refused(Code::Unavailable, "TOO_MANY_WATCHERS", error)
 }
 
 /// The client did not send the first message of a watch stream in time.
-#[must_use]
 pub fn no_first_message() -> Status {
     refused(
         Code::InvalidArgument,
@@ -237,7 +220,6 @@ pub fn no_first_message() -> Status {
 }
 
 /// The instance name of a sink is invalid.
-#[must_use]
 pub fn invalid_instance() -> Status {
     refused(
         Code::InvalidArgument,
@@ -247,7 +229,6 @@ pub fn invalid_instance() -> Status {
 }
 
 /// The node is stopping, and ends a long call.
-#[must_use]
 pub fn stopping() -> Status {
     refused(
         Code::Unavailable,
@@ -257,7 +238,6 @@ pub fn stopping() -> Status {
 }
 
 /// The reason of a status that was created here.
-#[must_use]
 pub fn reason(status: &Status) -> Option<String> {
     status
         .get_error_details()
@@ -266,19 +246,16 @@ pub fn reason(status: &Status) -> Option<String> {
 }
 
 /// No host has this id.
-#[must_use]
 pub fn not_found(id: hosts::HostId) -> Status {
     rejected(&Rejection::NotFound { id })
 }
 
 /// No snapshot has this id.
-#[must_use]
 pub fn no_snapshot(id: hosts::SnapshotId) -> Status {
     rejected(&Rejection::SnapshotNotFound { id })
 }
 
 /// An earlier state is no longer stored. The details contain the oldest revision that is.
-#[must_use]
 pub fn history_unavailable(error: &HistoryUnavailable) -> Status {
     let (HistoryUnavailable::Compacted { oldest, .. }
     | HistoryUnavailable::Buried { oldest, .. }
@@ -287,7 +264,6 @@ pub fn history_unavailable(error: &HistoryUnavailable) -> Status {
 }
 
 /// The state at a time is no longer stored.
-#[must_use]
 pub fn time_unavailable(time: Timestamp, oldest: Revision) -> Status {
     let message =
         format!("the hosts at {time} are no longer stored: the oldest stored revision is {oldest}");
@@ -301,7 +277,6 @@ fn compacted(oldest: Revision, message: impl Display) -> Status {
 }
 
 /// The revision does not exist yet.
-#[must_use]
 pub fn future_revision(requested: Revision, newest: Revision) -> Status {
     refused(
         Code::InvalidArgument,
@@ -311,7 +286,6 @@ pub fn future_revision(requested: Revision, newest: Revision) -> Status {
 }
 
 /// A name does not identify exactly one host.
-#[must_use]
 pub fn lookup_failed(error: &HostLookupError) -> Status {
     match error {
         HostLookupError::Unknown { .. } => refused(Code::NotFound, "NOT_FOUND", error),
@@ -321,7 +295,6 @@ pub fn lookup_failed(error: &HostLookupError) -> Status {
 }
 
 /// A command was rejected.
-#[must_use]
 pub fn rejected(rejection: &Rejection) -> Status {
     let code = match rejection {
         Rejection::NotFound { .. } | Rejection::SnapshotNotFound { .. } => Code::NotFound,
@@ -414,7 +387,6 @@ const fn login_code(rejection: &LoginRejection) -> Code {
 }
 
 /// An operation on an edit session failed.
-#[must_use]
 pub fn session_refused(error: &SessionError) -> Status {
     let code = match error {
         SessionError::Rejected(rejection) => return rejected(rejection),
@@ -433,7 +405,6 @@ pub fn session_refused(error: &SessionError) -> Status {
 }
 
 /// A write failed.
-#[must_use]
 pub fn write_failed(error: &WriteError) -> Status {
     match error {
         WriteError::Rejected(rejection) => rejected(rejection),
@@ -462,7 +433,6 @@ pub fn write_failed(error: &WriteError) -> Status {
 
 /// Like [`write_failed`], but a version mismatch shows the version `given` as the client wrote it, because it can be
 /// any text.
-#[must_use]
 pub fn change_failed(error: &WriteError, given: Option<&str>) -> Status {
     let (
         WriteError::Rejected(rejection @ Rejection::VersionMismatch { id, actual, .. }),
@@ -481,7 +451,6 @@ pub fn change_failed(error: &WriteError, given: Option<&str>) -> Status {
 const VERSION_CHARS_SHOWN: usize = 32;
 
 /// A read failed.
-#[must_use]
 pub fn read_failed(error: &ReadError) -> Status {
     let reason = match error {
         ReadError::NoLeader(_) => "NO_QUORUM",

@@ -87,7 +87,6 @@ pub struct HostsParts<'a> {
 
 impl HostsApi {
     /// Creates the service.
-    #[must_use]
     pub fn new(
         HostsParts {
             name,

@@ -47,7 +47,6 @@ pub struct LeaderProxy<S> {
 
 impl<S> LeaderProxy<S> {
     /// Wraps `service`, which uses `api`.
-    #[must_use]
     pub fn new(service: S, api: &HostsApi) -> Self {
         Self {
             service,

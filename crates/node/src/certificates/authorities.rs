@@ -292,7 +292,6 @@ impl Authorities {
 }
 
 /// The certificates of all authorities in the trust table, also replaced ones, the oldest first.
-#[must_use]
 pub fn certificates(hosts: &Projection) -> Vec<CertificateDer<'static>> {
     let authorities = hosts.authorities();
     authorities
@@ -302,7 +301,6 @@ pub fn certificates(hosts: &Projection) -> Vec<CertificateDer<'static>> {
 
 /// The certificates of the authorities that were not replaced, the oldest first: those that a new machine trusts. The pin
 /// of an invitation depends on their order.
-#[must_use]
 pub fn open_certificates(hosts: &Projection) -> Vec<CertificateDer<'static>> {
     let open = hosts.open_authorities();
     open.map(|authority| der(&authority.certificate)).collect()

@@ -73,7 +73,6 @@ const SUFFIX: &str = ".key";
 
 impl AuthorityKeys {
     /// The keys in the data directory of a node of `cluster`.
-    #[must_use]
     pub fn new(data_dir: &Path, cluster: ClusterId) -> Self {
         Self {
             cluster,

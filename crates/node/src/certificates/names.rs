@@ -4,7 +4,6 @@ use hosts::{Actor, Role};
 use std::net::SocketAddr;
 
 /// The names in the certificate of a node at `address`, `HOST:PORT`. Clients compare them with the host that they call.
-#[must_use]
 pub fn certified_names(address: &str) -> [String; 2] {
     let host = match address.parse::<SocketAddr>() {
         Ok(address) => address.ip().to_string(),

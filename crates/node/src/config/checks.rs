@@ -20,7 +20,6 @@ pub struct AllowedNetworks {
 
 impl AllowedNetworks {
     /// Exactly these networks.
-    #[must_use]
     pub const fn new(networks: Vec<Network>) -> Self {
         Self {
             networks,
@@ -39,7 +38,6 @@ impl AllowedNetworks {
     }
 
     /// Whether `address` may be probed. That of a cloud's metadata service never may.
-    #[must_use]
     pub fn contains(&self, address: Address) -> bool {
         let is_allowed = self.networks.iter().any(|one| one.contains(address));
         is_allowed && !parsed(METADATA).any(|one| one.contains(address))

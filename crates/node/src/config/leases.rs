@@ -55,7 +55,6 @@ pub struct ContainersConfig {
 
 /// The lease files of dnsmasq, Pi-hole, Kea and ISC dhcpd. That of OpenWrt counts only there: on other systems, every
 /// user could create it, and claim names.
-#[must_use]
 pub fn usual_lease_files(on_openwrt: bool) -> Vec<PathBuf> {
     let openwrt = on_openwrt.then_some("/tmp/dhcp.leases");
     let all = openwrt.into_iter().chain([
@@ -76,7 +75,6 @@ const DOMAIN_BYTES_MAX: usize = 253 - 2 * 64;
 
 impl LeasesConfig {
     /// The lease files that the node looks for.
-    #[must_use]
     pub fn lease_files(&self, on_openwrt: bool) -> Vec<PathBuf> {
         let usual = || usual_lease_files(on_openwrt);
         self.files.clone().unwrap_or_else(usual)

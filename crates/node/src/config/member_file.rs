@@ -155,7 +155,6 @@ impl MemberFile {
 }
 
 /// The certificate, key and authorities of a node that has a [`MemberFile`].
-#[must_use]
 pub fn member_tls(data_dir: &Path) -> TlsFiles {
     let file = |name| data_dir.join(PKI).join(name);
     TlsFiles {

@@ -101,7 +101,6 @@ pub enum FormationError {
 impl FormationError {
     /// Whether the node never takes part again, so that a restart cannot help: it has lost its data, was removed, or
     /// is a copy.
-    #[must_use]
     pub const fn is_final(&self) -> bool {
         matches!(
             self,

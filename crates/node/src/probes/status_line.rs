@@ -12,7 +12,6 @@ pub enum StatusLine {
 }
 
 /// Reads the beginning of a response. The reason phrase is ignored.
-#[must_use]
 pub fn status_line(bytes: &[u8]) -> StatusLine {
     let fits = |(form, byte): (&u8, &u8)| match form {
         b'0' => byte.is_ascii_digit(),

@@ -61,7 +61,6 @@ fn advice(cause: &io::Error) -> &'static str {
 impl NodeError {
     /// Whether a restart does not help: the configuration is wrong, the data of this node is lost, damaged or another
     /// node's, until the operator repairs it, or the cluster has removed this node.
-    #[must_use]
     pub fn requires_intervention(&self) -> bool {
         match self {
             Self::Tls(error) => !error.is_expiry_or_clock(),

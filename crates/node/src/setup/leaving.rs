@@ -51,7 +51,6 @@ impl LeavingNode {
     }
 
     /// This node among the last known members.
-    #[must_use]
     pub fn own(&self) -> Option<&InitialMember> {
         let member = self.member.as_ref()?;
         member.members.iter().find(|own| own.id == member.id)

@@ -103,19 +103,16 @@ impl Restore {
     }
 
     /// The configuration. Its id, cluster and members are not valid yet.
-    #[must_use]
     pub const fn config(&self) -> &Config {
         &self.new.config
     }
 
     /// The first revision after the restore.
-    #[must_use]
     pub fn revision(&self) -> Revision {
         self.renewal.state.revision()
     }
 
     /// The nodes that the restored one will stop; none in a separate cluster.
-    #[must_use]
     pub fn former(&self) -> &[InitialMember] {
         &self.renewal.former
     }

@@ -87,7 +87,6 @@ pub enum AlarmKind {
 
 impl AlarmKind {
     /// The value of `ROUTER_HOSTS_ALARM`.
-    #[must_use]
     pub fn as_str(self) -> &'static str {
         match self {
             Self::NodeSilent => "NODE_SILENT",
@@ -112,7 +111,6 @@ impl AlarmKind {
 
     /// How long such a problem lasts before a hook with this `after` runs. Clients notice a moved name at once, and its
     /// verdict is already confirmed by a majority.
-    #[must_use]
     pub const fn wait(self, after: Duration) -> Duration {
         match self {
             Self::NameMoved | Self::NameDown => Duration::ZERO,

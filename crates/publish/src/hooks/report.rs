@@ -78,7 +78,6 @@ impl HookReport {
     }
 
     /// Returns the last run, if it failed.
-    #[must_use]
     pub fn failed(&self) -> Option<&HookRun> {
         self.last.as_ref().filter(|run| run.has_failed())
     }

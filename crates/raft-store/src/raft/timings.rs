@@ -58,7 +58,6 @@ impl RaftTimings {
     /// It counts twice, as the lease and as the end of the range of random timeouts; twice the
     /// shortest would delay a failover by 200 ms. The range must be only some times the few
     /// milliseconds of a vote, so that two followers rarely become candidates at once.
-    #[must_use]
     pub const fn longest(shortest: Duration) -> Duration {
         shortest.saturating_add(Duration::from_nanos_u128(shortest.as_nanos() / 2))
     }

@@ -88,7 +88,6 @@ pub enum SnapshotError {
 impl SnapshotError {
     /// Whether a retry with the same snapshot fails until an operator intervenes: a disk error, a
     /// newer format, or too little memory.
-    #[must_use]
     pub fn is_permanent(&self) -> bool {
         matches!(self, Self::Io { .. } | Self::Memory { .. }) || is_newer(self)
     }

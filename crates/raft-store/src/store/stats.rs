@@ -46,7 +46,6 @@ pub struct StoreSizes {
 impl StoreSizes {
     /// The size that a snapshot of the current state would have, in bytes. It is estimated from the
     /// average row of the existing one.
-    #[must_use]
     pub const fn state_bytes(&self) -> u64 {
         match self.snapshot_rows {
             0 => self.state_rows * ROW_BYTES,
@@ -55,21 +54,18 @@ impl StoreSizes {
     }
 
     /// Whether most of the log is about data that was deleted or replaced since.
-    #[must_use]
     pub const fn is_log_mostly_unused(&self) -> bool {
         self.log_bytes > 2 * self.state_bytes() + SPARE_BYTES
     }
 
     /// Whether the snapshot covers less than half of the log. Otherwise the log becomes shorter by a
     /// purge, and a newer snapshot would cost more than it frees.
-    #[must_use]
     pub const fn is_log_mostly_uncovered(&self) -> bool {
         self.uncovered_log_bytes > self.log_bytes / 2
     }
 
     /// Whether most of the snapshot is data that was deleted since. The next one costs less than
     /// half of it, and is followed by a write of the stored state.
-    #[must_use]
     pub const fn is_snapshot_mostly_unused(&self) -> bool {
         self.snapshot_bytes > 2 * self.state_bytes() + SMALL_SNAPSHOT_BYTES
     }

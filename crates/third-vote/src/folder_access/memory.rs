@@ -27,7 +27,6 @@ struct Server {
 
 impl MemoryFolder {
     /// An empty folder.
-    #[must_use]
     pub fn new() -> Self {
         Self::default()
     }
@@ -71,7 +70,6 @@ impl MemoryFolder {
     }
 
     /// The names in the folder, sorted.
-    #[must_use]
     pub fn names(&self) -> Vec<String> {
         self.server().names.iter().cloned().collect()
     }

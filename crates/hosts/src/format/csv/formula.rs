@@ -8,7 +8,6 @@ use std::borrow::Cow;
 use std::iter::repeat_n;
 
 /// Escapes a text that a spreadsheet would read as a formula.
-#[must_use]
 pub fn escape_formula(text: Cow<'_, str>) -> Cow<'_, str> {
     let mut parts = text.split(';').map(|part| part.trim_start_matches(' '));
     if !parts.any(is_formula) {

@@ -134,7 +134,6 @@ pub enum ParseFault {
 
 impl ParseFault {
     /// The reason code, stable across versions.
-    #[must_use]
     pub fn reason(&self) -> &'static str {
         match self {
             Self::FileTooLarge => "FILE_TOO_LARGE",

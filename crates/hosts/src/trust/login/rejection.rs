@@ -52,7 +52,6 @@ pub enum LoginRejection {
 
 impl LoginRejection {
     /// The reason code, stable across versions.
-    #[must_use]
     pub const fn reason(&self) -> &'static str {
         match self {
             Self::Taken(_) | Self::Revoked(_) => "NAME_TAKEN",

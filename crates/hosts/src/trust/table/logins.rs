@@ -12,7 +12,6 @@ use crate::trust::{Login, LoginKind, LoginRejection, Proof, TrustRejection, WebR
 
 impl Projection {
     /// The account or token with this name, in any case. A token may have ended.
-    #[must_use]
     pub fn login(&self, name: &str) -> Option<&Arc<Login>> {
         let row = self.trust().login_row(&key_of(name));
         row.filter(|row| !row.is_revoked())
@@ -24,14 +23,12 @@ impl Projection {
     }
 
     /// The token whose text has this hash. It may have ended.
-    #[must_use]
     pub fn token(&self, hash: &Sha256) -> Option<&Arc<Login>> {
         let has_it = |row: &&Arc<Login>| matches!(&row.proof, Proof::Token { secret: Some(own), .. } if own == hash);
         self.trust().login_rows().find(has_it)
     }
 
     /// The root for browsers, once it is created.
-    #[must_use]
     pub const fn web_root(&self) -> Option<&Arc<WebRoot>> {
         self.trust().web_root.as_ref()
     }
