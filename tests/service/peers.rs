@@ -6,7 +6,7 @@ use crate::support::{
 };
 use bytes::Bytes;
 use futures::TryStreamExt as _;
-use hosts::{Address, Command, ConflictMode, Hostname, NewHost, Role};
+use hosts::{Address, Command, ConflictMode, HostFields, Hostname, Role};
 use proto::cluster::{RemoveNodeRequest, StatusRequest};
 use proto::peer::peer_service_client::PeerServiceClient;
 use proto::peer::{
@@ -347,7 +347,7 @@ async fn each_message_of_a_stream_is_checked_and_the_first_error_ends_it() {
 async fn the_leader_checks_a_forwarded_command_again() {
     let cluster = Cluster::with_lasting_leader(3).await;
     let (leader, follower) = (cluster.leader().await, cluster.followers().await[0]);
-    let host = NewHost::new(
+    let host = HostFields::new(
         Address::parse("10.0.0.7").unwrap(),
         Hostname::parse("nas.lan").unwrap(),
     );
@@ -412,7 +412,7 @@ fn a_long_import_is_decided_while_all_threads_parse_files() {
         let release = block_all_threads().await;
         let host = |n: u8| {
             let address = Address::parse(&format!("10.0.{}.{n}", n / 2)).unwrap();
-            NewHost::new(address, Hostname::parse(&format!("h{n}.lan")).unwrap())
+            HostFields::new(address, Hostname::parse(&format!("h{n}.lan")).unwrap())
         };
         let command = encode_command(&Command::import(
             (0..=u8::MAX).cycle().map(host).take(1000).collect(),

@@ -98,7 +98,9 @@ impl Access {
         let active = active.filter(|holder| holder.state != "revoked");
         let (nodes, mut clients): (Vec<_>, Vec<_>) = active.partition(|one| one.role == "node");
         let lower = name.to_lowercase();
-        clients.sort_by_key(|one| strsim::levenshtein(&lower, &one.name.to_lowercase()));
+        hosts::sort::by_key(&mut clients, |one| {
+            strsim::levenshtein(&lower, &one.name.to_lowercase())
+        });
         let shown = clients.iter().take(SUGGESTIONS_MAX);
         let mut known: Vec<_> = shown.map(|one| one.identity.as_str()).collect();
         known.extend((clients.len() > SUGGESTIONS_MAX).then_some("…"));

@@ -3,7 +3,7 @@
 use super::{Answer, CHANGE, Client, READ, RequestKey, STREAM, request, revision_of};
 use crate::failure::{Failure, reasons};
 use hosts::format::FileFormat;
-use hosts::{Host, HostId, HostPatch, HostRef, Lifetime, NewHost, Revision};
+use hosts::{Host, HostFields, HostId, HostPatch, HostRef, Lifetime, Revision};
 use proto::convert::{Consistency, InvalidMessage};
 use proto::v1;
 use proto::v1::hosts_service_client::HostsServiceClient as Service;
@@ -53,7 +53,7 @@ impl Client {
     /// Adds a host and returns it.
     pub async fn add_host(
         &mut self,
-        host: &NewHost,
+        host: &HostFields,
         key: &RequestKey,
     ) -> Result<Answer<ChangedHost>, Failure> {
         self.add_expiring(host, None, key).await
@@ -62,7 +62,7 @@ impl Client {
     /// As [`Client::add_host`]. With a `lifetime`, the leader deletes the host after it.
     pub async fn add_expiring(
         &mut self,
-        host: &NewHost,
+        host: &HostFields,
         lifetime: Option<Lifetime>,
         key: &RequestKey,
     ) -> Result<Answer<ChangedHost>, Failure> {

@@ -11,7 +11,7 @@ use super::retry::{self, NodeFailure, Verdict};
 use super::tls::{Tls, TlsOutcome};
 use super::{Answer, Attempt, CONNECT, RequestKey, request, revision_of};
 use crate::failure::Failure;
-use hosts::{HostId, HostPatch, HostRef, NewHost, Revision};
+use hosts::{HostFields, HostId, HostPatch, HostRef, Revision};
 use proto::convert::Consistency;
 use proto::v1;
 use proto::v1::hosts_service_client::HostsServiceClient as Service;
@@ -62,7 +62,7 @@ impl NodeClient {
     /// Adds a host and returns its id.
     pub async fn add_host(
         &self,
-        host: &NewHost,
+        host: &HostFields,
         key: &RequestKey,
         limit: Duration,
     ) -> Result<Answer<HostId>, AttemptError> {

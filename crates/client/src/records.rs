@@ -3,7 +3,7 @@
 use super::host_calls::{changed, many};
 use super::{Answer, CHANGE, ChangedHost, Client, RequestKey, STREAM, View, request, revision_of};
 use crate::failure::{Failure, reasons};
-use hosts::{FormatLevel, Host, NewHost, RecordName, RecordType};
+use hosts::{FormatLevel, Host, HostFields, RecordName, RecordType};
 use proto::records as pb;
 use proto::records::record_service_client::RecordServiceClient as Service;
 
@@ -11,7 +11,7 @@ impl Client {
     /// Adds a record and returns it. A and AAAA of a plain name add a host.
     pub async fn add_record(
         &mut self,
-        record: &NewHost,
+        record: &HostFields,
         key: &RequestKey,
     ) -> Result<Answer<ChangedHost>, Failure> {
         let what = format!("add {} {}", record.name(), record.data.kind());

@@ -103,7 +103,7 @@ impl Clocks {
     /// The verdict while this clock is not set: it is wrong if any other is set.
     fn of_unset_clock(self, set: &BTreeMap<u64, i64>, reading: ClockReading) -> Self {
         let mut set: Vec<i64> = set.values().copied().collect();
-        set.sort_unstable();
+        hosts::sort::ascending(&mut set);
         Self {
             own_off_ms: set.get(set.len() / 2).map(|ms| ms.saturating_neg()),
             agreed: false,
@@ -151,7 +151,7 @@ impl Clocks {
             }
             return verdict;
         }
-        all.sort_unstable();
+        hosts::sort::ascending(&mut all);
         verdict.own_off_ms = off(&all, 0);
         for (&id, &at) in ahead {
             if off(&all, at).is_some() {

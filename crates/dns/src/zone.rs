@@ -85,7 +85,7 @@ impl Zones {
     /// With `root_for_loopback`, queries from loopback for names outside `zones` are answered from the zone `.`, which
     /// is neither transferred nor updated.
     pub fn new(mut zones: Vec<Zone>, root_for_loopback: bool) -> Self {
-        zones.sort();
+        hosts::sort::ascending(&mut zones);
         zones.dedup();
         Self {
             sorted: zones.into(),

@@ -4,8 +4,9 @@
 use criterion::{BatchSize, Criterion, Throughput, criterion_group, criterion_main};
 use hosts::format::{Export, FileFormat, Invalid, Rendering, hosts_file, parse};
 use hosts::{
-    Actor, ActorName, Address, Change, Command, ConflictMode, Decision, Event, HostPatch, Hostname,
-    NewHost, Projection, RenderOptions, RequestId, Revision, Role, Stamp, Timestamp, decide,
+    Actor, ActorName, Address, Change, Command, ConflictMode, Decision, Event, HostFields,
+    HostPatch, Hostname, Projection, RenderOptions, RequestId, Revision, Role, Stamp, Timestamp,
+    decide,
 };
 use std::fmt::Write as _;
 
@@ -82,7 +83,7 @@ fn block_list() -> Projection {
     let rows = (0..LINES).map(|n| {
         let name = format!("ads-{}.example.net", n.wrapping_mul(2_654_435_761));
         let address = Address::parse("0.0.0.0").unwrap();
-        NewHost::new(address, Hostname::parse(&name).unwrap())
+        HostFields::new(address, Hostname::parse(&name).unwrap())
     });
     let mut hosts = Projection::new();
     let import = Command::import(rows.collect(), ConflictMode::Strict);
@@ -95,7 +96,7 @@ fn block_list() -> Projection {
 fn core(c: &mut Criterion) {
     let file = file();
     let rows = hosts_file::parse(file.as_bytes()).unwrap().rows;
-    let rows: Vec<NewHost> = rows.into_iter().map(|row| row.host).collect();
+    let rows: Vec<HostFields> = rows.into_iter().map(|row| row.host).collect();
     let import = Command::import(rows, ConflictMode::Strict);
     let empty = Projection::new();
     let imported = change(&empty, 0, &import);
@@ -171,7 +172,7 @@ fn core(c: &mut Criterion) {
     });
     group.finish();
 
-    let add = Command::AddHost(NewHost {
+    let add = Command::AddHost(HostFields {
         data: Address::parse("192.0.2.7").unwrap().into(),
         hostname: Hostname::parse("nas.example.net").unwrap(),
         aliases: Default::default(),

@@ -1,6 +1,6 @@
 //! Many additions, updates and deletions as one change, and imports that depend on their preview.
 
-use crate::command::{Command, EditCounts, HostPatch, NewHost, Outcome};
+use crate::command::{Command, EditCounts, HostFields, HostPatch, Outcome};
 use crate::decide::{Draft, Drafted, NewIds, delete, unconditional, update};
 use crate::event::Reply;
 use crate::host::HostId;
@@ -12,7 +12,7 @@ use crate::stamp::{Revision, Stamp};
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum HostEdit {
     /// Add a host.
-    Add(NewHost),
+    Add(HostFields),
     /// Change some fields.
     Update {
         /// The host or record.

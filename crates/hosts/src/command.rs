@@ -29,11 +29,11 @@ use crate::update::NameUpdate;
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Command {
     /// Add one host or record.
-    AddHost(NewHost),
+    AddHost(HostFields),
     /// Add one host that the leader deletes again.
     AddExpiring {
         /// Its fields. The end is set from the stamp of the change.
-        host: NewHost,
+        host: HostFields,
         /// The time until its end.
         lifetime: Lifetime,
     },
@@ -116,7 +116,7 @@ pub enum Command {
 
 /// The fields of a host that a user sets: all but id, version and times.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct NewHost {
+pub struct HostFields {
     /// The address that the names resolve to, or a DNS record.
     pub data: Data,
     /// The first name, called the canonical name in hosts files.
@@ -137,7 +137,7 @@ pub struct NewHost {
     pub expires: Option<Timestamp>,
 }
 
-impl NewHost {
+impl HostFields {
     /// An enabled host or record without the optional fields.
     pub fn new(data: impl Into<Data>, hostname: Hostname) -> Self {
         Self {
@@ -249,7 +249,7 @@ pub struct HostPatch {
 
 impl HostPatch {
     /// The fields of `host` with this patch applied. The aliases may still contain the hostname.
-    pub fn applied_to(&self, host: &Host) -> NewHost {
+    pub fn applied_to(&self, host: &Host) -> HostFields {
         let Self {
             address,
             hostname,
@@ -262,7 +262,7 @@ impl HostPatch {
             expires,
         } = self.clone();
         let old = host.facts();
-        NewHost {
+        HostFields {
             data: address.map_or(old.data, Data::Address),
             hostname: hostname.unwrap_or(old.hostname),
             aliases: aliases.unwrap_or(old.aliases),
@@ -410,7 +410,7 @@ impl Outcome {
 
 impl Command {
     /// An import of hosts without ids, which deletes none.
-    pub fn import(hosts: Vec<NewHost>, mode: ConflictMode) -> Self {
+    pub fn import(hosts: Vec<HostFields>, mode: ConflictMode) -> Self {
         Self::ImportHosts {
             rows: hosts.into_iter().map(ImportRow::from).collect(),
             mode,
@@ -430,7 +430,7 @@ impl Command {
                 rows.iter()
                     .map(|row| &row.host)
                     .chain(records)
-                    .map(NewHost::bytes)
+                    .map(HostFields::bytes)
                     .sum()
             }
             Self::UpdateHost { patch, .. } | Self::Record(RecordCommand::Update { patch, .. }) => {

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use crate::actor::Role;
 use crate::batch;
-use crate::command::{Answer, Command, Decision, HostPatch, NewHost, Outcome};
+use crate::command::{Answer, Command, Decision, HostFields, HostPatch, Outcome};
 use crate::event::{Change, DeleteReason, DropReason, Event, Expected, Reply};
 use crate::expiry::expire;
 use crate::failover::{self, FailoverRejection};
@@ -195,7 +195,7 @@ pub(crate) fn new_snapshot_id(hosts: &Projection, stamp: &Stamp) -> SnapshotId {
     free.expect("of 2^32 ids, no more than a thousand are taken")
 }
 
-fn add(hosts: &Projection, host: &NewHost, stamp: &Stamp) -> Drafted {
+fn add(hosts: &Projection, host: &HostFields, stamp: &Stamp) -> Drafted {
     let id = NewIds::new(hosts, stamp).next_id();
     Drafted::Change(Draft {
         events: vec![host.normalised().created_as(id)],
@@ -276,9 +276,9 @@ pub(crate) fn difference_events(
 }
 
 /// The events that give `host` the fields of `wanted`, in a fixed order.
-pub(crate) fn update_events(host: &Host, wanted: &NewHost) -> Vec<Event> {
+pub(crate) fn update_events(host: &Host, wanted: &HostFields) -> Vec<Event> {
     let id = host.id;
-    let NewHost {
+    let HostFields {
         data,
         hostname,
         aliases,

@@ -9,7 +9,7 @@ use std::net::IpAddr;
 use ring::digest::{Context, SHA256};
 
 use crate::address::Address;
-use crate::command::{HostPatch, NewHost};
+use crate::command::{HostFields, HostPatch};
 use crate::failover::Policy;
 use crate::host::{Host, HostId};
 use crate::name::Aliases;
@@ -230,8 +230,8 @@ impl Canon {
         })
     }
 
-    pub(crate) fn facts(&mut self, facts: &NewHost) -> &mut Self {
-        let NewHost {
+    pub(crate) fn facts(&mut self, facts: &HostFields) -> &mut Self {
+        let HostFields {
             data,
             hostname,
             aliases,

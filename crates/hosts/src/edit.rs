@@ -15,7 +15,7 @@ use std::sync::Arc;
 
 use thiserror::Error;
 
-use crate::command::NewHost;
+use crate::command::HostFields;
 use crate::format::ParseFault;
 use crate::format::text::{BYTE_ORDER_MARK, convert_utf16, decode, line_ranges, lines};
 use crate::host::Host;
@@ -37,13 +37,13 @@ pub struct EditableText {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Edit {
     /// A new line.
-    Add(NewHost),
+    Add(HostFields),
     /// A changed line.
     Update {
         /// The host before the edit.
         old: Arc<Host>,
         /// The host after the edit.
-        new: NewHost,
+        new: HostFields,
     },
     /// A deleted line.
     Delete(Arc<Host>),
@@ -126,7 +126,7 @@ impl EditableText {
     pub fn read(&self, text: &[u8]) -> Result<Vec<Edit>, EditErrors> {
         let new = read_lines(text)?;
         // As their lines are read: another form of a stored tag is no edit, and a line has no policy, TTL or end.
-        let old = self.hosts.iter().map(|host| NewHost {
+        let old = self.hosts.iter().map(|host| HostFields {
             tags: host.tags.composed(),
             policy: None,
             ttl: None,
@@ -148,7 +148,7 @@ impl EditableText {
             }
             if *facts != new {
                 let (old, policy) = (host.clone(), host.policy.clone());
-                let new = NewHost {
+                let new = HostFields {
                     policy,
                     ttl: old.ttl,
                     expires: old.expires,
@@ -233,7 +233,7 @@ impl EditErrors {
 }
 
 /// Reads all lines. No two hosts may have an address and a name in common.
-fn read_lines(text: &[u8]) -> Result<Vec<NewHost>, EditErrors> {
+fn read_lines(text: &[u8]) -> Result<Vec<HostFields>, EditErrors> {
     let mut errors = EditErrors {
         shown: Vec::new(),
         total: 0,

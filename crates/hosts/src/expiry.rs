@@ -8,7 +8,7 @@ use std::time::Duration;
 use imbl::OrdSet;
 use thiserror::Error;
 
-use crate::command::{NewHost, Outcome};
+use crate::command::{HostFields, Outcome};
 use crate::decide::{Drafted, unconditional};
 use crate::event::{DeleteReason, Event, Reply};
 use crate::host::{Host, HostId};
@@ -45,8 +45,8 @@ impl Lifetime {
     }
 
     /// `host` with the end that it gets if it is created at `now`.
-    pub(crate) fn given_to(self, host: &NewHost, now: Timestamp) -> NewHost {
-        NewHost {
+    pub(crate) fn given_to(self, host: &HostFields, now: Timestamp) -> HostFields {
+        HostFields {
             expires: Some(now.plus(Duration::from_secs(self.0))),
             ..host.clone()
         }

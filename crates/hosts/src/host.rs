@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use crate::address::Address;
-use crate::command::NewHost;
+use crate::command::HostFields;
 use crate::failover::Policy;
 use crate::name::{Aliases, Hostname};
 use crate::record::{Data, Record, RecordName, Ttl};
@@ -74,8 +74,8 @@ impl Host {
     }
 
     /// The same host with these fields.
-    pub(crate) fn with_facts(&self, facts: &NewHost) -> Self {
-        let NewHost {
+    pub(crate) fn with_facts(&self, facts: &HostFields) -> Self {
+        let HostFields {
             data,
             hostname,
             aliases,
@@ -101,8 +101,8 @@ impl Host {
     }
 
     /// The fields that a user sets: all but id, version and times.
-    pub fn facts(&self) -> NewHost {
-        NewHost {
+    pub fn facts(&self) -> HostFields {
+        HostFields {
             data: self.data.clone(),
             hostname: self.hostname.clone(),
             aliases: self.aliases.clone(),

@@ -10,7 +10,7 @@ mod policies;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use crate::command::{ConflictMode, ImportCounts, ImportRow, LeftOut, NewHost, Outcome};
+use crate::command::{ConflictMode, HostFields, ImportCounts, ImportRow, LeftOut, Outcome};
 use crate::decide::{Draft, Drafted, NewIds, update_events};
 use crate::event::{DeleteReason, Event, Expected, Reply};
 use crate::format::render::shown_comment;
@@ -62,7 +62,7 @@ pub(crate) fn import(
         return Err(RecordRejection::HostField.into());
     }
     let mut conflicts = Conflicts::default();
-    let facts: Vec<NewHost> = rows.iter().map(|row| row.host.normalised()).collect();
+    let facts: Vec<HostFields> = rows.iter().map(|row| row.host.normalised()).collect();
     let mut known = KnownIds::find(hosts, rows, &facts, &mut conflicts);
     let mut import = Import {
         hosts,
@@ -97,12 +97,12 @@ pub(crate) fn import(
 
 /// The fields of a host after a line of a hosts file replaced it. Fields that a line cannot have are kept, and so is a
 /// comment that the line has truncated.
-fn merge_line(host: &Host, line: &NewHost) -> NewHost {
+fn merge_line(host: &Host, line: &HostFields) -> HostFields {
     let comment = match line.comment == shown_comment(host) {
         true => &host.comment,
         false => &line.comment,
     };
-    NewHost {
+    HostFields {
         tags: host.tags.clone(),
         enabled: host.enabled,
         comment: comment.clone(),
@@ -114,7 +114,7 @@ struct Import<'a> {
     hosts: &'a Projection,
     mode: ConflictMode,
     /// The fields of the rows, normalised.
-    rows: &'a [NewHost],
+    rows: &'a [HostFields],
     given: &'a [ImportRow],
     /// The hosts that result from the rows so far.
     entries: Vec<Entry<'a>>,
@@ -133,7 +133,7 @@ struct Import<'a> {
 struct Entry<'a> {
     /// The row it comes from, counted from 0.
     row: usize,
-    facts: &'a NewHost,
+    facts: &'a HostFields,
     /// The existing host it replaces; `None` creates a new one.
     replaces: Option<&'a Arc<Host>>,
 }
@@ -147,7 +147,7 @@ enum Owner {
 
 impl<'a> Import<'a> {
     /// Takes a row with the id of `host`.
-    fn update(&mut self, index: usize, row: &'a NewHost, host: &'a Arc<Host>) {
+    fn update(&mut self, index: usize, row: &'a HostFields, host: &'a Arc<Host>) {
         self.relied_on.insert(host.id);
         if self.mode == ConflictMode::Strict {
             let held_by = Holder::HostWithId(host.id);
@@ -178,7 +178,7 @@ impl<'a> Import<'a> {
     }
 
     /// Takes a row without the id of an existing host.
-    fn take(&mut self, index: usize, row: &'a NewHost) {
+    fn take(&mut self, index: usize, row: &'a HostFields) {
         let owners = self.owners(row);
         let Some(&(name, owner)) = owners.first() else {
             return self.enter(index, row, None);
@@ -207,7 +207,7 @@ impl<'a> Import<'a> {
         self.conflict(index, row, name, held_by);
     }
 
-    fn conflict(&mut self, index: usize, row: &NewHost, name: &Hostname, held_by: Holder) {
+    fn conflict(&mut self, index: usize, row: &HostFields, name: &Hostname, held_by: Holder) {
         self.conflicts.note(index, row, name, held_by);
     }
 
@@ -220,7 +220,7 @@ impl<'a> Import<'a> {
 
     /// The owners of the row's names. In an exact import, existing hosts stand back: behind the rows of the file, and
     /// behind the first host that the row matches.
-    fn owners(&self, row: &'a NewHost) -> Vec<(&'a Hostname, Owner)> {
+    fn owners(&self, row: &'a HostFields) -> Vec<(&'a Hostname, Owner)> {
         let owned = |name| Some((name, self.owner(&row.data, name)?));
         let mut owners: Vec<_> = row.names().filter_map(owned).collect();
         if self.mode.is_exact() {
@@ -234,7 +234,7 @@ impl<'a> Import<'a> {
     }
 
     /// Replaces the owner of its names by a row; false if that is an earlier row with another hostname.
-    fn replace(&mut self, owner: Owner, index: usize, row: &'a NewHost) -> bool {
+    fn replace(&mut self, owner: Owner, index: usize, row: &'a HostFields) -> bool {
         match owner {
             Owner::Host(id) => self.enter(index, row, self.hosts.host(id)),
             Owner::Entry(entry) => {
@@ -255,11 +255,11 @@ impl<'a> Import<'a> {
         (!self.replaced.contains(&id)).then_some(Owner::Host(id))
     }
 
-    fn facts(&self, entry: usize) -> Option<&'a NewHost> {
+    fn facts(&self, entry: usize) -> Option<&'a HostFields> {
         self.entries.get(entry).map(|entry| entry.facts)
     }
 
-    fn enter(&mut self, row: usize, facts: &'a NewHost, replaces: Option<&'a Arc<Host>>) {
+    fn enter(&mut self, row: usize, facts: &'a HostFields, replaces: Option<&'a Arc<Host>>) {
         self.claim(self.entries.len(), facts);
         self.replaced.extend(replaces.map(|host| host.id));
         self.entries.push(Entry {
@@ -270,7 +270,7 @@ impl<'a> Import<'a> {
     }
 
     /// Replaces an entry by a row with the same address and hostname, if that is later in the file.
-    fn overwrite(&mut self, entry: usize, row: usize, facts: &'a NewHost) {
+    fn overwrite(&mut self, entry: usize, row: usize, facts: &'a HostFields) {
         if let Some(old) = self.entries.get_mut(entry) {
             // Rows with ids come first.
             if old.row > row {
@@ -286,7 +286,7 @@ impl<'a> Import<'a> {
         }
     }
 
-    fn claim(&mut self, entry: usize, facts: &'a NewHost) {
+    fn claim(&mut self, entry: usize, facts: &'a HostFields) {
         for name in facts.names() {
             self.claims.insert((&facts.data, name), entry);
         }
@@ -313,8 +313,8 @@ impl<'a> Import<'a> {
     }
 
     /// Whether a name of the row has no owner, or `owner` lacks other fields of the row.
-    fn is_lost(&self, row: &NewHost, owner: Owner) -> bool {
-        let differs = |other: &NewHost| {
+    fn is_lost(&self, row: &HostFields, owner: Owner) -> bool {
+        let differs = |other: &HostFields| {
             (row.comment.is_some() && row.comment != other.comment)
                 || row
                     .tags
@@ -382,7 +382,7 @@ impl<'a> Import<'a> {
             let cleared = self.given.get(entry.row).map(|row| row.cleared);
             let old = entry.replaces.and_then(|host| host.policy.as_deref());
             let kept = entry.replaces.filter(|_| self.mode != ConflictMode::Exact);
-            let facts = &NewHost {
+            let facts = &HostFields {
                 ttl: entry.facts.ttl.or_else(|| kept?.ttl),
                 expires: entry.facts.expires.or_else(|| kept?.expires),
                 policy: merged_policy(entry.facts, cleared.unwrap_or_default(), old, stamp.at),
@@ -400,7 +400,7 @@ impl<'a> Import<'a> {
                             // The file lists the host, so it is published afterwards.
                             let enabled = facts.enabled;
                             let merged = merge_line(host, facts);
-                            update_events(host, &NewHost { enabled, ..merged })
+                            update_events(host, &HostFields { enabled, ..merged })
                         }
                         _ => update_events(host, facts),
                     };

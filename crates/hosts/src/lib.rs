@@ -15,6 +15,7 @@ pub mod backup;
 mod batch;
 mod command;
 mod composed;
+mod counted;
 mod decide;
 mod digest;
 pub mod edit;
@@ -55,6 +56,7 @@ mod snapshot;
 mod snapshot_label;
 mod snapshot_limit;
 mod snapshot_schedule;
+pub mod sort;
 mod stamp;
 mod tags;
 mod time;
@@ -67,9 +69,10 @@ pub use actor::{Actor, ActorName, InvalidActor, InvalidRole, Role};
 pub use address::{Address, InvalidAddress};
 pub use batch::HostEdit;
 pub use command::{
-    Answer, Command, ConflictMode, Decision, EditCounts, HostPatch, ImportCounts, ImportRow,
-    LeftOut, NewHost, Outcome, PolicyParts, RollbackCounts, SnapshotMade,
+    Answer, Command, ConflictMode, Decision, EditCounts, HostFields, HostPatch, ImportCounts,
+    ImportRow, LeftOut, Outcome, PolicyParts, RollbackCounts, SnapshotMade,
 };
+pub use counted::counted;
 pub use decide::{decide, decide_within};
 pub use digest::{Digest, Fingerprint, Sha256, hex, sha256};
 pub use event::{Change, DeleteReason, DropReason, Event, Expected, Reply};

@@ -28,7 +28,7 @@ pub use self::rejection::{InvalidRecord, RecordRejection};
 pub use self::ttl::{InvalidTtl, Ttl};
 pub use self::warning::RecordWarning;
 use crate::address::Address;
-use crate::command::NewHost;
+use crate::command::HostFields;
 use crate::limits::{HOSTNAME_BYTES_MAX, RECORD_BYTES_MAX};
 use crate::name::Hostname;
 
@@ -169,7 +169,7 @@ impl Record {
     }
 }
 
-impl NewHost {
+impl HostFields {
     /// An enabled record from the texts of its name, type and data. A and AAAA of a plain name give a host.
     ///
     /// # Errors

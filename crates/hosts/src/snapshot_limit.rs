@@ -54,7 +54,9 @@ pub(crate) fn excess(hosts: &Projection, events: &[Event], bytes_max: usize) -> 
         .map(|one| Candidate::new(snapshots, one, much))
         .collect();
     // Stable, so the oldest stay first.
-    candidates.sort_by_key(|candidate| (candidate.is_of_user, !candidate.frees_much));
+    crate::sort::by_key(&mut candidates, |candidate| {
+        (candidate.is_of_user, !candidate.frees_much)
+    });
     let mut deleted = Vec::new();
     for candidate in candidates {
         let most = if candidate.is_of_user {

@@ -121,7 +121,7 @@ impl Tags {
     /// # Errors
     /// [`TooMany`] for more than 32 different tags.
     pub fn new(mut tags: Vec<Tag>) -> Result<Self, TooMany> {
-        tags.sort();
+        crate::sort::ascending(&mut tags);
         tags.dedup();
         TooMany::check("tags", tags.len(), TAGS_MAX)?;
         Ok(if tags.is_empty() {

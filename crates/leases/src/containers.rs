@@ -17,7 +17,7 @@ pub fn parse_containers(answer: &[u8], domains: &[Hostname]) -> Result<Container
     let listed: Vec<Listed> =
         serde_json::from_slice(body(answer)?).map_err(|_| InvalidAnswer::NoList)?;
     let mut listed: Vec<&Listed> = listed.iter().collect();
-    listed.sort_by_key(|container| Reverse(container.created));
+    hosts::sort::by_key(&mut listed, |container| Reverse(container.created));
     let (mut names, mut left_out) = (BTreeMap::new(), LeftOut::default());
     for container in listed {
         let created = container.created.max(0).unsigned_abs();

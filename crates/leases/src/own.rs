@@ -169,7 +169,9 @@ impl Own {
             }
             is_missing
         });
-        remembered.sort_by_key(|(_, tracked)| Reverse(tracked.entry.renewed));
+        hosts::sort::by_key(&mut remembered, |(_, tracked)| {
+            Reverse(tracked.entry.renewed)
+        });
         self.tracked.extend(remembered.into_iter().take(LEASES_MAX));
     }
 
@@ -194,7 +196,7 @@ impl Own {
     /// The list of this node, by name, and what it lacks. Within the limit, containers and the newest leases come first.
     pub(crate) fn list(&self) -> (Vec<Entry>, Omissions) {
         let mut entries: Vec<&Entry> = self.tracked.values().map(|it| &it.entry).collect();
-        entries.sort_by_key(|it| {
+        hosts::sort::by_key(&mut entries, |it| {
             (
                 it.outside,
                 !it.is_container(),
@@ -214,7 +216,9 @@ impl Own {
             omissions.odd_lines += file.odd_lines;
         }
         entries.truncate(LEASES_MAX);
-        entries.sort_by(|a, b| (a.claim(), a.address).cmp(&(b.claim(), b.address)));
+        hosts::sort::by(&mut entries, |a, b| {
+            (a.claim(), a.address).cmp(&(b.claim(), b.address))
+        });
         (entries.into_iter().cloned().collect(), omissions)
     }
 

@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 use std::time::Duration;
 
-use hosts::{Command, Decision, NewHost, Projection, Revision, Stamp, Timestamp};
+use hosts::{Command, Decision, HostFields, Projection, Revision, Stamp, Timestamp};
 
 use crate::{
     ANSWER_BYTES_MAX, Containers, Counts, End, Entry, FILE_BYTES_MAX, FileLease, InvalidAnswer,
@@ -216,7 +216,7 @@ impl House {
         }
     }
 
-    fn add(&mut self, new: NewHost) {
+    fn add(&mut self, new: HostFields) {
         let (command, revision) = (Command::AddHost(new), self.records.revision().get() + 1);
         let stamp = Stamp {
             at: Timestamp::from_millis(revision),
@@ -238,9 +238,9 @@ impl House {
 }
 
 /// A host or a record from `NAME TYPE DATA`.
-fn record(text: &str) -> NewHost {
+fn record(text: &str) -> HostFields {
     let words: Vec<_> = text.split(' ').collect();
-    NewHost::parse_record(words[0], words[1], words[2]).unwrap()
+    HostFields::parse_record(words[0], words[1], words[2]).unwrap()
 }
 
 fn ip(host: u16) -> Ipv4Addr {

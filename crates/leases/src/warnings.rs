@@ -76,7 +76,7 @@ fn outside_networks(rows: &[&Row], networks: &[Network]) -> Vec<String> {
         *counts.entry(row.address.to_bits() & !0xff).or_insert(0) += 1;
     }
     let mut counts: Vec<(u32, usize)> = counts.into_iter().collect();
-    counts.sort_by_key(|(_, count)| Reverse(*count));
+    hosts::sort::by_key(&mut counts, |(_, count)| Reverse(*count));
     let present: String = networks.iter().map(|it| format!("\"{it}\", ")).collect();
     let text = |(first, count): (u32, usize)| {
         let (leases, missing) = (

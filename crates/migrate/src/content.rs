@@ -16,7 +16,7 @@ use hosts::format::{
 };
 use hosts::limits::{LISTED_MAX, TEXT_BYTES_MAX};
 use hosts::{
-    Comment, ConflictMode, Host, HostId, Hostname, NewHost, RecordImport, Tag, Tags, edit,
+    Comment, ConflictMode, Host, HostFields, HostId, Hostname, RecordImport, Tag, Tags, edit,
 };
 use thiserror::Error;
 
@@ -96,7 +96,7 @@ pub struct Content {
     /// The format of `bytes`.
     pub format: FileFormat,
     /// The DNS records that are imported.
-    pub records: Vec<NewHost>,
+    pub records: Vec<HostFields>,
     /// The part of the file that is imported.
     pub take: Take,
     /// The original position of each sent line, if the file was converted.
@@ -333,7 +333,7 @@ impl Content {
         let mut lines = Vec::with_capacity(migrated.hosts.len());
         for row in migrated.hosts.iter().chain(by_line) {
             // A line has no tags, and keeps those of the host that it replaces.
-            text.push_str(&edit::line(&NewHost {
+            text.push_str(&edit::line(&HostFields {
                 tags: Tags::default(),
                 ..row.host.clone()
             }));
@@ -423,7 +423,7 @@ const fn invalid(why: String, lines: Notes) -> ContentError {
 }
 
 /// A host as an object of JSON, without a line end.
-fn json_record(id: Option<HostId>, host: &NewHost) -> String {
+fn json_record(id: Option<HostId>, host: &HostFields) -> String {
     let mut object = serde_json::json!({
         "hostname": host.hostname.as_str(),
         "ip_address": host.data.to_string(),

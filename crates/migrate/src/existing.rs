@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use hosts::PolicyParts;
 use hosts::format::{Place, Row};
 use hosts::limits::ALIASES_MAX;
-use hosts::{Aliases, Host, Hostname, NewHost, RecordType};
+use hosts::{Aliases, Host, HostFields, Hostname, RecordType};
 
 use crate::limits::ALIAS_NAMES_MAX;
 use crate::records::{Alias, AliasesOf, Records};
@@ -106,7 +106,7 @@ impl Existing<'_> {
                 changed.push(Row {
                     place: Place { line, record: None },
                     id: Some(host.id),
-                    host: NewHost {
+                    host: HostFields {
                         aliases,
                         ..host.facts()
                     },
@@ -138,6 +138,6 @@ fn leading_to<'a>(host: &'a Host, aliases_of: &'a AliasesOf) -> Vec<&'a Alias> {
             found.extend(aliases);
         }
     }
-    found.sort_by_key(|alias| alias.line);
+    hosts::sort::by_key(&mut found, |alias| alias.line);
     found
 }

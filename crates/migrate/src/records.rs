@@ -12,7 +12,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use hosts::PolicyParts;
 use hosts::format::{ParseFault, Place, Row};
 use hosts::limits::{ALIASES_MAX, COMMENT_BYTES_MAX, IMPORT_ROWS_MAX, RECORDS_MAX};
-use hosts::{Address, Aliases, Comment, Hostname, NewHost};
+use hosts::{Address, Aliases, Comment, HostFields, Hostname};
 
 use self::dns::{Attributes, Candidate, Entry};
 use crate::existing::Existing;
@@ -358,10 +358,10 @@ impl Records {
                         record: None,
                     };
                     let aliases = Aliases::new(aliases.to_vec());
-                    let host = NewHost {
+                    let host = HostFields {
                         aliases: aliases.expect("a chunk has at most the maximum of aliases"),
                         comment: host.comment.clone(),
-                        ..NewHost::new(host.address, hostname.clone())
+                        ..HostFields::new(host.address, hostname.clone())
                     };
                     let id = None;
                     hosts.push(Row {

@@ -374,7 +374,7 @@ impl StatusCollector {
             }
             nodes.push(node);
         }
-        nodes.sort_by_key(|node| node.id);
+        hosts::sort::by_key(&mut nodes, |node| node.id);
         let mut survey = self.survey(nodes);
         survey.confirmed = confirmed;
         let (verdict, explanation) = problems::verdict(&survey.problems(), survey.nodes.len());
@@ -430,7 +430,7 @@ impl StatusCollector {
         while let Some(outcome) = answers.next().await {
             outcomes.push(outcome);
         }
-        outcomes.sort_by_key(|outcome| outcome.id);
+        hosts::sort::by_key(&mut outcomes, |outcome| outcome.id);
         outcomes
     }
 

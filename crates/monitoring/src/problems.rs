@@ -180,7 +180,7 @@ pub(crate) fn verdict(problems: &[Problem<'_>], nodes: usize) -> (Verdict, Strin
     let is_shown = |one: &&Problem<'_>| verdict != Verdict::NoQuorum || one.may_stop_changes();
     let shown = problems.iter().filter(is_shown);
     let mut shown: Vec<_> = shown.map(Problem::describe).collect();
-    shown.sort_by_key(|one| one.effect);
+    hosts::sort::by_key(&mut shown, |one| one.effect);
     let first = (verdict == Verdict::Healthy).then(|| all_answer(nodes));
     let sentences = shown.into_iter().filter_map(|one| one.sentence);
     let sentences: Vec<String> = first.into_iter().chain(sentences).collect();

@@ -157,7 +157,9 @@ impl Watchers {
                 state: row.state.clone(),
             });
         let mut reports: Vec<_> = reports.collect();
-        reports.sort_by_key(|report| (!report.state.is_failing(), !report.connected));
+        hosts::sort::by_key(&mut reports, |report| {
+            (!report.state.is_failing(), !report.connected)
+        });
         reports
     }
 

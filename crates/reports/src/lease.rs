@@ -9,7 +9,7 @@ use crate::failure::{Failure, escaped, reasons};
 use crate::host::HostView;
 use crate::table::{Columns, columns, records};
 use crate::{Page, Report};
-use hosts::{Address, Host, Hostname, NewHost, Timestamp};
+use hosts::{Address, Host, HostFields, Hostname, Timestamp};
 use proto::convert::timestamp_from_wire;
 use proto::leases as pb;
 use serde::Serialize;
@@ -100,12 +100,12 @@ impl Lease {
     ///
     /// # Errors
     /// The lease is not used: as a host, it would get a name that the rules deny it.
-    pub fn host(&self) -> Result<NewHost, Failure> {
+    pub fn host(&self) -> Result<HostFields, Failure> {
         match (
             Address::parse(&self.ip_address),
             Hostname::parse(&self.name),
         ) {
-            (Ok(address), Ok(name)) if self.used => Ok(NewHost::new(address, name)),
+            (Ok(address), Ok(name)) if self.used => Ok(HostFields::new(address, name)),
             _ => {
                 let note = self.note.as_deref().unwrap_or("not used");
                 let message = format!("the lease {} is {note}", self.name);

@@ -310,11 +310,11 @@ impl TryFrom<v1::HostDifference> for Difference {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use hosts::{Address, Answer, Command, Hostname, NewHost, Outcome};
+    use hosts::{Address, Answer, Command, HostFields, Hostname, Outcome};
     use prost::Message as _;
 
     fn host(id: u128, name: &str) -> Arc<Host> {
-        let host = NewHost::new(
+        let host = HostFields::new(
             Address::parse("10.0.0.7").unwrap(),
             Hostname::parse(name).unwrap(),
         );

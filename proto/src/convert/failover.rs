@@ -181,7 +181,9 @@ pub fn names_to_wire(hosts: &Projection, names: &[&Hostname]) -> Vec<wire::Name>
             let selection = hosts.select(name, site);
             let candidates = selection.candidates.iter();
             let mut own: Vec<_> = candidates.filter(|it| it.host.site() == site).collect();
-            own.sort_by_key(|it| it.host.failover().map_or(u8::MAX, |place| place.priority));
+            hosts::sort::by_key(&mut own, |it| {
+                it.host.failover().map_or(u8::MAX, |place| place.priority)
+            });
             let moved = last_moves.get(&(name, site));
             messages.push(wire::Name {
                 name: name.to_string(),

@@ -5,8 +5,8 @@ use super::{InvalidMessage, timestamp_from_wire, timestamp_to_wire};
 use crate::v1;
 use hosts::failover::{Policy, Site};
 use hosts::{
-    Address, Aliases, Command, Comment, Data, Host, HostId, HostPatch, HostRef, Hostname,
-    InvalidRecord, Lifetime, NewHost, RecordName, Revision, Tag, Tags, Timestamp, Ttl,
+    Address, Aliases, Command, Comment, Data, Host, HostFields, HostId, HostPatch, HostRef,
+    Hostname, InvalidRecord, Lifetime, RecordName, Revision, Tag, Tags, Timestamp, Ttl,
 };
 
 impl From<&Host> for v1::HostEntry {
@@ -96,7 +96,7 @@ impl TryFrom<v1::HostEntry> for Host {
     }
 }
 
-impl TryFrom<v1::AddHostRequest> for NewHost {
+impl TryFrom<v1::AddHostRequest> for HostFields {
     type Error = InvalidMessage;
 
     fn try_from(
@@ -138,7 +138,7 @@ impl TryFrom<v1::AddHostRequest> for Command {
             .expires_in_seconds
             .take()
             .map(Lifetime::from_seconds);
-        let host = NewHost::try_from(message)?;
+        let host = HostFields::try_from(message)?;
         match lifetime.transpose().map_err(InvalidMessage::Lifetime)? {
             None => Ok(Self::AddHost(host)),
             Some(_) if host.expires.is_some() => Err(InvalidMessage::TwoEnds),
@@ -175,10 +175,10 @@ impl From<v1::BulkAddHostsRequest> for v1::AddHostRequest {
     }
 }
 
-impl From<&NewHost> for v1::AddHostRequest {
+impl From<&HostFields> for v1::AddHostRequest {
     /// The message has no field for the enabled state: new hosts are always enabled. Of a policy it has only the site.
-    fn from(host: &NewHost) -> Self {
-        let NewHost {
+    fn from(host: &HostFields) -> Self {
+        let HostFields {
             data,
             hostname,
             aliases,

@@ -4,11 +4,11 @@ use super::host::{expected, host_id, remark, tag_list, texts, ttl_from_wire};
 use super::{Consistency, InvalidMessage};
 use crate::{failover, records, v1};
 use hosts::{
-    Comment, Data, Host, HostId, HostPatch, NewHost, RecordAnswer, RecordCommand, RecordCounts,
+    Comment, Data, Host, HostFields, HostId, HostPatch, RecordAnswer, RecordCommand, RecordCounts,
     RecordName, RecordType, Revision, Ttl,
 };
 
-impl TryFrom<v1::NewRecord> for NewHost {
+impl TryFrom<v1::NewRecord> for HostFields {
     type Error = InvalidMessage;
 
     fn try_from(
@@ -32,9 +32,9 @@ impl TryFrom<v1::NewRecord> for NewHost {
     }
 }
 
-impl From<&NewHost> for v1::NewRecord {
+impl From<&HostFields> for v1::NewRecord {
     /// The message has no fields for aliases, a policy or an end.
-    fn from(record: &NewHost) -> Self {
+    fn from(record: &HostFields) -> Self {
         Self {
             name: record.name().to_string(),
             r#type: record.data.kind().to_string(),
@@ -51,8 +51,8 @@ impl From<&NewHost> for v1::NewRecord {
 ///
 /// # Errors
 /// The first one that is invalid.
-pub fn records_from_wire(records: Vec<v1::NewRecord>) -> Result<Vec<NewHost>, InvalidMessage> {
-    records.into_iter().map(NewHost::try_from).collect()
+pub fn records_from_wire(records: Vec<v1::NewRecord>) -> Result<Vec<HostFields>, InvalidMessage> {
+    records.into_iter().map(HostFields::try_from).collect()
 }
 
 impl TryFrom<records::UpdateRecordRequest> for RecordCommand {

@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 
 use client::failure::{Exit, Failure};
 use client::{Client, RequestKey};
-use hosts::{Address, Hostname, NewHost, RequestId};
+use hosts::{Address, HostFields, Hostname, RequestId};
 use tokio::runtime::Builder;
 
 use super::cli::Cli;
@@ -151,7 +151,7 @@ async fn add(client: &mut Client, name: &str, ip: &str) -> Result<(), Failure> {
     let (address, hostname) = (Address::parse(ip).unwrap(), Hostname::parse(name).unwrap());
     let key = RequestKey::new(RequestId::parse(name).unwrap(), None);
     let added = client
-        .add_host(&NewHost::new(address, hostname), &key)
+        .add_host(&HostFields::new(address, hostname), &key)
         .await;
     added.map(drop)
 }

@@ -5,7 +5,7 @@
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
-use hosts::{EditToken, HostPatch, HostRef, NewHost};
+use hosts::{EditToken, HostFields, HostPatch, HostRef};
 use identity::issue::Issued;
 use oracle::{
     Attempt, CallKind, CallResult, ChangeStream, HostView, NodeClient, Operation, ReadTarget,
@@ -196,7 +196,7 @@ impl NodeChannels {
         &self,
         node: usize,
         id: &str,
-        rows: &[NewHost],
+        rows: &[HostFields],
         since: Option<u64>,
     ) -> Vec<RecordedCall> {
         let called = nanoseconds(self.began);
@@ -312,8 +312,8 @@ pub(crate) fn add(request: String, address: &str, name: &str) -> CallKind {
     CallKind::Add { request, host }
 }
 
-pub(crate) fn host(address: &str, name: &str) -> NewHost {
-    NewHost::new(
+pub(crate) fn host(address: &str, name: &str) -> HostFields {
+    HostFields::new(
         hosts::Address::parse(address).unwrap(),
         hosts::Hostname::parse(name).unwrap(),
     )

@@ -4,7 +4,7 @@ use std::sync::LazyLock;
 
 use dns::{Asker, Outcome, Transport, UDP_BYTES_MAX, View, Zones};
 use hickory_proto::op::Message;
-use hosts::{Command, Decision, NewHost, Projection, Revision, Stamp, Timestamp, decide};
+use hosts::{Command, Decision, HostFields, Projection, Revision, Stamp, Timestamp, decide};
 
 /// Answers the bytes for several senders.
 pub fn run(bytes: &[u8]) {
@@ -63,7 +63,7 @@ static VIEW: LazyLock<View> = LazyLock::new(|| {
     ];
     let mut projection = Projection::new();
     for (revision, (name, kind, data)) in (1..).zip(rows) {
-        let command = Command::AddHost(NewHost::parse_record(name, kind, data).unwrap());
+        let command = Command::AddHost(HostFields::parse_record(name, kind, data).unwrap());
         let stamp = Stamp {
             at: Timestamp::from_millis(revision),
             by: "editor:alice".parse().unwrap(),

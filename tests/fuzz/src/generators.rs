@@ -8,13 +8,13 @@ use hosts::trust::{
     Purpose, TrustCommand,
 };
 use hosts::{
-    Actor, ActorName, Address, Aliases, Comment, ConflictMode, HostPatch, Hostname, NewHost,
+    Actor, ActorName, Address, Aliases, Comment, ConflictMode, HostFields, HostPatch, Hostname,
     Projection, Sha256, Tag, Tags,
 };
 
 /// Generates a host with valid fields.
-pub(crate) fn host(input: &mut Unstructured<'_>) -> Result<NewHost> {
-    Ok(NewHost {
+pub(crate) fn host(input: &mut Unstructured<'_>) -> Result<HostFields> {
+    Ok(HostFields {
         data: address(input)?.into(),
         hostname: name(input)?,
         aliases: aliases(input)?,
@@ -28,7 +28,7 @@ pub(crate) fn host(input: &mut Unstructured<'_>) -> Result<NewHost> {
 }
 
 /// Generates up to eight hosts.
-pub(crate) fn hosts(input: &mut Unstructured<'_>) -> Result<Vec<NewHost>> {
+pub(crate) fn hosts(input: &mut Unstructured<'_>) -> Result<Vec<HostFields>> {
     (0..input.int_in_range(0..=8u8)?)
         .map(|_| host(input))
         .collect()

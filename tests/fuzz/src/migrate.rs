@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use hosts::format::{hosts_file, plain_text};
-use hosts::{Hostname, NewHost};
+use hosts::{HostFields, Hostname};
 use migrate::limits::LEFT_OUT_MAX;
 use migrate::{Content, Migrated, Options, Program, Take};
 
@@ -19,7 +19,7 @@ pub fn run(bytes: &[u8]) {
         ..Options::default()
     };
     match Content::read("-", bytes.to_vec(), options) {
-        Ok(content) => assert!(content.records.iter().all(NewHost::is_record)),
+        Ok(content) => assert!(content.records.iter().all(HostFields::is_record)),
         Err(error) => check_error(&error),
     }
     for program in Program::ALL {
@@ -73,7 +73,7 @@ fn check_records(mut migrated: Migrated) {
     assert!(migrated.left_out_total <= before && (records.is_empty() || before > 0));
     for record in records {
         let (name, kind) = (record.name().to_string(), record.data.kind().to_string());
-        let again = NewHost::parse_record(&name, &kind, &record.data.to_string());
+        let again = HostFields::parse_record(&name, &kind, &record.data.to_string());
         assert_eq!(again.unwrap().data, record.data);
     }
     check(&migrated);

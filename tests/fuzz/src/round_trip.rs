@@ -5,7 +5,7 @@ use std::error::Error;
 use hosts::format::{Export, FileFormat, Invalid, ParseErrors, Parsed, Row, parse};
 use hosts::limits::FILE_ERRORS_MAX;
 use hosts::{
-    Command, ConflictMode, Decision, NewHost, Projection, Rejection, Revision, Stamp, Timestamp,
+    Command, ConflictMode, Decision, HostFields, Projection, Rejection, Revision, Stamp, Timestamp,
     decide,
 };
 
@@ -118,7 +118,7 @@ pub(crate) fn exported(hosts: &Projection, format: FileFormat) -> Vec<u8> {
 }
 
 /// The fields of all hosts, in list order.
-pub(crate) fn facts(hosts: &Projection) -> Vec<NewHost> {
+pub(crate) fn facts(hosts: &Projection) -> Vec<HostFields> {
     hosts.hosts().map(|host| host.facts()).collect()
 }
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use arbitrary::{Arbitrary as _, Result, Unstructured};
 use hosts::{
-    Actor, Answer, Command, Decision, EditToken, Fingerprint, HostId, NewHost, Projection,
+    Actor, Answer, Command, Decision, EditToken, Fingerprint, HostFields, HostId, Projection,
     RequestId, Retention, Revision, Session, SessionId, Sessions, Stamp, Timestamp, decide, finish,
 };
 
@@ -204,6 +204,6 @@ fn command(input: &mut Unstructured<'_>, hosts: &Projection) -> Result<Command> 
     })
 }
 
-fn fields(hosts: &Projection) -> Vec<(HostId, NewHost)> {
+fn fields(hosts: &Projection) -> Vec<(HostId, HostFields)> {
     hosts.hosts().map(|host| (host.id, host.facts())).collect()
 }

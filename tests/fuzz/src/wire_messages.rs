@@ -3,7 +3,7 @@
 use std::fmt::Debug;
 
 use hosts::failover::{FailoverCommand, Judgement, Move};
-use hosts::{Host, HostPatch, HostRef, NewHost, Revision, Snapshot};
+use hosts::{Host, HostFields, HostPatch, HostRef, Revision, Snapshot};
 use prost::Message;
 use proto::convert::{
     CreateSnapshot, DiffSnapshot, Get, ImportOptions, InvalidMessage, List, RollBack, Search,
@@ -18,7 +18,7 @@ pub fn run(bytes: &[u8]) {
         return;
     };
     match kind {
-        0 => round_trip::<v1::AddHostRequest, NewHost>(message, |host| host.into()),
+        0 => round_trip::<v1::AddHostRequest, HostFields>(message, |host| host.into()),
         1 => round_trip::<v1::HostEntry, Host>(message, |host| host.into()),
         2 => round_trip::<v1::UpdateHostRequest, (HostRef, HostPatch, Option<Revision>)>(
             message,

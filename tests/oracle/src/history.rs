@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use hosts::{
-    ConflictMode, EditCounts, Host, HostPatch, HostRef, ImportCounts, ImportRow, Label, NewHost,
+    ConflictMode, EditCounts, Host, HostFields, HostPatch, HostRef, ImportCounts, ImportRow, Label,
     RollbackCounts, SessionId, Snapshot, SnapshotId, SnapshotMade,
 };
 use proto::convert::ReceivedChange;
@@ -89,7 +89,7 @@ pub enum CallKind {
         /// The request id.
         request: String,
         /// The host.
-        host: NewHost,
+        host: HostFields,
     },
     /// Changes some fields of a host.
     Update {
@@ -343,8 +343,8 @@ impl From<&Host> for HostView {
 
 impl HostView {
     /// A host with these fields, without id and version.
-    pub(crate) fn of_facts(facts: &NewHost) -> Self {
-        let NewHost {
+    pub(crate) fn of_facts(facts: &HostFields) -> Self {
+        let HostFields {
             data: address,
             hostname,
             aliases,

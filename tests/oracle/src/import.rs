@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use hosts::{
-    Change, ConflictMode, Data, DropReason, Event, HostId, Hostname, ImportCounts, ImportRow,
-    LeftOut, NewHost, Projection,
+    Change, ConflictMode, Data, DropReason, Event, HostFields, HostId, Hostname, ImportCounts,
+    ImportRow, LeftOut, Projection,
 };
 
 /// The result of an import: the imported and the deleted hosts, and the counts.
@@ -20,7 +20,7 @@ pub(crate) struct Imported {
 struct Entry {
     /// Its row, counted from 0.
     row: usize,
-    facts: NewHost,
+    facts: HostFields,
     /// The existing host that it replaces; `None` for a new one.
     replaces: Option<HostId>,
 }
@@ -40,7 +40,7 @@ pub(crate) fn imported(
     mode: ConflictMode,
 ) -> Option<Imported> {
     let replaces = !matches!(mode, ConflictMode::Skip | ConflictMode::Strict);
-    let facts: Vec<NewHost> = rows.iter().map(|row| normalised(&row.host)).collect();
+    let facts: Vec<HostFields> = rows.iter().map(|row| normalised(&row.host)).collect();
     let known: Vec<Option<HostId>> = rows
         .iter()
         .map(|row| row.id.filter(|id| state.host(*id).is_some()))
@@ -162,9 +162,9 @@ pub(crate) fn imported(
 }
 
 /// Removes rows that need a name of an earlier row with an id, or of a host that keeps its names.
-fn remove_blocked(state: &Projection, facts: &[NewHost], by_id: &mut BTreeMap<HostId, usize>) {
+fn remove_blocked(state: &Projection, facts: &[HostFields], by_id: &mut BTreeMap<HostId, usize>) {
     let all = by_id.clone();
-    let shares = |one: &NewHost, other: &NewHost| {
+    let shares = |one: &HostFields, other: &HostFields| {
         let mut names = one.names();
         one.data == other.data && names.any(|name| other.names().any(|n| n == name))
     };
@@ -263,8 +263,8 @@ pub(crate) fn requested_events(change: &Change) -> impl Iterator<Item = &Event> 
 }
 
 /// The row without its hostname among the aliases.
-fn normalised(row: &NewHost) -> NewHost {
-    NewHost {
+fn normalised(row: &HostFields) -> HostFields {
+    HostFields {
         aliases: row.aliases.without(&row.hostname),
         ..row.clone()
     }

@@ -5,7 +5,7 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
-use hosts::{ConflictMode, EditToken, Host, HostRef, ImportCounts, ImportRow, LeftOut, NewHost};
+use hosts::{ConflictMode, EditToken, Host, HostFields, HostRef, ImportCounts, ImportRow, LeftOut};
 use proto::convert::{CreateSnapshot, InvalidMessage, RollBack, conflict_mode_name};
 use proto::history::history_service_client::HistoryServiceClient;
 use proto::history::{ShowSnapshotRequest, WatchChangesRequest, show_snapshot_response};
@@ -269,7 +269,7 @@ impl NodeClient {
     pub async fn bulk_add(
         &mut self,
         id: &str,
-        rows: &[NewHost],
+        rows: &[HostFields],
         attempt: Attempt,
         mut on_result: impl FnMut(CallResult),
     ) -> Result<(), Status> {
@@ -412,7 +412,7 @@ fn index(metadata: &MetadataMap, key: &str) -> Result<u64, Status> {
     index.ok_or_else(malformed)
 }
 
-fn row(host: &NewHost) -> v1::BulkAddHostsRequest {
+fn row(host: &HostFields) -> v1::BulkAddHostsRequest {
     let v1::AddHostRequest {
         ip_address,
         hostname,

@@ -1,6 +1,6 @@
 //! Decides whether a rejection was correct in a state.
 
-use hosts::{HostId, HostRef, NewHost, Projection, Revision, SnapshotId};
+use hosts::{HostFields, HostId, HostRef, Projection, Revision, SnapshotId};
 
 use crate::edit_sessions;
 use crate::history::{CallKind, ReadTarget, Reason};
@@ -107,7 +107,7 @@ const fn snapshot(call_kind: &CallKind) -> Option<SnapshotId> {
 }
 
 /// Whether a host other than `own` has the address and one of the names.
-fn taken(state: &Projection, facts: &NewHost, own: Option<HostId>) -> bool {
+fn taken(state: &Projection, facts: &HostFields, own: Option<HostId>) -> bool {
     facts
         .names()
         .filter_map(|name| state.owner_of(&facts.data, name))

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use hosts::{Host, HostId, NewHost, Projection, RollbackCounts, SnapshotId, Timestamp};
+use hosts::{Host, HostFields, HostId, Projection, RollbackCounts, SnapshotId, Timestamp};
 
 use crate::replay::Replay;
 
@@ -61,7 +61,7 @@ pub(crate) fn is_rolled_back(
         && same(updated, others.count())
 }
 
-fn facts(state: &Projection) -> BTreeMap<HostId, (Timestamp, NewHost)> {
+fn facts(state: &Projection) -> BTreeMap<HostId, (Timestamp, HostFields)> {
     let facts = |host: &Host| (host.id, (host.created, host.facts()));
     state.hosts().map(|host| facts(host)).collect()
 }

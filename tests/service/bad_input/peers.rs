@@ -4,7 +4,7 @@ use super::calls::drained;
 use super::{Refusal, TestNode, differs};
 use bytes::Bytes;
 use futures::stream;
-use hosts::{Address, Command, Hostname, NewHost};
+use hosts::{Address, Command, HostFields, Hostname};
 use proto::peer::peer_service_client::PeerServiceClient;
 use proto::peer::{Envelope, ForwardHead, ForwardRequest, Route, WaitPublishedPeer};
 use raft_store::record::encode_command;
@@ -152,7 +152,7 @@ async fn an_invalid_snapshot_is_not_installed() {
 async fn an_incomplete_or_invalid_command_is_not_applied() {
     let mut test_node = TestNode::new().await;
     let mut peer = test_node.cluster.peer(1, 2);
-    let host = NewHost::new(
+    let host = HostFields::new(
         Address::parse("10.0.0.20").unwrap(),
         Hostname::parse("new.lan").unwrap(),
     );

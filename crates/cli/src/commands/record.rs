@@ -9,7 +9,7 @@ use crate::args::record::{Add, Delete, Record};
 use client::failure::{Exit, Failure};
 use client::output::{Output, harmless};
 use client::{Answer, ChangedHost, Client};
-use hosts::{Data, NewHost, Tags};
+use hosts::{Data, HostFields, Tags};
 use proto::convert::InvalidMessage;
 use reports::record::{RecordAdded, RecordList, RecordView, RecordsDeleted, unserved};
 
@@ -56,8 +56,8 @@ async fn add(add: Add, client: &mut Client, output: &Output) -> Result<(), Failu
         comment,
         change,
     } = add;
-    let parsed = NewHost::parse_record(&name.to_string(), &kind.to_string(), &data.join(" "));
-    let record = NewHost {
+    let parsed = HostFields::parse_record(&name.to_string(), &kind.to_string(), &data.join(" "));
+    let record = HostFields {
         ttl,
         tags: Tags::new(tag).map_err(Failure::usage)?,
         comment: comment.and_then(|Remark(comment)| comment),

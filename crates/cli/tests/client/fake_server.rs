@@ -10,8 +10,8 @@ mod snapshots;
 
 use crate::pki::Pair;
 use hosts::{
-    Actor, Address, Answer, Command, Decision, EditToken, Fingerprint, Host, HostId,
-    HostLookupError, HostRef, Hostname, NewHost, Projection, Query, Rejection, RequestId, Revision,
+    Actor, Address, Answer, Command, Decision, EditToken, Fingerprint, Host, HostFields, HostId,
+    HostLookupError, HostRef, Hostname, Projection, Query, Rejection, RequestId, Revision,
     SecondAddress, SessionError, Sessions, Stamp, Target, Timestamp,
 };
 use proto::certificates::certificate_service_server::CertificateServiceServer;
@@ -303,7 +303,7 @@ impl Service {
     fn add_hosts_as(&self, name: &str, count: usize) {
         for n in 0..count {
             let host = format!("192.168.{}.{}", n / 250, n % 250 + 1);
-            let host = NewHost::new(
+            let host = HostFields::new(
                 Address::parse(&host).unwrap(),
                 Hostname::parse(&format!("{name}.lan")).unwrap(),
             );

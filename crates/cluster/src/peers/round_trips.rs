@@ -59,7 +59,7 @@ impl Peers {
         let mut times: Vec<_> = answering
             .filter_map(|peer| peer.heartbeat_times.shortest())
             .collect();
-        times.sort_unstable();
+        hosts::sort::ascending(&mut times);
         times.get((voters.len() / 2).checked_sub(1)?).copied()
     }
 

@@ -6,7 +6,7 @@ use hickory_proto::op::{Edns, Message, MessageType, OpCode, Query};
 use hickory_proto::rr::{Name, RData, Record, RecordType, rdata::SOA};
 use hosts::failover::{Policy, Site};
 use hosts::format::hosts_file;
-use hosts::{Command, ConflictMode, Decision, NewHost, Projection, Revision, Stamp, Timestamp};
+use hosts::{Command, ConflictMode, Decision, HostFields, Projection, Revision, Stamp, Timestamp};
 
 const LAN: Asker = Asker {
     transport: Transport::Udp,
@@ -55,7 +55,7 @@ pub(crate) fn projection(rows: &str) -> Projection {
         let [name, kind, data] = row.splitn(3, ' ').collect::<Vec<_>>()[..] else {
             panic!("{row}");
         };
-        let mut new = NewHost::parse_record(name, kind, data).unwrap();
+        let mut new = HostFields::parse_record(name, kind, data).unwrap();
         (new.ttl, new.enabled) = (ttl, first != "off");
         apply(&mut projection, &Command::AddHost(new));
     }
@@ -560,7 +560,7 @@ fn two_sites_have_one_serial_and_their_own_answers() {
     let mut projection = Projection::new();
     let sites = [("berlin", "10.0.0.1"), ("paris", "10.1.0.1")].map(|(site, ip)| {
         let site = Site::parse_optional(site).unwrap();
-        let mut new = NewHost::parse_record("nas.lan", "A", ip).unwrap();
+        let mut new = HostFields::parse_record("nas.lan", "A", ip).unwrap();
         new.policy = Some(Arc::new(Policy {
             site: site.clone(),
             failover: None,

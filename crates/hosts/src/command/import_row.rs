@@ -1,6 +1,6 @@
 //! A row of an import.
 
-use super::NewHost;
+use super::HostFields;
 use crate::host::HostId;
 
 /// A host of an imported file.
@@ -9,7 +9,7 @@ pub struct ImportRow {
     /// The host that it was exported from. If that exists, the row updates it.
     pub id: Option<HostId>,
     /// Its fields.
-    pub host: NewHost,
+    pub host: HostFields,
     /// The parts of a policy that the row has as empty fields. An existing host keeps the other parts that `host` lacks.
     pub cleared: PolicyParts,
 }
@@ -45,8 +45,8 @@ impl ImportRow {
     }
 }
 
-impl From<NewHost> for ImportRow {
-    fn from(host: NewHost) -> Self {
+impl From<HostFields> for ImportRow {
+    fn from(host: HostFields) -> Self {
         Self {
             id: None,
             host,

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use super::Edit;
 
-use crate::command::{Command, HostPatch, NewHost};
+use crate::command::{Command, HostFields, HostPatch};
 use crate::host::{Host, HostId};
 use crate::name::{Aliases, Hostname};
 use crate::record::Data;
@@ -60,7 +60,7 @@ pub fn commands(edits: &[Edit]) -> Vec<Command> {
         );
     }
     for (old, new) in &exchanging {
-        let bare = NewHost {
+        let bare = HostFields {
             data: new.data.clone(),
             hostname: new.hostname.clone(),
             aliases: Aliases::default(),
@@ -96,7 +96,7 @@ impl Steps {
 }
 
 /// A patch of the fields that differ.
-pub(super) fn patch(old: &NewHost, new: &NewHost) -> HostPatch {
+pub(super) fn patch(old: &HostFields, new: &HostFields) -> HostPatch {
     fn changed<T: PartialEq + Clone>(old: &T, new: &T) -> Option<T> {
         (old != new).then(|| new.clone())
     }
@@ -112,7 +112,7 @@ pub(super) fn patch(old: &NewHost, new: &NewHost) -> HostPatch {
 }
 
 /// Hosts of which one takes over a name of another.
-fn exchanging_hosts(updates: &[(&Arc<Host>, &NewHost)]) -> BTreeSet<HostId> {
+fn exchanging_hosts(updates: &[(&Arc<Host>, &HostFields)]) -> BTreeSet<HostId> {
     let mut holders = BTreeMap::<(&Data, &Hostname), HostId>::new();
     for (old, _) in updates {
         holders.extend(old.names().map(|name| ((&old.data, name), old.id)));

@@ -2,7 +2,7 @@
 
 use super::{EditFault, NOTE};
 use crate::address::Address;
-use crate::command::NewHost;
+use crate::command::HostFields;
 use crate::format::hosts_file::split_comment;
 use crate::format::text::{self, is_blank, is_legacy};
 use crate::format::{ParseFault, aliases_beside};
@@ -13,8 +13,8 @@ use crate::tags::{Comment, Tag, Tags};
 const TAG: &str = "tag:";
 
 /// Formats a host as a line, without the line end. It has no policy, TTL or end.
-pub fn line(host: &NewHost) -> String {
-    let NewHost {
+pub fn line(host: &HostFields) -> String {
+    let HostFields {
         data,
         hostname: _,
         aliases: _,
@@ -41,7 +41,7 @@ pub fn line(host: &NewHost) -> String {
 }
 
 /// Reads the host of a line; `None` for an empty line or a note.
-pub(super) fn read(line: &str) -> Result<Option<NewHost>, EditFault> {
+pub(super) fn read(line: &str) -> Result<Option<HostFields>, EditFault> {
     let line = line.trim_start_matches(is_space);
     if line.is_empty() || is_note(line) {
         return Ok(None);
@@ -89,7 +89,7 @@ fn parse_host<'a>(
     words: impl Iterator<Item = &'a str>,
     comment: &str,
     enabled: bool,
-) -> Result<NewHost, ParseFault> {
+) -> Result<HostFields, ParseFault> {
     let (mut names, mut tags) = (Vec::new(), Vec::new());
     for word in words {
         match word.strip_prefix(TAG) {
@@ -99,7 +99,7 @@ fn parse_host<'a>(
     }
     let hostname = names.first().cloned();
     let hostname = hostname.ok_or(ParseFault::NoName(address))?;
-    Ok(NewHost {
+    Ok(HostFields {
         data: address.into(),
         aliases: aliases_beside(&hostname, names)?,
         hostname,

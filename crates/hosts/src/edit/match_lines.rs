@@ -2,12 +2,12 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use crate::command::NewHost;
+use crate::command::HostFields;
 use crate::name::Hostname;
 use crate::record::Data;
 
 /// Returns for each new host the index of the old host that it was, or `None`.
-pub(super) fn match_lines(old: &[NewHost], new: &[NewHost]) -> Vec<Option<usize>> {
+pub(super) fn match_lines(old: &[HostFields], new: &[HostFields]) -> Vec<Option<usize>> {
     let mut matcher = Matcher {
         old,
         new,
@@ -40,15 +40,15 @@ fn first_label(name: &Hostname) -> String {
 }
 
 struct Matcher<'a> {
-    old: &'a [NewHost],
-    new: &'a [NewHost],
+    old: &'a [HostFields],
+    new: &'a [HostFields],
     matches: Vec<Option<usize>>,
     taken: Vec<bool>,
 }
 
 impl Matcher<'_> {
     /// Matches hosts with a key in common, in the order of lines.
-    fn match_by<K: Ord>(&mut self, keys: impl Fn(&NewHost) -> Vec<K>) {
+    fn match_by<K: Ord>(&mut self, keys: impl Fn(&HostFields) -> Vec<K>) {
         let mut free = BTreeMap::<K, VecDeque<usize>>::new();
         for (place, (host, taken)) in self.old.iter().zip(&self.taken).enumerate() {
             if !taken {

@@ -47,7 +47,7 @@ pub fn reapply(edits: &[Edit], now: &EditableText) -> Vec<u8> {
             lines.push((edit.place(), format!("{NOTE} {note}\n{}", line(new))));
         }
     }
-    lines.sort();
+    crate::sort::ascending(&mut lines);
     // Another user may have added the same host, or an earlier attempt whose answer was lost.
     lines.dedup();
     let text: String = lines.into_iter().map(|(_, text)| text + "\n").collect();

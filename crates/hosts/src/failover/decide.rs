@@ -10,7 +10,7 @@ use super::selection::{Candidate, Standing, Why};
 use super::verdict::Judgement;
 use crate::actor::Role;
 use crate::address::Address;
-use crate::command::{EditCounts, NewHost, Outcome};
+use crate::command::{EditCounts, HostFields, Outcome};
 use crate::decide::{Draft, Drafted, NewIds, unconditional, update_events};
 use crate::event::{DeleteReason, Event, Expected, Reply};
 use crate::host::Host;
@@ -99,11 +99,11 @@ impl<'a> Edit<'a> {
                         mode => mode,
                     },
                 };
-                let new = || NewHost {
+                let new = || HostFields {
                     aliases: aliases.clone(),
-                    ..NewHost::new(address, name.clone())
+                    ..HostFields::new(address, name.clone())
                 };
-                let facts = NewHost {
+                let facts = HostFields {
                     enabled: true,
                     policy: Policy::new(site.cloned(), Some(failover)),
                     ..old.map_or_else(new, |host| host.facts())
@@ -262,14 +262,14 @@ impl<'a> Edit<'a> {
 
     /// Gives a host another place in its name, or none.
     fn place(&mut self, host: &Host, failover: Option<Failover>) {
-        let facts = NewHost {
+        let facts = HostFields {
             policy: with_failover(host.policy.as_deref(), failover),
             ..host.facts()
         };
         self.update(host, &facts);
     }
 
-    fn update(&mut self, host: &Host, facts: &NewHost) {
+    fn update(&mut self, host: &Host, facts: &HostFields) {
         let events = update_events(host, facts);
         self.counts.updated += u32::from(!events.is_empty());
         self.events.extend(events);
@@ -326,7 +326,7 @@ fn shared_aliases(hosts: &Projection, name: &Hostname, site: Option<&Site>) -> A
 }
 
 /// Checks the hosts among which a site selects after a command: they hide each other, and one must be published.
-fn check_result(result: &[NewHost]) -> Result<(), FailoverRejection> {
+fn check_result(result: &[HostFields]) -> Result<(), FailoverRejection> {
     for host in result {
         let is_own = |alias: &&Hostname| {
             let mut others = result.iter();
@@ -340,7 +340,7 @@ fn check_result(result: &[NewHost]) -> Result<(), FailoverRejection> {
             });
         }
     }
-    let is_drained = |host: &NewHost| {
+    let is_drained = |host: &HostFields| {
         let failover = host.policy.as_ref().and_then(|it| it.failover.as_ref());
         failover.is_some_and(|failover| failover.drained)
     };

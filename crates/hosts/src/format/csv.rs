@@ -9,7 +9,7 @@ use self::formula::unescape_formula;
 use self::header::Header;
 use self::records::{Record, Records};
 use super::columns::{Column, Columns};
-use super::host_fields::{ENABLED, HostFields, parse_bool};
+use super::host_fields::{ENABLED, FieldTexts, parse_bool};
 use super::parsed::{
     Collector, Invalid, ParseErrors, ParseFault, Parsed, ParsedRecord, WarningKind,
 };
@@ -134,7 +134,7 @@ impl Fields {
         }
         let (mut comment, mut tags) = (Cow::default(), Cow::default());
         let mut check = None;
-        let mut host = HostFields::default();
+        let mut host = FieldTexts::default();
         let mut has_unnamed = false;
         self.is_unmarked = false;
         for (column, field) in columns.iter().zip(fields) {

@@ -9,7 +9,7 @@ use super::parsed::{ParseFault, ParsedRecord, WarningKind};
 use super::policy_fields::{PolicyFields, PolicyRecord};
 use super::text::{self, is_legacy};
 use crate::address::Address;
-use crate::command::NewHost;
+use crate::command::HostFields;
 use crate::composed::composed;
 use crate::host::{Host, HostId, InvalidHostId};
 use crate::idna2008::is_invisible;
@@ -31,7 +31,7 @@ pub(super) const EXPIRES: &str = "expires_at";
 
 /// The fields of a record as text. An absent field is empty.
 #[derive(Default)]
-pub(super) struct HostFields<'a> {
+pub(super) struct FieldTexts<'a> {
     pub(super) id: &'a str,
     pub(super) address: &'a str,
     pub(super) hostname: &'a str,
@@ -50,7 +50,7 @@ pub(super) struct HostFields<'a> {
     pub(super) expires: &'a str,
 }
 
-impl HostFields<'_> {
+impl FieldTexts<'_> {
     /// Makes a host of the fields.
     ///
     /// # Errors
@@ -108,7 +108,7 @@ impl HostFields<'_> {
         let (own_ttl, own_end) = (ttl.parse().ok(), id.and(Timestamp::from_display(expires)));
         skipped.extend((!ttl.is_empty() && own_ttl.is_none()).then_some(TTL));
         skipped.extend((!expires.is_empty() && own_end.is_none()).then_some(EXPIRES));
-        let host = NewHost {
+        let host = HostFields {
             data: address.into(),
             aliases: aliases.map_err(in_field(ALIASES))?,
             hostname,

@@ -18,7 +18,7 @@ use super::parsed::{Collector, Invalid, ParseErrors, ParseFault, Parsed, Place, 
 use super::rendered_lines::RenderedLines;
 use super::text::{comment, is_blank, is_legacy, lines};
 use crate::address::Address;
-use crate::command::NewHost;
+use crate::command::HostFields;
 use crate::idna2008::is_invisible;
 use crate::limits::{ALIASES_MAX, FILE_LINE_BYTES_MAX};
 use crate::name::Hostname;
@@ -165,7 +165,7 @@ impl Parser {
         (hostname, aliases): (Hostname, Vec<Hostname>),
         (comment, warning): (Option<Comment>, Option<WarningKind>),
     ) -> Result<(), ParseFault> {
-        let host = NewHost {
+        let host = HostFields {
             data: address.into(),
             aliases: aliases_beside(&hostname, aliases)?,
             hostname,

@@ -27,7 +27,7 @@ use serde_json::value::RawValue;
 
 use self::object::{Entries, Field};
 use super::columns::{Column, Columns};
-use super::host_fields::{HOSTNAME, HostFields, NOT_TEXT, Record};
+use super::host_fields::{FieldTexts, HOSTNAME, NOT_TEXT, Record};
 use super::parsed::{
     Collector, Invalid, ParseErrors, ParseFault, Parsed, ParsedRecord, Place, WarningKind,
 };
@@ -230,7 +230,7 @@ impl<'a> Records<'a> {
             let names = names().map(str::to_owned).collect();
             self.keys = Keys { names, columns };
         }
-        let mut host = HostFields::default();
+        let mut host = FieldTexts::default();
         for ((key, value), column) in entries.iter().zip(&self.keys.columns.columns) {
             let text = || value.text().ok_or_else(|| expected("a text", key));
             let list = || value.list().ok_or_else(|| expected("a list of texts", key));

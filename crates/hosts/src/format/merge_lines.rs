@@ -11,7 +11,7 @@ use std::net::IpAddr;
 
 use super::parsed::{Place, Row};
 use crate::address::Address;
-use crate::command::NewHost;
+use crate::command::HostFields;
 use crate::limits::ALIASES_MAX;
 use crate::name::{Aliases, Hostname};
 use crate::tags::Comment;
@@ -57,7 +57,7 @@ pub(super) fn merge_lines(rows: Vec<Row>, names: &NameHashes) -> MergedLines {
 pub(super) struct NameHashes(Vec<u64>);
 
 impl NameHashes {
-    pub(super) fn add(&mut self, host: &NewHost) {
+    pub(super) fn add(&mut self, host: &HostFields) {
         if let Some(address) = host.address() {
             self.0.extend(host.names().map(|name| hash(address, name)));
         }
@@ -141,7 +141,7 @@ impl Merger {
         {
             self.next.insert(first, index);
         }
-        let host = NewHost {
+        let host = HostFields {
             hostname,
             aliases: few_aliases(names.collect()),
             comment,

@@ -11,7 +11,7 @@ pub use self::fault::ParseFault;
 use super::merge_lines::{MergedLines, NameHashes, merge_lines};
 use super::text::{LineCounter, decode};
 use crate::address::Address;
-use crate::command::{ImportRow, NewHost, PolicyParts};
+use crate::command::{HostFields, ImportRow, PolicyParts};
 use crate::host::HostId;
 use crate::limits::{FILE_ERRORS_MAX, IMPORT_ROWS_MAX, LISTED_MAX, SKIPPED_FIELDS_LISTED};
 use crate::name::Hostname;
@@ -55,7 +55,7 @@ pub struct Row {
     /// The host that it was exported from; `None` if the file does not say so.
     pub id: Option<HostId>,
     /// Its fields.
-    pub host: NewHost,
+    pub host: HostFields,
     /// The parts of a policy that it has as empty fields.
     pub cleared: PolicyParts,
 }
@@ -181,13 +181,13 @@ pub struct ParseError {
 }
 
 /// A host, and the warning if its comment is not the one in the file.
-pub(super) type ParsedHost = (NewHost, Option<WarningKind>);
+pub(super) type ParsedHost = (HostFields, Option<WarningKind>);
 
 /// A host of a JSON or CSV file.
 pub(super) struct ParsedRecord {
     /// The host that it was exported from.
     pub(super) id: Option<HostId>,
-    pub(super) host: NewHost,
+    pub(super) host: HostFields,
     pub(super) cleared: PolicyParts,
     pub(super) warnings: Vec<WarningKind>,
     /// Known fields whose content is that of another program.
@@ -338,7 +338,7 @@ impl Collector {
     }
 
     /// Warns about names that do not work everywhere.
-    fn check_names(&mut self, place: Place, host: &NewHost) {
+    fn check_names(&mut self, place: Place, host: &HostFields) {
         let names = host.names().filter(|name| name.has_underscore());
         for name in names.cloned().collect::<Vec<_>>() {
             self.warn(place, WarningKind::Underscore(name));

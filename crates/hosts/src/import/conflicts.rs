@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::command::NewHost;
+use crate::command::HostFields;
 use crate::limits::LISTED_MAX;
 use crate::name::Hostname;
 use crate::rejection::{Holder, ImportConflict, Rejection};
@@ -16,7 +16,13 @@ pub(super) struct Conflicts {
 
 impl Conflicts {
     /// Notes a conflict of the row at `index`. The rows of records have none.
-    pub(super) fn note(&mut self, index: usize, row: &NewHost, name: &Hostname, held_by: Holder) {
+    pub(super) fn note(
+        &mut self,
+        index: usize,
+        row: &HostFields,
+        name: &Hostname,
+        held_by: Holder,
+    ) {
         let Some(address) = row.address() else { return };
         let conflict = ImportConflict {
             row: index + 1,

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::conflicts::Conflicts;
 
-use crate::command::{ImportRow, NewHost};
+use crate::command::{HostFields, ImportRow};
 use crate::host::{Host, HostId};
 use crate::name::Hostname;
 use crate::projection::Projection;
@@ -28,7 +28,7 @@ impl<'a> KnownIds<'a> {
     pub(super) fn find(
         hosts: &'a Projection,
         rows: &[ImportRow],
-        facts: &[NewHost],
+        facts: &[HostFields],
         conflicts: &mut Conflicts,
     ) -> Self {
         let mut known = Self::default();
@@ -57,7 +57,7 @@ impl<'a> KnownIds<'a> {
     pub(super) fn remove_conflicting(
         &mut self,
         hosts: &Projection,
-        facts: &[NewHost],
+        facts: &[HostFields],
     ) -> Vec<(usize, &'a Arc<Host>)> {
         // The first row that needs a name. Later ones are removed.
         let mut needed: BTreeMap<(&Data, &Hostname), usize> = BTreeMap::new();

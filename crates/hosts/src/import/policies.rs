@@ -2,14 +2,14 @@
 
 use std::sync::Arc;
 
-use crate::command::{NewHost, PolicyParts};
+use crate::command::{HostFields, PolicyParts};
 use crate::failover::{Failover, Mode, Policy};
 use crate::time::Timestamp;
 
 /// The policy that `row` gives a host with the policy `old`. The host keeps the parts that the row neither has nor
 /// clears, and its time of [`Mode::Stay`], which no file has.
 pub(super) fn merged_policy(
-    row: &NewHost,
+    row: &HostFields,
     cleared: PolicyParts,
     old: Option<&Policy>,
     now: Timestamp,
@@ -36,7 +36,7 @@ pub(super) fn merged_policy(
 }
 
 /// Whether `row` has a part of a policy that `other` lacks.
-pub(super) fn sets_other_policy(row: &NewHost, other: &NewHost) -> bool {
+pub(super) fn sets_other_policy(row: &HostFields, other: &HostFields) -> bool {
     let old = other.policy.as_deref();
     merged_policy(row, PolicyParts::default(), old, Timestamp::default()) != other.policy
 }

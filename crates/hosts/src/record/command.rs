@@ -1,7 +1,7 @@
 //! Commands about existing records. [`Command::AddHost`](crate::Command::AddHost) adds one.
 
 use super::{Record, RecordName, RecordType};
-use crate::command::{HostPatch, NewHost};
+use crate::command::{HostFields, HostPatch};
 use crate::digest::Canon;
 use crate::host::HostId;
 use crate::snapshot::Difference;
@@ -41,7 +41,7 @@ pub enum RecordCommand {
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct RecordImport {
     /// The records. An exact import deletes all others.
-    pub rows: Vec<NewHost>,
+    pub rows: Vec<HostFields>,
     /// Whether the import is only about records: an exact one then deletes no host.
     pub only: bool,
 }

@@ -5,7 +5,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use super::{Record, RecordType};
-use crate::command::NewHost;
+use crate::command::HostFields;
 use crate::host::Host;
 use crate::name::Hostname;
 use crate::projection::{Lookup, Projection};
@@ -68,7 +68,7 @@ impl RecordWarning {
     pub fn of_import(
         before: &Projection,
         after: &Projection,
-        rows: &[NewHost],
+        rows: &[HostFields],
     ) -> Vec<(Arc<Host>, Self)> {
         let created: Vec<&Arc<Host>> = rows
             .iter()
@@ -89,7 +89,9 @@ impl RecordWarning {
                 }
             }
         }
-        warnings.sort_by_key(|(_, warning)| !matches!(warning, Self::HidesDomain { .. }));
+        crate::sort::by_key(&mut warnings, |(_, warning)| {
+            !matches!(warning, Self::HidesDomain { .. })
+        });
         warnings
     }
 

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 
-use crate::command::{Decision, EditCounts, NewHost, Outcome};
+use crate::command::{Decision, EditCounts, HostFields, Outcome};
 use crate::decide::{Draft, Drafted, decide_with, difference_events};
 use crate::event::{Event, Expected, Reply};
 use crate::failover::Policy;
@@ -245,7 +245,7 @@ fn rebased(
 }
 
 /// Applies the changes from `old` to `new` to the current fields; `None` if others changed the same field.
-fn merged(old: &NewHost, new: &NewHost, now: &NewHost) -> Option<NewHost> {
+fn merged(old: &HostFields, new: &HostFields, now: &HostFields) -> Option<HostFields> {
     fn field<T: PartialEq + Clone>(old: &T, new: &T, now: &T) -> Option<T> {
         match (old == new, old == now || new == now) {
             (true, _) => Some(now.clone()),
@@ -253,9 +253,9 @@ fn merged(old: &NewHost, new: &NewHost, now: &NewHost) -> Option<NewHost> {
             (false, false) => None,
         }
     }
-    let site = |host: &NewHost| host.policy.as_ref()?.site.clone();
-    let failover = |host: &NewHost| host.policy.as_ref()?.failover.clone();
-    let merged = NewHost {
+    let site = |host: &HostFields| host.policy.as_ref()?.site.clone();
+    let failover = |host: &HostFields| host.policy.as_ref()?.failover.clone();
+    let merged = HostFields {
         data: field(&old.data, &new.data, &now.data)?,
         hostname: field(&old.hostname, &new.hostname, &now.hostname)?,
         aliases: field(&old.aliases, &new.aliases, &now.aliases)?,

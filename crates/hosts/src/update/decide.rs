@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::{NameSet, NameUpdate, Operation, Prerequisite, UpdateFault, UpdateRejection};
-use crate::command::{EditCounts, NewHost, Outcome};
+use crate::command::{EditCounts, HostFields, Outcome};
 use crate::decide::{Drafted, NewIds, unconditional, update_events};
 use crate::event::{DeleteReason, Event, Reply};
 use crate::host::Host;
@@ -197,10 +197,10 @@ impl Edit<'_> {
             }
         }
         for data in new {
-            let row = NewHost {
+            let row = HostFields {
                 tags: Tags::new(vec![self.tag.clone()]).expect("one tag is not too many"),
                 ttl: set.ttl,
-                ..NewHost::new(data.clone(), name.hostname.clone())
+                ..HostFields::new(data.clone(), name.hostname.clone())
             };
             self.events.push(row.created_as(self.ids.next_id()));
             match row.is_record() {
@@ -211,7 +211,7 @@ impl Edit<'_> {
     }
 
     fn update(&mut self, row: &Host, data: &Data, ttl: Option<Ttl>) {
-        let wanted = NewHost {
+        let wanted = HostFields {
             data: data.clone(),
             ttl: ttl.filter(|ttl| *ttl != self.hosts.ttl(row)).or(row.ttl),
             ..row.facts()

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use hosts::edit::{Edit, EditErrors, EditFault, EditableText, commands, line, reapply};
-use hosts::{Command, ConflictMode, Host, HostPatch, NewHost, Tag, Tags};
+use hosts::{Command, ConflictMode, Host, HostFields, HostPatch, Tag, Tags};
 use proptest::prelude::*;
 
 use crate::formats::any_host;
@@ -353,19 +353,19 @@ fn an_error_on_the_first_line_can_be_fixed_despite_a_byte_order_mark() {
 }
 
 /// Few addresses and names, so that hosts often exchange them.
-fn near_host() -> impl Strategy<Value = NewHost> {
+fn near_host() -> impl Strategy<Value = HostFields> {
     let names = Just(["a", "b", "c", "d", "e"]).prop_shuffle();
-    (1..4_u8, names, 1..5_usize, any::<bool>()).prop_map(|(ip, names, count, enabled)| NewHost {
+    (1..4_u8, names, 1..5_usize, any::<bool>()).prop_map(|(ip, names, count, enabled)| HostFields {
         aliases: aliases(&names[1..count].join(" ")),
         enabled,
-        ..NewHost::new(address(&format!("10.0.0.{ip}")), name(names[0]))
+        ..HostFields::new(address(&format!("10.0.0.{ip}")), name(names[0]))
     })
 }
 
 /// The hosts without conflicts among them.
-fn together(hosts: Vec<NewHost>) -> Vec<NewHost> {
+fn together(hosts: Vec<HostFields>) -> Vec<HostFields> {
     let mut taken = BTreeSet::new();
-    let mut free = |host: &NewHost| {
+    let mut free = |host: &HostFields| {
         let names: Vec<_> = host
             .names()
             .map(|name| (host.address().unwrap(), name.clone()))
@@ -396,7 +396,7 @@ proptest! {
         before in prop::collection::vec(near_host(), 0..8),
         after in prop::collection::vec(near_host(), 0..8),
     ) {
-        let text = |hosts: Vec<NewHost>| -> Vec<String> { together(hosts).iter().map(line).collect() };
+        let text = |hosts: Vec<HostFields>| -> Vec<String> { together(hosts).iter().map(line).collect() };
         let mut world = World::new();
         save(&mut world, &text(before).join("\n"));
         let after = text(after);

@@ -3,8 +3,8 @@
 use hosts::ConflictMode::{Exact, ExactLine};
 use hosts::PolicyParts;
 use hosts::{
-    Command, ConflictMode, HostId, ImportCounts, ImportRow, NewHost, Outcome, Rejection, Tag, Tags,
-    preview,
+    Command, ConflictMode, HostFields, HostId, ImportCounts, ImportRow, Outcome, Rejection, Tag,
+    Tags, preview,
 };
 use proptest::prelude::*;
 
@@ -79,7 +79,7 @@ fn an_exact_hosts_file_keeps_disabled_hosts_and_enables_those_it_lists() {
 #[test]
 fn a_line_that_joins_hosts_replaces_the_first_and_keeps_its_tags() {
     let mut world = World::new();
-    let tagged = |line: &str, tag: &str| NewHost {
+    let tagged = |line: &str, tag: &str| HostFields {
         tags: Tags::new(vec![Tag::parse(tag).unwrap()]).unwrap(),
         ..row(line)
     };
@@ -166,9 +166,9 @@ fn a_preview_lists_each_change_in_the_order_of_the_hosts_file() {
 }
 
 /// Existing hosts, and the rows of a file. Each row is a place with some of its names, and perhaps the id of a host.
-fn hosts_and_rows() -> impl Strategy<Value = (Vec<NewHost>, Vec<(NewHost, usize)>)> {
+fn hosts_and_rows() -> impl Strategy<Value = (Vec<HostFields>, Vec<(HostFields, usize)>)> {
     let names = proptest::sample::subsequence(vec!["a", "b", "c", "d", "e"], 1..4);
-    let host = (1..4_u8, names, any::<bool>()).prop_map(|(place, names, enabled)| NewHost {
+    let host = (1..4_u8, names, any::<bool>()).prop_map(|(place, names, enabled)| HostFields {
         enabled,
         ..row(&format!("10.0.0.{place} {}", names.join(" ")))
     });
@@ -200,9 +200,9 @@ proptest! {
         let command = Command::ImportHosts { rows: file.clone(), mode: Exact, delete_all: true, records: None, };
         let answer = world.run(&command).expect("rows without conflicts");
         let Outcome::Imported(counts) = answer.outcome else { panic!("not an import") };
-        let mut expected: Vec<NewHost> = file.iter().map(|row| row.host.clone()).collect();
+        let mut expected: Vec<HostFields> = file.iter().map(|row| row.host.clone()).collect();
         expected.sort_by_key(|host| (host.address().unwrap(), host.hostname.clone()));
-        let found: Vec<NewHost> = world.hosts.hosts().map(|host| host.facts()).collect();
+        let found: Vec<HostFields> = world.hosts.hosts().map(|host| host.facts()).collect();
         prop_assert_eq!(found, expected);
         for ImportRow { id, host, .. } in &file {
             if let Some(id) = id {

@@ -4,14 +4,14 @@ use std::sync::Arc;
 
 use hosts::failover::Policy;
 use hosts::{
-    Answer, Command, ConflictMode, Host, HostPatch, Lifetime, NewHost, Outcome, Projection,
+    Answer, Command, ConflictMode, Host, HostFields, HostPatch, Lifetime, Outcome, Projection,
     Timestamp,
 };
 
 use crate::undo::{failover, undo};
 use crate::world::{World, address, name, reason, row};
 
-fn expiring(host: NewHost, seconds: u64) -> Command {
+fn expiring(host: HostFields, seconds: u64) -> Command {
     let lifetime = Lifetime::from_seconds(seconds).unwrap();
     Command::AddExpiring { host, lifetime }
 }
@@ -77,9 +77,9 @@ fn a_rollback_and_an_import_bring_the_end_back_and_the_undo_of_an_expiry_does_no
 #[test]
 fn many_hosts_expire_in_changes_of_200() {
     let mut world = World::new();
-    let ended = |n| NewHost {
+    let ended = |n| HostFields {
         expires: Some(Timestamp::from_millis(1)),
-        ..NewHost::new(address("10.1.0.1"), name(&format!("h{n}.lan")))
+        ..HostFields::new(address("10.1.0.1"), name(&format!("h{n}.lan")))
     };
     let rows = (0..201).map(ended).collect();
     world
@@ -93,7 +93,7 @@ fn many_hosts_expire_in_changes_of_200() {
 #[test]
 fn no_change_gives_a_host_both_an_end_and_a_policy() {
     let mut world = World::new();
-    let in_site = NewHost {
+    let in_site = HostFields {
         policy: Policy::new(Some("berlin".parse().unwrap()), None),
         ..row("10.0.0.80 guest.lan")
     };

@@ -18,8 +18,8 @@ use hosts::failover::{
 use hosts::format::render::render;
 use hosts::format::{FileFormat, Invalid, parse};
 use hosts::{
-    Actor, Address, Answer, Command, ConflictMode, Decision, Host, HostPatch, Hostname, ImportRow,
-    NewHost, Outcome, Projection, Rejection, RenderOptions, RestoreError, Row, RowKey, Stamp,
+    Actor, Address, Answer, Command, ConflictMode, Decision, Host, HostFields, HostPatch, Hostname,
+    ImportRow, Outcome, Projection, Rejection, RenderOptions, RestoreError, Row, RowKey, Stamp,
     decide,
 };
 
@@ -68,8 +68,8 @@ fn site(text: &str) -> Option<Site> {
     Site::parse_optional(text).unwrap()
 }
 
-fn in_site(line: &str, text: &str) -> NewHost {
-    NewHost {
+fn in_site(line: &str, text: &str) -> HostFields {
+    HostFields {
         policy: Policy::new(site(text), None),
         ..row(line)
     }

@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 
 use hosts::format::{Export, FileFormat, Invalid, ParseErrors, Parsed, Place, WarningKind, parse};
-use hosts::{Command, Comment, ConflictMode, NewHost, Tag, Tags};
+use hosts::{Command, Comment, ConflictMode, HostFields, Tag, Tags};
 use proptest::prelude::*;
 
 use crate::world::{World, address, aliases, name, row};
@@ -14,11 +14,11 @@ fn exported(world: &World, format: FileFormat) -> Vec<u8> {
     Export::new(world.hosts.clone(), format).flatten().collect()
 }
 
-fn hosts_of(parsed: Parsed) -> Vec<NewHost> {
+fn hosts_of(parsed: Parsed) -> Vec<HostFields> {
     parsed.rows.into_iter().map(|row| row.host).collect()
 }
 
-fn read(format: FileFormat, text: &str) -> Vec<NewHost> {
+fn read(format: FileFormat, text: &str) -> Vec<HostFields> {
     hosts_of(parse(format, text.as_bytes(), Invalid::Reject).expect("a file that can be read"))
 }
 
@@ -33,8 +33,8 @@ fn faults(format: FileFormat, bytes: &[u8]) -> Vec<(u32, u32, &'static str)> {
     shown.into_iter().map(one).collect()
 }
 
-fn full() -> NewHost {
-    NewHost {
+fn full() -> HostFields {
+    HostFields {
         aliases: aliases("files.lan media.lan"),
         tags: Tags::new(vec![Tag::parse("home").unwrap(), Tag::parse("-x").unwrap()]).unwrap(),
         comment: Some(Comment::parse("=1+1; the \"big\" one, in the attic").unwrap()),
@@ -43,7 +43,7 @@ fn full() -> NewHost {
     }
 }
 
-fn world(rows: Vec<NewHost>) -> World {
+fn world(rows: Vec<HostFields>) -> World {
     let mut world = World::new();
     let mode = ConflictMode::Strict;
     world.run(&Command::import(rows, mode)).unwrap();
@@ -116,7 +116,7 @@ fn an_export_comes_in_pieces_of_64_kib_of_the_same_bytes() {
         assert!((1..=65_536).contains(&last.len()));
         let whole = pieces.concat();
         let again = hosts_of(parse(format, &whole, Invalid::Reject).unwrap());
-        let hosts: Vec<NewHost> = world.hosts.hosts().map(|host| host.facts()).collect();
+        let hosts: Vec<HostFields> = world.hosts.hosts().map(|host| host.facts()).collect();
         assert_eq!(again, hosts, "{format}");
         if format == FileFormat::Hosts {
             let view = hosts::RenderOptions {
@@ -159,7 +159,7 @@ fn json_of_earlier_clients_is_parsed() {
 
 #[test]
 fn csv_of_earlier_clients_and_spreadsheets_is_parsed() {
-    let whole = NewHost {
+    let whole = HostFields {
         tags: Tags::new(vec![
             Tag::parse("home").unwrap(),
             Tag::parse("nas").unwrap(),
@@ -187,7 +187,7 @@ fn csv_of_earlier_clients_and_spreadsheets_is_parsed() {
 #[test]
 fn no_field_of_a_csv_export_is_a_formula() {
     for comment in ["=1+1", "+1", "-1", "@x", "'=1", "''=1", "'quoted' and not"] {
-        let host = NewHost {
+        let host = HostFields {
             comment: Some(Comment::parse(comment).unwrap()),
             tags: Tags::new(vec![Tag::parse("-a").unwrap(), Tag::parse("-b").unwrap()]).unwrap(),
             ..row("10.0.0.7 nas.lan")
@@ -512,7 +512,7 @@ fn label() -> impl Strategy<Value = String> {
     text.prop_filter("an A-label", |label| !label.starts_with("xn--"))
 }
 
-pub(crate) fn any_host() -> impl Strategy<Value = NewHost> {
+pub(crate) fn any_host() -> impl Strategy<Value = HostFields> {
     let names = prop::collection::vec((label(), label()), 1..6);
     // Any valid text, after characters with a meaning in one of the formats.
     let text = prop_oneof!["[=+@'-]{0,3}[ -~]{0,20}", "\\PC{0,30}"];
@@ -526,12 +526,12 @@ pub(crate) fn any_host() -> impl Strategy<Value = NewHost> {
         let (hostname, others) = names.split_first().expect("one at least");
         let tags = tags.iter().map(|tag| Tag::parse(tag).expect("a tag"));
         let others = others.join(" ");
-        NewHost {
+        HostFields {
             aliases: aliases(&others),
             tags: Tags::new(tags.collect()).expect("few tags"),
             comment: Comment::parse_optional(&text).unwrap_or(None),
             enabled,
-            ..NewHost::new(address(&ip.to_string()), name(hostname))
+            ..HostFields::new(address(&ip.to_string()), name(hostname))
         }
     })
 }
@@ -544,7 +544,7 @@ proptest! {
         let mut world = World::new();
         let mode = ConflictMode::Skip;
         world.run(&Command::import(rows, mode)).expect("a valid import");
-        let hosts: Vec<NewHost> = world.hosts.hosts().map(|host| host.facts()).collect();
+        let hosts: Vec<HostFields> = world.hosts.hosts().map(|host| host.facts()).collect();
         for format in BOTH {
             let file = exported(&world, format);
             prop_assert_eq!(&hosts_of(parse(format, &file, Invalid::Reject).expect("a file of ours")), &hosts);
@@ -555,11 +555,11 @@ proptest! {
             other.run(&Command::import(rows, ConflictMode::Strict)).expect("no conflict");
             prop_assert_eq!(other.lines(), world.lines());
         }
-        let visible: Vec<&NewHost> = hosts.iter().filter(|host| host.enabled).collect();
+        let visible: Vec<&HostFields> = hosts.iter().filter(|host| host.enabled).collect();
         let file = exported(&world, FileFormat::Hosts);
         let read = hosts_of(parse(FileFormat::Hosts, &file, Invalid::Reject).expect("a file of ours"));
         // A host with many names has several lines; their addresses and first names are kept.
-        let names = |hosts: &mut dyn Iterator<Item = &NewHost>| -> std::collections::BTreeSet<String> {
+        let names = |hosts: &mut dyn Iterator<Item = &HostFields>| -> std::collections::BTreeSet<String> {
             hosts.flat_map(|host| host.names().map(|n| format!("{} {n}", host.data)).collect::<Vec<_>>()).collect()
         };
         prop_assert_eq!(names(&mut read.iter()), names(&mut visible.into_iter()));
@@ -583,7 +583,7 @@ proptest! {
 #[test]
 fn an_export_that_is_larger_than_other_files_may_be_is_read() {
     let comment = Comment::parse(&"c".repeat(1000)).unwrap();
-    let rows = (0..32_000).map(|n| NewHost {
+    let rows = (0..32_000).map(|n| HostFields {
         comment: Some(comment.clone()),
         ..row(&format!("10.0.0.1 n{n}.lan"))
     });

@@ -3,8 +3,8 @@
 use hosts::ConflictMode::{Replace, ReplaceLine, Skip, Strict};
 use hosts::format::render::render;
 use hosts::{
-    Command, Decision, Holder, ImportCounts, LeftOut, NewHost, Outcome, Rejection, RenderOptions,
-    Revision, Tag, Tags,
+    Command, Decision, Holder, HostFields, ImportCounts, LeftOut, Outcome, Rejection,
+    RenderOptions, Revision, Tag, Tags,
 };
 
 use crate::world::{World, reason, row};
@@ -100,7 +100,7 @@ fn skip_keeps_existing_hosts() {
 
 #[test]
 fn a_skipped_row_with_additional_information_is_reported() {
-    let tagged = |line: &str, tag: &str| NewHost {
+    let tagged = |line: &str, tag: &str| HostFields {
         tags: Tags::new(vec![Tag::parse(tag).unwrap()]).unwrap(),
         ..row(line)
     };
@@ -241,7 +241,7 @@ fn replace_updates_the_host_with_the_same_names() {
 #[test]
 fn replace_line_keeps_fields_that_hosts_files_lack() {
     let mut world = World::new();
-    let wanted = NewHost {
+    let wanted = HostFields {
         tags: Tags::new(vec![Tag::parse("mine").unwrap()]).unwrap(),
         ..row("!0.0.0.0 shop.lan # a false positive")
     };

@@ -3,7 +3,7 @@
 use hosts::format::render::render;
 use hosts::format::{Export, FileFormat, Invalid, parse};
 use hosts::{
-    Answer, Command, ConflictMode, Decision, Event, HostPatch, IdSeeds, NewHost, Outcome,
+    Answer, Command, ConflictMode, Decision, Event, HostFields, HostPatch, IdSeeds, Outcome,
     Projection, RenderOptions, RestoreError, Revision, Stamp, Timestamp, decide,
 };
 use proptest::collection::vec;
@@ -37,7 +37,7 @@ fn import(lines: &[&str]) -> Command {
     import_hosts(lines.iter().map(|line| row(line)).collect())
 }
 
-fn import_hosts(rows: Vec<NewHost>) -> Command {
+fn import_hosts(rows: Vec<HostFields>) -> Command {
     let mode = ConflictMode::Strict;
     Command::import(rows, mode)
 }
@@ -136,7 +136,7 @@ fn an_export_imported_into_another_cluster_gives_the_same_file() {
             n.wrapping_mul(2_654_435_761) % 100_003
         )
     };
-    let many: Vec<NewHost> = (0..3000).map(|n| row(&name(n))).collect();
+    let many: Vec<HostFields> = (0..3000).map(|n| row(&name(n))).collect();
     world.run(&import_hosts(many.clone())).unwrap();
     let options = RenderOptions {
         comments: true,

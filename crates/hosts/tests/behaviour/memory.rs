@@ -1,7 +1,7 @@
 //! The estimated memory of hosts and changes.
 
 use hosts::memory::RowCounts;
-use hosts::{Address, Command, Comment, ConflictMode, HostPatch, NewHost, Projection, Row};
+use hosts::{Address, Command, Comment, ConflictMode, HostFields, HostPatch, Projection, Row};
 
 use crate::world::{World, delete, name, row, update};
 
@@ -11,7 +11,7 @@ fn block_list(hosts: u32) -> Command {
     let rows = (0..hosts).map(|n| {
         let [_, a, b, c] = n.to_be_bytes();
         let address = Address::parse(&format!("10.{a}.{b}.{c}")).unwrap();
-        NewHost::new(address, name(&format!("n{n}.lan")))
+        HostFields::new(address, name(&format!("n{n}.lan")))
     });
     Command::import(rows.collect(), ConflictMode::Strict)
 }

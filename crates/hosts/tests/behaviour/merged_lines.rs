@@ -6,12 +6,12 @@ use std::fmt::Write as _;
 use hosts::format::hosts_file::parse;
 use hosts::format::{Row, WarningKind};
 use hosts::limits::ALIASES_MAX;
-use hosts::{ConflictMode, NewHost};
+use hosts::{ConflictMode, HostFields};
 use proptest::prelude::*;
 
 use crate::world::World;
 
-fn line(host: &NewHost) -> String {
+fn line(host: &HostFields) -> String {
     let names: Vec<_> = host.names().map(|name| name.as_str()).collect();
     let comment = host
         .comment

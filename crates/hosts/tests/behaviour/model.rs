@@ -7,9 +7,9 @@ use std::sync::Arc;
 use hosts::format::hosts_file::parse;
 use hosts::format::render::{render, verify};
 use hosts::{
-    Address, Aliases, Answer, Command, ConflictMode, Decision, Host, HostId, Hostname,
-    ImportCounts, LeftOut, NewHost, Outcome, Projection, Query, RenderOptions, Revision, Stamp,
-    Tags, decide,
+    Address, Aliases, Answer, Command, ConflictMode, Decision, Host, HostFields, HostId, Hostname,
+    ImportCounts, LeftOut, Outcome, Projection, Query, RenderOptions, Revision, Stamp, Tags,
+    decide,
 };
 use proptest::collection::vec;
 use proptest::prelude::*;
@@ -101,7 +101,7 @@ impl Model {
 
     fn import(
         &mut self,
-        rows: &[NewHost],
+        rows: &[HostFields],
         mode: ConflictMode,
         stamp: &Stamp,
     ) -> Result<ModelOutcome, &'static str> {
@@ -231,10 +231,10 @@ impl Model {
     }
 
     /// The fields that a hosts file shows.
-    fn shown(&self, comments: bool) -> Vec<NewHost> {
+    fn shown(&self, comments: bool) -> Vec<HostFields> {
         let enabled = self.sorted().into_iter().filter(|host| host.enabled);
         enabled
-            .map(|host| NewHost {
+            .map(|host| HostFields {
                 tags: Tags::default(),
                 comment: host.comment.clone().filter(|_| comments),
                 ..host.facts()
@@ -268,7 +268,7 @@ fn model_outcome(outcome: &Outcome) -> ModelOutcome {
     }
 }
 
-fn record(id: HostId, new: &NewHost) -> Host {
+fn record(id: HostId, new: &HostFields) -> Host {
     let aliases: Vec<_> = new
         .aliases
         .iter()
@@ -450,7 +450,7 @@ impl Pair {
                 )
             );
             let rows = parse(&bytes).expect("our own file").rows;
-            let read: Vec<NewHost> = rows.into_iter().map(|row| row.host).collect();
+            let read: Vec<HostFields> = rows.into_iter().map(|row| row.host).collect();
             assert_eq!(
                 read,
                 self.model.shown(comments),

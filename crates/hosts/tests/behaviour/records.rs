@@ -9,7 +9,7 @@ use std::time::Duration;
 use hosts::format::{self, Export, FileFormat, Invalid, Rendering};
 use hosts::limits::RECORDS_MAX;
 use hosts::{
-    Command, ConflictMode, Decision, Event, Host, HostPatch, ImportRow, NewHost, Outcome,
+    Command, ConflictMode, Decision, Event, Host, HostFields, HostPatch, ImportRow, Outcome,
     Projection, RecordCommand, RecordCounts, RecordImport, RecordType, Rejection, RenderOptions,
     Retention, Sessions, Timestamp, Ttl, finish,
 };
@@ -22,11 +22,11 @@ const OPTIONS: RenderOptions = RenderOptions {
 };
 
 /// Parses `NAME TYPE DATA`; `!` in front disables the record.
-fn record(line: &str) -> NewHost {
+fn record(line: &str) -> HostFields {
     let words: Vec<_> = line.trim_start_matches('!').splitn(3, ' ').collect();
-    NewHost {
+    HostFields {
         enabled: !line.starts_with('!'),
-        ..NewHost::parse_record(words[0], words[1], words[2]).unwrap()
+        ..HostFields::parse_record(words[0], words[1], words[2]).unwrap()
     }
 }
 
@@ -53,7 +53,7 @@ impl World {
     fn import_all(
         &mut self,
         hosts: Option<&[&str]>,
-        rows: Vec<NewHost>,
+        rows: Vec<HostFields>,
         mode: ConflictMode,
     ) -> Result<(u32, RecordCounts), Rejection> {
         let command = Command::ImportHosts {
@@ -101,7 +101,8 @@ fn records_survive_a_restore_and_are_in_no_file_or_count_of_hosts() {
     // A block list is read by id, and an update of its rendering compares ids.
     let mut world = World::new();
     world.set_level();
-    let blocked = (0..1100).map(|n| NewHost::new(address("0.0.0.0"), name(&format!("ad{n}.test"))));
+    let blocked =
+        (0..1100).map(|n| HostFields::new(address("0.0.0.0"), name(&format!("ad{n}.test"))));
     world
         .run(&Command::import(blocked.collect(), ConflictMode::Skip))
         .unwrap();
@@ -265,7 +266,7 @@ fn an_import_changes_hosts_and_records_together_and_deletes_only_in_its_scope() 
     world.import(&["10.0.0.7 nas.lan"], Exact).unwrap();
     assert_eq!(world.hosts.records_len(), 2);
     let files = || {
-        vec![NewHost {
+        vec![HostFields {
             ttl: Ttl::new(5),
             ..files.clone()
         }]
@@ -400,7 +401,7 @@ fn the_ttl_and_the_end_of_a_host_are_in_files_only_if_set_and_updates_keep_them(
         Ttl::new(300),
         Some(Timestamp::from_millis(1_800_000_000_123)),
     );
-    let guest = NewHost {
+    let guest = HostFields {
         ttl,
         expires,
         ..row("10.0.0.7 guest.lan")
@@ -446,15 +447,15 @@ fn the_ttl_and_the_end_of_a_host_are_in_files_only_if_set_and_updates_keep_them(
 fn every_new_field_is_part_of_the_fingerprint() {
     let nas = row("10.0.0.7 nas.lan");
     let rows = [
-        NewHost {
+        HostFields {
             ttl: Ttl::new(0),
             ..nas.clone()
         },
-        NewHost {
+        HostFields {
             ttl: Ttl::new(1),
             ..nas.clone()
         },
-        NewHost {
+        HostFields {
             expires: Some(Timestamp::from_millis(1)),
             ..nas.clone()
         },

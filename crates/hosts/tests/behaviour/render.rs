@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 
 use hosts::format::render::{header, render, verify};
 use hosts::{
-    Command, ConflictMode, HostId, HostPatch, NewHost, Projection, RenderOptions, Revision,
+    Command, ConflictMode, HostFields, HostId, HostPatch, Projection, RenderOptions, Revision,
 };
 
 use crate::world::{World, address, aliases, name};
@@ -146,18 +146,18 @@ fn an_invisible_edit_does_not_change_the_bytes() {
 }
 
 /// A host with `n` aliases of the form `aNN.lan`.
-fn with_aliases(n: usize) -> NewHost {
+fn with_aliases(n: usize) -> HostFields {
     let mut text = String::new();
     for i in 0..n {
         write!(text, " a{i:02}.lan").expect("writing to a String does not fail");
     }
-    NewHost {
+    HostFields {
         aliases: aliases(&text),
-        ..NewHost::new(address("10.0.0.7"), name("nas.lan"))
+        ..HostFields::new(address("10.0.0.7"), name("nas.lan"))
     }
 }
 
-fn rendered(host: NewHost, view: RenderOptions) -> Vec<String> {
+fn rendered(host: HostFields, view: RenderOptions) -> Vec<String> {
     let mut world = World::new();
     world.run(&Command::AddHost(host)).expect("a new host");
     let bytes = render(&world.hosts, &view);
@@ -180,9 +180,9 @@ fn a_line_has_500_bytes_at_most() {
     // "10.0.0.7 " and a name of 240 leave 250 bytes and a blank for the alias.
     let long = |n: usize| format!("{}{}", "a23456789.".repeat(23), "b".repeat(n - 230));
     for (alias, lines) in [(249, 1), (250, 1), (251, 2)] {
-        let host = NewHost {
+        let host = HostFields {
             aliases: aliases(&long(alias)),
-            ..NewHost::new(address("10.0.0.7"), name(&long(240)))
+            ..HostFields::new(address("10.0.0.7"), name(&long(240)))
         };
         let rendered = rendered(host, PLAIN);
         assert_eq!(rendered.len(), lines);
@@ -191,9 +191,9 @@ fn a_line_has_500_bytes_at_most() {
         }
     }
     let longest = "ffff:ffff:ffff:ffff:ffff:ffff:ffff:ffff";
-    let host = NewHost {
+    let host = HostFields {
         aliases: aliases(&format!("c{}", &long(252)[..251])),
-        ..NewHost::new(address(longest), name(&long(253)))
+        ..HostFields::new(address(longest), name(&long(253)))
     };
     assert_eq!(rendered(host, PLAIN).len(), 2);
 }
@@ -201,9 +201,9 @@ fn a_line_has_500_bytes_at_most() {
 #[test]
 fn a_long_comment_is_truncated_at_a_character() {
     let commented = |text: &str| {
-        let host = NewHost {
+        let host = HostFields {
             comment: hosts::Comment::parse_optional(text).expect("a comment"),
-            ..NewHost::new(address("10.0.0.7"), name("nas.lan"))
+            ..HostFields::new(address("10.0.0.7"), name("nas.lan"))
         };
         rendered(host, COMMENTS)
     };
@@ -218,7 +218,7 @@ fn a_long_comment_is_truncated_at_a_character() {
         commented("0.0.0.0 evil.lan"),
         ["10.0.0.7 nas.lan # 0.0.0.0 evil.lan"]
     );
-    let full = NewHost {
+    let full = HostFields {
         comment: hosts::Comment::parse_optional("x").unwrap(),
         ..with_aliases(64)
     };

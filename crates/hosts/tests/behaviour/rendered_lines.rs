@@ -3,7 +3,7 @@
 use hosts::ConflictMode::{ReplaceLine, Skip};
 use hosts::format::render::{render, verify};
 use hosts::format::{Export, FileFormat, Row, block, hosts_file};
-use hosts::{Command, ConflictMode, NewHost, RenderOptions, Tag, Tags};
+use hosts::{Command, ConflictMode, HostFields, RenderOptions, Tag, Tags};
 
 use crate::world::{World, name, row};
 
@@ -13,7 +13,7 @@ const THIRTEEN: &str = "10.0.0.5 nas.lan a1 a2 a3 a4 a5 a6 a7 a8 a9 a10 a11 a12 
 fn world() -> World {
     let mut world = World::new();
     let tags = Tags::new(vec![Tag::parse("home").unwrap()]).unwrap();
-    let tagged = NewHost {
+    let tagged = HostFields {
         tags,
         ..row(THIRTEEN)
     };
@@ -147,9 +147,9 @@ fn hosts_that_fill_their_lines_stay_apart_in_an_export() {
         let mut world = World::new();
         world.add(&format!("10.0.0.5 {names}"));
         world.add(&format!("10.0.0.5 {next}"));
-        let expected: Vec<NewHost> = world.hosts.hosts().map(|host| host.facts()).collect();
+        let expected: Vec<HostFields> = world.hosts.hosts().map(|host| host.facts()).collect();
         let text = exported(&world);
-        let found: Vec<NewHost> = rows(&text).into_iter().map(|row| row.host).collect();
+        let found: Vec<HostFields> = rows(&text).into_iter().map(|row| row.host).collect();
         assert_eq!(found, expected, "{text}");
         assert!(verify(text.as_bytes()));
 
@@ -183,7 +183,7 @@ fn a_line_of_another_file_is_a_host_of_its_own() {
 fn local_names_that_were_added_on_purpose_are_kept() {
     let mut world = World::new();
     let at = |address: &str, hostname| {
-        NewHost::new(address.parse::<hosts::Address>().unwrap(), name(hostname))
+        HostFields::new(address.parse::<hosts::Address>().unwrap(), name(hostname))
     };
     for host in [
         at("127.0.0.1", "localhost"),

@@ -6,8 +6,8 @@ use std::sync::{Arc, LazyLock};
 use hosts::format::Rendering;
 use hosts::format::render::{header, render, verify};
 use hosts::{
-    Command, Comment, ConflictMode, Event, HostId, HostPatch, NewHost, Projection, RenderOptions,
-    Row,
+    Command, Comment, ConflictMode, Event, HostFields, HostId, HostPatch, Projection,
+    RenderOptions, Row,
 };
 use proptest::prelude::*;
 
@@ -29,7 +29,7 @@ static MANY: LazyLock<World> = LazyLock::new(|| {
 });
 
 /// Every second host has one of two addresses, the others have their own. The names are in no order.
-fn host(n: u32) -> NewHost {
+fn host(n: u32) -> HostFields {
     let text = match n % 4 {
         0 => "0.0.0.0".to_owned(),
         1 => format!("10.{}.{}.{}", n / 65_536, n / 256 % 256, n % 256),
@@ -37,7 +37,7 @@ fn host(n: u32) -> NewHost {
         _ => format!("fd00::{n:x}"),
     };
     let mixed = n.wrapping_mul(2_654_435_761);
-    NewHost::new(address(&text), name(&format!("h{mixed}.lan")))
+    HostFields::new(address(&text), name(&format!("h{mixed}.lan")))
 }
 
 fn import(numbers: Range<u32>) -> Command {

@@ -1,6 +1,6 @@
 //! Random commands in an edit session, compared with the same commands without a session.
 
-use hosts::{Command, ConflictMode, Host, HostId, HostPatch, NewHost, Outcome, Projection};
+use hosts::{Command, ConflictMode, Host, HostFields, HostId, HostPatch, Outcome, Projection};
 use proptest::collection::vec;
 use proptest::prelude::*;
 
@@ -17,7 +17,7 @@ enum Step {
     Import(Vec<u8>, bool),
 }
 
-fn line(n: u8) -> NewHost {
+fn line(n: u8) -> HostFields {
     row(&format!("10.0.0.{} h{n}.lan", n % 3))
 }
 
@@ -70,13 +70,13 @@ fn any_step() -> impl Strategy<Value = Step> {
     ]
 }
 
-fn facts(hosts: &Projection) -> Vec<(HostId, NewHost)> {
+fn facts(hosts: &Projection) -> Vec<(HostId, HostFields)> {
     let facts = |host: &std::sync::Arc<Host>| (host.id, host.facts());
     hosts.hosts().map(facts).collect()
 }
 
 /// Whether each field that others changed from `was` to `theirs` still has their value in `now`.
-fn is_kept(was: Option<NewHost>, theirs: Option<NewHost>, now: Option<NewHost>) -> bool {
+fn is_kept(was: Option<HostFields>, theirs: Option<HostFields>, now: Option<HostFields>) -> bool {
     let (Some(was), Some(theirs), Some(now)) = (&was, &theirs, &now) else {
         return was == theirs || now == theirs;
     };

@@ -6,8 +6,8 @@ use std::time::Duration;
 use hosts::limits::{SESSION_BYTES_MAX, SESSION_COMMANDS_MAX};
 use hosts::{
     Actor, Answer, Command, ConflictMode, ConflictReason, Decision, EditCounts, EditToken, Host,
-    HostId, HostPatch, NewHost, Outcome, RequestId, Retention, Revision, SessionError, SessionId,
-    Sessions, Stamp, Timestamp, finish,
+    HostFields, HostId, HostPatch, Outcome, RequestId, Retention, Revision, SessionError,
+    SessionId, Sessions, Stamp, Timestamp, finish,
 };
 
 use crate::world::{World, address, aliases, delete, line, name, row, update};
@@ -539,14 +539,14 @@ fn a_session_holds_32_mib() {
     let label = "x".repeat(60);
     let long = |n| format!("{n:02}{label}.{label}.{label}.{label}");
     let names: Vec<_> = (0..64).map(long).collect();
-    let largest = NewHost {
+    let largest = HostFields {
         aliases: aliases(&names.join(" ")),
         ..row("10.0.0.1 a.lan")
     };
     let import = |hosts: usize| {
         Command::import(
             (0..hosts)
-                .map(|n| NewHost {
+                .map(|n| HostFields {
                     data: address(&format!("10.1.{}.{}", n / 250, n % 250)).into(),
                     ..largest.clone()
                 })

@@ -6,8 +6,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use hosts::{
-    Answer, Change, Command, ConflictMode, Decision, Event, HistoryUnavailable, Host, HostId,
-    HostPatch, NewHost, Outcome, Point, Projection, Rejection, Retention, Revision, SnapshotId,
+    Answer, Change, Command, ConflictMode, Decision, Event, HistoryUnavailable, Host, HostFields,
+    HostId, HostPatch, Outcome, Point, Projection, Rejection, Retention, Revision, SnapshotId,
     Timestamp, decide_within,
 };
 use proptest::collection::vec;
@@ -54,12 +54,12 @@ fn copy(hosts: &Projection) -> Copy {
     hosts.collect()
 }
 
-fn facts(copy: &Copy) -> Vec<(HostId, NewHost, u64)> {
+fn facts(copy: &Copy) -> Vec<(HostId, HostFields, u64)> {
     let host = |host: &Host| (host.id, host.facts(), host.created.as_millis());
     copy.values().map(host).collect()
 }
 
-fn line(n: u8) -> NewHost {
+fn line(n: u8) -> HostFields {
     row(&format!("10.0.0.{} h{n}.lan", n % 4))
 }
 

@@ -2,7 +2,7 @@
 
 use csv_core::{ReadRecordResult, Reader};
 use hosts::format::{Export, FileFormat, Invalid, ParseErrors, Parsed, WarningKind, parse};
-use hosts::{Command, Comment, ConflictMode, HostId, NewHost, Tag, Tags};
+use hosts::{Command, Comment, ConflictMode, HostFields, HostId, Tag, Tags};
 
 use crate::world::{World, aliases, row};
 
@@ -13,13 +13,13 @@ fn read(format: FileFormat, text: &str) -> Parsed {
 }
 
 #[track_caller]
-fn hosts(format: FileFormat, text: &str) -> Vec<NewHost> {
+fn hosts(format: FileFormat, text: &str) -> Vec<HostFields> {
     let rows = read(format, text).rows;
     rows.into_iter().map(|row| row.host).collect()
 }
 
 #[track_caller]
-fn csv(text: &str) -> Vec<NewHost> {
+fn csv(text: &str) -> Vec<HostFields> {
     hosts(FileFormat::Csv, text)
 }
 
@@ -98,7 +98,7 @@ fn saved_by_excel(export: &[u8]) -> String {
 fn an_export_that_a_german_excel_saved_again_gives_the_same_hosts() {
     let comment = |text| Some(Comment::parse(text).unwrap());
     let rows = vec![
-        NewHost {
+        HostFields {
             aliases: aliases("files.lan media.lan"),
             tags: tags("-x home Küche"),
             comment: comment("=1+1; the \"big\" one, in der Küche; -2 – 5 €"),
@@ -111,7 +111,7 @@ fn an_export_that_a_german_excel_saved_again_gives_the_same_hosts() {
     let mut world = World::new();
     let mode = ConflictMode::Strict;
     world.run(&Command::import(rows, mode)).unwrap();
-    let expected: Vec<(Option<HostId>, NewHost)> = world
+    let expected: Vec<(Option<HostId>, HostFields)> = world
         .hosts
         .hosts()
         .map(|host| (Some(host.id), host.facts()))
@@ -143,7 +143,7 @@ fn an_export_that_a_german_excel_saved_again_gives_the_same_hosts() {
 
 #[test]
 fn common_column_names_are_accepted() {
-    let expected = NewHost {
+    let expected = HostFields {
         aliases: aliases("files.lan"),
         tags: tags("home"),
         enabled: false,
@@ -415,7 +415,7 @@ fn a_quoted_text_without_an_end_does_not_swallow_the_next_hosts() {
     // Lines of a comment may contain quotes, separators and addresses.
     let comment = "TV 55\"\"\nold: 10.0.0.6, tv.lan, x\n10.0.0.7, cam.lan\n\"\"big\"\"";
     let text = format!("ip,name,comment,tags\n10.0.0.5,frame.lan,\"{comment}\" ,home\n");
-    let expected = NewHost {
+    let expected = HostFields {
         tags: tags("home"),
         ..row("10.0.0.5 frame.lan # TV 55\" old: 10.0.0.6, tv.lan, x 10.0.0.7, cam.lan \"big\"")
     };
@@ -464,7 +464,7 @@ fn the_csv_of_host_list_is_accepted() {
     let text = include_str!("../../../reports/src/golden/hosts.csv");
     let parsed = read(FileFormat::Csv, text);
     assert_eq!(parsed.warnings_total, 0);
-    let expected = NewHost {
+    let expected = HostFields {
         tags: tags("home"),
         ..row("10.0.0.7 nas.lan files.lan media.lan # in the \"attic\", left")
     };

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use hosts::failover::{Check, FailoverCommand, Fault, Judgement, Mode, SetFailover, Timing};
 use hosts::{
-    Answer, Command, ConflictMode, Decision, EditCounts, HostId, HostPatch, Lifetime, NewHost,
+    Answer, Command, ConflictMode, Decision, EditCounts, HostFields, HostId, HostPatch, Lifetime,
     Outcome, Point, Projection, RecordCommand, Rejection, Revision, Stamp, Ttl, decide,
 };
 use proptest::prelude::*;
@@ -32,7 +32,7 @@ impl World {
     }
 
     /// The fields of all hosts and records.
-    fn fields(&self) -> BTreeMap<HostId, NewHost> {
+    fn fields(&self) -> BTreeMap<HostId, HostFields> {
         let rows = self.hosts.hosts().chain(self.hosts.records());
         rows.map(|row| (row.id, row.facts())).collect()
     }
@@ -54,7 +54,7 @@ fn moved(id: HostId, ip: &str) -> Command {
 }
 
 fn record(owner: &str, kind: &str, data: &str) -> Command {
-    Command::AddHost(NewHost::parse_record(owner, kind, data).unwrap())
+    Command::AddHost(HostFields::parse_record(owner, kind, data).unwrap())
 }
 
 pub(crate) fn failover(hostname: &str, ips: &[&str]) -> Command {
@@ -173,7 +173,7 @@ fn a_change_without_differences_cannot_be_undone() {
         observations: Vec::new(),
     };
     let verdict = world.run_by("node:1", &Command::Judge(vec![fall]));
-    let many = (0..6000).map(|n| NewHost::new(address("10.1.0.1"), name(&format!("h{n}.lan"))));
+    let many = (0..6000).map(|n| HostFields::new(address("10.1.0.1"), name(&format!("h{n}.lan"))));
     let large = world.revision_of(&Command::import(many.collect(), ConflictMode::Strict));
 
     for (revision, expected, words) in [

@@ -2,15 +2,15 @@
 
 use hosts::update::{NameSet, NameUpdate, Operation, Prerequisite, UpdateFault};
 use hosts::{
-    Command, Decision, HostId, HostPatch, NewHost, Rejection, Stamp, Tag, Tags, Ttl, decide,
+    Command, Decision, HostFields, HostId, HostPatch, Rejection, Stamp, Tag, Tags, Ttl, decide,
 };
 
 use crate::world::{World, aliases};
 
 /// A row from `NAME TYPE DATA`.
-fn row(text: &str) -> NewHost {
+fn row(text: &str) -> HostFields {
     let words: Vec<_> = text.splitn(3, ' ').collect();
-    NewHost::parse_record(words[0], words[1], words[2]).unwrap()
+    HostFields::parse_record(words[0], words[1], words[2]).unwrap()
 }
 
 /// A set from `NAME [TYPE]`.
@@ -35,7 +35,7 @@ fn command(steps: &str) -> Command {
             "clear" => operations.push(Operation::DeleteSet(set(rest))),
             "delete" => operations.push(Operation::Delete(row(rest).hostname, row(rest).data)),
             ttl => {
-                let NewHost { hostname, data, .. } = row(rest);
+                let HostFields { hostname, data, .. } = row(rest);
                 operations.push(Operation::Add(hostname, data, ttl.parse().unwrap()));
             }
         }
@@ -58,7 +58,7 @@ fn send(world: &mut World, steps: &str) -> Result<bool, UpdateFault> {
     }
 }
 
-fn add(world: &mut World, row: NewHost) -> HostId {
+fn add(world: &mut World, row: HostFields) -> HostId {
     let answer = world.run(&Command::AddHost(row)).unwrap();
     answer.outcome.host().unwrap().id
 }
@@ -207,7 +207,7 @@ fn a_key_changes_only_sets_in_its_domain_whose_rows_all_have_its_tag() {
 #[test]
 fn a_disabled_row_stays_as_it_is() {
     let mut world = World::new();
-    let disabled = NewHost {
+    let disabled = HostFields {
         enabled: false,
         tags: tags("tsig:k8s.lan"),
         ttl: Ttl::new(9),

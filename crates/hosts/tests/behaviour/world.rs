@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use hosts::{
-    Address, Answer, AppliedChange, Change, Command, ConflictMode, Decision, Host, HostId,
-    HostPatch, Hostname, ImportCounts, NewHost, Outcome, Projection, Rejection, RequestId,
-    Revision, Stamp, Timestamp, decide,
+    Address, Answer, AppliedChange, Change, Command, ConflictMode, Decision, Host, HostFields,
+    HostId, HostPatch, Hostname, ImportCounts, Outcome, Projection, Rejection, RequestId, Revision,
+    Stamp, Timestamp, decide,
 };
 
 #[derive(Clone)]
@@ -127,7 +127,7 @@ pub(crate) fn delete(id: HostId) -> Command {
 }
 
 /// Parses a line of a hosts file; `!` in front disables the host.
-pub(crate) fn row(line: &str) -> NewHost {
+pub(crate) fn row(line: &str) -> HostFields {
     let enabled = !line.starts_with('!');
     // In a rendering, names such as `localhost` are kept.
     let file = format!(
@@ -137,7 +137,7 @@ pub(crate) fn row(line: &str) -> NewHost {
     let parsed = hosts::format::hosts_file::parse(file.as_bytes());
     let rows = parsed.expect("a line of a hosts file").rows;
     let row = rows.into_iter().next().expect("one host");
-    NewHost {
+    HostFields {
         enabled,
         ..row.host
     }

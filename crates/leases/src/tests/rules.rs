@@ -63,7 +63,7 @@ fn an_enabled_host_or_cname_has_its_name_and_other_records_do_not() {
     ] {
         house.add(record(text));
     }
-    house.add(NewHost {
+    house.add(HostFields {
         enabled: false,
         ..record("off.lan A 10.0.0.202")
     });

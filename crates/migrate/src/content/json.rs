@@ -3,7 +3,7 @@
 use hosts::error_chain::chain;
 use hosts::format::{Place, plain_text};
 use hosts::limits::{FILE_RECORD_BYTES_MAX, LISTED_MAX, RECORDS_MAX};
-use hosts::{Comment, NewHost, Tag, Tags, Ttl};
+use hosts::{Comment, HostFields, Tag, Tags, Ttl};
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 use serde_json::Value;
@@ -17,7 +17,7 @@ use crate::lines::Lines;
 pub(super) struct Split {
     /// Its other objects, each on its line of the file.
     pub(super) hosts: String,
-    pub(super) records: Vec<NewHost>,
+    pub(super) records: Vec<HostFields>,
     pub(super) invalid: Notes,
 }
 
@@ -120,7 +120,7 @@ pub(super) fn split(file: &[u8]) -> Result<Option<Split>, ContentError> {
     Ok((records > 0).then_some(split))
 }
 
-fn record(raw: &str) -> Result<NewHost, String> {
+fn record(raw: &str) -> Result<HostFields, String> {
     let Fields {
         name,
         kind,
@@ -140,7 +140,7 @@ fn record(raw: &str) -> Result<NewHost, String> {
             .collect::<String>()
     })?;
     let record =
-        NewHost::parse_record(name.trim(), kind.trim(), &data).map_err(|why| chain(&why))?;
+        HostFields::parse_record(name.trim(), kind.trim(), &data).map_err(|why| chain(&why))?;
     let ttl = ttl.map(|ttl| match ttl {
         Value::String(text) => text.trim().to_owned(),
         // Some programs write every number with a point.
@@ -148,7 +148,7 @@ fn record(raw: &str) -> Result<NewHost, String> {
     });
     let comment = comment.filter(|text| !text.is_empty());
     let tags: Result<Vec<_>, _> = tags.iter().flatten().map(|tag| Tag::parse(tag)).collect();
-    Ok(NewHost {
+    Ok(HostFields {
         ttl: ttl
             .as_deref()
             .map(str::parse::<Ttl>)

@@ -15,7 +15,7 @@ fn read(file: &[u8], take: Take) -> Result<Content, ContentError> {
 }
 
 fn lines(content: &Content) -> Vec<String> {
-    let line = |row: &NewHost| {
+    let line = |row: &HostFields| {
         let ttl = row.ttl.map(|ttl| format!(" {ttl}")).unwrap_or_default();
         let comment = row
             .comment

@@ -8,7 +8,7 @@ use std::net::IpAddr;
 
 use hosts::format::ParseFault;
 use hosts::limits::RECORDS_MAX;
-use hosts::{Comment, Hostname, NewHost, RecordName, RecordType, Ttl, hex};
+use hosts::{Comment, HostFields, Hostname, RecordName, RecordType, Ttl, hex};
 
 use super::{Migrated, Records};
 use crate::{WhyLeftOut, unreadable};
@@ -34,16 +34,16 @@ pub(super) struct Entry {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) struct Candidate {
     entry: Entry,
-    record: Result<NewHost, WhyLeftOut>,
+    record: Result<HostFields, WhyLeftOut>,
 }
 
 impl Records {
     /// Adds a record for the entry that was left out last. `data` has the form of a zone file.
     pub(crate) fn instead(&mut self, name: &str, kind: &str, data: &str) {
         if self.candidates.len() <= RECORDS_MAX {
-            let record = NewHost::parse_record(name, kind, data).map_err(WhyLeftOut::from);
+            let record = HostFields::parse_record(name, kind, data).map_err(WhyLeftOut::from);
             let Attributes { ttl, comment } = self.attributes.clone();
-            self.candidate(record.map(|record| NewHost {
+            self.candidate(record.map(|record| HostFields {
                 ttl,
                 comment,
                 ..record
@@ -74,9 +74,10 @@ impl Records {
     }
 
     /// Adds a record, or the reason why the entry that was left out last is none.
-    pub(crate) fn candidate(&mut self, record: Result<NewHost, WhyLeftOut>) {
+    pub(crate) fn candidate(&mut self, record: Result<HostFields, WhyLeftOut>) {
         // An address of a plain name, as with the type `TYPE1`, is no record.
-        if self.candidates.len() <= RECORDS_MAX && record.as_ref().map_or(true, NewHost::is_record)
+        if self.candidates.len() <= RECORDS_MAX
+            && record.as_ref().map_or(true, HostFields::is_record)
         {
             let entry = self.last_left_out;
             self.candidates.push(Candidate { entry, record });
@@ -95,7 +96,7 @@ impl Records {
                 .insert(record.data.clone());
         }
         let mut candidates = std::mem::take(&mut self.candidates);
-        let is_alias = |record: &NewHost| record.data.kind() == RecordType::CNAME;
+        let is_alias = |record: &HostFields| record.data.kind() == RecordType::CNAME;
         if candidates.iter().flat_map(|one| &one.record).any(is_alias) {
             for (address, name) in self.owners.keys() {
                 let set = data.get_mut(&name.clone().into());
@@ -142,7 +143,7 @@ impl Migrated {
     ///
     /// # Errors
     /// The file has too many.
-    pub fn take_records(&mut self) -> Result<Vec<NewHost>, (u32, ParseFault)> {
+    pub fn take_records(&mut self) -> Result<Vec<HostFields>, (u32, ParseFault)> {
         let mut candidates = std::mem::take(&mut self.candidates);
         if let Some(Candidate { entry, .. }) = candidates.get(RECORDS_MAX) {
             let why = format!(
@@ -150,7 +151,7 @@ impl Migrated {
             );
             return Err(unreadable(entry.line, &why));
         }
-        candidates.sort_by_key(|one| one.entry.line);
+        hosts::sort::by_key(&mut candidates, |one| one.entry.line);
         let (mut records, mut seen, mut faults) = (Vec::new(), BTreeSet::new(), BTreeMap::new());
         for Candidate { entry, record } in candidates {
             let fault = faults.entry(entry).or_insert(None);
@@ -183,7 +184,7 @@ impl Migrated {
 /// Sorts the list by line, and keeps the candidates with their entries.
 pub(super) fn sort_by_line(migrated: &mut Migrated) {
     let mut numbered: Vec<_> = migrated.left_out.drain(..).enumerate().collect();
-    numbered.sort_by_key(|(_, record)| record.line);
+    hosts::sort::by_key(&mut numbered, |(_, record)| record.line);
     let moved: BTreeMap<_, _> = numbered.iter().map(|(old, _)| *old).zip(0..).collect();
     for Candidate { entry, .. } in &mut migrated.candidates {
         entry.listed = entry.listed.and_then(|old| moved.get(&old).copied());

@@ -102,7 +102,7 @@ impl LeaderLinks {
         let others = self.voters.iter().filter(|voter| **voter != node);
         let known = others.filter_map(|voter| round_trips.get(voter).copied());
         let mut known: Vec<u32> = known.collect();
-        known.sort_unstable();
+        hosts::sort::ascending(&mut known);
         // Half of the voters are a majority together with `node`.
         let needed = self.voters.len() / 2;
         known.get(needed.checked_sub(1)?).copied()

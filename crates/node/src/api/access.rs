@@ -48,7 +48,7 @@ impl AccessService for AccessApi {
         let all = view.projection.logins();
         let wanted = all.filter(|login| (login.kind() == LoginKind::Token) == tokens);
         let mut logins: Vec<_> = wanted.map(|login| login_to_wire(login, now)).collect();
-        logins.sort_by(|a, b| a.name.cmp(&b.name));
+        hosts::sort::by(&mut logins, |a, b| a.name.cmp(&b.name));
         Ok(api.respond_at(ListLoginsResponse { logins }, view.projection.revision()))
     }
 

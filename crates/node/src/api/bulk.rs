@@ -14,7 +14,7 @@ use cluster::accept::Connection;
 use cluster::forward::{FirstAttempt, WriteRequest};
 use futures::future::{BoxFuture, Shared, join_all};
 use futures::{FutureExt as _, Stream, StreamExt as _, stream};
-use hosts::{Actor, Command, Data, Hostname, NewHost, Outcome, RequestId};
+use hosts::{Actor, Command, Data, HostFields, Hostname, Outcome, RequestId};
 use proto::metadata::{REQUEST_ID, REQUEST_SINCE};
 use proto::v1;
 use proto::v1::hosts_service_client::HostsServiceClient;
@@ -94,7 +94,7 @@ impl HostsApi {
         began: Instant,
         by: Actor,
         request: RequestId,
-        host: NewHost,
+        host: HostFields,
     ) -> Result<String, Status> {
         let write_request = WriteRequest {
             command: Arc::new(Command::AddHost(host)),
@@ -146,7 +146,7 @@ fn row_id(request: &RequestId, number: u32) -> Option<RequestId> {
 /// Rows are added concurrently, except those that share an address and a name: they are added in order.
 fn answers<A>(
     rows: impl Stream<Item = Result<v1::BulkAddHostsRequest, Status>> + Send,
-    add: impl Fn(u32, v1::AddHostRequest, NewHost) -> A + Send,
+    add: impl Fn(u32, v1::AddHostRequest, HostFields) -> A + Send,
 ) -> impl Stream<Item = Result<v1::BulkAddHostsResponse, Status>> + Send
 where
     A: Future<Output = Result<String, Status>> + Send + 'static,
@@ -160,7 +160,7 @@ where
         };
         number = number.saturating_add(1);
         let row = v1::AddHostRequest::from(row);
-        let host = match NewHost::try_from(row.clone()) {
+        let host = match HostFields::try_from(row.clone()) {
             Ok(host) => host,
             Err(error) => {
                 let refused = refused(&grpc_status::invalid(&error));
@@ -210,8 +210,8 @@ type RowDone = Shared<BoxFuture<'static, ()>>;
 
 impl RowsInFlight {
     /// Registers a row. Returns the earlier rows that it must wait for, and a guard to drop when it is finished.
-    fn add(&mut self, host: &NewHost) -> (Vec<RowDone>, oneshot::Sender<()>) {
-        let NewHost {
+    fn add(&mut self, host: &HostFields) -> (Vec<RowDone>, oneshot::Sender<()>) {
+        let HostFields {
             data,
             hostname,
             aliases,

@@ -12,9 +12,9 @@ use hosts::error_chain::chain;
 use hosts::format::{self, ParseError, ParseErrors, ParseFault, Parsed, Place};
 use hosts::limits::{LISTED_MAX, RECORDS_MAX};
 use hosts::{
-    Actor, Answer, Change, Command, Decision, Difference, EditToken, Holder, ImportConflict,
-    ImportCounts, ImportRow, NewHost, Outcome, Preview, RecordImport, RecordRejection, Rejection,
-    Reply, preview,
+    Actor, Answer, Change, Command, Decision, Difference, EditToken, Holder, HostFields,
+    ImportConflict, ImportCounts, ImportRow, Outcome, Preview, RecordImport, RecordRejection,
+    Rejection, Reply, preview,
 };
 
 use proto::convert::{
@@ -300,7 +300,7 @@ async fn collect_file(
     mut chunks: Streaming<v1::ImportHostsRequest>,
     bytes_max: usize,
     file: &mut Vec<u8>,
-    records: &mut Vec<NewHost>,
+    records: &mut Vec<HostFields>,
 ) -> Result<(Option<EditToken>, ImportOptions), Status> {
     let (mut options, mut record_bytes) = (None, 0);
     loop {
@@ -387,7 +387,7 @@ impl ReceivedImport {
             Some(import_line(*place, reason, message))
         });
         let mut warnings: Vec<_> = of_records.chain(invalid).chain(of_effect).collect();
-        warnings.sort_by_key(|warning| (warning.line, warning.record));
+        hosts::sort::by_key(&mut warnings, |warning| (warning.line, warning.record));
         warnings.truncate(LISTED_MAX);
         warnings
     }
@@ -455,8 +455,8 @@ impl ReceivedImport {
     }
 }
 
-fn left_out(host: &NewHost) -> String {
-    let NewHost {
+fn left_out(host: &HostFields) -> String {
+    let HostFields {
         data: address,
         hostname,
         aliases,

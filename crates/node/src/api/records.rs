@@ -7,7 +7,7 @@ use super::streaming::AnswerStream;
 use super::{grpc_status, metadata};
 use crate::limits;
 use futures::{StreamExt as _, stream};
-use hosts::{Actor, Answer, Command, EditToken, NewHost, Outcome};
+use hosts::{Actor, Answer, Command, EditToken, HostFields, Outcome};
 use proto::convert::{InvalidMessage, ListRecords};
 use proto::records::record_service_server::RecordService;
 use proto::records::{
@@ -35,7 +35,7 @@ impl RecordService for RecordApi {
         let (metadata, _, AddRecordRequest { record, edit_token }) = request.into_parts();
         let token = token(edit_token.as_deref())?;
         let record = record.ok_or(InvalidMessage::Missing { field: "record" });
-        let command = Command::AddHost(parsed(record.and_then(NewHost::try_from))?);
+        let command = Command::AddHost(parsed(record.and_then(HostFields::try_from))?);
         let answer = self
             .write(&metadata, by.clone(), token, command, None)
             .await?;

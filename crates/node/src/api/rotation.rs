@@ -121,9 +121,9 @@ fn describe(hosts: &Projection) -> RotateAuthorityResponse {
             false => response.accounts.push(login.identity.to_string()),
         }
     }
-    response.clients.sort();
-    response.accounts.sort();
-    response.tokens.sort();
-    response.dns_keys.sort();
+    hosts::sort::ascending(&mut response.clients);
+    hosts::sort::ascending(&mut response.accounts);
+    hosts::sort::ascending(&mut response.tokens);
+    hosts::sort::ascending(&mut response.dns_keys);
     response
 }

@@ -138,7 +138,7 @@ impl SuspendedNode {
             .map(|(id, member)| peer_status(&self.peers, *id, member, with_hashes));
         let mut nodes = join_all(others).await;
         nodes.push(self.status());
-        nodes.sort_by_key(|node| node.id);
+        hosts::sort::by_key(&mut nodes, |node| node.id);
         let leaders = nodes.iter().filter(|node| node.role() == Role::Leader);
         let verdict = match leaders.max_by_key(|node| node.term) {
             Some(leader) => {

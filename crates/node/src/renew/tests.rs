@@ -2,7 +2,7 @@ use super::*;
 use crate::data_dir::read_lineage;
 use futures::executor::block_on;
 use hosts::trust::node_identity;
-use hosts::{Change, Command, Decision, NewHost, RequestId, Stamp};
+use hosts::{Change, Command, Decision, HostFields, RequestId, Stamp};
 use raft_store::disk::Work;
 use raft_store::disk::memory::MemoryDisk;
 use raft_store::log::Entry;
@@ -99,7 +99,7 @@ fn members(voters: &[&[u64]], nodes: u64) -> RaftPayload {
 fn addition(number: u8) -> Change {
     let address: hosts::Address = format!("10.0.0.{number}").parse().unwrap();
     let name = format!("h{number}.lan").parse().unwrap();
-    let command = Command::AddHost(NewHost::new(address, name));
+    let command = Command::AddHost(HostFields::new(address, name));
     let stamp = Stamp {
         at: Timestamp::from_millis(NOW.as_millis() - 60_000),
         by: "editor:alice".parse().unwrap(),

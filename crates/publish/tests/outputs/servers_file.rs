@@ -1,7 +1,7 @@
 //! The servers file of dnsmasq.
 
 use crate::support::{History, Publisher, options};
-use hosts::{Command, NewHost};
+use hosts::{Command, HostFields};
 use publish::servers_file::ServersFile;
 use publish::{PublishOptions, Published, RealFiles};
 use std::fs;
@@ -36,9 +36,9 @@ fn history() -> History {
         ("nas.lan", "DHCID", r"\# 4 00000101"),
         ("off.lan", "TXT", "a"),
     ] {
-        let record = NewHost::parse_record(name, kind, data).unwrap();
+        let record = HostFields::parse_record(name, kind, data).unwrap();
         let enabled = name != "off.lan";
-        history.accept(Command::AddHost(NewHost { enabled, ..record }));
+        history.accept(Command::AddHost(HostFields { enabled, ..record }));
     }
     history
 }

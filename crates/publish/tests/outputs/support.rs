@@ -7,7 +7,7 @@ use std::time::Duration;
 use hosts::format::hosts_file;
 use hosts::format::render::render;
 use hosts::{
-    Address, Command, Comment, ConflictMode, Decision, HostPatch, Hostname, NewHost, Outcome,
+    Address, Command, Comment, ConflictMode, Decision, HostFields, HostPatch, Hostname, Outcome,
     Projection, RenderOptions, Revision, Stamp, Tag, Tags, Timestamp, decide,
 };
 use identity::uri_name::ClusterId;
@@ -52,7 +52,7 @@ impl History {
         let [_, a, b, c] = u32::try_from(self.next).unwrap().to_be_bytes();
         let address = Address::parse(&format!("10.{a}.{b}.{c}")).unwrap();
         let name = Hostname::parse(&format!("h{}.lan", self.next)).unwrap();
-        self.accept(Command::AddHost(NewHost::new(address, name)))
+        self.accept(Command::AddHost(HostFields::new(address, name)))
     }
 
     /// Adds a host that no rendering shows, and returns the revision.
@@ -61,9 +61,9 @@ impl History {
             "192.0.2.9".parse::<Address>().unwrap(),
             "off.lan".parse().unwrap(),
         );
-        self.accept(Command::AddHost(NewHost {
+        self.accept(Command::AddHost(HostFields {
             enabled: false,
-            ..NewHost::new(address, name)
+            ..HostFields::new(address, name)
         }))
     }
 

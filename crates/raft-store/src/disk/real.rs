@@ -72,7 +72,7 @@ impl Disk for RealDisk {
             // This crate writes only names in UTF-8.
             names.extend(entry?.file_name().into_string().ok());
         }
-        names.sort_unstable();
+        hosts::sort::ascending(&mut names);
         Ok(names)
     }
 

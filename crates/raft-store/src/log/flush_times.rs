@@ -28,7 +28,7 @@ impl FlushTimes {
             return None;
         }
         let mut times: Vec<Duration> = self.0.iter().copied().collect();
-        times.sort_unstable();
+        hosts::sort::ascending(&mut times);
         times.get(times.len() / 2).copied()
     }
 }

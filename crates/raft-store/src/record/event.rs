@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use hosts::{DeleteReason, Event, NewHost, Revision, Timestamp, Ttl};
+use hosts::{DeleteReason, Event, HostFields, Revision, Timestamp, Ttl};
 
 use super::dns::ttl_from;
 use super::failover::{
@@ -140,7 +140,7 @@ pub(crate) fn event_shape(event: &Event) -> EventShape {
             policy,
             ttl,
             expires,
-        } => EventKind::Created(facts_shape(&NewHost {
+        } => EventKind::Created(facts_shape(&HostFields {
             data: data.clone(),
             hostname: hostname.clone(),
             aliases: aliases.clone(),
@@ -278,7 +278,7 @@ pub(crate) fn event_from(EventShape { id, kind }: EventShape) -> Result<Event, F
         | EventKind::Judged(_)
         | EventKind::Restored(_) => return Err(FieldError::missing("kind")), // decoded above
         EventKind::Created(facts) => {
-            let NewHost {
+            let HostFields {
                 data,
                 hostname,
                 aliases,

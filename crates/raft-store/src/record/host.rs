@@ -8,7 +8,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use bytes::Bytes;
 use hosts::failover::Site;
 use hosts::{
-    Address, Aliases, Comment, Data, Host, HostId, HostPatch, Hostname, NewHost, Revision, Tag,
+    Address, Aliases, Comment, Data, Host, HostFields, HostId, HostPatch, Hostname, Revision, Tag,
     Tags, Timestamp, Ttl,
 };
 
@@ -23,7 +23,7 @@ pub(crate) const fn host_format(host: &Host) -> u32 {
 }
 
 /// As [`host_format`].
-pub(crate) const fn facts_format(host: &NewHost) -> u32 {
+pub(crate) const fn facts_format(host: &HostFields) -> u32 {
     fields_format(host.policy.is_some(), &host.data, host.ttl, host.expires)
 }
 
@@ -66,8 +66,8 @@ pub(crate) struct FactsShape {
     expires: Option<u64>,
 }
 
-pub(crate) fn facts_shape(facts: &NewHost) -> FactsShape {
-    let NewHost {
+pub(crate) fn facts_shape(facts: &HostFields) -> FactsShape {
+    let HostFields {
         data,
         hostname,
         aliases,
@@ -105,8 +105,8 @@ pub(crate) fn facts_from(
         ttl,
         expires,
     }: FactsShape,
-) -> Result<NewHost, FieldError> {
-    Ok(NewHost {
+) -> Result<HostFields, FieldError> {
+    Ok(HostFields {
         data: match record {
             Some(record) => record_from(&record)?.into(),
             None => address_from("address", &address)?.into(),
@@ -156,7 +156,7 @@ pub(crate) fn host_from(
         updated,
     }: HostShape,
 ) -> Result<Host, FieldError> {
-    let NewHost {
+    let HostFields {
         data,
         hostname,
         aliases,

@@ -88,7 +88,7 @@ impl Snapshots {
             // remove. Flush it before the log is purged or an older snapshot removed.
             disk.sync_dir(dir).map_err(directory_error)?;
         }
-        found.sort_by_key(|((last, _), _)| *last);
+        hosts::sort::by_key(&mut found, |((last, _), _)| *last);
         let mut current = None;
         for ((last, origin), name) in found.into_iter().rev() {
             let path = dir.join(&name);

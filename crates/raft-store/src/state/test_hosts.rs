@@ -1,14 +1,14 @@
 //! Hosts for tests of the state store.
 
 use hosts::{
-    Address, Command, ConflictMode, Decision, Hostname, NewHost, Projection, Revision, Stamp,
+    Address, Command, ConflictMode, Decision, HostFields, Hostname, Projection, Revision, Stamp,
 };
 
 /// A projection after the import of `count` hosts.
 pub(super) fn hosts(count: u32) -> Projection {
     let host = |n: u32| {
         let address = Address::new(std::net::Ipv4Addr::from(0x0a00_0000 + n).into());
-        NewHost::new(address, Hostname::parse(&format!("h{n}.lan")).unwrap())
+        HostFields::new(address, Hostname::parse(&format!("h{n}.lan")).unwrap())
     };
     let command = Command::import((0..count).map(host).collect(), ConflictMode::Strict);
     let stamp = Stamp {

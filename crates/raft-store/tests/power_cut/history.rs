@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 
 use hosts::{
-    Address, Change, Command, ConflictMode, Decision, Hostname, NewHost, Projection, RequestId,
+    Address, Change, Command, ConflictMode, Decision, HostFields, Hostname, Projection, RequestId,
     Revision, Stamp, Timestamp,
 };
 use openraft::EntryPayload;
@@ -68,9 +68,9 @@ fn membership() -> RaftMembership {
     RaftMembership::new(vec![[1].into()], BTreeMap::from([(1, member)])).unwrap()
 }
 
-fn host(number: u64) -> NewHost {
+fn host(number: u64) -> HostFields {
     let number = u32::try_from(number).unwrap();
-    NewHost::new(
+    HostFields::new(
         Address::new(Ipv4Addr::from(0x0a00_0000 + number).into()),
         Hostname::parse(&format!("host-with-a-name-{number}.lan")).unwrap(),
     )

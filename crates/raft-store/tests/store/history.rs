@@ -7,8 +7,8 @@ use hosts::failover::{Check, FailoverCommand, Fault, Judgement, Mode, SetFailove
 use hosts::limits::INVITATION_TIME;
 use hosts::trust::{Applicant, AuthorityCertificate, NewInvitation, Purpose, TrustCommand};
 use hosts::{
-    Actor, Address, Change, Command, Decision, Digest, Event, Hostname, Label, NewHost, Projection,
-    RequestId, Revision, Row, RowKey, Sha256, Stamp, Timestamp,
+    Actor, Address, Change, Command, Decision, Digest, Event, HostFields, Hostname, Label,
+    Projection, RequestId, Revision, Row, RowKey, Sha256, Stamp, Timestamp,
 };
 use openraft::EntryPayload;
 use raft_store::limits::REVISIONS_TOGETHER;
@@ -213,8 +213,8 @@ pub(crate) fn membership() -> RaftMembership {
     RaftMembership::new(vec![[1].into()], BTreeMap::from([(1, member)])).unwrap()
 }
 
-pub(crate) fn host(number: u32) -> NewHost {
-    NewHost::new(
+pub(crate) fn host(number: u32) -> HostFields {
+    HostFields::new(
         Address::new(std::net::Ipv4Addr::from(0x0a00_0000 + number).into()),
         Hostname::parse(&format!("h{number}.lan")).unwrap(),
     )

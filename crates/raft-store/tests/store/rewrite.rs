@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::{fs, io};
 
-use hosts::{Command, Comment, ConflictMode, NewHost};
+use hosts::{Command, Comment, ConflictMode, HostFields};
 use raft_store::limits::SPARE_BYTES;
 use raft_store::state::{MemoryStates, RowIter, StateError, StateStore, StateStores, Write};
 use raft_store::{OpenError, Seams};
@@ -155,11 +155,11 @@ fn the_files_of_the_state_shrink_after_a_mass_deletion() {
     node.vote(1).unwrap();
     let mut history = History::new();
     let comment = Comment::parse(&"x".repeat(1000)).unwrap();
-    let hosts = (0..12_000).map(|number| NewHost {
+    let hosts = (0..12_000).map(|number| HostFields {
         comment: Some(comment.clone()),
         ..host(number)
     });
-    let hosts: Vec<NewHost> = hosts.collect();
+    let hosts: Vec<HostFields> = hosts.collect();
     let remaining = vec![hosts[0].clone()];
     let import = Command::import(hosts, ConflictMode::Strict);
     let deletion = Command::import(remaining, ConflictMode::Exact);

@@ -6,7 +6,7 @@
 
 use client::Answer;
 use client::failure::{Failure, reasons};
-use hosts::{Address, HostId, Hostname, NewHost, RequestId, Revision};
+use hosts::{Address, HostFields, HostId, Hostname, RequestId, Revision};
 use std::fmt;
 use std::fs::{File, OpenOptions};
 use std::io::{self, BufReader, Write as _};
@@ -78,7 +78,7 @@ impl AckLog {
     pub(crate) fn append(
         &self,
         request: &RequestId,
-        host: &NewHost,
+        host: &HostFields,
         answer: &Answer<HostId>,
     ) -> Result<(), Failure> {
         let address = host

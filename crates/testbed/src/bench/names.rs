@@ -5,7 +5,7 @@
 
 use client::failure::{Failure, escaped, reasons};
 use hosts::limits::COMMENT_BYTES_MAX;
-use hosts::{Address, Comment, Host, HostPatch, Hostname, NewHost, RequestId};
+use hosts::{Address, Comment, Host, HostFields, HostPatch, Hostname, RequestId};
 use std::fmt;
 use std::net::{IpAddr, Ipv4Addr};
 use std::str::FromStr;
@@ -121,11 +121,11 @@ impl Names {
     }
 
     /// The host with this number. Names never repeat.
-    pub(crate) fn host(&self, number: u64) -> Result<NewHost, Failure> {
+    pub(crate) fn host(&self, number: u64) -> Result<HostFields, Failure> {
         let name = format!("{}-{}-{number}{DOMAIN}", self.prefix, self.run());
-        Ok(NewHost {
+        Ok(HostFields {
             comment: self.comment("")?,
-            ..NewHost::new(
+            ..HostFields::new(
                 Self::address(number),
                 Hostname::parse(&name).map_err(Failure::usage)?,
             )
@@ -177,7 +177,7 @@ mod tests {
         }
     }
 
-    fn recorded(host: NewHost) -> Host {
+    fn recorded(host: HostFields) -> Host {
         Host {
             id: HostId::from_u128(1),
             data: host.data.clone(),

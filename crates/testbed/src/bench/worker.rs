@@ -8,7 +8,7 @@ use super::counters::Kind;
 use super::run::Shared;
 use client::failure::Failure;
 use client::{Answer, AttemptError, NodeClient, RequestKey};
-use hosts::{HostId, HostPatch, NewHost, RequestId, Revision};
+use hosts::{HostFields, HostId, HostPatch, RequestId, Revision};
 use proto::convert::Consistency;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -24,7 +24,7 @@ pub(super) struct Worker {
 /// A call, with what every attempt sends.
 #[derive(Copy, Clone, Debug)]
 enum Call<'a> {
-    Add(&'a NewHost, &'a RequestId),
+    Add(&'a HostFields, &'a RequestId),
     Update(HostId, &'a HostPatch, &'a RequestId),
     Get(HostId, Consistency),
 }

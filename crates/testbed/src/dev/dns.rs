@@ -57,7 +57,7 @@ impl DnsPorts {
         tasks.spawn(Arc::clone(&proxy).serve_tcp(tcp));
         let typed = options.zones.iter().map(|zone| zone.as_str().to_owned());
         let mut zones: Vec<_> = typed.chain(ZONES.map(str::to_owned)).collect();
-        zones.sort();
+        hosts::sort::ascending(&mut zones);
         zones.dedup();
         Ok(Self {
             address,

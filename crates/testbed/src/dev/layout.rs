@@ -207,7 +207,7 @@ impl Layout {
     pub(crate) fn keep(&self, control: &Path) -> Result<(), LayoutError> {
         let inside = control.strip_prefix(&self.root).unwrap_or(control);
         let mut nodes = [&self.members[..], &self.removed].concat();
-        nodes.sort_by_key(|member| member.id);
+        hosts::sort::by_key(&mut nodes, |member| member.id);
         let written = ClusterFile {
             version: VERSION,
             cluster: self.cluster.to_string(),

@@ -156,7 +156,7 @@ pub(crate) fn select(
             false => return Err(SelectionError::Nothing { verb }),
         }
     }
-    chosen.sort_unstable();
+    hosts::sort::ascending(&mut chosen);
     chosen.dedup();
     Ok(chosen)
 }

@@ -185,7 +185,7 @@ fn versions_are_opaque() {
 
 #[test]
 fn a_new_host_round_trips_and_is_enabled() {
-    let facts = NewHost {
+    let facts = HostFields {
         enabled: true,
         ..nas().facts()
     };
@@ -202,7 +202,7 @@ fn a_blank_comment_of_a_new_host_is_none() {
         comment: Some(String::new()),
         ..Default::default()
     };
-    assert_eq!(NewHost::try_from(message).unwrap().comment, None);
+    assert_eq!(HostFields::try_from(message).unwrap().comment, None);
 }
 
 #[test]
@@ -213,7 +213,7 @@ fn an_error_names_the_field_and_its_source_the_cause() {
         aliases: vec!["ok.lan".into(), "*.lan".into()],
         ..Default::default()
     };
-    let refused = NewHost::try_from(message).unwrap_err();
+    let refused = HostFields::try_from(message).unwrap_err();
     assert_eq!(refused.to_string(), "aliases[1] is not valid");
     assert!(refused.source().unwrap().to_string().contains("*.lan"));
 }
@@ -233,13 +233,13 @@ fn too_many_names_or_tags_are_rejected() {
         expires_in_seconds: None,
     };
     use hosts::limits::{ALIASES_MAX, TAGS_MAX};
-    assert!(NewHost::try_from(message(ALIASES_MAX, TAGS_MAX)).is_ok());
+    assert!(HostFields::try_from(message(ALIASES_MAX, TAGS_MAX)).is_ok());
     assert!(matches!(
-        NewHost::try_from(message(ALIASES_MAX + 1, 0)),
+        HostFields::try_from(message(ALIASES_MAX + 1, 0)),
         Err(InvalidMessage::Aliases(_))
     ));
     assert!(matches!(
-        NewHost::try_from(message(0, TAGS_MAX + 1)),
+        HostFields::try_from(message(0, TAGS_MAX + 1)),
         Err(InvalidMessage::Tags(_))
     ));
 }
@@ -254,7 +254,7 @@ fn a_lifetime_is_never_dropped() {
     };
     let command = Command::try_from(message.clone());
     assert!(matches!(command, Ok(Command::AddExpiring { .. })));
-    let in_edits = NewHost::try_from(message.clone());
+    let in_edits = HostFields::try_from(message.clone());
     assert_eq!(in_edits, Err(InvalidMessage::LifetimeInEdits));
     let expires_at = Some(timestamp_to_wire(Timestamp::from_millis(1)));
     let both = Command::try_from(v1::AddHostRequest {

@@ -5,7 +5,7 @@ use crate::import;
 use crate::test_history::{TestHistory, acknowledged, host};
 use hosts::PolicyParts;
 use hosts::{
-    Aliases, Command, Comment, ConflictMode, Decision, Hostname, ImportRow, NewHost, Rejection,
+    Aliases, Command, Comment, ConflictMode, Decision, HostFields, Hostname, ImportRow, Rejection,
     decide_within,
 };
 use oracle::{CallKind, Effect, Reason, Response, Violation};
@@ -34,7 +34,7 @@ impl Draw {
         let mut name = || -> Hostname { format!("n{}.lan", self.below(5)).parse().unwrap() };
         let (hostname, aliases) = (name(), vec![name(), name()]);
         let address: hosts::Address = format!("10.0.0.{}", self.below(2)).parse().unwrap();
-        let mut host = NewHost::new(address, hostname);
+        let mut host = HostFields::new(address, hostname);
         if self.below(2) == 0 {
             host.aliases = Aliases::new(aliases).unwrap();
         }
@@ -96,8 +96,8 @@ fn random_imports_are_accepted_in_every_mode() {
 }
 
 /// The host with a comment.
-fn remarked(host: NewHost, comment: &str) -> NewHost {
-    NewHost {
+fn remarked(host: HostFields, comment: &str) -> HostFields {
+    HostFields {
         comment: Some(Comment::parse(comment).unwrap()),
         ..host
     }

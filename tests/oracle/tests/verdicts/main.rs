@@ -17,7 +17,7 @@ mod watch_stream;
 
 use std::time::Duration;
 
-use hosts::{Command, ConflictMode, HostPatch, HostRef, NewHost};
+use hosts::{Command, ConflictMode, HostFields, HostPatch, HostRef};
 use oracle::{
     CallKind, Effect, HostView, ReadTarget, Reason, Response, Violation, check_linearizability,
 };
@@ -62,7 +62,7 @@ fn delete(request: &str, host: &HostView) -> (Command, CallKind) {
     (Command::DeleteHost { id, expected: None }, call_kind)
 }
 
-fn import(request: &str, rows: Vec<NewHost>, mode: ConflictMode) -> (Command, CallKind) {
+fn import(request: &str, rows: Vec<HostFields>, mode: ConflictMode) -> (Command, CallKind) {
     let call_kind = CallKind::Import {
         request: request.to_owned(),
         rows: rows.iter().cloned().map(Into::into).collect(),

@@ -137,8 +137,8 @@ impl TestHistory {
     }
 }
 
-pub(crate) fn host(name: &str, address: &str) -> hosts::NewHost {
-    hosts::NewHost::new(
+pub(crate) fn host(name: &str, address: &str) -> hosts::HostFields {
+    hosts::HostFields::new(
         address.parse::<hosts::Address>().unwrap(),
         name.parse().unwrap(),
     )

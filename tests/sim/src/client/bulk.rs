@@ -3,7 +3,7 @@
 use super::{Client, GRACE};
 use crate::clock;
 use crate::trace::note;
-use hosts::NewHost;
+use hosts::HostFields;
 use oracle::{CallKind, CallResult, Operation};
 use std::time::Duration;
 use tokio::time::{sleep, timeout};
@@ -14,7 +14,7 @@ impl Client {
     pub(super) async fn bulk(&mut self) {
         let id = self.request();
         let rows = (0..self.rng.within(1, 10)).map(|_| self.host());
-        let rows: Vec<NewHost> = rows.collect();
+        let rows: Vec<HostFields> = rows.collect();
         let newest = self.shared.newest.get();
         let mut since = None;
         for _ in 0..3 {
@@ -31,7 +31,7 @@ impl Client {
     async fn send_bulk(
         &mut self,
         id: &str,
-        rows: &[NewHost],
+        rows: &[HostFields],
         since: Option<u64>,
     ) -> Vec<CallResult> {
         let number = self.random_node();

@@ -6,7 +6,7 @@
 use super::Client;
 use crate::clock;
 use hosts::{
-    Address, Aliases, Comment, ConflictMode, HostPatch, HostRef, Hostname, Label, NewHost, Tag,
+    Address, Aliases, Comment, ConflictMode, HostFields, HostPatch, HostRef, Hostname, Label, Tag,
     Tags,
 };
 use oracle::{CallKind, ReadTarget};
@@ -65,7 +65,7 @@ impl Client {
                 ..
             } => Some(CallKind::Add {
                 request: self.request(),
-                host: NewHost::new(self.address(), name.clone()),
+                host: HostFields::new(self.address(), name.clone()),
             }),
             _ => None,
         }
@@ -104,7 +104,7 @@ impl Client {
         let address = ip_address(&format!("10.9.1.{node}"));
         CallKind::Add {
             request: self.request(),
-            host: NewHost::new(address, name),
+            host: HostFields::new(address, name),
         }
     }
 
@@ -146,7 +146,7 @@ impl Client {
             _ => self.rng.within(1, 12),
         };
         let rows = (0..rows).map(|row| {
-            let mut host = NewHost::new(self.address(), self.name());
+            let mut host = HostFields::new(self.address(), self.name());
             if large {
                 host.data = ip_address(&format!("10.8.{}.{}", row / 250, row % 250 + 1)).into();
                 host.comment = Comment::parse("long ".repeat(160).trim()).ok();
@@ -207,14 +207,14 @@ impl Client {
         }
     }
 
-    pub(super) fn host(&mut self) -> NewHost {
+    pub(super) fn host(&mut self) -> HostFields {
         let independent = self.rng.percent(30);
         let name = if independent {
             self.independent_name()
         } else {
             self.name()
         };
-        let mut host = NewHost::new(self.address(), name);
+        let mut host = HostFields::new(self.address(), name);
         if !independent && self.rng.percent(20) {
             host.aliases = Aliases::new(vec![self.name()]).expect("one is not too many");
         }

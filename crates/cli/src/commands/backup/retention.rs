@@ -30,7 +30,7 @@ pub(super) fn list(directory: &Path, like: FileName) -> io::Result<Vec<FileName>
             names.push(name);
         }
     }
-    names.sort_unstable_by(|one, other| other.cmp(one));
+    hosts::sort::by(&mut names, |one, other| other.cmp(one));
     Ok(names)
 }
 

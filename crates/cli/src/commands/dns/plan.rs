@@ -16,7 +16,7 @@ use dns::Zone;
 use dns::dnsmasq::{OPENWRT_HOSTS, SYSTEM_HOSTS, Settings};
 use dns::local_domain::{self, Safety};
 use hosts::format::{block, hosts_file, render};
-use hosts::{Hostname, NewHost};
+use hosts::{HostFields, Hostname};
 use publish::hooks::{Event, Hook};
 use std::fs;
 use std::io::ErrorKind;
@@ -241,7 +241,7 @@ fn addn_hosts(path: &Path) -> String {
 }
 
 /// The hosts that the node has written into its file.
-pub(super) fn published(path: &Path) -> Result<Vec<NewHost>, Failure> {
+pub(super) fn published(path: &Path) -> Result<Vec<HostFields>, Failure> {
     let unusable = |cause: &dyn std::fmt::Display| {
         let failure = Failure::of(
             reasons::SETUP,

@@ -10,19 +10,19 @@ use client::failure::{Exit, Failure};
 use client::output::{Format, Output, harmless};
 use client::{Answer, ChangedHost, Client, RequestKey, View};
 use hosts::failover::Policy;
-use hosts::{Host, Hostname, NewHost, Revision};
+use hosts::{Host, HostFields, Hostname, Revision};
 use proto::convert::{Consistency, ListChanges};
 
 /// Runs `host add`.
 pub(super) async fn add(add: Add, client: &mut Client, output: &Output) -> Result<(), Failure> {
     let (address, hostname) = add.host().map_err(Failure::usage)?;
-    let host = NewHost {
+    let host = HostFields {
         aliases: aliases(add.alias)?,
         tags: tags(add.tag)?,
         comment: add.comment.and_then(|Remark(comment)| comment),
         policy: Policy::new(add.site, None),
         ttl: add.ttl,
-        ..NewHost::new(address, hostname)
+        ..HostFields::new(address, hostname)
     };
     let request = Request::of(&add.change, client)?;
     let answer = client

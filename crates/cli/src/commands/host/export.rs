@@ -7,7 +7,7 @@ use client::output::{Output, to_stderr};
 use client::{Answer, Client, Listing, View};
 use hosts::format::{FileFormat, Invalid, ParseFault, parse};
 use hosts::limits::{CHANGE_BYTES_MAX, FILE_BYTES_MAX, IMPORT_ROWS_MAX};
-use hosts::{Host, NewHost};
+use hosts::{Host, HostFields};
 use std::path::Path;
 
 pub(super) async fn run(
@@ -90,7 +90,7 @@ fn beyond_one_import(format: FileFormat, export: &[u8]) -> Option<String> {
 const LINE_BYTES_MIN: usize = 6;
 
 /// An upper bound of the size of a new host in a change: its id, address and field numbers, and its texts.
-fn logged_bytes(host: &NewHost) -> usize {
+fn logged_bytes(host: &HostFields) -> usize {
     let names = [&host.hostname].into_iter().chain(&host.aliases);
     let names = names.map(|name| name.as_str());
     let tags = host.tags.iter().map(|tag| tag.as_str());

@@ -35,7 +35,7 @@ fn choose(mut all: Vec<Local>, used: Option<IpAddr>) -> Result<IpAddr, String> {
         IpAddr::V4(ip) => !ip.is_loopback() && !ip.is_link_local(),
         IpAddr::V6(ip) => !ip.is_loopback() && !ip.is_unicast_link_local(),
     });
-    all.sort();
+    hosts::sort::ascending(&mut all);
     all.dedup_by_key(|(ip, _)| *ip);
     let usable = all.iter().filter_map(|(ip, name)| match ip {
         IpAddr::V4(ip) if !is_for_guests(name) => Some(*ip),

@@ -156,7 +156,7 @@ fn access(state: &Projection) -> Vec<String> {
     let lists = kinds.zip([clients, accounts, tokens, keys]);
     let lists = lists.filter(|(_, names)| !names.is_empty());
     let line = |(kind, mut names): (&str, Vec<String>)| {
-        names.sort();
+        hosts::sort::ascending(&mut names);
         format!("  {kind}: {}", names.join(", "))
     };
     lists.map(line).collect()

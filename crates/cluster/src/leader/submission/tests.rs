@@ -1,13 +1,16 @@
 //! Tests of callers that give up, and of the memory budgets.
 
 use super::*;
-use hosts::{Address, ConflictMode, HostId, Hostname, NewHost, Outcome};
+use hosts::{Address, ConflictMode, HostFields, HostId, Hostname, Outcome};
 
 const TIME: Duration = Duration::from_secs(4);
 
 fn command() -> Command {
     let address = Address::parse("10.0.0.7").unwrap();
-    Command::AddHost(NewHost::new(address, Hostname::parse("nas.lan").unwrap()))
+    Command::AddHost(HostFields::new(
+        address,
+        Hostname::parse("nas.lan").unwrap(),
+    ))
 }
 
 fn import(rows: usize) -> Command {
@@ -170,7 +173,7 @@ async fn a_small_write_does_not_wait_for_the_memory_of_imports() {
 fn the_size_of_a_command_is_that_of_its_text_and_the_largest_takes_the_whole_budget() {
     let kib = |command| kib(&WriteOperation::Command(Arc::new(command)));
     assert_eq!(kib(command()), 1);
-    let each = size_of::<NewHost>() + "nas.lan".len();
+    let each = size_of::<HostFields>() + "nas.lan".len();
     assert_eq!(kib(import(10_000)) as usize, 10_000 * each / 1024 + 1);
     assert_eq!(kib(import(1_000_000)), LARGE_BUDGET_KIB);
 }

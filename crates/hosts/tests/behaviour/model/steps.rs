@@ -1,6 +1,6 @@
 //! Random requests for the model, about few addresses and names.
 
-use hosts::{Address, Aliases, Comment, ConflictMode, HostPatch, Hostname, NewHost, Tag, Tags};
+use hosts::{Address, Aliases, Comment, ConflictMode, HostFields, HostPatch, Hostname, Tag, Tags};
 use proptest::collection::vec;
 use proptest::prelude::*;
 
@@ -9,10 +9,10 @@ use crate::world::{address, name};
 /// A random request. Hosts are selected by their position among all that ever existed.
 #[derive(Clone, Debug)]
 pub(super) enum Step {
-    Add(NewHost),
+    Add(HostFields),
     Update(usize, HostPatch, ExpectedVersion),
     Delete(usize, ExpectedVersion),
-    Import(Vec<NewHost>, ConflictMode),
+    Import(Vec<HostFields>, ConflictMode),
     /// The last command with the same request id.
     Retry,
 }
@@ -25,7 +25,7 @@ pub(super) enum ExpectedVersion {
     Stale,
 }
 
-fn any_host() -> impl Strategy<Value = NewHost> {
+fn any_host() -> impl Strategy<Value = HostFields> {
     let parts = (
         any_address(),
         any_name(),
@@ -35,7 +35,7 @@ fn any_host() -> impl Strategy<Value = NewHost> {
         any_enabled(),
     );
     parts.prop_map(
-        |(address, hostname, aliases, tags, comment, enabled)| NewHost {
+        |(address, hostname, aliases, tags, comment, enabled)| HostFields {
             data: address.into(),
             hostname,
             aliases,

@@ -1,6 +1,6 @@
 //! Record data as text and in wire format.
 
-use hosts::{Data, InvalidRecord, NewHost, RecordType, Ttl};
+use hosts::{Data, HostFields, InvalidRecord, RecordType, Ttl};
 
 use super::record;
 
@@ -90,7 +90,7 @@ fn an_invalid_record_is_rejected_with_its_cause() {
             "not data of the type HTTPS",
         ),
     ] {
-        let error = NewHost::parse_record(name, kind, data)
+        let error = HostFields::parse_record(name, kind, data)
             .unwrap_err()
             .to_string();
         assert!(error.contains(cause), "{name} {kind} {data}: {error}");

@@ -228,7 +228,7 @@ fn a_token_with_a_domain_changes_nothing_else() {
         ..HostPatch::default()
     };
     let record = |name, kind, data| {
-        Command::AddHost(hosts::NewHost::parse_record(name, kind, data).unwrap())
+        Command::AddHost(hosts::HostFields::parse_record(name, kind, data).unwrap())
     };
     let alias = HostPatch {
         aliases: Some(aliases("www.lan")),

@@ -44,7 +44,9 @@ impl CertificateApi {
             names.insert(identity, node.name);
         }
         let mut names: Vec<_> = names.into_iter().collect();
-        names.sort_by_key(|(identity, name)| (node_id(identity).unwrap_or(u64::MAX), name.clone()));
+        hosts::sort::by_key(&mut names, |(identity, name)| {
+            (node_id(identity).unwrap_or(u64::MAX), name.clone())
+        });
         let holders = names.into_iter().map(|(identity, name)| {
             let end = ends.get(&identity).copied();
             holder(hosts, &identity, name, end, now)

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use hosts::PolicyParts;
 use hosts::{
-    Answer, Command, ConflictMode, Holder, HostPatch, ImportConflict, ImportCounts, ImportRow,
-    NewHost, Outcome, Rejection, RequestId, Revision, RollbackCounts, SnapshotMade, Timestamp,
+    Answer, Command, ConflictMode, Holder, HostFields, HostPatch, ImportConflict, ImportCounts,
+    ImportRow, Outcome, Rejection, RequestId, Revision, RollbackCounts, SnapshotMade, Timestamp,
 };
 use raft_store::record;
 
@@ -157,7 +157,7 @@ fn commands_answers_and_rejections_keep_their_bytes() {
 }
 
 fn import(mode: ConflictMode) -> Command {
-    let rows = vec![facts(), NewHost::new(v6("fd00::9"), name("p.lan"))];
+    let rows = vec![facts(), HostFields::new(v6("fd00::9"), name("p.lan"))];
     Command::import(rows, mode)
 }
 
@@ -171,7 +171,7 @@ fn import_with_ids() -> Command {
     Command::ImportHosts {
         rows: vec![
             row(None, facts()),
-            row(Some(id(9)), NewHost::new(v6("fd00::9"), name("p.lan"))),
+            row(Some(id(9)), HostFields::new(v6("fd00::9"), name("p.lan"))),
         ],
         mode: ConflictMode::Replace,
         delete_all: true,

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use hosts::{
-    Answer, Change, Command, ConflictMode, DeleteReason, EditCounts, Event, Host, HostPatch,
-    ImportCounts, NewHost, Outcome, RecordCommand, RecordCounts, RecordImport, RecordName,
+    Answer, Change, Command, ConflictMode, DeleteReason, EditCounts, Event, Host, HostFields,
+    HostPatch, ImportCounts, Outcome, RecordCommand, RecordCounts, RecordImport, RecordName,
     RecordRejection, RecordType, Rejection, Reply, Revision, RollbackCounts, Timestamp, Ttl,
 };
 use raft_store::record::{self, Proposal};
@@ -20,8 +20,8 @@ const RECORDS: RecordCounts = RecordCounts {
     deleted: 3,
 };
 
-fn wildcard() -> NewHost {
-    NewHost::parse_record("*.apps.lan", "SRV", "1 2 445 nas.lan").unwrap()
+fn wildcard() -> HostFields {
+    HostFields::parse_record("*.apps.lan", "SRV", "1 2 445 nas.lan").unwrap()
 }
 
 /// A record, a host with a TTL, and one with an end.
@@ -86,7 +86,7 @@ fn every_change_and_row_with_a_record_a_ttl_or_an_end_has_the_new_format() {
             record::encode_host_row,
             record::decode_host_row,
         );
-        let NewHost {
+        let HostFields {
             data,
             hostname,
             aliases,
@@ -160,7 +160,7 @@ fn every_command_with_a_record_a_ttl_or_an_end_has_the_new_format() {
         },
         expected,
     };
-    let import = |row: NewHost, records| Command::ImportHosts {
+    let import = |row: HostFields, records| Command::ImportHosts {
         rows: vec![row.into()],
         mode: ConflictMode::Replace,
         delete_all: false,
@@ -183,7 +183,7 @@ fn every_command_with_a_record_a_ttl_or_an_end_has_the_new_format() {
         (
             "import_ttl",
             import(
-                NewHost {
+                HostFields {
                     ttl: Ttl::new(5),
                     ..facts()
                 },

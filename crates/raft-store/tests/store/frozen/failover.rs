@@ -8,8 +8,8 @@ use hosts::failover::{
     Move, Observation, Opinion, Policy, SetFailover, Site, Target, Timing, Verdict,
 };
 use hosts::{
-    Answer, Change, Command, ConflictMode, DeleteReason, Event, Host, HostPatch, ImportRow,
-    NewHost, Outcome, PastRow, PolicyParts, Rejection, Reply, Revision, Timestamp, hex,
+    Answer, Change, Command, ConflictMode, DeleteReason, Event, Host, HostFields, HostPatch,
+    ImportRow, Outcome, PastRow, PolicyParts, Rejection, Reply, Revision, Timestamp, hex,
 };
 use raft_store::record::{self, Proposal};
 
@@ -131,7 +131,7 @@ fn rows_with_policies_and_verdicts_keep_their_bytes() {
 
 #[test]
 fn every_change_with_a_policy_or_a_verdict_has_the_new_format() {
-    let NewHost {
+    let HostFields {
         data,
         hostname,
         aliases,

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use hosts::{
     Address, Aliases, Change, Comment, DeleteReason, EditCounts, Event, Expected, Fingerprint,
-    Host, HostId, Hostname, ImportCounts, Label, LeftOut, NewHost, Reply, RequestId, Revision,
+    Host, HostFields, HostId, Hostname, ImportCounts, Label, LeftOut, Reply, RequestId, Revision,
     RollbackCounts, SnapshotId, Stamp, Tag, Tags, Timestamp,
 };
 use raft_store::raft::{RaftLogId, StoredMembership};
@@ -36,8 +36,8 @@ pub(super) fn tags(texts: &[&str]) -> Tags {
     Tags::new(texts.iter().map(|text| Tag::parse(text).unwrap()).collect()).unwrap()
 }
 
-pub(super) fn facts() -> NewHost {
-    NewHost {
+pub(super) fn facts() -> HostFields {
+    HostFields {
         data: v4("10.0.0.7").into(),
         hostname: name("nas.lan"),
         aliases: aliases(&["files.lan", "backup.lan"]),
@@ -51,7 +51,7 @@ pub(super) fn facts() -> NewHost {
 }
 
 pub(super) fn a_host() -> Host {
-    let NewHost {
+    let HostFields {
         data,
         hostname,
         aliases,

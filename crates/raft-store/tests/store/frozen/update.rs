@@ -5,7 +5,8 @@ use std::sync::Arc;
 use hosts::trust::{KeyName, Pass, TrustCommand, TrustOutcome, TrustRejection, TrustReply};
 use hosts::update::{NameSet, NameUpdate, Operation, Prerequisite, UpdateFault, UpdateRejection};
 use hosts::{
-    ActorName, Answer, Change, Command, NewHost, Outcome, Rejection, Reply, Revision, Sha256, Ttl,
+    ActorName, Answer, Change, Command, HostFields, Outcome, Rejection, Reply, Revision, Sha256,
+    Ttl,
 };
 use raft_store::record::{self, Proposal};
 
@@ -14,8 +15,8 @@ use super::samples::change;
 
 #[test]
 fn updates_and_their_rejections_keep_their_bytes() {
-    let host = NewHost::parse_record("nas.lan", "A", "10.0.0.7").unwrap();
-    let text = NewHost::parse_record("*.apps.lan", "TXT", "owner").unwrap();
+    let host = HostFields::parse_record("nas.lan", "A", "10.0.0.7").unwrap();
+    let text = HostFields::parse_record("*.apps.lan", "TXT", "owner").unwrap();
     let set = NameSet::of(&text.hostname, &text.data);
     let all = NameSet {
         name: host.name(),

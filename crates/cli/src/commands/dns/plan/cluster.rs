@@ -33,7 +33,7 @@ pub(super) async fn record_domains() -> Result<Vec<Zone>, Failure> {
     records.retain(|row| {
         [RecordType::A, RecordType::AAAA, RecordType::CNAME].contains(&row.data.kind())
     });
-    records.sort_by_key(|row| row.hostname.as_str().len());
+    hosts::sort::by_key(&mut records, |row| row.hostname.as_str().len());
     Ok(records.into_iter().map(|row| row.hostname.into()).collect())
 }
 

@@ -236,7 +236,7 @@ impl Plan {
             );
             permitted.push(domain);
         }
-        permitted.sort();
+        hosts::sort::ascending(&mut permitted);
         permitted.dedup();
         table.permitted = Some(permitted);
     }
