@@ -58,7 +58,7 @@ pub struct Import {
 
 /// Whether an import changes hosts.
 #[derive(Copy, Clone, Debug)]
-pub enum Send<'a> {
+pub enum ImportRun<'a> {
     /// It is committed, with this request key.
     Change(&'a RequestKey),
     /// The node only computes the result.
@@ -80,7 +80,7 @@ impl Client {
     pub async fn import_hosts(
         &mut self,
         file: ImportFile,
-        send: Send<'_>,
+        send: ImportRun<'_>,
         sent: impl Fn(u64) + std::marker::Send + Sync + 'static,
     ) -> Result<Answer<Import>, Failure> {
         if file.records.is_some() {
@@ -88,8 +88,8 @@ impl Client {
         }
         let mut chunks = import_chunks(file);
         let (key, changes_max) = match send {
-            Send::Change(key) => (Some(key), 0),
-            Send::DryRun { changes_max } => (None, changes_max),
+            ImportRun::Change(key) => (Some(key), 0),
+            ImportRun::DryRun { changes_max } => (None, changes_max),
         };
         let dry_run = key.is_none();
         if let Some(first) = chunks.first_mut() {

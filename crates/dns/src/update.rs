@@ -5,7 +5,7 @@
 
 use crate::sections::{ANY, Entry, Sections, WireName};
 use crate::{Zone, Zones};
-use hosts::update::{NameSet, NameUpdate, Operation, Prerequisite, UpdateFault};
+use hosts::dynamic_update::{NameSet, NameUpdate, Operation, Prerequisite, UpdateFault};
 use hosts::{Data, Hostname, RecordName, RecordType, Rejection, Ttl};
 
 /// The response codes of updates.

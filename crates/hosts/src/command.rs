@@ -10,6 +10,7 @@ pub use self::import_row::{ImportRow, PolicyParts};
 use crate::address::Address;
 use crate::batch::HostEdit;
 use crate::digest::{Canon, Fingerprint};
+use crate::dynamic_update::NameUpdate;
 use crate::event::{Change, Event};
 use crate::expiry::Lifetime;
 use crate::failover::{FailoverCommand, Judgement, Policy, Site, policy_bytes, with_site};
@@ -23,7 +24,6 @@ use crate::stamp::Revision;
 use crate::tags::{Comment, Tags};
 use crate::time::Timestamp;
 use crate::trust::{TrustCommand, TrustOutcome};
-use crate::update::NameUpdate;
 
 /// A requested change, parsed and validated.
 #[derive(Clone, PartialEq, Eq, Debug)]

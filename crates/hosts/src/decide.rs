@@ -160,7 +160,7 @@ fn draft(
         Command::Trust(command) => trust::draft(hosts, command, &MemberNames::new(), stamp)?,
         Command::Failover(command) => failover::draft(hosts, command, stamp)?,
         Command::Judge(judgements) => failover::judge(hosts, judgements, stamp)?,
-        Command::UpdateNames(names) => crate::update::draft(hosts, names, stamp)?,
+        Command::UpdateNames(names) => crate::dynamic_update::draft(hosts, names, stamp)?,
         Command::Record(command) => record::draft(hosts, command, stamp)?,
     })
 }

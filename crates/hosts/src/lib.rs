@@ -18,7 +18,8 @@ mod composed;
 mod counted;
 mod decide;
 mod digest;
-pub mod edit;
+pub mod dynamic_update;
+pub mod editor_text;
 pub mod error_chain;
 mod event;
 mod expiry;
@@ -63,7 +64,6 @@ mod time;
 pub mod trust;
 mod ulid;
 mod undo;
-pub mod update;
 
 pub use actor::{Actor, ActorName, InvalidActor, InvalidRole, Role};
 pub use address::{Address, InvalidAddress};

@@ -5,6 +5,7 @@ use std::fmt;
 use thiserror::Error;
 
 use crate::address::Address;
+use crate::dynamic_update::UpdateRejection;
 use crate::expiry::ExpiryRejection;
 use crate::failover::FailoverRejection;
 use crate::host::HostId;
@@ -15,7 +16,6 @@ use crate::snapshot::SnapshotId;
 use crate::stamp::{RequestId, Revision};
 use crate::trust::TrustRejection;
 use crate::undo::UndoRejection;
-use crate::update::UpdateRejection;
 
 /// Why a command or a change is rejected.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]

@@ -23,11 +23,11 @@ pub mod memory_limit;
 mod own_changes;
 pub mod probes;
 pub mod recover;
-pub mod renew;
 pub mod resolver;
 mod seams;
 mod server;
 pub mod setup;
+pub mod sole_member;
 
 /// Named places where test builds can inject failures.
 pub use raft_store::failpoint;

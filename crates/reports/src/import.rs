@@ -13,7 +13,7 @@ use crate::lines_table;
 use crate::snapshot::DifferenceView;
 use crate::table::{record, records};
 use crate::{Page, Report, harmless};
-use hosts::{Difference, Host, edit};
+use hosts::{Difference, Host, editor_text};
 use serde::{Serialize, Serializer};
 use std::sync::Arc;
 
@@ -115,7 +115,7 @@ impl Changes {
         let line = |host: &Option<Arc<Host>>| {
             host.as_ref().map(|host| match host.record() {
                 Some(record) => format!("{} {} {record}", host.name(), record.kind()),
-                None => edit::line(&host.facts()),
+                None => editor_text::line(&host.facts()),
             })
         };
         let hosts = self

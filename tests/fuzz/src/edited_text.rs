@@ -1,7 +1,7 @@
 //! The editable text of all hosts: unchanged text gives no changes, and an edited text gives the hosts that it
 //! describes.
 
-use hosts::edit::{EditableText, commands};
+use hosts::editor_text::{EditableText, commands};
 use hosts::{Decision, Projection, Revision, Stamp, Timestamp, decide};
 
 use crate::round_trip::check_error;

@@ -16,7 +16,7 @@ use hosts::{Revision, failover};
 use identity::clock::Clock as _;
 use identity::uri_name::ClusterId;
 use node::config::{Config, InitialMember};
-use node::renew::{RenewalError, recover_directory, time_if_set};
+use node::sole_member::{RenewalError, recover_directory, time_if_set};
 use node::{NodeError, NodeInternals, Seams};
 use openraft::ServerState;
 use openraft::async_runtime::WatchReceiver as _;

@@ -17,7 +17,7 @@ use client::{Answer, Client, Listing, RequestKey, View};
 use commit::commit;
 use editor::Editor;
 use hosts::Revision;
-use hosts::edit::{self as edits, EditableText};
+use hosts::editor_text::{self as edits, EditableText};
 use std::sync::Arc;
 
 /// Maximum number of times that the editor is opened. More often, the editor is a program that repeats an error.

@@ -2,7 +2,7 @@
 
 use super::{Page, Report};
 use client::output::{Output, to_stderr};
-use hosts::edit::Edit;
+use hosts::editor_text::Edit;
 use reports::change::{CommitInfo, commit_records};
 use reports::difference_lines::difference_lines;
 use serde::Serialize;

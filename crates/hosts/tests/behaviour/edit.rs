@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use hosts::edit::{Edit, EditErrors, EditFault, EditableText, commands, line, reapply};
+use hosts::editor_text::{Edit, EditErrors, EditFault, EditableText, commands, line, reapply};
 use hosts::{Command, ConflictMode, Host, HostFields, HostPatch, Tag, Tags};
 use proptest::prelude::*;
 

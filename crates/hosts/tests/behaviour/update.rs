@@ -1,6 +1,6 @@
 //! Dynamic updates: prerequisites, the net difference, and what a key may change.
 
-use hosts::update::{NameSet, NameUpdate, Operation, Prerequisite, UpdateFault};
+use hosts::dynamic_update::{NameSet, NameUpdate, Operation, Prerequisite, UpdateFault};
 use hosts::{
     Command, Decision, HostFields, HostId, HostPatch, Rejection, Stamp, Tag, Tags, Ttl, decide,
 };

@@ -1,10 +1,10 @@
 //! Decides from the answers of the other members whether a node may continue alone, and describes what it loses.
 
 use crate::config::InitialMember;
-use crate::renew::{is_complete, nodes_among};
+use crate::sole_member::{is_complete, nodes_among};
 use hosts::{Revision, Timestamp};
 use proto::peer::PeerStatus;
-use raft_store::renew::Logged;
+use raft_store::sole_member::Logged;
 use std::collections::BTreeMap;
 use std::fmt;
 use third_vote::{State, VoteFile, is_third_vote};

@@ -9,7 +9,7 @@ use crate::certificates::{AuthorityKeys, certified_names};
 use crate::config::{self, Config, InitialMember, MemberFile, Stage, member_tls};
 use crate::data_dir::{FORMED, FORMER, MEMBER, PKI, RESTORING, VOTE_FOLDER};
 use crate::join::{certificates, open_certificates};
-use crate::renew::{Renewal, identities_of, nodes_of, time_if_set};
+use crate::sole_member::{Renewal, identities_of, nodes_of, time_if_set};
 use cluster::connect::AnyNode;
 use cluster::network::Network;
 use futures::future::join_all;

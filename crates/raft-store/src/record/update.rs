@@ -1,7 +1,9 @@
 //! Dynamic updates that a follower forwards, and their rejections.
 
 use bytes::Bytes;
-use hosts::update::{NameSet, NameUpdate, Operation, Prerequisite, UpdateFault, UpdateRejection};
+use hosts::dynamic_update::{
+    NameSet, NameUpdate, Operation, Prerequisite, UpdateFault, UpdateRejection,
+};
 use hosts::{Data, Hostname, RecordName, RecordType, Ttl};
 
 use super::host::hostname_from;

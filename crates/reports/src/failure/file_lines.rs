@@ -1,7 +1,7 @@
 //! Errors in lines of an input file.
 
 use super::chain;
-use hosts::edit::{EditErrors, LineError};
+use hosts::editor_text::{EditErrors, LineError};
 use hosts::format::{ParseErrors, Place};
 use proto::v1;
 use serde::Serialize;

@@ -9,8 +9,8 @@ use crate::seeded_rng::SeededRng;
 use crate::trace::{note, set_source};
 use cluster::forward::{FirstAttempt, WriteError, WriteRequest};
 use futures::FutureExt as _;
+use hosts::dynamic_update::{NameSet, NameUpdate, Operation, Prerequisite, UpdateFault};
 use hosts::trust::KeyName;
-use hosts::update::{NameSet, NameUpdate, Operation, Prerequisite, UpdateFault};
 use hosts::{
     Address, Answer, Command, Hostname, Projection, RecordType, Rejection, RequestId, Revision, Ttl,
 };

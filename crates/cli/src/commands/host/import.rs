@@ -15,7 +15,7 @@ use crate::output::{FileContent, ImportChanges, Imported, Imports, SHOWN_MAX};
 use client::failure::{Failure, FileLines, reasons};
 use client::output::{Format, Output, harmless, lines_table, shell_word, to_stderr};
 use client::signals::Interrupt;
-use client::{Answer, Client, Import, ImportFile, Listing, RequestKey, Send, View, required};
+use client::{Answer, Client, Import, ImportFile, ImportRun, Listing, RequestKey, View, required};
 use hosts::limits::IMPORT_ROWS_MAX;
 use hosts::{ConflictMode, Host, RecordType};
 use migrate::{Content, Options, Take};
@@ -103,13 +103,13 @@ pub(in crate::commands) async fn run(
         return Ok(());
     }
     let mut request = Request::of(&change, client)?;
-    let sent = import.send(delete_all, Send::Change(&request.key), client, output);
+    let sent = import.send(delete_all, ImportRun::Change(&request.key), client, output);
     let answer = match sent.await {
         Err(failure) if deletes_all(&failure) => {
             import.confirm_deletion(client, output).await?;
             // The rejected request may be withdrawn, so this is a new one.
             request.key = RequestKey::new(request_id(None)?, None);
-            let sent = import.send(true, Send::Change(&request.key), client, output);
+            let sent = import.send(true, ImportRun::Change(&request.key), client, output);
             sent.await
         }
         answer => answer,
@@ -172,7 +172,7 @@ impl FileImport {
     async fn send(
         &self,
         delete_all: bool,
-        send: Send<'_>,
+        send: ImportRun<'_>,
         client: &mut Client,
         output: &Output,
     ) -> Result<Answer<Import>, Failure> {
@@ -212,7 +212,7 @@ impl FileImport {
             Format::Json => IMPORT_ROWS_MAX,
             Format::Table | Format::Csv => SHOWN_MAX,
         };
-        let send = Send::DryRun { changes_max };
+        let send = ImportRun::DryRun { changes_max };
         let tried = match self.send(delete_all, send, client, output).await {
             Err(failure) if deletes_all(&failure) => {
                 output.note(&format!(
@@ -245,7 +245,7 @@ impl FileImport {
     /// There is no terminal, or the user does not agree.
     async fn confirm_deletion(&self, client: &mut Client, output: &Output) -> Result<(), Failure> {
         let changes_max = SHOWN_MAX;
-        let tried = self.send(true, Send::DryRun { changes_max }, client, output);
+        let tried = self.send(true, ImportRun::DryRun { changes_max }, client, output);
         let report = self.report(tried.await?.value, Imports::DryRun { revision: 0 });
         let hosts = usize::try_from(report.deleted).unwrap_or(0);
         let noun = if report.are_records { "record" } else { "host" };

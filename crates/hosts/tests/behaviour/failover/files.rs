@@ -1,6 +1,6 @@
 //! Policies in exported, imported and edited files.
 
-use hosts::edit::{Edit, EditableText, commands};
+use hosts::editor_text::{Edit, EditableText, commands};
 use hosts::format::Export;
 
 use super::*;

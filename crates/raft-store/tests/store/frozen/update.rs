@@ -2,8 +2,10 @@
 
 use std::sync::Arc;
 
+use hosts::dynamic_update::{
+    NameSet, NameUpdate, Operation, Prerequisite, UpdateFault, UpdateRejection,
+};
 use hosts::trust::{KeyName, Pass, TrustCommand, TrustOutcome, TrustRejection, TrustReply};
-use hosts::update::{NameSet, NameUpdate, Operation, Prerequisite, UpdateFault, UpdateRejection};
 use hosts::{
     ActorName, Answer, Change, Command, HostFields, Outcome, Rejection, Reply, Revision, Sha256,
     Ttl,

@@ -11,7 +11,7 @@ use hosts::{Actor, Projection, Recovery, RecoveryKind, Rejection, Revision, Time
 use identity::clock::Clock;
 use identity::uri_name::ClusterId;
 use raft_store::raft::{Member, RaftMembership};
-use raft_store::renew::{Logged, OfflineStore, RenewError};
+use raft_store::sole_member::{Logged, OfflineStore, RenewError};
 use raft_store::{Identity, MemoryLimit, OpenError, Seams};
 use std::io;
 use std::path::{Path, PathBuf};
