@@ -3,8 +3,8 @@
 //! No call is sent before those bytes. A node that rejects the client's certificate, or has too many connections,
 //! closes the connection without them, so that such a failure never leaves the outcome of a change unknown.
 
-use super::dns::Lookup;
 use super::endpoint::Endpoint;
+use super::lookup::Lookup;
 use super::retry::NodeFailure;
 use super::tls::{ConnectError, NodeStream, Tls, TlsOutcome};
 use crate::failure::chain;

@@ -4,8 +4,8 @@
 //! Only then does [`enrol`] send the secret. Both can be repeated at any time: the same key gets the same answer.
 
 use super::connect::{Closed, begin_http2};
-use super::dns::look_up;
 use super::endpoint::Endpoint;
+use super::lookup::look_up;
 use super::retry::{self, Verdict};
 use super::tls::{NodeStream, TlsOutcome, tls_error};
 use crate::failure::reasons::{self, FailureReason};

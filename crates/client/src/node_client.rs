@@ -5,8 +5,8 @@
 //! once for 50 ms, however many tasks make them.
 
 use super::connect::connect;
-use super::dns::look_up;
 use super::endpoint::Endpoint;
+use super::lookup::look_up;
 use super::retry::{self, NodeFailure, Verdict};
 use super::tls::{Tls, TlsOutcome};
 use super::{Answer, Attempt, CONNECT, RequestKey, request, revision_of};

@@ -88,9 +88,9 @@ impl<'a> Survivor<'a> {
         refuse_removed(disk, dir)?;
         refuse_missing_log(disk, dir)?;
         let memory = MemoryLimit::new(seams.memory(config));
-        let store = renew::open(&seams.store, dir, config.cluster, config.id, memory);
+        let store = sole_member::open(&seams.store, dir, config.cluster, config.id, memory);
         let store = store.map_err(RenewalError::from)?;
-        let logged = renew::read_log(&store, &seams.store, dir)?;
+        let logged = sole_member::read_log(&store, &seams.store, dir)?;
         let loss = survey(config, seams, &logged).await?.judge(&logged)?;
         Ok(Self {
             config,
