@@ -1,7 +1,7 @@
 #!/bin/sh
 # sh tests/released/make.sh BINARY REVISION
 # Writes to tests/released/REVISION what that version, of which BINARY is the program, leaves on disk, and what it
-# answers about that. README.md says more. Needs git, jq and openssl.
+# answers about that. README.md says more. Needs curl, git, jq and openssl.
 set -eu
 umask 077
 
@@ -133,6 +133,45 @@ questions() {
     # Sent again, a request is answered as it was the first time.
     ask host add --ip 192.168.7.10 --hostname nas.home.arpa --alias nas --alias files.home.arpa \
         --tag storage --tag cellar --comment 'spins down at night' --request-id the-nas --request-since 0
+}
+
+# The rows that only a cluster of `cluster init` gets here. Its nodes probe a closed port on loopback.
+fill_joined() {
+    router-hosts record add '*.apps.home.arpa' A 192.168.7.60 --ttl 5m
+    router-hosts record add wiki.home.arpa CNAME nas.home.arpa --tag storage --comment 'the old name'
+    router-hosts record add home.arpa MX 10 nas.home.arpa
+    router-hosts record add _ipp._tcp.home.arpa SRV 0 5 631 printer.home.arpa
+    router-hosts record add nas.home.arpa TXT 'shelf=2'
+    router-hosts record add 61.7.168.192.in-addr.arpa PTR wiki.home.arpa
+    router-hosts host add visitor.home.arpa 192.168.7.80 --expires 10years
+    router-hosts host add share.home.arpa 192.168.8.7 --site berlin
+    router-hosts failover set db.home.arpa --to 192.168.7.71,fd42:7a10::71 --to 192.168.7.72
+    router-hosts failover drain 192.168.7.71
+    router-hosts failover set web.home.arpa --to 127.0.39.21 --to 127.0.39.22 --check http:9/health --stay
+    until test "$(router-hosts failover show web.home.arpa | jq '[.. | .verdict? | select(. == "down")] | length')" = 2; do
+        sleep 0.1
+    done
+    router-hosts dns key create k8s --domain apps.home.arpa >/dev/null
+    router-hosts dns key create gone --domain home.arpa >/dev/null
+    router-hosts dns key revoke gone.home.arpa
+    router-hosts token create ci --role viewer >/dev/null
+    link=$(router-hosts user add family --role editor | jq -r .url)
+    code=${link#*#password=}
+    curl --silent --show-error --fail --insecure "${link%%/#*}/api/v1/login" \
+        --json "{\"link\": \"${code%%&*}\", \"password\": \"correct horse battery\"}"
+}
+
+questions_joined() {
+    questions
+    ask record list
+    ask host get visitor.home.arpa
+    ask host get share.home.arpa
+    ask host list --filter name:db.home.arpa
+    ask host list --filter name:web.home.arpa
+    ask user list
+    ask token list
+    ask dns key list
+    ask dns key show k8s.apps.home.arpa --for terraform
 }
 
 # until_healthy CONFIGURATION: the client has this one from now on.
@@ -268,7 +307,7 @@ machine() {
     dir=$1 port=$2
     shift 2
     router-hosts cluster "$@" --dir "$dir" --name "${dir##*/}" --address "127.0.0.1:$port" --no-service
-    printf '%s\n' "$settings" >>"$dir/node.toml"
+    printf '%s\n' "$settings" '[checks]' 'allow = ["127.0.39.0/24"]' >>"$dir/node.toml"
     router-hosts serve --config "$dir/node.toml" &
     node="$! $node"
 }
@@ -314,8 +353,9 @@ for client in laptop stolen; do
 done
 router-hosts cert revoke stolen
 fill
+fill_joined
 until_status '[.nodes[].published_revision] | unique | length == 1'
-questions >"$release/joined.jsonl"
+questions_joined >"$release/joined.jsonl"
 stop TERM
 prolong "$joined"
 
@@ -327,10 +367,11 @@ until_healthy "$pair/attic/client.toml"
 machine "$pair/cellar" 50052 join "$(invitation)" --vote "$pair/nas"
 until_status '.third_vote.state == "free"'
 fill
+fill_joined
 kill -9 "${node%% *}"
 node=${node#* }
 until router-hosts host add --ip 192.168.7.50 --hostname alone.home.arpa --request-id alone --wait=published; do :; done
-questions | jq -c 'select(.ask != ["cluster", "status"])' >"$work/answers"
+questions_joined | jq -c 'select(.ask != ["cluster", "status"])' >"$work/answers"
 # The status, as it is when cellar has caught up.
 router-hosts cluster status | jq -c '.nodes[0] as {$revision, $digest, $hosts}
     | {ask: ["cluster", "status"], answer: {verdict: "healthy", third_vote: {state: "free"},
