@@ -16,7 +16,7 @@ use hosts::format::{
 };
 use hosts::limits::{LISTED_MAX, TEXT_BYTES_MAX};
 use hosts::{
-    Comment, ConflictMode, Host, HostFields, HostId, Hostname, RecordImport, Tag, Tags, edit,
+    Comment, ConflictMode, Host, HostFields, HostId, Hostname, RecordImport, Tag, Tags, editor_text,
 };
 use thiserror::Error;
 
@@ -333,7 +333,7 @@ impl Content {
         let mut lines = Vec::with_capacity(migrated.hosts.len());
         for row in migrated.hosts.iter().chain(by_line) {
             // A line has no tags, and keeps those of the host that it replaces.
-            text.push_str(&edit::line(&HostFields {
+            text.push_str(&editor_text::line(&HostFields {
                 tags: Tags::default(),
                 ..row.host.clone()
             }));
