@@ -31,7 +31,9 @@ package_version=$(echo "$version" | sed 's/-/~/')
 maintainer=${MAINTAINER:-router-hosts developers <root@localhost>}
 SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct)}
 export SOURCE_DATE_EPOCH
-summary="same host names on every router"
+# Debian permits 80 characters for a summary.
+short_summary="Replicated host names for networks with several routers"
+summary="$short_summary: DNS, failover, DHCP names, a page and an API"
 case $arch in
 amd64 | arm64 | armhf) ;;
 *)
@@ -143,9 +145,10 @@ Installed-Size: $(du -sk --apparent-size "$deb/usr" | cut -f1)
 Suggests: dnsmasq
 Section: net
 Priority: optional
-Description: $summary
- Each router runs one node. The nodes replicate the host records with Raft, and
- each node writes its own hosts file for dnsmasq or another resolver.
+Description: $short_summary
+ Each router runs one node. The nodes replicate host names with Raft, and serve
+ them through dnsmasq, another resolver or their own DNS port. They provide
+ failover by health checks, names of DHCP devices, a page and an API.
 END
     for script in postinst prerm postrm; do install -m 755 "dist/debian/$script" "$deb/DEBIAN/$script"; done
     # The unit has to be gone before the service starts again.

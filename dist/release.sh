@@ -46,7 +46,7 @@ for arch in amd64 arm64 armhf; do
     bytes=$(stat -c %s "$router")
     [ "$bytes" -le "$router_bytes_max" ] || fail "$router has $bytes bytes, more than $router_bytes_max"
     [ "$arch" = armhf ] || [ "$bytes" -le "$router_bytes_budget" ] ||
-        echo "warning: $router has $bytes bytes, more than the budget of $router_bytes_budget: state its size in docs/install.md" >&2
+        echo "warning: $router has $bytes bytes, more than the budget of $router_bytes_budget: state its size in docs/benchmarks.md" >&2
     HOST_PROGRAM=$here dist/pack.sh "$complete" "$arch" "$out" tar.gz deb
     HOST_PROGRAM=$here dist/pack.sh "$router" "$arch" "$out" ipk oci
 done
