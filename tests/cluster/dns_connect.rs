@@ -474,7 +474,7 @@ fn openwrt_gets_options_and_the_safe_hook() {
 /// An earlier version exits with status 64 at an unknown key.
 #[test]
 fn the_steps_of_a_downgrade_remove_the_new_keys() {
-    let manual = include_str!("../../docs/operating.md");
+    let manual = include_str!("../../docs/upgrade.md");
     let (_, steps) = manual.split_once("### Downgrade").unwrap();
     let (steps, _) = steps.split_once("\n## ").unwrap();
     has(
