@@ -32,5 +32,44 @@ fn main() -> Result<(), Box<dyn Error>> {
     tonic_prost_build::configure()
         .bytes(".router_hosts")
         .compile_fds(descriptors)?;
+    for file in FILES {
+        let (package, _) = file.rsplit_once('/').ok_or(file)?;
+        let path = Path::new(&out).join(package.replace('/', ".") + ".rs");
+        fs::write(&path, erase_types(&fs::read_to_string(&path)?)?)?;
+    }
     Ok(())
 }
+
+/// Lets the generated calls with a single request use `src/erased.rs`.
+fn erase_types(generated: &str) -> Result<String, &'static str> {
+    // Each call makes its codec, and then uses it once.
+    let mut calls = generated.split(CODEC);
+    let mut code = calls.next().unwrap_or_default().to_owned();
+    for call in calls {
+        code += &match ERASED.iter().find(|(typed, _)| call.contains(typed)) {
+            Some((typed, erased)) => format!("crate::erased::Codec{}", call.replace(typed, erased)),
+            None => format!("{CODEC}{call}"),
+        };
+    }
+    match code.contains("crate::erased") {
+        true => Ok(code),
+        false => Err("tonic generates other code than `erase_types` expects"),
+    }
+}
+
+const CODEC: &str = "tonic_prost::ProstCodec::default()";
+
+const ERASED: [(&str, &str); 3] = [
+    (
+        "grpc.unary(method,",
+        "grpc.unary(crate::erased::unary(method),",
+    ),
+    (
+        "grpc.server_streaming(method,",
+        "grpc.server_streaming(crate::erased::streaming(method),",
+    ),
+    (
+        "inner.unary(req, path, codec).await",
+        "inner.unary(req.map(crate::erased::boxed), path, codec).await.and_then(crate::erased::decoded)",
+    ),
+];

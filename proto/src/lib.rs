@@ -10,6 +10,7 @@
 //! connects to a node that has several addresses.
 
 pub mod convert;
+mod erased;
 pub mod happy_eyeballs;
 
 pub use generated::access::v1 as access;
