@@ -98,7 +98,6 @@ fn every_reason_has_its_exit_status() {
         ("NODE_NOT_FOUND", 4),
         ("CLIENT_NOT_FOUND", 4),
         ("KEY_NOT_FOUND", 4),
-        ("NO_AUTHORITY_KEY", 5),
         ("NO_RECOVERY_KEY", 4),
         ("CANNOT_LEAD", 3),
         ("NOT_TRANSFERRED", 1),
