@@ -56,4 +56,4 @@ pub(crate) use reports::snapshot::{
 pub(crate) use updated_fields::UpdatedFields;
 pub(crate) use vote::{VoteAdded, VoteChecked, VoteRemoved};
 
-use client::output::{Page, Report, harmless};
+use reports::{Csv, Page, Report, harmless};

@@ -3,8 +3,9 @@
 use crate::host::HostView;
 use crate::status::{Publication, PublicationState, ResolverState};
 use crate::table::records;
-use crate::{Page, Report};
+use crate::{Csv, Page, Report};
 use serde::Serialize;
+use serde_json::Value;
 
 /// The fields that all reports of a change share.
 #[derive(Serialize, Clone, PartialEq, Debug, utoipa::ToSchema)]
@@ -27,10 +28,7 @@ pub struct CommitInfo {
 impl CommitInfo {
     /// The effect of the change, for the error message if the report cannot be written.
     pub fn fact(&self) -> String {
-        match &self.staged_in {
-            Some(session) => format!("it is staged in edit session {session}"),
-            None => format!("revision {} is committed", self.revision),
-        }
+        fact(self.revision, self.staged_in.as_deref())
     }
 
     /// The end of the report's table: ` at revision 41`, and a line for every node.
@@ -40,14 +38,7 @@ impl CommitInfo {
         }
         let mut text = format!(" at revision {}\n", self.revision);
         for node in self.published.iter().flatten() {
-            let Publication {
-                id: _,
-                name,
-                result,
-                revision,
-                problem,
-                resolver,
-            } = node;
+            let (result, revision) = (node.result, node.revision);
             let state = match result {
                 PublicationState::Published => format!("published, file at revision {revision}"),
                 PublicationState::Unreachable => "unreachable, not waited for".to_owned(),
@@ -55,17 +46,17 @@ impl CommitInfo {
                 PublicationState::Pending => "not yet published".to_owned(),
                 PublicationState::Unknown => "in a state unknown to this version".to_owned(),
             };
-            text.push_str(&format!("  {name}: {state}"));
-            text.push_str(match resolver {
+            text.push_str(&format!("  {}: {state}", node.name));
+            text.push_str(match node.resolver {
                 Some(ResolverState::Right) => ", and its resolver answers",
                 Some(ResolverState::Wrong) => ", but its resolver is wrong",
                 Some(_) => ", but its resolver does not answer it yet",
-                None if self.asked_resolvers && *result == PublicationState::Published => {
+                None if self.asked_resolvers && result == PublicationState::Published => {
                     ", checks no resolver"
                 }
                 None => "",
             });
-            if let Some(problem) = problem {
+            if let Some(problem) = &node.problem {
                 text.push_str(&format!(" ({problem})"));
             }
             text.push('\n');
@@ -74,10 +65,25 @@ impl CommitInfo {
     }
 }
 
+fn fact(revision: u64, staged_in: Option<&str>) -> String {
+    match staged_in {
+        Some(session) => format!("it is staged in edit session {session}"),
+        None => format!("revision {revision} is committed"),
+    }
+}
+
+/// [`CommitInfo::fact`] of the commit in the JSON of a report; `None` if it has no commit.
+pub(crate) fn fact_in(report: &Value) -> Option<String> {
+    let staged_in = report.get("staged_in").and_then(Value::as_str);
+    Some(fact(report.get("revision")?.as_u64()?, staged_in))
+}
+
+/// The columns of a [`CommitInfo`] in CSV.
+pub(crate) const COMMIT_KEYS: [&str; 4] = ["revision", "request_id", "published", "staged_in"];
+
 /// The CSV of a change: its own fields, then those of [`CommitInfo`].
 pub fn commit_records(fields: &[&str], report: &impl Serialize) -> Vec<Vec<String>> {
-    let commit = ["revision", "request_id", "published", "staged_in"];
-    records(&[fields, &commit].concat(), [report])
+    records(&[fields, &COMMIT_KEYS].concat(), [report])
 }
 
 /// The effect of a command on a host.
@@ -129,13 +135,8 @@ impl Report for Changed {
     }
 
     fn table(&self, _: Page) -> String {
-        let HostView {
-            ip_address,
-            hostname,
-            id,
-            ..
-        } = &self.host;
-        let (host, tail) = (format!("{hostname} {ip_address} ({id})"), self.done.tail());
+        let (host, tail) = (&self.host, self.done.tail());
+        let host = format!("{} {} ({})", host.hostname, host.ip_address, host.id);
         match self.outcome {
             Outcome::Added => format!("added {host}{tail}"),
             Outcome::Updated => format!("updated {host}{tail}"),
@@ -167,18 +168,12 @@ pub struct Deleted {
 }
 
 impl Report for Deleted {
-    fn done(&self) -> Option<String> {
-        self.done.as_ref().map(CommitInfo::fact)
-    }
+    const CSV: Csv = Csv::Change(&["id", "deleted"]);
 
     fn table(&self, _: Page) -> String {
         match &self.done {
             Some(done) => format!("deleted {}{}", self.named, done.tail()),
             None => format!("there is no {}: nothing to delete\n", self.named),
         }
-    }
-
-    fn csv(&self) -> Vec<Vec<String>> {
-        commit_records(&["id", "deleted"], self)
     }
 }

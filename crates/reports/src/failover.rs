@@ -15,6 +15,7 @@ pub use names::{Names, Observer, OneName};
 pub(crate) use policy::summary;
 pub use timeline::{MoveView, VerdictView};
 
+use crate::status::some;
 use proto::convert::timestamp_from_wire;
 use proto::{failover as pb, v1};
 use serde::Serialize;
@@ -92,63 +93,45 @@ pub struct Observation {
 
 impl From<pb::Name> for Name {
     fn from(message: pb::Name) -> Self {
-        let pb::Name {
-            name,
-            site,
-            answer,
-            since,
-            since_revision,
-            candidates,
-        } = message;
-        let since = timestamp_from_wire("since", since).ok();
-        let since = since.filter(|_| since_revision > 0);
+        let since_revision = Some(message.since_revision).filter(|revision| *revision > 0);
+        let since = since_revision.and(timestamp_from_wire("since", message.since).ok());
         Self {
-            name,
-            site: some(site),
-            answer: answer.map(Answer::from).unwrap_or_default(),
+            name: message.name,
+            site: some(message.site),
+            answer: message.answer.map(Answer::from).unwrap_or_default(),
             since: since.map(|time| time.to_string()),
-            since_revision: (since_revision > 0).then_some(since_revision),
-            candidates: candidates.into_iter().map(Candidate::from).collect(),
+            since_revision,
+            candidates: message
+                .candidates
+                .into_iter()
+                .map(Candidate::from)
+                .collect(),
         }
     }
 }
 
 impl From<pb::Answer> for Answer {
     fn from(message: pb::Answer) -> Self {
-        let pb::Answer {
-            addresses,
-            why,
-            explanation,
-        } = message;
         Self {
-            addresses,
-            why,
-            explanation,
+            addresses: message.addresses,
+            why: message.why,
+            explanation: message.explanation,
         }
     }
 }
 
 impl From<pb::Candidate> for Candidate {
     fn from(message: pb::Candidate) -> Self {
-        let pb::Candidate {
-            host_id,
-            address,
-            policy,
-            standing,
-            // Its parts are in the other fields.
-            target: _,
-            verdict,
-            observations,
-        } = message;
-        let failover = policy.and_then(|policy| policy.failover);
+        let verdict = message.verdict;
+        let failover = message.policy.and_then(|policy| policy.failover);
         let check = failover.as_ref().and_then(|it| it.check.as_ref());
         let is_up = verdict.as_ref().is_none_or(|verdict| verdict.up);
         let since = verdict.as_ref().and_then(|verdict| verdict.since);
         let since = since.and_then(|time| timestamp_from_wire("since", Some(time)).ok());
         Self {
-            id: host_id,
-            address,
-            standing,
+            id: message.host_id,
+            address: message.address,
+            standing: message.standing,
             priority: failover.as_ref().map(|failover| failover.priority),
             mode: failover.as_ref().map(|failover| match failover.mode() {
                 v1::failover::Mode::Unspecified | v1::failover::Mode::Failback => "failback",
@@ -162,22 +145,21 @@ impl From<pb::Candidate> for Candidate {
             since: since.map(|time| time.to_string()),
             falls: verdict.as_ref().map_or(0, |verdict| verdict.falls),
             reason: verdict.and_then(|verdict| some(verdict.reason)),
-            observations: observations.into_iter().map(Observation::from).collect(),
+            observations: message
+                .observations
+                .into_iter()
+                .map(Observation::from)
+                .collect(),
         }
     }
 }
 
 impl From<pb::Observation> for Observation {
     fn from(message: pb::Observation) -> Self {
-        let pb::Observation {
-            observer,
-            opinion,
-            reason,
-        } = message;
         Self {
-            observer,
-            opinion,
-            reason: some(reason),
+            observer: message.observer,
+            opinion: message.opinion,
+            reason: some(message.reason),
         }
     }
 }
@@ -225,10 +207,6 @@ fn opinions(observations: &[Observation]) -> String {
 
 const fn up_or_down(is_up: bool) -> &'static str {
     if is_up { "up" } else { "down" }
-}
-
-fn some(text: String) -> Option<String> {
-    (!text.is_empty()).then_some(text)
 }
 
 /// A cell of a table: `-` instead of nothing.

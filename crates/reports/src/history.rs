@@ -3,7 +3,7 @@
 use crate::failover::{MoveView, VerdictView};
 use crate::failure::escaped;
 use crate::snapshot::{DifferenceView, Differences, Kind};
-use crate::table::{Columns, columns, header};
+use crate::table::{Table, or, with_header};
 use crate::{Page, Report};
 use proto::convert::ReceivedChange;
 use serde::Serialize;
@@ -44,34 +44,23 @@ pub struct ChangeView {
 
 impl From<&ReceivedChange> for ChangeView {
     fn from(change: &ReceivedChange) -> Self {
-        let ReceivedChange {
-            revision,
-            previous,
-            at,
-            by,
-            from,
-            request,
-            action,
-            hosts,
-            records,
-            differences,
-            more: _,
-            verdicts,
-            moves,
-        } = change;
         Self {
-            revision: revision.get(),
-            previous: previous.get(),
-            changed_at: at.to_string(),
-            changed_by: by.to_string(),
-            changed_from: from.map(|ip| ip.to_string()),
-            request_id: request.to_string(),
-            action: escaped(action),
-            hosts: *hosts,
-            records: NonZeroU32::new(*records),
-            differences: Differences::of(differences),
-            verdicts: verdicts.iter().map(VerdictView::from).collect(),
-            moves: moves.iter().map(MoveView::from).collect(),
+            revision: change.revision.get(),
+            previous: change.previous.get(),
+            changed_at: change.at.to_string(),
+            changed_by: change.by.to_string(),
+            changed_from: change.from.map(|ip| ip.to_string()),
+            request_id: change.request.to_string(),
+            action: escaped(&change.action),
+            hosts: change.hosts,
+            records: NonZeroU32::new(change.records),
+            differences: Differences::of(&change.differences),
+            verdicts: change
+                .verdicts
+                .iter()
+                .map(VerdictView::change.from)
+                .collect(),
+            moves: change.moves.iter().map(MoveView::change.from).collect(),
         }
     }
 }
@@ -110,19 +99,15 @@ impl ChangeView {
 
     /// The change as a line for `--follow` and `watch`.
     pub fn line(&self) -> String {
-        let Self {
-            revision,
-            changed_at,
-            changed_by,
-            action,
-            ..
-        } = self;
-        format!(
-            "{revision}  {changed_at}  {changed_by}  {action}  {}",
-            self.what()
-        )
-        .trim_end()
-        .to_owned()
+        let revision = self.revision.to_string();
+        let words = [
+            &revision,
+            &self.changed_at,
+            &self.changed_by,
+            &self.action,
+            &self.what(),
+        ];
+        words.map(String::as_str).join("  ").trim_end().to_owned()
     }
 
     /// The first verdicts, moves and changes of hosts, and the numbers of the others.
@@ -154,13 +139,13 @@ fn first(items: &[impl ToString], plural: &str) -> Vec<String> {
 
 /// The change of a host: `nas.lan: 10.0.0.7 → 10.0.0.8`.
 fn describe(difference: &DifferenceView) -> String {
-    let DifferenceView {
-        change,
-        before,
-        after,
-    } = difference;
+    let (before, after) = (&difference.before, &difference.after);
     let (Some(before), Some(after)) = (before, after) else {
-        let sign = if *change == Kind::Added { "+" } else { "-" };
+        let sign = if difference.change == Kind::Added {
+            "+"
+        } else {
+            "-"
+        };
         let host = before.iter().chain(after).next();
         let host = host.map(|host| match host.kind {
             Some(_) => format!("{sign} {} {}", host.hostname, host.value()),
@@ -207,33 +192,19 @@ impl Report for Changes {
         if self.0.is_empty() {
             return "no changes\n".to_owned();
         }
-        let rows = self.0.iter().map(|change| {
-            vec![
-                change.revision.to_string(),
-                change.changed_at.clone(),
-                change.changed_by.clone(),
-                change.action.clone(),
-                change.what(),
-                change.changed_from.clone().unwrap_or_default(),
-                change.request_id.clone(),
-            ]
-        });
-        columns(
-            page,
-            Columns {
-                header: &[
-                    "REVISION", "TIME", "BY", "ACTION", "WHAT", "FROM", "REQUEST",
-                ],
-                flowing: &["BY", "ACTION", "WHAT"],
-                spare: &["REQUEST", "FROM"],
-            },
-            rows,
-        )
+        Table::of(&self.0)
+            .fixed("REVISION", |change| change.revision)
+            .fixed("TIME", |change| &change.changed_at)
+            .flowing("BY", |change| &change.changed_by)
+            .flowing("ACTION", |change| &change.action)
+            .flowing("WHAT", ChangeView::what)
+            .spare("FROM", |change| or(change.changed_from.as_ref(), ""))
+            .spare("REQUEST", |change| &change.request_id)
+            .text(page)
     }
 
     fn csv(&self) -> Vec<Vec<String>> {
-        std::iter::once(header(&ChangeView::CSV_HEADER))
-            .chain(self.0.iter().map(ChangeView::csv_row))
-            .collect()
+        let rows = self.0.iter().map(ChangeView::csv_row);
+        with_header(&ChangeView::CSV_HEADER, rows)
     }
 }

@@ -1,7 +1,7 @@
 //! Reports of hosts. JSON and CSV use the field names of the API and always have all fields; those of a
 //! policy, a TTL or an end only if a host has one.
 
-use crate::table::{Columns, columns, pairs, records};
+use crate::table::{Table, or, pairs, records};
 use crate::{Page, Report, failover};
 use hosts::format::PolicyRecord;
 use hosts::{Host, Ttl};
@@ -129,43 +129,28 @@ impl HostView {
 
     /// Names and values for a table.
     pub fn pairs(&self) -> Vec<(&'static str, String)> {
-        let Self {
-            id,
-            ip_address,
-            hostname,
-            aliases,
-            tags,
-            comment,
-            disabled,
-            version,
-            created_at,
-            updated_at,
-            policy,
-            ttl,
-            expires_at,
-            kind: _,
-            data: _,
-        } = self.clone();
         let mut pairs = vec![
-            ("id", id),
-            ("address", ip_address),
-            ("hostname", hostname),
-            ("aliases", aliases.join(" ")),
-            ("tags", tags.join(" ")),
-            ("comment", comment.unwrap_or_default()),
-            ("state", state(disabled).to_owned()),
-            ("version", version),
-            ("created", created_at),
-            ("updated", updated_at),
+            ("id", self.id.clone()),
+            ("address", self.ip_address.clone()),
+            ("hostname", self.hostname.clone()),
+            ("aliases", self.aliases.join(" ")),
+            ("tags", self.tags.join(" ")),
+            ("comment", or(self.comment.as_ref(), "")),
+            ("state", self.state().to_owned()),
+            ("version", self.version.clone()),
+            ("created", self.created_at.clone()),
+            ("updated", self.updated_at.clone()),
         ];
-        pairs.extend(policy.map(|policy| ("policy", failover::summary(&policy))));
-        pairs.extend(ttl.map(|_| ("ttl", self.ttl_text())));
-        pairs.extend(expires_at.map(|time| ("expires", time)));
+        pairs.extend(
+            self.policy
+                .is_some()
+                .then(|| ("policy", self.policy_summary())),
+        );
+        pairs.extend(self.ttl.map(|_| ("ttl", self.ttl_text())));
+        pairs.extend(self.expires_at.clone().map(|time| ("expires", time)));
         pairs
     }
-}
 
-impl HostView {
     /// Whether the host is enabled, as one word.
     pub fn state(&self) -> &'static str {
         state(self.disabled)
@@ -185,6 +170,10 @@ impl HostView {
         parts.extend(self.expires_at.as_ref().map(|time| format!("until {time}")));
         parts.join(", ")
     }
+}
+
+fn texts(values: impl Iterator<Item = impl ToString>) -> Vec<String> {
+    values.map(|value| value.to_string()).collect()
 }
 
 pub(crate) fn state(disabled: bool) -> &'static str {
@@ -228,30 +217,16 @@ impl Report for Hosts {
         if self.0.is_empty() {
             return "no hosts\n".to_owned();
         }
-        let rows = self.views().map(|host| {
-            let state = host.state_cell();
-            vec![
-                host.ip_address,
-                host.hostname,
-                host.aliases.join(" "),
-                host.tags.join(" "),
-                host.comment.unwrap_or_default(),
-                state,
-                host.version,
-                host.id,
-            ]
-        });
-        columns(
-            page,
-            Columns {
-                header: &[
-                    "ADDRESS", "HOSTNAME", "ALIASES", "TAGS", "COMMENT", "STATE", "VERSION", "ID",
-                ],
-                flowing: &["ALIASES", "TAGS", "COMMENT", "STATE"],
-                spare: &["VERSION", "ID"],
-            },
-            rows,
-        )
+        Table::of(&self.0)
+            .fixed("ADDRESS", |host| or(host.data.address(), ""))
+            .fixed("HOSTNAME", |host| host.name())
+            .flowing("ALIASES", |host| texts(host.aliases.iter()).join(" "))
+            .flowing("TAGS", |host| texts(host.tags.iter()).join(" "))
+            .flowing("COMMENT", |host| or(host.comment.as_ref(), ""))
+            .flowing("STATE", |host| HostView::from(host).state_cell())
+            .spare("VERSION", |host| host.version)
+            .spare("ID", |host| host.id)
+            .text(page)
     }
 
     fn csv(&self) -> Vec<Vec<String>> {

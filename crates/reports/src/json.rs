@@ -3,20 +3,49 @@
 use crate::Report;
 use crate::failure::{Failure, FileLine, FileLines};
 use serde::Serialize;
-use std::io::{self, Write as _};
+use serde_json::Value;
+use std::io::{self, Write};
+
+/// A value that can write itself as indented JSON. Every use of a report's JSON goes through this trait, so that the
+/// program has one serializer for each report, and not one for each kind of output.
+pub(crate) trait Indented {
+    fn write(&self, out: &mut dyn Write) -> serde_json::Result<()>;
+}
+
+impl<T: Serialize> Indented for T {
+    fn write(&self, out: &mut dyn Write) -> serde_json::Result<()> {
+        serde_json::to_writer_pretty(out, self)
+    }
+}
 
 /// A report as indented JSON, with a line end.
 pub fn json(report: &impl Report) -> String {
-    as_json(serde_json::to_string_pretty(report))
+    as_json(indented(report))
+}
+
+fn indented(value: &dyn Indented) -> serde_json::Result<String> {
+    let mut bytes = Vec::new();
+    value.write(&mut bytes)?;
+    String::from_utf8(bytes).map_err(serde::ser::Error::custom)
+}
+
+/// The JSON of a value as a tree; `null` if it has none, as in [`as_json`].
+pub(crate) fn value(value: &dyn Indented) -> Value {
+    let tree = indented(value).and_then(|text| serde_json::from_slice(text.as_bytes()));
+    tree.unwrap_or_default()
 }
 
 /// Writes a report as indented JSON, with a line end.
 ///
 /// # Errors
 /// Those of `out`.
-pub fn write_json(report: &impl Report, out: impl io::Write) -> io::Result<()> {
+pub fn write_json(report: &impl Report, mut out: impl Write) -> io::Result<()> {
+    write_buffered(report, &mut out)
+}
+
+fn write_buffered(value: &dyn Indented, out: &mut dyn Write) -> io::Result<()> {
     let mut out = io::BufWriter::with_capacity(WRITE_BYTES, out);
-    serde_json::to_writer_pretty(&mut out, report)?;
+    value.write(&mut out)?;
     out.write_all(b"\n")?;
     out.flush()
 }

@@ -4,11 +4,12 @@ mod reservation;
 
 pub use reservation::Reservation;
 
-use crate::change::{Changed, Outcome, commit_records};
+use crate::change::{Changed, Outcome};
 use crate::failure::{Failure, escaped, reasons};
 use crate::host::HostView;
-use crate::table::{Columns, columns, records};
-use crate::{Page, Report};
+use crate::status::some;
+use crate::table::Table;
+use crate::{Csv, Page, Report};
 use hosts::{Address, Host, HostFields, Hostname, Timestamp};
 use proto::convert::timestamp_from_wire;
 use proto::leases as pb;
@@ -42,30 +43,18 @@ pub struct Lease {
 
 impl From<pb::Lease> for Lease {
     fn from(message: pb::Lease) -> Self {
-        let pb::Lease {
-            name,
-            ip_address,
-            node,
-            source,
-            ends_at,
-            used,
-            note,
-            mac,
-            on_openwrt,
-        } = message;
-        let end = timestamp_from_wire("ends_at", ends_at).ok();
-        let some = |text: String| (!text.is_empty()).then_some(text);
+        let end = timestamp_from_wire("ends_at", message.ends_at).ok();
         Self {
-            name,
-            ip_address,
-            node,
-            source,
+            name: message.name,
+            ip_address: message.ip_address,
+            node: message.node,
+            source: message.source,
             ends_at: end.map(|end| end.to_string()),
-            used,
-            note: some(note),
-            mac: some(mac),
+            used: message.used,
+            note: some(message.note),
+            mac: some(message.mac),
             end,
-            on_openwrt,
+            on_openwrt: message.on_openwrt,
         }
     }
 }
@@ -143,37 +132,32 @@ pub struct Leases {
 }
 
 impl Report for Leases {
+    const CSV: Csv = Csv::Keys(&[
+        "name",
+        "ip_address",
+        "node",
+        "source",
+        "ends_at",
+        "used",
+        "note",
+        "mac",
+    ]);
+
     fn table(&self, page: Page) -> String {
         if self.leases.is_empty() {
             return "no leases\n".to_owned();
         }
-        let layout = Columns {
-            header: &["NAME", "ADDRESS", "FROM", "ENDS", "NOTE"],
-            flowing: &["NOTE"],
-            spare: &["ENDS"],
-        };
-        let row = |lease: &Lease| {
+        let note = |lease: &Lease| {
             let container = (lease.source == CONTAINER).then_some(CONTAINER);
-            let note = lease.note.as_deref().or(container).unwrap_or_default();
-            let ends = lease.ends(self.now);
-            let cells: [&str; 5] = [&lease.name, &lease.ip_address, &lease.node, &ends, note];
-            cells.into_iter().map(escaped).collect()
+            escaped(lease.note.as_deref().or(container).unwrap_or_default())
         };
-        columns(page, layout, self.leases.iter().map(row))
-    }
-
-    fn csv(&self) -> Vec<Vec<String>> {
-        let fields = [
-            "name",
-            "ip_address",
-            "node",
-            "source",
-            "ends_at",
-            "used",
-            "note",
-            "mac",
-        ];
-        records(&fields, &self.leases)
+        Table::of(&self.leases)
+            .fixed("NAME", |lease| escaped(&lease.name))
+            .fixed("ADDRESS", |lease| escaped(&lease.ip_address))
+            .fixed("FROM", |lease| escaped(&lease.node))
+            .spare("ENDS", |lease| lease.ends(self.now))
+            .flowing("NOTE", note)
+            .text(page)
     }
 }
 
@@ -219,9 +203,7 @@ impl Report for Kept {
     }
 
     fn csv(&self) -> Vec<Vec<String>> {
-        let mut fields = HostView::fields(&[&self.added.host]);
-        fields.push("changed");
-        commit_records(&fields, self)
+        self.added.csv()
     }
 }
 

@@ -8,7 +8,6 @@ pub mod change;
 pub mod difference_lines;
 pub mod failover;
 pub mod failure;
-mod file_lines;
 pub mod history;
 pub mod host;
 pub mod import;
@@ -26,24 +25,62 @@ pub mod undo;
 mod visible;
 pub mod web;
 
-pub use file_lines::lines_table;
 pub use json::{failure_as_json, json, json_line, write_json};
+pub use table::lines_table;
 pub use visible::{harmless, is_invisible, visible};
 
 use serde::Serialize;
+use serde_json::Value;
 
 /// The result of a command, for standard output. Its JSON is the serialized value.
-pub trait Report: Serialize {
+pub trait Report: Serialize + Sized {
+    /// The columns of the CSV. A report whose CSV is no selection from its JSON implements [`csv`](Self::csv) instead.
+    const CSV: Csv = Csv::Keys(&[]);
+
     /// The report for people, with lines of at most `page.width` characters.
     fn table(&self, page: Page) -> String;
 
     /// The report as CSV: a header, then rows.
-    fn csv(&self) -> Vec<Vec<String>>;
+    fn csv(&self) -> Vec<Vec<String>> {
+        const {
+            assert!(
+                !matches!(Self::CSV, Csv::Keys([])),
+                "state `CSV`, or implement `csv`"
+            )
+        };
+        Self::CSV.rows(&json::value(self))
+    }
 
     /// A change that is committed already, such as `revision 41 is committed`. If the report cannot be written, the
     /// error message names it.
     fn done(&self) -> Option<String> {
-        None
+        match Self::CSV {
+            Csv::Keys(_) => None,
+            Csv::Change(_) => change::fact_in(&json::value(self)),
+        }
+    }
+}
+
+/// The keys of a report's JSON that are the columns of its CSV. [`table::record`] describes the cells.
+#[derive(Copy, Clone, PartialEq, Eq, Debug)]
+pub enum Csv {
+    /// One row for an object, or a row for each item of a list.
+    Keys(&'static [&'static str]),
+    /// One row for an object that contains the fields of a [`change::CommitInfo`]: these keys, then those of the commit.
+    Change(&'static [&'static str]),
+}
+
+impl Csv {
+    fn rows(self, report: &Value) -> Vec<Vec<String>> {
+        let keys = match self {
+            Self::Keys(keys) => keys.to_vec(),
+            Self::Change(keys) => [keys, &change::COMMIT_KEYS].concat(),
+        };
+        let items = match report {
+            Value::Array(items) => items.as_slice(),
+            object => std::slice::from_ref(object),
+        };
+        table::with_header(&keys, items.iter().map(|item| table::cells(&keys, item)))
     }
 }
 

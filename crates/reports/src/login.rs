@@ -1,8 +1,8 @@
 //! Reports about accounts, tokens and the root for browsers.
 
-use crate::table::{Columns, columns, record, records};
+use crate::table::{Table, or, records};
 use crate::web::qr_for_terminal;
-use crate::{Page, Report, visible};
+use crate::{Csv, Page, Report, visible};
 use hosts::trust::WebRoot;
 use proto::access::{GetWebRootResponse, Login};
 use proto::convert::timestamp_from_wire;
@@ -153,20 +153,17 @@ const TOKEN: [&str; 7] = [
 
 impl Report for UserList {
     fn table(&self, page: Page) -> String {
-        let layout = Columns {
-            header: &["NAME", "ROLE", "PASSWORD", "CREATED", "BY"],
-            flowing: &["NAME"],
-            spare: &["CREATED", "BY"],
-        };
-        let rows = self.0.iter().map(|user| {
-            let password = if user.has_password { "set" } else { "none" };
-            let named = vec![user.name.clone(), user.role.clone(), password.to_owned()];
-            [named, record(&["created_at", "created_by"], user)].concat()
-        });
-        match self.0.is_empty() {
-            true => "no accounts: add one with `router-hosts user add`\n".to_owned(),
-            false => columns(page, layout, rows) + "\n",
+        if self.0.is_empty() {
+            return "no accounts: add one with `router-hosts user add`\n".to_owned();
         }
+        let password = |user: &UserView| if user.has_password { "set" } else { "none" };
+        let table = Table::of(&self.0)
+            .flowing("NAME", |user| &user.name)
+            .fixed("ROLE", |user| &user.role)
+            .fixed("PASSWORD", password)
+            .spare("CREATED", |user| or(user.created_at.as_ref(), ""))
+            .spare("BY", |user| &user.created_by);
+        table.text(page) + "\n"
     }
 
     fn csv(&self) -> Vec<Vec<String>> {
@@ -176,25 +173,21 @@ impl Report for UserList {
 
 impl Report for TokenList {
     fn table(&self, page: Page) -> String {
-        let layout = Columns {
-            header: &["NAME", "ROLE", "DOMAIN", "EXPIRES", "CREATED", "BY"],
-            flowing: &["NAME"],
-            spare: &["CREATED", "BY"],
-        };
-        let rows = self.0.iter().map(|token| {
-            let expires = match &token.expires_at {
+        if self.0.is_empty() {
+            return "no tokens: create one with `router-hosts token create`\n".to_owned();
+        }
+        let table = Table::of(&self.0)
+            .flowing("NAME", |token| &token.name)
+            .fixed("ROLE", |token| &token.role)
+            .fixed("DOMAIN", |token| or(token.domain.as_ref(), ""))
+            .fixed("EXPIRES", |token| match &token.expires_at {
                 None => "never",
                 Some(_) if token.expired => "expired",
-                Some(end) => end,
-            };
-            let named = record(&["name", "role", "domain"], token);
-            let created = record(&["created_at", "created_by"], token);
-            [named, vec![expires.to_owned()], created].concat()
-        });
-        match self.0.is_empty() {
-            true => "no tokens: create one with `router-hosts token create`\n".to_owned(),
-            false => columns(page, layout, rows) + "\n",
-        }
+                Some(end) => end.as_str(),
+            })
+            .spare("CREATED", |token| or(token.created_at.as_ref(), ""))
+            .spare("BY", |token| &token.created_by);
+        table.text(page) + "\n"
     }
 
     fn csv(&self) -> Vec<Vec<String>> {
@@ -203,12 +196,10 @@ impl Report for TokenList {
 }
 
 impl<T: Serialize> Report for LoginChanged<T> {
+    const CSV: Csv = Csv::Keys(&["name", "role"]);
+
     fn table(&self, _: Page) -> String {
         visible(self.done.clone()) + "\n"
-    }
-
-    fn csv(&self) -> Vec<Vec<String>> {
-        records(&["name", "role"], [self])
     }
 
     fn done(&self) -> Option<String> {
@@ -231,6 +222,8 @@ impl Report for TokenCreated {
 }
 
 impl Report for PasswordLink {
+    const CSV: Csv = Csv::Keys(&["url", "expires_at", "name", "role"]);
+
     fn table(&self, page: Page) -> String {
         format!(
             "Send this link to {} privately. It sets the password once, within 10 minutes:\n  {}\n{}",
@@ -240,21 +233,15 @@ impl Report for PasswordLink {
         )
     }
 
-    fn csv(&self) -> Vec<Vec<String>> {
-        records(&["url", "expires_at", "name", "role"], [self])
-    }
-
     fn done(&self) -> Option<String> {
         Some(format!("the account {} has no password", self.user.name))
     }
 }
 
 impl Report for WebRootView {
+    const CSV: Csv = Csv::Keys(&["sha256", "domains"]);
+
     fn table(&self, _: Page) -> String {
         format!("SHA-256 {}\n", self.sha256.as_deref().unwrap_or_default())
-    }
-
-    fn csv(&self) -> Vec<Vec<String>> {
-        records(&["sha256", "domains"], [self])
     }
 }

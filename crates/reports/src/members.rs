@@ -86,19 +86,17 @@ pub fn holder(wire: pb::Holder) -> Holder {
         State::Revoked => "revoked",
         State::Unspecified => "unknown",
     };
-    let pb::Holder {
-        identity,
-        name,
-        state: _,
-        valid_until,
-    } = wire;
-    let end = timestamp_from_wire("valid_until", valid_until).ok();
-    let key = identity.parse().ok().and_then(|actor| KeyName::of(&actor));
+    let end = timestamp_from_wire("valid_until", wire.valid_until).ok();
+    let key = wire
+        .identity
+        .parse()
+        .ok()
+        .and_then(|actor| KeyName::of(&actor));
     Holder {
         dns_key: key.map(|key| key.to_string()),
-        role: escaped(identity.split(':').next().unwrap_or_default()),
-        identity: escaped(&identity),
-        name: escaped(&name),
+        role: escaped(wire.identity.split(':').next().unwrap_or_default()),
+        identity: escaped(&wire.identity),
+        name: escaped(&wire.name),
         valid_until: end.map(|end| end.to_string()),
         state,
     }
@@ -106,22 +104,14 @@ pub fn holder(wire: pb::Holder) -> Holder {
 
 /// Converts an invitation in an answer.
 pub fn invitation(wire: pb::Invitation) -> OpenInvitation {
-    let pb::Invitation {
-        id,
-        role,
-        name,
-        created_by,
-        ends_at,
-        secret_sha256,
-    } = wire;
-    let end = timestamp_from_wire("ends_at", ends_at).ok();
+    let end = timestamp_from_wire("ends_at", wire.ends_at).ok();
     OpenInvitation {
-        id: escaped(&id),
-        name: (!name.is_empty()).then(|| escaped(&name)),
-        role: escaped(&role),
-        created_by: escaped(&created_by),
+        id: escaped(&wire.id),
+        name: (!wire.name.is_empty()).then(|| escaped(&wire.name)),
+        role: escaped(&wire.role),
+        created_by: escaped(&wire.created_by),
         ends_at: end.map(|end| end.to_string()),
-        secret_sha256: secret_sha256.into(),
+        secret_sha256: wire.secret_sha256.into(),
     }
 }
 

@@ -4,10 +4,10 @@ mod unserved;
 
 pub use self::unserved::unserved;
 pub(crate) use self::unserved::why_not_served;
-use crate::change::{CommitInfo, commit_records};
-use crate::table::{Columns, columns, records};
-use crate::{Page, Report};
-use hosts::{Host, RecordCounts, Ttl};
+use crate::change::CommitInfo;
+use crate::table::{Table, or};
+use crate::{Csv, Page, Report};
+use hosts::{Host, RecordCounts, Ttl, counted};
 use serde::Serialize;
 
 /// A record, with the field names of the API.
@@ -89,34 +89,22 @@ impl RecordList {
 }
 
 impl Report for RecordList {
+    const CSV: Csv = Csv::Keys(&FIELDS);
+
     fn table(&self, page: Page) -> String {
         if self.is_empty() {
             return "no records\n".to_owned();
         }
-        let rows = self.0.iter().cloned().map(|record| {
-            vec![
-                record.name,
-                record.kind,
-                record.data,
-                record.ttl.map(|ttl| ttl.to_string()).unwrap_or_default(),
-                record.tags.join(" "),
-                record.comment.unwrap_or_default(),
-                crate::host::state(record.disabled).to_owned(),
-                record.id,
-            ]
-        });
-        let layout = Columns {
-            header: &[
-                "NAME", "TYPE", "DATA", "TTL", "TAGS", "COMMENT", "STATE", "ID",
-            ],
-            flowing: &["DATA", "TAGS", "COMMENT"],
-            spare: &["ID"],
-        };
-        columns(page, layout, rows)
-    }
-
-    fn csv(&self) -> Vec<Vec<String>> {
-        records(&FIELDS, &self.0)
+        Table::of(&self.0)
+            .fixed("NAME", |record| &record.name)
+            .fixed("TYPE", |record| &record.kind)
+            .flowing("DATA", |record| &record.data)
+            .fixed("TTL", |record| or(record.ttl, ""))
+            .flowing("TAGS", |record| record.tags.join(" "))
+            .flowing("COMMENT", |record| or(record.comment.as_ref(), ""))
+            .fixed("STATE", |record| crate::host::state(record.disabled))
+            .spare("ID", |record| &record.id)
+            .text(page)
     }
 }
 
@@ -135,23 +123,12 @@ pub struct RecordAdded {
 }
 
 impl Report for RecordAdded {
-    fn done(&self) -> Option<String> {
-        Some(self.done.fact())
-    }
+    const CSV: Csv = Csv::Change(&FIELDS);
 
     fn table(&self, _: Page) -> String {
-        let RecordView {
-            id,
-            name,
-            kind,
-            data,
-            ..
-        } = &self.record;
-        format!("added {name} {kind} {data} ({id}){}", self.done.tail())
-    }
-
-    fn csv(&self) -> Vec<Vec<String>> {
-        commit_records(&FIELDS, self)
+        let (record, tail) = (&self.record, self.done.tail());
+        let (name, kind, data) = (&record.name, &record.kind, &record.data);
+        format!("added {name} {kind} {data} ({}){tail}", record.id)
     }
 }
 
@@ -171,29 +148,15 @@ pub struct RecordsDeleted {
 }
 
 impl Report for RecordsDeleted {
-    fn done(&self) -> Option<String> {
-        self.done.as_ref().map(CommitInfo::fact)
-    }
+    const CSV: Csv = Csv::Change(&["name", "type", "deleted"]);
 
     fn table(&self, _: Page) -> String {
-        let Self {
-            name,
-            kind,
-            deleted,
-            done,
-        } = self;
-        let plural = if *deleted == 1 { "" } else { "s" };
-        match done {
-            Some(done) => format!(
-                "deleted {deleted} {kind} record{plural} of {name}{}",
-                done.tail()
-            ),
+        let (name, kind) = (&self.name, &self.kind);
+        let records = counted(self.deleted, &format!("{kind} record"));
+        match &self.done {
+            Some(done) => format!("deleted {records} of {name}{}", done.tail()),
             None => format!("{name} has no such {kind} record: nothing to delete\n"),
         }
-    }
-
-    fn csv(&self) -> Vec<Vec<String>> {
-        commit_records(&["name", "type", "deleted"], self)
     }
 }
 
@@ -211,29 +174,18 @@ pub struct ChangedRecords {
 impl ChangedRecords {
     /// `None` if no record was changed.
     pub fn of(counts: RecordCounts) -> Option<Self> {
-        let RecordCounts {
-            created,
-            updated,
-            deleted,
-        } = counts;
         (counts.total() > 0).then_some(Self {
-            created,
-            updated,
-            deleted,
+            created: counts.created,
+            updated: counts.updated,
+            deleted: counts.deleted,
         })
     }
 
     /// What follows the numbers of hosts in a sentence; empty without records.
     pub fn clause(changed: Option<Self>) -> String {
-        changed.map_or_else(
-            String::new,
-            |Self {
-                 created,
-                 updated,
-                 deleted,
-             }| {
-                format!("; records: {created} created, {updated} updated, {deleted} deleted")
-            },
-        )
+        changed.map_or_else(String::new, |counts| {
+            let (created, updated, deleted) = (counts.created, counts.updated, counts.deleted);
+            format!("; records: {created} created, {updated} updated, {deleted} deleted")
+        })
     }
 }

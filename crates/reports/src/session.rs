@@ -1,9 +1,9 @@
 //! Reports of edit sessions.
 
-use crate::change::{CommitInfo, commit_records};
+use crate::change::CommitInfo;
 use crate::record::ChangedRecords;
-use crate::table::{Columns, columns, pairs, record, records};
-use crate::{Page, Report};
+use crate::table::{Table, pairs, records};
+use crate::{Csv, Page, Report};
 use hosts::{EditCounts, EditToken, SessionId, SessionState};
 use serde::Serialize;
 use std::time::Duration;
@@ -27,21 +27,13 @@ pub struct SessionView {
 
 impl From<&SessionState> for SessionView {
     fn from(state: &SessionState) -> Self {
-        let SessionState {
-            id,
-            by,
-            began,
-            base,
-            staged,
-            expires_in,
-        } = state;
         Self {
-            session_id: id.to_string(),
-            owner: by.to_string(),
-            began_at: began.to_string(),
-            revision: base.get(),
-            staged: *staged,
-            expires_in_seconds: expires_in.as_secs(),
+            session_id: state.id.to_string(),
+            owner: state.by.to_string(),
+            began_at: state.began.to_string(),
+            revision: state.base.get(),
+            staged: state.staged,
+            expires_in_seconds: state.expires_in.as_secs(),
         }
     }
 }
@@ -56,24 +48,25 @@ impl SessionView {
         "expires_in_seconds",
     ];
 
-    /// The row of a table: all fields, the last one as a duration such as `14m 59s`.
-    fn row(&self) -> Vec<String> {
-        let left = humantime::format_duration(Duration::from_secs(self.expires_in_seconds));
-        let mut row = record(&Self::FIELDS, self);
-        row.pop();
-        row.push(left.to_string());
-        row
+    /// The time until its end, such as `14m 59s`.
+    fn expires_in(&self) -> String {
+        humantime::format_duration(Duration::from_secs(self.expires_in_seconds)).to_string()
     }
 }
 
 impl Report for SessionView {
-    fn table(&self, page: Page) -> String {
-        let names = ["id", "owner", "since", "revision", "staged", "expires in"];
-        pairs(page, names.into_iter().zip(self.row()).collect())
-    }
+    const CSV: Csv = Csv::Keys(&Self::FIELDS);
 
-    fn csv(&self) -> Vec<Vec<String>> {
-        records(&Self::FIELDS, [self])
+    fn table(&self, page: Page) -> String {
+        let rows = vec![
+            ("id", self.session_id.clone()),
+            ("owner", self.owner.clone()),
+            ("since", self.began_at.clone()),
+            ("revision", self.revision.to_string()),
+            ("staged", self.staged.to_string()),
+            ("expires in", self.expires_in()),
+        ];
+        pairs(page, rows)
     }
 }
 
@@ -83,23 +76,20 @@ impl Report for SessionView {
 pub struct Sessions(pub Vec<SessionView>);
 
 impl Report for Sessions {
+    const CSV: Csv = Csv::Keys(&SessionView::FIELDS);
+
     fn table(&self, page: Page) -> String {
         if self.0.is_empty() {
             return "no edit session is open\n".to_owned();
         }
-        columns(
-            page,
-            Columns {
-                header: &["ID", "OWNER", "SINCE", "REVISION", "STAGED", "EXPIRES IN"],
-                flowing: &["OWNER"],
-                spare: &["REVISION"],
-            },
-            self.0.iter().map(SessionView::row),
-        )
-    }
-
-    fn csv(&self) -> Vec<Vec<String>> {
-        records(&SessionView::FIELDS, &self.0)
+        Table::of(&self.0)
+            .fixed("ID", |session| &session.session_id)
+            .flowing("OWNER", |session| &session.owner)
+            .fixed("SINCE", |session| &session.began_at)
+            .spare("REVISION", |session| session.revision)
+            .fixed("STAGED", |session| session.staged)
+            .fixed("EXPIRES IN", SessionView::expires_in)
+            .text(page)
     }
 }
 
@@ -126,10 +116,7 @@ impl SessionStarted {
 impl Report for SessionStarted {
     /// A line for `eval` in a shell.
     fn table(&self, _: Page) -> String {
-        let Self {
-            edit_token,
-            session: SessionView { session_id, .. },
-        } = self;
+        let (edit_token, session_id) = (&self.edit_token, &self.session.session_id);
         format!(
             "export ROUTER_HOSTS_SESSION={edit_token}\n\
              # edit session {session_id} is open until `router-hosts session finish` or `session cancel`\n"
@@ -164,54 +151,34 @@ pub struct SessionFinished {
 impl SessionFinished {
     /// The report of this answer.
     pub fn new(counts: EditCounts, done: CommitInfo) -> Self {
-        let EditCounts {
-            created,
-            updated,
-            deleted,
-            left_out,
-            records,
-        } = counts;
         Self {
-            created,
-            updated,
-            deleted,
-            left_out,
-            records: ChangedRecords::of(records),
+            created: counts.created,
+            updated: counts.updated,
+            deleted: counts.deleted,
+            left_out: counts.left_out,
+            records: ChangedRecords::of(counts.records),
             done,
         }
     }
 }
 
 impl Report for SessionFinished {
-    fn done(&self) -> Option<String> {
-        Some(self.done.fact())
-    }
+    const CSV: Csv = Csv::Change(&["created", "updated", "deleted", "left_out"]);
 
     fn table(&self, _: Page) -> String {
-        let Self {
-            created,
-            updated,
-            deleted,
-            left_out,
-            records,
-            done,
-        } = self;
-        let left_out = match left_out {
+        let (created, updated, deleted) = (self.created, self.updated, self.deleted);
+        let left_out = match self.left_out {
             0 => String::new(),
             many => format!(", {many} left out because others changed them"),
         };
         match created + updated + deleted {
-            0 if records.is_none() => "finished: no changes\n".to_owned(),
+            0 if self.records.is_none() => "finished: no changes\n".to_owned(),
             _ => format!(
                 "finished: {created} created, {updated} updated, {deleted} deleted{left_out}{}{}",
-                ChangedRecords::clause(*records),
-                done.tail()
+                ChangedRecords::clause(self.records),
+                self.done.tail()
             ),
         }
-    }
-
-    fn csv(&self) -> Vec<Vec<String>> {
-        commit_records(&["created", "updated", "deleted", "left_out"], self)
     }
 }
 
@@ -235,12 +202,10 @@ impl SessionEnded {
 }
 
 impl Report for SessionEnded {
+    const CSV: Csv = Csv::Keys(&["session_id", "ended"]);
+
     fn table(&self, _: Page) -> String {
         let id = &self.session_id;
         format!("edit session {id} is closed; none of its changes were committed\n")
-    }
-
-    fn csv(&self) -> Vec<Vec<String>> {
-        records(&["session_id", "ended"], [self])
     }
 }

@@ -1,11 +1,10 @@
 //! Reports of named snapshots, and of differences between states.
 
-use crate::change::{CommitInfo, commit_records};
-use crate::host::HostView;
-use crate::host::Hosts;
+use crate::change::CommitInfo;
+use crate::host::{HostView, Hosts};
 use crate::record::{ChangedRecords, RecordList};
-use crate::table::{Columns, columns, pairs, record, records};
-use crate::{Page, Report};
+use crate::table::{Table, or, pairs, record, records};
+use crate::{Csv, Page, Report};
 use hosts::{Difference, RollbackCounts, Snapshot, SnapshotId, SnapshotMade};
 use serde::Serialize;
 
@@ -30,23 +29,14 @@ pub struct SnapshotView {
 
 impl From<&Snapshot> for SnapshotView {
     fn from(snapshot: &Snapshot) -> Self {
-        let Snapshot {
-            id,
-            name,
-            trigger,
-            created,
-            by,
-            revision,
-            hosts,
-        } = snapshot;
         Self {
-            snapshot_id: id.to_string(),
-            name: name.as_ref().map(ToString::to_string),
-            trigger: trigger.to_string(),
-            created_at: created.to_string(),
-            created_by: by.to_string(),
-            revision: revision.get(),
-            entry_count: *hosts,
+            snapshot_id: snapshot.id.to_string(),
+            name: snapshot.name.as_ref().map(ToString::to_string),
+            trigger: snapshot.trigger.to_string(),
+            created_at: snapshot.created.to_string(),
+            created_by: snapshot.by.to_string(),
+            revision: snapshot.revision.get(),
+            entry_count: snapshot.hosts,
         }
     }
 }
@@ -69,25 +59,21 @@ impl SnapshotView {
 pub struct Snapshots(pub Vec<SnapshotView>);
 
 impl Report for Snapshots {
+    const CSV: Csv = Csv::Keys(&SnapshotView::FIELDS);
+
     fn table(&self, page: Page) -> String {
         if self.0.is_empty() {
             return "no snapshots\n".to_owned();
         }
-        columns(
-            page,
-            Columns {
-                header: &[
-                    "ID", "NAME", "TRIGGER", "CREATED", "BY", "REVISION", "HOSTS",
-                ],
-                flowing: &["NAME", "TRIGGER", "BY"],
-                spare: &["REVISION"],
-            },
-            self.0.iter().map(|one| record(&SnapshotView::FIELDS, one)),
-        )
-    }
-
-    fn csv(&self) -> Vec<Vec<String>> {
-        records(&SnapshotView::FIELDS, &self.0)
+        Table::of(&self.0)
+            .fixed("ID", |snapshot| &snapshot.snapshot_id)
+            .flowing("NAME", |snapshot| or(snapshot.name.as_ref(), ""))
+            .flowing("TRIGGER", |snapshot| &snapshot.trigger)
+            .fixed("CREATED", |snapshot| &snapshot.created_at)
+            .flowing("BY", |snapshot| &snapshot.created_by)
+            .spare("REVISION", |snapshot| snapshot.revision)
+            .fixed("HOSTS", |snapshot| snapshot.entry_count)
+            .text(page)
     }
 }
 
@@ -150,23 +136,11 @@ impl SnapshotCreated {
 }
 
 impl Report for SnapshotCreated {
-    fn done(&self) -> Option<String> {
-        Some(self.done.fact())
-    }
+    const CSV: Csv = Csv::Change(&["snapshot_id", "created_at", "entry_count"]);
 
     fn table(&self, _: Page) -> String {
-        let Self {
-            snapshot_id,
-            entry_count,
-            done,
-            ..
-        } = self;
-        let tail = done.tail();
-        format!("created snapshot {snapshot_id} of {entry_count} hosts{tail}")
-    }
-
-    fn csv(&self) -> Vec<Vec<String>> {
-        commit_records(&["snapshot_id", "created_at", "entry_count"], self)
+        let (id, hosts, tail) = (&self.snapshot_id, self.entry_count, self.done.tail());
+        format!("created snapshot {id} of {hosts} hosts{tail}")
     }
 }
 
@@ -194,16 +168,10 @@ impl SnapshotDeleted {
 }
 
 impl Report for SnapshotDeleted {
-    fn done(&self) -> Option<String> {
-        Some(self.done.fact())
-    }
+    const CSV: Csv = Csv::Change(&["snapshot_id", "deleted"]);
 
     fn table(&self, _: Page) -> String {
         format!("deleted snapshot {}{}", self.snapshot_id, self.done.tail())
-    }
-
-    fn csv(&self) -> Vec<Vec<String>> {
-        commit_records(&["snapshot_id", "deleted"], self)
     }
 }
 
@@ -225,36 +193,25 @@ pub struct Counts {
 
 impl From<&RollbackCounts> for Counts {
     fn from(counts: &RollbackCounts) -> Self {
-        let RollbackCounts {
-            backup: _,
-            hosts,
-            created,
-            updated,
-            deleted,
-            records,
-        } = counts;
         Self {
-            restored_entry_count: *hosts,
-            created: *created,
-            updated: *updated,
-            deleted: *deleted,
-            records: ChangedRecords::of(*records),
+            restored_entry_count: counts.hosts,
+            created: counts.created,
+            updated: counts.updated,
+            deleted: counts.deleted,
+            records: ChangedRecords::of(counts.records),
         }
     }
 }
 
 impl Counts {
     fn text(&self) -> String {
-        let Self {
-            restored_entry_count,
-            created,
-            updated,
-            deleted,
-            records,
-        } = self;
-        let records = ChangedRecords::clause(*records);
+        let (created, updated, deleted) = (self.created, self.updated, self.deleted);
+        let (hosts, records) = (
+            self.restored_entry_count,
+            ChangedRecords::clause(self.records),
+        );
         format!(
-            "{created} restored, {updated} changed back, {deleted} removed; {restored_entry_count} hosts{records}"
+            "{created} restored, {updated} changed back, {deleted} removed; {hosts} hosts{records}"
         )
     }
 }
@@ -287,9 +244,14 @@ impl RolledBack {
 }
 
 impl Report for RolledBack {
-    fn done(&self) -> Option<String> {
-        Some(self.done.fact())
-    }
+    const CSV: Csv = Csv::Change(&[
+        "restored_entry_count",
+        "created",
+        "updated",
+        "deleted",
+        "new_snapshot_id",
+        "changed",
+    ]);
 
     fn table(&self, _: Page) -> String {
         let tail = self.done.tail();
@@ -300,18 +262,6 @@ impl Report for RolledBack {
             ),
             None => format!("no change: the hosts are already as in the snapshot{tail}"),
         }
-    }
-
-    fn csv(&self) -> Vec<Vec<String>> {
-        let fields = [
-            "restored_entry_count",
-            "created",
-            "updated",
-            "deleted",
-            "new_snapshot_id",
-            "changed",
-        ];
-        commit_records(&fields, self)
     }
 }
 
@@ -428,29 +378,16 @@ impl Report for Differences {
         if self.0.is_empty() {
             return "no difference\n".to_owned();
         }
-        let rows = self.sides().map(|(sign, host)| {
-            vec![
-                sign.to_owned(),
-                host.value(),
-                host.hostname.clone(),
-                host.aliases.join(" "),
-                host.tags.join(" "),
-                host.comment.clone().unwrap_or_default(),
-                host.state_cell(),
-                host.id.clone(),
-            ]
-        });
-        columns(
-            page,
-            Columns {
-                header: &[
-                    "", "ADDRESS", "HOSTNAME", "ALIASES", "TAGS", "COMMENT", "STATE", "ID",
-                ],
-                flowing: &["ALIASES", "TAGS", "COMMENT", "STATE"],
-                spare: &["ID"],
-            },
-            rows,
-        )
+        Table::of(&self.sides().collect::<Vec<_>>())
+            .fixed("", |(sign, _)| sign)
+            .fixed("ADDRESS", |(_, host)| host.value())
+            .fixed("HOSTNAME", |(_, host)| &host.hostname)
+            .flowing("ALIASES", |(_, host)| host.aliases.join(" "))
+            .flowing("TAGS", |(_, host)| host.tags.join(" "))
+            .flowing("COMMENT", |(_, host)| or(host.comment.as_ref(), ""))
+            .flowing("STATE", |(_, host)| host.state_cell())
+            .spare("ID", |(_, host)| &host.id)
+            .text(page)
     }
 
     fn csv(&self) -> Vec<Vec<String>> {

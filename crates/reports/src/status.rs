@@ -7,7 +7,6 @@ use proto::cluster as pb;
 use proto::convert::timestamp_from_wire;
 use serde::{Serialize, Serializer};
 
-mod alarm;
 mod brief;
 mod dns_port;
 mod hook;
@@ -17,7 +16,6 @@ mod sink;
 mod table;
 mod third_vote;
 
-pub use alarm::Alarm;
 pub use brief::{Brief, Overview};
 pub use dns_port::DnsPort;
 pub use hook::{Hook, HookState};
@@ -143,6 +141,23 @@ pub struct NodeStatus {
     pub leases: Option<NodeLeases>,
 }
 
+/// A problem for which nodes run their alarm hooks.
+#[derive(Serialize, Clone, PartialEq, Eq, Debug, utoipa::ToSchema)]
+pub struct Alarm {
+    /// The same for the same problem on every node.
+    pub id: String,
+    /// The kind of problem, such as `NODE_SILENT`.
+    pub kind: String,
+    /// The node that has it; for a problem of the whole cluster, the one that answered.
+    pub node: String,
+    /// One sentence with the problem and the next step.
+    pub text: String,
+    /// When the node that answered first saw it.
+    #[serde(serialize_with = "serialize_time")]
+    #[schema(value_type = Option<String>)]
+    pub since: Option<Timestamp>,
+}
+
 /// The hosts file of a node.
 #[derive(Serialize, Clone, PartialEq, Debug, utoipa::ToSchema)]
 pub struct Published {
@@ -224,18 +239,8 @@ pub enum PublicationState {
 
 impl From<pb::StatusResponse> for Status {
     fn from(message: pb::StatusResponse) -> Self {
-        let pb::StatusResponse {
-            cluster_id,
-            verdict,
-            explanation,
-            nodes,
-            answered_by,
-            third_vote,
-            alarms,
-            overview,
-            usable_format,
-        } = message;
-        let verdict = match pb::Verdict::try_from(verdict) {
+        let nodes = message.nodes;
+        let verdict = match pb::Verdict::try_from(message.verdict) {
             Ok(pb::Verdict::Healthy) => "healthy",
             Ok(pb::Verdict::Degraded) => "degraded",
             Ok(pb::Verdict::NoQuorum) => "no quorum",
@@ -247,7 +252,7 @@ impl From<pb::StatusResponse> for Status {
         let leader = leader.as_ref();
         let since =
             leader.and_then(|leader| timestamp_from_wire("leader_since", leader.leader_since).ok());
-        let overview = overview.map(Overview::from);
+        let overview = message.overview.map(Overview::from);
         let complete = |node: NodeStatus| NodeStatus {
             behind: overview
                 .as_ref()
@@ -259,13 +264,13 @@ impl From<pb::StatusResponse> for Status {
             spare_voters: overview.as_ref().map(|all| all.spare_voters),
             queued: leader.map(|leader| leader.last_log_index.saturating_sub(leader.applied)),
             leader_since: since.map(|since| since.to_string()),
-            cluster_id,
+            cluster_id: message.cluster_id,
             verdict,
-            explanation,
-            answered_by,
-            usable_format,
-            third_vote: third_vote.map(|vote| ThirdVote::new(vote, &nodes)),
-            alarms: alarms.into_iter().map(Alarm::from).collect(),
+            explanation: message.explanation,
+            answered_by: message.answered_by,
+            usable_format: message.usable_format,
+            third_vote: message.third_vote.map(|vote| ThirdVote::new(vote, &nodes)),
+            alarms: message.alarms.into_iter().map(Alarm::from).collect(),
             nodes: nodes.into_iter().map(node).map(complete).collect(),
             overview,
         }
@@ -273,174 +278,104 @@ impl From<pb::StatusResponse> for Status {
 }
 
 pub(crate) fn node(message: pb::NodeStatus) -> NodeStatus {
-    let pb::NodeStatus {
-        id,
-        name,
-        address,
-        role,
-        reachable,
-        problem,
-        term,
-        last_log_index,
-        applied,
-        revision,
-        digest,
-        published,
-        certificate_expires_at,
-        version,
-        hosts,
-        store,
-        hooks,
-        watchers,
-        sinks,
-        sinks_total,
-        sinks_failing,
-        // Parts of the explanation.
-        unreached: _,
-        vote_obstacle: _,
-        clock_problem: _,
-        loses_data: _,
-        slow_majority_ms: _,
-        // The explanation and the alarms name them.
-        saved_hosts: _,
-        former_nodes: _,
-        memory,
-        // Its other fields are in the third vote of the cluster.
-        vote_folder,
-        health_port_problem,
-        flush_ms,
-        web_url,
-        web_problem,
-        // Parts of the status of the cluster.
-        leader_since: _,
-        round_trips_ms: _,
-        site,
-        newest_format,
-        resolver,
-        dns,
-        leases,
-    } = message;
     NodeStatus {
-        web_url: some(web_url),
-        web_problem: some(web_problem),
+        web_url: some(message.web_url),
+        web_problem: some(message.web_problem),
         behind: None,
         round_trip_ms: None,
-        flush_ms,
-        site: some(site),
-        newest_format,
-        id,
-        name,
-        address,
-        role: match pb::Role::try_from(role) {
+        flush_ms: message.flush_ms,
+        site: some(message.site),
+        newest_format: message.newest_format,
+        id: message.id,
+        name: message.name,
+        address: message.address,
+        role: match pb::Role::try_from(message.role) {
             Ok(pb::Role::Leader) => "leader",
             Ok(pb::Role::Voter) => "voter",
             Ok(pb::Role::Learner) => "learner",
             Ok(pb::Role::Unspecified) | Err(_) => "unknown",
         },
-        reachable,
-        problem: some(problem),
-        term,
-        last_log_index,
-        applied,
-        revision,
-        digest,
-        published: published.map(
-            |pb::Published {
-                 path,
-                 revision,
-                 sha256,
-                 writes,
-                 error,
-                 repairs,
-                 warnings,
-             }| Published {
-                path,
-                revision,
-                sha256,
-                writes,
-                repairs,
-                error: some(error),
-                warnings,
-            },
-        ),
+        reachable: message.reachable,
+        problem: some(message.problem),
+        term: message.term,
+        last_log_index: message.last_log_index,
+        applied: message.applied,
+        revision: message.revision,
+        digest: message.digest,
+        published: message.published.map(|file| Published {
+            path: file.path,
+            revision: file.revision,
+            sha256: file.sha256,
+            writes: file.writes,
+            repairs: file.repairs,
+            error: some(file.error),
+            warnings: file.warnings,
+        }),
         // An invalid date is shown as unknown, not as an error.
-        certificate_expires_at: timestamp_from_wire(
-            "certificate_expires_at",
-            certificate_expires_at,
-        )
-        .ok(),
-        version,
-        hosts,
-        store: store.map(
-            |pb::StoreSize {
-                 log_bytes,
-                 log_segments,
-                 snapshot_index,
-                 snapshot_bytes,
-                 purged_index,
-             }| StoreSize {
-                log_bytes,
-                log_segments,
-                snapshot_index,
-                snapshot_bytes,
-                purged_index,
-            },
-        ),
-        memory: memory.map(
-            |pb::NodeMemory {
-                 limit_bytes,
-                 needed_bytes,
-                 suspended,
-             }| Memory {
-                limit_bytes: (limit_bytes > 0).then_some(limit_bytes),
-                needed_bytes,
-                suspended,
-            },
-        ),
-        hooks: hooks.into_iter().map(Hook::from).collect(),
+        certificate_expires_at: timestamp_from_wire("time", message.certificate_expires_at).ok(),
+        version: message.version,
+        hosts: message.hosts,
+        store: message.store.map(|size| StoreSize {
+            log_bytes: size.log_bytes,
+            log_segments: size.log_segments,
+            snapshot_index: size.snapshot_index,
+            snapshot_bytes: size.snapshot_bytes,
+            purged_index: size.purged_index,
+        }),
+        memory: message.memory.map(|it| Memory {
+            limit_bytes: (it.limit_bytes > 0).then_some(it.limit_bytes),
+            needed_bytes: it.needed_bytes,
+            suspended: it.suspended,
+        }),
+        hooks: message.hooks.into_iter().map(Hook::from).collect(),
         sinks: Sinks {
-            watchers,
-            known: sinks_total,
-            failing: sinks_failing,
-            listed: sinks.into_iter().map(Sink::from).collect(),
+            watchers: message.watchers,
+            known: message.sinks_total,
+            failing: message.sinks_failing,
+            listed: message.sinks.into_iter().map(Sink::from).collect(),
         },
-        vote_folder: vote_folder.and_then(|folder| some(folder.path)),
-        health_port_problem: some(health_port_problem),
-        resolver: resolver.map(Resolver::from),
-        dns: dns.map(DnsPort::from),
-        leases: leases.map(NodeLeases::from),
+        vote_folder: message.vote_folder.and_then(|folder| some(folder.path)),
+        health_port_problem: some(message.health_port_problem),
+        resolver: message.resolver.map(Resolver::from),
+        dns: message.dns.map(DnsPort::from),
+        leases: message.leases.map(NodeLeases::from),
+    }
+}
+
+impl From<pb::Alarm> for Alarm {
+    fn from(message: pb::Alarm) -> Self {
+        Self {
+            id: message.id,
+            kind: message.kind,
+            node: message.node,
+            text: message.text,
+            // An invalid time is shown as unknown, not as an error.
+            since: timestamp_from_wire("since", message.since).ok(),
+        }
     }
 }
 
 impl From<pb::PublishOutcome> for Publication {
     fn from(message: pb::PublishOutcome) -> Self {
         use pb::publish_outcome::Result as Outcome;
-        let pb::PublishOutcome {
-            id,
-            name,
-            result,
-            revision,
-            problem,
-            resolver,
-        } = message;
         Self {
-            resolver: ResolverState::after_wait(resolver),
-            id,
-            name,
-            result: match Outcome::try_from(result) {
+            resolver: ResolverState::after_wait(message.resolver),
+            id: message.id,
+            name: message.name,
+            result: match Outcome::try_from(message.result) {
                 Ok(Outcome::Published) => PublicationState::Published,
                 Ok(Outcome::Unreachable) => PublicationState::Unreachable,
                 Ok(Outcome::Failed) => PublicationState::Failed,
                 Ok(Outcome::Pending) => PublicationState::Pending,
                 Ok(Outcome::Unspecified) | Err(_) => PublicationState::Unknown,
             },
-            revision,
-            problem: some(problem),
+            revision: message.revision,
+            problem: some(message.problem),
         }
     }
 }
 
-fn some(text: String) -> Option<String> {
+pub(crate) fn some(text: String) -> Option<String> {
     (!text.is_empty()).then_some(text)
 }
 

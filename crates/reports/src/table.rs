@@ -1,59 +1,151 @@
 //! Lays out tables, and writes comma-separated values (RFC 4180).
 
-use crate::{Page, visible};
-use comfy_table::{ColumnConstraint, ContentArrangement, Table, presets};
+use crate::failure::FileLines;
+use crate::{Page, json, visible};
+use comfy_table::{ColumnConstraint, ContentArrangement, Table as Grid, presets};
 use hosts::format::escape_formula;
 use serde::Serialize;
 use serde_json::Value;
+use std::fmt::Display;
 
-/// The columns of a table, and how it adapts to a narrow terminal.
-#[derive(Copy, Clone, Debug)]
-pub struct Columns<'a> {
-    /// The names of all columns.
-    pub header: &'a [&'a str],
-    /// Columns whose text wraps first.
-    pub flowing: &'a [&'a str],
-    /// Columns that are hidden if wrapping is not enough.
-    pub spare: &'a [&'a str],
+/// A table with a row for each item. Each column is stated once: its width rule, its title and its cell.
+#[derive(Debug)]
+#[must_use]
+pub struct Table<'a, T> {
+    items: &'a [T],
+    columns: Vec<(&'static str, Width)>,
+    rows: Vec<Vec<String>>,
 }
 
-/// A table with a header and two blanks between columns. If the other measures are not enough, every column wraps.
-pub fn columns(
-    page: Page,
-    columns: Columns<'_>,
-    rows: impl IntoIterator<Item = Vec<String>>,
-) -> String {
-    let Columns {
-        header,
-        flowing,
-        spare,
-    } = columns;
-    let mut table = Table::new();
-    table.load_style(presets::NOTHING).set_header(header);
+/// How a column adapts to a narrow terminal.
+#[derive(Copy, Clone, PartialEq, Eq, Debug)]
+enum Width {
+    Fixed,
+    Flowing,
+    Spare,
+}
+
+impl<'a, T> Table<'a, T> {
+    /// A table of these items, without columns.
+    pub fn of(items: &'a [T]) -> Self {
+        Self {
+            items,
+            columns: Vec::new(),
+            rows: vec![Vec::new(); items.len()],
+        }
+    }
+
+    /// Adds a column whose text wraps only if the other measures are not enough.
+    pub fn fixed<C: Display>(self, title: &'static str, cell: impl Fn(&'a T) -> C) -> Self {
+        self.column(title, Width::Fixed, &|item| cell(item).to_string())
+    }
+
+    /// Adds a column whose text wraps first.
+    pub fn flowing<C: Display>(self, title: &'static str, cell: impl Fn(&'a T) -> C) -> Self {
+        self.column(title, Width::Flowing, &|item| cell(item).to_string())
+    }
+
+    /// Adds a column that is hidden if wrapping is not enough.
+    pub fn spare<C: Display>(self, title: &'static str, cell: impl Fn(&'a T) -> C) -> Self {
+        self.column(title, Width::Spare, &|item| cell(item).to_string())
+    }
+
+    fn column(mut self, title: &'static str, width: Width, cell: &dyn Fn(&'a T) -> String) -> Self {
+        self.columns.push((title, width));
+        for (row, item) in self.rows.iter_mut().zip(self.items) {
+            row.push(cell(item));
+        }
+        self
+    }
+
+    /// The table with a header, and two blanks between columns.
+    pub fn text(self, page: Page) -> String {
+        laid_out(page, &self.columns, self.rows)
+    }
+
+    /// The table without any wrapping; if that does not fit the page, titles and cells as [`pairs`] for each item.
+    pub(crate) fn text_or_blocks(self, page: Page) -> String {
+        let unbound = Page {
+            width: None,
+            ..page
+        };
+        let text = laid_out(unbound, &self.columns, self.rows.clone());
+        if fits(&text, page) {
+            return text;
+        }
+        let titles = self.columns.iter().map(|(title, _)| *title);
+        let block = |row| pairs(page, titles.clone().zip(row).collect());
+        let blocks: Vec<_> = self.rows.into_iter().map(block).collect();
+        blocks.join("\n")
+    }
+
+    /// The titles and the cells as CSV, for columns that are no keys of the JSON.
+    pub fn csv(self) -> Vec<Vec<String>> {
+        let titles: Vec<_> = self.columns.iter().map(|(title, _)| *title).collect();
+        with_header(&titles, self.rows)
+    }
+
+    /// The cells, by rows.
+    pub fn into_rows(self) -> Vec<Vec<String>> {
+        self.rows
+    }
+}
+
+fn laid_out(page: Page, columns: &[(&str, Width)], rows: Vec<Vec<String>>) -> String {
+    let mut table = Grid::new();
+    let titles = columns.iter().map(|(title, _)| title);
+    table.load_style(presets::NOTHING).set_header(titles);
     // Before the layout, because escapes need space.
     table.add_rows(rows.into_iter().map(|row| row.into_iter().map(visible)));
-    let Some(width) = page.width.map(usize::from) else {
+    let Some(page_width) = page.width.map(usize::from) else {
         return bold_header(fit(table, page), page);
     };
     let widths = table.column_max_content_widths();
-    let needed = |left_out: &[&str]| -> usize {
-        let kept = header.iter().zip(&widths);
-        kept.filter(|(name, _)| !left_out.contains(name))
-            .map(|(name, &width)| match flowing.contains(name) {
-                true => usize::from(width.min(FLOWING_MIN) + GAP),
-                false => usize::from(width + GAP),
-            })
-            .sum()
+    let needed = |hides_spare: bool| -> usize {
+        let needs = columns
+            .iter()
+            .zip(&widths)
+            .map(|((_, rule), &width)| match rule {
+                Width::Spare if hides_spare => 0,
+                Width::Flowing => usize::from(width.min(FLOWING_MIN) + GAP),
+                Width::Fixed | Width::Spare => usize::from(width + GAP),
+            });
+        needs.sum()
     };
-    let left_out = if needed(&[]) <= width { &[] } else { spare };
-    for (column, name) in table.column_iter_mut().zip(header) {
-        if left_out.contains(name) {
+    let hides_spare = needed(false) > page_width;
+    for (column, &(_, rule)) in table.column_iter_mut().zip(columns) {
+        if hides_spare && rule == Width::Spare {
             column.set_constraint(ColumnConstraint::Hidden);
-        } else if needed(left_out) <= width && !flowing.contains(name) {
+        } else if needed(hides_spare) <= page_width && rule != Width::Flowing {
             column.set_constraint(ColumnConstraint::ContentWidth);
         }
     }
     bold_header(fit(table, page), page)
+}
+
+/// A cell for an optional value: its text, else `absent`.
+pub fn or(value: Option<impl Display>, absent: &str) -> String {
+    value.map_or_else(|| absent.to_owned(), |value| value.to_string())
+}
+
+/// A table of lines and their errors. Its last line counts the errors that are not listed.
+pub fn lines_table(FileLines { shown, total }: &FileLines) -> String {
+    let page = Page {
+        width: None,
+        color: false,
+    };
+    let mut text = Table::of(shown)
+        .fixed("LINE", |error| match (error.line, error.record) {
+            (line, Some(record)) => format!("{line} (record {record})"),
+            (0, None) => "-".to_owned(),
+            (line, None) => line.to_string(),
+        })
+        .fixed("PROBLEM", |error| &error.message)
+        .text(page);
+    if let Some(more @ 1..) = total.checked_sub(shown.len()) {
+        text.push_str(&format!("and {more} more\n"));
+    }
+    text
 }
 
 /// Makes the first line bold if colours are enabled.
@@ -69,7 +161,7 @@ const PLAIN: &str = "\x1b[0m";
 
 /// A table of two columns: names and values.
 pub fn pairs(page: Page, rows: Vec<(&str, String)>) -> String {
-    let mut table = Table::new();
+    let mut table = Grid::new();
     table.load_style(presets::NOTHING);
     table.add_rows(
         rows.into_iter()
@@ -114,7 +206,7 @@ impl Tint {
 }
 
 /// Whether the widest line of a text fits the page.
-pub(super) fn fits(text: &str, page: Page) -> bool {
+fn fits(text: &str, page: Page) -> bool {
     let width = |line: &str| line.replace(BOLD, "").replace(PLAIN, "").chars().count();
     let widest = text.lines().map(width).max();
     page.width
@@ -126,7 +218,7 @@ const GAP: u16 = 2;
 /// Minimum width of a wrapped column, enough for most words.
 const FLOWING_MIN: u16 = 8;
 
-fn fit(mut table: Table, page: Page) -> String {
+fn fit(mut table: Grid, page: Page) -> String {
     match page.width {
         Some(width) => table
             .set_content_arrangement(ContentArrangement::Dynamic)
@@ -166,19 +258,32 @@ pub fn header(names: &[&str]) -> Vec<String> {
     names.iter().map(|&name| name.to_owned()).collect()
 }
 
+/// A header with these column names, then the rows.
+pub fn with_header(
+    names: &[&str],
+    rows: impl IntoIterator<Item = Vec<String>>,
+) -> Vec<Vec<String>> {
+    std::iter::once(header(names)).chain(rows).collect()
+}
+
 /// A header and a row for each value, whose columns are fields of its JSON; see [`record`].
 pub fn records<T: Serialize>(
     fields: &[&str],
     values: impl IntoIterator<Item = T>,
 ) -> Vec<Vec<String>> {
-    let rows = values.into_iter().map(|value| record(fields, &value));
-    std::iter::once(header(fields)).chain(rows).collect()
+    with_header(
+        fields,
+        values.into_iter().map(|value| record(fields, &value)),
+    )
 }
 
 /// A row with these fields of a value's JSON. `null` and missing fields are empty, items of a list are separated by
 /// blanks, and a node with its result becomes `NAME=RESULT`.
 pub fn record(fields: &[&str], value: &impl Serialize) -> Vec<String> {
-    let value = serde_json::to_value(value).unwrap_or_default();
+    cells(fields, &json::value(value))
+}
+
+pub(crate) fn cells(fields: &[&str], value: &Value) -> Vec<String> {
     let cell = |field: &&str| value.get(*field).map_or_else(String::new, cell);
     fields.iter().map(cell).collect()
 }

@@ -1,8 +1,8 @@
 //! Reports of `undo`.
 
-use crate::change::{CommitInfo, commit_records};
+use crate::change::CommitInfo;
 use crate::snapshot::Differences;
-use crate::{Page, Report};
+use crate::{Csv, Page, Report};
 use hosts::Revision;
 use proto::convert::UndoResult;
 use serde::Serialize;
@@ -72,9 +72,9 @@ impl Undone {
 }
 
 impl Report for Undone {
-    fn done(&self) -> Option<String> {
-        Some(self.done.fact())
-    }
+    const CSV: Csv = Csv::Change(&[
+        "undone", "created", "updated", "deleted", "left_out", "changed",
+    ]);
 
     fn table(&self, _: Page) -> String {
         let (undone, counts, tail) = (self.counts.undone, self.counts.text(), self.done.tail());
@@ -82,13 +82,6 @@ impl Report for Undone {
             true => format!("undid revision {undone} ({counts}){tail}"),
             false => format!("no change: nothing of revision {undone} is undone ({counts}){tail}"),
         }
-    }
-
-    fn csv(&self) -> Vec<Vec<String>> {
-        let fields = [
-            "undone", "created", "updated", "deleted", "left_out", "changed",
-        ];
-        commit_records(&fields, self)
     }
 }
 

@@ -1,7 +1,6 @@
 //! Links to the page, and their QR codes.
 
-use crate::table::records;
-use crate::{Page, Report, harmless};
+use crate::{Csv, Page, Report, harmless};
 use qrcode::{Color, EcLevel, QrCode};
 use serde::Serialize;
 
@@ -15,16 +14,14 @@ pub struct SignInLink {
 }
 
 impl Report for SignInLink {
+    const CSV: Csv = Csv::Keys(&["url", "expires_at"]);
+
     fn table(&self, page: Page) -> String {
         let url = harmless(&self.url);
         format!(
             "Open the page within 10 minutes. The link signs you in once:\n  {url}\n{}",
             qr_for_terminal(&self.url, page)
         )
-    }
-
-    fn csv(&self) -> Vec<Vec<String>> {
-        records(&["url", "expires_at"], [self])
     }
 }
 

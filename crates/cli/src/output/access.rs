@@ -1,7 +1,7 @@
 //! Reports of `cert list` and `cluster invite --cancel`.
 
 use super::{Page, Report};
-use client::output::table::{Columns, columns, header, record, records};
+use client::output::table::{Table, or, record, records, with_header};
 use client::{Access, OpenInvitation};
 use serde::Serialize;
 
@@ -9,47 +9,32 @@ use serde::Serialize;
 #[derive(Serialize, Clone, PartialEq, Eq, Debug)]
 pub(crate) struct AccessList(pub(crate) Access);
 
-/// The fields of an invitation.
-const INVITATION: [&str; 5] = ["id", "name", "role", "ends_at", "created_by"];
-
 impl Report for AccessList {
     fn table(&self, page: Page) -> String {
-        let Access {
-            certificates,
-            invitations,
-            has_unknown_clients,
-        } = &self.0;
-        let layout = |header| Columns {
-            header,
-            flowing: &["NAME", "CREATED BY"],
-            spare: &[],
-        };
-        let rows = certificates.iter().map(|holder| {
-            let until = match (&holder.valid_until, holder.state) {
-                (Some(end), _) => end.split('T').next().unwrap_or_default(),
-                (None, "revoked") => "-",
-                (None, _) if holder.dns_key.is_some() => "-",
-                (None, _) => "unknown",
-            };
-            let role = holder
-                .dns_key
-                .as_ref()
-                .map_or(holder.role.as_str(), |_| "DNS key");
-            let row = [&holder.name, role, until, holder.state];
-            row.map(str::to_owned).into()
-        });
-        let mut text = columns(
-            page,
-            layout(&["NAME", "ROLE", "VALID UNTIL", "STATE"]),
-            rows,
-        );
-        if !invitations.is_empty() {
-            let header = &["INVITATION", "NAME", "ROLE", "ENDS", "CREATED BY"];
-            let rows = invitations.iter().map(|one| record(&INVITATION, one));
+        let mut text = Table::of(&self.0.certificates)
+            .flowing("NAME", |holder| &holder.name)
+            .fixed("ROLE", |holder| match holder.dns_key {
+                Some(_) => "DNS key",
+                None => holder.role.as_str(),
+            })
+            .fixed("VALID UNTIL", |holder| match &holder.valid_until {
+                Some(end) => end.split('T').next().unwrap_or_default(),
+                None if holder.state == "revoked" || holder.dns_key.is_some() => "-",
+                None => "unknown",
+            })
+            .fixed("STATE", |holder| holder.state)
+            .text(page);
+        if !self.0.invitations.is_empty() {
             text += "\n";
-            text += &columns(page, layout(header), rows);
+            text += &Table::of(&self.0.invitations)
+                .fixed("INVITATION", |open| &open.id)
+                .flowing("NAME", |open| or(open.name.as_ref(), ""))
+                .fixed("ROLE", |open| &open.role)
+                .fixed("ENDS", |open| or(open.ends_at.as_ref(), ""))
+                .flowing("CREATED BY", |open| &open.created_by)
+                .text(page);
         }
-        if *has_unknown_clients {
+        if self.0.has_unknown_clients {
             text +=
                 "\nClients with certificates made by hand are listed only if they are revoked.\n";
         }
@@ -64,12 +49,8 @@ impl Report for AccessList {
             row.push("invited".to_owned());
             row
         });
-        let header = header(&["id", "name", "role", "valid_until", "state"]);
-        [header]
-            .into_iter()
-            .chain(holders)
-            .chain(invitations)
-            .collect()
+        let names = ["id", "name", "role", "valid_until", "state"];
+        with_header(&names, holders.chain(invitations))
     }
 }
 
@@ -89,7 +70,8 @@ impl Report for InvitationCancelled {
     }
 
     fn csv(&self) -> Vec<Vec<String>> {
-        records(&INVITATION, [&self.cancelled])
+        let fields = ["id", "name", "role", "ends_at", "created_by"];
+        records(&fields, [&self.cancelled])
     }
 }
 

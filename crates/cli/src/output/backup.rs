@@ -1,6 +1,6 @@
 //! Reports of `backup`.
 
-use super::{Page, Report};
+use super::{Csv, Page, Report};
 use client::failure::escaped;
 use client::output::table::{pairs, records};
 use hosts::backup::Trailer;
@@ -69,16 +69,14 @@ impl BackupFile {
 }
 
 impl Report for BackupFile {
+    const CSV: Csv = Csv::Keys(&FILE);
+
     fn done(&self) -> Option<String> {
         Some(format!("the backup is {}", self.path))
     }
 
     fn table(&self, page: Page) -> String {
         pairs(page, self.rows())
-    }
-
-    fn csv(&self) -> Vec<Vec<String>> {
-        records(&FILE, [self])
     }
 }
 
@@ -118,12 +116,10 @@ pub(crate) struct BackupKey {
 }
 
 impl Report for BackupKey {
+    const CSV: Csv = Csv::Keys(&["recovery_key"]);
+
     fn table(&self, _: Page) -> String {
         format!("{}\n", self.recovery_key)
-    }
-
-    fn csv(&self) -> Vec<Vec<String>> {
-        records(&["recovery_key"], [self])
     }
 }
 
@@ -170,15 +166,13 @@ pub(crate) struct BackupUnscheduled {
 
 #[cfg(feature = "node")]
 impl Report for BackupUnscheduled {
+    const CSV: Csv = Csv::Keys(&["removed"]);
+
     fn table(&self, _: Page) -> String {
         match self.removed {
             true => "the daily backup is removed; the files stay\n".to_owned(),
             false => "no daily backup is installed; a line that you added to a crontab stays\n"
                 .to_owned(),
         }
-    }
-
-    fn csv(&self) -> Vec<Vec<String>> {
-        records(&["removed"], [self])
     }
 }

@@ -3,7 +3,7 @@
 use super::access::cancelled_line;
 use super::{Page, Report};
 use client::OpenInvitation;
-use client::output::table::{Columns, columns, record, records};
+use client::output::table::{Table, records};
 use client::tls::{Authority, OwnCertificate};
 use serde::Serialize;
 
@@ -62,9 +62,6 @@ struct Line {
     valid_until: String,
 }
 
-/// The fields of a [`Line`].
-const LINE: [&str; 4] = ["kind", "name", "valid_from", "valid_until"];
-
 impl Certificates {
     fn lines(&self) -> Vec<Line> {
         let own = self.certificate.clone().map(|own| Line {
@@ -85,18 +82,17 @@ impl Certificates {
 
 impl Report for Certificates {
     fn table(&self, page: Page) -> String {
-        let layout = Columns {
-            header: &["KIND", "NAME", "VALID FROM", "VALID UNTIL"],
-            flowing: &["NAME"],
-            spare: &["VALID FROM"],
-        };
         let lines = self.lines();
-        let table = columns(page, layout, lines.iter().map(|line| record(&LINE, line)));
-        format!("{table}\n")
+        let table = Table::of(&lines)
+            .fixed("KIND", |line| line.kind)
+            .flowing("NAME", |line| &line.name)
+            .spare("VALID FROM", |line| &line.valid_from)
+            .fixed("VALID UNTIL", |line| &line.valid_until);
+        table.text(page) + "\n"
     }
 
     fn csv(&self) -> Vec<Vec<String>> {
-        records(&LINE, self.lines())
+        records(&["kind", "name", "valid_from", "valid_until"], self.lines())
     }
 }
 
@@ -125,9 +121,9 @@ impl Report for RevokedIdentities {
     }
 
     fn csv(&self) -> Vec<Vec<String>> {
-        let header = vec!["revoked".to_owned(), "revision".to_owned()];
-        let rows = self.revoked.iter();
-        let rows = rows.map(|identity| vec![identity.clone(), self.revision.to_string()]);
-        std::iter::once(header).chain(rows).collect()
+        Table::of(&self.revoked)
+            .fixed("revoked", |identity| identity)
+            .fixed("revision", |_| self.revision)
+            .csv()
     }
 }

@@ -1,9 +1,9 @@
 //! Reports of commands that change the leader or the members.
 
 use super::vote::raced;
-use super::{Page, Report, harmless};
+use super::{Csv, Page, Report, harmless};
 use client::output::shell_word;
-use client::output::table::records;
+use client::output::table::{records, with_header};
 use client::{ClusterNode, FolderTest, Invitation, Invitee};
 use serde::Serialize;
 use std::path::{Path, PathBuf};
@@ -212,12 +212,9 @@ impl Report for Joined {
 
     fn csv(&self) -> Vec<Vec<String>> {
         let config = self.config.as_ref().unwrap_or(&self.client);
-        let header = ["identity", "name", "config"].map(str::to_owned);
         let config = config.display().to_string();
-        vec![
-            header.to_vec(),
-            vec![self.identity.clone(), self.name.clone(), config],
-        ]
+        let row = vec![self.identity.clone(), self.name.clone(), config];
+        with_header(&["identity", "name", "config"], [row])
     }
 }
 
@@ -235,6 +232,8 @@ pub(crate) struct Invited {
 }
 
 impl Report for Invited {
+    const CSV: Csv = Csv::Keys(&["token", "ends_at"]);
+
     fn done(&self) -> Option<String> {
         Some("the invitation exists".to_owned())
     }
@@ -261,10 +260,6 @@ impl Report for Invited {
              {remark}{}",
             leaves.unwrap_or_default()
         )
-    }
-
-    fn csv(&self) -> Vec<Vec<String>> {
-        records(&["token", "ends_at"], [self])
     }
 }
 
@@ -312,6 +307,8 @@ pub(crate) struct Rotated {
 }
 
 impl Report for Rotated {
+    const CSV: Csv = Csv::Keys(&["generation", "fingerprint", "renewed", "pending", "clients"]);
+
     fn done(&self) -> Option<String> {
         Some("the certificate authority is replaced".to_owned())
     }
@@ -343,13 +340,6 @@ impl Report for Rotated {
         removal
             .chain(lines.iter().map(|line| format!("{}\n", harmless(line))))
             .collect()
-    }
-
-    fn csv(&self) -> Vec<Vec<String>> {
-        records(
-            &["generation", "fingerprint", "renewed", "pending", "clients"],
-            [self],
-        )
     }
 }
 

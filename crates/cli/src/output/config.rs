@@ -1,7 +1,7 @@
 //! Reports of `config show` and `config check`.
 
-use super::{Page, Report};
-use client::output::table::{Columns, Tint, columns, pairs, record, records, tinted};
+use super::{Csv, Page, Report};
+use client::output::table::{Table, Tint, or, pairs, records, tinted};
 use serde::Serialize;
 
 /// Report of `config show`: every setting and its source.
@@ -31,24 +31,19 @@ impl Shown {
     }
 }
 
-/// The fields of a [`Setting`].
-const SETTING: [&str; 3] = ["key", "value", "source"];
-
 impl Report for Shown {
     fn table(&self, page: Page) -> String {
         let file = self.file.as_deref().unwrap_or("none");
-        let layout = Columns {
-            header: &["KEY", "VALUE", "FROM"],
-            flowing: &["VALUE"],
-            spare: &[],
-        };
-        let rows = self.settings.iter().map(|one| record(&SETTING, one));
-        let settings = columns(page, layout, rows);
+        let settings = Table::of(&self.settings)
+            .fixed("KEY", |setting| setting.key)
+            .flowing("VALUE", |setting| or(setting.value.as_ref(), ""))
+            .fixed("FROM", |setting| &setting.source)
+            .text(page);
         format!("{settings}\nfile: {file}\n")
     }
 
     fn csv(&self) -> Vec<Vec<String>> {
-        records(&SETTING, &self.settings)
+        records(&["key", "value", "source"], &self.settings)
     }
 }
 
@@ -65,37 +60,27 @@ pub(crate) struct Checked {
 }
 
 impl Report for Checked {
+    const CSV: Csv = Csv::Keys(&[
+        "server",
+        "certificate",
+        "identity",
+        "certificate_expires_at",
+    ]);
+
     fn table(&self, page: Page) -> String {
-        let Self {
-            server,
-            certificate,
-            identity,
-            certificate_expires_at,
-            node_config,
-        } = self.clone();
-        let text = |value: Option<String>| value.unwrap_or_else(|| "none".to_owned());
+        let text = |value: &Option<String>| or(value.as_ref(), "none");
         let mut rows = vec![
-            ("nodes", server.join(" ")),
-            ("certificate", text(certificate)),
-            ("identity", text(identity)),
-            ("valid until", text(certificate_expires_at)),
+            ("nodes", self.server.join(" ")),
+            ("certificate", text(&self.certificate)),
+            ("identity", text(&self.identity)),
+            ("valid until", text(&self.certificate_expires_at)),
         ];
-        rows.extend(node_config.map(|path| ("this node", path)));
+        rows.extend(self.node_config.clone().map(|path| ("this node", path)));
         format!(
             "{}{}\n",
             pairs(page, rows),
             tinted(Tint::Good, "valid", page)
         )
-    }
-
-    fn csv(&self) -> Vec<Vec<String>> {
-        let fields = [
-            "server",
-            "certificate",
-            "identity",
-            "certificate_expires_at",
-        ];
-        records(&fields, [self])
     }
 }
 
@@ -108,12 +93,10 @@ pub(crate) struct AlarmTested {
 
 #[cfg(feature = "node")]
 impl Report for AlarmTested {
+    const CSV: Csv = Csv::Keys(&["hooks"]);
+
     fn table(&self, _: Page) -> String {
         let hooks = self.hooks.join(", ");
         format!("ran {hooks} for the beginning and the end of the alarm TEST\n")
-    }
-
-    fn csv(&self) -> Vec<Vec<String>> {
-        records(&["hooks"], [self])
     }
 }

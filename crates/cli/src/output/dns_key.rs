@@ -1,7 +1,7 @@
 //! Reports of `dns key`.
 
-use super::{Page, Report};
-use client::output::table::{Columns, columns, record, records};
+use super::{Csv, Page, Report};
+use client::output::table::Table;
 use serde::Serialize;
 use std::net::SocketAddr;
 
@@ -22,6 +22,8 @@ pub(crate) struct DnsKey {
 }
 
 impl Report for DnsKey {
+    const CSV: Csv = Csv::Keys(&["name", "algorithm", "secret", "domain", "servers"]);
+
     fn done(&self) -> Option<String> {
         let name = &self.name;
         self.revision.map(|_| format!("the key {name} is created"))
@@ -29,11 +31,6 @@ impl Report for DnsKey {
 
     fn table(&self, _: Page) -> String {
         self.settings.clone()
-    }
-
-    fn csv(&self) -> Vec<Vec<String>> {
-        let fields = ["name", "algorithm", "secret", "domain", "servers"];
-        records(&fields, [self])
     }
 }
 
@@ -52,20 +49,16 @@ pub(crate) struct DnsKeyLine {
     pub(crate) state: &'static str,
 }
 
-const LINE: [&str; 4] = ["name", "domain", "tag", "state"];
-
 impl Report for DnsKeys {
-    fn table(&self, page: Page) -> String {
-        let layout = Columns {
-            header: &["NAME", "DOMAIN", "TAG", "STATE"],
-            flowing: &["NAME"],
-            spare: &["TAG"],
-        };
-        columns(page, layout, self.0.iter().map(|key| record(&LINE, key)))
-    }
+    const CSV: Csv = Csv::Keys(&["name", "domain", "tag", "state"]);
 
-    fn csv(&self) -> Vec<Vec<String>> {
-        records(&LINE, &self.0)
+    fn table(&self, page: Page) -> String {
+        Table::of(&self.0)
+            .flowing("NAME", |key| &key.name)
+            .fixed("DOMAIN", |key| &key.domain)
+            .spare("TAG", |key| &key.tag)
+            .fixed("STATE", |key| key.state)
+            .text(page)
     }
 }
 
@@ -77,6 +70,8 @@ pub(crate) struct DnsKeyRevoked {
 }
 
 impl Report for DnsKeyRevoked {
+    const CSV: Csv = Csv::Keys(&["revoked", "revision"]);
+
     fn done(&self) -> Option<String> {
         Some(format!("revision {} is committed", self.revision))
     }
@@ -84,9 +79,5 @@ impl Report for DnsKeyRevoked {
     fn table(&self, _: Page) -> String {
         let Self { revoked, revision } = self;
         format!("revoked the key {revoked} at revision {revision}; its hosts and records stay\n")
-    }
-
-    fn csv(&self) -> Vec<Vec<String>> {
-        records(&["revoked", "revision"], [self])
     }
 }

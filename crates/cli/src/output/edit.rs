@@ -1,9 +1,9 @@
 //! The changes of `edit`: before the confirmation, and after the commit.
 
-use super::{Page, Report};
+use super::{Csv, Page, Report};
 use client::output::{Output, to_stderr};
 use hosts::editor_text::Edit;
-use reports::change::{CommitInfo, commit_records};
+use reports::change::CommitInfo;
 use reports::difference_lines::difference_lines;
 use serde::Serialize;
 
@@ -43,27 +43,16 @@ impl Edited {
 }
 
 impl Report for Edited {
-    fn done(&self) -> Option<String> {
-        self.done.as_ref().map(CommitInfo::fact)
-    }
+    const CSV: Csv = Csv::Change(&["created", "updated", "deleted"]);
 
     fn table(&self, _: Page) -> String {
-        let Self {
-            created,
-            updated,
-            deleted,
-            done,
-        } = self;
-        match done {
+        let (created, updated, deleted) = (self.created, self.updated, self.deleted);
+        match &self.done {
             Some(done) => format!(
                 "edited: {created} created, {updated} updated, {deleted} deleted{}",
                 done.tail()
             ),
             None => "no changes\n".to_owned(),
         }
-    }
-
-    fn csv(&self) -> Vec<Vec<String>> {
-        commit_records(&["created", "updated", "deleted"], self)
     }
 }

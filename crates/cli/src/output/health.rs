@@ -1,7 +1,7 @@
 //! Report of `health`.
 
 use super::{Page, Report};
-use client::output::table::{Columns, Tint, columns, header, tinted};
+use client::output::table::{Table, Tint, or, tinted, with_header};
 use serde::Serialize;
 
 /// The results of a node's health checks.
@@ -20,30 +20,24 @@ pub(crate) struct Check {
 }
 
 impl Checks {
-    fn rows(&self) -> impl Iterator<Item = Vec<String>> {
-        let result = |check: &Check| check.problem.clone().unwrap_or_else(|| "ok".to_owned());
-        let checks = self.checks.iter();
-        checks.map(move |check| vec![check.name.clone(), result(check)])
+    fn columns(&self) -> Table<'_, Check> {
+        Table::of(&self.checks)
+            .fixed("CHECK", |check| &check.name)
+            .flowing("RESULT", |check| or(check.problem.as_ref(), "ok"))
     }
 }
 
 impl Report for Checks {
     fn table(&self, page: Page) -> String {
-        let layout = Columns {
-            header: &["CHECK", "RESULT"],
-            flowing: &["RESULT"],
-            spare: &[],
-        };
         let (tint, word) = match self.healthy {
             true => (Tint::Good, "healthy"),
             false => (Tint::Bad, "not healthy"),
         };
-        let table = columns(page, layout, self.rows());
+        let table = self.columns().text(page);
         format!("{table}\n{}\n", tinted(tint, word, page))
     }
 
     fn csv(&self) -> Vec<Vec<String>> {
-        let names = header(&["check", "result"]);
-        std::iter::once(names).chain(self.rows()).collect()
+        with_header(&["check", "result"], self.columns().into_rows())
     }
 }

@@ -1,8 +1,7 @@
 //! Report of `cluster leave`.
 
-use super::{Page, Report, harmless};
+use super::{Csv, Page, Report, harmless};
 use client::output::shell_word;
-use client::output::table::records;
 use serde::Serialize;
 use std::path::PathBuf;
 
@@ -19,6 +18,8 @@ pub(crate) struct Left {
 }
 
 impl Report for Left {
+    const CSV: Csv = Csv::Keys(&["name", "is_still_member", "hosts", "config"]);
+
     fn done(&self) -> Option<String> {
         Some(format!("{} is deleted", self.name))
     }
@@ -36,9 +37,5 @@ impl Report for Left {
             text += &format!("  router-hosts cluster remove {}\n", shell_word(name));
         }
         harmless(&text)
-    }
-
-    fn csv(&self) -> Vec<Vec<String>> {
-        records(&["name", "is_still_member", "hosts", "config"], [self])
     }
 }

@@ -1,8 +1,7 @@
 //! Report of `cluster recover`.
 
-use super::{Invited, Page, Report, harmless};
+use super::{Csv, Invited, Page, Report, harmless};
 use client::output::shell_word;
-use client::output::table::records;
 use serde::Serialize;
 use std::path::{Path, PathBuf};
 
@@ -34,6 +33,8 @@ pub(crate) struct Recovered {
 }
 
 impl Report for Recovered {
+    const CSV: Csv = Csv::Keys(&["identity", "name", "revision", "removed", "complete"]);
+
     fn done(&self) -> Option<String> {
         Some(format!("{} is the only node now", self.name))
     }
@@ -64,12 +65,5 @@ impl Report for Recovered {
                 "{text}\nInvite the next machine:\n  router-hosts cluster invite{flag}\n"
             )),
         }
-    }
-
-    fn csv(&self) -> Vec<Vec<String>> {
-        records(
-            &["identity", "name", "revision", "removed", "complete"],
-            [self],
-        )
     }
 }

@@ -78,12 +78,8 @@ impl Report for VoteRemoved {
 
 /// The result of the race, as a line.
 pub(super) fn raced(test: &FolderTest) -> String {
-    let FolderTest {
-        folders,
-        rounds,
-        average_ms,
-        slowest_ms,
-    } = test;
+    let (folders, rounds) = (&test.folders, test.rounds);
+    let (average_ms, slowest_ms) = (test.average_ms, test.slowest_ms);
     let names: Vec<&str> = folders.iter().map(|folder| &*folder.node).collect();
     let paths = match folders.as_slice() {
         [one, others @ ..] if others.iter().all(|other| other.path == one.path) => one.path.clone(),

@@ -2,8 +2,9 @@
 
 use super::Name;
 use crate::change::CommitInfo;
-use crate::table::{header, record};
+use crate::table::{record, with_header};
 use crate::{Page, Report};
+use hosts::counted;
 use hosts::failover::FailoverCommand;
 use proto::failover as pb;
 use serde::Serialize;
@@ -28,22 +29,13 @@ pub struct Effect {
 
 impl From<pb::ChangeFailoverResponse> for Effect {
     fn from(message: pb::ChangeFailoverResponse) -> Self {
-        let pb::ChangeFailoverResponse {
-            // It is reported with the commit.
-            revision: _,
-            created,
-            updated,
-            deleted,
-            names,
-            warnings,
-        } = message;
         Self {
-            changed: [created, updated, deleted] != [0; 3],
-            created,
-            updated,
-            deleted,
-            names: names.into_iter().map(Name::from).collect(),
-            warnings: warnings.into_iter().map(|it| it.message).collect(),
+            changed: [message.created, message.updated, message.deleted] != [0; 3],
+            created: message.created,
+            updated: message.updated,
+            deleted: message.deleted,
+            names: message.names.into_iter().map(Name::from).collect(),
+            warnings: message.warnings.into_iter().map(|it| it.message).collect(),
         }
     }
 }
@@ -88,8 +80,7 @@ impl Report for FailoverChanged {
         let mut commit = Some(match (self.effect.changed, self.effect.deleted) {
             (false, _) => format!(" (no change, revision {revision})"),
             (true, 0) => format!(" (revision {revision})"),
-            (true, 1) => format!(" (revision {revision}, 1 host deleted)"),
-            (true, hosts) => format!(" (revision {revision}, {hosts} hosts deleted)"),
+            (true, hosts) => format!(" (revision {revision}, {} deleted)", counted(hosts, "host")),
         });
         let mut text = String::new();
         for (fact, others) in lines {
@@ -109,8 +100,7 @@ impl Report for FailoverChanged {
         let names = self.effect.names.iter().map(Some);
         let names = names.chain(self.effect.names.is_empty().then_some(None));
         let rows = names.map(|name| [record(&of_name, &name), change.clone()].concat());
-        let header = header(&[&of_name[..], &of_change].concat());
-        std::iter::once(header).chain(rows).collect()
+        with_header(&[&of_name[..], &of_change].concat(), rows)
     }
 }
 

@@ -3,7 +3,7 @@
 use super::{Answer, cell};
 use crate::record::why_not_served;
 use crate::status::{self, NodeStatus, ResolverState};
-use crate::table::{Columns, columns, records};
+use crate::table::{Table, records};
 use crate::{Page, Report, harmless};
 use hosts::{Hostname, RecordType};
 use proto::failover as pb;
@@ -44,14 +44,8 @@ pub struct NodeAnswer {
 
 impl Explanation {
     /// The report of this answer about `name`.
-    pub fn new(
-        name: &Hostname,
-        pb::ExplainResponse {
-            revision,
-            nodes,
-            records,
-        }: pb::ExplainResponse,
-    ) -> Self {
+    pub fn new(name: &Hostname, message: pb::ExplainResponse) -> Self {
+        let (revision, nodes, records) = (message.revision, message.nodes, message.records);
         // The type of the first record stands for all.
         let first = records.first().and_then(|entry| entry.record.as_ref());
         let kind: Option<RecordType> = first.and_then(|record| record.r#type.parse().ok());
@@ -116,26 +110,17 @@ impl NodeAnswer {
 
 impl Report for Explanation {
     fn table(&self, page: Page) -> String {
-        let rows = self.nodes.iter().map(|node| {
-            let why = &node.answer.explanation;
-            vec![
-                node.node.clone(),
-                cell(node.site.as_ref()),
-                cell(Some(node.answer.addresses.join(" "))),
-                node.dns_cell.clone(),
-                match &node.problem {
-                    Some(problem) => format!("{why}; {problem}"),
-                    None => why.clone(),
-                },
-            ]
-        });
-        let layout = Columns {
-            header: &["NODE", "SITE", "ANSWER", "DNS", "WHY"],
-            flowing: &["WHY"],
-            spare: &[],
-        };
+        let table = Table::of(&self.nodes)
+            .fixed("NODE", |node| &node.node)
+            .fixed("SITE", |node| cell(node.site.as_ref()))
+            .fixed("ANSWER", |node| cell(Some(node.answer.addresses.join(" "))))
+            .fixed("DNS", |node| &node.dns_cell)
+            .flowing("WHY", |node| match &node.problem {
+                Some(problem) => format!("{}; {problem}", node.answer.explanation),
+                None => node.answer.explanation.clone(),
+            });
         let records = self.records.iter().map(|line| harmless(line) + "\n");
-        columns(page, layout, rows) + &records.collect::<String>()
+        table.text(page) + &records.collect::<String>()
     }
 
     fn csv(&self) -> Vec<Vec<String>> {

@@ -1,7 +1,7 @@
 //! The reports of `failover show`: a list of names, or the verdicts on one.
 
 use super::{Candidate, Name, cell, opinions, policy, some};
-use crate::table::{Columns, columns, header, record};
+use crate::table::{Table, header, record};
 use crate::{Page, Report};
 use proto::failover as pb;
 use serde::Serialize;
@@ -32,26 +32,16 @@ pub struct Observer {
 
 impl From<pb::ShowFailoverResponse> for Names {
     fn from(message: pb::ShowFailoverResponse) -> Self {
-        let pb::ShowFailoverResponse {
-            revision,
-            names,
-            observers,
-        } = message;
-        let observer = |pb::Observer {
-                            id,
-                            name,
-                            site,
-                            problem,
-                        }| Observer {
-            id,
-            name,
-            site: some(site),
-            problem: some(problem),
+        let observer = |observer: pb::Observer| Observer {
+            id: observer.id,
+            name: observer.name,
+            site: some(observer.site),
+            problem: some(observer.problem),
         };
         Self {
-            revision,
-            names: names.into_iter().map(Name::from).collect(),
-            observers: observers.into_iter().map(observer).collect(),
+            revision: message.revision,
+            names: message.names.into_iter().map(Name::from).collect(),
+            observers: message.observers.into_iter().map(observer).collect(),
         }
     }
 }
@@ -118,24 +108,16 @@ impl Report for Names {
         if self.names.is_empty() {
             return "no failover names\n".to_owned();
         }
-        let rows = self.names.iter().map(|name| {
-            let with = |standing| cell(Some(name.with_standing(standing).join(" ")));
-            vec![
-                name.name.clone(),
-                cell(name.site.as_ref()),
-                cell(Some(name.answer.addresses.join(" "))),
-                with("standby"),
-                with("down"),
-                cell(name.since.as_ref()),
-                name.answer.explanation.clone(),
-            ]
-        });
-        let layout = Columns {
-            header: &["NAME", "SITE", "ANSWER", "STANDBY", "DOWN", "SINCE", "WHY"],
-            flowing: &["WHY"],
-            spare: &["SINCE"],
-        };
-        columns(page, layout, rows) + &self.notes()
+        let with = |name: &Name, standing| cell(Some(name.with_standing(standing).join(" ")));
+        let table = Table::of(&self.names)
+            .fixed("NAME", |name| &name.name)
+            .fixed("SITE", |name| cell(name.site.as_ref()))
+            .fixed("ANSWER", |name| cell(Some(name.answer.addresses.join(" "))))
+            .fixed("STANDBY", |name| with(name, "standby"))
+            .fixed("DOWN", |name| with(name, "down"))
+            .spare("SINCE", |name| cell(name.since.as_ref()))
+            .flowing("WHY", |name| &name.answer.explanation);
+        table.text(page) + &self.notes()
     }
 
     fn csv(&self) -> Vec<Vec<String>> {
@@ -174,13 +156,15 @@ pub struct OneName(pub Names);
 
 impl Report for OneName {
     fn table(&self, page: Page) -> String {
-        let layout = Columns {
-            header: &["ORDER", "ADDRESS", "CHECK", "VERDICT", "SINCE", "OBSERVERS"],
-            flowing: &["CHECK", "OBSERVERS"],
-            spare: &["SINCE"],
-        };
         let sites = self.0.names.iter().map(|name| {
-            let table = columns(page, layout, name.candidates.iter().map(row));
+            let table = Table::of(&name.candidates)
+                .fixed("ORDER", |host| cell(host.priority))
+                .fixed("ADDRESS", |host| &host.address)
+                .flowing("CHECK", |host| cell(host.check.as_ref()))
+                .fixed("VERDICT", verdict)
+                .spare("SINCE", |host| cell(host.since.as_ref()))
+                .flowing("OBSERVERS", |host| cell(Some(opinions(&host.observations))))
+                .text(page);
             format!("{}\n{table}{}", heading(name), settings(name))
         });
         sites.collect::<Vec<_>>().join("\n") + &self.0.notes()
@@ -202,21 +186,15 @@ fn heading(name: &Name) -> String {
     }
 }
 
-fn row(candidate: &Candidate) -> Vec<String> {
+/// The cell VERDICT: the verdict, then `drained` or `disabled`.
+fn verdict(candidate: &Candidate) -> String {
     let verdict = match candidate.verdict {
         Some("up") if is_not_allowed(candidate) => Some("unchecked"),
         verdict => verdict,
     };
     let state = Some(&*candidate.standing).filter(|it| matches!(*it, "drained" | "disabled"));
     let verdict: Vec<_> = verdict.into_iter().chain(state).collect();
-    vec![
-        cell(candidate.priority),
-        candidate.address.clone(),
-        cell(candidate.check.as_ref()),
-        cell(Some(verdict.join(", "))),
-        cell(candidate.since.as_ref()),
-        cell(Some(opinions(&candidate.observations))),
-    ]
+    cell(Some(verdict.join(", ")))
 }
 
 /// A line with the settings that the table lacks, if they differ from their defaults.

@@ -6,24 +6,14 @@ use std::time::Duration;
 
 /// The parts of a policy that differ from their defaults: `site berlin, order 2, tcp:5432, every 200ms, drained`.
 pub(crate) fn summary(policy: &PolicyRecord) -> String {
-    let PolicyRecord {
-        policy_site: site,
-        policy_priority: priority,
-        policy_check: check,
-        policy_interval_ms: interval,
-        policy_timeout_ms: timeout,
-        policy_mode: mode,
-        policy_drained: drained,
-    } = policy;
-    let parts = [
-        site.as_ref().map(|site| format!("site {site}")),
-        priority.map(|order| format!("order {order}")),
-        check.clone(),
-    ];
-    let parts = parts.into_iter().flatten();
-    let parts = parts.chain(settings(*interval, *timeout, *mode));
-    let drained = (*drained == Some(true)).then(|| "drained".to_owned());
-    parts.chain(drained).collect::<Vec<_>>().join(", ")
+    let (interval, timeout) = (policy.policy_interval_ms, policy.policy_timeout_ms);
+    let mut parts = Vec::new();
+    parts.extend(policy.policy_site.iter().map(|site| format!("site {site}")));
+    parts.extend(policy.policy_priority.map(|order| format!("order {order}")));
+    parts.extend(policy.policy_check.clone());
+    parts.extend(settings(interval, timeout, policy.policy_mode));
+    parts.extend((policy.policy_drained == Some(true)).then(|| "drained".to_owned()));
+    parts.join(", ")
 }
 
 /// The interval, the timeout and the mode, if they differ from their defaults.

@@ -2,7 +2,7 @@
 
 use super::{Observation, opinions, resolves, up_or_down};
 use hosts::Address;
-use hosts::failover::{Judgement, Move, Target};
+use hosts::failover::{Judgement, Move};
 use proto::failover as pb;
 use serde::Serialize;
 use std::fmt;
@@ -28,23 +28,13 @@ pub struct VerdictView {
 
 impl From<&Judgement> for VerdictView {
     fn from(judgement: &Judgement) -> Self {
-        let Judgement {
-            target:
-                Target {
-                    address,
-                    probe,
-                    site,
-                    hostname,
-                },
-            fault,
-            observations,
-        } = judgement;
-        let observations = observations.iter().map(pb::Observation::from);
+        let (target, fault) = (&judgement.target, judgement.fault);
+        let observations = judgement.observations.iter().map(pb::Observation::from);
         Self {
-            address: address.to_string(),
-            check: probe.to_string(),
-            site: site.as_ref().map(ToString::to_string),
-            hostname: hostname.as_ref().map(ToString::to_string),
+            address: target.address.to_string(),
+            check: target.probe.to_string(),
+            site: target.site.as_ref().map(ToString::to_string),
+            hostname: target.hostname.as_ref().map(ToString::to_string),
             verdict: up_or_down(fault.is_none()),
             reason: fault.map(|fault| fault.as_str()),
             observations: observations.map(Observation::from).collect(),
@@ -78,17 +68,11 @@ pub struct MoveView {
 
 impl From<&Move> for MoveView {
     fn from(moved: &Move) -> Self {
-        let Move {
-            name,
-            site,
-            before,
-            after,
-        } = moved;
         Self {
-            name: name.to_string(),
-            site: site.as_ref().map(ToString::to_string),
-            before: before.iter().map(Address::to_string).collect(),
-            after: after.iter().map(Address::to_string).collect(),
+            name: moved.name.to_string(),
+            site: moved.site.as_ref().map(ToString::to_string),
+            before: moved.before.iter().map(Address::to_string).collect(),
+            after: moved.after.iter().map(Address::to_string).collect(),
         }
     }
 }

@@ -71,18 +71,13 @@ impl From<&EditErrors> for FileLines {
 impl FileLines {
     /// Converts the lines in an answer of a node.
     pub fn from_wire(lines: Vec<v1::ImportLine>, total: i32) -> Self {
-        let shown: Vec<FileLine> = lines
-            .into_iter()
-            .map(|line| {
-                let v1::ImportLine {
-                    line,
-                    record,
-                    reason,
-                    message,
-                } = line;
-                FileLine::at(Place { line, record }, reason, message)
-            })
-            .collect();
+        let shown = lines.into_iter().map(|wire| FileLine {
+            line: wire.line,
+            record: wire.record,
+            reason: wire.reason,
+            message: wire.message,
+        });
+        let shown: Vec<_> = shown.collect();
         let total = usize::try_from(total).unwrap_or(0).max(shown.len());
         Self { shown, total }
     }

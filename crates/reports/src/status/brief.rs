@@ -1,9 +1,9 @@
 //! The status for people at a terminal: few columns, states in words, and at most 100 characters in a line.
 
 use super::{NodeStatus, Status};
-use crate::table::{Columns, columns};
+use crate::table::Table;
 use crate::{Page, Report};
-use hosts::Timestamp;
+use hosts::{Timestamp, counted};
 use proto::cluster as pb;
 use proto::convert::timestamp_from_wire;
 use serde::Serialize;
@@ -32,19 +32,13 @@ pub struct Overview {
 }
 
 impl From<pb::Overview> for Overview {
-    fn from(
-        pb::Overview {
-            spare_voters,
-            silent_since,
-            changes_behind,
-        }: pb::Overview,
-    ) -> Self {
+    fn from(message: pb::Overview) -> Self {
         // An invalid time is shown as unknown, not as an error.
         let valid = |(id, time)| Some((id, timestamp_from_wire("silent_since", Some(time)).ok()?));
         Self {
-            spare_voters,
-            silent_since: silent_since.into_iter().filter_map(valid).collect(),
-            changes_behind: changes_behind.into_iter().collect(),
+            spare_voters: message.spare_voters,
+            silent_since: message.silent_since.into_iter().filter_map(valid).collect(),
+            changes_behind: message.changes_behind.into_iter().collect(),
         }
     }
 }
@@ -56,17 +50,23 @@ impl Report for Brief<'_> {
             width: Some(width),
             ..page
         };
-        let mut header = vec!["NODE", "ADDRESS", "ROLE", "STATE", "HOSTS FILE", "DNS"];
-        header.extend(self.status.has_leases().then_some("LEASES"));
-        let layout = Columns {
-            header: &header,
-            flowing: &["STATE", "HOSTS FILE", "DNS", "LEASES"],
-            spare: &["ADDRESS"],
-        };
         let status = self.status;
-        let rows = status.nodes.iter().map(|node| self.row(node));
+        let mut table = Table::of(&status.nodes)
+            .fixed("NODE", |node| &node.name)
+            .spare("ADDRESS", |node| &node.address)
+            .fixed("ROLE", |node| match node.role {
+                _ if !node.reachable => "-",
+                "learner" => "no vote",
+                role => role,
+            })
+            .flowing("STATE", |node| self.state(node))
+            .flowing("HOSTS FILE", |node| self.file(node))
+            .flowing("DNS", NodeStatus::dns);
+        if status.has_leases() {
+            table = table.flowing("LEASES", NodeStatus::leases_cell);
+        }
         let below = status.remarks() + &status.verdict_line(page) + &self.numbers();
-        columns(page, layout, rows) + &wrapped(&below, width.into())
+        table.text(page) + &wrapped(&below, width.into())
     }
 
     fn csv(&self) -> Vec<Vec<String>> {
@@ -75,13 +75,8 @@ impl Report for Brief<'_> {
 }
 
 impl Brief<'_> {
-    fn row(&self, node: &NodeStatus) -> Vec<String> {
-        let role = match node.role {
-            _ if !node.reachable => "-",
-            "learner" => "no vote",
-            role => role,
-        };
-        let file = match node.published.as_ref().filter(|_| node.reachable) {
+    fn file(&self, node: &NodeStatus) -> &'static str {
+        match node.published.as_ref().filter(|_| node.reachable) {
             None => "-",
             Some(file) if file.path.is_empty() => "none (witness)",
             Some(file) if file.error.is_some() => "not written",
@@ -91,17 +86,7 @@ impl Brief<'_> {
             // The node has not written it: there is nothing to write yet.
             Some(file) if file.sha256.is_empty() => "not yet written",
             Some(_) => "current",
-        };
-        let mut cells = vec![
-            node.name.clone(),
-            node.address.clone(),
-            role.to_owned(),
-            self.state(node),
-            file.to_owned(),
-            node.dns(),
-        ];
-        cells.extend(self.status.has_leases().then(|| node.leases_cell()));
-        cells
+        }
     }
 
     fn state(&self, node: &NodeStatus) -> String {
@@ -164,13 +149,9 @@ impl Brief<'_> {
             _ if self.status.verdict == "no quorum" => format!("{hosts}\n"),
             None => format!("{hosts}\n"),
             Some(0) => format!("{hosts}; 0 nodes may fail: another failure can stop changes\n"),
-            Some(spare) => format!("{hosts}; {} may fail\n", counted(spare.into(), "node")),
+            Some(spare) => format!("{hosts}; {} may fail\n", counted(spare, "node")),
         }
     }
-}
-
-fn counted(number: u64, thing: &str) -> String {
-    format!("{number} {thing}{}", if number == 1 { "" } else { "s" })
 }
 
 /// Breaks lines between words, and indents their continuations. A longer word stays whole: it may be a path to copy.

@@ -26,23 +26,14 @@ pub struct DnsPort {
 
 impl From<pb::DnsPort> for DnsPort {
     fn from(message: pb::DnsPort) -> Self {
-        let pb::DnsPort {
-            zones,
-            addresses,
-            listening,
-            problem,
-            has_servers_file,
-            has_rebind_protection,
-            permitted_domains,
-        } = message;
         Self {
-            zones,
-            addresses,
-            listening,
-            problem: some(problem),
-            has_servers_file,
-            has_rebind_protection,
-            permitted_domains,
+            zones: message.zones,
+            addresses: message.addresses,
+            listening: message.listening,
+            problem: some(message.problem),
+            has_servers_file: message.has_servers_file,
+            has_rebind_protection: message.has_rebind_protection,
+            permitted_domains: message.permitted_domains,
         }
     }
 }

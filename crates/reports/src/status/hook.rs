@@ -67,26 +67,15 @@ impl HookState {
 impl From<pb::Hook> for Hook {
     fn from(message: pb::Hook) -> Self {
         use pb::hook::{Event, Result};
-        let pb::Hook {
-            name,
-            event,
-            result,
-            detail,
-            revision,
-            duration_ms,
-            coalesced,
-            runs,
-            failures,
-        } = message;
         Self {
-            name,
-            event: match Event::try_from(event) {
+            name: message.name,
+            event: match Event::try_from(message.event) {
                 Ok(Event::Success) => "success",
                 Ok(Event::Failure) => "failure",
                 Ok(Event::Alarm) => "alarm",
                 Ok(Event::Unspecified) | Err(_) => "unknown",
             },
-            result: match Result::try_from(result) {
+            result: match Result::try_from(message.result) {
                 Ok(Result::NeverRun) => HookState::NeverRun,
                 Ok(Result::Succeeded) => HookState::Succeeded,
                 Ok(Result::Failed) => HookState::Failed,
@@ -94,12 +83,12 @@ impl From<pb::Hook> for Hook {
                 Ok(Result::Stopped) => HookState::Stopped,
                 Ok(Result::Unspecified) | Err(_) => HookState::Unknown,
             },
-            detail,
-            revision,
-            duration_ms,
-            coalesced,
-            runs,
-            failures,
+            detail: message.detail,
+            revision: message.revision,
+            duration_ms: message.duration_ms,
+            coalesced: message.coalesced,
+            runs: message.runs,
+            failures: message.failures,
         }
     }
 }

@@ -23,21 +23,13 @@ pub struct NodeLeases {
 
 impl From<pb::LeaseStatus> for NodeLeases {
     fn from(message: pb::LeaseStatus) -> Self {
-        let pb::LeaseStatus {
-            own,
-            used,
-            skipped,
-            sources,
-            problem,
-            warnings,
-        } = message;
         Self {
-            own,
-            used,
-            skipped,
-            sources,
-            problem: some(problem),
-            warnings,
+            own: message.own,
+            used: message.used,
+            skipped: message.skipped,
+            sources: message.sources,
+            problem: some(message.problem),
+            warnings: message.warnings,
         }
     }
 }

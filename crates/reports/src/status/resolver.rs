@@ -60,16 +60,12 @@ impl ResolverState {
 impl NodeStatus {
     /// The cell of the column DNS: `right`, `checking`, `wrong for 14 s`, or `-` without a check.
     pub fn dns(&self) -> String {
-        match &self.resolver {
-            None => "-".to_owned(),
-            Some(Resolver {
-                state,
-                wrong_seconds,
-                ..
-            }) => match wrong_seconds {
-                Some(seconds) => format!("{} for {seconds} s", state.as_str()),
-                None => state.as_str().to_owned(),
-            },
+        let Some(check) = &self.resolver else {
+            return "-".to_owned();
+        };
+        match check.wrong_seconds {
+            Some(seconds) => format!("{} for {seconds} s", check.state.as_str()),
+            None => check.state.as_str().to_owned(),
         }
     }
 }
@@ -77,27 +73,18 @@ impl NodeStatus {
 impl From<pb::ResolverCheck> for Resolver {
     fn from(message: pb::ResolverCheck) -> Self {
         use pb::resolver_check::State;
-        let pb::ResolverCheck {
-            address,
-            state,
-            answered_revision,
-            problem,
-            // The explanation names it.
-            wrong_revision: _,
-            wrong_seconds,
-        } = message;
-        let state = match State::try_from(state) {
+        let state = match State::try_from(message.state) {
             Ok(State::Right) => ResolverState::Right,
             Ok(State::Checking) => ResolverState::Checking,
             Ok(State::Wrong) => ResolverState::Wrong,
             Ok(State::Unspecified) | Err(_) => ResolverState::Unknown,
         };
         Self {
-            address,
+            address: message.address,
             state,
-            answered_revision,
-            problem: some(problem),
-            wrong_seconds: (state == ResolverState::Wrong).then_some(wrong_seconds),
+            answered_revision: message.answered_revision,
+            problem: some(message.problem),
+            wrong_seconds: (state == ResolverState::Wrong).then_some(message.wrong_seconds),
         }
     }
 }

@@ -56,12 +56,7 @@ pub struct Sink {
 impl Sink {
     /// The problem of the sink, if it has one.
     pub(crate) fn problem(&self) -> Option<String> {
-        let Self {
-            consecutive_failures,
-            reload_failed,
-            ..
-        } = self;
-        match (consecutive_failures, reload_failed) {
+        match (self.consecutive_failures, self.reload_failed) {
             (0, false) => None,
             (0, true) => Some("it cannot reload its resolver".to_owned()),
             (1, _) => Some("it could not write its file".to_owned()),
@@ -72,33 +67,20 @@ impl Sink {
 
 impl From<pb::Sink> for Sink {
     fn from(message: pb::Sink) -> Self {
-        let pb::Sink {
-            client,
-            instance,
-            connected,
-            heard_at,
-            current,
-            last_success,
-            consecutive_failures,
-            reload_failed,
-            last_reload_success,
-            contract_version,
-            change_id,
-        } = message;
         // An invalid time is shown as unknown, not as an error.
         let time = |time| timestamp_from_wire("time", time).ok();
         Self {
-            client,
-            instance,
-            connected,
-            heard_at: time(heard_at),
-            current,
-            last_success: time(last_success),
-            consecutive_failures,
-            reload_failed,
-            last_reload_success: time(last_reload_success),
-            contract_version,
-            change_id,
+            client: message.client,
+            instance: message.instance,
+            connected: message.connected,
+            heard_at: time(message.heard_at),
+            current: message.current,
+            last_success: time(message.last_success),
+            consecutive_failures: message.consecutive_failures,
+            reload_failed: message.reload_failed,
+            last_reload_success: time(message.last_reload_success),
+            contract_version: message.contract_version,
+            change_id: message.change_id,
         }
     }
 }

@@ -1,8 +1,10 @@
 //! The report of `cluster status`: a row for every node, and a verdict.
 
-use crate::status::{NodeStatus, Status, ThirdVote};
-use crate::table::{Columns, Tint, columns, fits, header, pairs, tinted};
+use crate::status::{NodeStatus, Published, Resolver, Status, ThirdVote};
+use crate::table::{Table, Tint, or, tinted};
 use crate::{Page, Report};
+use hosts::Timestamp;
+use std::fmt::Display;
 
 mod hooks;
 mod sinks;
@@ -10,33 +12,7 @@ mod sinks;
 impl Report for Status {
     /// A row for every node, or several lines for each one on a narrow terminal.
     fn table(&self, page: Page) -> String {
-        let (mut names, has_dns) = (COLUMNS.to_vec(), self.has_resolver_check());
-        names.extend(has_dns.then_some("DNS"));
-        names.extend(self.has_leases().then_some("LEASES"));
-        let row = |node: &NodeStatus| {
-            row(node, page)
-                .into_iter()
-                .chain(has_dns.then(|| node.dns()))
-                .chain(self.has_leases().then(|| node.leases_cell()))
-                .collect()
-        };
-        let rows: Vec<Vec<_>> = self.nodes.iter().map(row).collect();
-        let unbound = Page {
-            width: None,
-            ..page
-        };
-        let layout = Columns {
-            header: &names,
-            flowing: &[],
-            spare: &[],
-        };
-        let mut text = columns(unbound, layout, rows.clone());
-        if !fits(&text, page) {
-            let blocks = rows
-                .into_iter()
-                .map(|row| pairs(page, names.iter().copied().zip(row).collect()));
-            text = blocks.collect::<Vec<_>>().join("\n");
-        }
+        let mut text = self.node_table(page).text_or_blocks(page);
         text.push_str(&hooks::table(&self.nodes, page));
         text.push_str(&sinks::table(&self.nodes, page));
         text.push_str(&self.remarks());
@@ -45,60 +21,85 @@ impl Report for Status {
     }
 
     fn csv(&self) -> Vec<Vec<String>> {
-        let mut names = header(&[
-            "id",
-            "name",
-            "address",
-            "role",
-            "reachable",
-            "problem",
-            "term",
-            "last_log_index",
-            "applied",
-            "revision",
-            "digest",
-            "published_revision",
-            "published_sha256",
-            "published_error",
-            "certificate_expires_at",
-            "version",
-            "hosts",
-            "failed_hooks",
-            "failing_sinks",
-        ]);
-        let has_dns = self.has_resolver_check();
-        names.extend(has_dns.then(|| "dns".to_owned()));
-        let row = |node: &NodeStatus| {
-            let state = node
-                .resolver
-                .as_ref()
-                .map_or("", |check| check.state.as_str());
-            csv_row(node)
-                .into_iter()
-                .chain(has_dns.then(|| state.to_owned()))
-                .collect()
+        let file = |node: &NodeStatus, value: fn(&Published) -> String| {
+            or(node.published.as_ref().map(value), "")
         };
-        std::iter::once(names)
-            .chain(self.nodes.iter().map(row))
-            .collect()
+        let mut table = Table::of(&self.nodes)
+            .fixed("id", |node| node.id)
+            .fixed("name", |node| &node.name)
+            .fixed("address", |node| &node.address)
+            .fixed("role", |node| node.role)
+            .fixed("reachable", |node| node.reachable)
+            .fixed("problem", |node| or(node.problem.as_ref(), ""))
+            .fixed("term", |node| node.term)
+            .fixed("last_log_index", |node| node.last_log_index)
+            .fixed("applied", |node| node.applied)
+            .fixed("revision", |node| node.revision)
+            .fixed("digest", |node| &node.digest)
+            .fixed("published_revision", |node| {
+                file(node, |it| it.revision.to_string())
+            })
+            .fixed("published_sha256", |node| {
+                file(node, |it| it.sha256.clone())
+            })
+            .fixed("published_error", |node| {
+                file(node, |it| or(it.error.as_ref(), ""))
+            })
+            .fixed("certificate_expires_at", |node| {
+                or(node.certificate_expires_at, "")
+            })
+            .fixed("version", |node| &node.version)
+            .fixed("hosts", |node| node.hosts)
+            .fixed("failed_hooks", hooks::failed)
+            .fixed("failing_sinks", |node| node.sinks.failing);
+        if self.has_resolver_check() {
+            let state = |check: &Resolver| check.state.as_str();
+            table = table.fixed("dns", |node| node.resolver.as_ref().map_or("", state));
+        }
+        table.csv()
     }
 }
 
-const COLUMNS: [&str; 11] = [
-    "NODE",
-    "ADDRESS",
-    "ROLE",
-    "REACHABLE",
-    "TERM",
-    "LOG",
-    "APPLIED",
-    "PUBLISHED",
-    "FILE SHA-256",
-    "CERT UNTIL",
-    "VERSION",
-];
-
 impl Status {
+    fn node_table(&self, page: Page) -> Table<'_, NodeStatus> {
+        let revision = |file: &Published| match file.error {
+            None => file.revision.to_string(),
+            Some(_) => format!("{} (failed)", file.revision),
+        };
+        let sha256 = |file: &Published| hash(&file.sha256, page);
+        let mut table = Table::of(&self.nodes)
+            .fixed("NODE", |node| &node.name)
+            .fixed("ADDRESS", |node| &node.address)
+            .fixed("ROLE", known(|node| Some(node.role)))
+            .fixed(
+                "REACHABLE",
+                |node| if node.reachable { "yes" } else { "no" },
+            )
+            .fixed("TERM", known(|node| Some(node.term)))
+            .fixed("LOG", known(|node| Some(node.last_log_index)))
+            .fixed("APPLIED", known(|node| Some(node.applied)))
+            .fixed(
+                "PUBLISHED",
+                known(|node| node.published.as_ref().map(revision)),
+            )
+            .fixed(
+                "FILE SHA-256",
+                known(|node| node.published.as_ref().map(sha256)),
+            )
+            .fixed(
+                "CERT UNTIL",
+                known(|node| node.certificate_expires_at.map(day)),
+            )
+            .fixed("VERSION", known(|node| Some(node.version.clone())));
+        if self.has_resolver_check() {
+            table = table.fixed("DNS", NodeStatus::dns);
+        }
+        if self.has_leases() {
+            table = table.fixed("LEASES", NodeStatus::leases_cell);
+        }
+        table
+    }
+
     /// Whether the table and CSV have the column DNS. Scripts for clusters without a check keep their columns.
     fn has_resolver_check(&self) -> bool {
         self.nodes.iter().any(|node| node.resolver.is_some())
@@ -147,47 +148,18 @@ impl Status {
     }
 }
 
-fn row(node: &NodeStatus, page: Page) -> Vec<String> {
-    // The answering node has no current values of an unreachable one.
-    let known = |text: String| if node.reachable { text } else { "-".to_owned() };
-    let published = node.published.as_ref();
-    vec![
-        node.name.clone(),
-        node.address.clone(),
-        known(node.role.to_owned()),
-        if node.reachable { "yes" } else { "no" }.to_owned(),
-        known(node.term.to_string()),
-        known(node.last_log_index.to_string()),
-        known(node.applied.to_string()),
-        known(published.map_or_else(
-            || "-".to_owned(),
-            |file| match file.error {
-                None => file.revision.to_string(),
-                Some(_) => format!("{} (failed)", file.revision),
-            },
-        )),
-        known(published.map_or_else(|| "-".to_owned(), |file| hash(&file.sha256, page))),
-        known(
-            node.certificate_expires_at
-                .map_or_else(|| "-".to_owned(), |time| day(&time.to_string())),
-        ),
-        known(node.version.clone()),
-    ]
+/// A cell that is `-` without a value. The answering node has no current values of an unreachable one.
+fn known<C: Display>(value: impl Fn(&NodeStatus) -> Option<C>) -> impl Fn(&NodeStatus) -> String {
+    move |node| or(value(node).filter(|_| node.reachable), "-")
 }
 
 /// Who has the third vote, and since when that is known.
 fn holder(third_vote: &ThirdVote) -> String {
-    let ThirdVote {
-        state,
-        held_by,
-        since,
-        seen_at,
-        ..
-    } = third_vote;
-    match (held_by, since, seen_at) {
+    let state = third_vote.state;
+    match (&third_vote.held_by, third_vote.since, third_vote.seen_at) {
         (Some(holder), Some(since), _) => format!("{holder}, since {since}"),
         (_, _, Some(seen_at)) => format!("{state}, seen {seen_at}"),
-        _ => (*state).to_owned(),
+        _ => state.to_owned(),
     }
 }
 
@@ -215,35 +187,8 @@ fn hash(hex: &str, page: Page) -> String {
     }
 }
 
-/// The date of an RFC 3339 time.
-fn day(time: &str) -> String {
-    time.split('T').next().unwrap_or(time).to_owned()
-}
-
-fn csv_row(node: &NodeStatus) -> Vec<String> {
-    let published = node.published.as_ref();
-    vec![
-        node.id.to_string(),
-        node.name.clone(),
-        node.address.clone(),
-        node.role.to_owned(),
-        node.reachable.to_string(),
-        node.problem.clone().unwrap_or_default(),
-        node.term.to_string(),
-        node.last_log_index.to_string(),
-        node.applied.to_string(),
-        node.revision.to_string(),
-        node.digest.clone(),
-        published.map_or_else(String::new, |file| file.revision.to_string()),
-        published.map_or_else(String::new, |file| file.sha256.clone()),
-        published
-            .and_then(|file| file.error.clone())
-            .unwrap_or_default(),
-        node.certificate_expires_at
-            .map_or_else(String::new, |time| time.to_string()),
-        node.version.clone(),
-        node.hosts.to_string(),
-        hooks::failed(node),
-        node.sinks.failing.to_string(),
-    ]
+/// The date of a time.
+fn day(time: Timestamp) -> String {
+    let time = time.to_string();
+    time.split('T').next().unwrap_or(&time).to_owned()
 }

@@ -33,18 +33,11 @@ pub struct ThirdVote {
 impl ThirdVote {
     /// The state of the third vote, with the name of one of `nodes`.
     pub(super) fn new(message: pb::ThirdVote, nodes: &[pb::NodeStatus]) -> Self {
-        let pb::ThirdVote {
-            held_by,
-            since,
-            seen_at,
-            changes_alone,
-            first_alone,
-            problem,
-        } = message;
+        let held_by = message.held_by;
         let holder = nodes.iter().find(|node| node.id == held_by);
         // An invalid time is shown as unknown, not as an error.
         let time = |time| timestamp_from_wire("time", time).ok();
-        let seen_at = time(seen_at);
+        let seen_at = time(message.seen_at);
         Self {
             state: match (held_by, seen_at) {
                 (_, None) => "unknown",
@@ -55,11 +48,11 @@ impl ThirdVote {
                 let name = holder.map(|node| node.name.clone());
                 name.unwrap_or_else(|| held_by.to_string())
             }),
-            since: time(since),
+            since: time(message.since),
             seen_at,
-            changes_on_one_node: changes_alone,
-            first_revision: (changes_alone > 0).then_some(first_alone),
-            problem: some(problem),
+            changes_on_one_node: message.changes_alone,
+            first_revision: (message.changes_alone > 0).then_some(message.first_alone),
+            problem: some(message.problem),
         }
     }
 }

@@ -1,6 +1,6 @@
 //! Reports of assertions.
 
-use client::output::table::{Tint, header, tinted};
+use client::output::table::{Table, Tint, tinted};
 use client::output::{Page, Report};
 use serde::Serialize;
 
@@ -19,40 +19,31 @@ pub(crate) struct AssertionReport {
 
 impl Report for AssertionReport {
     fn table(&self, page: Page) -> String {
-        let Self {
-            assertion,
-            holds,
-            detail,
-            problems,
-            ..
-        } = self;
-        let verdict = match holds {
+        let verdict = match self.holds {
             true => tinted(Tint::Good, "passed", page),
             false => tinted(Tint::Bad, "failed", page),
         };
-        let mut text = format!("{assertion} {verdict}: {detail}\n");
-        for problem in problems {
+        let mut text = format!("{} {verdict}: {}\n", self.assertion, self.detail);
+        for problem in &self.problems {
             text.push_str(&format!("  {problem}\n"));
         }
         text
     }
 
     fn csv(&self) -> Vec<Vec<String>> {
-        let names = header(&["assertion", "holds", "took_ms", "detail", "problem"]);
-        let row = |problem: &str| {
-            vec![
-                self.assertion.clone(),
-                self.holds.to_string(),
-                self.took_ms.to_string(),
-                self.detail.clone(),
-                problem.to_owned(),
-            ]
+        // Without problems, there is one row.
+        let none = [String::new()];
+        let problems = match self.problems.as_slice() {
+            [] => none.as_slice(),
+            problems => problems,
         };
-        let rows = match self.problems.as_slice() {
-            [] => vec![row("")],
-            problems => problems.iter().map(|problem| row(problem)).collect(),
-        };
-        std::iter::once(names).chain(rows).collect()
+        Table::of(problems)
+            .fixed("assertion", |_| &self.assertion)
+            .fixed("holds", |_| self.holds)
+            .fixed("took_ms", |_| self.took_ms)
+            .fixed("detail", |_| &self.detail)
+            .fixed("problem", |problem| problem)
+            .csv()
     }
 }
 

@@ -1,7 +1,8 @@
 //! Reports of load tests and of the commands around them.
 
-use client::output::table::{Columns, columns, header, record, records};
+use client::output::table::{Table, records};
 use client::output::{Page, Report};
+use reports::Csv;
 use serde::Serialize;
 
 /// The measurements of a load test.
@@ -129,15 +130,9 @@ pub(crate) struct DiskReport {
 
 impl Report for DiskReport {
     fn table(&self, page: Page) -> String {
-        let Self {
-            directory,
-            bytes,
-            latency,
-        } = self;
-        format!(
-            "appends of {bytes} bytes with fdatasync in {directory}\n\n{}",
-            latencies(page, latency)
-        )
+        let (bytes, directory) = (self.bytes, &self.directory);
+        let table = latencies(page, &self.latency);
+        format!("appends of {bytes} bytes with fdatasync in {directory}\n\n{table}")
     }
 
     fn csv(&self) -> Vec<Vec<String>> {
@@ -167,23 +162,19 @@ pub(crate) struct LostWrite {
 
 impl Report for VerifyReport {
     fn table(&self, page: Page) -> String {
-        let Self {
-            acknowledged,
-            found,
-            lost,
-        } = self;
-        let mut text = format!("{found} of {acknowledged} acknowledged writes are there\n");
-        if !lost.is_empty() {
-            let layout = Columns {
-                header: &["HOSTNAME", "IP", "ID", "REVISION", "REQUEST", "PROBLEM"],
-                flowing: &["PROBLEM"],
-                spare: &["REQUEST"],
-            };
-            text.push('\n');
-            let rows = lost.iter().map(|write| record(&LOST_WRITE, write));
-            text.push_str(&columns(page, layout, rows));
+        let (found, acknowledged) = (self.found, self.acknowledged);
+        let text = format!("{found} of {acknowledged} acknowledged writes are there\n");
+        if self.lost.is_empty() {
+            return text;
         }
-        text
+        let table = Table::of(&self.lost)
+            .fixed("HOSTNAME", |write| &write.hostname)
+            .fixed("IP", |write| &write.ip_address)
+            .fixed("ID", |write| &write.id)
+            .fixed("REVISION", |write| write.revision)
+            .spare("REQUEST", |write| &write.request_id)
+            .flowing("PROBLEM", |write| &write.problem);
+        format!("{text}\n{}", table.text(page))
     }
 
     fn csv(&self) -> Vec<Vec<String>> {
@@ -209,80 +200,36 @@ pub(crate) struct CleanReport {
 }
 
 impl Report for CleanReport {
+    const CSV: Csv = Csv::Keys(&["prefix", "deleted"]);
+
     fn table(&self, _: Page) -> String {
         let Self { prefix, deleted } = self;
         format!("deleted {deleted} hosts of the prefix {prefix}\n")
     }
-
-    fn csv(&self) -> Vec<Vec<String>> {
-        records(&["prefix", "deleted"], [self])
-    }
 }
 
 fn latencies(page: Page, rows: &[Latency]) -> String {
-    let layout = Columns {
-        header: &[
-            "KIND",
-            "COUNT",
-            "PER SECOND",
-            "P50 MS",
-            "P95 MS",
-            "P99 MS",
-            "MAX MS",
-        ],
-        flowing: &[],
-        spare: &[],
-    };
-    let cells = rows.iter().map(|row| {
-        let Latency {
-            kind,
-            count,
-            per_second,
-            p50_ms,
-            p95_ms,
-            p99_ms,
-            max_ms,
-        } = row;
-        let mut cells = vec![
-            (*kind).to_owned(),
-            count.to_string(),
-            format!("{per_second:.1}"),
-        ];
-        cells.extend([p50_ms, p95_ms, p99_ms, max_ms].map(|ms| format!("{ms:.2}")));
-        cells
-    });
-    columns(page, layout, cells)
+    Table::of(rows)
+        .fixed("KIND", |row| row.kind)
+        .fixed("COUNT", |row| row.count)
+        .fixed("PER SECOND", |row| format!("{:.1}", row.per_second))
+        .fixed("P50 MS", |row| format!("{:.2}", row.p50_ms))
+        .fixed("P95 MS", |row| format!("{:.2}", row.p95_ms))
+        .fixed("P99 MS", |row| format!("{:.2}", row.p99_ms))
+        .fixed("MAX MS", |row| format!("{:.2}", row.max_ms))
+        .text(page)
 }
 
 fn csv(rows: &[Latency]) -> Vec<Vec<String>> {
-    let names = [
-        "kind",
-        "count",
-        "per_second",
-        "p50_ms",
-        "p95_ms",
-        "p99_ms",
-        "max_ms",
-    ];
-    let row = |row: &Latency| {
-        let Latency {
-            kind,
-            count,
-            per_second,
-            p50_ms,
-            p95_ms,
-            p99_ms,
-            max_ms,
-        } = row;
-        let mut cells = vec![(*kind).to_owned(), count.to_string()];
-        cells.extend(
-            [per_second, p50_ms, p95_ms, p99_ms, max_ms].map(|value| format!("{value:.3}")),
-        );
-        cells
-    };
-    std::iter::once(header(&names))
-        .chain(rows.iter().map(row))
-        .collect()
+    Table::of(rows)
+        .fixed("kind", |row| row.kind)
+        .fixed("count", |row| row.count)
+        .fixed("per_second", |row| format!("{:.3}", row.per_second))
+        .fixed("p50_ms", |row| format!("{:.3}", row.p50_ms))
+        .fixed("p95_ms", |row| format!("{:.3}", row.p95_ms))
+        .fixed("p99_ms", |row| format!("{:.3}", row.p99_ms))
+        .fixed("max_ms", |row| format!("{:.3}", row.max_ms))
+        .csv()
 }
 
 #[cfg(test)]

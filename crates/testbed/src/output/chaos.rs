@@ -1,6 +1,6 @@
 //! Reports of `chaos`: the nodes it acted on, and the active faults.
 
-use client::output::table::{Columns, columns, header};
+use client::output::table::{Table, or, with_header};
 use client::output::{Page, Report};
 use serde::{Deserialize, Serialize};
 
@@ -55,23 +55,12 @@ impl FaultReport {
 
 /// A table with one row per fault.
 fn faults(page: Page, faults: &[FaultReport]) -> String {
-    let layout = Columns {
-        header: &["FAULT", "AT", "FOR", "SEEN"],
-        flowing: &["SEEN"],
-        spare: &[],
-    };
-    let row = |fault: &FaultReport| {
-        vec![
-            fault.description(),
-            fault.location(),
-            seconds(fault.for_ms),
-            fault
-                .seen
-                .clone()
-                .unwrap_or_else(|| "nothing yet".to_owned()),
-        ]
-    };
-    columns(page, layout, faults.iter().map(row))
+    Table::of(faults)
+        .fixed("FAULT", FaultReport::description)
+        .fixed("AT", FaultReport::location)
+        .fixed("FOR", |fault| seconds(fault.for_ms))
+        .flowing("SEEN", |fault| or(fault.seen.as_ref(), "nothing yet"))
+        .text(page)
 }
 
 /// Formats milliseconds as seconds with one digit.
@@ -94,30 +83,20 @@ pub(crate) struct NodeReport {
 }
 
 impl ChaosReport {
-    fn rows(&self, absent: &str) -> Vec<Vec<String>> {
-        let row = |node: &NodeReport| {
-            vec![
-                node.name.clone(),
-                node.address.clone(),
-                node.state.clone(),
-                node.role.clone().unwrap_or_else(|| absent.to_owned()),
-                node.pid
-                    .map_or_else(|| absent.to_owned(), |pid| pid.to_string()),
-            ]
-        };
-        self.nodes.iter().map(row).collect()
+    fn node_table(&self, absent: &str) -> Table<'_, NodeReport> {
+        Table::of(&self.nodes)
+            .fixed("NODE", |node| &node.name)
+            .spare("ADDRESS", |node| &node.address)
+            .fixed("STATE", |node| &node.state)
+            .fixed("ROLE", |node| or(node.role.as_ref(), absent))
+            .fixed("PROCESS", |node| or(node.pid, absent))
     }
 }
 
 impl Report for ChaosReport {
     fn table(&self, page: Page) -> String {
         let Some(done) = self.done else {
-            let layout = Columns {
-                header: &["NODE", "ADDRESS", "STATE", "ROLE", "PROCESS"],
-                flowing: &[],
-                spare: &["ADDRESS"],
-            };
-            let nodes = columns(page, layout, self.rows("-"));
+            let nodes = self.node_table("-").text(page);
             return match self.faults.as_slice() {
                 [] => format!("{nodes}\nno active faults\n"),
                 found => format!("{nodes}\n{}", faults(page, found)),
@@ -145,8 +124,8 @@ impl Report for ChaosReport {
     }
 
     fn csv(&self) -> Vec<Vec<String>> {
-        let names = header(&["name", "address", "state", "role", "pid", "faults"]);
-        let rows = self.rows("").into_iter().zip(&self.nodes);
+        let names = ["name", "address", "state", "role", "pid", "faults"];
+        let rows = self.node_table("").into_rows().into_iter().zip(&self.nodes);
         let rows = rows.map(|(mut row, node)| {
             let at = self.faults.iter().filter(|fault| fault.node == node.name);
             let active = at.map(|fault| format!("{} at {}", fault.description(), fault.location()));
@@ -161,7 +140,7 @@ impl Report for ChaosReport {
                 let row = [fault.node.as_str(), "", "", "", "", &fault.description()];
                 row.map(str::to_owned).to_vec()
             });
-        std::iter::once(names).chain(rows).chain(of_names).collect()
+        with_header(&names, rows.chain(of_names))
     }
 }
 

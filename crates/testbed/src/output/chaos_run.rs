@@ -2,7 +2,7 @@
 
 use super::chaos::seconds;
 use crate::chaos::{Step, Writes};
-use client::output::table::{Columns, Tint, columns, records, tinted};
+use client::output::table::{Table, Tint, or, records, tinted};
 use client::output::{Page, Report};
 use serde::Serialize;
 use std::time::Duration;
@@ -75,20 +75,12 @@ impl ChaosPlan {
 
 impl Report for ChaosPlan {
     fn table(&self, page: Page) -> String {
-        let layout = Columns {
-            header: &["AT", "LASTS", "FAULT", "ON"],
-            flowing: &[],
-            spare: &[],
-        };
-        let row = |fault: &PlannedFault| {
-            vec![
-                seconds(fault.at_ms),
-                seconds(fault.lasts_ms),
-                what(&fault.fault, fault.detail.as_deref()),
-                fault.on.clone(),
-            ]
-        };
-        let table = columns(page, layout, self.faults.iter().map(row));
+        let table = Table::of(&self.faults)
+            .fixed("AT", |fault| seconds(fault.at_ms))
+            .fixed("LASTS", |fault| seconds(fault.lasts_ms))
+            .fixed("FAULT", |fault| what(&fault.fault, fault.detail.as_deref()))
+            .fixed("ON", |fault| &fault.on)
+            .text(page);
         let (seed, time) = (self.seed, seconds(self.for_ms));
         format!("seed {seed}, {time}\n\n{table}")
     }
@@ -101,21 +93,15 @@ impl Report for ChaosPlan {
 
 impl Report for ChaosRun {
     fn table(&self, page: Page) -> String {
-        let layout = Columns {
-            header: &["AT", "LASTED", "FAULT", "ON", "SEEN"],
-            flowing: &["SEEN"],
-            spare: &[],
-        };
-        let row = |fault: &ChaosFault| {
-            vec![
-                seconds(fault.at_ms),
-                seconds(fault.lasted_ms),
-                what(&fault.fault, fault.detail.as_deref()),
-                format!("{} ({})", fault.nodes.join(", "), fault.on),
-                fault.seen.clone().unwrap_or_else(|| "nothing".to_owned()),
-            ]
-        };
-        let table = columns(page, layout, self.faults.iter().map(row));
+        let table = Table::of(&self.faults)
+            .fixed("AT", |fault| seconds(fault.at_ms))
+            .fixed("LASTED", |fault| seconds(fault.lasted_ms))
+            .fixed("FAULT", |fault| what(&fault.fault, fault.detail.as_deref()))
+            .fixed("ON", |fault| {
+                format!("{} ({})", fault.nodes.join(", "), fault.on)
+            })
+            .flowing("SEEN", |fault| or(fault.seen.as_ref(), "nothing"))
+            .text(page);
         let Writes {
             acknowledged,
             refused,
@@ -138,11 +124,7 @@ impl Report for ChaosRun {
             true => tinted(Tint::Good, "passed", page),
             false => tinted(Tint::Bad, "failed", page),
         };
-        let seed = self.seed;
-        let faults = match self.faults.len() {
-            1 => "1 fault".to_owned(),
-            count => format!("{count} faults"),
-        };
+        let (seed, faults) = (self.seed, hosts::counted(self.faults.len(), "fault"));
         format!("{text}\nseed {seed}, {faults}: {verdict}\n")
     }
 

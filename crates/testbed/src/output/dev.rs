@@ -1,8 +1,9 @@
 //! Reports of `dev`: node states and hosts files.
 
-use client::output::table::{Columns, Tint, columns, header, tinted};
+use client::output::table::{Table, Tint, or, tinted, with_header};
 use client::output::{Page, Report};
 use serde::Serialize;
+use std::fmt::Display;
 use std::path::PathBuf;
 
 /// A comparison of the hosts files of all nodes.
@@ -51,16 +52,12 @@ impl FileComparison {
         }
     }
 
-    fn rows(&self) -> Vec<Vec<String>> {
-        let row = |copy: &NodeFile| {
-            vec![
-                copy.node.clone(),
-                copy.revision.to_string(),
-                copy.sha256.clone().unwrap_or_else(|| "no file".to_owned()),
-                copy.path.display().to_string(),
-            ]
-        };
-        self.files.iter().map(row).collect()
+    fn columns(&self) -> Table<'_, NodeFile> {
+        Table::of(&self.files)
+            .fixed("NODE", |copy| &copy.node)
+            .fixed("REVISION", |copy| copy.revision)
+            .fixed("SHA-256", |copy| or(copy.sha256.as_ref(), "no file"))
+            .fixed("FILE", |copy| copy.path.display())
     }
 }
 
@@ -71,19 +68,14 @@ impl Report for FileComparison {
             width: None,
             ..page
         };
-        let layout = Columns {
-            header: &["NODE", "REVISION", "SHA-256", "FILE"],
-            flowing: &[],
-            spare: &[],
-        };
-        let table = columns(page, layout, self.rows());
+        let table = self.columns().text(page);
         let tint = if self.equal { Tint::Good } else { Tint::Bad };
         format!("{table}\n{}\n", tinted(tint, &self.verdict(), page))
     }
 
     fn csv(&self) -> Vec<Vec<String>> {
-        let names = header(&["node", "revision", "sha256", "path"]);
-        std::iter::once(names).chain(self.rows()).collect()
+        let names = ["node", "revision", "sha256", "path"];
+        with_header(&names, self.columns().into_rows())
     }
 }
 
@@ -179,42 +171,31 @@ impl Overview {
     }
 }
 
+/// A cell with a value that the cluster reports about a node, else `absent`.
+fn known<C: Display>(
+    absent: &'static str,
+    value: fn(&ClusterInfo) -> C,
+) -> impl Fn(&NodeOverview) -> String {
+    move |node| or(node.known.as_ref().map(value), absent)
+}
+
 impl Report for Overview {
     fn table(&self, page: Page) -> String {
-        let rows = self.nodes.iter().map(|seen| {
-            let known = |text: fn(&ClusterInfo) -> String| {
-                seen.known.as_ref().map_or_else(|| "-".to_owned(), text)
-            };
-            vec![
-                seen.name.clone(),
-                seen.address.clone(),
-                seen.pid
-                    .map_or_else(|| "-".to_owned(), |pid| pid.to_string()),
-                seen.state.to_owned(),
-                known(|known| known.role.to_owned()),
-                known(|known| known.term.to_string()),
-                known(|known| known.applied.to_string()),
-                known(|known| known.published.to_string()),
-                // Enough to compare two hashes by eye.
-                known(|known| known.sha256.chars().take(12).collect()),
-            ]
-        });
-        let layout = Columns {
-            header: &[
-                "NODE",
-                "ADDRESS",
-                "PROCESS",
-                "STATE",
-                "ROLE",
-                "TERM",
-                "APPLIED",
-                "PUBLISHED",
+        let table = Table::of(&self.nodes)
+            .fixed("NODE", |node| &node.name)
+            .spare("ADDRESS", |node| &node.address)
+            .spare("PROCESS", |node| or(node.pid, "-"))
+            .fixed("STATE", |node| node.state)
+            .fixed("ROLE", known("-", |it| it.role))
+            .fixed("TERM", known("-", |it| it.term))
+            .spare("APPLIED", known("-", |it| it.applied))
+            .fixed("PUBLISHED", known("-", |it| it.published))
+            // Enough to compare two hashes by eye.
+            .fixed(
                 "FILE SHA-256",
-            ],
-            flowing: &[],
-            spare: &["ADDRESS", "PROCESS", "APPLIED"],
-        };
-        let table = columns(page, layout, rows);
+                known("-", |it| format!("{:.12}", it.sha256)),
+            )
+            .text(page);
         let line = self.verdict_line();
         let explanation = line.strip_prefix(self.verdict).unwrap_or_default();
         let verdict = tinted(Tint::of_verdict(self.verdict), self.verdict, page);
@@ -222,28 +203,15 @@ impl Report for Overview {
     }
 
     fn csv(&self) -> Vec<Vec<String>> {
-        let names = header(&[
-            "name",
-            "address",
-            "pid",
-            "state",
-            "role",
-            "published",
-            "sha256",
-        ]);
-        let rows = self.nodes.iter().map(|seen| {
-            let known = seen.known.as_ref();
-            vec![
-                seen.name.clone(),
-                seen.address.clone(),
-                seen.pid.map_or_else(String::new, |pid| pid.to_string()),
-                seen.state.to_owned(),
-                known.map_or_else(String::new, |known| known.role.to_owned()),
-                known.map_or_else(String::new, |known| known.published.to_string()),
-                known.map_or_else(String::new, |known| known.sha256.clone()),
-            ]
-        });
-        std::iter::once(names).chain(rows).collect()
+        Table::of(&self.nodes)
+            .fixed("name", |node| &node.name)
+            .fixed("address", |node| &node.address)
+            .fixed("pid", |node| or(node.pid, ""))
+            .fixed("state", |node| node.state)
+            .fixed("role", known("", |it| it.role))
+            .fixed("published", known("", |it| it.published))
+            .fixed("sha256", known("", |it| it.sha256.clone()))
+            .csv()
     }
 }
 

@@ -1,7 +1,7 @@
 //! The report of `dev --detach`: the variables that select the cluster.
 
 use crate::ready_file::Ready;
-use client::output::table::header;
+use client::output::table::with_header;
 use client::output::{Page, Report, shell_word};
 use std::ffi::OsString;
 
@@ -35,9 +35,6 @@ impl Report for Ready {
     }
 
     fn csv(&self) -> Vec<Vec<String>> {
-        let names = header(&["variable", "value"]);
-        std::iter::once(names)
-            .chain(self.rows().map(Vec::from))
-            .collect()
+        with_header(&["variable", "value"], self.rows().map(Vec::from))
     }
 }

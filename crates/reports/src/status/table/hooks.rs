@@ -2,23 +2,38 @@
 
 use crate::Page;
 use crate::status::{Hook, HookState, NodeStatus};
-use crate::table::{Columns, columns};
+use crate::table::Table;
 
 /// A row for every hook; empty without hooks.
 pub(super) fn table(nodes: &[NodeStatus], page: Page) -> String {
     let rows: Vec<_> = nodes
         .iter()
-        .flat_map(|node| node.hooks.iter().map(|hook| row(&node.name, hook)))
+        .flat_map(|node| node.hooks.iter().map(|hook| (&node.name, hook)))
         .collect();
     if rows.is_empty() {
         return String::new();
     }
-    let layout = Columns {
-        header: &COLUMNS,
-        flowing: &["HOOK"],
-        spare: &["COALESCED", "RUNS", "FAILURES"],
+    let of_run = |hook: &Hook, text: String| match hook.result {
+        HookState::NeverRun => "-".to_owned(),
+        _ => text,
     };
-    format!("\n{}", columns(page, layout, rows))
+    let table = Table::of(&rows)
+        .fixed("NODE", |(node, _)| node)
+        .flowing("HOOK", |(_, hook)| &hook.name)
+        .fixed("ON", |(_, hook)| hook.event)
+        .fixed("RESULT", |(_, hook)| result(hook))
+        .fixed("REVISION", |(_, hook)| {
+            of_run(hook, hook.revision.to_string())
+        })
+        .fixed("TOOK", |(_, hook)| {
+            of_run(hook, format!("{} ms", hook.duration_ms))
+        })
+        .spare("COALESCED", |(_, hook)| {
+            of_run(hook, hook.coalesced.to_string())
+        })
+        .spare("RUNS", |(_, hook)| hook.runs)
+        .spare("FAILURES", |(_, hook)| hook.failures);
+    format!("\n{}", table.text(page))
 }
 
 /// The problems of a node's hooks.
@@ -35,35 +50,11 @@ pub(super) fn failed(node: &NodeStatus) -> String {
         .join(" ")
 }
 
-const COLUMNS: [&str; 9] = [
-    "NODE",
-    "HOOK",
-    "ON",
-    "RESULT",
-    "REVISION",
-    "TOOK",
-    "COALESCED",
-    "RUNS",
-    "FAILURES",
-];
-
-fn row(node: &str, hook: &Hook) -> Vec<String> {
-    let has_run = hook.result != HookState::NeverRun;
-    let of_run = |text: String| if has_run { text } else { "-".to_owned() };
-    vec![
-        node.to_owned(),
-        hook.name.clone(),
-        hook.event.to_owned(),
-        match has_run || hook.detail.is_empty() {
-            true => hook.result.as_str().to_owned(),
-            false => hook.detail.clone(),
-        },
-        of_run(hook.revision.to_string()),
-        of_run(format!("{} ms", hook.duration_ms)),
-        of_run(hook.coalesced.to_string()),
-        hook.runs.to_string(),
-        hook.failures.to_string(),
-    ]
+fn result(hook: &Hook) -> &str {
+    match hook.result {
+        HookState::NeverRun if !hook.detail.is_empty() => &hook.detail,
+        result => result.as_str(),
+    }
 }
 
 #[cfg(test)]
@@ -79,7 +70,7 @@ mod tests {
                 detail: detail.into(),
                 ..pb::Hook::default()
             });
-            assert_eq!(row("attic", &hook)[3], shown);
+            assert_eq!(result(&hook), shown);
         }
     }
 }
