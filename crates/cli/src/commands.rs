@@ -8,7 +8,7 @@ mod cluster;
 mod completion;
 mod config;
 #[cfg(feature = "node")]
-mod dns;
+mod dns_connect;
 mod dns_key;
 mod edit;
 mod failover;
@@ -17,22 +17,14 @@ mod history;
 mod host;
 mod join;
 mod lease;
-#[cfg(feature = "node")]
-mod leave;
 mod login;
+#[cfg(feature = "node")]
+mod machine;
 mod man;
-#[cfg(feature = "node")]
-mod new_node;
-#[cfg(feature = "node")]
-mod own_node;
 mod prompt;
 mod record;
 #[cfg(feature = "node")]
-mod root_access;
-#[cfg(feature = "node")]
 pub(crate) mod serve;
-#[cfg(feature = "node")]
-mod service;
 mod session;
 mod snapshot;
 mod undo;
@@ -51,6 +43,8 @@ use client::flags::Global;
 use client::output::Output;
 use client::{Client, signals};
 use hosts::RequestId;
+#[cfg(feature = "node")]
+use machine::{leave, new_node, own_node, root_access};
 use std::process::ExitCode;
 
 /// Runs the command and returns the exit status.
@@ -166,7 +160,10 @@ pub(crate) fn run(Cli { global, command }: Cli) -> ExitCode {
             log(&global);
             signals::listen();
             let output = Output::new(global.format, global.notes());
-            ended(&output, in_one_thread(dns::connect(&arguments, &output)))
+            ended(
+                &output,
+                in_one_thread(dns_connect::connect(&arguments, &output)),
+            )
         }
         Command::Dns(Dns::Key(command)) => with_client(&global, is_read, async |client, output| {
             dns_key::run(command, client, output).await

@@ -3,10 +3,9 @@
 //! The nodes are `serve` processes of this program, each with its own directory, certificate and hosts file
 //! ([`layout`], [`certificates`], [`process`]). Once they form a cluster, `dev` imports a hosts file, runs a command,
 //! or displays the nodes until a signal arrives ([`live_table`]). Meanwhile `chaos` sends requests for faults through a
-//! socket ([`control`], [`fault_runner`]). At the end all nodes are shut down gracefully. Every step waits for a state,
+//! socket ([`control`], [`faults`]). At the end all nodes are shut down gracefully. Every step waits for a state,
 //! with a time limit.
 
-mod active_faults;
 mod certificates;
 mod cluster;
 pub(crate) mod control;
@@ -15,8 +14,7 @@ mod detach;
 pub(crate) mod dns;
 mod example;
 mod failure;
-mod fault_flags;
-mod fault_runner;
+mod faults;
 pub(crate) mod layout;
 pub(crate) mod links;
 mod live_table;
@@ -26,7 +24,6 @@ mod nodes;
 mod ports;
 pub(crate) mod process;
 mod ready;
-mod role_faults;
 mod run_settings;
 mod script;
 mod signals;
@@ -48,21 +45,21 @@ use tokio::time::{sleep, timeout};
 
 use self::dns::{DnsOptions, DnsPorts};
 use crate::ready_file::Ready;
-use active_faults::StartTimes;
 use client::failure::{Exit, Failure, reasons};
 use client::output::{Output, shell_word};
 use cluster::ClusterClient;
 use control::{Answer, Control, FaultRejection, FaultReply, FaultRequest, RejectionKind};
 use data_dir::ClusterDir;
 use failure::{exit_failure, io_failure};
-use fault_flags::Flag;
-use fault_runner::FaultRunner;
+use faults::FaultRunner;
+use faults::active::StartTimes;
+use faults::flags::Flag;
+use faults::roles::RoleFaults;
 use layout::{ClusterOptions, Layout};
 use live_table::{LiveTable, overview};
 use node_selector::NodeAction;
 use process::{Down, Node, NodeError, State};
 use ready::ReadyFiles;
-use role_faults::RoleFaults;
 use script::Script;
 use signals::{Signals, StopSignal};
 use web::WebAccess;

@@ -1,7 +1,7 @@
 //! Runs `router-hosts alarm`: tests the alarm hooks of a node.
 
 use super::config::node_file::load;
-use super::own_node::config_path;
+use super::machine::own_node::config_path;
 use crate::args::Alarm;
 use crate::output::AlarmTested;
 use client::command::in_one_thread;

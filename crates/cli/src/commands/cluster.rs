@@ -31,7 +31,7 @@ pub(super) async fn run(
         Manage::Status { wide } => {
             let status = client.status().await?;
             #[cfg(feature = "node")]
-            super::own_node::explain_status(&status, global, output);
+            super::machine::own_node::explain_status(&status, global, output);
             match *wide || !io::stdout().is_terminal() {
                 true => output.report(&status),
                 false => output.report(&Brief {

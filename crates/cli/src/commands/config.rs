@@ -53,7 +53,7 @@ fn shown(settings: &Settings) -> Shown {
 /// Checks all files that a call needs, without a call, and those of the node on this machine.
 fn check(settings: &Settings, output: &Output) -> Result<(), Failure> {
     #[cfg(feature = "node")]
-    let node_config = super::own_node::config_path(settings)
+    let node_config = super::machine::own_node::config_path(settings)
         .map(|path| node_file::check(&path, output).map(|_| text(path)))
         .transpose()?;
     #[cfg(not(feature = "node"))]

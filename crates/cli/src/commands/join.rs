@@ -2,7 +2,7 @@
 //! node.
 
 #[cfg(feature = "node")]
-use super::new_node;
+use super::machine::new_node;
 use super::prompt;
 use crate::args::cluster::{NodeMode, SetupArgs};
 use crate::output::Joined;

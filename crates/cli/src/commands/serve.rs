@@ -8,7 +8,7 @@ mod dev;
 mod panics;
 mod procd;
 
-use super::new_node;
+use super::machine::new_node;
 use client::command::in_one_thread;
 use client::failure::{Exit, Failure};
 use client::output::{Output, harmless};
@@ -80,7 +80,7 @@ fn serve(path: &Path, output: &Output) -> u8 {
         let data_dir = config.data_dir.display();
         tracing::warn!(%data_dir, "{IN_MEMORY}");
     }
-    if let Some(warning) = super::own_node::foreign_address(&config, path) {
+    if let Some(warning) = super::machine::own_node::foreign_address(&config, path) {
         tracing::warn!("{warning}");
     }
     #[cfg(feature = "testbed")]

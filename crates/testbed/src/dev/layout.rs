@@ -30,7 +30,7 @@ use identity::issue::{WriteError, write_private};
 use identity::uri_name::ClusterId;
 use serde::{Deserialize, Serialize};
 
-use super::fault_flags::HOOK;
+use super::faults::flags::HOOK;
 use super::ports::{self, NoPort};
 use super::web;
 

@@ -5,7 +5,7 @@ use std::path::Path;
 use futures::future::{join_all, pending, select_all};
 use hosts::Network;
 
-use super::fault_flags::FaultFlags;
+use super::faults::flags::FaultFlags;
 use super::layout::Layout;
 use super::process::{Node, NodeError, State};
 

@@ -18,7 +18,7 @@ use tokio::io::{AsyncBufReadExt as _, BufReader, Lines};
 use tokio::process::{Child, ChildStdout, Command};
 use tokio::time::timeout;
 
-use super::fault_flags::{FaultFlags, Flag};
+use super::faults::flags::{FaultFlags, Flag};
 use super::layout::{Layout, Member, was_removed};
 use super::log_tail;
 

@@ -12,8 +12,8 @@ use tokio::process::Command;
 
 use super::cluster::{self, ClusterClient};
 use super::failure::{exit_failure, io_failure};
-use super::fault_flags::FaultFlags;
-use super::fault_runner::FaultRunner;
+use super::faults::FaultRunner;
+use super::faults::flags::FaultFlags;
 use super::layout::{ClusterOptions, Layout, Member, Opened};
 use super::links::Links;
 use super::nodes::Nodes;

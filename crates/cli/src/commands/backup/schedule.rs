@@ -4,7 +4,7 @@ use super::create;
 use super::retention::KEEP;
 use crate::args::backup::Schedule;
 use crate::commands::join::absolute;
-use crate::commands::service::{DailyBackup, Service};
+use crate::commands::machine::service::{DailyBackup, Service};
 use crate::commands::with_client;
 use crate::output::{BackupScheduled, BackupUnscheduled};
 use client::command::{ended, output_without_settings, settings};

@@ -1,7 +1,7 @@
 //! Checks the configuration of a node.
 
 use super::text;
-use crate::commands::own_node::foreign_address;
+use crate::commands::machine::own_node::foreign_address;
 use crate::commands::serve::IN_MEMORY;
 use crate::output::Checked;
 use client::failure::{Failure, chain, reasons};

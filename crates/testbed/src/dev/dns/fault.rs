@@ -109,7 +109,7 @@ impl ActiveFault {
             to: None,
             detail: Some(self.kind.to_string()),
             for_ms: u64::try_from(self.since.elapsed().as_millis()).unwrap_or(u64::MAX),
-            seen: crate::dev::active_faults::counted(self.queries, "query", "queries"),
+            seen: crate::dev::faults::active::counted(self.queries, "query", "queries"),
         }
     }
 }

@@ -1,9 +1,9 @@
 //! Adds lines for dnsmasq to the settings of OpenWrt and Pi-hole, and removes them, with the programs of these.
 
 use super::{read, unusable};
-use crate::commands::dns::resolver::Kind;
-use crate::commands::dns::settings::PIHOLE_TOML;
-use crate::commands::service::run;
+use crate::commands::dns_connect::resolver::Kind;
+use crate::commands::dns_connect::settings::PIHOLE_TOML;
+use crate::commands::machine::service::run;
 use client::failure::Failure;
 use client::output::json_line;
 use std::path::Path;

@@ -16,7 +16,7 @@ use std::{env, fs};
 
 /// The configuration of this user's node: beside that of the client, else that of the system, unless the user has named
 /// another client.
-pub(super) fn config_path(settings: &Settings) -> Option<PathBuf> {
+pub(in crate::commands) fn config_path(settings: &Settings) -> Option<PathBuf> {
     let file = settings.file.as_deref();
     let usual = usual_directory(&|name| env::var(name).ok());
     let is_usual = file.is_none_or(|file| file.parent() == usual.as_deref());
@@ -30,7 +30,7 @@ pub(super) fn config_path(settings: &Settings) -> Option<PathBuf> {
 
 /// A warning if the node has an IP address that is not one of this machine. That can be right: behind a forwarded port,
 /// as in a container. Only for nodes from `cluster init` and `cluster join`.
-pub(super) fn foreign_address(config: &Config, path: &Path) -> Option<String> {
+pub(in crate::commands) fn foreign_address(config: &Config, path: &Path) -> Option<String> {
     config.stage?;
     let address: SocketAddr = config.peer_address().parse().ok()?;
     // The service may not list the interfaces.
@@ -54,7 +54,7 @@ fn has_moved(settings: &Settings) -> Option<String> {
 }
 
 /// Warns if a node does not answer, and the one on this machine has lost its address.
-pub(super) fn explain_status(status: &Status, global: &Global, output: &Output) {
+pub(in crate::commands) fn explain_status(status: &Status, global: &Global, output: &Output) {
     if status.nodes.iter().any(|node| !node.reachable)
         && let Some(warning) = settings(global).ok().as_ref().and_then(has_moved)
     {
@@ -63,7 +63,7 @@ pub(super) fn explain_status(status: &Status, global: &Global, output: &Output) 
 }
 
 /// Replaces the hint if no node answers, and the one on this machine has lost its address.
-pub(super) fn explain(failure: Failure, settings: &Settings) -> Failure {
+pub(in crate::commands) fn explain(failure: Failure, settings: &Settings) -> Failure {
     let moved = (failure.exit == Exit::Unavailable).then(|| has_moved(settings));
     match moved.flatten() {
         Some(hint) => failure.hint(hint),

@@ -2,9 +2,9 @@
 
 use super::dnsmasq::{self, Dnsmasq};
 use crate::args::cluster::SetupArgs;
-use crate::commands::dns::first_table;
+use crate::commands::dns_connect::first_table;
 use crate::commands::join::{absolute, name};
-use crate::commands::service::Service;
+use crate::commands::machine::service::Service;
 use client::client_files::ClientFiles;
 use client::failure::{Failure, reasons};
 use client::settings::SYSTEM_DIRECTORY;

@@ -17,8 +17,8 @@ mod upstream;
 pub(super) use leases::{first_table, permit_reading};
 pub(super) use offer::offer;
 
-use super::leave::{reload_resolver, withdraw_leases};
-use super::service::Service;
+use super::machine::leave::{reload_resolver, withdraw_leases};
+use super::machine::service::Service;
 use crate::args::dns::Connect;
 use crate::output::{Connection, ConnectionState};
 use additions::Additions;

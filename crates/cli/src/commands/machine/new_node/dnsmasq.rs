@@ -107,8 +107,8 @@ mod tests {
     fn the_hook_is_that_of_the_example_and_the_manual() {
         let hook = enabled("").hook();
         assert!(hook.contains("ubus call service signal"));
-        assert!(include_str!("../../../../../deploy/openwrt/node.toml").contains(hook));
-        assert!(include_str!("../../../../../docs/resolvers.md").contains(hook));
+        assert!(include_str!("../../../../../../deploy/openwrt/node.toml").contains(hook));
+        assert!(include_str!("../../../../../../docs/resolvers.md").contains(hook));
     }
 
     #[test]

@@ -12,7 +12,7 @@ use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
 
-use super::layout::{PRIVATE, make_directory};
+use crate::dev::layout::{PRIVATE, make_directory};
 
 /// The directory `chaos` of one node.
 #[derive(Clone, Debug)]

@@ -22,7 +22,7 @@ use std::path::{Path, PathBuf};
 
 /// Lets the client try all members that the node beside its configuration knows. They may have joined after the last
 /// command, and this node may be down now.
-pub(super) fn add_members(settings: &Settings, client: &mut Client) {
+pub(in crate::commands) fn add_members(settings: &Settings, client: &mut Client) {
     match node_beside(settings).map(|node| Config::load(&node)) {
         Some(Ok(config)) => {
             let members = config.initial.iter();
@@ -45,7 +45,7 @@ fn node_beside(settings: &Settings) -> Option<PathBuf> {
 
 /// Renews the certificate of `settings` if the cluster would not do it any more, and the configuration of a node is
 /// beside theirs. A failure is only logged: the next call reports that the certificate has ended.
-pub(super) fn renew(settings: &Settings) {
+pub(in crate::commands) fn renew(settings: &Settings) {
     let (Some(node), Some(certificate)) = (node_beside(settings), &settings.cert.value) else {
         return;
     };

@@ -4,7 +4,7 @@ mod daily_backup;
 mod hosts_file;
 mod removal;
 
-pub(super) use daily_backup::DailyBackup;
+pub(in crate::commands) use daily_backup::DailyBackup;
 
 use client::failure::{Failure, reasons};
 use node::config::Config;
@@ -16,7 +16,7 @@ use std::{env, io};
 
 /// The service manager of this machine.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum Service {
+pub(in crate::commands) enum Service {
     Systemd,
     Procd,
 }
@@ -24,9 +24,9 @@ pub(super) enum Service {
 /// The path of the program in the files of `deploy`.
 const PROGRAM: &str = "/usr/bin/router-hosts";
 
-const UNIT: &str = include_str!("../../../../deploy/systemd/router-hosts.service");
-const INIT_SCRIPT: &str = include_str!("../../../../deploy/openwrt/router-hosts.init");
-const SYSUPGRADE_SCRIPT: &str = include_str!("../../../../deploy/openwrt/sysupgrade.sh");
+const UNIT: &str = include_str!("../../../../../deploy/systemd/router-hosts.service");
+const INIT_SCRIPT: &str = include_str!("../../../../../deploy/openwrt/router-hosts.init");
+const SYSUPGRADE_SCRIPT: &str = include_str!("../../../../../deploy/openwrt/sysupgrade.sh");
 
 /// The first line of a unit that no package has installed. dist/own-unit.sh recognizes it.
 const OWN_UNIT: &str = "\
@@ -54,7 +54,7 @@ impl Service {
     ///
     /// # Errors
     /// This user may not install a service.
-    pub(super) fn find() -> Result<Option<Self>, Failure> {
+    pub(in crate::commands) fn find() -> Result<Option<Self>, Failure> {
         if !rustix::process::geteuid().is_root() {
             return Err(Failure::usage(
                 "only root can set up this machine: run the command with sudo, or add `--dir DIR --no-service` and run \
@@ -74,7 +74,7 @@ impl Service {
     ///
     /// # Errors
     /// It cannot. The message names the next step.
-    pub(super) fn check(self, config: &Config) -> Result<(), Failure> {
+    pub(in crate::commands) fn check(self, config: &Config) -> Result<(), Failure> {
         // procd starts a node with all permissions of root.
         match self == Self::Systemd && !config.is_witness {
             true => hosts_file::check(&config.hosts_path),
@@ -86,7 +86,7 @@ impl Service {
     ///
     /// # Errors
     /// A file cannot be written, or the service does not start. The node is set up then, all the same.
-    pub(super) fn start(self, config: &Config) -> Result<(), Failure> {
+    pub(in crate::commands) fn start(self, config: &Config) -> Result<(), Failure> {
         let installed = match self {
             Self::Systemd => install_unit(config),
             Self::Procd => install_scripts(),
@@ -145,7 +145,7 @@ fn install_unit(config: &Config) -> Result<(), Unwritten> {
 
 /// The lines of a unit that permit the service to write in the directory of the hosts file. After a boot, one below /tmp
 /// or /run is missing. It is created first: one that is created after the start is often read-only for the service.
-pub(super) fn may_write_hosts(directory: &Path) -> String {
+pub(in crate::commands) fn may_write_hosts(directory: &Path) -> String {
     let allowed = may_write(directory);
     // `$` begins a variable in a command.
     let path = escaped(directory).replace('$', "$$");
@@ -212,7 +212,7 @@ fn with_this_program(text: &str) -> String {
     }
 }
 
-pub(super) fn run(words: &[&str]) -> Result<(), Failure> {
+pub(in crate::commands) fn run(words: &[&str]) -> Result<(), Failure> {
     let Some((program, arguments)) = words.split_first() else {
         return Ok(());
     };
@@ -254,7 +254,7 @@ mod tests {
 
     #[test]
     fn a_package_recognizes_the_unit_that_it_replaces() {
-        let script = include_str!("../../../../dist/own-unit.sh");
+        let script = include_str!("../../../../../dist/own-unit.sh");
         let pattern = script.split("grep -qs '^").nth(1).unwrap();
         let pattern = pattern.split('\'').next().unwrap();
         assert!(!pattern.is_empty() && OWN_UNIT.starts_with(pattern));

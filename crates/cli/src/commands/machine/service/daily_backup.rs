@@ -207,7 +207,7 @@ mod tests {
 
     #[test]
     fn a_purge_knows_what_is_installed() {
-        let script = include_str!("../../../../../dist/purge.sh");
+        let script = include_str!("../../../../../../dist/purge.sh");
         for text in [UNIT, TIMER, CRONTAB, MARK] {
             assert!(script.contains(text), "{text}");
         }

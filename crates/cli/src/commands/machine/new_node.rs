@@ -1,18 +1,18 @@
 //! Sets up this machine as a node: `cluster init`, `cluster join` with the invitation of a node, and `cluster rejoin`.
 
-pub(super) mod dnsmasq;
+pub(in crate::commands) mod dnsmasq;
 mod machine;
 mod open_port;
 mod own_address;
-pub(super) mod readers;
-pub(super) mod recover;
-pub(super) mod restore;
+pub(in crate::commands) mod readers;
+pub(in crate::commands) mod recover;
+pub(in crate::commands) mod restore;
 mod running;
 
 use super::own_node::foreign_address;
-use super::serve::IN_MEMORY;
 use super::service::Service;
 use crate::args::cluster::{NodeMode, SetupArgs};
+use crate::commands::serve::IN_MEMORY;
 use crate::output::{Joined, Restored, nodes_usual};
 use client::failure::{Exit, Failure, chain, reasons};
 use client::join::{self, Applicant, Enrolled, Greeted, JoinTarget, Known, enrol, greet};
@@ -36,7 +36,7 @@ use std::io::ErrorKind;
 use std::path::Path;
 
 /// Creates a cluster.
-pub(super) async fn init(setup: &SetupArgs, output: &Output) -> Result<(), Failure> {
+pub(in crate::commands) async fn init(setup: &SetupArgs, output: &Output) -> Result<(), Failure> {
     let machine = Machine::of(setup)?;
     let address = match &setup.address {
         Some(typed) => typed.to_string(),
@@ -62,7 +62,7 @@ pub(super) async fn init(setup: &SetupArgs, output: &Output) -> Result<(), Failu
 }
 
 /// Joins a cluster.
-pub(super) async fn join(
+pub(in crate::commands) async fn join(
     setup: &SetupArgs,
     token: &JoinToken,
     mode: NodeMode,
@@ -89,7 +89,7 @@ pub(super) async fn join(
 }
 
 /// Joins again before the start of a node that keeps its data in memory, after a reboot has deleted them.
-pub(super) async fn return_to(path: &Path, output: &Output) -> Result<(), Failure> {
+pub(in crate::commands) async fn return_to(path: &Path, output: &Output) -> Result<(), Failure> {
     let setup = SetupArgs {
         // That of a file name without a directory is empty.
         dir: Some(Path::new(".").join(path.parent().unwrap_or(path))),
@@ -106,7 +106,7 @@ pub(super) async fn return_to(path: &Path, output: &Output) -> Result<(), Failur
 
 /// Joins again with the certificate of a node that has lost its data. A node that has them and was off for long only
 /// gets a new certificate.
-pub(super) async fn rejoin(setup: &SetupArgs, output: &Output) -> Result<(), Failure> {
+pub(in crate::commands) async fn rejoin(setup: &SetupArgs, output: &Output) -> Result<(), Failure> {
     let machine = Machine::of(setup)?;
     let config = Config::load(&machine.config).map_err(cannot_rejoin)?;
     let target = rejoin_target(&config)?;
@@ -144,7 +144,7 @@ fn cannot_rejoin(error: ConfigError) -> Failure {
 }
 
 /// Renews the certificate of a node that was off until after its end, if the cluster has issued it.
-pub(super) async fn renew_ended(path: &Path) -> Result<(), Failure> {
+pub(in crate::commands) async fn renew_ended(path: &Path) -> Result<(), Failure> {
     let config = Config::load(path).map_err(|error| refused(error.into()))?;
     let target = rejoin_target(&config)?;
     renew(&config, target).await
@@ -228,13 +228,13 @@ fn rejoin_target(config: &Config) -> Result<JoinTarget, Failure> {
 }
 
 /// Whether the certificate in this file has ended, by the clock of this machine.
-pub(super) fn has_ended(path: &Path) -> bool {
+pub(in crate::commands) fn has_ended(path: &Path) -> bool {
     let own = read_certificates(path).ok();
     let own = own.and_then(|chain| Certificate::parse(chain.first()?).ok());
     own.is_some_and(|own| own.not_after < SystemClock.now())
 }
 
-pub(super) fn unusable(path: &Path, cause: &dyn Error) -> Failure {
+pub(in crate::commands) fn unusable(path: &Path, cause: &dyn Error) -> Failure {
     let message = format!("cannot use {}: {}", path.display(), chain(cause));
     Failure::of(reasons::SETUP_DISK, message)
 }
@@ -377,7 +377,7 @@ async fn start_with(
     let client = machine.client.config();
     let nodes = config.initial.len();
     if machine.service == Some(Service::Systemd) {
-        super::dns::permit_reading(config)?;
+        crate::commands::dns_connect::permit_reading(config)?;
     }
     if let Some(service) = machine.service {
         service.start(config)?;
@@ -387,7 +387,7 @@ async fn start_with(
     }
     let is_running = machine.service.is_some();
     let connected = match is_running || setup.connect {
-        true => super::dns::offer(setup, config, &machine.client, output).await,
+        true => crate::commands::dns_connect::offer(setup, config, &machine.client, output).await,
         false => Ok(()),
     };
     let has_vote_folder = config.vote_folder.is_some();
@@ -434,7 +434,7 @@ async fn start_with(
 }
 
 /// The failure for a machine that cannot become a node.
-pub(super) fn refused(error: SetupError) -> Failure {
+pub(in crate::commands) fn refused(error: SetupError) -> Failure {
     let row = match &error {
         SetupError::Disk { .. } | SetupError::Write(_) | SetupError::Key(_) => reasons::SETUP_DISK,
         _ => reasons::SETUP,

@@ -5,11 +5,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
-use super::fault_flags::Flag;
-use super::links::{FaultCounts, Link, LinkFaults, Links};
-use super::node_selector::NodeAction;
-use super::nodes::Nodes;
-use super::process::{Down, Node, State};
+use super::flags::Flag;
+use crate::dev::links::{FaultCounts, Link, LinkFaults, Links};
+use crate::dev::node_selector::NodeAction;
+use crate::dev::nodes::Nodes;
+use crate::dev::process::{Down, Node, State};
 use crate::output::FaultReport;
 
 /// A fault and the node or link that it affects, by index.
@@ -166,7 +166,7 @@ impl StartTimes {
     }
 }
 
-pub(super) fn counted(count: u64, one: &str, many: &str) -> Option<String> {
+pub(crate) fn counted(count: u64, one: &str, many: &str) -> Option<String> {
     match count {
         0 => None,
         1 => Some(format!("1 {one}")),

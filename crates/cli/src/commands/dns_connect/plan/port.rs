@@ -7,7 +7,7 @@ use super::super::resolver::Kind;
 use super::super::{OwnNode, settings, unbound};
 use super::{Plan, cluster};
 use crate::args::dns::{Connect, DNS_PORT};
-use crate::commands::service::Service;
+use crate::commands::machine::service::Service;
 use client::failure::Failure;
 use client::output::json_line;
 use dns::dnsmasq::Settings;

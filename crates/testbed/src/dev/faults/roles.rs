@@ -5,9 +5,9 @@
 
 use std::collections::BTreeSet;
 
-use super::active_faults::Fault;
-use super::fault_flags::Flag;
-use super::node_selector::NodeAction;
+use super::active::Fault;
+use super::flags::Flag;
+use crate::dev::node_selector::NodeAction;
 
 /// Active faults that were requested for a role, the latest request last. It has at most one entry for each role and
 /// node.

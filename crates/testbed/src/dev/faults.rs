@@ -1,5 +1,9 @@
 //! Applies requested faults to the nodes and the links between them.
 
+pub(super) mod active;
+pub(super) mod flags;
+pub(super) mod roles;
+
 use std::collections::BTreeSet;
 use std::io;
 use std::path::PathBuf;
@@ -8,18 +12,18 @@ use std::time::Duration;
 
 use futures::future::join_all;
 
-use super::active_faults::{self, Fault, StartTimes};
+use self::active::{Fault, StartTimes};
+use self::flags::Flag;
+use self::roles::RoleFaults;
 use super::cluster::{self, ClusterClient};
 use super::control::{
     Answer, Direction, FaultRejection, FaultReply, LinkFault, LinkFaultKind, RejectionKind, Request,
 };
 use super::dns::{DnsFault, DnsPorts};
-use super::fault_flags::Flag;
 use super::links::{Delay, Link, LinkFaults, Links, Loss};
 use super::node_selector::{self, Candidate, NodeAction, SelectionError};
 use super::nodes::Nodes;
 use super::process::{Node, NodeError, State};
-use super::role_faults::RoleFaults;
 use crate::output::{FaultReport, NodeReport};
 use client::Status;
 use client::failure::chain;
@@ -284,14 +288,14 @@ impl FaultRunner {
 
     /// Remembers the faults that `verb` has begun at the node with this role.
     fn remember(&mut self, role: &str, index: usize, verb: NodeAction) {
-        let mut faults = active_faults::list(&self.nodes, self.links.as_ref());
+        let mut faults = active::list(&self.nodes, self.links.as_ref());
         faults.retain(|fault| fault.is_begun_by(verb) && fault.affects(&[index]));
         self.role_faults.add(role, index, faults);
     }
 
     /// Records new faults, and forgets those that are over.
     fn update_faults(&mut self) {
-        let now = active_faults::list(&self.nodes, self.links.as_ref());
+        let now = active::list(&self.nodes, self.links.as_ref());
         self.start_times.update(&now);
         self.role_faults.update(&now);
         if let Some(dns) = &self.dns {
@@ -308,7 +312,7 @@ impl FaultRunner {
     }
 
     fn affecting(&self, chosen: &[usize]) -> Vec<FaultReport> {
-        let now = active_faults::list(&self.nodes, self.links.as_ref());
+        let now = active::list(&self.nodes, self.links.as_ref());
         self.reports(now.into_iter().filter(|fault| fault.affects(chosen)))
     }
 

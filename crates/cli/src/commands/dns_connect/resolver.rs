@@ -2,7 +2,7 @@
 
 use super::settings;
 use crate::args::dns::ResolverName;
-use crate::commands::new_node::dnsmasq::Dnsmasq;
+use crate::commands::machine::new_node::dnsmasq::Dnsmasq;
 use dns::dnsmasq::Settings;
 use std::fmt;
 use std::fs;

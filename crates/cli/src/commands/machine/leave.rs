@@ -3,12 +3,12 @@
 //! Nothing is deleted before the cluster has removed the node. The configuration goes last, so the command can be
 //! repeated.
 
-use super::cluster::remove_node;
-use super::join::{absolute, client_of};
 use super::new_node::{refused, unusable};
-use super::prompt::{self, Confirmation};
 use super::service::Service;
 use crate::args::cluster::Leave;
+use crate::commands::cluster::remove_node;
+use crate::commands::join::{absolute, client_of};
+use crate::commands::prompt::{self, Confirmation};
 use crate::output::Left;
 use client::client_files::{ClientFiles, set_aside};
 use client::failure::{Failure, reasons};
@@ -27,7 +27,7 @@ use std::time::Duration;
 use std::{fs, path};
 use tokio::time::{Instant, sleep};
 
-pub(super) async fn run(arguments: &Leave, output: &Output) -> Result<(), Failure> {
+pub(in crate::commands) async fn run(arguments: &Leave, output: &Output) -> Result<(), Failure> {
     let (directory, service) = match (&arguments.dir, arguments.no_service) {
         (Some(directory), _) => (absolute(directory)?, None),
         (None, true) => (PathBuf::from(SYSTEM_DIRECTORY), None),
@@ -66,7 +66,7 @@ pub(super) async fn run(arguments: &Leave, output: &Output) -> Result<(), Failur
     wait_for_end(&node, STOP_TIME).await?;
     let hosts = withdraw_names(&node, &name, output).await?;
     if let Some(service) = service
-        && let Err(failure) = super::dns::disconnect(service).await
+        && let Err(failure) = crate::commands::dns_connect::disconnect(service).await
     {
         let warning = format!(
             "warning: the settings of `dns connect` stay: {}",
@@ -243,7 +243,7 @@ async fn withdraw_names(
 }
 
 /// Deletes the second file, which has the names of DHCP devices. Returns whether there was one.
-pub(super) fn withdraw_leases(config: &Config) -> Result<bool, Failure> {
+pub(in crate::commands) fn withdraw_leases(config: &Config) -> Result<bool, Failure> {
     let Some(file) = config
         .leases
         .as_ref()
@@ -259,7 +259,7 @@ pub(super) fn withdraw_leases(config: &Config) -> Result<bool, Failure> {
 }
 
 /// Runs the hooks that tell the resolver that names are gone. A hook that fails is a warning.
-pub(super) async fn reload_resolver(
+pub(in crate::commands) async fn reload_resolver(
     config: &Config,
     name: &str,
     output: &Output,

@@ -10,7 +10,7 @@ mod table;
 
 use super::resolver::Kind;
 use super::unbound;
-use crate::commands::new_node::dnsmasq::RELOAD;
+use crate::commands::machine::new_node::dnsmasq::RELOAD;
 use crate::output::ConnectionStep;
 use client::failure::{Failure, reasons};
 use publish::{Files as _, Overwrite, RealFiles};

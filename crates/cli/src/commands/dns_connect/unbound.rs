@@ -1,7 +1,7 @@
 //! The settings with which Unbound is a secondary of the node (unbound.conf(5)), as Debian installs it.
 
 use super::settings::text;
-use crate::commands::service::run;
+use crate::commands::machine::service::run;
 use client::failure::{Failure, reasons};
 use dns::Zone;
 use std::fs;
