@@ -17,7 +17,6 @@ pub(crate) mod help;
 pub(crate) mod history;
 pub(crate) mod host;
 mod host_ref;
-pub(crate) mod import_format;
 pub(crate) mod lease;
 pub(crate) mod login;
 pub(crate) mod record;
@@ -25,8 +24,6 @@ pub(crate) mod session;
 pub(crate) mod short_form;
 pub(crate) mod snapshot;
 mod tips;
-pub(crate) mod vote;
-pub(crate) mod web;
 
 use clap::{Parser, Subcommand};
 use client::flags::{Consistency, Global};
@@ -129,7 +126,7 @@ pub(crate) enum Command {
     #[command(after_help = failover::EXPLAIN_HELP)]
     Explain(failover::Explain),
     /// Print a link that signs you in to the page
-    Web(web::Web),
+    Web(login::Web),
     /// Show the change log
     #[command(after_help = history::LOG_HELP)]
     Log(history::Log),

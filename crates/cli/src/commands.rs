@@ -27,9 +27,7 @@ mod record;
 pub(crate) mod serve;
 mod session;
 mod snapshot;
-mod undo;
 mod wait;
-mod web;
 
 use crate::args::cert::Cert;
 #[cfg(feature = "node")]
@@ -118,13 +116,13 @@ pub(crate) fn run(Cli { global, command }: Cli) -> ExitCode {
             failover::explain(command, client, output).await
         }),
         Command::Web(command) => with_client(&global, is_read, async |client, output| {
-            web::run(command, client, output).await
+            login::web(command, client, output).await
         }),
         Command::Log(command) => with_client(&global, is_read, async |client, output| {
             history::log(command, client, output).await
         }),
         Command::Undo(command) => with_client(&global, is_read, async |client, output| {
-            undo::run(command, client, output).await
+            history::undo(command, client, output).await
         }),
         Command::Watch(command) => with_client(&global, is_read, async |client, output| {
             history::watch(command, client, output).await

@@ -2,7 +2,7 @@
 
 use super::history::At;
 use super::host_ref::{InvalidHost, NameOrAddress};
-use super::import_format;
+use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use clap::{Args, Subcommand, ValueEnum};
 use client::failure::escaped;
 use client::flags::Consistency;
@@ -11,6 +11,7 @@ use hosts::format::FileFormat;
 use hosts::{
     Address, Comment, ConflictMode, Hostname, InvalidText, Lifetime, RequestId, Revision, Tag, Ttl,
 };
+use migrate::ImportFormat;
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
@@ -203,7 +204,7 @@ pub(crate) struct Import {
     /// File to import; `-` for standard input
     pub(crate) file: PathBuf,
     /// Format of the file, or its program [default: by its content, else by its suffix, else hosts]
-    #[arg(long, value_parser = import_format::parser(), value_name = "FORMAT")]
+    #[arg(long, value_parser = import_formats(), value_name = "FORMAT")]
     pub(crate) from: Option<migrate::ImportFormat>,
     /// What to do if a host with the same address and name exists
     #[arg(long, value_enum, default_value_t)]
@@ -515,4 +516,10 @@ impl FromStr for Remark {
     fn from_str(text: &str) -> Result<Self, InvalidText> {
         Comment::parse_optional(text).map(Self)
     }
+}
+
+/// Parses the value of `--from`: a format of this program, or another program.
+fn import_formats() -> impl TypedValueParser<Value = ImportFormat> {
+    let value = |format: ImportFormat| PossibleValue::new(format.as_str()).help(format.words());
+    PossibleValuesParser::new(ImportFormat::all().map(value)).try_map(|name| name.parse())
 }

@@ -1,10 +1,11 @@
-//! Arguments of `router-hosts user` and `router-hosts token`.
+//! Arguments of `router-hosts user`, `token` and `web`: access to the page and the JSON API.
 
 use super::cluster::ClientRole;
-use clap::Subcommand;
+use clap::{Args, Subcommand};
 use client::flags::parse_duration;
 use hosts::Hostname;
 use hosts::trust::LoginName;
+use std::path::PathBuf;
 use std::time::Duration;
 
 /// Subcommands of `router-hosts user`.
@@ -101,3 +102,36 @@ all names.
 Examples:
   router-hosts token create backup --role viewer
   router-hosts token create ci --role editor --domain ci.lan --expires 90d";
+
+#[derive(Args, Debug)]
+#[command(after_help = "\
+The link is valid once and for 10 minutes, with the role of your certificate. On a terminal it is
+also shown as a QR code.
+
+Examples:
+  router-hosts web
+  router-hosts web --node attic")]
+pub(crate) struct Web {
+    /// The node whose page to open [default: any that serves one]
+    #[arg(long, value_name = "NAME")]
+    pub(crate) node: Option<String>,
+    #[command(subcommand)]
+    pub(crate) command: Option<WebCommand>,
+}
+
+#[derive(Subcommand, Debug)]
+pub(crate) enum WebCommand {
+    /// Write the root certificate that ends the warning of browsers
+    #[command(after_help = "\
+The first call creates it, and needs the role admin. It counts only for private
+addresses, and for names in lan, home.arpa, internal and localhost. Nodes without
+the key of the cluster's CA, as in `dev`, do not use it.
+
+Example:
+  router-hosts web trust -o root.pem")]
+    Trust {
+        /// Write to this file [default: standard output]
+        #[arg(long = "output", short = 'o', value_name = "FILE")]
+        file: Option<PathBuf>,
+    },
+}

@@ -2,8 +2,8 @@
 
 use super::cert;
 use super::prompt::{self, Confirmation};
-use crate::args::cluster::{ClientRole, Invite, Manage};
-use crate::output::{Invited, LeaderView, NodeRemoved};
+use crate::args::cluster::{ClientRole, Invite, Manage, Vote};
+use crate::output::{Invited, LeaderView, NodeRemoved, VoteAdded, VoteChecked, VoteRemoved};
 use client::failure::{Failure, reasons};
 use client::flags::Global;
 use client::output::Output;
@@ -15,7 +15,6 @@ use reports::status::Brief;
 use std::io::{self, IsTerminal as _};
 
 mod rotation;
-mod vote;
 
 pub(super) async fn run(
     command: &Manage,
@@ -72,7 +71,7 @@ pub(super) async fn run(
             let voters = remove_node(client, &removed, *yes).await?;
             output.report(&NodeRemoved { removed, voters })
         }
-        Manage::Vote(command) => vote::run(command, client, output).await,
+        Manage::Vote(command) => vote(command, client, output).await,
     }
 }
 
@@ -152,5 +151,19 @@ async fn confirm(refusal: &Failure) -> Result<(), Failure> {
     match prompt::affirms(&question, &mut Interrupt::watch()).await? {
         true => Ok(()),
         false => Err(Failure::of(reasons::INTERRUPTED, "not removed")),
+    }
+}
+
+async fn vote(command: &Vote, client: &mut Client, output: &Output) -> Result<(), Failure> {
+    match command {
+        Vote::Add { folders } => output.report(&VoteAdded(client.add_third_vote(folders).await?)),
+        Vote::Check => {
+            let (test, third_vote) = client.check_third_vote().await?;
+            output.report(&VoteChecked { test, third_vote })
+        }
+        Vote::Remove => {
+            client.remove_third_vote().await?;
+            output.report(&VoteRemoved::default())
+        }
     }
 }

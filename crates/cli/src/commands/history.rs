@@ -1,14 +1,16 @@
-//! Runs `router-hosts log`, `watch` and `host history`.
+//! Runs `router-hosts log`, `watch`, `undo` and `host history`.
 
 use super::host::resolve;
-use crate::args::history::{Log, Watch};
+use super::wait::Request;
+use crate::args::history::{Log, Undo, Watch};
 use crate::args::host::{HostRef, Read};
 use crate::output::{ChangeView, Changes, Follower};
 use client::failure::{Exit, Failure};
 use client::output::{Output, abandoned};
-use client::{Client, View};
+use client::{Answer, Client, View};
 use hosts::{HostId, Revision};
 use proto::convert::{Consistency, FailoverFilter, ListChanges, ReceivedChange};
+use reports::undo::{TriedUndo, Undone};
 use std::pin::pin;
 use std::time::{Duration, Instant};
 
@@ -148,4 +150,24 @@ async fn last_selected(
 
 fn views(changes: &[ReceivedChange]) -> Vec<ChangeView> {
     changes.iter().map(ChangeView::from).collect()
+}
+
+pub(super) async fn undo(undo: Undo, client: &mut Client, output: &Output) -> Result<(), Failure> {
+    let Undo {
+        revision: undone,
+        partial,
+        dry_run,
+        change,
+    } = undo;
+    // The history contains only committed changes.
+    client.enter(None);
+    if dry_run {
+        let result = client.try_undo(undone, partial).await?;
+        return output.report(&TriedUndo::new(undone, &result));
+    }
+    let request = Request::of(&change, client)?;
+    let Answer { value, revision } = client.undo(undone, partial, &request.key).await?;
+    let (done, waited) = request.finish(client, revision).await?;
+    output.report(&Undone::new(undone, &value, done))?;
+    waited
 }

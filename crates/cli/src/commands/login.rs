@@ -1,8 +1,8 @@
-//! Runs `router-hosts user`, `router-hosts token` and `router-hosts web trust`.
+//! Runs `router-hosts user`, `router-hosts token` and `router-hosts web`.
 
 use super::request_id;
 use crate::args::cluster::ClientRole;
-use crate::args::login::{Token, User};
+use crate::args::login::{Token, User, Web, WebCommand};
 use client::failure::{Failure, reasons};
 use client::output::{self, Output};
 use client::{Client, RequestKey};
@@ -103,11 +103,7 @@ pub(super) async fn token(
 }
 
 /// Writes the root for browsers to `file`, or else to standard output.
-pub(super) async fn trust(
-    file: Option<&Path>,
-    client: &mut Client,
-    output: &Output,
-) -> Result<(), Failure> {
+async fn trust(file: Option<&Path>, client: &mut Client, output: &Output) -> Result<(), Failure> {
     let root = client.web_root(&new_key()?).await?;
     let Some(file) = file.filter(|file| *file != Path::new("-")) else {
         return output::bytes(root.certificate.as_bytes());
@@ -141,4 +137,15 @@ fn text(role: ClientRole) -> String {
         ClientRole::Editor => "editor",
         ClientRole::Admin => "admin",
     })
+}
+
+pub(super) async fn web(
+    Web { node, command }: Web,
+    client: &mut Client,
+    output: &Output,
+) -> Result<(), Failure> {
+    match command {
+        None => output.report(&client.sign_in_link(node.as_deref()).await?),
+        Some(WebCommand::Trust { file }) => trust(file.as_deref(), client, output).await,
+    }
 }
