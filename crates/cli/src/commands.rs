@@ -43,6 +43,7 @@ use client::{Client, signals};
 use hosts::RequestId;
 #[cfg(feature = "node")]
 use machine::{leave, new_node, own_node, root_access};
+use std::pin::Pin;
 use std::process::ExitCode;
 
 /// Runs the command and returns the exit status.
@@ -227,6 +228,32 @@ fn with_client(
     is_read: bool,
     command: impl AsyncFnOnce(&mut Client, &Output) -> Result<(), Failure>,
 ) -> ExitCode {
+    run_with_client(global, is_read, Box::new(command))
+}
+
+/// A command that calls a cluster, as a trait object: the steps before and after it are then compiled only once.
+trait ClientCommand {
+    fn run<'a>(self: Box<Self>, client: &'a mut Client, output: &'a Output) -> Running<'a>
+    where
+        Self: 'a;
+}
+
+type Running<'a> = Pin<Box<dyn Future<Output = Result<(), Failure>> + 'a>>;
+
+impl<F: AsyncFnOnce(&mut Client, &Output) -> Result<(), Failure>> ClientCommand for F {
+    fn run<'a>(self: Box<Self>, client: &'a mut Client, output: &'a Output) -> Running<'a>
+    where
+        Self: 'a,
+    {
+        Box::pin(async move { (*self)(client, output).await })
+    }
+}
+
+fn run_with_client(
+    global: &Global,
+    is_read: bool,
+    command: Box<dyn ClientCommand + '_>,
+) -> ExitCode {
     log(global);
     signals::listen();
     let settings = settings(global);
@@ -241,7 +268,7 @@ fn with_client(
         root_access::add_members(&settings, &mut client);
         let result = in_one_thread(async {
             client.renew_ended_certificate(&settings).await;
-            let result = command(&mut client, &output).await;
+            let result = command.run(&mut client, &output).await;
             match result.as_ref().map_err(|failure| failure.exit) {
                 Ok(()) => client.renew_certificate().await,
                 // The node may not answer, or the user does not want to wait.
