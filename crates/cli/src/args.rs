@@ -31,7 +31,7 @@ use host::Host;
 use snapshot::Snapshot;
 use std::path::PathBuf;
 
-/// The same host names on every router: edit through any node, served by all.
+/// Replicated host names for routers: DNS, failover, DHCP names, a page and an API.
 #[derive(Parser, Debug)]
 #[command(
     name = "router-hosts",
