@@ -5,9 +5,9 @@
 
 use super::histogram::Histogram;
 use client::failure::Failure;
+use parking_lot::Mutex;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 /// The kind of a call.
@@ -93,7 +93,7 @@ impl Counters {
     /// Counts an answer to a call that began at `since`.
     pub(crate) fn answered(&self, kind: Kind, since: Instant) {
         let now = Instant::now();
-        let mut counts = self.lock();
+        let mut counts = self.counts.lock();
         counts
             .answered
             .entry(kind)
@@ -105,12 +105,12 @@ impl Counters {
     }
 
     pub(crate) fn attempt_failed(&self, kind: Kind, reason: Cow<'static, str>) {
-        *self.lock().errors.entry((kind, reason)).or_default() += 1;
+        *self.counts.lock().errors.entry((kind, reason)).or_default() += 1;
     }
 
     /// Counts a call that every node would reject.
     pub(crate) fn rejected(&self, kind: Kind, failure: Failure) {
-        let mut counts = self.lock();
+        let mut counts = self.counts.lock();
         *counts
             .errors
             .entry((kind, failure.reason.clone()))
@@ -119,7 +119,7 @@ impl Counters {
     }
 
     pub(crate) fn gave_up(&self, kind: Kind) {
-        *self.lock().given_up.entry(kind).or_default() += 1;
+        *self.counts.lock().given_up.entry(kind).or_default() += 1;
     }
 
     pub(crate) fn elapsed(&self) -> Duration {
@@ -128,12 +128,12 @@ impl Counters {
 
     /// A copy of the current values.
     pub(crate) fn counts(&self) -> Counts {
-        self.lock().clone()
+        self.counts.lock().clone()
     }
 
     /// The number of answered writes and of answered reads.
     pub(crate) fn so_far(&self) -> (u64, u64) {
-        let counts = self.lock();
+        let counts = self.counts.lock();
         let total = |write: bool| {
             let kinds = counts.answered.iter();
             kinds
@@ -146,17 +146,12 @@ impl Counters {
 
     /// The longest gap so far, including the current one.
     pub(crate) fn gap(&self) -> Gap {
-        let mut gaps = self.lock().gaps;
+        let mut gaps = self.counts.lock().gaps;
         gaps.note(Instant::now());
         Gap {
             length: gaps.longest,
             began: gaps.began.saturating_duration_since(self.start),
         }
-    }
-
-    /// Ignores poisoning: no update panics halfway.
-    fn lock(&self) -> MutexGuard<'_, Counts> {
-        self.counts.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

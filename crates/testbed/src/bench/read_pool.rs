@@ -1,7 +1,7 @@
 //! Host ids for readers.
 
 use hosts::HostId;
-use std::sync::{PoisonError, RwLock};
+use parking_lot::RwLock;
 
 /// A bounded set of ids of existing hosts. An id is added after its write was acknowledged, so a linearizable read that
 /// does not find the host is a consistency error.
@@ -22,7 +22,7 @@ impl ReadPool {
 
     /// Adds an id. In a full pool it replaces another one, chosen by `turn`.
     pub(crate) fn offer(&self, id: HostId, turn: u64) {
-        let mut ids = self.ids.write().unwrap_or_else(PoisonError::into_inner);
+        let mut ids = self.ids.write();
         if ids.len() < POOL_MAX {
             ids.push(id);
             return;
@@ -35,7 +35,7 @@ impl ReadPool {
 
     /// Selects an id by `turn`, round-robin; `None` if the pool is empty.
     pub(crate) fn pick(&self, turn: usize) -> Option<HostId> {
-        let ids = self.ids.read().unwrap_or_else(PoisonError::into_inner);
+        let ids = self.ids.read();
         ids.get(turn.checked_rem(ids.len())?).copied()
     }
 }

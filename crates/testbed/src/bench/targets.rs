@@ -8,11 +8,12 @@ use client::tls::Tls;
 use client::{Client, NodeClient, Status, load_tls};
 use futures::future::join_all;
 use hosts::Revision;
+use parking_lot::RwLock;
 use std::convert::Infallible;
 use std::fmt;
 use std::str::FromStr;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, PoisonError, RwLock};
 use std::time::Duration;
 
 /// The nodes that writers call first.
@@ -116,7 +117,7 @@ impl Targets {
     pub(crate) fn follow_leader(&self, status: &Status) -> Option<(u64, u64)> {
         let ids: Vec<Option<u64>> = self.nodes.iter().map(|node| node.id).collect();
         if let Ok(chosen) = first_nodes(&self.via, status, &ids) {
-            *self.chosen.write().unwrap_or_else(PoisonError::into_inner) = chosen;
+            *self.chosen.write() = chosen;
         }
         leader(status)
     }
@@ -127,7 +128,7 @@ impl Targets {
 
     /// The index of the node that this worker calls first.
     pub(crate) fn first(&self, task: usize) -> usize {
-        let chosen = self.chosen.read().unwrap_or_else(PoisonError::into_inner);
+        let chosen = self.chosen.read();
         let turn = task.checked_rem(chosen.len()).unwrap_or(0);
         chosen.get(turn).copied().unwrap_or(0)
     }

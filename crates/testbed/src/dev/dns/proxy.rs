@@ -3,11 +3,12 @@
 use std::collections::BTreeMap;
 use std::io;
 use std::net::SocketAddr;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use hickory_proto::op::{Message, MessageType, OpCode, Query, ResponseCode};
 use hickory_proto::rr::{Name, RecordType};
+use parking_lot::Mutex;
 use tokio::io::copy_bidirectional;
 use tokio::net::{TcpListener, TcpStream, UdpSocket};
 use tokio::task::JoinSet;
@@ -48,7 +49,7 @@ impl Proxy {
 
     /// Sets the nodes that run. Those that have just started are asked last.
     pub(crate) fn set_nodes(&self, running: &[SocketAddr]) {
-        let nodes = &mut self.state().nodes;
+        let nodes = &mut self.0.lock().nodes;
         nodes.retain(|node| running.contains(node));
         for node in running {
             if !nodes.contains(node) {
@@ -74,7 +75,7 @@ impl Proxy {
         }
         let fault = ActiveFault::new(kind.clone(), answers);
         let report = fault.report(name);
-        let faults = &mut self.state().faults;
+        let faults = &mut self.0.lock().faults;
         if faults.len() == FAULTS_MAX && !faults.contains_key(name) {
             return Err(format!("{FAULTS_MAX} names have a fault already"));
         }
@@ -84,7 +85,7 @@ impl Proxy {
 
     /// The active faults.
     pub(crate) fn faults(&self) -> Vec<FaultReport> {
-        let state = self.state();
+        let state = self.0.lock();
         state
             .faults
             .iter()
@@ -94,7 +95,7 @@ impl Proxy {
 
     /// Ends the fault of this name, if there is one.
     pub(crate) fn end(&self, name: &str) -> Option<FaultReport> {
-        Some(self.state().faults.remove(name)?.report(name))
+        Some(self.0.lock().faults.remove(name)?.report(name))
     }
 
     pub(super) async fn serve_udp(self: Arc<Self>, socket: UdpSocket) {
@@ -187,14 +188,14 @@ impl Proxy {
             .first()
             .filter(|_| query.metadata.op_code == OpCode::Query)?;
         let name = question.name().to_lowercase().to_ascii();
-        let faults = &mut self.state().faults;
+        let faults = &mut self.0.lock().faults;
         let found = patterns(name.trim_end_matches('.')).find(|name| faults.contains_key(name))?;
         faults.get_mut(&found)?.apply(query)
     }
 
     /// Asks one node after the other.
     async fn forward(&self, query: &[u8], transport: Transport) -> Option<Reply> {
-        let nodes = self.state().nodes.clone();
+        let nodes = self.0.lock().nodes.clone();
         for node in nodes {
             let asked = async {
                 match transport {
@@ -217,10 +218,6 @@ impl Proxy {
         query.add_query(Query::query(name, asked));
         let (reply, _) = self.forward(&query.to_vec().ok()?, Transport::Tcp).await?;
         Message::from_vec(&reply).ok()
-    }
-
-    fn state(&self) -> MutexGuard<'_, State> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -336,6 +333,6 @@ mod tests {
         let proxy = Proxy::new(vec![a, b]);
         proxy.set_nodes(&[b]);
         proxy.set_nodes(&[a, b]);
-        assert_eq!(proxy.state().nodes, [b, a]);
+        assert_eq!(proxy.0.lock().nodes, [b, a]);
     }
 }
