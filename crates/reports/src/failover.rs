@@ -93,6 +93,7 @@ pub struct Observation {
 
 impl From<pb::Name> for Name {
     fn from(message: pb::Name) -> Self {
+        let candidates = message.candidates.into_iter().map(Candidate::from);
         let since_revision = Some(message.since_revision).filter(|revision| *revision > 0);
         let since = since_revision.and(timestamp_from_wire("since", message.since).ok());
         Self {
@@ -101,11 +102,7 @@ impl From<pb::Name> for Name {
             answer: message.answer.map(Answer::from).unwrap_or_default(),
             since: since.map(|time| time.to_string()),
             since_revision,
-            candidates: message
-                .candidates
-                .into_iter()
-                .map(Candidate::from)
-                .collect(),
+            candidates: candidates.collect(),
         }
     }
 }
@@ -122,6 +119,7 @@ impl From<pb::Answer> for Answer {
 
 impl From<pb::Candidate> for Candidate {
     fn from(message: pb::Candidate) -> Self {
+        let observations = message.observations.into_iter().map(Observation::from);
         let verdict = message.verdict;
         let failover = message.policy.and_then(|policy| policy.failover);
         let check = failover.as_ref().and_then(|it| it.check.as_ref());
@@ -145,11 +143,7 @@ impl From<pb::Candidate> for Candidate {
             since: since.map(|time| time.to_string()),
             falls: verdict.as_ref().map_or(0, |verdict| verdict.falls),
             reason: verdict.and_then(|verdict| some(verdict.reason)),
-            observations: message
-                .observations
-                .into_iter()
-                .map(Observation::from)
-                .collect(),
+            observations: observations.collect(),
         }
     }
 }

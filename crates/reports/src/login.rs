@@ -140,7 +140,6 @@ impl From<&GetWebRootResponse> for WebRootView {
     }
 }
 
-const USER: [&str; 5] = ["name", "role", "has_password", "created_at", "created_by"];
 const TOKEN: [&str; 7] = [
     "name",
     "role",
@@ -152,6 +151,8 @@ const TOKEN: [&str; 7] = [
 ];
 
 impl Report for UserList {
+    const CSV: Csv = Csv::Keys(&["name", "role", "has_password", "created_at", "created_by"]);
+
     fn table(&self, page: Page) -> String {
         if self.0.is_empty() {
             return "no accounts: add one with `router-hosts user add`\n".to_owned();
@@ -165,13 +166,11 @@ impl Report for UserList {
             .spare("BY", |user| &user.created_by);
         table.text(page) + "\n"
     }
-
-    fn csv(&self) -> Vec<Vec<String>> {
-        records(&USER, &self.0)
-    }
 }
 
 impl Report for TokenList {
+    const CSV: Csv = Csv::Keys(&TOKEN);
+
     fn table(&self, page: Page) -> String {
         if self.0.is_empty() {
             return "no tokens: create one with `router-hosts token create`\n".to_owned();
@@ -188,10 +187,6 @@ impl Report for TokenList {
             .spare("CREATED", |token| or(token.created_at.as_ref(), ""))
             .spare("BY", |token| &token.created_by);
         table.text(page) + "\n"
-    }
-
-    fn csv(&self) -> Vec<Vec<String>> {
-        records(&TOKEN, &self.0)
     }
 }
 

@@ -87,11 +87,8 @@ pub fn holder(wire: pb::Holder) -> Holder {
         State::Unspecified => "unknown",
     };
     let end = timestamp_from_wire("valid_until", wire.valid_until).ok();
-    let key = wire
-        .identity
-        .parse()
-        .ok()
-        .and_then(|actor| KeyName::of(&actor));
+    let actor = wire.identity.parse().ok();
+    let key = actor.and_then(|actor| KeyName::of(&actor));
     Holder {
         dns_key: key.map(|key| key.to_string()),
         role: escaped(wire.identity.split(':').next().unwrap_or_default()),
