@@ -36,13 +36,13 @@ use crate::args::cluster::{Cluster, SetUp};
 use crate::args::short_form::ShortForm;
 use crate::args::{Cli, Command, Dns};
 use client::command::{ended, in_one_thread, log, output, settings};
-use client::failure::{Exit, Failure, reasons};
 use client::flags::Global;
 use client::output::Output;
 use client::{Client, signals};
 use hosts::RequestId;
 #[cfg(feature = "node")]
 use machine::{leave, new_node, own_node, root_access};
+use reports::failure::{Exit, Failure, reasons};
 use std::pin::Pin;
 use std::process::ExitCode;
 

@@ -1,7 +1,7 @@
 //! The `router-hosts` command.
 //!
 //! One binary is client and node. `args` parses the command line, `commands` runs it, and `output` has the reports. The
-//! exit status is one of [`client::failure::Exit`], except for `serve`.
+//! exit status is one of [`reports::failure::Exit`], except for `serve`.
 
 #[cfg(all(feature = "jemalloc", target_os = "linux", target_arch = "x86_64"))]
 mod allocator;

@@ -39,21 +39,7 @@ pub(crate) use health::{Check, Checks};
 pub(crate) use left::Left;
 #[cfg(feature = "node")]
 pub(crate) use recovered::Recovered;
-pub(crate) use reports::change::{Changed, CommitInfo, Deleted, Outcome};
 pub(crate) use reports::difference_lines::SHOWN_MAX;
-pub(crate) use reports::history::{ChangeView, Changes};
-pub(crate) use reports::host::{HostView, Hosts, OneHost};
-pub(crate) use reports::import::{
-    Changes as ImportChanges, Exported, FileContent, Imported, Imports, Written,
-};
-pub(crate) use reports::session::{
-    SessionEnded, SessionFinished, SessionStarted, SessionView, Sessions,
-};
-pub(crate) use reports::snapshot::{
-    Differences, RolledBack, ShownSnapshot, SnapshotCreated, SnapshotDeleted, SnapshotView,
-    Snapshots, TriedRollback,
-};
+pub(crate) use reports::import::{Changes as ImportChanges, FileContent, Imported, Imports};
 pub(crate) use updated_fields::UpdatedFields;
 pub(crate) use vote::{VoteAdded, VoteChecked, VoteRemoved};
-
-use reports::{Csv, Page, Report, harmless};

@@ -10,7 +10,7 @@ pub(crate) use run::run;
 
 use crate::dev::control::{self, Answer, FaultRejection, FaultReply, RejectionKind, Request};
 use crate::dev::layout::Layout;
-use client::failure::{Failure, chain, reasons};
+use reports::failure::{Failure, chain, reasons};
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
@@ -85,7 +85,7 @@ fn failure(FaultRejection { kind, message }: FaultRejection) -> Failure {
 mod tests {
     use super::*;
     use crate::dev::node_selector::NodeAction;
-    use client::failure::Exit;
+    use reports::failure::Exit;
 
     #[tokio::test]
     async fn a_directory_without_a_running_dev_is_reported() {

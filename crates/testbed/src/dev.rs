@@ -45,7 +45,6 @@ use tokio::time::{sleep, timeout};
 
 use self::dns::{DnsOptions, DnsPorts};
 use crate::ready_file::Ready;
-use client::failure::{Exit, Failure, reasons};
 use client::output::{Output, shell_word};
 use cluster::ClusterClient;
 use control::{Answer, Control, FaultRejection, FaultReply, FaultRequest, RejectionKind};
@@ -60,6 +59,7 @@ use live_table::{LiveTable, overview};
 use node_selector::NodeAction;
 use process::{Down, Node, NodeError, State};
 use ready::ReadyFiles;
+use reports::failure::{Exit, Failure, reasons};
 use script::Script;
 use signals::{Signals, StopSignal};
 use web::WebAccess;

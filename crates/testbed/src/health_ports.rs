@@ -1,7 +1,7 @@
 //! Finds the ports for health checks of a `dev` cluster, for the command `health`.
 
 use crate::dev::layout::Layout;
-use client::failure::{Failure, chain, reasons};
+use reports::failure::{Failure, chain, reasons};
 use std::path::Path;
 
 /// Name and address of each node of the cluster in `ROUTER_HOSTS_DEV`; `None` if that variable is not set.

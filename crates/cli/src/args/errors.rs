@@ -6,10 +6,10 @@ use super::session::Session;
 use super::{Cli, Command, tips};
 use clap::ValueEnum as _;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
-use client::failure::{Exit, Failure, escaped};
 use client::output;
 use hosts::Address;
 use identity::join_token::{InvalidJoinToken, JoinToken};
+use reports::failure::{Exit, Failure, escaped};
 use std::ffi::OsString;
 use std::process::ExitCode;
 

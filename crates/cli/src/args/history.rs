@@ -2,9 +2,9 @@
 
 use super::host::{Change, Read};
 use clap::Args;
-use client::failure::escaped;
 use hosts::{Hostname, Revision, Timestamp};
 use proto::convert::FailoverFilter;
+use reports::failure::escaped;
 use std::str::FromStr;
 use std::time::UNIX_EPOCH;
 use thiserror::Error;

@@ -4,7 +4,6 @@ use super::history::At;
 use super::host_ref::{InvalidHost, NameOrAddress};
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use clap::{Args, Subcommand, ValueEnum};
-use client::failure::escaped;
 use client::flags::Consistency;
 use hosts::failover::Site;
 use hosts::format::FileFormat;
@@ -12,6 +11,7 @@ use hosts::{
     Address, Comment, ConflictMode, Hostname, InvalidText, Lifetime, RequestId, Revision, Tag, Ttl,
 };
 use migrate::ImportFormat;
+use reports::failure::escaped;
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 use std::str::FromStr;

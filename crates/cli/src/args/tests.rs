@@ -185,7 +185,7 @@ fn help_lists_only_existing_commands() {
 
 #[test]
 fn hints_name_existing_commands_and_flags() {
-    for row in client::failure::reasons::all() {
+    for row in reports::failure::reasons::all() {
         let hint = row.hint();
         assert_eq!(example_check::problems_of_text(hint), [""; 0], "{hint}");
         assert!(!hint.ends_with(['.', '\n', ' ']), "{hint}");
@@ -202,7 +202,7 @@ fn every_reason_of_a_node_has_a_row() {
         .filter(|word| word.chars().all(|c| c.is_ascii_uppercase() || c == '_'))
         .collect();
     assert!(reasons.len() > 20, "{reasons:?}");
-    let known: Vec<_> = client::failure::reasons::all()
+    let known: Vec<_> = reports::failure::reasons::all()
         .map(|row| row.reason())
         .collect();
     for reason in reasons {

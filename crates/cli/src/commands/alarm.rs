@@ -5,10 +5,10 @@ use super::machine::own_node::config_path;
 use crate::args::Alarm;
 use crate::output::AlarmTested;
 use client::command::in_one_thread;
-use client::failure::{Failure, reasons};
 use client::output::Output;
 use client::settings::Settings;
 use publish::hooks::by_hand;
+use reports::failure::{Failure, reasons};
 
 /// Runs all alarm hooks of the named node, else of the one on this machine.
 pub(super) fn run(

@@ -5,11 +5,12 @@ use crate::args::cert::Revoked;
 use crate::output::{
     AccessList, CertificateView, Certificates, InvitationCancelled, RevokedIdentities,
 };
-use client::failure::{Failure, reasons};
 use client::output::{Output, shell_word};
 use client::settings::Settings;
-use client::{Access, AddedAuthority, Client, OpenInvitation, RequestKey, load_tls, required};
+use client::{Access, AddedAuthority, Client, RequestKey, load_tls, required};
 use hosts::Actor;
+use reports::failure::{Failure, reasons};
+use reports::members::OpenInvitation;
 
 /// Shows the certificates that the settings name.
 pub(super) fn show(settings: &Settings, output: &Output) -> Result<(), Failure> {

@@ -4,14 +4,15 @@ use super::cert;
 use super::prompt::{self, Confirmation};
 use crate::args::cluster::{ClientRole, Invite, Manage, Vote};
 use crate::output::{Invited, LeaderView, NodeRemoved, VoteAdded, VoteChecked, VoteRemoved};
-use client::failure::{Failure, reasons};
 use client::flags::Global;
 use client::output::Output;
 use client::signals::Interrupt;
-use client::{Client, ClusterNode, Invitee, NodeStatus};
+use client::{Client, Invitee};
 use hosts::Role;
 use identity::clock::{Clock as _, SystemClock};
-use reports::status::Brief;
+use reports::failure::{Failure, reasons};
+use reports::members::ClusterNode;
+use reports::status::{Brief, NodeStatus};
 use std::io::{self, IsTerminal as _};
 
 mod rotation;

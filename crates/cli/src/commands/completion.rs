@@ -3,8 +3,8 @@
 use crate::args::Cli;
 use clap::CommandFactory as _;
 use clap_complete::Shell;
-use client::failure::Failure;
 use client::output;
+use reports::failure::Failure;
 
 pub(super) fn run(shell: Shell) -> Result<(), Failure> {
     let mut script = Vec::new();

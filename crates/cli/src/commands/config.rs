@@ -5,10 +5,10 @@ pub(super) mod node_file;
 
 use crate::args::Config;
 use crate::output::{Checked, Shown};
-use client::failure::{Failure, reasons};
 use client::load_tls;
 use client::output::Output;
 use client::settings::{Settings, Sourced};
+use reports::failure::{Failure, reasons};
 use std::path::Path;
 
 pub(super) fn run(command: &Config, settings: &Settings, output: &Output) -> Result<(), Failure> {

@@ -5,11 +5,11 @@ mod settings;
 use super::request_id;
 use crate::args::dns_key::{Key, Program};
 use crate::output::{DnsKey, DnsKeyLine, DnsKeyRevoked, DnsKeys};
-use client::failure::{Failure, reasons};
 use client::output::{Format, Output};
 use client::{Client, RequestKey, required};
 use data_encoding::BASE64;
 use hosts::trust::KeyName;
+use reports::failure::{Failure, reasons};
 use settings::{ALGORITHM, Servers, is_reverse};
 use std::collections::BTreeSet;
 

@@ -10,7 +10,6 @@ use super::prompt::{Confirmation, Decision};
 use super::wait::Request;
 use crate::args::edit::Edit;
 use crate::output::{Edited, difference};
-use client::failure::{Exit, Failure, FileLines, reasons};
 use client::output::Output;
 use client::signals::Interrupt;
 use client::{Answer, Client, Listing, RequestKey, View};
@@ -18,6 +17,7 @@ use commit::commit;
 use editor::Editor;
 use hosts::Revision;
 use hosts::editor_text::{self as edits, EditableText};
+use reports::failure::{Exit, Failure, FileLines, reasons};
 use std::sync::Arc;
 
 /// Maximum number of times that the editor is opened. More often, the editor is a program that repeats an error.

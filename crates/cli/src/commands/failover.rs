@@ -3,13 +3,14 @@
 use super::wait::Request;
 use crate::args::failover::{Explain, Failover, OfAddress};
 use crate::args::host::Change;
-use client::failure::Failure;
-use client::output::{Output, harmless};
+use client::output::Output;
 use client::{Answer, Client};
 use hosts::Hostname;
 use hosts::failover::FailoverCommand;
 use proto::convert::Consistency;
 use reports::failover::{FailoverChanged, OneName};
+use reports::failure::Failure;
+use reports::harmless;
 
 pub(super) async fn run(
     command: Failover,

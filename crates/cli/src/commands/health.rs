@@ -2,9 +2,9 @@
 
 use crate::args::health::{Health, Kind};
 use crate::output::{Check, Checks};
-use client::failure::reasons::FailureReason;
-use client::failure::{Failure, escaped, reasons};
 use client::output::Output;
+use reports::failure::reasons::FailureReason;
+use reports::failure::{Failure, escaped, reasons};
 use std::io;
 use std::time::Duration;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};

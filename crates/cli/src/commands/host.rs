@@ -10,12 +10,12 @@ pub(super) mod resolve;
 use super::lease;
 use crate::args::history::{At, When};
 use crate::args::host::{FileKind, Host, List, Read};
-use crate::output::{HostView, Hosts, OneHost};
-use client::failure::{Failure, chain, reasons};
 use client::output::Output;
 use client::{Client, Listing, View};
 use hosts::Query;
 use migrate::Take;
+use reports::failure::{Failure, chain, reasons};
+use reports::host::{HostView, Hosts, OneHost};
 
 pub(super) async fn run(
     command: Host,

@@ -3,12 +3,14 @@
 use super::wait::Request;
 use crate::args::host::{Change, HostRef};
 use crate::args::lease::Lease as Command;
-use crate::output::{Changed, HostView, Outcome};
-use client::failure::{Exit, Failure, reasons};
-use client::output::{Format, Output, harmless};
+use client::output::{Format, Output};
 use client::{Answer, ChangedHost, Client, View};
 use hosts::Hostname;
 use identity::clock::{Clock as _, SystemClock};
+use reports::change::{Changed, Outcome};
+use reports::failure::{Exit, Failure, reasons};
+use reports::harmless;
+use reports::host::HostView;
 use reports::lease::{Kept, Lease, Leases};
 use std::io::{self, IsTerminal as _};
 

@@ -3,12 +3,12 @@
 use super::request_id;
 use crate::args::cluster::ClientRole;
 use crate::args::login::{Token, User, Web, WebCommand};
-use client::failure::{Failure, reasons};
 use client::output::{self, Output};
 use client::{Client, RequestKey};
 use hosts::trust::{LoginName, token_text};
 use proto::access::change_login_request::Action;
 use proto::access::{Empty, Login, NewToken};
+use reports::failure::{Failure, reasons};
 use reports::login::{
     LoginChanged, PasswordLink, TokenCreated, TokenList, TokenView, UserList, UserView, WebRootView,
 };

@@ -1,11 +1,11 @@
 //! Runs `router-hosts man`: writes manual pages, generated from the help.
 
 use crate::args::Cli;
-use crate::output::Written;
 use clap::{Command, CommandFactory as _};
 use clap_mangen::Man;
-use client::failure::{Failure, reasons};
 use client::output::Output;
+use reports::failure::{Failure, reasons};
+use reports::import::Written;
 use std::path::Path;
 use std::{fs, io};
 

@@ -1,7 +1,7 @@
 //! Asks for confirmation.
 
-use client::failure::{Failure, reasons};
 use client::signals::Interrupt;
+use reports::failure::{Failure, reasons};
 use std::fmt;
 use std::io::{self, BufRead as _, IsTerminal as _, Read as _, Write as _};
 use std::thread;

@@ -6,11 +6,12 @@ use super::host::{import, view};
 use super::wait::Request;
 use crate::args::host::Remark;
 use crate::args::record::{Add, Delete, Record};
-use client::failure::{Exit, Failure};
-use client::output::{Output, harmless};
+use client::output::Output;
 use client::{Answer, ChangedHost, Client};
 use hosts::{Data, HostFields, Tags};
 use proto::convert::InvalidMessage;
+use reports::failure::{Exit, Failure};
+use reports::harmless;
 use reports::record::{RecordAdded, RecordList, RecordView, RecordsDeleted, unserved};
 
 pub(super) async fn run(

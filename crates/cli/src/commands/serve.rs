@@ -10,13 +10,14 @@ mod procd;
 
 use super::machine::new_node;
 use client::command::in_one_thread;
-use client::failure::{Exit, Failure};
-use client::output::{Output, harmless};
+use client::output::Output;
 use hosts::error_chain::chain;
 use node::config::Config;
 use node::setup::ticket;
 use node::{NodeError, Seams, logging};
 use panics::Panics;
+use reports::failure::{Exit, Failure};
+use reports::harmless;
 use std::error::Error;
 use std::io::{self, IsTerminal as _, Write as _};
 use std::path::Path;

@@ -4,12 +4,11 @@ use super::wait::Request;
 use super::{host, request_id};
 use crate::args::host::{Change, Host};
 use crate::args::session::Session;
-use crate::output::{
-    Differences, SessionEnded, SessionFinished, SessionStarted, SessionView, Sessions,
-};
-use client::failure::{Exit, Failure};
 use client::output::Output;
 use client::{Answer, Client, RequestKey};
+use reports::failure::{Exit, Failure};
+use reports::session::{SessionEnded, SessionFinished, SessionStarted, SessionView, Sessions};
+use reports::snapshot::Differences;
 
 pub(super) async fn run(
     command: Session,

@@ -3,15 +3,16 @@
 use super::wait::Request;
 use crate::args::host::{Change, Read};
 use crate::args::snapshot::{Create, Snapshot, SnapshotRef};
-use crate::output::{
-    Differences, Hosts, RolledBack, ShownSnapshot, SnapshotCreated, SnapshotDeleted, SnapshotView,
-    Snapshots, TriedRollback,
-};
-use client::failure::{Exit, Failure, reasons};
 use client::output::Output;
 use client::{Answer, Client};
 use hosts::{Label, SnapshotId, limits};
 use proto::convert::{Consistency, CreateSnapshot};
+use reports::failure::{Exit, Failure, reasons};
+use reports::host::Hosts;
+use reports::snapshot::{
+    Differences, RolledBack, ShownSnapshot, SnapshotCreated, SnapshotDeleted, SnapshotView,
+    Snapshots, TriedRollback,
+};
 
 pub(super) async fn run(
     command: Snapshot,

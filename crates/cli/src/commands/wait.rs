@@ -2,11 +2,11 @@
 
 use super::request_id;
 use crate::args::host::{Change, Wait, Waits};
-use crate::output::CommitInfo;
-use client::failure::{Failure, reasons};
-use client::{Client, Publication, PublicationState, RequestKey, required};
+use client::{Client, RequestKey, required};
 use hosts::Revision;
-use reports::status::ResolverState;
+use reports::change::CommitInfo;
+use reports::failure::{Failure, reasons};
+use reports::status::{Publication, PublicationState, ResolverState};
 
 /// The request key of a change, and the state to wait for.
 pub(super) struct Request {
@@ -172,7 +172,7 @@ fn verdict(revision: Revision, nodes: &[Publication], require_all: bool) -> Resu
 #[cfg(test)]
 mod tests {
     use super::*;
-    use client::failure::Exit;
+    use reports::failure::Exit;
 
     fn node(name: &str, result: PublicationState) -> Publication {
         Publication {

@@ -1,8 +1,9 @@
 //! Reports of `cert list` and `cluster invite --cancel`.
 
-use super::{Page, Report};
-use client::output::table::{Table, or, record, records, with_header};
-use client::{Access, OpenInvitation};
+use client::Access;
+use reports::members::OpenInvitation;
+use reports::table::{Table, or, record, records, with_header};
+use reports::{Page, Report};
 use serde::Serialize;
 
 /// Report of `cert list`.

@@ -1,9 +1,9 @@
 //! Reports of `backup`.
 
-use super::{Csv, Page, Report};
-use client::failure::escaped;
-use client::output::table::{pairs, records};
 use hosts::backup::Trailer;
+use reports::failure::escaped;
+use reports::table::{pairs, records};
+use reports::{Csv, Page, Report};
 use serde::Serialize;
 use std::path::Path;
 

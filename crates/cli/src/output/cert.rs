@@ -1,10 +1,10 @@
 //! Reports of `cert show` and `cert revoke`.
 
 use super::access::cancelled_line;
-use super::{Page, Report};
-use client::OpenInvitation;
-use client::output::table::{Table, records};
 use client::tls::{Authority, OwnCertificate};
+use reports::members::OpenInvitation;
+use reports::table::{Table, records};
+use reports::{Page, Report};
 use serde::Serialize;
 
 /// Report of `cert show`.

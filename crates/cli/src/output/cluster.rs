@@ -1,10 +1,11 @@
 //! Reports of commands that change the leader or the members.
 
 use super::vote::raced;
-use super::{Csv, Page, Report, harmless};
 use client::output::shell_word;
-use client::output::table::{records, with_header};
-use client::{ClusterNode, FolderTest, Invitation, Invitee};
+use client::{FolderTest, Invitee};
+use reports::members::{ClusterNode, Invitation};
+use reports::table::{records, with_header};
+use reports::{Csv, Page, Report, harmless};
 use serde::Serialize;
 use std::path::{Path, PathBuf};
 

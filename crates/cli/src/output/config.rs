@@ -1,7 +1,7 @@
 //! Reports of `config show` and `config check`.
 
-use super::{Csv, Page, Report};
-use client::output::table::{Table, Tint, or, pairs, records, tinted};
+use reports::table::{Table, Tint, or, pairs, records, tinted};
+use reports::{Csv, Page, Report};
 use serde::Serialize;
 
 /// Report of `config show`: every setting and its source.

@@ -1,7 +1,7 @@
 //! Report of `dns connect`.
 
-use super::{Page, Report, harmless};
-use client::output::table::records;
+use reports::table::records;
+use reports::{Page, Report, harmless};
 use serde::Serialize;
 
 /// What connects a resolver to the node, or has done so.

@@ -1,7 +1,7 @@
 //! Reports of `dns key`.
 
-use super::{Csv, Page, Report};
-use client::output::table::Table;
+use reports::table::Table;
+use reports::{Csv, Page, Report};
 use serde::Serialize;
 use std::net::SocketAddr;
 

@@ -1,10 +1,10 @@
 //! The changes of `edit`: before the confirmation, and after the commit.
 
-use super::{Csv, Page, Report};
 use client::output::{Output, to_stderr};
 use hosts::editor_text::Edit;
 use reports::change::CommitInfo;
 use reports::difference_lines::difference_lines;
+use reports::{Csv, Page, Report};
 use serde::Serialize;
 
 /// Prints the difference to standard error. A user who has to confirm it sees it with `--quiet`, too.

@@ -1,9 +1,10 @@
 //! Prints changes one by one, for `watch` and `log --follow`.
 
-use super::ChangeView;
-use client::failure::Failure;
-use client::output::table::{csv, header};
-use client::output::{Format, Output, json_line, visible, written};
+use client::output::{Format, Output, written};
+use reports::failure::Failure;
+use reports::history::ChangeView;
+use reports::table::{csv, header};
+use reports::{json_line, visible};
 use std::io::{self, Write as _};
 
 /// Prints each change as a line on standard output, without buffering.

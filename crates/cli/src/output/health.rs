@@ -1,7 +1,7 @@
 //! Report of `health`.
 
-use super::{Page, Report};
-use client::output::table::{Table, Tint, or, tinted, with_header};
+use reports::table::{Table, Tint, or, tinted, with_header};
+use reports::{Page, Report};
 use serde::Serialize;
 
 /// The results of a node's health checks.

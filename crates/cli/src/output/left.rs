@@ -1,7 +1,7 @@
 //! Report of `cluster leave`.
 
-use super::{Csv, Page, Report, harmless};
 use client::output::shell_word;
+use reports::{Csv, Page, Report, harmless};
 use serde::Serialize;
 use std::path::PathBuf;
 

@@ -1,7 +1,8 @@
 //! Report of `cluster recover`.
 
-use super::{Csv, Invited, Page, Report, harmless};
+use super::Invited;
 use client::output::shell_word;
+use reports::{Csv, Page, Report, harmless};
 use serde::Serialize;
 use std::path::{Path, PathBuf};
 

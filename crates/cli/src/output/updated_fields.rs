@@ -1,6 +1,6 @@
 //! Describes what an update has changed in a host.
 
-use super::HostView;
+use reports::host::HostView;
 
 /// The changed fields of a host, as lines for people.
 pub(crate) struct UpdatedFields {

@@ -1,8 +1,9 @@
 //! Reports of commands about the third vote of two nodes.
 
-use super::{Page, Report};
-use client::output::table::records;
-use client::{FolderTest, NodeFolder, ThirdVote};
+use client::{FolderTest, NodeFolder};
+use reports::status::ThirdVote;
+use reports::table::records;
+use reports::{Page, Report};
 use serde::Serialize;
 
 /// Report of `cluster vote add`.

@@ -1,10 +1,11 @@
 //! Compares the reports of all nodes.
 
+use client::Client;
 use client::endpoint::Endpoint;
-use client::failure::Failure;
 use client::settings::Settings;
-use client::{Client, NodeStatus, Status};
 use futures::future::join_all;
+use reports::failure::Failure;
+use reports::status::{NodeStatus, Status};
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
@@ -286,7 +287,7 @@ const LIMIT: Duration = Duration::from_secs(3);
 #[cfg(test)]
 mod tests {
     use super::*;
-    use client::Published;
+    use reports::status::Published;
 
     fn node(id: u64) -> NodeStatus {
         NodeStatus {

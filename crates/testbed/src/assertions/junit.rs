@@ -7,7 +7,7 @@
 //! fit on a router.
 
 use client::atomic_file::{directory, replace};
-use client::failure::{Failure, reasons};
+use reports::failure::{Failure, reasons};
 use std::fs::{self, File};
 use std::io;
 use std::path::Path;

@@ -12,7 +12,7 @@ use tokio::time::{sleep, timeout};
 use super::INTERVAL;
 use crate::dns_transport::{ask_by_tcp, ask_by_udp};
 use crate::ready_file::Ready;
-use client::failure::{Failure, reasons};
+use reports::failure::{Failure, reasons};
 
 /// A name must have exactly these addresses, in each family that they have.
 #[derive(Clone, PartialEq, Eq, Debug)]

@@ -5,8 +5,8 @@
 //! cluster, not of this machine.
 
 use client::Answer;
-use client::failure::{Failure, reasons};
 use hosts::{Address, HostFields, HostId, Hostname, RequestId, Revision};
+use reports::failure::{Failure, reasons};
 use std::fmt;
 use std::fs::{File, OpenOptions};
 use std::io::{self, BufReader, Write as _};
@@ -145,7 +145,7 @@ fn unreadable(path: &Path, cause: &io::Error) -> Failure {
 mod tests {
     use super::*;
     use crate::bench::names::Names;
-    use client::failure::Exit;
+    use reports::failure::Exit;
 
     fn ack_log(path: &Path, numbers: std::ops::Range<u64>) -> Vec<String> {
         let names = Names::draw("bench".parse().unwrap(), 0).unwrap();

@@ -3,12 +3,12 @@
 use super::names::{Names, Prefix};
 use super::targets::one_connection_each;
 use crate::output::CleanReport;
-use client::failure::{Exit, Failure, reasons};
 use client::output::Output;
 use client::settings::Settings;
 use client::{AttemptError, Client, Listing, NodeClient, RequestKey, View};
 use futures::stream::{self, StreamExt as _, TryStreamExt as _};
 use hosts::HostId;
+use reports::failure::{Exit, Failure, reasons};
 use std::time::Duration;
 
 /// Deletions in flight at the same time.

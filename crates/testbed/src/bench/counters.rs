@@ -4,8 +4,8 @@
 //! run.
 
 use super::histogram::Histogram;
-use client::failure::Failure;
 use parking_lot::Mutex;
+use reports::failure::Failure;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};

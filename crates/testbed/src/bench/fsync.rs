@@ -3,7 +3,7 @@
 use super::histogram::Histogram;
 use super::latency_row;
 use crate::output::DiskReport;
-use client::failure::{Failure, reasons};
+use reports::failure::{Failure, reasons};
 use std::fs::{File, OpenOptions};
 use std::io::{self, Seek as _, Write as _};
 use std::path::Path;

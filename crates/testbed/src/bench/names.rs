@@ -3,9 +3,9 @@
 //! They cannot collide with real hosts: names are in `.test`, which RFC 6761 reserves for tests, and addresses in
 //! 198.18.0.0/15, which RFC 2544 reserves for benchmarks. No two runs use the same names.
 
-use client::failure::{Failure, escaped, reasons};
 use hosts::limits::COMMENT_BYTES_MAX;
 use hosts::{Address, Comment, Host, HostFields, HostPatch, Hostname, RequestId};
+use reports::failure::{Failure, escaped, reasons};
 use std::fmt;
 use std::net::{IpAddr, Ipv4Addr};
 use std::str::FromStr;

@@ -2,13 +2,14 @@
 
 use super::run::Load;
 use client::endpoint::Endpoint;
-use client::failure::{Failure, escaped, reasons};
 use client::settings::Settings;
 use client::tls::Tls;
-use client::{Client, NodeClient, Status, load_tls};
+use client::{Client, NodeClient, load_tls};
 use futures::future::join_all;
 use hosts::Revision;
 use parking_lot::RwLock;
+use reports::failure::{Failure, escaped, reasons};
+use reports::status::Status;
 use std::convert::Infallible;
 use std::fmt;
 use std::str::FromStr;

@@ -2,9 +2,9 @@
 
 use super::ack_log::{self, AckedWrite};
 use crate::output::{LostWrite, VerifyReport};
-use client::failure::Failure;
 use client::{Client, Listing, View};
 use hosts::{Host, HostId};
+use reports::failure::Failure;
 use std::collections::HashMap;
 use std::path::Path;
 

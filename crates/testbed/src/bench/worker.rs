@@ -6,10 +6,10 @@
 
 use super::counters::Kind;
 use super::run::Shared;
-use client::failure::Failure;
 use client::{Answer, AttemptError, NodeClient, RequestKey};
 use hosts::{HostFields, HostId, HostPatch, RequestId, Revision};
 use proto::convert::Consistency;
+use reports::failure::Failure;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};

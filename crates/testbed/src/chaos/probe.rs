@@ -3,11 +3,11 @@
 //! The writes give the faults something to affect, and a read before each write detects lost writes.
 
 use crate::bench::names::Names;
-use client::failure::{Exit, Failure};
 use client::settings::Settings;
 use client::{Client, RequestKey, View};
 use futures::future::pending;
 use hosts::{Address, HostId, HostPatch, HostRef, Hostname};
+use reports::failure::{Exit, Failure};
 use std::collections::BTreeSet;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};

@@ -12,10 +12,11 @@ use tokio::time::{sleep, timeout};
 use super::layout::Layout;
 use super::nodes::Nodes;
 use crate::output::NodeFile;
-use client::failure::{Failure, chain, reasons};
+use client::Client;
 use client::flags::Global;
 use client::settings::Settings;
-use client::{Client, NodeStatus, PublicationState, Status};
+use reports::failure::{Failure, chain, reasons};
+use reports::status::{NodeStatus, PublicationState, Status};
 
 /// The verdict of a node that reaches no majority.
 const NO_QUORUM: &str = "no quorum";

@@ -20,8 +20,8 @@ use super::failure::io_failure;
 use super::signals::Signals;
 use super::{DevOptions, status_of};
 use crate::ready_file::Ready;
-use client::failure::{Failure, reasons};
 use client::output::{Output, to_stderr};
+use reports::failure::{Failure, reasons};
 
 /// Returns the exit status: 0 once the cluster is ready, or that of a start that failed.
 pub(super) async fn start(

@@ -18,9 +18,9 @@ use tokio::task::JoinSet;
 use super::failure::io_failure;
 use super::layout::{Layout, LayoutError};
 use super::ports;
-use client::failure::{Failure, reasons};
 pub(crate) use fault::{DnsFault, DnsFaultKind};
 pub(super) use proxy::Proxy;
+use reports::failure::{Failure, reasons};
 
 /// The options `--dns` and `--zone`.
 #[derive(Debug)]

@@ -12,9 +12,9 @@ use tokio::task::JoinSet;
 use super::failure::io_failure;
 use super::layout::Layout;
 use super::start::own_command;
-use client::failure::{Failure, reasons};
 use client::output::Output;
 use identity::clock::{Clock as _, SystemClock};
+use reports::failure::{Failure, reasons};
 
 const NAMES: &str = include_str!("../../../../examples/household.json");
 

@@ -7,8 +7,8 @@ use super::control::ListenError;
 use super::data_dir::ClusterDirError;
 use super::layout::LayoutError;
 use super::process::{Down, Node, NodeError, State};
-use client::failure::reasons::{self, FailureReason};
-use client::failure::{Failure, chain};
+use reports::failure::reasons::{self, FailureReason};
+use reports::failure::{Failure, chain};
 
 /// A failure of a system call.
 pub(crate) fn io_failure(row: FailureReason, what: &str, cause: &io::Error) -> Failure {

@@ -25,8 +25,8 @@ use super::node_selector::{self, Candidate, NodeAction, SelectionError};
 use super::nodes::Nodes;
 use super::process::{Node, NodeError, State};
 use crate::output::{FaultReport, NodeReport};
-use client::Status;
-use client::failure::chain;
+use reports::failure::chain;
+use reports::status::Status;
 
 /// The nodes and links, with what is needed to act on them.
 #[derive(Debug)]

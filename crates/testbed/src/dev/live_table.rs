@@ -7,9 +7,9 @@ use std::io::{self, IsTerminal as _};
 use super::nodes::Nodes;
 use super::process::State;
 use crate::output::{ClusterInfo, NodeOverview, Overview};
-use client::Status;
-use client::failure::Failure;
 use client::output::{self, Format, Output};
+use reports::failure::Failure;
+use reports::status::Status;
 
 /// The display, with the state that it showed last.
 pub(crate) struct LiveTable<'a> {

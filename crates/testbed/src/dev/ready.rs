@@ -11,7 +11,7 @@ use super::failure::io_failure;
 use super::layout::{Layout, Member};
 use super::web::{self, WebAccess};
 use crate::ready_file::{READY_FILE, Ready, ReadyNode};
-use client::failure::{Failure, chain, reasons};
+use reports::failure::{Failure, chain, reasons};
 
 /// The files of one run. They are removed when this is dropped.
 pub(super) struct ReadyFiles(Vec<PathBuf>);
@@ -45,7 +45,7 @@ impl ReadyFiles {
     /// Writes each file in one step. Other users cannot read it, because it has the token.
     pub(super) fn write(&self, ready: &Ready) -> Result<(), Failure> {
         for path in &self.0 {
-            write_private(path, &client::output::json_line(ready)).map_err(|error| {
+            write_private(path, &reports::json_line(ready)).map_err(|error| {
                 Failure::of(reasons::DIRECTORY, chain(&error))
                     .hint("name a file in an existing directory with --ready-file")
             })?;

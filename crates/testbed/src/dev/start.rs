@@ -19,8 +19,8 @@ use super::links::Links;
 use super::nodes::Nodes;
 use super::{DevOptions, OTHER_CLUSTERS, WhenReady, certificates, ports};
 use crate::output::FileComparison;
-use client::failure::{Exit, Failure, reasons};
 use client::output::Output;
+use reports::failure::{Exit, Failure, reasons};
 
 /// Prepares everything that the nodes need before they start: files, ports, certificates.
 pub(crate) async fn prepare_files(

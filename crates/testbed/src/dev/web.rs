@@ -11,8 +11,8 @@ use serde::Deserialize;
 use super::failure::io_failure;
 use super::layout::{Layout, LayoutError, Member};
 use super::start::own_command;
-use client::failure::{Failure, reasons};
 use client::output::Output;
+use reports::failure::{Failure, reasons};
 
 /// What a program needs to call the JSON API.
 #[derive(Debug)]

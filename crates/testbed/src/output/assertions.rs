@@ -1,7 +1,7 @@
 //! Reports of assertions.
 
-use client::output::table::{Table, Tint, tinted};
-use client::output::{Page, Report};
+use reports::table::{Table, Tint, tinted};
+use reports::{Page, Report};
 use serde::Serialize;
 
 /// The result of an assertion.

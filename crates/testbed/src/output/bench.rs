@@ -1,8 +1,7 @@
 //! Reports of load tests and of the commands around them.
 
-use client::output::table::{Table, records};
-use client::output::{Page, Report};
-use reports::Csv;
+use reports::table::{Table, records};
+use reports::{Csv, Page, Report};
 use serde::Serialize;
 
 /// The measurements of a load test.
@@ -235,7 +234,7 @@ fn csv(rows: &[Latency]) -> Vec<Vec<String>> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use client::output::{json, table};
+    use reports::{json, table};
 
     const PIPE: Page = Page {
         width: None,

@@ -1,7 +1,7 @@
 //! Reports of `chaos`: the nodes it acted on, and the active faults.
 
-use client::output::table::{Table, or, with_header};
-use client::output::{Page, Report};
+use reports::table::{Table, or, with_header};
+use reports::{Page, Report};
 use serde::{Deserialize, Serialize};
 
 /// The result of a `chaos` command.

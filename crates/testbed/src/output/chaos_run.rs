@@ -2,8 +2,8 @@
 
 use super::chaos::seconds;
 use crate::chaos::{Step, Writes};
-use client::output::table::{Table, Tint, or, records, tinted};
-use client::output::{Page, Report};
+use reports::table::{Table, Tint, or, records, tinted};
+use reports::{Page, Report};
 use serde::Serialize;
 use std::time::Duration;
 

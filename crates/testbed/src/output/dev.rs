@@ -1,7 +1,7 @@
 //! Reports of `dev`: node states and hosts files.
 
-use client::output::table::{Table, Tint, or, tinted, with_header};
-use client::output::{Page, Report};
+use reports::table::{Table, Tint, or, tinted, with_header};
+use reports::{Page, Report};
 use serde::Serialize;
 use std::fmt::Display;
 use std::path::PathBuf;

@@ -1,8 +1,9 @@
 //! The report of `dev --detach`: the variables that select the cluster.
 
 use crate::ready_file::Ready;
-use client::output::table::with_header;
-use client::output::{Page, Report, shell_word};
+use client::output::shell_word;
+use reports::table::with_header;
+use reports::{Page, Report};
 use std::ffi::OsString;
 
 impl Ready {

@@ -1,13 +1,13 @@
 //! Reads backups and recovery keys, and runs `backup verify`.
 
 use crate::output::{BackupFile, BackupVerified};
-use client::failure::{Failure, reasons};
 use client::flags::Global;
 use client::output::Output;
 use hosts::backup::{self, Checked, FileName, InvalidBackup};
 use identity::recovery_key::RecoveryKey;
 #[cfg(feature = "node")]
 use node::backup::{Backup, BackupError, BackupFault};
+use reports::failure::{Failure, reasons};
 use std::fs::{self, File};
 use std::io::Read as _;
 use std::path::Path;
@@ -97,7 +97,7 @@ fn refused(error: &BackupError) -> Failure {
         BackupFault::NoAuthority | BackupFault::WrongKey => reasons::RECOVERY_KEY,
         _ => reasons::INVALID_BACKUP,
     };
-    Failure::of(row, client::failure::chain(error))
+    Failure::of(row, reports::failure::chain(error))
 }
 
 /// Checks the hash of a backup. Also returns its size in bytes.

@@ -1,9 +1,9 @@
 //! The backups in a directory. Files with other names, and those of other clusters, are never touched.
 
 use super::file::check;
-use client::failure::{Failure, reasons};
 use client::output::Output;
 use hosts::backup::FileName;
+use reports::failure::{Failure, reasons};
 use std::fs::{self, DirEntry};
 use std::io;
 use std::path::{Path, PathBuf};

@@ -8,10 +8,10 @@ use crate::commands::machine::service::{DailyBackup, Service};
 use crate::commands::with_client;
 use crate::output::{BackupScheduled, BackupUnscheduled};
 use client::command::{ended, output_without_settings, settings};
-use client::failure::{Failure, escaped, reasons};
 use client::flags::Global;
 use client::settings::{Settings, Source};
 use proto::convert::Consistency;
+use reports::failure::{Failure, escaped, reasons};
 use std::path::Path;
 use std::process::ExitCode;
 

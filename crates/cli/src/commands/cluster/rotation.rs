@@ -3,10 +3,11 @@
 use super::remove_node;
 use crate::commands::prompt::{self, Confirmation};
 use crate::output::{NodeRemoved, Rotated};
-use client::failure::{Exit, Failure, reasons};
-use client::output::{Output, harmless};
+use client::output::Output;
 use client::signals::Interrupt;
 use client::{Client, Rotation};
+use reports::failure::{Exit, Failure, reasons};
+use reports::harmless;
 
 pub(super) async fn rotate(yes: bool, client: &mut Client, output: &Output) -> Result<(), Failure> {
     let before = confirmed(client.check_rotation().await?, None, yes).await?;

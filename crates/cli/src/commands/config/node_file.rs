@@ -4,11 +4,12 @@ use super::text;
 use crate::commands::machine::own_node::foreign_address;
 use crate::commands::serve::IN_MEMORY;
 use crate::output::Checked;
-use client::failure::{Failure, chain, reasons};
-use client::output::{Output, harmless};
+use client::output::Output;
 use identity::tls::{Tls, TlsError};
 use identity::x509::Certificate;
 use node::config::{Config, LeasesConfig};
+use reports::failure::{Failure, chain, reasons};
+use reports::harmless;
 use std::path::Path;
 
 /// Checks what `serve` would check at its start.

@@ -12,8 +12,8 @@ use super::resolver::Kind;
 use super::unbound;
 use crate::commands::machine::new_node::dnsmasq::RELOAD;
 use crate::output::ConnectionStep;
-use client::failure::{Failure, reasons};
 use publish::{Files as _, Overwrite, RealFiles};
+use reports::failure::{Failure, reasons};
 use std::fmt::Display;
 use std::fs;
 use std::io::ErrorKind;
@@ -365,7 +365,7 @@ fn write(path: &Path, text: Option<&str>) -> Result<bool, Failure> {
     let replaced = RealFiles::new().replace(path, &[text.as_bytes()], Overwrite::Anything);
     replaced
         .map(|_| true)
-        .map_err(|cause| unusable(path, client::failure::chain(&cause)))
+        .map_err(|cause| unusable(path, reports::failure::chain(&cause)))
 }
 
 /// Creates the file for the user of the node, who owns its configuration, and for dnsmasq to read.

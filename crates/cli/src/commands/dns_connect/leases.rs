@@ -3,10 +3,10 @@
 use super::additions::{Additions, DROP_IN, Step, in_block};
 use super::resolver::Kind;
 use super::{config_path, settings};
-use client::failure::Failure;
 use dns::dnsmasq::Settings;
 use hosts::Hostname;
 use node::config::{Config, usual_lease_files};
+use reports::failure::Failure;
 use std::collections::BTreeSet;
 use std::fs;
 use std::os::unix::fs::MetadataExt as _;

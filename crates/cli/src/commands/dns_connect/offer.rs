@@ -8,10 +8,11 @@ use crate::args::dns::Connect;
 use crate::commands::join::client_of;
 use crate::commands::prompt::{self, Confirmation};
 use client::client_files::ClientFiles;
-use client::failure::Failure;
-use client::output::{Output, harmless, to_stderr};
+use client::output::{Output, to_stderr};
 use client::signals::Interrupt;
 use node::config::Config;
+use reports::failure::Failure;
+use reports::harmless;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 

@@ -2,8 +2,8 @@
 
 use super::settings::text;
 use crate::commands::machine::service::run;
-use client::failure::{Failure, reasons};
 use dns::Zone;
+use reports::failure::{Failure, reasons};
 use std::fs;
 use std::net::SocketAddr;
 use std::path::Path;

@@ -1,9 +1,9 @@
 //! The settings with which other programs use a DNS key. `tests/dns-clients.sh` runs the programs with them.
 
 use crate::args::dns_key::Program;
-use client::{NodeStatus, Status};
 use hosts::Hostname;
 use hosts::trust::KeyName;
+use reports::status::{NodeStatus, Status};
 use serde_json::json;
 use std::collections::BTreeSet;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};

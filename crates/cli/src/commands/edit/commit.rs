@@ -4,11 +4,11 @@
 //! again.
 
 use crate::commands::request_id;
-use client::failure::{Exit, Failure, reasons};
 use client::signals::Interrupt;
 use client::{Answer, Client, RequestKey, required};
 use hosts::limits::SESSION_COMMANDS_MAX;
 use hosts::{Command, EditToken, HostRef, Revision};
+use reports::failure::{Exit, Failure, reasons};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 

@@ -3,8 +3,8 @@
 use crate::commands::prompt::Confirmation;
 use crate::commands::request_id;
 use client::atomic_file::replace;
-use client::failure::{Failure, reasons};
 use client::signals::Interrupt;
+use reports::failure::{Failure, reasons};
 use rustix::process::{Pid, Signal, kill_process};
 use std::ffi::OsString;
 use std::fs::{self, OpenOptions};

@@ -5,13 +5,16 @@ use super::read_first::{self, Target};
 use super::resolve;
 use crate::args::host::{Add, Delete, HostRef, Remark, Update};
 use crate::commands::wait::Request;
-use crate::output::{Changed, Deleted, HostView, Outcome, UpdatedFields};
-use client::failure::{Exit, Failure};
-use client::output::{Format, Output, harmless};
+use crate::output::UpdatedFields;
+use client::output::{Format, Output};
 use client::{Answer, ChangedHost, Client, RequestKey, View};
 use hosts::failover::Policy;
 use hosts::{Host, HostFields, Hostname, Revision};
 use proto::convert::{Consistency, ListChanges};
+use reports::change::{Changed, Deleted, Outcome};
+use reports::failure::{Exit, Failure};
+use reports::harmless;
+use reports::host::HostView;
 
 /// Runs `host add`.
 pub(super) async fn add(add: Add, client: &mut Client, output: &Output) -> Result<(), Failure> {

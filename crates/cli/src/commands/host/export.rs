@@ -1,13 +1,13 @@
 //! Runs `host export`: writes all hosts as a file, atomically.
 
-use crate::output::Exported;
 use client::atomic_file::replace;
-use client::failure::{Failure, reasons};
 use client::output::{Output, to_stderr};
 use client::{Answer, Client, Listing, View};
 use hosts::format::{FileFormat, Invalid, ParseFault, parse};
 use hosts::limits::{CHANGE_BYTES_MAX, FILE_BYTES_MAX, IMPORT_ROWS_MAX};
 use hosts::{Host, HostFields};
+use reports::failure::{Failure, reasons};
+use reports::import::Exported;
 use std::path::Path;
 
 pub(super) async fn run(

@@ -1,8 +1,8 @@
 //! Makes the patch of an update from its flags.
 
 use crate::args::host::{Fields, Remark};
-use client::failure::Failure;
 use hosts::{Aliases, Host, HostPatch, Hostname, Tag, Tags};
+use reports::failure::Failure;
 use std::fmt::Display;
 
 /// The requested update: new fields, and edits of the lists, which need the current host.

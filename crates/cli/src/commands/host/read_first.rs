@@ -10,10 +10,10 @@
 
 use super::resolve;
 use crate::args::host::HostRef;
-use client::failure::{Exit, Failure};
 use client::{Client, RequestKey, View};
 use hosts::{Host, RequestId, Revision};
 use proto::convert::{Consistency, ListChanges};
+use reports::failure::{Exit, Failure};
 
 /// Every round that fails means that another change succeeded, so this many clients can change a host at once.
 const ROUNDS_MAX: usize = 100;

@@ -1,9 +1,9 @@
 //! Finds the host that the command line names.
 
 use crate::args::host::HostRef;
-use client::failure::{Exit, Failure, reasons};
 use client::{Answer, Client, RequestKey, View};
 use hosts::{Address, Host, Hostname, limits};
+use reports::failure::{Exit, Failure, reasons};
 
 /// Reads the host. A name must be the host name or an alias of exactly one host.
 pub(in crate::commands) async fn host(

@@ -1,12 +1,13 @@
 //! The node on this machine, as the commands of its client see it.
 
-use client::Status;
 use client::command::settings;
-use client::failure::{Exit, Failure};
 use client::flags::Global;
-use client::output::{Output, harmless};
+use client::output::Output;
 use client::settings::{SYSTEM_DIRECTORY, Settings, usual_directory};
 use node::config::Config;
+use reports::failure::{Exit, Failure};
+use reports::harmless;
+use reports::status::Status;
 use rustix::process::geteuid;
 use std::io::ErrorKind;
 use std::net::{SocketAddr, UdpSocket};

@@ -7,7 +7,6 @@
 
 use super::new_node::has_ended;
 use client::Client;
-use client::failure::chain;
 use client::settings::Settings;
 use identity::clock::{Clock as _, SystemClock};
 use identity::issue::write_private;
@@ -17,6 +16,7 @@ use identity::uri_name::{Caller, Principal};
 use identity::x509::Certificate;
 use node::config::Config;
 use node::join::{AuthorityKeys, administrator};
+use reports::failure::chain;
 use std::error::Error;
 use std::path::{Path, PathBuf};
 

@@ -6,8 +6,8 @@ mod removal;
 
 pub(in crate::commands) use daily_backup::DailyBackup;
 
-use client::failure::{Failure, reasons};
 use node::config::Config;
+use reports::failure::{Failure, reasons};
 use std::fs::{self, Permissions};
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};

@@ -2,10 +2,10 @@
 
 use crate::args::record::RecordFile;
 use crate::commands::host::export::write;
-use client::failure::Failure;
 use client::output::Output;
 use client::{Answer, Client, View};
 use hosts::{Host, Ttl};
+use reports::failure::Failure;
 use reports::record::RecordList;
 use std::path::Path;
 

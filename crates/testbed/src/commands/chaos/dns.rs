@@ -5,9 +5,9 @@ use crate::dev::control::Request;
 use crate::dev::dns::{DnsFault, DnsFaultKind};
 use crate::dev::node_selector::NodeAction;
 use clap::{ArgGroup, Args};
-use client::failure::Failure;
 use client::flags::parse_duration;
 use hosts::{Hostname, InvalidHostname};
+use reports::failure::Failure;
 use std::net::IpAddr;
 use std::time::Duration;
 

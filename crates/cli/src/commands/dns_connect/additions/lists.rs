@@ -4,8 +4,8 @@ use super::{read, unusable};
 use crate::commands::dns_connect::resolver::Kind;
 use crate::commands::dns_connect::settings::PIHOLE_TOML;
 use crate::commands::machine::service::run;
-use client::failure::Failure;
-use client::output::json_line;
+use reports::failure::Failure;
+use reports::json_line;
 use std::path::Path;
 use std::process::Command;
 

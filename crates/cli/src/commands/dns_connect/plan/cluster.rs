@@ -2,12 +2,13 @@
 
 use crate::commands::join::client_of;
 use client::client_files::ClientFiles;
-use client::failure::Failure;
 use client::settings::SYSTEM_DIRECTORY;
-use client::{Client, NodeStatus, View};
+use client::{Client, View};
 use dns::Zone;
 use hosts::RecordType;
 use node::config::Config;
+use reports::failure::Failure;
+use reports::status::NodeStatus;
 use std::net::SocketAddr;
 use std::time::Duration;
 

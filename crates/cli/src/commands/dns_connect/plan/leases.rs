@@ -7,7 +7,7 @@ use super::super::{OwnNode, settings};
 use super::{Plan, addn_hosts};
 use crate::commands::machine::new_node::unusable;
 use crate::commands::machine::service::{Service, may_write_hosts};
-use client::failure::Failure;
+use reports::failure::Failure;
 use std::fs;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;

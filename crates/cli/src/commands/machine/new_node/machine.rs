@@ -6,11 +6,11 @@ use crate::commands::dns_connect::first_table;
 use crate::commands::join::{absolute, name};
 use crate::commands::machine::service::Service;
 use client::client_files::ClientFiles;
-use client::failure::{Failure, reasons};
 use client::settings::SYSTEM_DIRECTORY;
 use node::config::Config;
 use node::join::is_administrator;
 use node::setup::{NewNode, SetupOptions};
+use reports::failure::{Failure, reasons};
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 

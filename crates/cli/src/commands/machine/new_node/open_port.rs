@@ -1,7 +1,7 @@
 //! Listens on the port of a node that is about to join.
 
-use client::failure::{Failure, reasons};
 use node::Seams;
+use reports::failure::{Failure, reasons};
 use std::time::Duration;
 use tokio::task::JoinSet;
 use tokio::time::sleep;

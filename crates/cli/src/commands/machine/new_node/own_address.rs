@@ -1,7 +1,7 @@
 //! Finds the address of this machine for other nodes.
 
 use client::endpoint::PORT;
-use client::failure::Failure;
+use reports::failure::Failure;
 use std::net::{IpAddr, SocketAddr};
 
 /// An address of this machine, and the name of its interface.

@@ -1,7 +1,7 @@
 //! Lets a resolver with a user of its own read the hosts file of a new node.
 
-use client::failure::Failure;
 use client::output::shell_word;
+use reports::failure::Failure;
 use std::fs::{self, Permissions};
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;

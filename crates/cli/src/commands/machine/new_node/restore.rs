@@ -6,8 +6,7 @@ use super::{own_address, readers, refused, running, start_with, write_client};
 use crate::args::cluster::SetupArgs;
 use crate::commands::{backup, prompt};
 use crate::output::Restored;
-use client::failure::{Failure, reasons};
-use client::output::{Output, harmless};
+use client::output::Output;
 use client::signals::Interrupt;
 use hosts::trust::{KeyName, Proof};
 use hosts::{Projection, Role};
@@ -17,6 +16,8 @@ use node::backup::Backup;
 use node::config::InitialMember;
 use node::join::is_administrator;
 use node::setup::Restore;
+use reports::failure::{Failure, reasons};
+use reports::harmless;
 use std::io::{IsTerminal as _, stderr, stdin};
 use std::path::Path;
 

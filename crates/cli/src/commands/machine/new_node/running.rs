@@ -1,12 +1,13 @@
 //! What `cluster init` and `join` request from a node whose service they have just started.
 
 use crate::output::Invited;
-use client::failure::{Failure, chain, reasons};
 use client::flags::Global;
-use client::output::{Format, Output, harmless};
+use client::output::{Format, Output};
 use client::settings::Settings;
 use client::{Client, FolderTest, Invitee};
 use node::config::Config;
+use reports::failure::{Failure, chain, reasons};
+use reports::harmless;
 use std::io::{IsTerminal as _, stdout};
 use std::path::Path;
 use std::time::Duration;

@@ -4,7 +4,7 @@
 
 use super::{Service, escaped, run, write};
 use client::atomic_file;
-use client::failure::{Failure, reasons};
+use reports::failure::{Failure, reasons};
 use std::path::Path;
 use std::{fs, io};
 

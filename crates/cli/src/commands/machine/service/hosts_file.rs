@@ -3,8 +3,8 @@
 //! It runs as root without capabilities. Like any other user, this root writes only where the mode of a directory permits
 //! it, and cannot give a file to another user.
 
-use client::failure::Failure;
 use client::output::shell_word;
+use reports::failure::Failure;
 use std::fs::{self, Metadata};
 use std::io::ErrorKind;
 use std::os::unix::fs::MetadataExt as _;

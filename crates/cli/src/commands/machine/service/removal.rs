@@ -1,7 +1,7 @@
 //! Stops the service of a node: for a recovery, or when it leaves. Then it also removes what its setup has installed.
 
 use super::{OWN_UNIT, Service, UNITS, run};
-use client::failure::{Failure, reasons};
+use reports::failure::{Failure, reasons};
 use std::fs;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
