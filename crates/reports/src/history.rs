@@ -55,12 +55,8 @@ impl From<&ReceivedChange> for ChangeView {
             hosts: change.hosts,
             records: NonZeroU32::new(change.records),
             differences: Differences::of(&change.differences),
-            verdicts: change
-                .verdicts
-                .iter()
-                .map(VerdictView::change.from)
-                .collect(),
-            moves: change.moves.iter().map(MoveView::change.from).collect(),
+            verdicts: change.verdicts.iter().map(VerdictView::from).collect(),
+            moves: change.moves.iter().map(MoveView::from).collect(),
         }
     }
 }

@@ -6,7 +6,6 @@ pub use reservation::Reservation;
 
 use crate::change::{Changed, Outcome};
 use crate::failure::{Failure, escaped, reasons};
-use crate::host::HostView;
 use crate::status::some;
 use crate::table::Table;
 use crate::{Csv, Page, Report};

@@ -328,7 +328,7 @@ fn no_hosts_are_an_empty_list() {
 fn reports_are_valid_json_and_csv_rows_have_equal_lengths() {
     fn check(report: &impl Report) {
         let text = json(report);
-        serde_json::from_str::<serde_json::Value>(&text).unwrap();
+        serde_json::from_str::<Value>(&text).unwrap();
         let rows = report.csv();
         assert!(
             rows.iter().all(|row| row.len() == rows[0].len()),

@@ -205,7 +205,7 @@ pub(crate) struct Import {
     pub(crate) file: PathBuf,
     /// Format of the file, or its program [default: by its content, else by its suffix, else hosts]
     #[arg(long, value_parser = import_formats(), value_name = "FORMAT")]
-    pub(crate) from: Option<migrate::ImportFormat>,
+    pub(crate) from: Option<ImportFormat>,
     /// What to do if a host with the same address and name exists
     #[arg(long, value_enum, default_value_t)]
     pub(crate) conflict: Conflict,
