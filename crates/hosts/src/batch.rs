@@ -1,9 +1,9 @@
 //! Many additions, updates and deletions as one change, and imports that depend on their preview.
 
-use crate::command::{Command, EditCounts, HostFields, HostPatch, Outcome};
+use crate::command::{Command, EditCounts, HostPatch, Outcome};
 use crate::decide::{Draft, Drafted, NewIds, delete, unconditional, update};
-use crate::event::Reply;
-use crate::host::HostId;
+use crate::event::{Event, Reply};
+use crate::host::{HostFields, HostId};
 use crate::projection::Projection;
 use crate::rejection::Rejection;
 use crate::stamp::{Revision, Stamp};
@@ -63,7 +63,9 @@ pub(crate) fn draft(
         let (drafted, is_record, of_hosts, of_records) = match edit {
             HostEdit::Add(host) => {
                 let id = ids.next_id();
-                let added = unconditional(vec![host.normalised().created_as(id)], Reply::Added(id));
+                let fields = host.normalised();
+                let added =
+                    unconditional(vec![Event::HostCreated { id, fields }], Reply::Added(id));
                 (
                     added,
                     host.is_record(),

@@ -11,12 +11,12 @@ use crate::address::Address;
 use crate::batch::HostEdit;
 use crate::digest::{Canon, Fingerprint};
 use crate::dynamic_update::NameUpdate;
-use crate::event::{Change, Event};
+use crate::event::Change;
 use crate::expiry::Lifetime;
-use crate::failover::{FailoverCommand, Judgement, Policy, Site, policy_bytes, with_site};
-use crate::host::{Host, HostId};
+use crate::failover::{FailoverCommand, Judgement, Site, with_site};
+use crate::host::{Host, HostFields, HostId};
 use crate::name::{Aliases, Hostname};
-use crate::record::{Data, Record, RecordCommand, RecordImport, RecordName, Ttl};
+use crate::record::{Data, RecordCommand, RecordImport, Ttl};
 use crate::recovery::RecoveryKind;
 use crate::snapshot::SnapshotId;
 use crate::snapshot_label::Label;
@@ -114,116 +114,6 @@ pub enum Command {
     UpdateNames(NameUpdate),
 }
 
-/// The fields of a host that a user sets: all but id, version and times.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct HostFields {
-    /// The address that the names resolve to, or a DNS record.
-    pub data: Data,
-    /// The first name, called the canonical name in hosts files.
-    pub hostname: Hostname,
-    /// Further names. A repetition of the hostname is dropped.
-    pub aliases: Aliases,
-    /// Tags.
-    pub tags: Tags,
-    /// The comment.
-    pub comment: Option<Comment>,
-    /// Whether it is written to the hosts file.
-    pub enabled: bool,
-    /// Its site and its place in a failover name.
-    pub policy: Option<Arc<Policy>>,
-    /// How long resolvers may keep its answers; `None` for the default.
-    pub ttl: Option<Ttl>,
-    /// When the leader deletes it.
-    pub expires: Option<Timestamp>,
-}
-
-impl HostFields {
-    /// An enabled host or record without the optional fields.
-    pub fn new(data: impl Into<Data>, hostname: Hostname) -> Self {
-        Self {
-            data: data.into(),
-            hostname,
-            aliases: Aliases::default(),
-            tags: Tags::default(),
-            comment: None,
-            enabled: true,
-            policy: None,
-            ttl: None,
-            expires: None,
-        }
-    }
-
-    /// The address, unless it is a record.
-    pub const fn address(&self) -> Option<Address> {
-        self.data.address()
-    }
-
-    /// The record, unless it is a host.
-    pub const fn record(&self) -> Option<&Record> {
-        self.data.record()
-    }
-
-    /// Whether it is a record, and so in no hosts file.
-    pub const fn is_record(&self) -> bool {
-        self.record().is_some()
-    }
-
-    /// The hostname, with the wildcard of a record.
-    pub fn name(&self) -> RecordName {
-        RecordName {
-            hostname: self.hostname.clone(),
-            wildcard: self.data.is_wildcard(),
-        }
-    }
-
-    /// All its names, the hostname first.
-    pub fn names(&self) -> impl Iterator<Item = &Hostname> {
-        std::iter::once(&self.hostname).chain(&self.aliases)
-    }
-
-    fn bytes(&self) -> usize {
-        let names = self.names().map(|name| name.as_str().len());
-        let tags = self.tags.iter().map(|tag| tag.as_str().len());
-        let comment = self.comment.iter().map(|text| text.as_str().len());
-        let texts = names.chain(tags).chain(comment).sum::<usize>();
-        size_of::<Self>() + texts + self.data.heap_bytes() + policy_bytes(self.policy.as_deref())
-    }
-
-    /// The same fields, without the hostname among the aliases.
-    pub(crate) fn normalised(&self) -> Self {
-        Self {
-            aliases: self.aliases.without(&self.hostname),
-            ..self.clone()
-        }
-    }
-
-    pub(crate) fn created_as(&self, id: HostId) -> Event {
-        let Self {
-            data,
-            hostname,
-            aliases,
-            tags,
-            comment,
-            enabled,
-            policy,
-            ttl,
-            expires,
-        } = self.clone();
-        Event::HostCreated {
-            id,
-            data,
-            hostname,
-            aliases,
-            tags,
-            comment,
-            enabled,
-            policy,
-            ttl,
-            expires,
-        }
-    }
-}
-
 /// Fields to change; `None` keeps the current value.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct HostPatch {
@@ -261,7 +151,7 @@ impl HostPatch {
             ttl,
             expires,
         } = self.clone();
-        let old = host.facts();
+        let old = host.fields.clone();
         HostFields {
             data: address.map_or(old.data, Data::Address),
             hostname: hostname.unwrap_or(old.hostname),
@@ -478,9 +368,9 @@ impl Command {
     pub fn fingerprint(&self) -> Fingerprint {
         let mut canon = Canon::new(b"command");
         match self {
-            Self::AddHost(host) => canon.byte(1).facts(host),
+            Self::AddHost(host) => canon.byte(1).fields(host),
             Self::AddExpiring { host, lifetime } => {
-                canon.byte(95).number(lifetime.seconds()).facts(host)
+                canon.byte(95).number(lifetime.seconds()).fields(host)
             }
             Self::Expire => canon.byte(96),
             Self::Undo { revision, partial } => canon
@@ -516,7 +406,7 @@ impl Command {
                     canon
                         .byte(60)
                         .byte(u8::from(*only))
-                        .list(rows, Canon::facts);
+                        .list(rows, Canon::fields);
                 }
                 canon.byte(4).byte(match mode {
                     ConflictMode::Skip => 1,
@@ -525,7 +415,7 @@ impl Command {
                     ConflictMode::Strict => 3,
                     ConflictMode::Exact | ConflictMode::ExactLine => 4,
                 });
-                canon.list(rows, |canon, row| canon.facts(&row.host));
+                canon.list(rows, |canon, row| canon.fields(&row.host));
                 match rows.iter().any(ImportRow::has_policy) {
                     true => canon.list(rows, |canon, row| canon.byte(row.cleared.bits())),
                     false => &mut canon,

@@ -7,11 +7,11 @@ use std::sync::Arc;
 
 use crate::actor::Role;
 use crate::batch;
-use crate::command::{Answer, Command, Decision, HostFields, HostPatch, Outcome};
+use crate::command::{Answer, Command, Decision, HostPatch, Outcome};
 use crate::event::{Change, DeleteReason, DropReason, Event, Expected, Reply};
 use crate::expiry::expire;
 use crate::failover::{self, FailoverRejection};
-use crate::host::{Host, HostId};
+use crate::host::{Host, HostFields, HostId};
 use crate::import::import;
 use crate::plan::{check_version, plan};
 use crate::projection::Projection;
@@ -198,7 +198,10 @@ pub(crate) fn new_snapshot_id(hosts: &Projection, stamp: &Stamp) -> SnapshotId {
 fn add(hosts: &Projection, host: &HostFields, stamp: &Stamp) -> Drafted {
     let id = NewIds::new(hosts, stamp).next_id();
     Drafted::Change(Draft {
-        events: vec![host.normalised().created_as(id)],
+        events: vec![Event::HostCreated {
+            id,
+            fields: host.normalised(),
+        }],
         reply: Reply::Added(id),
         expected: Vec::new(),
     })
@@ -212,12 +215,12 @@ pub(crate) fn update(
 ) -> Result<Drafted, Rejection> {
     let id = host.id;
     expected.map_or(Ok(()), |version| check_version(host, version))?;
-    let mut facts = patch.applied_to(host).normalised();
-    if let Some(place) = host.failover().filter(|_| facts.enabled && !host.enabled) {
+    let mut fields = patch.applied_to(host).normalised();
+    if let Some(place) = host.failover().filter(|_| fields.enabled && !host.enabled) {
         let place = Some(place.healthy_from(stamp.at));
-        facts.policy = failover::with_failover(facts.policy.as_deref(), place);
+        fields.policy = failover::with_failover(fields.policy.as_deref(), place);
     }
-    let events = update_events(host, &facts);
+    let events = update_events(host, &fields);
     if events.is_empty() {
         return Ok(Drafted::Nothing(Outcome::Updated(Arc::clone(host))));
     }
@@ -265,7 +268,7 @@ pub(crate) fn difference_events(
 ) -> Vec<Event> {
     match (before, after) {
         (None, Some(new)) => vec![created(new)],
-        (Some(old), Some(new)) => update_events(&old, &new.facts()),
+        (Some(old), Some(new)) => update_events(&old, &new.fields),
         (Some(old), None) => vec![Event::HostDeleted {
             id: old.id,
             reason: DeleteReason::Requested,

@@ -9,9 +9,9 @@ use std::net::IpAddr;
 use ring::digest::{Context, SHA256};
 
 use crate::address::Address;
-use crate::command::{HostFields, HostPatch};
+use crate::command::HostPatch;
 use crate::failover::Policy;
-use crate::host::{Host, HostId};
+use crate::host::{Host, HostFields, HostId};
 use crate::name::Aliases;
 use crate::record::{Data, Ttl};
 use crate::tags::{Comment, Tags};
@@ -230,7 +230,7 @@ impl Canon {
         })
     }
 
-    pub(crate) fn facts(&mut self, facts: &HostFields) -> &mut Self {
+    pub(crate) fn fields(&mut self, fields: &HostFields) -> &mut Self {
         let HostFields {
             data,
             hostname,
@@ -241,7 +241,7 @@ impl Canon {
             policy,
             ttl,
             expires,
-        } = facts;
+        } = fields;
         self.data(data)
             .text(hostname.as_str())
             .aliases(aliases)
@@ -316,27 +316,13 @@ impl Canon {
     pub(crate) fn host(&mut self, host: &Host) -> &mut Self {
         let Host {
             id,
-            data,
-            hostname,
-            aliases,
-            tags,
-            comment,
-            enabled,
-            policy,
-            ttl,
-            expires,
+            fields,
             version,
             created,
             updated,
         } = host;
         self.id(*id)
-            .data(data)
-            .text(hostname.as_str())
-            .aliases(aliases)
-            .tags(tags)
-            .comment(comment)
-            .lifetime(*ttl, *expires)
-            .state(*enabled, policy.as_deref())
+            .fields(fields)
             .number(version.get())
             .number(created.as_millis())
             .number(updated.as_millis())

@@ -15,10 +15,9 @@ use std::sync::Arc;
 
 use thiserror::Error;
 
-use crate::command::HostFields;
 use crate::format::ParseFault;
 use crate::format::text::{BYTE_ORDER_MARK, convert_utf16, decode, line_ranges, lines};
-use crate::host::Host;
+use crate::host::{Host, HostFields};
 use crate::limits::LISTED_MAX;
 use crate::name::Hostname;
 use crate::record::Data;
@@ -114,7 +113,7 @@ impl EditableText {
 
     /// One line per host.
     pub fn text(&self) -> String {
-        let lines = self.hosts.iter().map(|host| line(&host.facts()) + "\n");
+        let lines = self.hosts.iter().map(|host| line(&host.fields) + "\n");
         lines.collect()
     }
 
@@ -131,14 +130,14 @@ impl EditableText {
             policy: None,
             ttl: None,
             expires: None,
-            ..host.facts()
+            ..host.fields.clone()
         });
         let old: Vec<_> = old.collect();
         let pairs = match_lines::match_lines(&old, &new);
         let mut gone = vec![true; old.len()];
         let mut edits = Vec::new();
         for (new, place) in new.into_iter().zip(pairs) {
-            let Some((host, facts)) = place.and_then(|at| self.hosts.get(at).zip(old.get(at)))
+            let Some((host, fields)) = place.and_then(|at| self.hosts.get(at).zip(old.get(at)))
             else {
                 edits.push(Edit::Add(new));
                 continue;
@@ -146,7 +145,7 @@ impl EditableText {
             if let Some(gone) = place.and_then(|at| gone.get_mut(at)) {
                 *gone = false;
             }
-            if *facts != new {
+            if *fields != new {
                 let (old, policy) = (host.clone(), host.policy.clone());
                 let new = HostFields {
                     policy,
@@ -198,8 +197,8 @@ impl Edit {
     pub fn lines(&self) -> (Option<String>, Option<String>) {
         match self {
             Self::Add(host) => (None, Some(line(host))),
-            Self::Update { old, new } => (Some(line(&old.facts())), Some(line(new))),
-            Self::Delete(host) => (Some(line(&host.facts())), None),
+            Self::Update { old, new } => (Some(line(&old.fields)), Some(line(new))),
+            Self::Delete(host) => (Some(line(&host.fields)), None),
         }
     }
 }

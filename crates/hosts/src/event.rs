@@ -9,9 +9,9 @@ use std::sync::Arc;
 use crate::address::Address;
 use crate::command::{EditCounts, ImportCounts, RollbackCounts};
 use crate::failover::{Judgement, Policy, Verdict};
-use crate::host::{Host, HostId};
+use crate::host::{Host, HostFields, HostId};
 use crate::name::{Aliases, Hostname};
-use crate::record::{Data, Ttl};
+use crate::record::Ttl;
 use crate::recovery::RecoveryKind;
 use crate::snapshot::SnapshotId;
 use crate::snapshot_label::Label;
@@ -51,24 +51,8 @@ pub enum Event {
     HostCreated {
         /// The new host.
         id: HostId,
-        /// Its address, or the record.
-        data: Data,
-        /// The hostname.
-        hostname: Hostname,
-        /// The aliases.
-        aliases: Aliases,
-        /// The tags.
-        tags: Tags,
-        /// The comment.
-        comment: Option<Comment>,
-        /// Whether it is written to the hosts file.
-        enabled: bool,
-        /// The policy.
-        policy: Option<Arc<Policy>>,
-        /// The TTL.
-        ttl: Option<Ttl>,
-        /// When it ends.
-        expires: Option<Timestamp>,
+        /// Its fields.
+        fields: HostFields,
     },
     /// A new address.
     IpAddressChanged {

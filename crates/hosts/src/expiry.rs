@@ -8,10 +8,10 @@ use std::time::Duration;
 use imbl::OrdSet;
 use thiserror::Error;
 
-use crate::command::{HostFields, Outcome};
+use crate::command::Outcome;
 use crate::decide::{Drafted, unconditional};
 use crate::event::{DeleteReason, Event, Reply};
-use crate::host::{Host, HostId};
+use crate::host::{Host, HostFields, HostId};
 use crate::limits::{EXPIRED_AT_ONCE_MAX, LIFETIME_MAX};
 use crate::name::Hostname;
 use crate::plan::count;

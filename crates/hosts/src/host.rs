@@ -1,10 +1,10 @@
-//! A host record and its id.
+//! A host record, its fields and its id.
 
+use std::ops::Deref;
 use std::sync::Arc;
 
 use crate::address::Address;
-use crate::command::HostFields;
-use crate::failover::Policy;
+use crate::failover::{Policy, policy_bytes};
 use crate::name::{Aliases, Hostname};
 use crate::record::{Data, Record, RecordName, Ttl};
 use crate::stamp::Revision;
@@ -18,11 +18,32 @@ use crate::ulid::ulid_type;
 pub struct Host {
     /// Unique, never reused.
     pub id: HostId,
+    /// The fields that a user sets. A `Host` dereferences to them.
+    pub fields: HostFields,
+    /// The revision that last changed it.
+    pub version: Revision,
+    /// When it was created.
+    pub created: Timestamp,
+    /// When it was last changed.
+    pub updated: Timestamp,
+}
+
+impl Deref for Host {
+    type Target = HostFields;
+
+    fn deref(&self) -> &HostFields {
+        &self.fields
+    }
+}
+
+/// The fields of a host that a user sets: all but id, version and times.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct HostFields {
     /// The address that the names resolve to, or a DNS record.
     pub data: Data,
-    /// The first name on its line.
+    /// The first name, called the canonical name in hosts files.
     pub hostname: Hostname,
-    /// Further names, without the hostname.
+    /// Further names. A repetition of the hostname is dropped before the host is stored.
     pub aliases: Aliases,
     /// Tags; not written to the hosts file.
     pub tags: Tags,
@@ -36,15 +57,24 @@ pub struct Host {
     pub ttl: Option<Ttl>,
     /// When the leader deletes it.
     pub expires: Option<Timestamp>,
-    /// The revision that last changed it.
-    pub version: Revision,
-    /// When it was created.
-    pub created: Timestamp,
-    /// When it was last changed.
-    pub updated: Timestamp,
 }
 
-impl Host {
+impl HostFields {
+    /// An enabled host or record without the optional fields.
+    pub fn new(data: impl Into<Data>, hostname: Hostname) -> Self {
+        Self {
+            data: data.into(),
+            hostname,
+            aliases: Aliases::default(),
+            tags: Tags::default(),
+            comment: None,
+            enabled: true,
+            policy: None,
+            ttl: None,
+            expires: None,
+        }
+    }
+
     /// The address, unless it is a record.
     pub const fn address(&self) -> Option<Address> {
         self.data.address()
@@ -73,45 +103,19 @@ impl Host {
         std::iter::once(&self.hostname).chain(&self.aliases)
     }
 
-    /// The same host with these fields.
-    pub(crate) fn with_facts(&self, facts: &HostFields) -> Self {
-        let HostFields {
-            data,
-            hostname,
-            aliases,
-            tags,
-            comment,
-            enabled,
-            policy,
-            ttl,
-            expires,
-        } = facts.clone();
-        Self {
-            data,
-            hostname,
-            aliases,
-            tags,
-            comment,
-            enabled,
-            policy,
-            ttl,
-            expires,
-            ..*self
-        }
+    pub(crate) fn bytes(&self) -> usize {
+        let names = self.names().map(|name| name.as_str().len());
+        let tags = self.tags.iter().map(|tag| tag.as_str().len());
+        let comment = self.comment.iter().map(|text| text.as_str().len());
+        let texts = names.chain(tags).chain(comment).sum::<usize>();
+        size_of::<Self>() + texts + self.data.heap_bytes() + policy_bytes(self.policy.as_deref())
     }
 
-    /// The fields that a user sets: all but id, version and times.
-    pub fn facts(&self) -> HostFields {
-        HostFields {
-            data: self.data.clone(),
-            hostname: self.hostname.clone(),
-            aliases: self.aliases.clone(),
-            tags: self.tags.clone(),
-            comment: self.comment.clone(),
-            enabled: self.enabled,
-            policy: self.policy.clone(),
-            ttl: self.ttl,
-            expires: self.expires,
+    /// The same fields, without the hostname among the aliases.
+    pub(crate) fn normalised(&self) -> Self {
+        Self {
+            aliases: self.aliases.without(&self.hostname),
+            ..self.clone()
         }
     }
 }
@@ -125,6 +129,15 @@ ulid_type! {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    /// The estimates in `memory` and `Command::bytes` rely on these sizes.
+    #[test]
+    #[cfg(target_pointer_width = "64")]
+    fn hosts_and_events_have_the_estimated_sizes() {
+        assert_eq!(size_of::<HostFields>(), 120);
+        assert_eq!(size_of::<Host>(), 160);
+        assert_eq!(size_of::<crate::Event>(), 144);
+    }
 
     #[test]
     fn an_id_parses_its_display_form() {

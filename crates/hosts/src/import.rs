@@ -10,11 +10,11 @@ mod policies;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use crate::command::{ConflictMode, HostFields, ImportCounts, ImportRow, LeftOut, Outcome};
+use crate::command::{ConflictMode, ImportCounts, ImportRow, LeftOut, Outcome};
 use crate::decide::{Draft, Drafted, NewIds, update_events};
 use crate::event::{DeleteReason, Event, Expected, Reply};
 use crate::format::render::shown_comment;
-use crate::host::{Host, HostId};
+use crate::host::{Host, HostFields, HostId};
 use crate::limits::{IMPORT_ROWS_MAX, LISTED_MAX};
 use crate::name::Hostname;
 use crate::plan::count;
@@ -62,12 +62,12 @@ pub(crate) fn import(
         return Err(RecordRejection::HostField.into());
     }
     let mut conflicts = Conflicts::default();
-    let facts: Vec<HostFields> = rows.iter().map(|row| row.host.normalised()).collect();
-    let mut known = KnownIds::find(hosts, rows, &facts, &mut conflicts);
+    let fields: Vec<HostFields> = rows.iter().map(|row| row.host.normalised()).collect();
+    let mut known = KnownIds::find(hosts, rows, &fields, &mut conflicts);
     let mut import = Import {
         hosts,
         mode,
-        rows: &facts,
+        rows: &fields,
         given: rows,
         entries: Vec::with_capacity(rows.len()),
         claims: BTreeMap::new(),
@@ -77,17 +77,17 @@ pub(crate) fn import(
         conflicts,
     };
     if mode == ConflictMode::Skip {
-        for (index, host) in known.remove_conflicting(hosts, &facts) {
+        for (index, host) in known.remove_conflicting(hosts, &fields) {
             import.skip_update(index, host);
         }
     }
     import.replaced.clone_from(&known.hosts);
     for (&index, &host) in &known.updates {
-        if let Some(row) = facts.get(index) {
+        if let Some(row) = fields.get(index) {
             import.update(index, row, host);
         }
     }
-    for (index, row) in facts.iter().enumerate() {
+    for (index, row) in fields.iter().enumerate() {
         if !known.contains(index) {
             import.take(index, row);
         }
@@ -133,7 +133,7 @@ struct Import<'a> {
 struct Entry<'a> {
     /// The row it comes from, counted from 0.
     row: usize,
-    facts: &'a HostFields,
+    fields: &'a HostFields,
     /// The existing host it replaces; `None` creates a new one.
     replaces: Option<&'a Arc<Host>>,
 }
@@ -187,7 +187,7 @@ impl<'a> Import<'a> {
         if let Owner::Host(id) = owner {
             self.relied_on.insert(id);
         }
-        let repeats = matches!(owner, Owner::Entry(entry) if self.facts(entry) == Some(row));
+        let repeats = matches!(owner, Owner::Entry(entry) if self.fields(entry) == Some(row));
         if repeats {
             return;
         }
@@ -238,7 +238,7 @@ impl<'a> Import<'a> {
         match owner {
             Owner::Host(id) => self.enter(index, row, self.hosts.host(id)),
             Owner::Entry(entry) => {
-                if self.facts(entry).map(|facts| &facts.hostname) != Some(&row.hostname) {
+                if self.fields(entry).map(|fields| &fields.hostname) != Some(&row.hostname) {
                     return false;
                 }
                 self.overwrite(entry, index, row);
@@ -255,40 +255,40 @@ impl<'a> Import<'a> {
         (!self.replaced.contains(&id)).then_some(Owner::Host(id))
     }
 
-    fn facts(&self, entry: usize) -> Option<&'a HostFields> {
-        self.entries.get(entry).map(|entry| entry.facts)
+    fn fields(&self, entry: usize) -> Option<&'a HostFields> {
+        self.entries.get(entry).map(|entry| entry.fields)
     }
 
-    fn enter(&mut self, row: usize, facts: &'a HostFields, replaces: Option<&'a Arc<Host>>) {
-        self.claim(self.entries.len(), facts);
+    fn enter(&mut self, row: usize, fields: &'a HostFields, replaces: Option<&'a Arc<Host>>) {
+        self.claim(self.entries.len(), fields);
         self.replaced.extend(replaces.map(|host| host.id));
         self.entries.push(Entry {
             row,
-            facts,
+            fields,
             replaces,
         });
     }
 
     /// Replaces an entry by a row with the same address and hostname, if that is later in the file.
-    fn overwrite(&mut self, entry: usize, row: usize, facts: &'a HostFields) {
+    fn overwrite(&mut self, entry: usize, row: usize, fields: &'a HostFields) {
         if let Some(old) = self.entries.get_mut(entry) {
             // Rows with ids come first.
             if old.row > row {
                 return self.skipped.push((row, Owner::Entry(entry)));
             }
             self.skipped.push((old.row, Owner::Entry(entry)));
-            for name in old.facts.names() {
-                self.claims.remove(&(&old.facts.data, name));
+            for name in old.fields.names() {
+                self.claims.remove(&(&old.fields.data, name));
             }
             old.row = row;
-            old.facts = facts;
-            self.claim(entry, facts);
+            old.fields = fields;
+            self.claim(entry, fields);
         }
     }
 
-    fn claim(&mut self, entry: usize, facts: &'a HostFields) {
-        for name in facts.names() {
-            self.claims.insert((&facts.data, name), entry);
+    fn claim(&mut self, entry: usize, fields: &'a HostFields) {
+        for name in fields.names() {
+            self.claims.insert((&fields.data, name), entry);
         }
     }
 
@@ -324,8 +324,8 @@ impl<'a> Import<'a> {
                 || sets_other_policy(row, other)
         };
         let other = match owner {
-            Owner::Entry(entry) => self.facts(entry).is_some_and(differs),
-            Owner::Host(id) => self.hosts.host(id).is_some_and(|it| differs(&it.facts())),
+            Owner::Entry(entry) => self.fields(entry).is_some_and(differs),
+            Owner::Host(id) => self.hosts.host(id).is_some_and(|it| differs(&it.fields)),
         };
         let gone = |name| match self.owner(&row.data, name) {
             Some(Owner::Entry(_)) => false,
@@ -382,27 +382,28 @@ impl<'a> Import<'a> {
             let cleared = self.given.get(entry.row).map(|row| row.cleared);
             let old = entry.replaces.and_then(|host| host.policy.as_deref());
             let kept = entry.replaces.filter(|_| self.mode != ConflictMode::Exact);
-            let facts = &HostFields {
-                ttl: entry.facts.ttl.or_else(|| kept?.ttl),
-                expires: entry.facts.expires.or_else(|| kept?.expires),
-                policy: merged_policy(entry.facts, cleared.unwrap_or_default(), old, stamp.at),
-                ..entry.facts.clone()
+            let fields = &HostFields {
+                ttl: entry.fields.ttl.or_else(|| kept?.ttl),
+                expires: entry.fields.expires.or_else(|| kept?.expires),
+                policy: merged_policy(entry.fields, cleared.unwrap_or_default(), old, stamp.at),
+                ..entry.fields.clone()
             };
             match entry.replaces {
                 None => {
                     created += 1;
-                    events.push(facts.created_as(ids.next_id()));
+                    let (id, fields) = (ids.next_id(), fields.clone());
+                    events.push(Event::HostCreated { id, fields });
                 }
                 Some(host) => {
                     let changes = match self.mode {
-                        ConflictMode::ReplaceLine => update_events(host, &merge_line(host, facts)),
+                        ConflictMode::ReplaceLine => update_events(host, &merge_line(host, fields)),
                         ConflictMode::ExactLine => {
                             // The file lists the host, so it is published afterwards.
-                            let enabled = facts.enabled;
-                            let merged = merge_line(host, facts);
+                            let enabled = fields.enabled;
+                            let merged = merge_line(host, fields);
                             update_events(host, &HostFields { enabled, ..merged })
                         }
-                        _ => update_events(host, facts),
+                        _ => update_events(host, fields),
                     };
                     updated += u32::from(!changes.is_empty());
                     events.extend(changes);

@@ -69,8 +69,8 @@ pub use actor::{Actor, ActorName, InvalidActor, InvalidRole, Role};
 pub use address::{Address, InvalidAddress};
 pub use batch::HostEdit;
 pub use command::{
-    Answer, Command, ConflictMode, Decision, EditCounts, HostFields, HostPatch, ImportCounts,
-    ImportRow, LeftOut, Outcome, PolicyParts, RollbackCounts, SnapshotMade,
+    Answer, Command, ConflictMode, Decision, EditCounts, HostPatch, ImportCounts, ImportRow,
+    LeftOut, Outcome, PolicyParts, RollbackCounts, SnapshotMade,
 };
 pub use counted::counted;
 pub use decide::{decide, decide_within};
@@ -79,7 +79,7 @@ pub use event::{Change, DeleteReason, DropReason, Event, Expected, Reply};
 pub use expiry::{ExpiryRejection, InvalidLifetime, Lifetime};
 pub use format_level::FormatLevel;
 pub use history::{HistoryEntry, HistoryUnavailable};
-pub use host::{Host, HostId, InvalidHostId};
+pub use host::{Host, HostFields, HostId, InvalidHostId};
 pub use host_lookup::{HostLookupError, HostRef, Target};
 pub use id_seeds::IdSeeds;
 pub use name::{Aliases, Hostname, HostnameFault, InvalidHostname};

@@ -208,17 +208,27 @@ impl Plan {
             let after = before.as_deref().cloned();
             Touched { before, after }
         });
-        if let Event::HostCreated { .. } | Event::HostRestored { .. } = event {
+        let new = match event {
+            Event::HostCreated { fields, .. } => Some((fields, now)),
+            // The time of creation is limited to `now`: `restore` rejects later ones.
+            Event::HostRestored { host } => Some((&host.fields, host.created.min(now))),
+            _ => None,
+        };
+        if let Some((fields, created)) = new {
             if touched.after.is_some() {
                 return Err(Rejection::IdTaken { id });
             }
-            touched.after = match event {
-                Event::HostRestored { host } => Some(restored(host, at, now)),
-                _ => created(event, at, now),
-            };
+            touched.after = Some(Host {
+                id,
+                fields: fields.clone(),
+                version: at,
+                created,
+                updated: now,
+            });
             return Ok(());
         }
         let host = touched.after.as_mut().ok_or(Rejection::NotFound { id })?;
+        let fields = &mut host.fields;
         let fits = match event {
             // Handled above, or not about a host.
             Event::HostCreated { .. }
@@ -232,17 +242,17 @@ impl Plan {
             | Event::Judged { .. }
             | Event::Trust(_) => false,
             Event::IpAddressChanged { old, new, .. } => {
-                replace(&mut host.data, &Data::Address(*old), &Data::Address(*new))
+                replace(&mut fields.data, &Data::Address(*old), &Data::Address(*new))
             }
-            Event::HostnameChanged { old, new, .. } => replace(&mut host.hostname, old, new),
-            Event::AliasesModified { old, new, .. } => replace(&mut host.aliases, old, new),
-            Event::CommentUpdated { old, new, .. } => replace(&mut host.comment, old, new),
-            Event::TagsModified { old, new, .. } => replace(&mut host.tags, old, new),
-            Event::PolicyChanged { old, new, .. } => replace(&mut host.policy, old, new),
-            Event::TtlChanged { old, new, .. } => replace(&mut host.ttl, old, new),
-            Event::ExpiryChanged { old, new, .. } => replace(&mut host.expires, old, new),
-            Event::HostEnabled { .. } => replace(&mut host.enabled, &false, &true),
-            Event::HostDisabled { .. } => replace(&mut host.enabled, &true, &false),
+            Event::HostnameChanged { old, new, .. } => replace(&mut fields.hostname, old, new),
+            Event::AliasesModified { old, new, .. } => replace(&mut fields.aliases, old, new),
+            Event::CommentUpdated { old, new, .. } => replace(&mut fields.comment, old, new),
+            Event::TagsModified { old, new, .. } => replace(&mut fields.tags, old, new),
+            Event::PolicyChanged { old, new, .. } => replace(&mut fields.policy, old, new),
+            Event::TtlChanged { old, new, .. } => replace(&mut fields.ttl, old, new),
+            Event::ExpiryChanged { old, new, .. } => replace(&mut fields.expires, old, new),
+            Event::HostEnabled { .. } => replace(&mut fields.enabled, &false, &true),
+            Event::HostDisabled { .. } => replace(&mut fields.enabled, &true, &false),
             Event::HostDeleted { old, .. } => is_unchanged(host, old, at),
         };
         if !fits {
@@ -329,50 +339,6 @@ impl Plan {
     }
 }
 
-/// The host of a `HostCreated`.
-fn created(event: &Event, at: Revision, now: Timestamp) -> Option<Host> {
-    let Event::HostCreated {
-        id,
-        data,
-        hostname,
-        aliases,
-        tags,
-        comment,
-        enabled,
-        policy,
-        ttl,
-        expires,
-    } = event
-    else {
-        return None;
-    };
-    Some(Host {
-        id: *id,
-        data: data.clone(),
-        hostname: hostname.clone(),
-        aliases: aliases.clone(),
-        tags: tags.clone(),
-        comment: comment.clone(),
-        enabled: *enabled,
-        policy: policy.clone(),
-        ttl: *ttl,
-        expires: *expires,
-        version: at,
-        created: now,
-        updated: now,
-    })
-}
-
-/// A restored host. Its time of creation is limited to `now`: `restore` rejects later ones.
-fn restored(host: &Host, at: Revision, now: Timestamp) -> Host {
-    Host {
-        version: at,
-        created: host.created.min(now),
-        updated: now,
-        ..host.clone()
-    }
-}
-
 /// Replaces `old` by `new`; false if the field has another value.
 fn replace<T: PartialEq + Clone>(field: &mut T, old: &T, new: &T) -> bool {
     let fits = field == old;
@@ -386,7 +352,7 @@ fn replace<T: PartialEq + Clone>(field: &mut T, old: &T, new: &T) -> bool {
 /// other fields are compared.
 fn is_unchanged(host: &Host, old: &Host, at: Revision) -> bool {
     if host.version == at {
-        return host.id == old.id && host.facts() == old.facts();
+        return host.id == old.id && host.fields == old.fields;
     }
     host == old
 }

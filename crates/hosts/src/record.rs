@@ -28,7 +28,7 @@ pub use self::rejection::{InvalidRecord, RecordRejection};
 pub use self::ttl::{InvalidTtl, Ttl};
 pub use self::warning::RecordWarning;
 use crate::address::Address;
-use crate::command::HostFields;
+use crate::host::HostFields;
 use crate::limits::{HOSTNAME_BYTES_MAX, RECORD_BYTES_MAX};
 use crate::name::Hostname;
 

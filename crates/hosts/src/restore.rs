@@ -231,12 +231,12 @@ fn share_with_host(projection: &Projection, row: &mut Arc<RequestRow>) {
     };
     if live == answered {
         *answered = Arc::clone(live);
-    } else if let Some(answered) = Arc::get_mut(answered) {
-        share(&mut answered.hostname, &live.hostname);
-        share(&mut answered.aliases, &live.aliases);
-        share(&mut answered.tags, &live.tags);
-        share(&mut answered.comment, &live.comment);
-        share(&mut answered.policy, &live.policy);
+    } else if let Some(Host { fields, .. }) = Arc::get_mut(answered) {
+        share(&mut fields.hostname, &live.hostname);
+        share(&mut fields.aliases, &live.aliases);
+        share(&mut fields.tags, &live.tags);
+        share(&mut fields.comment, &live.comment);
+        share(&mut fields.policy, &live.policy);
     }
 }
 

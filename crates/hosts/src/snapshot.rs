@@ -412,8 +412,8 @@ impl Difference {
 
     /// Its sort key in a list; `None` if the records are equal.
     fn list_key(&self) -> Option<impl Ord + use<>> {
-        let facts = |host: &Option<Arc<Host>>| host.as_ref().map(|host| host.facts());
-        if facts(&self.before) == facts(&self.after) {
+        let [before, after] = [&self.before, &self.after].map(|host| Some(&host.as_ref()?.fields));
+        if before == after {
             return None;
         }
         let host = self.after.as_ref().or(self.before.as_ref())?;

@@ -73,7 +73,7 @@ pub(crate) fn undo(
     let (mut back, mut conflicts) = (Vec::new(), Vec::new());
     for difference @ Difference { before, after } in made {
         let now = difference.id().and_then(|id| hosts.host(id));
-        if now.map(|host| host.facts()) != after.as_ref().map(|host| host.facts()) {
+        if now.map(|host| &host.fields) != after.as_ref().map(|host| &host.fields) {
             conflicts.extend(now.or(after.as_ref()));
             continue;
         }
@@ -81,10 +81,11 @@ pub(crate) fn undo(
             before: now.cloned(),
             after: match before {
                 // With its end, the leader would delete it again at once.
-                Some(host) if is_expiry => Some(Arc::new(Host {
-                    expires: None,
-                    ..Host::clone(host)
-                })),
+                Some(host) if is_expiry => {
+                    let mut host = Host::clone(host);
+                    host.fields.expires = None;
+                    Some(Arc::new(host))
+                }
                 _ => before.clone(),
             },
         });

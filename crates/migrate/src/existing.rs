@@ -108,7 +108,7 @@ impl Existing<'_> {
                     id: Some(host.id),
                     host: HostFields {
                         aliases,
-                        ..host.facts()
+                        ..host.fields.clone()
                     },
                     cleared: PolicyParts::default(),
                 });

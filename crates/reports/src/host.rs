@@ -50,37 +50,22 @@ pub struct HostView {
 
 impl From<&Host> for HostView {
     fn from(host: &Host) -> Self {
-        let Host {
-            id,
-            data,
-            hostname: _,
-            aliases,
-            tags,
-            comment,
-            enabled,
-            version,
-            created,
-            updated,
-            policy,
-            ttl,
-            expires,
-        } = host;
         Self {
-            id: id.to_string(),
-            ip_address: data.address().map(|it| it.to_string()).unwrap_or_default(),
+            id: host.id.to_string(),
+            ip_address: host.address().map(|it| it.to_string()).unwrap_or_default(),
             hostname: host.name().to_string(),
-            aliases: aliases.iter().map(ToString::to_string).collect(),
-            tags: tags.iter().map(ToString::to_string).collect(),
-            comment: comment.as_ref().map(ToString::to_string),
-            disabled: !enabled,
-            version: version.to_string(),
-            created_at: created.to_string(),
-            updated_at: updated.to_string(),
-            policy: policy.is_some().then(|| host.into()),
-            ttl: ttl.map(Ttl::seconds),
-            expires_at: expires.map(|time| time.to_string()),
-            kind: data.record().map(|record| record.kind().to_string()),
-            data: data.record().map(ToString::to_string),
+            aliases: host.aliases.iter().map(ToString::to_string).collect(),
+            tags: host.tags.iter().map(ToString::to_string).collect(),
+            comment: host.comment.as_ref().map(ToString::to_string),
+            disabled: !host.enabled,
+            version: host.version.to_string(),
+            created_at: host.created.to_string(),
+            updated_at: host.updated.to_string(),
+            policy: host.policy.is_some().then(|| host.into()),
+            ttl: host.ttl.map(Ttl::seconds),
+            expires_at: host.expires.map(|time| time.to_string()),
+            kind: host.record().map(|record| record.kind().to_string()),
+            data: host.record().map(ToString::to_string),
         }
     }
 }

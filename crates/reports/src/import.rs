@@ -115,7 +115,7 @@ impl Changes {
         let line = |host: &Option<Arc<Host>>| {
             host.as_ref().map(|host| match host.record() {
                 Some(record) => format!("{} {} {record}", host.name(), record.kind()),
-                None => editor_text::line(&host.facts()),
+                None => editor_text::line(&host.fields),
             })
         };
         let hosts = self

@@ -5,7 +5,7 @@ use crate::import::{Changes as ImportChanges, Exported, FileContent, Imported, I
 use crate::status::{
     Hook, HookState, NodeStatus, Publication, PublicationState, Published, Sink, Sinks, Status,
 };
-use hosts::{Aliases, Comment, Host, Revision, Tag, Tags, Timestamp};
+use hosts::{Aliases, Comment, Host, HostFields, Revision, Tag, Tags, Timestamp};
 
 const PIPE: Page = Page {
     width: None,
@@ -17,30 +17,31 @@ fn nas() -> Host {
     let created = Timestamp::from_millis(1_795_197_600_000);
     Host {
         id: "01ARYZ6S41TSV4RRFFQ69G5FAV".parse().unwrap(),
-        data: "10.0.0.7".parse::<hosts::Address>().unwrap().into(),
-        hostname: "nas.lan".parse().unwrap(),
-        aliases: Aliases::new(names.into()).unwrap(),
-        tags: Tags::new(vec![Tag::parse("home").unwrap()]).unwrap(),
-        comment: Some(Comment::parse("in the \"attic\", left").unwrap()),
-        enabled: true,
+        fields: HostFields {
+            aliases: Aliases::new(names.into()).unwrap(),
+            tags: Tags::new(vec![Tag::parse("home").unwrap()]).unwrap(),
+            comment: Some(Comment::parse("in the \"attic\", left").unwrap()),
+            ..HostFields::new(
+                "10.0.0.7".parse::<hosts::Address>().unwrap(),
+                "nas.lan".parse().unwrap(),
+            )
+        },
         version: Revision::new(41),
         created,
         updated: Timestamp::from_millis(created.as_millis() + 123),
-        policy: None,
-        ttl: None,
-        expires: None,
     }
 }
 
 fn printer() -> Host {
     Host {
         id: "01ARYZ6S41TSV4RRFFQ69G5FAW".parse().unwrap(),
-        data: "fd00::9".parse::<hosts::Address>().unwrap().into(),
-        hostname: "printer.lan".parse().unwrap(),
-        aliases: Aliases::default(),
-        tags: Tags::default(),
-        comment: None,
-        enabled: false,
+        fields: HostFields {
+            enabled: false,
+            ..HostFields::new(
+                "fd00::9".parse::<hosts::Address>().unwrap(),
+                "printer.lan".parse().unwrap(),
+            )
+        },
         version: Revision::new(7),
         ..nas()
     }
@@ -245,10 +246,8 @@ fn formulas_are_escaped_for_spreadsheets() {
         ),
         ("it's 1=1", "it's 1=1"),
     ] {
-        let host = Host {
-            comment: Some(Comment::parse(comment).unwrap()),
-            ..nas()
-        };
+        let mut host = nas();
+        host.fields.comment = Some(Comment::parse(comment).unwrap());
         let text = table::csv(&Hosts(vec![host]).csv());
         assert!(text.contains(&format!(",{field},")), "{text}");
     }
@@ -389,10 +388,8 @@ fn a_table_fits_the_terminal_and_is_complete_in_a_pipe() {
         let widest = table.lines().map(|line| line.chars().count()).max();
         assert!(widest <= Some(80), "{table}");
     }
-    let long = Host {
-        comment: Some(Comment::parse(&"x".repeat(1024)).unwrap()),
-        ..nas()
-    };
+    let mut long = nas();
+    long.fields.comment = Some(Comment::parse(&"x".repeat(1024)).unwrap());
     assert!(Hosts(vec![long]).table(PIPE).contains(&"x".repeat(1024)));
 }
 

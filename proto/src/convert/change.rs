@@ -321,18 +321,10 @@ mod tests {
         let at = Timestamp::from_millis(1_795_197_600_000);
         Arc::new(Host {
             id: hosts::HostId::from_u128(id),
-            data: host.data,
-            hostname: host.hostname,
-            aliases: host.aliases,
-            tags: host.tags,
-            comment: host.comment,
-            enabled: host.enabled,
+            fields: host,
             version: Revision::new(40),
             created: at,
             updated: at,
-            policy: None,
-            ttl: None,
-            expires: None,
         })
     }
 

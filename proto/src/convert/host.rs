@@ -13,6 +13,12 @@ impl From<&Host> for v1::HostEntry {
     fn from(host: &Host) -> Self {
         let Host {
             id,
+            fields,
+            version,
+            created,
+            updated,
+        } = host;
+        let HostFields {
             data,
             hostname,
             aliases,
@@ -22,10 +28,7 @@ impl From<&Host> for v1::HostEntry {
             policy,
             ttl,
             expires,
-            version,
-            created,
-            updated,
-        } = host;
+        } = fields;
         Self {
             id: id.to_string(),
             ip_address: data.address().map(|it| it.to_string()).unwrap_or_default(),
@@ -78,8 +81,7 @@ impl TryFrom<v1::HostEntry> for Host {
             None => (address(&ip_address)?.into(), name(&hostname)?),
             Some(record) => record_of(&hostname, &record).map_err(InvalidMessage::Record)?,
         };
-        Ok(Self {
-            id,
+        let fields = HostFields {
             data,
             hostname,
             ttl: ttl_from_wire(ttl)?,
@@ -89,6 +91,10 @@ impl TryFrom<v1::HostEntry> for Host {
             comment: comment.as_deref().map_or(Ok(None), remark)?,
             enabled: !disabled,
             policy: policy.and_then(|Policy { site, failover }| Policy::new(site, failover)),
+        };
+        Ok(Self {
+            id,
+            fields,
             version: version.parse().map_err(InvalidMessage::Version)?,
             created: timestamp_from_wire("created_at", created_at)?,
             updated: timestamp_from_wire("updated_at", updated_at)?,

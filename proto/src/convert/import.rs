@@ -214,25 +214,23 @@ pub fn import_line(place: Place, reason: &str, message: String) -> v1::ImportLin
 #[cfg(test)]
 mod tests {
     use super::*;
-    use hosts::{Address, Aliases, Comment, Host, HostId, Hostname, Revision, Tags, Timestamp};
+    use hosts::{Address, Comment, Host, HostFields, HostId, Hostname, Revision, Timestamp};
     use std::sync::Arc;
 
     #[test]
     fn each_change_is_in_one_message_of_bounded_size() {
         let host = |n: u8| Host {
             id: HostId::from_u128(n.into()),
-            data: Address::new([10, 0, 0, n].into()).into(),
-            hostname: Hostname::parse("nas.lan").unwrap(),
-            aliases: Aliases::default(),
-            tags: Tags::default(),
-            comment: Some(Comment::parse(&"x".repeat(1000)).unwrap()),
-            enabled: true,
+            fields: HostFields {
+                comment: Some(Comment::parse(&"x".repeat(1000)).unwrap()),
+                ..HostFields::new(
+                    Address::new([10, 0, 0, n].into()),
+                    Hostname::parse("nas.lan").unwrap(),
+                )
+            },
             version: Revision::new(1),
             created: Timestamp::default(),
             updated: Timestamp::default(),
-            policy: None,
-            ttl: None,
-            expires: None,
         };
         let differences: Vec<_> = (0..200)
             .map(|n| Difference {

@@ -119,7 +119,7 @@ pub(crate) fn exported(hosts: &Projection, format: FileFormat) -> Vec<u8> {
 
 /// The fields of all hosts, in list order.
 pub(crate) fn facts(hosts: &Projection) -> Vec<HostFields> {
-    hosts.hosts().map(|host| host.facts()).collect()
+    hosts.hosts().map(|host| host.fields.clone()).collect()
 }
 
 fn stamp(command: &Command) -> Stamp {

@@ -205,5 +205,8 @@ fn command(input: &mut Unstructured<'_>, hosts: &Projection) -> Result<Command> 
 }
 
 fn fields(hosts: &Projection) -> Vec<(HostId, HostFields)> {
-    hosts.hosts().map(|host| (host.id, host.facts())).collect()
+    hosts
+        .hosts()
+        .map(|host| (host.id, host.fields.clone()))
+        .collect()
 }

@@ -336,7 +336,7 @@ impl From<&Host> for HostView {
         Self {
             id: host.id.to_string(),
             version: host.version.get(),
-            ..Self::of_facts(&host.facts())
+            ..Self::of_facts(&host.fields)
         }
     }
 }

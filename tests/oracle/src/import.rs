@@ -150,7 +150,7 @@ pub(crate) fn imported(
     let created = |entry: &&Entry| entry.replaces.is_none();
     let updated = |entry: &&Entry| {
         let old = entry.replaces.and_then(|id| state.host(id));
-        old.is_some_and(|old| old.facts() != entry.facts)
+        old.is_some_and(|old| old.fields != entry.facts)
     };
     Some(Imported {
         processed: rows.len(),
@@ -237,7 +237,7 @@ impl Imported {
             };
             let new = before.host(id).is_none();
             let is_it = replaces.map_or(new, |old| old == id);
-            let as_said = after.host(id).is_some_and(|host| host.facts() == *facts);
+            let as_said = after.host(id).is_some_and(|host| host.fields == *facts);
             if !is_it || !as_said || !meant.insert(id) {
                 return false;
             }

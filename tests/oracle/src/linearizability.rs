@@ -317,7 +317,7 @@ fn names_of_updates(replay: &Replay) -> impl Iterator<Item = String> {
     let updates = changes.filter(|change| KeyName::of(&change.stamp.by).is_some());
     let events = updates.flat_map(|change| &change.events);
     events.filter_map(|event| match event {
-        hosts::Event::HostCreated { hostname, .. } => Some(hostname.to_string()),
+        hosts::Event::HostCreated { fields, .. } => Some(fields.hostname.to_string()),
         _ => None,
     })
 }

@@ -62,6 +62,6 @@ pub(crate) fn is_rolled_back(
 }
 
 fn facts(state: &Projection) -> BTreeMap<HostId, (Timestamp, HostFields)> {
-    let facts = |host: &Host| (host.id, (host.created, host.facts()));
+    let facts = |host: &Host| (host.id, (host.created, host.fields.clone()));
     state.hosts().map(|host| facts(host)).collect()
 }

@@ -31,10 +31,10 @@ pub(crate) async fn rename_last_host(cluster: &Cluster, id: u64, to: &str) {
     let Ok(Proposal::Change { term, mut change }) = decode_proposal(&replaced[0].payload) else {
         panic!("it was decoded before");
     };
-    let [Event::HostCreated { hostname, .. }] = &mut change.events[..] else {
+    let [Event::HostCreated { fields, .. }] = &mut change.events[..] else {
         panic!("the last change is {change:?}");
     };
-    *hostname = Hostname::parse(to).unwrap();
+    fields.hostname = Hostname::parse(to).unwrap();
     replaced[0].payload = encode_proposal(&Proposal::Change { term, change });
 
     let end = kept.last().map(|entry| entry.id);

@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::{NameSet, NameUpdate, Operation, Prerequisite, UpdateFault, UpdateRejection};
-use crate::command::{EditCounts, HostFields, Outcome};
+use crate::command::{EditCounts, Outcome};
 use crate::decide::{Drafted, NewIds, unconditional, update_events};
 use crate::event::{DeleteReason, Event, Reply};
-use crate::host::Host;
+use crate::host::{Host, HostFields};
 use crate::projection::Projection;
 use crate::record::{Data, RecordName, RecordType, Ttl};
 use crate::rejection::Rejection;
@@ -197,16 +197,17 @@ impl Edit<'_> {
             }
         }
         for data in new {
-            let row = HostFields {
+            let fields = HostFields {
                 tags: Tags::new(vec![self.tag.clone()]).expect("one tag is not too many"),
                 ttl: set.ttl,
                 ..HostFields::new(data.clone(), name.hostname.clone())
             };
-            self.events.push(row.created_as(self.ids.next_id()));
-            match row.is_record() {
+            match fields.is_record() {
                 true => self.counts.records.created += 1,
                 false => self.counts.created += 1,
             }
+            let id = self.ids.next_id();
+            self.events.push(Event::HostCreated { id, fields });
         }
     }
 
@@ -214,7 +215,7 @@ impl Edit<'_> {
         let wanted = HostFields {
             data: data.clone(),
             ttl: ttl.filter(|ttl| *ttl != self.hosts.ttl(row)).or(row.ttl),
-            ..row.facts()
+            ..row.fields.clone()
         };
         let events = update_events(row, &wanted);
         match row.is_record() {

@@ -6,8 +6,8 @@ use std::sync::Arc;
 
 use super::Edit;
 
-use crate::command::{Command, HostFields, HostPatch};
-use crate::host::{Host, HostId};
+use crate::command::{Command, HostPatch};
+use crate::host::{Host, HostFields, HostId};
 use crate::name::{Aliases, Hostname};
 use crate::record::Data;
 
@@ -34,7 +34,7 @@ pub fn commands(edits: &[Edit]) -> Vec<Command> {
         .partition(|(old, _)| exchanging.contains(&old.id));
     let mut steps = Steps::default();
     for (old, new) in &independent {
-        steps.add(old, patch(&old.facts(), new));
+        steps.add(old, patch(&old.fields, new));
     }
     for (old, _) in &exchanging {
         steps.add(
@@ -49,7 +49,7 @@ pub fn commands(edits: &[Edit]) -> Vec<Command> {
     for (old, new) in &exchanging {
         let HostPatch {
             address, hostname, ..
-        } = patch(&old.facts(), new);
+        } = patch(&old.fields, new);
         steps.add(
             old,
             HostPatch {
@@ -64,7 +64,7 @@ pub fn commands(edits: &[Edit]) -> Vec<Command> {
             data: new.data.clone(),
             hostname: new.hostname.clone(),
             aliases: Aliases::default(),
-            ..old.facts()
+            ..old.fields.clone()
         };
         steps.add(old, patch(&bare, new));
     }

@@ -2,10 +2,10 @@
 
 use super::{EditFault, NOTE};
 use crate::address::Address;
-use crate::command::HostFields;
 use crate::format::hosts_file::split_comment;
 use crate::format::text::{self, is_blank, is_legacy};
 use crate::format::{ParseFault, aliases_beside};
+use crate::host::HostFields;
 use crate::name::Hostname;
 use crate::tags::{Comment, Tag, Tags};
 

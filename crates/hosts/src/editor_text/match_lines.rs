@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use crate::command::HostFields;
+use crate::host::HostFields;
 use crate::name::Hostname;
 use crate::record::Data;
 

@@ -19,12 +19,12 @@ pub fn reapply(edits: &[Edit], now: &EditableText) -> Vec<u8> {
         }
     }
     for host in &now.hosts {
-        let theirs = line(&host.facts());
+        let theirs = line(&host.fields);
         let place = (host.data.clone(), host.hostname.clone());
         match by_host.remove(&host.id) {
             None => lines.push((place, theirs)),
             Some(Edit::Update { old, new }) => {
-                let mine = patch(&old.facts(), new).applied_to(host);
+                let mine = patch(&old.fields, new).applied_to(host);
                 let mine = line(&mine);
                 lines.push(match old.version == host.version {
                     true => (place, mine),

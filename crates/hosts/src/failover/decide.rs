@@ -10,10 +10,10 @@ use super::selection::{Candidate, Standing, Why};
 use super::verdict::Judgement;
 use crate::actor::Role;
 use crate::address::Address;
-use crate::command::{EditCounts, HostFields, Outcome};
+use crate::command::{EditCounts, Outcome};
 use crate::decide::{Draft, Drafted, NewIds, unconditional, update_events};
 use crate::event::{DeleteReason, Event, Expected, Reply};
-use crate::host::Host;
+use crate::host::{Host, HostFields};
 use crate::name::{Aliases, Hostname};
 use crate::plan::count;
 use crate::projection::Projection;
@@ -103,22 +103,23 @@ impl<'a> Edit<'a> {
                     aliases: aliases.clone(),
                     ..HostFields::new(address, name.clone())
                 };
-                let facts = HostFields {
+                let fields = HostFields {
                     enabled: true,
                     policy: Policy::new(site.cloned(), Some(failover)),
-                    ..old.map_or_else(new, |host| host.facts())
+                    ..old.map_or_else(new, |host| host.fields.clone())
                 };
                 match old {
-                    Some(host) => self.update(host, &facts),
+                    Some(host) => self.update(host, &fields),
                     None => {
-                        self.events.push(facts.created_as(ids.next_id()));
+                        let (id, fields) = (ids.next_id(), fields.clone());
+                        self.events.push(Event::HostCreated { id, fields });
                         self.counts.created += 1;
                     }
                 }
-                result.push(facts);
+                result.push(fields);
             }
         }
-        result.extend(fallbacks.iter().map(|host| host.facts()));
+        result.extend(fallbacks.iter().map(|host| host.fields.clone()));
         check_result(&result)
     }
 
@@ -262,15 +263,15 @@ impl<'a> Edit<'a> {
 
     /// Gives a host another place in its name, or none.
     fn place(&mut self, host: &Host, failover: Option<Failover>) {
-        let facts = HostFields {
+        let fields = HostFields {
             policy: with_failover(host.policy.as_deref(), failover),
-            ..host.facts()
+            ..host.fields.clone()
         };
-        self.update(host, &facts);
+        self.update(host, &fields);
     }
 
-    fn update(&mut self, host: &Host, facts: &HostFields) {
-        let events = update_events(host, facts);
+    fn update(&mut self, host: &Host, fields: &HostFields) {
+        let events = update_events(host, fields);
         self.counts.updated += u32::from(!events.is_empty());
         self.events.extend(events);
     }

@@ -119,7 +119,7 @@ fn check_names(hosts: &Projection, touched: &TouchedHosts) -> Result<(), Failove
     let new = written(touched).filter(|host| host.policy.is_some());
     let new: BTreeSet<&Hostname> = new.map(|host| &host.hostname).collect();
     let mut counts = BTreeMap::<&Hostname, usize>::new();
-    for name in written(touched).flat_map(Host::names) {
+    for name in written(touched).flat_map(|host| host.names()) {
         if new.contains(name) || hosts.failover().of_name(name).any(|host| is_kept(&host)) {
             let kept = || hosts.named(name).into_iter().filter(is_kept).count();
             let count = counts.entry(name).or_insert_with(kept);

@@ -10,7 +10,7 @@ use thiserror::Error;
 use super::check::Check;
 use crate::address::Address;
 use crate::digest::Canon;
-use crate::host::Host;
+use crate::host::HostFields;
 use crate::limits::{
     CHECK_INTERVAL_MIN, CHECK_PATH_CHARS_MAX, CHECK_TIMEOUT_MIN, POLICY_NAME_HOSTS_MAX,
     SITE_CHARS_MAX,
@@ -281,7 +281,7 @@ impl fmt::Display for Site {
     }
 }
 
-impl Host {
+impl HostFields {
     /// Its site.
     pub fn site(&self) -> Option<&Site> {
         self.policy.as_ref()?.site.as_ref()

@@ -9,9 +9,8 @@ use super::parsed::{ParseFault, ParsedRecord, WarningKind};
 use super::policy_fields::{PolicyFields, PolicyRecord};
 use super::text::{self, is_legacy};
 use crate::address::Address;
-use crate::command::HostFields;
 use crate::composed::composed;
-use crate::host::{Host, HostId, InvalidHostId};
+use crate::host::{Host, HostFields, HostId, InvalidHostId};
 use crate::idna2008::is_invisible;
 use crate::name::{Aliases, Hostname};
 use crate::record::Ttl;
@@ -345,6 +344,12 @@ impl<'a> Record<'a> {
     pub(super) fn new(host: &'a Host, with_policy: bool) -> Self {
         let Host {
             id,
+            fields,
+            version,
+            created,
+            updated,
+        } = host;
+        let HostFields {
             data,
             hostname,
             aliases,
@@ -354,10 +359,7 @@ impl<'a> Record<'a> {
             policy: _,
             ttl,
             expires,
-            version,
-            created,
-            updated,
-        } = host;
+        } = fields;
         Self {
             id: id.to_string(),
             ip_address: data.to_string(),

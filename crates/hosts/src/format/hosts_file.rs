@@ -18,7 +18,7 @@ use super::parsed::{Collector, Invalid, ParseErrors, ParseFault, Parsed, Place, 
 use super::rendered_lines::RenderedLines;
 use super::text::{comment, is_blank, is_legacy, lines};
 use crate::address::Address;
-use crate::command::HostFields;
+use crate::host::HostFields;
 use crate::idna2008::is_invisible;
 use crate::limits::{ALIASES_MAX, FILE_LINE_BYTES_MAX};
 use crate::name::Hostname;

@@ -11,7 +11,7 @@ use std::net::IpAddr;
 
 use super::parsed::{Place, Row};
 use crate::address::Address;
-use crate::command::HostFields;
+use crate::host::HostFields;
 use crate::limits::ALIASES_MAX;
 use crate::name::{Aliases, Hostname};
 use crate::tags::Comment;

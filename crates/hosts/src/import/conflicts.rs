@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::command::HostFields;
+use crate::host::HostFields;
 use crate::limits::LISTED_MAX;
 use crate::name::Hostname;
 use crate::rejection::{Holder, ImportConflict, Rejection};

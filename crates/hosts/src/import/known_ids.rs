@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use super::conflicts::Conflicts;
 
-use crate::command::{HostFields, ImportRow};
-use crate::host::{Host, HostId};
+use crate::command::ImportRow;
+use crate::host::{Host, HostFields, HostId};
 use crate::name::Hostname;
 use crate::projection::Projection;
 use crate::record::Data;
@@ -24,29 +24,34 @@ pub(super) struct KnownIds<'a> {
 }
 
 impl<'a> KnownIds<'a> {
-    /// Finds them. `facts` are the fields of the rows.
+    /// Finds the known ids. `fields` are the normalised fields of the rows.
     pub(super) fn find(
         hosts: &'a Projection,
         rows: &[ImportRow],
-        facts: &[HostFields],
+        fields: &[HostFields],
         conflicts: &mut Conflicts,
     ) -> Self {
         let mut known = Self::default();
         let mut first_rows = BTreeMap::new();
-        for (index, (row, facts)) in rows.iter().zip(facts).enumerate() {
+        for (index, (row, fields)) in rows.iter().zip(fields).enumerate() {
             let host = row.id.and_then(|id| hosts.host(id));
             let Some(host) = host.filter(|host| !host.is_record()) else {
                 continue;
             };
-            let &mut (first, first_facts) = first_rows.entry(host.id).or_insert((index, facts));
+            let &mut (first, first_fields) = first_rows.entry(host.id).or_insert((index, fields));
             if first == index {
                 known.updates.insert(index, host);
                 known.hosts.insert(host.id);
                 continue;
             }
             known.without_effect.insert(index);
-            if facts != first_facts {
-                conflicts.note(index, facts, &facts.hostname, Holder::RowWithId(first + 1));
+            if fields != first_fields {
+                conflicts.note(
+                    index,
+                    fields,
+                    &fields.hostname,
+                    Holder::RowWithId(first + 1),
+                );
             }
         }
         known
@@ -57,13 +62,13 @@ impl<'a> KnownIds<'a> {
     pub(super) fn remove_conflicting(
         &mut self,
         hosts: &Projection,
-        facts: &[HostFields],
+        fields: &[HostFields],
     ) -> Vec<(usize, &'a Arc<Host>)> {
         // The first row that needs a name. Later ones are removed.
         let mut needed: BTreeMap<(&Data, &Hostname), usize> = BTreeMap::new();
         let mut conflicting = Vec::new();
         for &index in self.updates.keys() {
-            let Some(row) = facts.get(index) else {
+            let Some(row) = fields.get(index) else {
                 continue;
             };
             for name in row.names() {

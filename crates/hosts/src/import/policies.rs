@@ -2,8 +2,9 @@
 
 use std::sync::Arc;
 
-use crate::command::{HostFields, PolicyParts};
+use crate::command::PolicyParts;
 use crate::failover::{Failover, Mode, Policy};
+use crate::host::HostFields;
 use crate::time::Timestamp;
 
 /// The policy that `row` gives a host with the policy `old`. The host keeps the parts that the row neither has nor

@@ -6,10 +6,9 @@
 use crate::actor::Actor;
 use crate::command::Outcome;
 use crate::event::Event;
-use crate::failover::{Policy, policy_bytes};
-use crate::host::Host;
-use crate::name::{Aliases, Hostname};
-use crate::record::Data;
+use crate::failover::policy_bytes;
+use crate::host::HostFields;
+use crate::name::Aliases;
 use crate::requests::RequestRow;
 use crate::stamp::RequestId;
 use crate::tags::{Comment, Tags};
@@ -27,53 +26,22 @@ pub(crate) struct Texts {
 }
 
 impl Texts {
-    pub(crate) fn of(host: &Host) -> Self {
-        Self::new(
-            &host.hostname,
-            &host.aliases,
-            &host.tags,
-            host.comment.as_ref(),
-        )
-        .with_policy(host.policy.as_deref())
-        .with_data(&host.data)
-    }
-
-    fn new(hostname: &Hostname, aliases: &Aliases, tags: &Tags, comment: Option<&Comment>) -> Self {
+    pub(crate) fn of(host: &HostFields) -> Self {
         Self {
-            hostname: text_bytes(hostname.as_str()),
-            aliases: aliases_bytes(aliases),
-            alias_count: aliases.len() as u64,
-            tags: tags_bytes(tags),
-            comment: comment_bytes(comment),
-            policy: 0,
-            record: 0,
+            hostname: text_bytes(host.hostname.as_str()),
+            aliases: aliases_bytes(&host.aliases),
+            alias_count: host.aliases.len() as u64,
+            tags: tags_bytes(&host.tags),
+            comment: comment_bytes(host.comment.as_ref()),
+            policy: policy_bytes(host.policy.as_deref()) as u64,
+            record: host.data.heap_bytes() as u64,
         }
-    }
-
-    fn with_policy(self, policy: Option<&Policy>) -> Self {
-        let policy = policy_bytes(policy) as u64;
-        Self { policy, ..self }
-    }
-
-    fn with_data(self, data: &Data) -> Self {
-        let record = data.heap_bytes() as u64;
-        Self { record, ..self }
     }
 
     /// The texts of a host after `event`; `None` if it does not exist.
     pub(super) fn after(before: Option<Self>, event: &Event) -> Option<Self> {
         let mut texts = match event {
-            Event::HostCreated {
-                data,
-                hostname,
-                aliases,
-                tags,
-                comment,
-                policy,
-                ..
-            } => Self::new(hostname, aliases, tags, comment.as_ref())
-                .with_policy(policy.as_deref())
-                .with_data(data),
+            Event::HostCreated { fields, .. } => Self::of(fields),
             Event::HostRestored { host } => Self::of(host),
             Event::HostDeleted { .. } => return None,
             _ => before?,
@@ -85,7 +53,7 @@ impl Texts {
             }
             Event::TagsModified { new, .. } => texts.tags = tags_bytes(new),
             Event::CommentUpdated { new, .. } => texts.comment = comment_bytes(new.as_ref()),
-            Event::PolicyChanged { new, .. } => texts = texts.with_policy(new.as_deref()),
+            Event::PolicyChanged { new, .. } => texts.policy = policy_bytes(new.as_deref()) as u64,
             _ => {}
         }
         Some(texts)

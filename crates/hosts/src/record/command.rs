@@ -1,9 +1,9 @@
 //! Commands about existing records. [`Command::AddHost`](crate::Command::AddHost) adds one.
 
 use super::{Record, RecordName, RecordType};
-use crate::command::{HostFields, HostPatch};
+use crate::command::HostPatch;
 use crate::digest::Canon;
-use crate::host::HostId;
+use crate::host::{HostFields, HostId};
 use crate::snapshot::Difference;
 use crate::stamp::Revision;
 

@@ -102,7 +102,8 @@ pub(crate) fn import(
     for row in distinct.into_values() {
         let old = hosts.owner_of(&row.data, &row.hostname);
         let Some(old) = old.and_then(|id| hosts.host(id)) else {
-            edit.events.push(row.created_as(ids.next_id()));
+            let (id, fields) = (ids.next_id(), row.clone());
+            edit.events.push(Event::HostCreated { id, fields });
             edit.counts.created += 1;
             continue;
         };
@@ -115,10 +116,10 @@ pub(crate) fn import(
             ConflictMode::Replace | ConflictMode::Exact => update_events(old, row),
             // A line of another program has no tags, and its comment is no field.
             ConflictMode::ReplaceLine | ConflictMode::ExactLine => {
-                let mut facts = old.facts();
-                facts.ttl = row.ttl.or(facts.ttl);
-                facts.enabled |= mode.is_exact() && row.enabled;
-                update_events(old, &facts)
+                let mut fields = old.fields.clone();
+                fields.ttl = row.ttl.or(fields.ttl);
+                fields.enabled |= mode.is_exact() && row.enabled;
+                update_events(old, &fields)
             }
         };
         edit.counts.updated += u32::from(!events.is_empty());

@@ -5,8 +5,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use super::{Record, RecordType};
-use crate::command::HostFields;
-use crate::host::Host;
+use crate::host::{Host, HostFields};
 use crate::name::Hostname;
 use crate::projection::{Lookup, Projection};
 use crate::snapshot::OldHosts;

@@ -7,11 +7,11 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 
-use crate::command::{Decision, EditCounts, HostFields, Outcome};
+use crate::command::{Decision, EditCounts, Outcome};
 use crate::decide::{Draft, Drafted, decide_with, difference_events};
 use crate::event::{Event, Expected, Reply};
 use crate::failover::Policy;
-use crate::host::{Host, HostId};
+use crate::host::{Host, HostFields, HostId};
 use crate::limits::LISTED_MAX;
 use crate::name::Hostname;
 use crate::projection::Projection;
@@ -172,7 +172,10 @@ impl Edit {
             records,
         } = &mut self.counts;
         difference.count([created, updated, deleted], records);
-        let events = difference_events(difference, |new| new.facts().created_as(new.id));
+        let events = difference_events(difference, |new| Event::HostCreated {
+            id: new.id,
+            fields: new.fields.clone(),
+        });
         self.events.extend(events);
     }
 
@@ -234,10 +237,10 @@ fn rebased(
     let after = match (before, after, &now) {
         (None, Some(new), None) => Some(new),
         (Some(old), Some(new), Some(now)) => {
-            let merged = merged(&old.facts(), &new.facts(), &now.facts())?;
-            Some(Arc::new(new.with_facts(&merged)))
+            let fields = merged(&old.fields, &new.fields, &now.fields)?;
+            Some(Arc::new(Host { fields, ..*new }))
         }
-        (Some(old), None, Some(now)) if old.facts() == now.facts() => None,
+        (Some(old), None, Some(now)) if old.fields == now.fields => None,
         (Some(_), None, None) => None,
         _ => return None,
     };
@@ -253,8 +256,8 @@ fn merged(old: &HostFields, new: &HostFields, now: &HostFields) -> Option<HostFi
             (false, false) => None,
         }
     }
-    let site = |host: &HostFields| host.policy.as_ref()?.site.clone();
-    let failover = |host: &HostFields| host.policy.as_ref()?.failover.clone();
+    let site = |host: &HostFields| host.site().cloned();
+    let failover = |host: &HostFields| host.failover().cloned();
     let merged = HostFields {
         data: field(&old.data, &new.data, &now.data)?,
         hostname: field(&old.hostname, &new.hostname, &now.hostname)?,

@@ -171,7 +171,7 @@ fn hosts_can_exchange_names_in_a_circle() {
         save(&mut world, text);
         let lines: BTreeSet<_> = hosts(&world)
             .iter()
-            .map(|host| line(&host.facts()))
+            .map(|host| line(&host.fields))
             .collect();
         let edited = text.lines().map(|text| text.replacen(' ', "        ", 1));
         assert_eq!(lines, edited.collect(), "{text}");
@@ -401,7 +401,7 @@ proptest! {
         save(&mut world, &text(before).join("\n"));
         let after = text(after);
         save(&mut world, &after.join("\n"));
-        let now: BTreeSet<_> = hosts(&world).iter().map(|host| line(&host.facts())).collect();
+        let now: BTreeSet<_> = hosts(&world).iter().map(|host| line(&host.fields)).collect();
         prop_assert_eq!(now, after.iter().cloned().collect());
     }
 }

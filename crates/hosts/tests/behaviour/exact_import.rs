@@ -202,7 +202,7 @@ proptest! {
         let Outcome::Imported(counts) = answer.outcome else { panic!("not an import") };
         let mut expected: Vec<HostFields> = file.iter().map(|row| row.host.clone()).collect();
         expected.sort_by_key(|host| (host.address().unwrap(), host.hostname.clone()));
-        let found: Vec<HostFields> = world.hosts.hosts().map(|host| host.facts()).collect();
+        let found: Vec<HostFields> = world.hosts.hosts().map(|host| host.fields.clone()).collect();
         prop_assert_eq!(found, expected);
         for ImportRow { id, host, .. } in &file {
             if let Some(id) = id {

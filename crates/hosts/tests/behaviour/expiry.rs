@@ -63,7 +63,7 @@ fn a_rollback_and_an_import_bring_the_end_back_and_the_undo_of_an_expiry_does_no
     let mut world = World::new();
     let guest = world.add_for("10.0.0.80 guest.lan", 1);
     let to = world.snapshot("").id;
-    let import = Command::import(vec![guest.facts()], ConflictMode::Strict);
+    let import = Command::import(vec![guest.fields.clone()], ConflictMode::Strict);
     for again in [import, Command::RollBack { to }] {
         assert_eq!(world.expire().outcome, Outcome::Expired(1));
         world.run(&again).unwrap();

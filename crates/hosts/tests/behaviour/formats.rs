@@ -116,7 +116,11 @@ fn an_export_comes_in_pieces_of_64_kib_of_the_same_bytes() {
         assert!((1..=65_536).contains(&last.len()));
         let whole = pieces.concat();
         let again = hosts_of(parse(format, &whole, Invalid::Reject).unwrap());
-        let hosts: Vec<HostFields> = world.hosts.hosts().map(|host| host.facts()).collect();
+        let hosts: Vec<HostFields> = world
+            .hosts
+            .hosts()
+            .map(|host| host.fields.clone())
+            .collect();
         assert_eq!(again, hosts, "{format}");
         if format == FileFormat::Hosts {
             let view = hosts::RenderOptions {
@@ -544,7 +548,7 @@ proptest! {
         let mut world = World::new();
         let mode = ConflictMode::Skip;
         world.run(&Command::import(rows, mode)).expect("a valid import");
-        let hosts: Vec<HostFields> = world.hosts.hosts().map(|host| host.facts()).collect();
+        let hosts: Vec<HostFields> = world.hosts.hosts().map(|host| host.fields.clone()).collect();
         for format in BOTH {
             let file = exported(&world, format);
             prop_assert_eq!(&hosts_of(parse(format, &file, Invalid::Reject).expect("a file of ours")), &hosts);

@@ -128,7 +128,7 @@ impl Model {
             };
             let held = &self.hosts[holder];
             let ours = written.contains(&held.id);
-            let repeated = holders.is_empty() && ours && held.facts() == new.facts();
+            let repeated = holders.is_empty() && ours && held.fields == new.fields;
             if repeated {
                 continue;
             }
@@ -217,7 +217,7 @@ impl Model {
             if old.is_none() {
                 host.created = stamp.at;
             }
-            if old.is_none_or(|old| old.facts() != host.facts()) {
+            if old.is_none_or(|old| old.fields != host.fields) {
                 host.version = at;
                 host.updated = stamp.at;
             }
@@ -237,7 +237,7 @@ impl Model {
             .map(|host| HostFields {
                 tags: Tags::default(),
                 comment: host.comment.clone().filter(|_| comments),
-                ..host.facts()
+                ..host.fields.clone()
             })
             .collect()
     }
@@ -277,18 +277,16 @@ fn record(id: HostId, new: &HostFields) -> Host {
         .collect();
     Host {
         id,
-        data: new.data.clone(),
-        hostname: new.hostname.clone(),
-        aliases: Aliases::new(aliases).expect("not more than before"),
-        tags: new.tags.clone(),
-        comment: new.comment.clone(),
-        enabled: new.enabled,
+        fields: HostFields {
+            aliases: Aliases::new(aliases).expect("not more than before"),
+            policy: None,
+            ttl: None,
+            expires: None,
+            ..new.clone()
+        },
         version: Revision::default(),
         created: hosts::Timestamp::default(),
         updated: hosts::Timestamp::default(),
-        policy: None,
-        ttl: None,
-        expires: None,
     }
 }
 

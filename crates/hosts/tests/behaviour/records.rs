@@ -380,7 +380,7 @@ fn sessions_history_and_rollbacks_count_records_apart_from_hosts() {
         (back.created, back.deleted, back.records),
         (0, 1, counts(1, 0, 1))
     );
-    assert_eq!(world.hosts.host(files.id).unwrap().facts(), files.facts());
+    assert_eq!(world.hosts.host(files.id).unwrap().fields, files.fields);
     assert_eq!(world.hosts.records_len(), 1);
 }
 

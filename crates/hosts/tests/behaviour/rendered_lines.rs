@@ -147,7 +147,11 @@ fn hosts_that_fill_their_lines_stay_apart_in_an_export() {
         let mut world = World::new();
         world.add(&format!("10.0.0.5 {names}"));
         world.add(&format!("10.0.0.5 {next}"));
-        let expected: Vec<HostFields> = world.hosts.hosts().map(|host| host.facts()).collect();
+        let expected: Vec<HostFields> = world
+            .hosts
+            .hosts()
+            .map(|host| host.fields.clone())
+            .collect();
         let text = exported(&world);
         let found: Vec<HostFields> = rows(&text).into_iter().map(|row| row.host).collect();
         assert_eq!(found, expected, "{text}");

@@ -85,9 +85,9 @@ fn the_digest_covers_every_part() {
         |p| p.0.revision = Revision::new(9),
         |p| p.0.last_stamp = Timestamp::from_millis(u64::MAX),
         |p| p.0.rendered = Revision::new(0),
-        |p| p.1[0].enabled = !p.1[0].enabled,
+        |p| p.1[0].fields.enabled = !p.1[0].enabled,
         |p| p.1[0].version = Revision::new(0),
-        |p| p.1[0].aliases = aliases("other.lan"),
+        |p| p.1[0].fields.aliases = aliases("other.lan"),
         |p| drop(p.1.pop()),
         |p| drop(p.2.pop()),
         |p| p.2[0].request = RequestId::parse("other").unwrap(),
@@ -123,12 +123,12 @@ fn invalid_hosts_are_rejected() {
     let shared = refused(|parts| {
         let mut copy = parts.1[0].clone();
         copy.id = HostId::from_u128(1);
-        copy.hostname = name("other.lan");
+        copy.fields.hostname = name("other.lan");
         parts.1.push(copy);
     });
     assert!(matches!(shared, RestoreError::Shared { name, .. } if name.as_str() == "files.lan"));
 
-    let own = refused(|parts| parts.1[0].aliases = aliases("files.lan nas.lan"));
+    let own = refused(|parts| parts.1[0].fields.aliases = aliases("files.lan nas.lan"));
     assert!(matches!(own, RestoreError::Shared { first, second, .. } if first == second));
 
     for damage in [

@@ -139,7 +139,7 @@ fn a_list_that_changes_the_order_is_reported_and_an_export_keeps_it() {
         .hosts()
         .map(|host| ImportRow {
             id: Some(host.id),
-            host: host.facts(),
+            host: host.fields.clone(),
             cleared: PolicyParts::default(),
         })
         .collect();

@@ -316,7 +316,7 @@ fn a_change_may_create_change_and_delete_one_host() {
     // A change may delete a host that it has created or changed: the record in the event is compared without its
     // version.
     let mut host = world.hosts.host(id).unwrap().as_ref().clone();
-    host.enabled = true;
+    host.fields.enabled = true;
     let mut change = world.change(&delete(id));
     change.events = vec![
         Event::HostEnabled { id },

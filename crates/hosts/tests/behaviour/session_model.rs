@@ -70,9 +70,9 @@ fn any_step() -> impl Strategy<Value = Step> {
     ]
 }
 
-fn facts(hosts: &Projection) -> Vec<(HostId, HostFields)> {
-    let facts = |host: &std::sync::Arc<Host>| (host.id, host.facts());
-    hosts.hosts().map(facts).collect()
+fn fields(hosts: &Projection) -> Vec<(HostId, HostFields)> {
+    let fields = |host: &std::sync::Arc<Host>| (host.id, host.fields.clone());
+    hosts.hosts().map(fields).collect()
 }
 
 /// Whether each field that others changed from `was` to `theirs` still has their value in `now`.
@@ -116,7 +116,7 @@ proptest! {
         }
         let index = leader.world.index;
         let counts = leader.finish(&token, false).unwrap();
-        prop_assert_eq!(facts(&leader.world.hosts), facts(&plain.hosts));
+        prop_assert_eq!(fields(&leader.world.hosts), fields(&plain.hosts));
         let changed = counts.created + counts.updated + counts.deleted > 0;
         prop_assert_eq!(leader.world.index - index, u64::from(changed), "one entry, or none");
     }
@@ -137,7 +137,7 @@ proptest! {
             let command = step.command(&leader.world.hosts);
             let _refused = leader.world.run(&command);
         }
-        let kept = facts(&leader.world.hosts);
+        let kept = fields(&leader.world.hosts);
         let (name, trigger) = (None, None);
         let snapshot = leader.world.run(&Command::CreateSnapshot { name, trigger }).unwrap();
         let Outcome::SnapshotCreated(snapshot) = snapshot.outcome else {
@@ -159,12 +159,12 @@ proptest! {
         }
         if rollback {
             leader.world.run(&Command::RollBack { to: snapshot.id }).unwrap();
-            prop_assert_eq!(&facts(&leader.world.hosts), &kept);
+            prop_assert_eq!(&fields(&leader.world.hosts), &kept);
         }
         let before = leader.world.hosts.clone();
         let ended = leader.finish(&token, rebase);
         let shown = leader.world.hosts.as_of_snapshot(snapshot.id).unwrap();
-        prop_assert_eq!(&facts(&shown), &kept);
+        prop_assert_eq!(&fields(&shown), &kept);
         match ended {
             Err(error) => {
                 prop_assert_eq!(error.reason(), "SESSION_CONFLICTS");
@@ -175,10 +175,10 @@ proptest! {
                 let created = i64::from(counts.created) - i64::from(counts.deleted);
                 let grown = leader.world.hosts.len() as i64 - before.len() as i64;
                 prop_assert_eq!(grown, created);
-                prop_assert_eq!(changed == 0, facts(&leader.world.hosts) == facts(&before));
-                for id in facts(&base).into_iter().chain(facts(&before)).map(|(id, _)| id) {
+                prop_assert_eq!(changed == 0, fields(&leader.world.hosts) == fields(&before));
+                for id in fields(&base).into_iter().chain(fields(&before)).map(|(id, _)| id) {
                     let [was, theirs, now] = [&base, &before, &leader.world.hosts]
-                        .map(|hosts| hosts.host(id).map(|host| host.facts()));
+                        .map(|hosts| hosts.host(id).map(|host| host.fields.clone()));
                     prop_assert!(is_kept(was, theirs.clone(), now.clone()), "{:?} {:?}", theirs, now);
                 }
             }

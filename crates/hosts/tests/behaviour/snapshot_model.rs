@@ -54,8 +54,8 @@ fn copy(hosts: &Projection) -> Copy {
     hosts.collect()
 }
 
-fn facts(copy: &Copy) -> Vec<(HostId, HostFields, u64)> {
-    let host = |host: &Host| (host.id, host.facts(), host.created.as_millis());
+fn fields(copy: &Copy) -> Vec<(HostId, HostFields, u64)> {
+    let host = |host: &Host| (host.id, host.fields.clone(), host.created.as_millis());
     copy.values().map(host).collect()
 }
 
@@ -231,12 +231,12 @@ impl Model {
                 };
                 let after = copy(&self.world.hosts);
                 assert_eq!(
-                    facts(&after),
-                    facts(&target),
+                    fields(&after),
+                    fields(&target),
                     "ids and times of creation too"
                 );
                 assert_eq!(counts.hosts as usize, after.len());
-                let same = facts(&before) == facts(&after);
+                let same = fields(&before) == fields(&after);
                 assert_eq!(counts.backup.is_none(), same);
                 if let Some(backup) = counts.backup {
                     assert_eq!(answer.revision, self.world.hosts.revision());
@@ -353,7 +353,7 @@ impl Model {
             .keys()
             .chain(after.keys().filter(|id| !before.contains_key(id)))
             .map(|id| (before.get(id), after.get(id)))
-            .filter(|(a, b)| a.map(Host::facts) != b.map(Host::facts))
+            .filter(|(a, b)| a.map(|it| &it.fields) != b.map(|it| &it.fields))
             .collect();
         expected.sort_by_key(|(a, b)| {
             let host = b.or(*a).expect("one of them exists");
@@ -468,7 +468,7 @@ proptest! {
                     _ => None,
                 });
                 let shown = hosts.as_of_snapshot(to.unwrap()).unwrap();
-                prop_assert_eq!(facts(&copy(hosts)), facts(&copy(&shown)));
+                prop_assert_eq!(fields(&copy(hosts)), fields(&copy(&shown)));
                 let backup = hosts.as_of_snapshot(counts.backup.unwrap()).unwrap();
                 prop_assert_eq!(copy(&backup), copy(&before));
             }

@@ -59,7 +59,7 @@ fn a_rollback_keeps_ids_and_times_of_creation_and_what_it_replaces() {
     let host = |id| Host::clone(world.hosts.host(id).unwrap());
     for old in [&nas, &deleted] {
         let back = host(old.id);
-        assert_eq!(back.facts(), old.facts());
+        assert_eq!(back.fields, old.fields);
         assert_eq!((back.created, back.version), (old.created, at));
         assert!(back.updated > old.updated);
     }

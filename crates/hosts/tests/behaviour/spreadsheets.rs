@@ -114,7 +114,7 @@ fn an_export_that_a_german_excel_saved_again_gives_the_same_hosts() {
     let expected: Vec<(Option<HostId>, HostFields)> = world
         .hosts
         .hosts()
-        .map(|host| (Some(host.id), host.facts()))
+        .map(|host| (Some(host.id), host.fields.clone()))
         .collect();
     let export: Vec<u8> = Export::new(world.hosts, FileFormat::Csv)
         .flatten()

@@ -34,7 +34,7 @@ impl World {
     /// The fields of all hosts and records.
     fn fields(&self) -> BTreeMap<HostId, HostFields> {
         let rows = self.hosts.hosts().chain(self.hosts.records());
-        rows.map(|row| (row.id, row.facts())).collect()
+        rows.map(|row| (row.id, row.fields.clone())).collect()
     }
 }
 
@@ -80,7 +80,10 @@ fn the_changes_of_a_host_are_undone_one_after_the_other_although_its_version_ris
         assert_eq!(world.run(&undo(revision)).unwrap().outcome.action(), "undo");
     }
     let back = world.hosts.host(nas.id).unwrap();
-    assert_eq!((back.facts(), back.created), (nas.facts(), nas.created));
+    assert_eq!(
+        (back.fields.clone(), back.created),
+        (nas.fields.clone(), nas.created)
+    );
     assert_eq!(reason(world.run(&undo(first))), "UNDO_CONFLICT");
 
     let removed = world.revision_of(&undo(nas.version));

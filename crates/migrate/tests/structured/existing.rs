@@ -1,7 +1,7 @@
 //! Aliases whose targets are existing hosts.
 
 use hosts::limits::ALIASES_MAX;
-use hosts::{Address, Aliases, Host, Hostname, Revision, Tags, Timestamp};
+use hosts::{Address, Aliases, Host, HostFields, Hostname, Revision, Timestamp};
 use migrate::{Existing, Migrated};
 
 use crate::listed;
@@ -10,20 +10,16 @@ fn host(line: &str) -> Host {
     let mut words = line.split(' ');
     let address = Address::parse(words.next().unwrap()).unwrap();
     let mut names = words.map(|name| Hostname::parse(name).unwrap());
+    let hostname = names.next().unwrap();
     Host {
         id: "01ARZ3NDEKTSV4RRFFQ69G5FAV".parse().unwrap(),
-        data: address.into(),
-        hostname: names.next().unwrap(),
-        aliases: Aliases::new(names.collect()).unwrap(),
-        tags: Tags::default(),
-        comment: None,
-        enabled: true,
+        fields: HostFields {
+            aliases: Aliases::new(names.collect()).unwrap(),
+            ..HostFields::new(address, hostname)
+        },
         version: Revision::default(),
         created: Timestamp::default(),
         updated: Timestamp::default(),
-        policy: None,
-        ttl: None,
-        expires: None,
     }
 }
 
@@ -66,10 +62,8 @@ fn an_alias_goes_to_every_existing_host_with_its_target() {
 
 #[test]
 fn the_file_has_precedence_and_disabled_hosts_are_no_targets() {
-    let off = Host {
-        enabled: false,
-        ..host("10.0.0.6 tv.lan")
-    };
+    let mut off = host("10.0.0.6 tv.lan");
+    off.fields.enabled = false;
     let text = "host-record=web.lan,10.0.0.9\ncname=a.lan,web.lan\ncname=b.lan,tv.lan\n";
     let [changed, new, left_out] = read(text, &[host("10.0.0.5 web.lan"), off], true);
     assert_eq!(changed, [""; 0]);

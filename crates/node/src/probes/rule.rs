@@ -104,7 +104,7 @@ impl Rule {
                 .is_some_and(|it| matches!(it.mode, Mode::Stay { .. }))
         };
         let mut is_behind = false;
-        for Host { hostname, .. } in state.hosts.iter().filter(stays).map(AsRef::as_ref) {
+        for hostname in state.hosts.iter().filter(stays).map(|host| &host.hostname) {
             for site in hosts.sites_of(hostname) {
                 let present = hosts.select(hostname, site.as_ref());
                 if present

@@ -10,7 +10,7 @@ use hosts::{
 
 use super::dns::counts_format;
 use super::event::{EventShape, event_from, event_shape};
-use super::host::{fields_format, host_format, host_id_bytes, host_id_from};
+use super::host::{facts_format, host_format, host_id_bytes, host_id_from};
 use super::reply::{ReplyShape, reply_from, reply_shape};
 use super::trust::pass_format;
 use super::wire::{FieldError, array, id, id_bytes, required};
@@ -65,13 +65,7 @@ pub fn change_format(change: &Change) -> u32 {
         Reply::Recovered(_) => RECOVERY,
     };
     let of_event = |event: &Event| match event {
-        Event::HostCreated {
-            data,
-            policy,
-            ttl,
-            expires,
-            ..
-        } => fields_format(policy.is_some(), data, *ttl, *expires),
+        Event::HostCreated { fields, .. } => facts_format(fields),
         Event::TtlChanged { .. } | Event::ExpiryChanged { .. } => RECORDS,
         Event::PolicyChanged { .. } | Event::Judged { .. } => FAILOVER,
         Event::HostDeleted { old, .. } => host_format(old),
@@ -93,7 +87,7 @@ pub fn change_format(change: &Change) -> u32 {
         _ => FIRST,
     };
     let of_tags = |event: &Event| match event {
-        Event::HostCreated { tags, .. } => tags_format(tags),
+        Event::HostCreated { fields, .. } => tags_format(&fields.tags),
         Event::TagsModified { old, new, .. } => tags_format(old).max(tags_format(new)),
         Event::HostDeleted { old: host, .. } | Event::HostRestored { host } => {
             tags_format(&host.tags)

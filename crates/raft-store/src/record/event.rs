@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use hosts::{DeleteReason, Event, HostFields, Revision, Timestamp, Ttl};
+use hosts::{DeleteReason, Event, Revision, Timestamp, Ttl};
 
 use super::dns::ttl_from;
 use super::failover::{
@@ -129,28 +129,7 @@ const REQUESTED: u32 = 1;
 
 pub(crate) fn event_shape(event: &Event) -> EventShape {
     let kind = match event {
-        Event::HostCreated {
-            id: _,
-            data,
-            hostname,
-            aliases,
-            tags,
-            comment,
-            enabled,
-            policy,
-            ttl,
-            expires,
-        } => EventKind::Created(facts_shape(&HostFields {
-            data: data.clone(),
-            hostname: hostname.clone(),
-            aliases: aliases.clone(),
-            tags: tags.clone(),
-            comment: comment.clone(),
-            enabled: *enabled,
-            policy: policy.clone(),
-            ttl: *ttl,
-            expires: *expires,
-        })),
+        Event::HostCreated { id: _, fields } => EventKind::Created(facts_shape(fields)),
         Event::IpAddressChanged { id: _, old, new } => EventKind::Address(AddressMove {
             old: address_bytes(*old),
             new: address_bytes(*new),
@@ -277,31 +256,10 @@ pub(crate) fn event_from(EventShape { id, kind }: EventShape) -> Result<Event, F
         | EventKind::Trust(_)
         | EventKind::Judged(_)
         | EventKind::Restored(_) => return Err(FieldError::missing("kind")), // decoded above
-        EventKind::Created(facts) => {
-            let HostFields {
-                data,
-                hostname,
-                aliases,
-                tags,
-                comment,
-                enabled,
-                policy,
-                ttl,
-                expires,
-            } = facts_from(facts).map_err(|error| error.within("created"))?;
-            Event::HostCreated {
-                id,
-                data,
-                hostname,
-                aliases,
-                tags,
-                comment,
-                enabled,
-                policy,
-                ttl,
-                expires,
-            }
-        }
+        EventKind::Created(fields) => Event::HostCreated {
+            id,
+            fields: facts_from(fields).map_err(|error| error.within("created"))?,
+        },
         EventKind::Address(AddressMove { old, new }) => Event::IpAddressChanged {
             id,
             old: address_from("address.old", &old)?,

@@ -18,22 +18,13 @@ use super::wire::{FieldError, array, id, id_bytes, required};
 use super::{FAILOVER, FIRST, RECORDS};
 
 /// The oldest format that supports the fields of a host or record.
-pub(crate) const fn host_format(host: &Host) -> u32 {
-    fields_format(host.policy.is_some(), &host.data, host.ttl, host.expires)
+pub(crate) fn host_format(host: &Host) -> u32 {
+    facts_format(host)
 }
 
 /// As [`host_format`].
 pub(crate) const fn facts_format(host: &HostFields) -> u32 {
-    fields_format(host.policy.is_some(), &host.data, host.ttl, host.expires)
-}
-
-pub(crate) const fn fields_format(
-    has_policy: bool,
-    data: &Data,
-    ttl: Option<Ttl>,
-    expires: Option<Timestamp>,
-) -> u32 {
-    match (has_policy, data, ttl, expires) {
+    match (host.policy.is_some(), &host.data, host.ttl, host.expires) {
         (false, Data::Address(_), None, None) => FIRST,
         (true, Data::Address(_), None, None) => FAILOVER,
         _ => RECORDS,
@@ -140,7 +131,7 @@ pub(crate) struct HostShape {
 pub(crate) fn host_shape(host: &Host) -> HostShape {
     HostShape {
         id: host_id_bytes(host.id),
-        facts: Some(facts_shape(&host.facts())),
+        facts: Some(facts_shape(&host.fields)),
         version: host.version.get(),
         created: host.created.as_millis(),
         updated: host.updated.as_millis(),
@@ -156,28 +147,10 @@ pub(crate) fn host_from(
         updated,
     }: HostShape,
 ) -> Result<Host, FieldError> {
-    let HostFields {
-        data,
-        hostname,
-        aliases,
-        tags,
-        comment,
-        enabled,
-        policy,
-        ttl,
-        expires,
-    } = facts_from(required("facts", facts)?)?;
+    let fields = facts_from(required("facts", facts)?)?;
     Ok(Host {
         id: host_id_from("id", &id)?,
-        data,
-        hostname,
-        aliases,
-        tags,
-        comment,
-        enabled,
-        policy,
-        ttl,
-        expires,
+        fields,
         version: Revision::new(version),
         created: Timestamp::from_millis(created),
         updated: Timestamp::from_millis(updated),

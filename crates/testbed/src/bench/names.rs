@@ -180,18 +180,10 @@ mod tests {
     fn recorded(host: HostFields) -> Host {
         Host {
             id: HostId::from_u128(1),
-            data: host.data.clone(),
-            hostname: host.hostname,
-            aliases: host.aliases,
-            tags: host.tags,
-            comment: host.comment,
-            enabled: host.enabled,
+            fields: host,
             version: Revision::new(1),
             created: Timestamp::from_millis(0),
             updated: Timestamp::from_millis(0),
-            policy: None,
-            ttl: None,
-            expires: None,
         }
     }
 
@@ -212,11 +204,9 @@ mod tests {
             ("bench-00000007-3.test", "198.20.0.0"),
             ("bench-00000007-3.test", "fd00::7"),
         ] {
-            let other = Host {
-                hostname: Hostname::parse(name).unwrap(),
-                data: Address::parse(address).unwrap().into(),
-                ..own.clone()
-            };
+            let mut other = own.clone();
+            other.fields.hostname = Hostname::parse(name).unwrap();
+            other.fields.data = Address::parse(address).unwrap().into();
             assert!(!prefix.has(&other), "{name} {address}");
         }
     }

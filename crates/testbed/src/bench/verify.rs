@@ -62,7 +62,7 @@ fn problem(acked: &AckedWrite, found: Option<&Host>) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use hosts::{Address, Aliases, Hostname, RequestId, Revision, Tags, Timestamp};
+    use hosts::{Address, HostFields, Hostname, RequestId, Revision, Timestamp};
 
     fn acked(number: u64) -> AckedWrite {
         AckedWrite {
@@ -77,18 +77,10 @@ mod tests {
     fn found(acked: &AckedWrite) -> Host {
         Host {
             id: acked.id,
-            data: acked.address.into(),
-            hostname: acked.hostname.clone(),
-            aliases: Aliases::default(),
-            tags: Tags::default(),
-            comment: None,
-            enabled: true,
+            fields: HostFields::new(acked.address, acked.hostname.clone()),
             version: acked.revision,
             created: Timestamp::from_millis(0),
             updated: Timestamp::from_millis(0),
-            policy: None,
-            ttl: None,
-            expires: None,
         }
     }
 
@@ -98,7 +90,7 @@ mod tests {
         let mut there: Vec<Host> = writes.iter().map(found).collect();
         assert_eq!(compare(&writes, there.clone()).lost, []);
         there[0].version = Revision::new(77);
-        there[1].data = Address::parse("10.0.0.7").unwrap().into();
+        there[1].fields.data = Address::parse("10.0.0.7").unwrap().into();
         there[2].version = Revision::new(1);
         there.remove(3);
         let verified = compare(&writes, there);

@@ -94,7 +94,7 @@ impl Probe {
     async fn check(&mut self) -> Result<(), Failure> {
         let wrong = match self.client.host(self.id, View::default()).await {
             Ok(found) => {
-                let address = found.value.data;
+                let address = found.value.fields.data;
                 let acknowledged = self.acknowledged;
                 let may_be =
                     address == acknowledged || self.unknown.iter().any(|it| address == *it);

@@ -8,18 +8,19 @@ const ID: &str = "01ARYZ6S41TSV4RRFFQ69G5FAV";
 fn nas() -> Host {
     Host {
         id: ID.parse().unwrap(),
-        data: Address::parse("10.0.0.7").unwrap().into(),
-        hostname: Hostname::parse("nas.lan").unwrap(),
-        aliases: Aliases::new(vec![Hostname::parse("files.lan").unwrap()]).unwrap(),
-        tags: Tags::new(vec![Tag::parse("lab").unwrap()]).unwrap(),
-        comment: Some(Comment::parse("under the stairs").unwrap()),
-        enabled: false,
+        fields: HostFields {
+            aliases: Aliases::new(vec![Hostname::parse("files.lan").unwrap()]).unwrap(),
+            tags: Tags::new(vec![Tag::parse("lab").unwrap()]).unwrap(),
+            comment: Some(Comment::parse("under the stairs").unwrap()),
+            enabled: false,
+            ..HostFields::new(
+                Address::parse("10.0.0.7").unwrap(),
+                Hostname::parse("nas.lan").unwrap(),
+            )
+        },
         version: Revision::new(41),
         created: Timestamp::from_millis(1_795_197_600_123),
         updated: Timestamp::from_millis(1_795_197_600_124),
-        policy: None,
-        ttl: None,
-        expires: None,
     }
 }
 
@@ -122,10 +123,10 @@ fn a_patch_round_trips() {
         },
         HostPatch {
             address: nas().address(),
-            hostname: Some(nas().hostname),
-            aliases: Some(nas().aliases),
-            tags: Some(nas().tags),
-            comment: Some(nas().comment),
+            hostname: Some(nas().fields.hostname),
+            aliases: Some(nas().fields.aliases),
+            tags: Some(nas().fields.tags),
+            comment: Some(nas().fields.comment),
             enabled: Some(false),
             site: None,
             ttl: None,
@@ -145,7 +146,7 @@ fn a_host_is_referenced_by_id_or_by_name_in_field_102() {
         let message = v1::DeleteHostRequest::decode(bytes).unwrap();
         <(HostRef, Option<Revision>)>::try_from(message).map(|(host, _)| host)
     };
-    let by_name = HostRef::Name(nas().hostname);
+    let by_name = HostRef::Name(nas().fields.hostname);
     let named = b"\xb2\x06\x07nas.lan";
     assert_eq!(read(named), Ok(by_name.clone()));
     assert_eq!(v1::DeleteHostRequest::from(&by_name).encode_to_vec(), named);
@@ -185,13 +186,13 @@ fn versions_are_opaque() {
 
 #[test]
 fn a_new_host_round_trips_and_is_enabled() {
-    let facts = HostFields {
+    let fields = HostFields {
         enabled: true,
-        ..nas().facts()
+        ..nas().fields
     };
-    let bytes = v1::AddHostRequest::from(&facts).encode_to_vec();
+    let bytes = v1::AddHostRequest::from(&fields).encode_to_vec();
     let message = v1::AddHostRequest::decode(bytes.as_slice()).unwrap();
-    assert_eq!(message.try_into(), Ok(facts));
+    assert_eq!(message.try_into(), Ok(fields));
 }
 
 #[test]

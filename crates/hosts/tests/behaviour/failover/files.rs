@@ -42,8 +42,14 @@ fn json_and_csv_carry_policies_to_another_cluster() {
         let command = import(format, &text, ConflictMode::Strict);
         assert_eq!(reason(other.run(&command)), "PERMISSION_DENIED");
         other.admin(&command).unwrap();
-        let facts = |world: &World| world.hosts.hosts().map(|it| it.facts()).collect::<Vec<_>>();
-        assert_eq!(facts(&other), facts(&world));
+        let fields = |world: &World| {
+            world
+                .hosts
+                .hosts()
+                .map(|it| it.fields.clone())
+                .collect::<Vec<_>>()
+        };
+        assert_eq!(fields(&other), fields(&world));
     }
 }
 

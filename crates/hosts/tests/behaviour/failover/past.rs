@@ -130,7 +130,7 @@ fn earlier_states_have_their_policies_and_no_verdicts() {
 #[test]
 fn a_rollback_restores_policies_and_never_verdicts() {
     let mut world = pair(Mode::Failback);
-    let before = [A, B].map(|ip| world.db_at(ip).facts());
+    let before = [A, B].map(|ip| world.db_at(ip).fields.clone());
     let to = snapshot(&mut world);
     world.run(&drain(B)).unwrap();
     world.down(A);
@@ -143,7 +143,7 @@ fn a_rollback_restores_policies_and_never_verdicts() {
         "PERMISSION_DENIED"
     );
     world.admin(&Command::RollBack { to }).unwrap();
-    assert_eq!([A, B].map(|ip| world.db_at(ip).facts()), before);
+    assert_eq!([A, B].map(|ip| world.db_at(ip).fields.clone()), before);
     world.assert_db(A, Why::FirstChoice);
     world.assert_restorable();
 }

@@ -26,32 +26,12 @@ fn wildcard() -> HostFields {
 
 /// A record, a host with a TTL, and one with an end.
 fn rows() -> [(&'static str, Arc<Host>); 3] {
-    let host = a_host;
-    [
-        (
-            "record",
-            Host {
-                data: wildcard().data,
-                aliases: wildcard().aliases,
-                ..host()
-            },
-        ),
-        (
-            "ttl",
-            Host {
-                ttl: Ttl::new(0),
-                ..host()
-            },
-        ),
-        (
-            "end",
-            Host {
-                expires: END,
-                ..host()
-            },
-        ),
-    ]
-    .map(|(name, row)| (name, Arc::new(row)))
+    let [mut record, mut ttl, mut end] = [a_host(), a_host(), a_host()];
+    record.fields.data = wildcard().data;
+    record.fields.aliases = wildcard().aliases;
+    ttl.fields.ttl = Ttl::new(0);
+    end.fields.expires = END;
+    [("record", record), ("ttl", ttl), ("end", end)].map(|(name, row)| (name, Arc::new(row)))
 }
 
 fn assert_new_format(name: &str, bytes: &Bytes, start: usize) {
@@ -86,34 +66,10 @@ fn every_change_and_row_with_a_record_a_ttl_or_an_end_has_the_new_format() {
             record::encode_host_row,
             record::decode_host_row,
         );
-        let HostFields {
-            data,
-            hostname,
-            aliases,
-            tags,
-            comment,
-            enabled,
-            policy,
-            ttl,
-            expires,
-        } = row.facts();
+        let fields = row.fields.clone();
         let (id, reason) = (row.id, DeleteReason::Requested);
         events.extend([
-            (
-                format!("{name}_created"),
-                Event::HostCreated {
-                    id,
-                    data,
-                    hostname,
-                    aliases,
-                    tags,
-                    comment,
-                    enabled,
-                    policy,
-                    ttl,
-                    expires,
-                },
-            ),
+            (format!("{name}_created"), Event::HostCreated { id, fields }),
             (
                 format!("{name}_deleted"),
                 Event::HostDeleted {

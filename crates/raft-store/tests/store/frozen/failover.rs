@@ -41,10 +41,9 @@ fn policy(probe: &str, mode: Mode) -> Option<Arc<Policy>> {
 }
 
 fn host() -> Arc<Host> {
-    Arc::new(Host {
-        policy: policy("https:8443/health?full", Mode::Stay { since: TIME }),
-        ..a_host()
-    })
+    let mut host = a_host();
+    host.fields.policy = policy("https:8443/health?full", Mode::Stay { since: TIME });
+    Arc::new(host)
 }
 
 fn target() -> Target {
@@ -131,28 +130,12 @@ fn rows_with_policies_and_verdicts_keep_their_bytes() {
 
 #[test]
 fn every_change_with_a_policy_or_a_verdict_has_the_new_format() {
-    let HostFields {
-        data,
-        hostname,
-        aliases,
-        tags,
-        comment,
-        enabled,
-        policy: _,
-        ttl: _,
-        expires: _,
-    } = facts();
     let created = Event::HostCreated {
         id: id(7),
-        data,
-        hostname,
-        aliases,
-        tags,
-        comment,
-        enabled,
-        policy: Policy::new(berlin(), None),
-        ttl: None,
-        expires: None,
+        fields: HostFields {
+            policy: Policy::new(berlin(), None),
+            ..facts()
+        },
     };
     let changed = Event::PolicyChanged {
         id: id(7),
@@ -259,10 +242,10 @@ fn every_command_with_a_policy_has_the_new_format() {
             Command::Failover(FailoverCommand::Return { name }),
         ),
         ("judge", Command::Judge(vec![judgement()])),
-        ("add_policy", Command::AddHost(host().facts())),
+        ("add_policy", Command::AddHost(host().fields.clone())),
         ("update_site", update(berlin())),
         ("update_no_site", update(None)),
-        ("import_policy", import(host().facts().into())),
+        ("import_policy", import(host().fields.clone().into())),
         ("import_cleared", import(clearing)),
     ] {
         let name = format!("command_{name}");

@@ -51,48 +51,20 @@ pub(super) fn facts() -> HostFields {
 }
 
 pub(super) fn a_host() -> Host {
-    let HostFields {
-        data,
-        hostname,
-        aliases,
-        tags,
-        comment,
-        enabled,
-        policy: _,
-        ttl: _,
-        expires: _,
-    } = facts();
     Host {
         id: id(0x0189_0000_0000_0000_0000_0000_0000_0020),
-        data,
-        hostname,
-        aliases,
-        tags,
-        comment,
-        enabled,
+        fields: facts(),
         version: Revision::new(41),
         created: Timestamp::from_millis(1_795_197_600_000),
         updated: Timestamp::from_millis(1_795_197_600_123),
-        policy: None,
-        ttl: None,
-        expires: None,
     }
 }
 
 pub(super) fn change() -> Change {
-    let created = facts();
     let events = vec![
         Event::HostCreated {
             id: id(1),
-            data: created.data.clone(),
-            hostname: created.hostname,
-            aliases: created.aliases,
-            tags: created.tags,
-            comment: created.comment,
-            enabled: created.enabled,
-            policy: None,
-            ttl: None,
-            expires: None,
+            fields: facts(),
         },
         Event::IpAddressChanged {
             id: id(2),

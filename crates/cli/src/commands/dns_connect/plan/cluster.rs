@@ -35,7 +35,10 @@ pub(super) async fn record_domains() -> Result<Vec<Zone>, Failure> {
         [RecordType::A, RecordType::AAAA, RecordType::CNAME].contains(&row.data.kind())
     });
     hosts::sort::by_key(&mut records, |row| row.hostname.as_str().len());
-    Ok(records.into_iter().map(|row| row.hostname.into()).collect())
+    Ok(records
+        .into_iter()
+        .map(|row| row.fields.hostname.into())
+        .collect())
 }
 
 /// A note with the nodes that one secondary may use, if this one serves other machines at `listen`.
