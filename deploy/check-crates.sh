@@ -35,6 +35,7 @@ for other in raft-store node router-hosts openraft sled; do uses_not testbed "$o
 for other in node raft-store openraft sled; do uses_not router-hosts "$other" --no-default-features; done
 uses_not router-hosts testbed --no-default-features --features web
 uses_not router-hosts web --no-default-features --features node
+uses_not router-hosts test-support --all-features
 for provider in aws-lc-rs openssl-sys; do uses_not router-hosts "$provider"; done
 
 # only CODE FILE...: fails unless CODE is in these files, given in sorted order, and in no other file of the server.

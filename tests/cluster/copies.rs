@@ -3,8 +3,9 @@
 //! `ROUTER_HOSTS_COPIES=N` starts N copies of two nodes under writers, instead of one.
 
 use std::path::PathBuf;
-use std::process::Command;
-use std::{env, fs, thread};
+use std::{fs, thread};
+
+use test_support::process::copy;
 
 use crate::support::{Cluster, CommandOutput, Writers, free_ports, replace_in};
 use crate::two_boxes::{TwoNodes, add_soon};
@@ -22,11 +23,7 @@ impl NodeCopy {
         let port = free_ports();
         let (name, address) = (format!("copy-{port}"), format!("127.0.0.1:{port}"));
         cluster.kill([node]);
-        let mut copy = Command::new("cp");
-        let copy = copy
-            .arg("-a")
-            .args([node, &name].map(|name| cluster.node_dir(name)));
-        assert!(copy.status().unwrap().success());
+        copy(&cluster.node_dir(node), &cluster.node_dir(&name));
         cluster.restart([node]);
         let config = cluster.node_dir(&name).join("config.toml");
         let old = cluster.address(node);
@@ -86,7 +83,7 @@ fn assert_harmless(cluster: &Cluster, copy: &NodeCopy, round: u16) {
 
 #[test]
 fn a_copy_of_one_of_two_nodes_stops_without_the_third_vote() {
-    let rounds = env::var("ROUTER_HOSTS_COPIES").map_or(1, |rounds| rounds.parse().unwrap());
+    let rounds = test_support::number("ROUTER_HOSTS_COPIES", 1);
     let two = TwoNodes::new(Cluster::of(2));
     let cluster = &two.cluster;
     for round in 0..rounds {

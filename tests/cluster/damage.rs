@@ -6,7 +6,8 @@
 use std::fs::{self, OpenOptions};
 use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
-use std::process::Command;
+
+use test_support::process::copy;
 
 use crate::support::{Cluster, Writers, wait_for};
 
@@ -161,9 +162,4 @@ fn newest(dir: &Path) -> PathBuf {
     let files = fs::read_dir(dir).unwrap().map(|file| file.unwrap().path());
     let counting = files.filter(|path| path.extension().is_none_or(|end| end != "bad"));
     counting.max().unwrap()
-}
-
-fn copy(from: &Path, to: &Path) {
-    let copied = Command::new("cp").arg("-a").args([from, to]).status();
-    assert!(copied.unwrap().success(), "cannot copy {from:?}");
 }

@@ -4,9 +4,10 @@
 //! `tests/service/disk_errors.rs` fails single calls.
 
 use std::fs::{self, File};
-use std::io::{ErrorKind, Seek as _, SeekFrom, Write as _};
+use std::io::{ErrorKind, Write as _};
 use std::path::Path;
-use std::process::{Command, Stdio};
+
+use test_support::fill_disk;
 
 use crate::power_cut::MachineCluster;
 use crate::support::{ClusterPermit, Writers, in_mount_namespace, wait_for};
@@ -40,22 +41,10 @@ fn a_node_with_a_full_disk_ends_and_logs_the_error() {
 
 const FILLER: &str = "filler";
 
-/// Allocates all free blocks of a file system; most are not written.
+/// Fills a file system to its last byte.
 fn fill(path: &Path) {
-    let mut filler = File::create(path).unwrap();
-    for size in (12..30).rev().map(|bits| 1_u64 << bits) {
-        loop {
-            let from = filler.metadata().unwrap().len();
-            let mut take = Command::new("fallocate");
-            take.args(["--offset", &from.to_string(), "--length", &size.to_string()]);
-            let taken = take.arg(path).stderr(Stdio::null()).status().unwrap();
-            if !taken.success() {
-                // A failed call may have allocated some blocks.
-                break;
-            }
-        }
-    }
-    filler.seek(SeekFrom::End(0)).unwrap();
+    fill_disk(path);
+    let mut filler = File::options().append(true).open(path).unwrap();
     let full = loop {
         if let Err(error) = filler.write_all(&[1; 512]) {
             break error;

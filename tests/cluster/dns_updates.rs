@@ -11,11 +11,11 @@ use std::process::Command;
 use std::thread;
 use std::time::Duration;
 
+use test_support::needs;
+
 use crate::dns_port::address;
 use crate::joining::{Machine, directory, join};
-use crate::support::{
-    Cluster, ClusterPermit, CommandOutput, Daemon, output_within, wait_for, wire,
-};
+use crate::support::{Cluster, ClusterPermit, CommandOutput, output_within, wait_for, wire};
 use client::{Key, send};
 
 const SETTINGS: &str = "[dns]\nzones = [\"lan\", \"home\"]\nlisten = [\"127.0.0.1:0\"]\n";
@@ -55,7 +55,7 @@ fn metrics(cluster: &Cluster, node: &str) -> String {
 
 #[test]
 fn nsupdate_changes_only_the_names_of_its_key_through_a_follower() {
-    if !Daemon::can_run("nsupdate") {
+    if !needs::programs(&["nsupdate"]) {
         return;
     }
     let cluster = Cluster::with(3, SETTINGS);
@@ -169,7 +169,7 @@ fn nsupdate_changes_only_the_names_of_its_key_through_a_follower() {
 
 #[test]
 fn of_two_updates_for_a_free_name_one_succeeds_and_a_replay_changes_nothing() {
-    if !Daemon::can_run("dig") {
+    if !needs::programs(&["dig"]) {
         return;
     }
     let cluster = Cluster::with(3, SETTINGS);

@@ -47,7 +47,7 @@ const SETTINGS: &str = "\n[raft]\nsnapshot_after = 500\nkeep_log = \"100ms\"\n\n
 
 #[test]
 fn no_failpoint_loses_an_acknowledged_write() {
-    let trials = env::var("ROUTER_HOSTS_FAILPOINTS").map_or(2, |trials| trials.parse().unwrap());
+    let trials = test_support::number("ROUTER_HOSTS_FAILPOINTS", 2);
     let prefix = env::var("ROUTER_HOSTS_FAILPOINT").unwrap_or_default();
     let mut combinations: Vec<(Site, Failure)> = SITES
         .iter()

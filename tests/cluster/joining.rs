@@ -3,9 +3,9 @@
 mod access;
 
 use std::collections::BTreeSet;
-use std::fs::{self, File};
+use std::fs::{self};
 use std::path::{Path, PathBuf};
-use std::process::{Child, Stdio};
+use std::process::Stdio;
 use std::thread;
 use std::time::Duration;
 
@@ -20,6 +20,7 @@ use node::join::AuthorityKeys;
 use rustls_pki_types::CertificateDer;
 use rustls_pki_types::pem::PemObject as _;
 use tempfile::TempDir;
+use test_support::Process;
 
 use crate::support::{
     Cli, ClusterPermit, CommandOutput, binary, free_ports, output_within, replace_in, wait_for,
@@ -38,7 +39,7 @@ const LIMIT: Duration = Duration::from_secs(90);
 pub(crate) struct Machine {
     dir: PathBuf,
     address: String,
-    node: Option<Child>,
+    node: Option<Process>,
 }
 
 /// A directory on a disk: a node whose data is in memory never gets a vote.
@@ -95,17 +96,11 @@ impl Machine {
     }
 
     fn serve(&mut self) {
-        let log = File::options()
-            .append(true)
-            .create(true)
-            .open(self.dir.join("log"))
-            .unwrap();
         let mut serve = binary(["serve", "--config"]);
         // The node ends with this process.
         serve.env("ROUTER_HOSTS_DEV_PROCESS", std::process::id().to_string());
-        let serve = serve.arg(self.dir.join("node.toml"));
-        let serve = serve.stdin(Stdio::null()).stdout(Stdio::null()).stderr(log);
-        self.node = Some(serve.spawn().unwrap());
+        serve.arg(self.dir.join("node.toml"));
+        self.node = Some(Process::logged(&mut serve, self.dir.join("log")));
     }
 
     /// Runs the node, which must end by itself.
@@ -161,10 +156,7 @@ impl Machine {
     }
 
     fn kill(&mut self) {
-        if let Some(mut node) = self.node.take() {
-            node.kill().unwrap();
-            node.wait().unwrap();
-        }
+        self.node = None;
     }
 
     /// The client that was set up with the node.
@@ -192,12 +184,6 @@ impl Machine {
 
     pub(crate) fn hosts_file(&self) -> String {
         fs::read_to_string(self.dir.join("hosts")).unwrap_or_default()
-    }
-}
-
-impl Drop for Machine {
-    fn drop(&mut self) {
-        self.kill();
     }
 }
 

@@ -1,6 +1,6 @@
 //! kill -9: no acknowledged write is lost.
 
-use std::{env, fs};
+use std::fs;
 
 use hosts::format::render;
 
@@ -114,7 +114,7 @@ fn a_node_that_starts_alone_writes_its_hosts_file() {
 /// are some hundred entries per second.
 #[test]
 fn a_node_alone_loses_nothing_however_often_it_is_killed_under_load() {
-    let kills = env::var("ROUTER_HOSTS_KILLS").map_or(2, |kills| kills.parse().unwrap());
+    let kills = test_support::number("ROUTER_HOSTS_KILLS", 2);
     let mut cluster = Cluster::with(1, "\n[raft]\nsnapshot_after = 100\nkeep_log = \"100ms\"\n");
     let acked = cluster.scratch("acked");
     fs::write(&acked, "").unwrap();

@@ -2,7 +2,7 @@
 //!
 //! The tests see only what a user does: the output of the command line, the answers to clients, and the hosts files.
 //! They wait for a state, with a timeout, and never for a fixed time. A failed test prints its seed and the end of each
-//! node's log; `CLUSTER_SEED` repeats its random choices.
+//! node's log; `ROUTER_HOSTS_SEED` sets its random choices.
 
 #![expect(
     clippy::unwrap_used,

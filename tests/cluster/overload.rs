@@ -15,6 +15,7 @@ use identity::issue::Authority;
 use identity::uri_name::ClusterId;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use rustls::ClientConfig;
+use test_support::needs;
 
 use crate::support::{Cluster, wait_for};
 use wire::{
@@ -181,12 +182,7 @@ fn may_open(files: u64) -> bool {
         maximum: limit.maximum.map(|maximum| maximum.max(files)),
     };
     let may = setrlimit(Resource::Nofile, more).is_ok();
-    if !may {
-        let required = std::env::var_os("ROUTER_HOSTS_REQUIRE_ROOT_TESTS").is_some();
-        assert!(!required, "this process may not open {files} files");
-        eprintln!("not run: this process may not open {files} files");
-    }
-    may
+    needs::met(may, &format!("a limit of {files} open files"))
 }
 
 /// Opens one of many connections. Every hundredth waits until the node has accepted all: the system drops those that

@@ -9,10 +9,10 @@
 //! `ROUTER_HOSTS_REQUIRE_ROOT_TESTS=1`. `ROUTER_HOSTS_CUTS` sets the number of cuts; the default is 4.
 
 use std::collections::BTreeMap;
+use std::fs;
 use std::path::Path;
 use std::process::Command;
 use std::time::{Duration, Instant};
-use std::{env, fs};
 
 use hosts::format::render;
 use rustix::process::{Pid, Signal, kill_process};
@@ -27,7 +27,7 @@ fn every_acknowledged_host_survives_power_cuts_of_one_node_of_the_leader_and_of_
     in_mount_namespace(
         "power_cut::every_acknowledged_host_survives_power_cuts_of_one_node_of_the_leader_and_of_all",
         |dir| {
-            let cuts = env::var("ROUTER_HOSTS_CUTS").map_or(4, |cuts| cuts.parse().unwrap());
+            let cuts = test_support::number("ROUTER_HOSTS_CUTS", 4);
             let mut setup = MachineCluster::new(dir);
             // New nodes log this line, too.
             let new = setup.rebuilt();

@@ -3,8 +3,11 @@
 use std::fs;
 use std::os::unix::fs::symlink;
 use std::path::Path;
-use std::process::{Command, Stdio};
+use std::process::Command;
 use std::time::Duration;
+
+use test_support::needs;
+use test_support::process::succeeds;
 
 use crate::support::{Cluster, CommandOutput, output_within};
 
@@ -24,20 +27,8 @@ fn example() -> String {
 
 /// Whether Python has these modules. If not, prints `not run`, or fails if [`REQUIRED`] is set.
 pub(crate) fn can_run(modules: &str) -> bool {
-    let imported = Command::new("python3")
-        .args(["-c", &format!("import {modules}")])
-        .stderr(Stdio::null())
-        .status();
-    if imported.is_ok_and(|status| status.success()) {
-        return true;
-    }
-    let is_required = std::env::var_os(REQUIRED).is_some_and(|required| required == "1");
-    assert!(
-        !is_required,
-        "{REQUIRED} is set, and `import {modules}` fails"
-    );
-    eprintln!("not run: needs python3 with the modules {modules}");
-    false
+    let has_them = succeeds(&["python3", "-c", &format!("import {modules}")]);
+    needs::met_if_required(REQUIRED, has_them, &format!("python3 with {modules}"))
 }
 
 #[test]

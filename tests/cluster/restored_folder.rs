@@ -3,8 +3,8 @@
 //!
 //! `ROUTER_HOSTS_RESTORES=N` makes N runs in all variants, instead of one.
 
+use std::fs;
 use std::path::Path;
-use std::{env, fs};
 
 use crate::support::{Cluster, WriteOutcomes, Writers, wait_for};
 use crate::two_boxes::{TwoNodes, add_soon};
@@ -24,7 +24,7 @@ struct Split {
 
 #[test]
 fn a_node_that_was_outvoted_saves_its_hosts_and_takes_those_of_the_leader() {
-    let runs = env::var("ROUTER_HOSTS_RESTORES").map_or(1, |runs| runs.parse().unwrap());
+    let runs = test_support::number("ROUTER_HOSTS_RESTORES", 1);
     for run in 0..runs {
         let split = Split {
             is_same_term: run & 1 == 0,

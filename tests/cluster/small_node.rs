@@ -1,17 +1,19 @@
 //! A node in a memory control group, as on a small router.
 //!
-//! The tests need root and control groups of version 1. `ROUTER_HOSTS_BINARY` names another program for that node, such as
-//! the one for routers.
+//! The tests need root and control groups of version 1; with `ROUTER_HOSTS_REQUIRE_CGROUP_TESTS=1` they fail without them.
+//! `ROUTER_HOSTS_BINARY` names another program for that node, such as the one for routers.
 
 use std::fmt::Write as _;
-use std::fs::{self, File};
+use std::fs::{self};
 use std::os::unix::process::ExitStatusExt as _;
 use std::path::PathBuf;
-use std::process::{Child, Command, Stdio};
+use std::process::Command;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 use std::{env, thread};
+
+use test_support::{Process, needs};
 
 use crate::support::{Cluster, Load, wait_for};
 
@@ -174,7 +176,7 @@ fn host_list(cluster: &Cluster, first: u64, count: u64) -> String {
 struct SmallNode<'a> {
     cluster: &'a Cluster,
     group: PathBuf,
-    process: Option<Child>,
+    process: Option<Process>,
     /// The most anonymous memory that one of its processes had, in bytes.
     peak: Arc<AtomicU64>,
 }
@@ -185,13 +187,11 @@ impl<'a> SmallNode<'a> {
         let groups = fs::read_to_string("/proc/self/cgroup").unwrap_or_default();
         let own = groups.lines().find_map(|line| line.split_once(":memory:"));
         let group = own.map(|(_, own)| format!("/sys/fs/cgroup/memory{own}/{}", cluster.id()));
-        let Some(group) = group.filter(|group| fs::create_dir(group).is_ok()) else {
-            let required = env::var_os("ROUTER_HOSTS_REQUIRE_ROOT_TESTS");
-            let why = "no memory control group of version 1 can be created";
-            assert!(required.is_none_or(|required| required != "1"), "{why}");
-            eprintln!("not run: {why}");
-            return None;
-        };
+        let group = group.filter(|group| fs::create_dir(group).is_ok());
+        // Many kernels have only version 2, and no package changes that: the tests for root do not require version 1.
+        let what = "a memory control group of version 1";
+        needs::met_if_required("ROUTER_HOSTS_REQUIRE_CGROUP_TESTS", group.is_some(), what);
+        let group = group?;
         let node = Self {
             cluster,
             group: group.into(),
@@ -208,19 +208,15 @@ impl<'a> SmallNode<'a> {
         let own = || env!("CARGO_BIN_EXE_router-hosts").into();
         let program = env::var_os("ROUTER_HOSTS_BINARY").unwrap_or_else(own);
         let dir = self.cluster.node_dir(SMALL);
-        let log = File::options().append(true).open(dir.join("log")).unwrap();
-        let process = Command::new("/bin/sh")
+        let mut command = Command::new("/bin/sh");
+        command
             .env_clear()
             .args(["-c", r#"echo $$ >"$0" && exec "$@""#])
             .arg(self.group.join("cgroup.procs"))
             .arg(program)
             .args(["serve", "--config"])
-            .arg(dir.join("config.toml"))
-            .stdin(Stdio::null())
-            .stdout(Stdio::null())
-            .stderr(log)
-            .spawn()
-            .unwrap();
+            .arg(dir.join("config.toml"));
+        let process = Process::logged(&mut command, dir.join("log"));
         let (id, peak) = (process.id(), Arc::downgrade(&self.peak));
         thread::spawn(move || while sample(id, &peak).is_some() {});
         self.process = Some(process);
@@ -235,9 +231,7 @@ impl<'a> SmallNode<'a> {
     #[track_caller]
     fn kill(&mut self) {
         self.assert_runs();
-        let mut process = self.process.take().unwrap();
-        process.kill().unwrap();
-        process.wait().unwrap();
+        self.process = None;
     }
 
     /// Waits until the node has the changes that the cluster has now.
@@ -274,10 +268,8 @@ impl<'a> SmallNode<'a> {
 
 impl Drop for SmallNode<'_> {
     fn drop(&mut self) {
-        if let Some(mut process) = self.process.take() {
-            process.kill().unwrap();
-            process.wait().unwrap();
-        }
+        // A group with a process cannot be removed.
+        self.process = None;
         fs::remove_dir(&self.group).unwrap();
     }
 }

@@ -1,8 +1,5 @@
 //! The answer to a snapshot counts as a copy of its entries, so it waits for their flush.
 
-#[path = "../../crates/raft-store/tests/shared/wrapped_files.rs"]
-mod wrapped_files;
-
 use crate::peers::route;
 use crate::support::{Cluster, added, all, in_time, until};
 use node::Seams;
@@ -16,6 +13,8 @@ use std::io;
 use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
+
+use test_support::store::wrapped_files;
 use tokio::sync::Mutex;
 use tokio::time::timeout;
 use wrapped_files::WrappedFiles;

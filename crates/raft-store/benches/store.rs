@@ -18,15 +18,8 @@ use raft_store::Seams;
 use raft_store::disk::Work;
 use raft_store::log::{Entry, Log, LogOptions};
 use raft_store::log_id::LogId;
-
-use crate::history::History;
-
-#[expect(dead_code, reason = "the tests of the store use more of it")]
-#[path = "../tests/store/driver.rs"]
-mod driver;
-#[expect(dead_code, reason = "the tests of the store use more of it")]
-#[path = "../tests/store/history.rs"]
-mod history;
+use test_support::store::driver;
+use test_support::store::history::History;
 
 /// The approximate size of an entry with one changed host, in bytes.
 const ENTRY_BYTES: usize = 200;

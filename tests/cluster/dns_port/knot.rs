@@ -8,6 +8,7 @@ use std::net::SocketAddr;
 
 use hickory_proto::op::{Edns, Message, OpCode, ResponseCode};
 use hickory_proto::rr::{DNSClass, RData, RecordType};
+use test_support::{seed, size};
 
 use super::address;
 use crate::support::{Cluster, Knot, SeededRng, wire};
@@ -28,8 +29,7 @@ fn compare(zone_count: usize, queries: usize) {
     if !Knot::can_run() {
         return;
     }
-    let mut rng = SeededRng::new();
-    eprintln!("CLUSTER_SEED={}", rng.seed);
+    let mut rng = SeededRng::from(seed());
     let mut origins: Vec<_> = (0..zone_count).map(|n| format!("z{n}.lan")).collect();
     let rows: Vec<_> = (0..zone_count)
         .flat_map(|n| rows(&mut rng, &origins[n], n))
@@ -201,13 +201,9 @@ struct Row {
     ttl: u32,
 }
 
-fn pick<T: Clone>(rng: &mut SeededRng, all: &[T]) -> T {
-    all[rng.below(all.len())].clone()
-}
-
 /// `origin`, after up to `depth` of these labels.
 fn name(rng: &mut SeededRng, labels: &[&str], depth: usize, origin: &str) -> String {
-    let labels = (0..rng.below(depth + 1)).map(|_| format!("{}.", pick(rng, labels)));
+    let labels = (0..rng.below(depth + 1)).map(|_| format!("{}.", rng.pick(labels)));
     labels.collect::<String>() + origin
 }
 
@@ -224,27 +220,24 @@ fn rows(rng: &mut SeededRng, origin: &str, number: usize) -> Vec<Row> {
     let mut rows: Vec<_> = chain.collect();
     let count = rows.len() + 25;
     while rows.len() < count {
-        let owner = pick(rng, &["", "", "*."]).to_owned() + &name(rng, &["a", "b", "c"], 3, origin);
-        let domain = pick(
-            rng,
-            &[origin, origin, origin, origin, "z0.lan", "example.com"],
-        );
+        let owner = rng.pick(&["", "", "*."]).to_owned() + &name(rng, &["a", "b", "c"], 3, origin);
+        let domain = rng.pick(&[origin, origin, origin, origin, "z0.lan", "example.com"]);
         let target = name(rng, &["a", "b", "c", "x"], 2, domain);
-        let kind = pick(rng, &[A, A, A, AAAA, CNAME, CNAME, CNAME, MX, SRV, TXT]);
+        let kind = rng.pick(&[A, A, A, AAAA, CNAME, CNAME, CNAME, MX, SRV, TXT]);
         let data = match kind {
             A => format!("10.{number}.{}.{}", rng.below(2), rng.below(4)),
             AAAA => format!("fd00::{}", 1 + rng.below(4)),
             CNAME => format!("{target}."),
             MX => format!("{} {target}.", rng.below(3)),
             SRV => format!("0 0 {} {target}.", rng.below(3)),
-            _ => "t".repeat(pick(rng, &[1, 200, 700, 1500])),
+            _ => "t".repeat(rng.pick(&[1, 200, 700, 1500])),
         };
         let mut others = rows.iter().filter(|row| row.name == owner);
         let conflicts = others.any(|row| {
             kind == CNAME || row.kind == CNAME || (row.kind, &row.data) == (kind, &data)
         });
         if !conflicts && (kind, &*owner) != (CNAME, origin) {
-            let ttl = pick(rng, &[0, 60, 300]);
+            let ttl = rng.pick(&[0, 60, 300]);
             rows.push(Row {
                 name: owner,
                 kind,
@@ -294,35 +287,32 @@ fn reverse_name(address: &str) -> String {
 
 fn query(rng: &mut SeededRng, origins: &[String], rows: &[Row]) -> Message {
     use RecordType::{A, AAAA, ANY, CNAME, HTTPS, MX, NS, PTR, SOA, SRV, TXT, Unknown};
-    let (origin, row) = (pick(rng, origins), &rows[rng.below(rows.len())]);
-    let kind = pick(
-        rng,
-        &[
-            A,
-            A,
-            A,
-            AAAA,
-            ANY,
-            CNAME,
-            HTTPS,
-            MX,
-            NS,
-            PTR,
-            SOA,
-            SRV,
-            TXT,
-            Unknown(999),
-        ],
-    );
+    let (origin, row) = (rng.pick(origins), &rows[rng.below(rows.len())]);
+    let kind = rng.pick(&[
+        A,
+        A,
+        A,
+        AAAA,
+        ANY,
+        CNAME,
+        HTTPS,
+        MX,
+        NS,
+        PTR,
+        SOA,
+        SRV,
+        TXT,
+        Unknown(999),
+    ]);
     let (name, kind) = match rng.below(20) {
         0 => (name(rng, &["a", "lan"], 2, ""), kind),
         1 | 2 => (
             name(rng, &["0", "0", "1", "2", "01"], 4, REVERSE),
-            pick(rng, &[PTR, PTR, kind]),
+            rng.pick(&[PTR, PTR, kind]),
         ),
         3..9 => (
-            row.name.replace('*', pick(rng, &["*", "x", "x.x"])),
-            pick(rng, &[row.kind, kind]),
+            row.name.replace('*', rng.pick(&["*", "x", "x.x"])),
+            rng.pick(&[row.kind, kind]),
         ),
         _ => (
             name(rng, &["a", "b", "c", "x", "*", "A", "é"], 4, &origin),
@@ -339,7 +329,7 @@ fn query(rng: &mut SeededRng, origins: &[String], rows: &[Row]) -> Message {
     message.metadata.checking_disabled = rng.below(10) == 0;
     if rng.below(2) == 0 {
         let edns = message.edns.insert(Edns::new());
-        edns.set_max_payload(pick(rng, &[512, 1000, 1232, 4096]));
+        edns.set_max_payload(rng.pick(&[512, 1000, 1232, 4096]));
         edns.set_dnssec_ok(rng.below(4) == 0);
         edns.set_version(u8::from(rng.below(50) == 0));
     }

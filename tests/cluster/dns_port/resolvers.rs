@@ -4,6 +4,7 @@ use std::fs;
 use std::process::Command;
 
 use hickory_proto::rr::RecordType;
+use test_support::needs;
 
 use super::{address, run};
 use crate::support::{Cluster, Daemon, Dnsmasq, LIMIT, output_within, wait_for, wire};
@@ -86,7 +87,7 @@ fn the_check_finds_a_record_that_rebind_protection_removes() {
 
 #[test]
 fn unbound_follows_by_transfer_and_notify() {
-    if !Daemon::can_run("unbound") {
+    if !needs::programs(&["unbound"]) {
         return;
     }
     let (primary, unbound) = (wire::free_port(), wire::free_port());
@@ -113,7 +114,7 @@ fn unbound_follows_by_transfer_and_notify() {
     }
     let file = dir.join("unbound.conf");
     fs::write(&file, config).unwrap();
-    let mut daemon = Daemon::start("unbound", &["-d", "-c", file.to_str().unwrap()], &dir);
+    let mut daemon = Daemon::start("unbound", &["-d", "-c", file.to_str().unwrap()]);
     daemon.log();
     wire::until_answers(
         unbound,

@@ -9,8 +9,8 @@ use client::flags::Global;
 use client::settings::Settings;
 use serde_json::Value;
 
-use super::process::{binary, output_within};
 use super::status::Status;
+use super::{binary, output_within};
 
 /// The command line with one client configuration, and optionally a list of nodes.
 #[derive(Clone, Debug)]

@@ -9,15 +9,14 @@ use std::sync::Mutex;
 use rustix::process::Pid;
 use serde::Deserialize;
 use tempfile::TempDir;
+use test_support::{Dev, SeededRng, seed};
 
 use super::cli::{Cli, CommandOutput};
 use super::cluster_limit::ClusterPermit;
-use super::ports::free_ports;
-use super::process::{Dev, binary, output_within};
-use super::seeded_rng::SeededRng;
+use super::process::start_dev;
 use super::status::{NodeStatus, Status};
-use super::wait_for::{LIMIT, wait_for};
 use super::writers::WriteOutcomes;
+use super::{LIMIT, binary, free_ports, output_within, wait_for};
 
 /// Stops its nodes when dropped, which must succeed. If the test has failed, it prints the logs instead.
 pub(crate) struct Cluster {
@@ -78,7 +77,7 @@ impl Cluster {
         let mut args = again.clone();
         args.extend(["--nodes".to_owned(), nodes.to_string()]);
         args.extend(["--base-port".to_owned(), free_ports().to_string()]);
-        let mut dev = Dev::start(&dir, &log, &args);
+        let mut dev = start_dev(&dir, &log, &args);
         let text = fs::read(dir.join("cluster.json")).unwrap();
         let Description { cluster, nodes } = serde_json::from_slice(&text).unwrap();
         if !settings.is_empty() {
@@ -87,14 +86,14 @@ impl Cluster {
             for Member { name, .. } in &nodes {
                 append(&dir.join(name).join("config.toml"), settings);
             }
-            dev = Dev::start(&dir, &log, &again);
+            dev = start_dev(&dir, &log, &again);
         }
         Self {
             nodes,
             id: cluster,
             dev: Some(dev),
             temp_dir,
-            rng: SeededRng::new(),
+            rng: SeededRng::from(seed()),
             unavailable: Mutex::default(),
             _slot: slot,
         }
@@ -155,7 +154,7 @@ impl Cluster {
 
     /// A random one of these nodes.
     pub(crate) fn any_of(&mut self, names: &[String]) -> String {
-        names[self.rng.below(names.len())].clone()
+        self.rng.pick(names)
     }
 
     /// A random number below `count`.
@@ -473,18 +472,18 @@ impl Cluster {
     }
 
     pub(crate) fn dev_process(&self) -> Pid {
-        self.dev.as_ref().unwrap().process()
+        self.dev.as_ref().unwrap().process.pid()
     }
 
     /// Kills `dev` only; its nodes must end with it.
     pub(crate) fn kill_dev(&mut self) {
-        self.dev.take().unwrap().kill();
+        self.dev.take().unwrap().process.kill().unwrap();
     }
 
     /// Starts `dev` again in the same directory.
     #[track_caller]
     pub(crate) fn start(&mut self) {
-        self.dev = Some(Dev::start(&self.dir(), &self.dev_log(), &[]));
+        self.dev = Some(start_dev(&self.dir(), &self.dev_log(), &[]));
         self.unavailable.lock().unwrap().clear();
     }
 
@@ -494,7 +493,6 @@ impl Cluster {
     }
 
     fn show(&self) {
-        eprintln!("CLUSTER_SEED={}", self.rng.seed);
         eprintln!("-- dev\n{}", tail(&self.dev_log()));
         for name in self.names() {
             eprintln!("-- {name}\n{}", tail(&self.node_dir(&name).join("log")));

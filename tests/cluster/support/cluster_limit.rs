@@ -1,6 +1,6 @@
 //! Limits concurrent test clusters. Tests are threads of one process; each cluster has up to four processes.
 
-use std::sync::{Condvar, Mutex, PoisonError};
+use parking_lot::{Condvar, Mutex};
 
 /// Permission to run a cluster, released when dropped.
 pub(crate) struct ClusterPermit;
@@ -14,11 +14,8 @@ static RELEASED: Condvar = Condvar::new();
 impl ClusterPermit {
     /// Waits for a free slot.
     pub(crate) fn take() -> Self {
-        // A poisoned lock means that another test has failed; that test reports it.
-        let running = RUNNING.lock().unwrap_or_else(PoisonError::into_inner);
-        let mut running = RELEASED
-            .wait_while(running, |running| *running >= CLUSTERS_MAX)
-            .unwrap_or_else(PoisonError::into_inner);
+        let mut running = RUNNING.lock();
+        RELEASED.wait_while(&mut running, |running| *running >= CLUSTERS_MAX);
         *running += 1;
         Self
     }
@@ -26,7 +23,7 @@ impl ClusterPermit {
 
 impl Drop for ClusterPermit {
     fn drop(&mut self) {
-        *RUNNING.lock().unwrap_or_else(PoisonError::into_inner) -= 1;
+        *RUNNING.lock() -= 1;
         RELEASED.notify_one();
     }
 }

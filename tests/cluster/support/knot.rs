@@ -5,10 +5,9 @@ use std::net::SocketAddr;
 use std::path::Path;
 
 use hickory_proto::rr::RecordType;
+use test_support::needs;
 
-use super::daemon::Daemon;
-use super::wait_for::wait_for;
-use super::wire;
+use super::{Daemon, wait_for, wire};
 
 /// A primary server on loopback. Dropping it ends the process.
 pub(crate) struct Knot {
@@ -21,9 +20,9 @@ impl Knot {
     pub(crate) const APEX: &str =
         "@ 60 SOA localhost. hostmaster.localhost. 1 60 10 2592000 5\n@ 60 NS localhost.\n";
 
-    /// Whether it is installed; see [`Daemon::can_run`].
+    /// Whether it is installed; see [`needs::programs`].
     pub(crate) fn can_run() -> bool {
-        Daemon::can_run("knotd")
+        needs::programs(&["knotd"])
     }
 
     /// Starts it in the new directory `dir`, with these origins and zone files, and waits until it has loaded them. Loopback
@@ -53,7 +52,7 @@ impl Knot {
             );
         }
         fs::write(dir.join("knot.conf"), config).unwrap();
-        let mut daemon = Daemon::start("knotd", &["-c", &format!("{path}/knot.conf")], dir);
+        let mut daemon = Daemon::start("knotd", &["-c", &format!("{path}/knot.conf")]);
         for (origin, _) in zones {
             let request = wire::query(origin, RecordType::SOA).to_vec().unwrap();
             wait_for(&format!("Knot has loaded {origin}"), || {

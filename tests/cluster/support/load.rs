@@ -2,22 +2,23 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Stdio};
+use std::process::Stdio;
 
 #[cfg(feature = "failpoints")]
-use rustix::process::Pid;
-#[cfg(feature = "failpoints")]
 use rustix::process::Signal;
-#[cfg(feature = "failpoints")]
-use rustix::process::kill_process;
+use test_support::Process;
 
 use super::cluster::Cluster;
 use super::process::binary;
-use super::wait_for::wait_for;
+use super::wait_for;
 
 /// A process of `bench` that adds hosts until this is dropped.
 pub(crate) struct Load {
-    process: Child,
+    #[cfg_attr(
+        not(feature = "failpoints"),
+        expect(dead_code, reason = "only dropped")
+    )]
+    process: Process,
     acked: PathBuf,
 }
 
@@ -43,7 +44,7 @@ impl Load {
             .stdin(Stdio::null())
             .stdout(Stdio::null());
         Self {
-            process: command.spawn().unwrap(),
+            process: Process::spawn(&mut command),
             acked: acked.to_owned(),
         }
     }
@@ -68,22 +69,10 @@ impl Load {
 impl Load {
     /// Stops the process until [`Load::resume`].
     pub(crate) fn pause(&self) {
-        self.signal(Signal::STOP);
+        self.process.signal(Signal::STOP);
     }
 
     pub(crate) fn resume(&self) {
-        self.signal(Signal::CONT);
-    }
-
-    fn signal(&self, signal: Signal) {
-        kill_process(Pid::from_child(&self.process), signal).unwrap();
-    }
-}
-
-impl Drop for Load {
-    fn drop(&mut self) {
-        // It may have ended before, if its cluster is gone.
-        self.process.kill().ok();
-        self.process.wait().ok();
+        self.process.signal(Signal::CONT);
     }
 }

@@ -1,13 +1,14 @@
 //! A machine for commands that need root: its own network, host name, processes, `/etc`, `/run`, `/var/lib` and `/tmp`.
 
-use std::io::{BufRead as _, BufReader, Write as _, stderr};
+use std::fs;
+use std::io::{BufRead as _, BufReader};
 use std::os::unix::fs::symlink;
 use std::path::Path;
 use std::process::{Child, Command, Output, Stdio};
-use std::{env, fs};
 
 use serde_json::Value;
 use tempfile::TempDir;
+use test_support::needs;
 
 use super::{Dnsmasq, wait_for};
 
@@ -56,15 +57,8 @@ impl Machine {
             command
         };
         let tried = unshare().args(["ip", "link"]).output();
-        if !tried.is_ok_and(|ended| ended.status.success()) {
-            let required = env::var_os("ROUTER_HOSTS_REQUIRE_ROOT_TESTS");
-            assert!(
-                required.is_none_or(|required| required != "1"),
-                "needs root, namespaces and ip"
-            );
-            // `eprintln` would be captured by the test harness.
-            let mut console = stderr();
-            writeln!(console, "not run: needs root, namespaces and ip").unwrap();
+        let is_possible = tried.is_ok_and(|ended| ended.status.success());
+        if !needs::met(is_possible, "root, namespaces and ip") {
             return None;
         }
         let dir = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
@@ -103,17 +97,7 @@ impl Machine {
     /// Whether a program is installed. If not, prints `not run`, or fails if the tests for root are required.
     pub(crate) fn has_program(&self, name: &str) -> bool {
         let is_there = self.output(&format!("command -v {name}")).status.success();
-        if !is_there {
-            let required = env::var_os("ROUTER_HOSTS_REQUIRE_ROOT_TESTS");
-            assert!(
-                required.is_none_or(|required| required != "1"),
-                "needs {name}"
-            );
-            // `eprintln` would be captured by the test harness if the test passes.
-            let mut console = stderr();
-            writeln!(console, "not run: needs {name}").unwrap();
-        }
-        is_there
+        needs::met(is_there, name)
     }
 
     /// The id of its process 1 outside of it.

@@ -1,56 +1,36 @@
 //! A dnsmasq beside a node, and queries to it.
 
-use std::io::{Write as _, stderr};
-use std::net::{TcpListener, UdpSocket};
+use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
-use std::{env, fs};
+
+use hickory_proto::op::ResponseCode;
+use hickory_proto::rr::RecordType;
+use test_support::{needs, wait_for};
 
 use super::cluster::Cluster;
-use super::process::output_within;
-use super::wait_for::{LIMIT, wait_for};
 
 /// dnsmasq with the configuration of `deploy/dnsmasq`, on a free port.
 pub(crate) struct Dnsmasq {
-    child: Child,
-    port: u16,
+    server: test_support::Dnsmasq,
     pub(crate) node: String,
 }
 
-/// The answer of `dig` for one name.
+/// The answers for the addresses of one name.
 #[derive(PartialEq, Eq, Debug)]
 pub(crate) struct Answer {
-    /// `NOERROR`, `NXDOMAIN` and so on; empty without an answer.
-    pub(crate) status: String,
+    code: ResponseCode,
+    /// Also the targets of CNAME records.
     pub(crate) addresses: Vec<String>,
 }
-
-/// If 1, a test that lacks dnsmasq or dig fails.
-pub(super) const REQUIRED: &str = "ROUTER_HOSTS_REQUIRE_ROOT_TESTS";
 
 /// The PID file of the example configuration.
 const PID_FILE: &str = "/run/dnsmasq/dnsmasq.pid";
 
 impl Dnsmasq {
-    /// Whether dnsmasq and dig are installed. If not, prints `not run`, or fails if [`REQUIRED`] is set.
+    /// Whether dnsmasq and dig are installed; see [`needs::programs`].
     #[track_caller]
     pub(crate) fn can_run() -> bool {
-        let missing: Vec<_> = [("dnsmasq", "--version"), ("dig", "-v")]
-            .into_iter()
-            .filter(|(name, version)| !runs(name, version))
-            .map(|(name, _)| name)
-            .collect();
-        if missing.is_empty() {
-            return true;
-        }
-        assert!(
-            env::var_os(REQUIRED).is_none_or(|required| required != "1"),
-            "{REQUIRED} is set, and {missing:?} are missing"
-        );
-        // `eprintln` would be captured by the test harness if the test passes.
-        let mut console = stderr();
-        writeln!(console, "not run: needs dnsmasq and dig").unwrap();
-        false
+        needs::programs(&["dnsmasq", "dig"])
     }
 
     /// The `[[hooks…]]` section of the example, with the PID file beside the hosts file.
@@ -81,75 +61,26 @@ impl Dnsmasq {
             .replace("/tmp/hosts/router-hosts", &path(&dir, "hosts"))
             .replace(PID_FILE, &path(&dir, "dnsmasq.pid"));
         fs::write(dir.join("dnsmasq.conf"), text + lines).unwrap();
-        // Another process may take the port before dnsmasq does, so this is repeated.
-        wait_for(&format!("the resolver of {node} answers"), || {
-            let mut resolver = Self::spawn(&dir, node);
-            let started = wait_for("it answers or ends", || {
-                match resolver.child.try_wait().unwrap() {
-                    Some(_) => Ok(false),
-                    None if resolver.answer("nobody.lan").status.is_empty() => {
-                        Err("no answer".into())
-                    }
-                    None => Ok(true),
-                }
-            });
-            match started {
-                true => Ok(resolver),
-                false => Err(fs::read_to_string(dir.join("dnsmasq.log")).unwrap()),
-            }
-        })
-    }
-
-    fn spawn(dir: &Path, node: &str) -> Self {
-        let port = free_port();
-        let log = fs::File::create(dir.join("dnsmasq.log")).unwrap();
-        let mut command = Command::new(program("dnsmasq"));
-        command
-            .args(["--keep-in-foreground", "--log-facility=-", "--no-resolv"])
-            .args(["--listen-address=127.0.0.1", "--bind-interfaces"])
-            .arg(format!("--port={port}"))
-            .arg(format!("--conf-file={}", path(dir, "dnsmasq.conf")));
-        if rustix::process::geteuid().is_root() {
-            // dnsmasq would switch to a user who cannot read the files of the test.
-            command.args(["--user=root", "--group=root"]);
-        }
-        let child = command
-            .stdin(Stdio::null())
-            .stdout(log.try_clone().unwrap())
-            .stderr(log)
-            .spawn()
-            .unwrap();
+        let file = format!("--conf-file={}", path(&dir, "dnsmasq.conf"));
         Self {
-            child,
-            port,
+            server: test_support::Dnsmasq::start(&[&file]),
             node: node.to_owned(),
         }
     }
 
     /// The table with which a node checks this resolver.
     pub(crate) fn table(&self) -> String {
-        format!("[resolver]\naddress = \"127.0.0.1:{}\"\n", self.port)
+        format!("[resolver]\naddress = \"{}\"\n", self.server.address)
     }
 
     /// Queries the IPv4 and IPv6 addresses of a name.
     #[track_caller]
     pub(crate) fn answer(&self, name: &str) -> Answer {
-        let mut dig = Command::new(program("dig"));
-        // Options before the first name apply to both queries.
-        dig.args(["@127.0.0.1", "-p", &self.port.to_string()])
-            .args(["+tries=1", "+timeout=2", "+noall", "+comments", "+answer"])
-            .args([name, "A", name, "AAAA"]);
-        let output = output_within(&mut dig, LIMIT);
-        let text = String::from_utf8(output.stdout).unwrap();
-        let status = text.rsplit_once("status: ").map(|(_, rest)| rest);
-        let status = status.and_then(|rest| rest.split(',').next());
-        let records = text
-            .lines()
-            .filter(|line| !line.starts_with(';') && !line.is_empty());
-        let addresses = records.map(|line| line.split_whitespace().last().unwrap().to_owned());
+        let [v4, v6] = [RecordType::A, RecordType::AAAA].map(|kind| self.server.ask(name, kind));
+        let records = v4.answers.iter().chain(&v6.answers);
         Answer {
-            status: status.unwrap_or_default().to_owned(),
-            addresses: addresses.collect(),
+            code: v6.metadata.response_code,
+            addresses: records.map(|record| record.data.to_string()).collect(),
         }
     }
 
@@ -162,7 +93,7 @@ impl Dnsmasq {
         );
         wait_for(&what, || {
             let answer = self.answer(name);
-            match answer.status == "NOERROR" && answer.addresses == addresses {
+            match answer.code == ResponseCode::NoError && answer.addresses == addresses {
                 true => Ok(()),
                 false => Err(format!("{answer:?}")),
             }
@@ -175,18 +106,11 @@ impl Dnsmasq {
         let what = format!("the resolver of {} does not know {name}", self.node);
         wait_for(&what, || {
             let answer = self.answer(name);
-            match answer.status == "NXDOMAIN" {
+            match answer.code == ResponseCode::NXDomain {
                 true => Ok(()),
                 false => Err(format!("{answer:?}")),
             }
         });
-    }
-}
-
-impl Drop for Dnsmasq {
-    fn drop(&mut self) {
-        self.child.kill().ok();
-        self.child.wait().ok();
     }
 }
 
@@ -198,34 +122,4 @@ fn deploy(name: &str) -> PathBuf {
 
 fn path(dir: &Path, name: &str) -> String {
     dir.join(name).to_str().unwrap().to_owned()
-}
-
-/// The path of a program. dnsmasq is in a directory that only root has in `PATH`.
-pub(super) fn program(name: &str) -> PathBuf {
-    let path = env::var_os("PATH").unwrap_or_default();
-    let places = env::split_paths(&path).chain(["/usr/sbin".into(), "/sbin".into()]);
-    let mut found = places
-        .map(|place| place.join(name))
-        .filter(|path| path.is_file());
-    found.next().unwrap_or_else(|| name.into())
-}
-
-fn runs(name: &str, version: &str) -> bool {
-    let mut command = Command::new(program(name));
-    command
-        .arg(version)
-        .stdout(Stdio::null())
-        .stderr(Stdio::null());
-    command.status().is_ok_and(|status| status.success())
-}
-
-/// A port that is free for both UDP and TCP.
-fn free_port() -> u16 {
-    wait_for("a port is free", || {
-        let socket = UdpSocket::bind("127.0.0.1:0").map_err(|error| error.to_string())?;
-        let address = socket.local_addr().unwrap();
-        let free = TcpListener::bind(address).map_err(|error| error.to_string())?;
-        drop(free);
-        Ok(address.port())
-    })
 }

@@ -17,7 +17,7 @@ use hosts::{Address, HostFields, Hostname, RequestId};
 use tokio::runtime::Builder;
 
 use super::cli::Cli;
-use super::wait_for::wait_for;
+use super::wait_for;
 
 /// Threads that add hosts until they are stopped.
 pub(crate) struct Writers {

@@ -7,11 +7,12 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use test_support::SeededRng;
+
 use crate::cluster::TrialCluster;
 use crate::fault::{self, Fault, Target};
 use crate::namespaces::Namespaces;
 use crate::net::Network;
-use crate::seeded_rng::SeededRng;
 use crate::trial::{Outcome, Trials, Verdict};
 
 /// Trials per cluster.
@@ -61,10 +62,11 @@ struct Row {
 /// Runs trials until `count` of them are conclusive, or 2 × `count` trials have run. Faults whose name does not contain
 /// `only` are left out.
 pub(crate) fn run(namespaces: &Namespaces, count: usize, only: &str) -> Campaign {
-    let mut rng = SeededRng::new();
-    let network = Arc::new(Network::new(NODES_MAX, rng.seed));
+    let seed = test_support::seed();
+    let mut rng = SeededRng::from(seed);
+    let network = Arc::new(Network::new(NODES_MAX, seed));
     let mut campaign = Campaign {
-        seed: rng.seed,
+        seed,
         ..Campaign::default()
     };
     let mut faults = fault::all();

@@ -13,12 +13,12 @@ use identity::clock::{Clock as _, SystemClock};
 use identity::issue::{Authority, Issued, write_private};
 use identity::uri_name::ClusterId;
 use proto::cluster::{NodeStatus, Role as Leads, StatusResponse};
+use test_support::Machine;
+use test_support::{LIMIT, wait_for};
 
-use crate::machine::Machine;
 use crate::net::address_of;
 use crate::node::Node;
 use crate::node_calls::AdminClient;
-use crate::wait_for::{LIMIT, wait_for};
 
 /// The nodes, and an administrator's connections to them. The network outlives the cluster.
 pub(crate) struct TrialCluster {

@@ -16,16 +16,18 @@ mod resolver;
 use std::net::{Ipv4Addr, TcpListener};
 use std::os::fd::OwnedFd;
 use std::path::Path;
-use std::process::{Child, Command};
+use std::process::Command;
 use std::time::{Duration, Instant};
 use std::{env, fmt, thread};
 
 use rustix::process::{Signal, kill_process};
 use serde_json::{Value, json};
+use test_support::Process;
+use test_support::SeededRng;
+use test_support::process::run;
+use test_support::{LIMIT, wait_for};
 
-use crate::namespaces::{in_namespaces, run};
-use crate::seeded_rng::SeededRng;
-use crate::wait_for::{LIMIT, wait_for};
+use crate::namespaces::in_namespaces;
 use dev::Dev;
 use resolver::Resolver;
 
@@ -33,7 +35,7 @@ use resolver::Resolver;
 fn outages_move_the_name_on_every_node() {
     let test = "failover::outages_move_the_name_on_every_node";
     in_namespaces(test, |namespaces| {
-        let outages = env::var("ROUTER_HOSTS_OUTAGES").map_or(2, |count| count.parse().unwrap());
+        let outages = test_support::number("ROUTER_HOSTS_OUTAGES", 2);
         let only = env::var("ROUTER_HOSTS_SERIES").unwrap_or_default();
         run(&["nft", DROP_SILENT]);
         let all = Series::all().into_iter();
@@ -149,7 +151,7 @@ impl Trial {
             series,
             dev,
             resolvers,
-            rng: SeededRng::new(),
+            rng: SeededRng::new(test_support::seed(), &series.to_string()),
         }
     }
 
@@ -166,7 +168,7 @@ impl Trial {
     fn outage(&mut self, number: u16) -> Duration {
         let series = self.series;
         let (primary, standby) = (series.address(number), series.address(0));
-        let process = Process::serve(primary);
+        let process = serve(primary);
         let revision = self.set(primary, standby);
         let lost = (series.outage == Outage::Box).then(|| self.dev.node_in_role(number % 2 == 1));
         // The outage begins at a random point between two probes.
@@ -263,28 +265,13 @@ impl Trial {
     }
 }
 
-/// A child process, which gets SIGKILL when this is dropped.
-struct Process(Child);
-
-impl Process {
-    /// A process with an open port. The kernel accepts connections for it, more than the probes of one outage.
-    fn serve(address: Ipv4Addr) -> Self {
-        let listener = TcpListener::bind((address, PORT)).unwrap();
-        rustix::net::listen(&listener, 4096).unwrap();
-        let mut sleep = Command::new("sleep");
-        Self(
-            sleep
-                .arg("infinity")
-                .stdin(OwnedFd::from(listener))
-                .spawn()
-                .unwrap(),
-        )
-    }
-}
-
-impl Drop for Process {
-    fn drop(&mut self) {
-        self.0.kill().unwrap();
-        self.0.wait().unwrap();
-    }
+/// A process with an open port. The kernel accepts connections for it, more than the probes of one outage.
+fn serve(address: Ipv4Addr) -> Process {
+    let listener = TcpListener::bind((address, PORT)).unwrap();
+    rustix::net::listen(&listener, 4096).unwrap();
+    Process::spawn(
+        Command::new("sleep")
+            .arg("infinity")
+            .stdin(OwnedFd::from(listener)),
+    )
 }

@@ -3,11 +3,12 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use test_support::SeededRng;
+
 use crate::cluster::TrialCluster;
 use crate::file_reader::FileReader;
 use crate::namespaces::Namespaces;
 use crate::net::Network;
-use crate::seeded_rng::SeededRng;
 
 mod clock;
 mod combined;

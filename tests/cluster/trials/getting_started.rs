@@ -9,12 +9,12 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use serde_json::Value;
+use test_support::Machine;
+use test_support::wait_for;
 
-use crate::machine::Machine;
 use crate::namespaces::{Namespaces, in_namespaces};
 use crate::net::{Network, address_of, space_file};
 use crate::node::binary;
-use crate::wait_for::wait_for;
 
 mod third_vote;
 

@@ -17,12 +17,12 @@ use oracle::{
     CallKind, ChangeStream, Effect, History, HostView, Operation, ReadTarget, Reason, Response,
     WatchStream,
 };
+use test_support::SeededRng;
+use test_support::wait_for;
 use tokio::task::JoinHandle;
 
 use crate::cluster::TrialCluster;
 use crate::node_calls::{self, NodeChannels};
-use crate::seeded_rng::SeededRng;
-use crate::wait_for::wait_for;
 
 /// Running clients and their records.
 pub(crate) struct Load {

@@ -15,7 +15,7 @@
 //! | `ROUTER_HOSTS_TRIALS` | Number of conclusive trials |
 //! | `ROUTER_HOSTS_FAULT` | Only faults whose names contain this text; `members`: changes of the members |
 //! | `ROUTER_HOSTS_BINARY` | Path of another program to test |
-//! | `CLUSTER_SEED` | Repeats the random choices |
+//! | `ROUTER_HOSTS_SEED` | Seed of the random choices; `just trials` draws a new one |
 
 #![expect(
     clippy::unwrap_used,
@@ -34,18 +34,11 @@ mod file_reader;
 mod getting_started;
 mod leaders;
 mod load;
-#[path = "../../../crates/raft-store/tests/power_cut/machine.rs"]
-#[expect(dead_code, reason = "`namespaces` replaces its mount namespace")]
-mod machine;
 mod namespaces;
 mod net;
 mod node;
 mod node_calls;
-#[path = "../support/seeded_rng.rs"]
-mod seeded_rng;
 mod trial;
-#[path = "../support/wait_for.rs"]
-mod wait_for;
 
 use std::env;
 use std::time::Instant;
@@ -90,8 +83,7 @@ fn all_answers_agree_with_the_log_under_every_fault() {
     namespaces::in_namespaces(
         "all_answers_agree_with_the_log_under_every_fault",
         |namespaces| {
-            let count =
-                env::var("ROUTER_HOSTS_TRIALS").map_or(TRIALS, |count| count.parse().unwrap());
+            let count = test_support::number("ROUTER_HOSTS_TRIALS", TRIALS);
             let only = env::var("ROUTER_HOSTS_FAULT").unwrap_or_default();
             let campaign = campaign::run(namespaces, count, &only);
             campaign.show();

@@ -6,14 +6,14 @@
 //! process has ended.
 
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
-use std::sync::{Mutex, PoisonError};
+use std::process::Command;
 use std::{env, fs};
 
-/// Set inside the namespaces: the directory for the test's files.
-const DIR: &str = "ROUTER_HOSTS_TRIALS_DIR";
-/// If 1, a test that lacks a requirement fails.
-const REQUIRED: &str = "ROUTER_HOSTS_REQUIRE_ROOT_TESTS";
+use parking_lot::Mutex;
+use test_support::namespaces::{inside, run_again};
+use test_support::needs;
+use test_support::process::{run, succeeds};
+
 /// Prefix of directories and control groups outside of the namespaces.
 const PREFIX: &str = "router-hosts-trials-";
 
@@ -25,8 +25,8 @@ pub(crate) struct Namespaces {
 
 /// Runs the test with this name again in new namespaces, and there calls `body`.
 pub(crate) fn in_namespaces(test: &str, body: impl FnOnce(&Namespaces)) {
-    if let Some(dir) = env::var_os(DIR) {
-        let namespaces = Namespaces { dir: dir.into() };
+    if let Some(dir) = inside() {
+        let namespaces = Namespaces { dir };
         // `ip netns` keeps its names here; this mount ends with the namespace.
         fs::create_dir_all(NETWORKS).unwrap();
         run(&["mount", "-t", "tmpfs", "tmpfs", NETWORKS]);
@@ -36,34 +36,25 @@ pub(crate) fn in_namespaces(test: &str, body: impl FnOnce(&Namespaces)) {
         return body(&namespaces);
     }
     if let Some(missing) = missing() {
-        assert!(
-            env::var_os(REQUIRED).is_none_or(|required| required != "1"),
-            "{REQUIRED} is set, and there is no {missing}"
-        );
-        eprintln!("not run: there is no {missing}");
+        needs::met(false, missing);
         return;
     }
     // One test at a time: each needs the whole machine.
     static TURN: Mutex<()> = Mutex::new(());
-    let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
+    let _turn = TURN.lock();
     clear_leftovers();
     let dir = tempfile::Builder::new()
         .prefix(&format!("{PREFIX}{}-", std::process::id()))
         .tempdir()
         .unwrap();
-    let mut inside = Command::new("setpriv");
-    inside
+    let mut unshare = Command::new("setpriv");
+    unshare
         .args(["--pdeathsig", "KILL", "unshare"])
         .args(["--mount", "--propagation", "private", "--net"])
-        .args(["--pid", "--fork", "--kill-child", "--mount-proc"])
-        .arg(env::current_exe().unwrap())
-        .args(["--exact", test, "--nocapture"])
-        .env(DIR, dir.path())
-        // The second test harness reports on stdout; the output of the test is on stderr.
-        .stdout(Stdio::null());
-    let status = inside.status().unwrap();
+        .args(["--pid", "--fork", "--kill-child", "--mount-proc"]);
+    let result = run_again(test, unshare, dir.path());
     clear_groups(&group_name(dir.path()));
-    assert!(status.success(), "{test}: {status}");
+    result.unwrap();
 }
 
 impl Namespaces {
@@ -83,19 +74,6 @@ const GROUPS: &str = "/sys/fs/cgroup";
 /// Needed for faults of resources.
 const CONTROLLER: &str = "memory, cpu and blkio of control groups, version 1";
 
-/// Runs a command, which must succeed, and returns its output.
-#[track_caller]
-pub(crate) fn run(words: &[&str]) -> String {
-    let output = Command::new(words[0]).args(&words[1..]).output().unwrap();
-    let stderr = String::from_utf8_lossy(&output.stderr);
-    assert!(
-        output.status.success(),
-        "{words:?}: {}: {stderr}",
-        output.status
-    );
-    String::from_utf8_lossy(&output.stdout).into_owned()
-}
-
 /// The first missing requirement.
 fn missing() -> Option<&'static str> {
     if !rustix::process::geteuid().is_root() {
@@ -111,9 +89,9 @@ fn missing() -> Option<&'static str> {
         "true",
     ];
     let needs: [(&[&str], &str); 13] = [
-        (&unshare, "namespace of its own"),
+        (&unshare, "namespaces"),
         (&["test", "-c", "/dev/net/tun"], "/dev/net/tun"),
-        (&["losetup", "--find"], "loop device"),
+        (&["losetup", "--find"], "loop devices"),
         (&["mkfs.ext4", "-V"], "mkfs.ext4"),
         (&["ss", "-V"], "ss (iproute2)"),
         (&["nft", "--version"], "nft (nftables)"),
@@ -132,15 +110,6 @@ fn missing() -> Option<&'static str> {
 
 /// Gives a process a false time of day. The path is that of Debian.
 pub(crate) const LIBFAKETIME: &str = "/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1";
-
-fn succeeds(command: &[&str]) -> bool {
-    let status = Command::new(command[0])
-        .args(&command[1..])
-        .stdout(Stdio::null())
-        .stderr(Stdio::null())
-        .status();
-    status.is_ok_and(|status| status.success())
-}
 
 fn group_name(dir: &Path) -> String {
     dir.file_name().unwrap().to_string_lossy().into_owned()

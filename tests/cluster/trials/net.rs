@@ -20,8 +20,7 @@ use std::net::Ipv4Addr;
 pub(crate) use link::{FaultCounts, LinkFaults};
 use switch::Switch;
 use tap::Tap;
-
-use crate::namespaces::run;
+use test_support::process::run;
 
 /// The network of a test. It ends with the namespaces.
 pub(crate) struct Network {

@@ -1,15 +1,16 @@
 //! One node: a process of `router-hosts serve` in its own network namespace and on its own disk.
 
+use std::env;
 use std::ffi::OsString;
-use std::fs::{self, File};
-use std::path::{Path, PathBuf};
-use std::process::{Child, Command, ExitStatus, Stdio};
-use std::time::{Duration, Instant};
-use std::{env, thread};
+use std::fs::{self};
+use std::path::PathBuf;
+use std::process::{Command, ExitStatus};
+use std::time::Duration;
 
-use rustix::process::{Pid, Signal, kill_process};
+use rustix::process::{Pid, Signal};
+use test_support::Machine;
+use test_support::Process;
 
-use crate::machine::Machine;
 use crate::namespaces::LIBFAKETIME;
 use crate::net::space_file;
 
@@ -18,9 +19,10 @@ use crate::net::space_file;
 pub(crate) struct Node {
     /// The number of its machine, from 1. The first node of a machine has the same id.
     pub(crate) number: usize,
+    /// Dropped before the machine, on which it has open files.
+    process: Option<Process>,
     pub(crate) machine: Machine,
     dir: PathBuf,
-    process: Option<Child>,
     /// Whether the process has a clock that the test can set.
     clock: bool,
 }
@@ -45,11 +47,7 @@ impl Node {
     #[track_caller]
     pub(crate) fn start(&mut self) {
         assert!(!self.runs(), "{} runs already", self.name());
-        let log = File::options()
-            .append(true)
-            .create(true)
-            .open(self.log_path())
-            .unwrap();
+
         let mut command = self.command();
         command.args(["serve", "--config"]);
         command.arg(self.dir.join("node.toml"));
@@ -62,11 +60,7 @@ impl Node {
                 .env("FAKETIME_DONT_FAKE_MONOTONIC", "1")
                 .env("NO_FAKE_STAT", "1");
         }
-        command
-            .stdin(Stdio::null())
-            .stdout(Stdio::null())
-            .stderr(log);
-        self.process = Some(command.spawn().unwrap());
+        self.process = Some(Process::logged(&mut command, self.log_path()));
     }
 
     /// The program under test, in the network of this node.
@@ -106,42 +100,31 @@ impl Node {
 
     /// Whether the process exists and has not ended.
     pub(crate) fn runs(&mut self) -> bool {
-        let process = self.process.as_mut();
-        process.is_some_and(|process| process.try_wait().unwrap().is_none())
+        self.process.as_mut().is_some_and(Process::runs)
     }
 
     /// The id of the process, which may have ended.
     pub(crate) fn pid(&self) -> Pid {
-        Pid::from_child(self.process.as_ref().expect("it was started"))
+        self.process.as_ref().expect("it was started").pid()
     }
 
     /// Sends a signal to the process.
     pub(crate) fn signal(&self, signal: Signal) {
-        kill_process(self.pid(), signal).unwrap();
+        self.process
+            .as_ref()
+            .expect("it was started")
+            .signal(signal);
     }
 
     /// Sends SIGKILL and waits for the end. Does nothing if there is no process.
     pub(crate) fn kill(&mut self) {
-        if let Some(mut process) = self.process.take() {
-            process.kill().unwrap();
-            process.wait().unwrap();
-        }
+        self.process = None;
     }
 
     /// The exit status if the process ends within `limit`.
     pub(crate) fn end_within(&mut self, limit: Duration) -> Option<ExitStatus> {
-        let end = Instant::now() + limit;
         let process = self.process.as_mut().expect("it was started");
-        loop {
-            if let Some(status) = process.try_wait().unwrap() {
-                self.process = None;
-                return Some(status);
-            }
-            if Instant::now() > end {
-                return None;
-            }
-            thread::sleep(Duration::from_millis(5));
-        }
+        process.end_within(limit).inspect(|_| self.process = None)
     }
 
     /// Its data directory.
@@ -170,24 +153,7 @@ impl Node {
     }
 }
 
-impl Drop for Node {
-    fn drop(&mut self) {
-        if let Some(process) = &mut self.process {
-            // The process may be stopped or have ended.
-            process.kill().ok();
-            process.wait().ok();
-        }
-    }
-}
-
 /// The program under test: that of this build, or the one in `ROUTER_HOSTS_BINARY`, for example with a planted bug.
 pub(crate) fn binary() -> OsString {
     env::var_os("ROUTER_HOSTS_BINARY").unwrap_or_else(|| env!("CARGO_BIN_EXE_router-hosts").into())
-}
-
-/// Copies a directory with all attributes.
-#[track_caller]
-pub(crate) fn copy(from: &Path, to: &Path) {
-    let copied = Command::new("cp").arg("-a").args([from, to]).status();
-    assert!(copied.unwrap().success(), "cannot copy {from:?}");
 }

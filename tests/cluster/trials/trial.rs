@@ -9,6 +9,7 @@ use hosts::RenderOptions;
 use hosts::format::render::render;
 use identity::clock::{Clock as _, SystemClock};
 use oracle::{History, HostView, LinearizabilityReport, Response};
+use test_support::SeededRng;
 
 use crate::cluster::TrialCluster;
 use crate::committed_log::LogReader;
@@ -17,7 +18,6 @@ use crate::file_reader::FileReader;
 use crate::load::Load;
 use crate::namespaces::Namespaces;
 use crate::net::Network;
-use crate::seeded_rng::SeededRng;
 
 /// A cluster under trial, with the history of all its trials.
 pub(crate) struct Trials<'a> {

@@ -10,7 +10,6 @@ mod watcher;
 use crate::clock;
 use crate::net::{Net, Site, address};
 use crate::pki::Pki;
-use crate::seeded_rng::SeededRng;
 use crate::trace::note;
 use cluster::network::Network as _;
 pub(crate) use follower::Follower;
@@ -25,6 +24,7 @@ use std::collections::BTreeSet;
 use std::error::Error;
 use std::rc::Rc;
 use std::time::Duration;
+use test_support::SeededRng;
 use tokio::join;
 use tokio::time::{sleep, timeout};
 use tonic::transport::{Certificate, Channel, ClientTlsConfig, Endpoint, Identity};
@@ -162,7 +162,7 @@ impl Client {
     pub(crate) async fn run(mut self) {
         while !self.shared.stopping.get() {
             sleep(Duration::from_millis(self.rng.within(1, self.pause_max))).await;
-            match self.rng.next() % 100 {
+            match self.rng.draw() % 100 {
                 0..3 => {
                     self.bulk().await;
                     continue;

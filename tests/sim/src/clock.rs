@@ -1,12 +1,12 @@
 //! The wall clock and random seeds of a node. The clock follows virtual time, with an offset that a fault can set.
 
 use crate::entropy::EPOCH_SECONDS;
-use crate::seeded_rng::SeededRng;
 use hosts::Timestamp;
 use identity::clock::Clock;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicI64, AtomicU64};
 use std::sync::{Arc, Mutex, PoisonError};
+use test_support::SeededRng;
 
 /// Virtual time in milliseconds, shared by all clocks.
 static NOW: AtomicU64 = AtomicU64::new(0);
@@ -60,6 +60,6 @@ impl Clock for SimClock {
 
     fn seed(&self) -> u128 {
         let mut rng = self.rng.lock().unwrap_or_else(PoisonError::into_inner);
-        u128::from(rng.next()) << 64 | u128::from(rng.next())
+        u128::from(rng.draw()) << 64 | u128::from(rng.draw())
     }
 }

@@ -8,11 +8,12 @@
     reason = "replaces functions of the C library, with their C signatures"
 )]
 
-use crate::seeded_rng::{INCREMENT, mix};
 use std::ffi::{c_int, c_long, c_uint, c_void};
 use std::io;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicBool, AtomicPtr, AtomicU64};
+
+use test_support::SeededRng;
 
 static ACTIVE: AtomicBool = AtomicBool::new(false);
 static RNG_STATE: AtomicU64 = AtomicU64::new(0);
@@ -38,8 +39,7 @@ pub(crate) fn set_time(nanos: u64) {
 }
 
 fn next() -> u64 {
-    let state = RNG_STATE.fetch_add(INCREMENT, Relaxed);
-    mix(state.wrapping_add(INCREMENT))
+    SeededRng::from(RNG_STATE.fetch_add(SeededRng::INCREMENT, Relaxed)).draw()
 }
 
 #[unsafe(no_mangle)]

@@ -7,13 +7,13 @@ mod kind;
 use crate::files::FileFault;
 use crate::machine::{Crash, Machine};
 use crate::net::{Link, Net, Site};
-use crate::seeded_rng::SeededRng;
 use crate::trace::{note, set_source};
 use kind::{KINDS, Kind};
 use raft_store::disk::memory::{InjectedError, Operation};
 use raft_store::log_id::Vote;
 use std::collections::BTreeMap;
 use std::io;
+use test_support::SeededRng;
 
 /// Injects faults and ends them.
 pub(crate) struct Faults {

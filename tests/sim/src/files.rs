@@ -5,12 +5,12 @@
 //!
 //! The files below `/leases` are apart from that: they have no faults, and a power cut deletes them.
 
-use crate::seeded_rng::SeededRng;
 use publish::memory::MemoryFiles;
 use publish::{FileMark, Files, Overwrite, ReadSeek, ReplaceError, Replaced};
 use std::io::{self, Cursor, ErrorKind};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use test_support::SeededRng;
 
 /// The file system. Clones share their state.
 #[derive(Clone, Debug, Default)]

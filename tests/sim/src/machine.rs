@@ -9,7 +9,6 @@ use crate::mount::Mount;
 use crate::net::{Net, Site, address};
 use crate::panics;
 use crate::pki::Pki;
-use crate::seeded_rng::SeededRng;
 use crate::trace::{note, set_source};
 use futures::FutureExt as _;
 use hosts::{Revision, failover};
@@ -32,6 +31,7 @@ use std::io;
 use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
+use test_support::SeededRng;
 use third_vote::MemoryFolder;
 use tokio::runtime::{Builder, Runtime};
 use tokio::sync::oneshot;
@@ -372,8 +372,8 @@ impl Machine {
                 self.files = self.files.after_crash(None);
             }
             Crash::PowerCut => {
-                disk.crash(self.rng.next());
-                states.crash(self.rng.next());
+                disk.crash(self.rng.draw());
+                states.crash(self.rng.draw());
                 self.files = self.files.after_crash(Some(&mut self.rng));
             }
         }

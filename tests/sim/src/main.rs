@@ -27,7 +27,6 @@ mod panics;
 mod pki;
 mod run;
 mod runner;
-mod seeded_rng;
 mod services;
 mod trace;
 

@@ -7,8 +7,8 @@ use crate::faults::{CUT, Faults, HEALTHY, machine_of};
 use crate::machine::{Crash, Machine, newest_state};
 use crate::mount::Unanswered;
 use crate::net::{Link, Site};
-use crate::seeded_rng::SeededRng;
 use crate::trace::{note, set_source};
+use test_support::SeededRng;
 use third_vote::{MemoryFolder, State, VoteFile, is_third_vote};
 
 /// The server of the shared folder, and the faults around it.

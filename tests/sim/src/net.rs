@@ -6,7 +6,6 @@
 
 mod stream;
 
-use crate::seeded_rng::SeededRng;
 use crate::services::Services;
 use crate::trace::{note, set_source};
 use cluster::network::{Io, Listener, Network};
@@ -18,6 +17,7 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Poll, Waker};
 use stream::Stream;
+use test_support::SeededRng;
 
 /// A host on the network: nodes are 1 to 9, clients have higher numbers.
 pub(crate) type Site = u64;
@@ -309,7 +309,7 @@ impl State {
         }
         let link_id = (flow.from, flow.to);
         let link = self.links.get(&link_id).copied().unwrap_or_default();
-        let mut delay = match self.rng.next() % 100 {
+        let mut delay = match self.rng.draw() % 100 {
             0..90 => self.rng.within(1, 3),
             90..99 => self.rng.within(2, 8),
             _ => self.rng.within(5, 30),

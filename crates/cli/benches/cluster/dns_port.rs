@@ -1,15 +1,15 @@
 //! The DNS port: processor time for an answer beside dnsmasq and Knot, the delay of a change, and memory.
 
-use std::env;
 use std::fs;
 use std::net::{SocketAddr, UdpSocket};
-use std::process::{Child, Command, Stdio};
+use std::process::Command;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 use dns::query::{Family, Question};
 use hosts::Hostname;
 use proto::v1::hosts_service_client::HostsServiceClient as Hosts;
+use test_support::{Daemon, number, wire};
 use tokio::runtime::Runtime;
 
 use crate::ours::Ours;
@@ -24,11 +24,8 @@ const STEADY: u32 = 5000;
 
 /// `ROUTER_HOSTS_NAMES` and `ROUTER_HOSTS_SECONDS` set the size of the zone and the length of a turn.
 pub(crate) fn dns() {
-    let setting = |name, default| env::var(name).map_or(default, |text| text.parse().unwrap());
-    let (names, seconds) = (
-        setting("ROUTER_HOSTS_NAMES", 100_000),
-        setting("ROUTER_HOSTS_SECONDS", 3),
-    );
+    let names = number("ROUTER_HOSTS_NAMES", 100_000);
+    let seconds = number("ROUTER_HOSTS_SECONDS", 3);
     let ours = Ours::start();
     let without = restart(&ours, "");
     let with = restart(&ours, "[dns]\nzones = ['test']\nlisten = ['127.0.0.1:0']\n");
@@ -37,11 +34,13 @@ pub(crate) fn dns() {
     ours.import(&ours.scratch("hosts"), &[]);
     let peers = [Peer::dnsmasq(&ours), Peer::knot(&ours)];
     let mut servers = vec![("router-hosts", nodes[0], ours.process("n1"))];
-    servers.extend(
-        peers
-            .iter()
-            .map(|peer| (peer.name, peer.address, peer.child.id().to_string())),
-    );
+    servers.extend(peers.iter().map(|peer| {
+        (
+            peer.name,
+            peer.address,
+            peer.daemon.process.id().to_string(),
+        )
+    }));
     for (_, address, _) in &servers {
         until_answers(*address, &format!("host-{}.test", names - 1));
     }
@@ -260,7 +259,7 @@ fn until_answers(server: SocketAddr, name: &str) {
 struct Peer {
     name: &'static str,
     address: SocketAddr,
-    child: Child,
+    daemon: Daemon,
 }
 
 impl Peer {
@@ -290,27 +289,13 @@ impl Peer {
     }
 
     fn start(name: &'static str, args: impl Fn(u16) -> Vec<String>) -> Self {
-        let address = UdpSocket::bind("127.0.0.1:0")
-            .unwrap()
-            .local_addr()
-            .unwrap();
-        let mut command = Command::new(name);
-        command
-            .args(args(address.port()))
-            .stdout(Stdio::null())
-            .stderr(Stdio::null());
-        let child = command.spawn().expect("dnsmasq and knotd are in PATH");
+        let address = wire::free_port();
+        let args = args(address.port());
+        let args: Vec<_> = args.iter().map(String::as_str).collect();
         Self {
             name,
             address,
-            child,
+            daemon: Daemon::start(name, &args),
         }
-    }
-}
-
-impl Drop for Peer {
-    fn drop(&mut self) {
-        self.child.kill().ok();
-        self.child.wait().ok();
     }
 }

@@ -4,7 +4,7 @@
 use std::fs;
 use std::net::TcpListener;
 use std::path::PathBuf;
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
 use hosts::Timestamp;
@@ -12,6 +12,7 @@ use identity::clock::{Clock as _, SystemClock};
 use identity::issue::Authority;
 use identity::uri_name::ClusterId;
 use tempfile::TempDir;
+use test_support::Process;
 use tonic::client::Grpc;
 use tonic::codegen::http::uri::PathAndQuery;
 use tonic::transport::Channel;
@@ -24,7 +25,7 @@ use crate::ours::Latency;
 
 /// A running etcd cluster; dropping it kills the members.
 pub(crate) struct Etcd {
-    children: Vec<Child>,
+    _children: Vec<Process>,
     leader: Channel,
     follower: Channel,
     all: Vec<Channel>,
@@ -109,7 +110,7 @@ impl Etcd {
             all.push(channel);
         }
         Some(Self {
-            children,
+            _children: children,
             leader: leader.unwrap(),
             follower: follower.unwrap(),
             all,
@@ -156,17 +157,7 @@ impl Etcd {
     }
 }
 
-impl Drop for Etcd {
-    fn drop(&mut self) {
-        // An error means that the member has ended already.
-        for child in &mut self.children {
-            child.kill().ok();
-            child.wait().ok();
-        }
-    }
-}
-
-fn member(n: usize, files: &std::path::Path, cluster: &str, client: u16, peer: u16) -> Child {
+fn member(n: usize, files: &std::path::Path, cluster: &str, client: u16, peer: u16) -> Process {
     let url = |port: u16| format!("https://127.0.0.1:{port}");
     let file = |name: &str| -> PathBuf { files.join(name) };
     let mut command = Command::new("etcd");
@@ -192,7 +183,7 @@ fn member(n: usize, files: &std::path::Path, cluster: &str, client: u16, peer: u
             command.arg(format!("{side}{flag}")).arg(file(name));
         }
     }
-    command.spawn().unwrap()
+    Process::spawn(&mut command)
 }
 
 /// Connects to a member and waits until it knows the leader. Also returns whether it leads.

@@ -5,11 +5,12 @@
 
 use std::env;
 use std::fs;
-use std::net::TcpListener;
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
 use std::thread::sleep;
 use std::time::Duration;
+
+use test_support::{Process, free_ports};
 
 use crate::ours::{Ours, program};
 use crate::quiet::{mib, number};
@@ -31,9 +32,7 @@ pub(crate) fn witness() {
 fn measure(title: &str, flags: &[&str]) {
     let ours = Ours::start();
     let (dir, token) = (ours.scratch("joined"), invitation(&ours, flags));
-    let port = TcpListener::bind("127.0.0.1:0").unwrap();
-    let address = port.local_addr().unwrap().to_string();
-    drop(port);
+    let address = format!("127.0.0.1:{}", free_ports());
     let joined = Command::new(router_program())
         .args(["cluster", "join", &token, "--address", &address])
         .args(["--no-service", "--dir"])
@@ -41,15 +40,13 @@ fn measure(title: &str, flags: &[&str]) {
         .stdout(Stdio::null())
         .status();
     assert!(joined.unwrap().success());
-    let mut node = Command::new(router_program())
+    let mut serve = Command::new(router_program());
+    serve
         .args(["serve", "--config"])
         .arg(dir.join("node.toml"))
         // The normal program ends with this process.
-        .env("ROUTER_HOSTS_DEV_PROCESS", std::process::id().to_string())
-        .stdout(Stdio::null())
-        .stderr(Stdio::null())
-        .spawn()
-        .unwrap();
+        .env("ROUTER_HOSTS_DEV_PROCESS", std::process::id().to_string());
+    let node = Process::logged(&mut serve, "/dev/null");
     head(
         title,
         &["hosts", "resident", "anonymous part of it", "program code"],
@@ -62,8 +59,6 @@ fn measure(title: &str, flags: &[&str]) {
         let of = |key| mib(number(&format!("/proc/{}/status", node.id()), key));
         row(&[hosts.to_string(), of("VmRSS"), of("RssAnon"), of("RssFile")]);
     }
-    node.kill().unwrap();
-    node.wait().unwrap();
 }
 
 fn router_program() -> PathBuf {

@@ -2,15 +2,13 @@
 
 use std::env;
 use std::fs;
-use std::io::{BufRead as _, BufReader};
 use std::path::{Path, PathBuf};
-use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
-use std::thread::sleep;
-use std::time::{Duration, Instant};
+use std::process::{Command, Stdio};
 
-use rustix::process::{Pid, Signal, kill_process};
+use rustix::process::Signal;
 use serde_json::Value;
 use tempfile::TempDir;
+use test_support::{Dev, wait_for};
 
 /// Path of the measured program: `ROUTER_HOSTS_PROGRAM`, or the one that cargo has built.
 pub(crate) fn program() -> PathBuf {
@@ -20,11 +18,8 @@ pub(crate) fn program() -> PathBuf {
 
 /// A cluster of three nodes; dropping it stops them.
 pub(crate) struct Ours {
+    dev: Dev,
     dir: TempDir,
-    child: Child,
-    hold: Option<ChildStdin>,
-    /// Kept open, so that `dev` can write to it.
-    _stdout: BufReader<ChildStdout>,
 }
 
 /// Rate and latencies of one kind of call. Latencies are in milliseconds.
@@ -42,28 +37,10 @@ impl Ours {
             .prefix("cluster-bench-")
             .tempdir()
             .unwrap();
-        let mut child = Command::new(program())
-            .args(["dev", "--dir"])
-            .arg(dir.path().join("c"))
-            .args(["--run", "sh", "-c", "echo ready; exec cat >/dev/null"])
-            .stdin(Stdio::piped())
-            .stdout(Stdio::piped())
-            .stderr(Stdio::null())
-            .spawn()
-            .unwrap();
-        let hold = child.stdin.take();
-        let mut stdout = BufReader::new(child.stdout.take().unwrap());
-        let mut line = String::new();
-        while line != "ready\n" {
-            line.clear();
-            assert!(stdout.read_line(&mut line).unwrap() > 0, "dev ended early");
-        }
-        Self {
-            dir,
-            child,
-            hold,
-            _stdout: stdout,
-        }
+        let mut command = Command::new(program());
+        command.args(["dev", "--dir"]).arg(dir.path().join("c"));
+        let dev = Dev::start(command.stderr(Stdio::null())).expect("dev ended early");
+        Self { dev, dir }
     }
 
     /// The directory of the cluster.
@@ -149,15 +126,10 @@ impl Ours {
     }
 
     pub(crate) fn until_healthy(&self) -> Value {
-        let end = Instant::now() + Duration::from_secs(60);
-        loop {
-            let status = self.status();
-            if status["verdict"] == "healthy" {
-                return status;
-            }
-            assert!(Instant::now() < end, "{status}");
-            sleep(Duration::from_millis(50));
-        }
+        wait_for("the cluster is healthy", || match self.status() {
+            status if status["verdict"] == "healthy" => Ok(status),
+            status => Err(status.to_string()),
+        })
     }
 
     pub(crate) const NODES: [&str; 3] = ["n1", "n2", "n3"];
@@ -210,7 +182,7 @@ impl Ours {
 
     /// Sends a signal to the process that runs the nodes.
     pub(crate) fn signal_dev(&self, signal: Signal) {
-        kill_process(Pid::from_child(&self.child), signal).unwrap();
+        self.dev.process.signal(signal);
     }
 
     pub(crate) fn hosts_file(&self, node: &str) -> PathBuf {
@@ -222,8 +194,5 @@ impl Drop for Ours {
     fn drop(&mut self) {
         // A stopped process would not end.
         self.signal_dev(Signal::CONT);
-        drop(self.hold.take());
-        // The results are printed already: the exit status of `dev` does not change them.
-        self.child.wait().ok();
     }
 }

@@ -10,9 +10,6 @@ mod backoff;
 mod block;
 mod disk;
 mod failures;
-// Shared with the power-cut tests of the store: a mount namespace and a file system for one test. Needs root.
-#[path = "../../../raft-store/tests/power_cut/machine.rs"]
-mod machine;
 mod mounts;
 mod readers;
 mod regressions;

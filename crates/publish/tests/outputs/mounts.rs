@@ -6,7 +6,9 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use crate::machine::{Machine, in_mount_namespace};
+use test_support::Machine;
+use test_support::namespaces::in_mount_namespace;
+
 use crate::support::{History, Publisher, options};
 use hosts::Revision;
 use hosts::format::block::append;

@@ -16,12 +16,9 @@ mod faults;
 #[cfg(test)]
 mod group_commit;
 #[cfg(test)]
-#[path = "../shared/hooked_disk.rs"]
-mod hooked_disk;
-#[cfg(test)]
 mod kill;
 #[cfg(test)]
 mod race;
+
 #[cfg(test)]
-#[path = "../shared/wrapped_files.rs"]
-mod wrapped_files;
+use test_support::store::{hooked_disk, wrapped_files};

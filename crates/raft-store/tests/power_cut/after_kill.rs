@@ -5,10 +5,12 @@ use std::fs::{self, OpenOptions};
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
-use crate::campaign::{SeededRng, cuts, empty, with_machine};
+use test_support::{Machine, SeededRng, seed};
+
+use crate::campaign::{cuts, empty, with_machine};
 use crate::expected::{Expected, Failure};
 use crate::log;
-use crate::machine::Machine;
+
 use crate::worker::{Target, Work, Worker};
 
 /// The size of a segment without records, in bytes.
@@ -26,7 +28,7 @@ fn entries_read_after_a_kill_survive_a_power_cut() {
     with_machine(
         "after_kill::entries_read_after_a_kill_survive_a_power_cut",
         |machine| {
-            let mut rng = SeededRng::new();
+            let mut rng = SeededRng::from(seed());
             for round in 0..cuts(1) {
                 let dir = killed(machine, &mut rng);
                 unflush(&dir, &mut rng);
@@ -50,9 +52,9 @@ fn unflushed_records_are_lost_in_a_power_cut() {
     with_machine(
         "after_kill::unflushed_records_are_lost_in_a_power_cut",
         |machine| {
-            let dir = killed(machine, &mut SeededRng::new());
+            let dir = killed(machine, &mut SeededRng::from(seed()));
             let path = newest(&dir);
-            let before = unflush(&dir, &mut SeededRng::new());
+            let before = unflush(&dir, &mut SeededRng::from(seed()));
             assert_eq!(fs::metadata(&path).unwrap().len(), before);
             machine.cut();
             machine.restart();
@@ -72,7 +74,7 @@ fn killed(machine: &Machine, rng: &mut SeededRng) -> PathBuf {
         let dir = machine.path("node");
         empty(machine, &dir);
         let mut worker = Worker::start(&dir, WORK);
-        worker.until_acknowledged(usize::try_from(1 + rng.below(60)).unwrap());
+        worker.until_acknowledged(1 + rng.below(60));
         worker.kill();
         machine.sync();
         // A new segment has no records to remove.
@@ -89,7 +91,7 @@ fn unflush(dir: &Path, rng: &mut SeededRng) -> u64 {
     let mut bytes = fs::read(&path).unwrap();
     bytes.truncate(log::used(&bytes));
     let records = bytes.len() - HEADER_BYTES;
-    let kept = HEADER_BYTES + usize::try_from(rng.below(records as u64)).unwrap();
+    let kept = HEADER_BYTES + rng.below(records);
     let mut file = OpenOptions::new().append(true).open(&path).unwrap();
     file.set_len(kept as u64).unwrap();
     file.sync_all().unwrap();

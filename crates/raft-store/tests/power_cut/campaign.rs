@@ -1,24 +1,24 @@
 //! Rounds of writes, each ended by a power cut at a random moment.
 
+use std::fs;
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
-use std::{env, fs};
 
 use raft_store::limits::ENTRY_BYTES_MAX;
+use test_support::namespaces::in_mount_namespace;
+use test_support::{Machine, SeededRng, number, seed};
 
 use crate::expected::{Expected, Failure};
-use crate::machine::{Machine, in_mount_namespace};
+
 use crate::worker::{CutMode, Target, Work, Worker};
 use crate::{log, store};
 
 /// The number of cuts of each test, over all entry sizes.
 const CUTS: &str = "ROUTER_HOSTS_CUTS";
-/// The seed of the random choices.
-const SEED: &str = "ROUTER_HOSTS_SEED";
 
 pub(crate) fn cuts(few: u64) -> u64 {
-    env::var(CUTS).map_or(few, |cuts| cuts.parse().unwrap())
+    number(CUTS, few)
 }
 
 /// Runs the test with this name on a machine of its own.
@@ -33,23 +33,6 @@ pub(crate) fn empty(machine: &Machine, dir: &Path) {
     }
     fs::create_dir(dir).unwrap();
     machine.sync();
-}
-
-/// Reproducible random numbers (SplitMix64).
-pub(crate) struct SeededRng(u64);
-
-impl SeededRng {
-    pub(crate) fn new() -> Self {
-        Self(env::var(SEED).map_or(1, |seed| seed.parse().unwrap()))
-    }
-
-    pub(crate) fn below(&mut self, bound: u64) -> u64 {
-        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mut z = self.0;
-        z = (z ^ (z >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        z = (z ^ (z >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        (z ^ (z >> 31)) % bound
-    }
 }
 
 /// The age of the log at the power cut.
@@ -101,7 +84,7 @@ type Check = fn(&Path, Work, &mut Expected) -> Result<bool, Failure>;
 
 /// Cuts the power of a working process `rounds` times, with alternating entry sizes.
 fn run(machine: &Machine, target: Target, log_age: LogAge, rounds: u64, check: Check) -> Counts {
-    let mut rng = SeededRng::new();
+    let mut rng = SeededRng::from(seed());
     let mut counts = Counts::default();
     let mut test_dirs = SIZES.map(|entry_bytes| TestDir {
         dir: machine.path(&entry_bytes.to_string()),
@@ -123,10 +106,10 @@ fn run(machine: &Machine, target: Target, log_age: LogAge, rounds: u64, check: C
             test_dir.create(machine, log_age, work, check);
         }
         let worker = Worker::start(&test_dir.dir, work);
-        let appends = 1 + rng.below(if work.entry_bytes > 4096 { 25 } else { 120 });
+        let appends = 1 + rng.within(0, if work.entry_bytes > 4096 { 25 } else { 120 });
         worker.until_acknowledged(usize::try_from(appends).unwrap());
         // A random delay, so that some cuts happen within a flush.
-        let delay = Duration::from_micros(rng.below(3000));
+        let delay = Duration::from_micros(rng.within(0, 3000));
         let started = Instant::now();
         while started.elapsed() < delay {
             std::hint::spin_loop();

@@ -21,8 +21,6 @@ mod history;
 #[cfg(test)]
 mod log;
 #[cfg(test)]
-mod machine;
-#[cfg(test)]
 mod no_flush_disk;
 #[cfg(test)]
 mod store;

@@ -8,9 +8,11 @@ use std::time::{Duration, Instant};
 use std::{env, thread};
 
 use rustix::process::{Pid, Signal, kill_process};
+use test_support::Machine;
+use test_support::namespaces::dies_with_parent;
 
 use crate::expected::{Expected, Report};
-use crate::machine::{Machine, dies_with_parent};
+
 use crate::{log, store};
 
 /// The directory and the parameters of the worker; set only for that process.

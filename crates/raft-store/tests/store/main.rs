@@ -11,16 +11,9 @@ mod damage;
 #[cfg(test)]
 mod data_dir;
 #[cfg(test)]
-mod driver;
-#[cfg(test)]
 mod failover;
 #[cfg(test)]
 mod frozen;
-#[cfg(test)]
-mod history;
-#[cfg(test)]
-#[path = "../shared/hooked_disk.rs"]
-mod hooked_disk;
 #[cfg(test)]
 mod kill;
 #[cfg(test)]
@@ -48,9 +41,9 @@ mod trust;
 #[cfg(test)]
 mod watched_states;
 #[cfg(test)]
-#[path = "../shared/wrapped_files.rs"]
-mod wrapped_files;
-#[cfg(test)]
 mod write_order;
 #[cfg(test)]
 mod written;
+
+#[cfg(test)]
+use test_support::store::{driver, history, hooked_disk, wrapped_files};

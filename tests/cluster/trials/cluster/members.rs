@@ -11,12 +11,12 @@ use std::time::{Duration, Instant};
 use raft_store::Identity;
 use raft_store::disk::RealDisk;
 use serde_json::Value;
+use test_support::{LIMIT, wait_for};
 
 use super::{AUTHORITIES, TrialCluster, node_address, settings_of};
 use crate::node::binary;
 use crate::node_calls::AdminClient;
 use crate::trial::within;
-use crate::wait_for::{LIMIT, wait_for};
 
 /// The exit status of a node that was removed.
 const REMOVED: i32 = 64;

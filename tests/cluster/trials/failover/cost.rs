@@ -7,7 +7,7 @@ use std::io::{Read as _, Write as _};
 use std::net::{Ipv4Addr, TcpListener};
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
-use std::{env, fs, thread};
+use std::{fs, thread};
 
 use super::dev::Dev;
 use crate::namespaces::in_namespaces;
@@ -71,7 +71,7 @@ const HEAD: &str = "\
 |---|---|---|---|---|---|---|";
 
 fn seconds() -> u32 {
-    env::var("ROUTER_HOSTS_SECONDS").map_or(5, |seconds| seconds.parse().unwrap())
+    test_support::number("ROUTER_HOSTS_SECONDS", 5)
 }
 
 /// The cluster after half a measurement: by then, an idle one polls less often.

@@ -1,21 +1,19 @@
 //! A `dev` cluster of the program under test.
 
 use std::fs;
-use std::io::{BufRead as _, BufReader};
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::Command;
 
 use rustix::process::Pid;
 use serde_json::Value;
+use test_support::wait_for;
 
-use super::Process;
 use crate::node::binary;
-use crate::wait_for::wait_for;
 
 /// Its nodes have numbers from 1. They end when this is dropped.
 pub(super) struct Dev {
     dir: PathBuf,
-    _process: Process,
+    _dev: test_support::Dev,
 }
 
 impl Dev {
@@ -23,20 +21,13 @@ impl Dev {
     pub(super) fn start(parent: &Path, number: u8, nodes: u8) -> Self {
         let dir = parent.join(format!("dev-{number}"));
         let port = 10_000 + 10 * u16::from(number);
-        let mut child = Command::new(binary())
+        let mut command = Command::new(binary());
+        command
             .args(["dev", "--quiet", "--dir"])
             .arg(&dir)
-            .args([format!("--nodes={nodes}"), format!("--base-port={port}")])
-            .args(["--run", "sh", "-c", "echo ready; exec cat"])
-            .stdin(Stdio::piped())
-            .stdout(Stdio::piped())
-            .spawn()
-            .unwrap();
-        let mut lines = BufReader::new(child.stdout.as_mut().unwrap()).lines();
-        let is_ready = lines.any(|line| line.unwrap() == "ready");
-        assert!(is_ready, "dev ended during its start");
-        let _process = Process(child);
-        Self { dir, _process }
+            .args([format!("--nodes={nodes}"), format!("--base-port={port}")]);
+        let _dev = test_support::Dev::start(&mut command).expect("dev ended during its start");
+        Self { dir, _dev }
     }
 
     /// Runs a command line without quotes, which must succeed.

@@ -4,10 +4,11 @@ use std::fs::{self, OpenOptions};
 use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
 
+use test_support::process::copy;
+use test_support::process::run;
+
 use super::Target::Follower;
 use super::{Context, Evidence, Fault, Ongoing, SHORT, nothing};
-use crate::namespaces::run;
-use crate::node::copy;
 
 pub(super) const FAULTS: &[Fault] = &[
     Fault {

@@ -3,15 +3,15 @@
 use std::fs;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
-use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
 use hosts::format::render;
 use rustix::process::Signal;
+use test_support::fill_disk;
+use test_support::process::run;
 
 use super::Target::{Any, Follower, Leader};
 use super::{Context, Evidence, Fault, Ongoing, SHORT, nothing};
-use crate::namespaces::run;
 
 pub(super) const FAULTS: &[Fault] = &[
     Fault {
@@ -188,30 +188,13 @@ fn full(context: &mut Context<'_>) -> Ongoing {
     let node = context.leader;
     let from = context.cluster.node(node).log_length();
     let filler = context.cluster.node(node).machine.path("filler");
-    fill(&filler);
+    fill_disk(&filler);
     Box::new(move |context| {
         let evidence = ended(context, node, from, "No space left on device");
         fs::remove_file(&filler).unwrap();
         context.cluster.node(node).start();
         evidence
     })
-}
-
-/// Allocates all free blocks of a file system; most are not written.
-fn fill(path: &Path) {
-    fs::write(path, "").unwrap();
-    for size in (12..30).rev().map(|bits| 1_u64 << bits) {
-        loop {
-            let from = fs::metadata(path).unwrap().len();
-            let mut take = Command::new("fallocate");
-            take.args(["--offset", &from.to_string(), "--length", &size.to_string()]);
-            let taken = take.arg(path).stderr(Stdio::null()).status().unwrap();
-            if !taken.success() {
-                // A failed call may have allocated some blocks.
-                break;
-            }
-        }
-    }
 }
 
 pub(super) fn hang(context: &mut Context<'_>, node: usize) -> Ongoing {

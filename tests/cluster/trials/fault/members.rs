@@ -4,11 +4,12 @@
 
 use std::process::{Child, Command, Stdio};
 
+use test_support::LIMIT;
+
 use super::Target::Members;
 use super::{Context, Evidence, Fault, Ongoing, SHORT, network, nothing, process};
 use crate::cluster::members::report_of;
 use crate::trial::within;
-use crate::wait_for::LIMIT;
 
 pub(super) const FAULTS: &[Fault] = &[
     Fault {

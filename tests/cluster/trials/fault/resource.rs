@@ -5,9 +5,10 @@ use std::net::TcpStream;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use test_support::process::run;
+
 use super::Target::{Any, Leader};
 use super::{Context, Evidence, Fault, Ongoing, nothing};
-use crate::namespaces::run;
 use crate::net::address_of;
 
 pub(super) const FAULTS: &[Fault] = &[

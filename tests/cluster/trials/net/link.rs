@@ -3,7 +3,7 @@
 use std::ops::AddAssign;
 use std::time::{Duration, Instant};
 
-use crate::seeded_rng::SeededRng;
+use test_support::SeededRng;
 
 /// Faults of one direction. The default has none.
 #[derive(Clone, Copy, Default, Debug, PartialEq)]

@@ -1,6 +1,8 @@
 //! The oracle accepts correct imports and detects wrong ones. On random files with ids, its model of imports agrees with
 //! the rules in all modes.
 
+use test_support::SeededRng;
+
 use crate::import;
 use crate::test_history::{TestHistory, acknowledged, host};
 use hosts::PolicyParts;
@@ -19,34 +21,23 @@ const MODES: [ConflictMode; 6] = [
     ConflictMode::ExactLine,
 ];
 
-/// Random numbers below a bound, from a seed.
-struct Draw(u64);
-
-impl Draw {
-    fn below(&mut self, bound: usize) -> usize {
-        let next = self.0.wrapping_mul(6_364_136_223_846_793_005);
-        self.0 = next.wrapping_add(1_442_695_040_888_963_407);
-        usize::try_from(self.0 >> 33).unwrap() % bound
+fn random_row(rng: &mut SeededRng, test: &TestHistory, mode: ConflictMode) -> ImportRow {
+    let is_line = matches!(mode, ConflictMode::ReplaceLine | ConflictMode::ExactLine);
+    let mut name = || -> Hostname { format!("n{}.lan", rng.below(5)).parse().unwrap() };
+    let (hostname, aliases) = (name(), vec![name(), name()]);
+    let address: hosts::Address = format!("10.0.0.{}", rng.below(2)).parse().unwrap();
+    let mut host = HostFields::new(address, hostname);
+    if rng.below(2) == 0 {
+        host.aliases = Aliases::new(aliases).unwrap();
     }
-
-    fn row(&mut self, test: &TestHistory, mode: ConflictMode) -> ImportRow {
-        let is_line = matches!(mode, ConflictMode::ReplaceLine | ConflictMode::ExactLine);
-        let mut name = || -> Hostname { format!("n{}.lan", self.below(5)).parse().unwrap() };
-        let (hostname, aliases) = (name(), vec![name(), name()]);
-        let address: hosts::Address = format!("10.0.0.{}", self.below(2)).parse().unwrap();
-        let mut host = HostFields::new(address, hostname);
-        if self.below(2) == 0 {
-            host.aliases = Aliases::new(aliases).unwrap();
-        }
-        host.comment = (self.below(3) == 0).then(|| Comment::parse("x").unwrap());
-        host.enabled = is_line || self.below(4) > 0;
-        let id = test.state.hosts().nth(self.below(12)).map(|host| host.id);
-        let id = id.filter(|_| !is_line);
-        ImportRow {
-            id,
-            host,
-            cleared: PolicyParts::default(),
-        }
+    host.comment = (rng.below(3) == 0).then(|| Comment::parse("x").unwrap());
+    host.enabled = is_line || rng.below(4) > 0;
+    let id = test.state.hosts().nth(rng.below(12)).map(|host| host.id);
+    let id = id.filter(|_| !is_line);
+    ImportRow {
+        id,
+        host,
+        cleared: PolicyParts::default(),
     }
 }
 
@@ -54,11 +45,11 @@ impl Draw {
 fn random_imports_are_accepted_in_every_mode() {
     let (mut accepted, mut rejected) = (0, 0);
     for seed in 0..600 {
-        let mut draw = Draw(seed);
+        let mut rng = SeededRng::from(seed);
         let mut test = TestHistory::default();
         for number in 0..6 {
-            let mode = MODES[draw.below(MODES.len())];
-            let rows = (0..draw.below(6)).map(|_| draw.row(&test, mode));
+            let mode = MODES[rng.below(MODES.len())];
+            let rows = (0..rng.below(6)).map(|_| random_row(&mut rng, &test, mode));
             let rows: Vec<_> = rows.collect();
             let request = format!("r{number}");
             let command = Command::ImportHosts {

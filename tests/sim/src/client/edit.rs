@@ -71,7 +71,7 @@ impl Client {
                 return self.cancel().await;
             }
         }
-        match self.rng.next() % 10 {
+        match self.rng.draw() % 10 {
             0 => return self.cancel().await,
             // The session is left open and expires.
             1 => return None,

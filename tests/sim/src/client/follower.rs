@@ -4,13 +4,13 @@ use super::{Shared, connections};
 use crate::clock;
 use crate::net::{Net, Site};
 use crate::pki::Pki;
-use crate::seeded_rng::SeededRng;
 use crate::trace::note;
 use oracle::{ChangeBatch, ChangeStream, NodeClient, is_compacted};
 use std::cell::Cell;
 use std::error::Error;
 use std::rc::Rc;
 use std::time::Duration;
+use test_support::SeededRng;
 use tokio::time::{Instant, sleep, timeout_at};
 
 /// A client that follows the change stream.

@@ -18,7 +18,7 @@ const LARGE_AFTER: u64 = 38_000;
 impl Client {
     /// Draws the next request.
     pub(super) fn random_call(&mut self) -> CallKind {
-        match self.rng.next() % 100 {
+        match self.rng.draw() % 100 {
             0..28 => self.addition(),
             28..47 => self.update(),
             47..58 => self.deletion(),
@@ -30,7 +30,7 @@ impl Client {
 
     /// Draws a change of one host, given by its id, so that the answer shows the state of the host.
     pub(super) fn change_by_id(&mut self) -> CallKind {
-        let call = match self.rng.next() % 10 {
+        let call = match self.rng.draw() % 10 {
             0..4 => self.addition(),
             4..8 => self.update(),
             _ => self.deletion(),
@@ -74,7 +74,7 @@ impl Client {
     /// Draws a change of named snapshots.
     fn snapshot_call(&mut self) -> CallKind {
         let request = self.request();
-        match (self.random_snapshot(), self.rng.next() % 5) {
+        match (self.random_snapshot(), self.rng.draw() % 5) {
             (Some(to), 0 | 1) => CallKind::RollBack { request, to },
             (Some(id), 2) => CallKind::DeleteSnapshot { request, id },
             _ => {
@@ -111,7 +111,7 @@ impl Client {
     fn update(&mut self) -> CallKind {
         let (host, version, independent) = self.host_ref();
         let mut patch = HostPatch::default();
-        match self.rng.next() % 5 {
+        match self.rng.draw() % 5 {
             0 => patch.address = Some(self.address()),
             1 if !independent => patch.hostname = Some(self.name()),
             2 => patch.enabled = Some(self.rng.percent(50)),
@@ -140,7 +140,7 @@ impl Client {
         // read of all hosts.
         let large = self.large_imports > 0 && clock::now() > LARGE_AFTER;
         self.large_imports -= u64::from(large);
-        let rows = match self.rng.next() % 8 {
+        let rows = match self.rng.draw() % 8 {
             _ if large => 400,
             0 => 60,
             _ => self.rng.within(1, 12),
@@ -158,7 +158,7 @@ impl Client {
         let rows = rows.filter(|host| names.insert((host.data.clone(), host.hostname.clone())));
         let rows = rows.map(Into::into).collect();
         // An exact import deletes most hosts, which other requests need.
-        let mode = match self.rng.next() % 16 {
+        let mode = match self.rng.draw() % 16 {
             0 => ConflictMode::ExactLine,
             1..6 => ConflictMode::Skip,
             6..11 => ConflictMode::ReplaceLine,
@@ -172,7 +172,7 @@ impl Client {
     }
 
     pub(super) fn read(&mut self) -> CallKind {
-        let what = match (self.rng.next() % 100, self.random_snapshot()) {
+        let what = match (self.rng.draw() % 100, self.random_snapshot()) {
             (0..28, _) => ReadTarget::All,
             (28..32, _) => ReadTarget::Snapshots,
             (32..38, Some(kept)) => ReadTarget::Snapshot(kept),

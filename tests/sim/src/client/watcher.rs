@@ -4,13 +4,13 @@ use super::{Shared, connections};
 use crate::clock;
 use crate::net::{Net, Site};
 use crate::pki::Pki;
-use crate::seeded_rng::SeededRng;
 use crate::trace::note;
 use oracle::{HostSet, NodeClient, WatchStream};
 use std::cell::RefCell;
 use std::error::Error;
 use std::rc::Rc;
 use std::time::Duration;
+use test_support::SeededRng;
 use tokio::time::{Instant, sleep, timeout_at};
 use tonic::Status;
 

@@ -5,13 +5,13 @@
 
 use super::Run;
 use crate::machine::Machine;
-use crate::seeded_rng::SeededRng;
 use crate::trace::{note, set_source};
 use identity::clock::Clock as _;
 use node::config::LeasesConfig;
 use std::collections::BTreeSet;
 use std::error::Error;
 use std::path::Path;
+use test_support::SeededRng;
 
 const LEASE_FILE: &str = "/leases/kea-leases4.csv";
 const SECOND_FILE: &str = "/leases/hosts";

@@ -7,11 +7,11 @@ use crate::faults::{CUT, HEALTHY, machine_of};
 use crate::machine::{Crash, Exit, Machine, newest_state};
 use crate::nas::{pair_with_file, set_both_ways};
 use crate::net::{Site, address};
-use crate::seeded_rng::SeededRng;
 use crate::trace::{note, set_source};
 use node::NodeError;
 use node::formation::FormationError;
 use std::ops::Range;
+use test_support::SeededRng;
 use third_vote::{State, VoteFile};
 
 /// The place of the copy in the network.

@@ -8,13 +8,13 @@ use crate::faults::{CUT, HEALTHY, machine_of};
 use crate::invariants::replayed;
 use crate::machine::{Crash, Machine, newest_state};
 use crate::net::{Link, Site};
-use crate::seeded_rng::SeededRng;
 use crate::trace::{note, set_source};
 use hosts::Projection;
 use node::join::open_certificates;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
+use test_support::SeededRng;
 use tokio::task::JoinHandle;
 use tokio::time::sleep;
 
@@ -130,7 +130,7 @@ impl Run {
         self.until("equal states and files", CONVERGENCE_MAX, Self::are_equal)?;
         self.check_history()?;
         // That check has used the real clock.
-        entropy::begin(rng.next());
+        entropy::begin(rng.draw());
         Ok(())
     }
 

@@ -5,7 +5,6 @@
 
 use super::{FAULTS_END, Run};
 use crate::machine::Machine;
-use crate::seeded_rng::SeededRng;
 use crate::trace::{note, set_source};
 use cluster::forward::{FirstAttempt, WriteError, WriteRequest};
 use futures::FutureExt as _;
@@ -19,6 +18,7 @@ use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 use std::sync::Arc;
 use std::time::Duration;
+use test_support::SeededRng;
 use tokio::task::JoinHandle;
 use tokio::time::Instant;
 

@@ -17,19 +17,22 @@ use raft_store::record::{FAILOVER, FORMAT, Proposal, split_change};
 
 /// A growing log, with a model of the state.
 #[derive(Default)]
-pub(crate) struct History {
-    pub(crate) term: u64,
-    pub(crate) entries: Vec<RaftEntry>,
-    pub(crate) model: Projection,
+pub struct History {
+    /// The term of new entries.
+    pub term: u64,
+    /// All entries, from index 0.
+    pub entries: Vec<RaftEntry>,
+    /// The state after the last entry.
+    pub model: Projection,
     /// The digest after each entry.
-    pub(crate) digests: BTreeMap<u64, Digest>,
+    pub digests: BTreeMap<u64, Digest>,
     /// Whether its changes come from an older version without a history of changes.
-    pub(crate) without_history: bool,
+    pub without_history: bool,
 }
 
 impl History {
     /// Creates a log with the membership of a one-node cluster.
-    pub(crate) fn new() -> Self {
+    pub fn new() -> Self {
         let mut history = Self {
             term: 1,
             ..Self::default()
@@ -38,16 +41,18 @@ impl History {
         history
     }
 
-    pub(crate) fn next(&self) -> u64 {
+    /// The index of the next entry.
+    pub fn next(&self) -> u64 {
         self.entries.len() as u64
     }
 
-    pub(crate) fn last(&self) -> RaftLogId {
+    /// The id of the last entry.
+    pub fn last(&self) -> RaftLogId {
         self.entries.last().unwrap().log_id
     }
 
     /// The number of keys that the state store needs for the rows of the model.
-    pub(crate) fn state_keys(&self) -> usize {
+    pub fn state_keys(&self) -> usize {
         let group = |row: &Row| match row.key() {
             RowKey::Request(at) | RowKey::Past(at, 0) => Some(at.get() / REVISIONS_TOGETHER),
             _ => None,
@@ -58,31 +63,31 @@ impl History {
     }
 
     /// The entries after `index`; all entries for `None`.
-    pub(crate) fn after(&self, index: Option<u64>) -> &[RaftEntry] {
+    pub fn after(&self, index: Option<u64>) -> &[RaftEntry] {
         let next = index.map_or(0, |index| index + 1);
         &self.entries[usize::try_from(next).unwrap()..]
     }
 
-    pub(crate) fn push(
-        &mut self,
-        payload: EntryPayload<EncodedProposal, u64, Member>,
-    ) -> RaftLogId {
+    /// Appends an entry, and leaves the model as it is.
+    pub fn push(&mut self, payload: EntryPayload<EncodedProposal, u64, Member>) -> RaftLogId {
         let log_id = RaftLogId::new_term_index(self.term, self.next());
         self.entries.push(RaftEntry { log_id, payload });
         self.digests.insert(log_id.index, self.model.digest());
         log_id
     }
 
-    pub(crate) fn blank(&mut self) -> RaftLogId {
+    /// Appends an empty entry.
+    pub fn blank(&mut self) -> RaftLogId {
         self.push(EntryPayload::Blank)
     }
 
-    pub(crate) fn propose(&mut self, proposal: &Proposal) -> RaftLogId {
+    /// Appends a proposal, and leaves the model as it is.
+    pub fn propose(&mut self, proposal: &Proposal) -> RaftLogId {
         self.push(EntryPayload::Normal(EncodedProposal::new(proposal)))
     }
 
     /// A change that adds host `number` to the current model.
-    pub(crate) fn adding(&self, number: u32) -> Change {
+    pub fn adding(&self, number: u32) -> Change {
         self.decided(&Command::AddHost(host(number)), number)
     }
 
@@ -96,13 +101,13 @@ impl History {
     }
 
     /// Appends an entry that adds host `number`.
-    pub(crate) fn add(&mut self, number: u32) -> RaftLogId {
+    pub fn add(&mut self, number: u32) -> RaftLogId {
         let change = self.adding(number);
         self.change(change)
     }
 
     /// Appends an entry with a change, and applies it to the model if it is valid.
-    pub(crate) fn change(&mut self, change: Change) -> RaftLogId {
+    pub fn change(&mut self, change: Change) -> RaftLogId {
         let revision = Revision::new(self.next());
         drop(self.model.apply(revision, &change));
         self.propose(&Proposal::Change {
@@ -112,14 +117,14 @@ impl History {
     }
 
     /// Appends an entry with the change of `command`, as request `number`.
-    pub(crate) fn command(&mut self, command: &Command, number: u32) -> RaftLogId {
+    pub fn command(&mut self, command: &Command, number: u32) -> RaftLogId {
         let change = self.decided(command, number);
         self.change(change)
     }
 
     /// Appends entries for named snapshots: with and without old records, deleted ones, and a
     /// rollback in parts. Uses seven request numbers from `number` on. The model must have hosts.
-    pub(crate) fn snapshots(&mut self, number: u32) {
+    pub fn snapshots(&mut self, number: u32) {
         let create = Command::CreateSnapshot {
             name: Label::parse_optional("name", "x").unwrap(),
             trigger: None,
@@ -144,7 +149,7 @@ impl History {
 
     /// Appends changes that leave a row of each kind in the trust table. Uses three request numbers
     /// from `number` on.
-    pub(crate) fn trust(&mut self, number: u32) {
+    pub fn trust(&mut self, number: u32) {
         let found = TrustCommand::Found {
             authorities: vec![AuthorityCertificate::from_der(b"der").unwrap()],
         };
@@ -171,7 +176,7 @@ impl History {
     }
 
     /// Appends a failover name whose first address is down. Uses two request numbers from `number` on.
-    pub(crate) fn failover(&mut self, number: u32) {
+    pub fn failover(&mut self, number: u32) {
         let pools = ["10.9.0.7", "10.9.0.8"].map(|ip| vec![ip.parse().unwrap()]);
         let check = Check {
             probe: "tcp:5432".parse().unwrap(),
@@ -192,7 +197,7 @@ impl History {
     }
 
     /// Appends a change in parts of at most `max` bytes, and applies it to the model at the commit.
-    pub(crate) fn change_in_parts(&mut self, id: u128, change: &Change, max: usize) -> RaftLogId {
+    pub fn change_in_parts(&mut self, id: u128, change: &Change, max: usize) -> RaftLogId {
         let mut proposals = split_change(self.term, id, change, max).unwrap();
         let commit = proposals.pop().unwrap();
         assert!(proposals.len() > 1, "the change must have several parts");
@@ -205,7 +210,8 @@ impl History {
     }
 }
 
-pub(crate) fn membership() -> RaftMembership {
+/// The membership of a one-node cluster.
+pub fn membership() -> RaftMembership {
     let member = Member {
         name: "r1".to_owned(),
         address: "r1.lan:7443".to_owned(),
@@ -213,7 +219,8 @@ pub(crate) fn membership() -> RaftMembership {
     RaftMembership::new(vec![[1].into()], BTreeMap::from([(1, member)])).unwrap()
 }
 
-pub(crate) fn host(number: u32) -> HostFields {
+/// The host with this number.
+pub fn host(number: u32) -> HostFields {
     HostFields::new(
         Address::new(std::net::Ipv4Addr::from(0x0a00_0000 + number).into()),
         Hostname::parse(&format!("h{number}.lan")).unwrap(),
@@ -221,7 +228,7 @@ pub(crate) fn host(number: u32) -> HostFields {
 }
 
 /// The change that results from `command`, as request `number`.
-pub(crate) fn decided(model: &Projection, command: &Command, number: u32) -> Change {
+pub fn decided(model: &Projection, command: &Command, number: u32) -> Change {
     let by = match command {
         Command::Trust(_) | Command::Failover(_) => "admin:test",
         Command::Judge(_) => "node:1",
@@ -243,7 +250,7 @@ pub(crate) fn decided(model: &Projection, command: &Command, number: u32) -> Cha
 }
 
 /// A change that imports hosts `from..from + count`.
-pub(crate) fn import(model: &Projection, from: u32, count: u32) -> Change {
+pub fn import(model: &Projection, from: u32, count: u32) -> Change {
     let command = Command::import(
         (from..from + count).map(host).collect(),
         hosts::ConflictMode::Strict,
@@ -252,7 +259,7 @@ pub(crate) fn import(model: &Projection, from: u32, count: u32) -> Change {
 }
 
 /// A payload with the kind of a proposal and invalid content.
-pub(crate) fn undecodable() -> EntryPayload<EncodedProposal, u64, Member> {
+pub fn undecodable() -> EntryPayload<EncodedProposal, u64, Member> {
     let bytes = Bytes::from_static(&[1, 0xFF, 0xFF]);
     raft_store::record::decode_payload(&bytes).unwrap()
 }

@@ -7,11 +7,11 @@ use std::time::Duration;
 use hickory_proto::op::{Message, MessageType, OpCode, Query, ResponseCode};
 use hickory_proto::rr::{Name, RData, Record, RecordType};
 
-use super::ports::free_ports;
-use super::wait_for::{LIMIT, wait_for};
+use crate::ports::free_ports;
+use crate::wait::{LIMIT, wait_for};
 
 /// An address of loopback that is free for UDP and TCP.
-pub(crate) fn free_port() -> SocketAddr {
+pub fn free_port() -> SocketAddr {
     wait_for("a port is free", || {
         let socket = UdpSocket::bind((Ipv4Addr::LOCALHOST, free_ports()));
         Ok(socket
@@ -22,7 +22,7 @@ pub(crate) fn free_port() -> SocketAddr {
 }
 
 /// Sends a datagram, and returns the response; `None` if the port is closed, or after 5 s.
-pub(crate) fn udp(server: SocketAddr, request: &[u8]) -> Option<Vec<u8>> {
+pub fn udp(server: SocketAddr, request: &[u8]) -> Option<Vec<u8>> {
     let socket = UdpSocket::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
     socket.connect(server).unwrap();
     socket
@@ -36,27 +36,30 @@ pub(crate) fn udp(server: SocketAddr, request: &[u8]) -> Option<Vec<u8>> {
 
 /// Sends a message on a new connection, and returns the response.
 #[track_caller]
-pub(crate) fn tcp(server: SocketAddr, request: &[u8]) -> Vec<u8> {
+pub fn tcp(server: SocketAddr, request: &[u8]) -> Vec<u8> {
     let mut stream = connect(server);
     send(&mut stream, request);
     receive(&mut stream)
 }
 
+/// Opens a connection whose reads have a timeout.
 #[track_caller]
-pub(crate) fn connect(server: SocketAddr) -> TcpStream {
+pub fn connect(server: SocketAddr) -> TcpStream {
     let stream = TcpStream::connect(server).unwrap();
     stream.set_read_timeout(Some(LIMIT)).unwrap();
     stream
 }
 
+/// Sends a message after its length.
 #[track_caller]
-pub(crate) fn send(stream: &mut TcpStream, message: &[u8]) {
+pub fn send(stream: &mut TcpStream, message: &[u8]) {
     let length = u16::try_from(message.len()).unwrap().to_be_bytes();
     stream.write_all(&[&length, message].concat()).unwrap();
 }
 
+/// Receives a message after its length.
 #[track_caller]
-pub(crate) fn receive(stream: &mut TcpStream) -> Vec<u8> {
+pub fn receive(stream: &mut TcpStream) -> Vec<u8> {
     let mut length = [0; 2];
     stream.read_exact(&mut length).unwrap();
     let mut message = vec![0; u16::from_be_bytes(length).into()];
@@ -65,7 +68,7 @@ pub(crate) fn receive(stream: &mut TcpStream) -> Vec<u8> {
 }
 
 /// A query without EDNS. The name keeps its letter case.
-pub(crate) fn query(name: &str, kind: RecordType) -> Message {
+pub fn query(name: &str, kind: RecordType) -> Message {
     let labels = name.split_terminator('.').filter(|label| !label.is_empty());
     let name = Name::from_labels(labels.map(str::as_bytes)).unwrap();
     let mut message = Message::new(7, MessageType::Query, OpCode::Query);
@@ -75,17 +78,22 @@ pub(crate) fn query(name: &str, kind: RecordType) -> Message {
 
 /// Asks over UDP until there is a response.
 #[track_caller]
-pub(crate) fn ask(server: SocketAddr, name: &str, kind: RecordType) -> Message {
-    let request = query(name, kind).to_vec().unwrap();
+pub fn ask(server: SocketAddr, name: &str, kind: RecordType) -> Message {
+    exchange(server, &query(name, kind).to_vec().unwrap())
+}
+
+/// Sends a datagram until there is a response.
+#[track_caller]
+pub(crate) fn exchange(server: SocketAddr, request: &[u8]) -> Message {
     let response = wait_for(&format!("{server} responds"), || {
-        udp(server, &request).ok_or_else(|| "no response".to_owned())
+        udp(server, request).ok_or_else(|| "no response".to_owned())
     });
     Message::from_vec(&response).unwrap()
 }
 
 /// Waits until the answer section has these [`lines`].
 #[track_caller]
-pub(crate) fn until_answers(server: SocketAddr, name: &str, kind: RecordType, expected: &[&str]) {
+pub fn until_answers(server: SocketAddr, name: &str, kind: RecordType, expected: &[&str]) {
     wait_for(&format!("{server} answers {expected:?}"), || {
         let response = ask(server, name, kind);
         match lines(&response.answers) == expected {
@@ -97,7 +105,7 @@ pub(crate) fn until_answers(server: SocketAddr, name: &str, kind: RecordType, ex
 
 /// The [`lines`] of a zone, by AXFR. The SOA record is among them twice.
 #[track_caller]
-pub(crate) fn transfer(server: SocketAddr, zone: &str) -> Vec<String> {
+pub fn transfer(server: SocketAddr, zone: &str) -> Vec<String> {
     let mut stream = connect(server);
     send(
         &mut stream,
@@ -118,7 +126,7 @@ pub(crate) fn transfer(server: SocketAddr, zone: &str) -> Vec<String> {
 
 /// Records as sorted lines, such as `nas.lan. 60 A 10.0.0.7`, with names in lower case. An SOA record has no data, since
 /// the serials of two servers differ.
-pub(crate) fn lines(records: &[Record]) -> Vec<String> {
+pub fn lines(records: &[Record]) -> Vec<String> {
     let line = |record: &Record| {
         let data = match &record.data {
             RData::SOA(_) => String::new(),

@@ -13,7 +13,7 @@ const PORTS: u16 = 10;
 const GROUPS: u32 = 1000;
 
 /// Returns the first of ten consecutive free ports of 127.0.0.1, which the following calls do not return.
-pub(crate) fn free_ports() -> u16 {
+pub fn free_ports() -> u16 {
     static CALLS: AtomicU32 = AtomicU32::new(0);
     loop {
         // Tests in a mount namespace have a process of their own, and begin elsewhere.

@@ -15,28 +15,34 @@ use raft_store::raft::{RaftEntry, RaftLogId, RaftSnapshot, RaftVote, TypeConfig}
 use raft_store::state::MemoryStates;
 use raft_store::{Applied, Identity, OpenError, Seams, Store, StoreOptions};
 
-pub(crate) const IDENTITY: Identity = Identity {
+/// The owner of every store that [`open`] opens.
+pub const IDENTITY: Identity = Identity {
     cluster: 0xC0FFEE,
     node: 1,
 };
 
 /// An in-memory machine. All work runs on the calling thread.
 #[derive(Default)]
-pub(crate) struct Machine {
-    pub(crate) disk: MemoryDisk,
-    pub(crate) states: MemoryStates,
+pub struct Machine {
+    /// Has the log and the snapshots.
+    pub disk: MemoryDisk,
+    /// Has the state store.
+    pub states: MemoryStates,
 }
 
 impl Machine {
-    pub(crate) fn dir() -> &'static Path {
+    /// The data directory.
+    pub fn dir() -> &'static Path {
         Path::new("/data")
     }
 
-    pub(crate) fn raft_path(name: &str) -> PathBuf {
+    /// A path in the directory `raft`.
+    pub fn raft_path(name: &str) -> PathBuf {
         Self::dir().join("raft").join(name)
     }
 
-    pub(crate) fn seams(&self) -> Seams {
+    /// The disk and the state store of this machine.
+    pub fn seams(&self) -> Seams {
         Seams {
             disk: Arc::new(self.disk.clone()),
             states: Arc::new(self.states.clone()),
@@ -44,18 +50,19 @@ impl Machine {
         }
     }
 
-    pub(crate) fn open(&self) -> Result<Node, OpenError> {
+    /// Opens the store on this machine.
+    pub fn open(&self) -> Result<Node, OpenError> {
         open(self.seams(), Self::dir())
     }
 
     /// Simulates a power cut and a restart.
-    pub(crate) fn crash(&self, seed: u64) {
+    pub fn crash(&self, seed: u64) {
         self.disk.crash(seed);
         self.states.crash(seed);
     }
 
     /// The path of the current state database.
-    pub(crate) fn state_path(&self) -> PathBuf {
+    pub fn state_path(&self) -> PathBuf {
         use raft_store::state::StateStores as _;
         let dir = Self::raft_path("state");
         let names = self.states.names(&dir).unwrap();
@@ -66,7 +73,8 @@ impl Machine {
     }
 }
 
-pub(crate) fn open(seams: Seams, dir: &Path) -> Result<Node, OpenError> {
+/// Opens the store in `dir`.
+pub fn open(seams: Seams, dir: &Path) -> Result<Node, OpenError> {
     // Small segments, so that a short history creates and purges them.
     let options = StoreOptions {
         log: LogOptions {
@@ -82,13 +90,14 @@ pub(crate) fn open(seams: Seams, dir: &Path) -> Result<Node, OpenError> {
 }
 
 /// A node without openraft: the test calls the store.
-pub(crate) struct Node {
-    pub(crate) store: Store,
+pub struct Node {
+    /// The open store.
+    pub store: Store,
 }
 
 impl Node {
     /// Appends entries and waits until they are durable.
-    pub(crate) fn append(&mut self, entries: &[RaftEntry]) -> std::io::Result<()> {
+    pub fn append(&mut self, entries: &[RaftEntry]) -> std::io::Result<()> {
         let (done, wait) = TypeConfig::oneshot();
         let flushed = IOFlushed::signal(done);
         block_on(async {
@@ -97,19 +106,23 @@ impl Node {
         })
     }
 
-    pub(crate) fn vote(&mut self, term: u64) -> std::io::Result<()> {
+    /// Saves a committed vote for node 1.
+    pub fn vote(&mut self, term: u64) -> std::io::Result<()> {
         block_on(self.store.log.save_vote(&RaftVote::new_committed(term, 1)))
     }
 
-    pub(crate) fn saved_vote(&mut self) -> Option<RaftVote> {
+    /// Reads the vote.
+    pub fn saved_vote(&mut self) -> Option<RaftVote> {
         block_on(self.store.log.read_vote()).unwrap()
     }
 
-    pub(crate) fn commit(&mut self, id: RaftLogId) -> std::io::Result<()> {
+    /// Saves the id of the last committed entry.
+    pub fn commit(&mut self, id: RaftLogId) -> std::io::Result<()> {
         block_on(self.store.log.save_committed(Some(id)))
     }
 
-    pub(crate) fn apply(&mut self, entries: &[RaftEntry]) -> std::io::Result<()> {
+    /// Applies entries to the state machine.
+    pub fn apply(&mut self, entries: &[RaftEntry]) -> std::io::Result<()> {
         let entries: Vec<_> = entries
             .iter()
             .map(|entry| Ok((entry.clone(), None)))
@@ -118,7 +131,7 @@ impl Node {
     }
 
     /// Applies the committed entries of the log, as openraft does at startup.
-    pub(crate) fn apply_committed(&mut self) -> std::io::Result<()> {
+    pub fn apply_committed(&mut self) -> std::io::Result<()> {
         let committed = block_on(self.store.log.read_committed())?;
         let next = self.applied().index().map_or(0, |index| index + 1);
         let end = committed.map_or(0, |id| id.index + 1);
@@ -134,13 +147,14 @@ impl Node {
     }
 
     /// Appends, commits and applies.
-    pub(crate) fn run(&mut self, entries: &[RaftEntry]) -> std::io::Result<()> {
+    pub fn run(&mut self, entries: &[RaftEntry]) -> std::io::Result<()> {
         self.append(entries)?;
         self.commit(entries.last().expect("some entries").log_id)?;
         self.apply(entries)
     }
 
-    pub(crate) fn snapshot(&mut self) -> std::io::Result<RaftSnapshot> {
+    /// Builds a Raft snapshot.
+    pub fn snapshot(&mut self) -> std::io::Result<RaftSnapshot> {
         block_on(async {
             let builder = self.store.machine.try_create_snapshot_builder(true).await;
             builder.expect("a forced builder").build_snapshot().await
@@ -148,7 +162,7 @@ impl Node {
     }
 
     /// Purges the log, and waits until that is durable.
-    pub(crate) fn purge(&mut self, upto: RaftLogId) -> std::io::Result<()> {
+    pub fn purge(&mut self, upto: RaftLogId) -> std::io::Result<()> {
         let log = &mut self.store.log;
         block_on(async {
             log.purge(upto).await?;
@@ -157,7 +171,7 @@ impl Node {
     }
 
     /// Receives a snapshot in pieces and installs it.
-    pub(crate) fn install(&mut self, snapshot: &RaftSnapshot) -> std::io::Result<()> {
+    pub fn install(&mut self, snapshot: &RaftSnapshot) -> std::io::Result<()> {
         let from = &snapshot.snapshot;
         let mut incoming = self.store.snapshots.receive(from.len())?;
         loop {
@@ -172,15 +186,17 @@ impl Node {
     }
 
     /// The entries of the log from `index` on.
-    pub(crate) fn entries_from(&mut self, index: u64) -> Vec<RaftEntry> {
+    pub fn entries_from(&mut self, index: u64) -> Vec<RaftEntry> {
         block_on(self.store.log.try_get_log_entries(index..)).unwrap()
     }
 
-    pub(crate) fn applied(&self) -> Arc<Applied> {
+    /// The current state.
+    pub fn applied(&self) -> Arc<Applied> {
         Arc::clone(&self.store.applied.borrow())
     }
 
-    pub(crate) fn close(self) {
+    /// Closes the store, which must succeed.
+    pub fn close(self) {
         let Store {
             log,
             machine,

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 /// Calls `poll` until it succeeds. After [`LIMIT`] it panics with the last error.
 #[track_caller]
-pub(crate) fn wait_for<T>(what: &str, mut poll: impl FnMut() -> Result<T, String>) -> T {
+pub fn wait_for<T>(what: &str, mut poll: impl FnMut() -> Result<T, String>) -> T {
     let end = Instant::now() + LIMIT;
     loop {
         match poll() {
@@ -22,6 +22,6 @@ pub(crate) fn wait_for<T>(what: &str, mut poll: impl FnMut() -> Result<T, String
 }
 
 /// Far above any expected wait, for machines under load.
-pub(crate) const LIMIT: Duration = Duration::from_secs(90);
+pub const LIMIT: Duration = Duration::from_secs(90);
 
 const INTERVAL: Duration = Duration::from_millis(50);

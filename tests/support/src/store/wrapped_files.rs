@@ -9,14 +9,14 @@ use raft_store::disk::{Disk, DiskFile, DiskLock};
 type Wrap = dyn Fn(&Path, Box<dyn DiskFile>) -> Box<dyn DiskFile> + Send + Sync;
 
 /// The disk.
-pub(crate) struct WrappedFiles {
+pub struct WrappedFiles {
     disk: MemoryDisk,
     wrap: Box<Wrap>,
 }
 
 impl WrappedFiles {
     /// An empty disk, which passes each file that it creates or opens to `wrap`.
-    pub(crate) fn new(
+    pub fn new(
         wrap: impl Fn(&Path, Box<dyn DiskFile>) -> Box<dyn DiskFile> + Send + Sync + 'static,
     ) -> Self {
         Self {

@@ -9,9 +9,12 @@ use raft_store::disk::{Disk, DiskFile, DiskLock};
 
 /// The calls that an action can precede.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Call {
+pub enum Call {
+    /// [`Disk::create`].
     Create,
+    /// [`Disk::open`].
     Open,
+    /// [`Disk::remove`].
     Remove,
 }
 
@@ -19,14 +22,15 @@ type Action = Box<dyn FnOnce() + Send>;
 
 /// The disk; clones share it.
 #[derive(Clone, Default)]
-pub(crate) struct HookedDisk {
-    pub(crate) disk: MemoryDisk,
+pub struct HookedDisk {
+    /// The disk that gets the calls.
+    pub disk: MemoryDisk,
     planned: Arc<Mutex<Option<(Call, Action)>>>,
 }
 
 impl HookedDisk {
     /// Runs `act` once, before the next call of this kind, on the calling thread.
-    pub(crate) fn before(&self, call: Call, act: impl FnOnce() + Send + 'static) {
+    pub fn before(&self, call: Call, act: impl FnOnce() + Send + 'static) {
         *self.planned.lock().unwrap() = Some((call, Box::new(act)));
     }
 
