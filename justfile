@@ -1,5 +1,8 @@
 # Each recipe is a line or two that can be typed without `just`.
 
+# The seed of a campaign: ROUTER_HOSTS_SEED, or a new one. Without that variable, tests have a fixed seed.
+seed := env_var_or_default("ROUTER_HOSTS_SEED", `date +%s`)
+
 # What every change must pass, from a clean clone: formatting, clippy, crate dependencies, all tests, some simulated seeds.
 check:
     bash .ci/run
@@ -23,11 +26,11 @@ cluster *FILTER:
 
 # Nodes that fail at named places of their code, in random order.
 failpoints TRIALS="100":
-    ROUTER_HOSTS_FAILPOINTS={{TRIALS}} cargo test --workspace --all-features --test cluster -- --nocapture failpoints::
+    ROUTER_HOSTS_SEED={{seed}} ROUTER_HOSTS_FAILPOINTS={{TRIALS}} cargo test --workspace --all-features --test cluster -- --nocapture failpoints::
 
 # Real clusters under load and real faults, as root: `just trials 42`, `just trials 20 "power cut"`.
 trials COUNT="25" FAULT="":
-    ROUTER_HOSTS_TRIALS={{COUNT}} ROUTER_HOSTS_FAULT={{quote(FAULT)}} cargo test -p router-hosts --test trials -- --nocapture
+    ROUTER_HOSTS_SEED={{seed}} ROUTER_HOSTS_TRIALS={{COUNT}} ROUTER_HOSTS_FAULT={{quote(FAULT)}} cargo test -p router-hosts --test trials -- --nocapture
 
 # Simulated clusters: so many seeds from a first one, each a minute of three or five nodes.
 sim SEEDS="200" FROM="1":

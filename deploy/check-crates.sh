@@ -54,4 +54,10 @@ only 'EncodedProposal::of_change(' crates/cluster/src/leader.rs
 # The second file changes a copy, which a node saves before it gives up its log.
 only 'projection.apply(' crates/raft-store/src/state_machine/applier.rs crates/raft-store/src/state_machine/log_tail.rs
 only 'append_membership(' crates/node/src/membership.rs
+
+# Without this configuration, proptest draws a new seed for each run.
+if grep -rn -A1 --include='*.rs' 'proptest! {' crates proto | grep -E '^[^:]+\.rs-[0-9]+-' | grep -v 'test_support::cases('; then
+    echo "each \`proptest!\` must begin with \`#![proptest_config(test_support::cases(N))]\`" >&2
+    exit 1
+fi
 echo "the dependencies of all crates are as ARCHITECTURE.md draws them"

@@ -29,8 +29,8 @@ run() {
     shift
     seed=$(date +%s)
     printf '\n== %s (seed %s)\n' "$name" "$seed"
-    CLUSTER_SEED=$seed ROUTER_HOSTS_SEED=$seed "$@" || failed="$failed
-  $name: CLUSTER_SEED=$seed ROUTER_HOSTS_SEED=$seed $*"
+    ROUTER_HOSTS_SEED=$seed "$@" || failed="$failed
+  $name: ROUTER_HOSTS_SEED=$seed $*"
 }
 
 # The profile `campaign` runs more seeds and trials in the same time.

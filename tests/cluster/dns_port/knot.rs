@@ -8,6 +8,7 @@ use std::net::SocketAddr;
 
 use hickory_proto::op::{Edns, Message, OpCode, ResponseCode};
 use hickory_proto::rr::{DNSClass, RData, RecordType};
+use hosts::HostFields;
 use test_support::{seed, size};
 
 use super::address;
@@ -23,6 +24,17 @@ fn generated_queries_get_the_responses_of_knot() {
 #[test]
 fn fifty_thousand_queries_get_the_responses_of_knot() {
     compare(10, 50_000);
+}
+
+/// A row that a node rejects would fail the comparison, and only with a rare seed.
+#[test]
+fn generated_rows_are_valid_records() {
+    for seed in 0..1000 {
+        for row in rows(&mut SeededRng::from(seed), "z0.lan", 0) {
+            let parsed = HostFields::parse_record(&row.name, &row.kind.to_string(), &row.data);
+            assert!(parsed.is_ok(), "seed {seed}: {parsed:?}");
+        }
+    }
 }
 
 fn compare(zone_count: usize, queries: usize) {
@@ -236,7 +248,9 @@ fn rows(rng: &mut SeededRng, origin: &str, number: usize) -> Vec<Row> {
         let conflicts = others.any(|row| {
             kind == CNAME || row.kind == CNAME || (row.kind, &row.data) == (kind, &data)
         });
-        if !conflicts && (kind, &*owner) != (CNAME, origin) {
+        // A node rejects a CNAME to itself, and Knot one at the origin. Longer loops are valid.
+        let is_invalid = kind == CNAME && (owner == target || owner == origin);
+        if !conflicts && !is_invalid {
             let ttl = rng.pick(&[0, 60, 300]);
             rows.push(Row {
                 name: owner,

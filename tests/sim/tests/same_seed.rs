@@ -4,20 +4,19 @@
 
 use std::path::Path;
 use std::process::Command;
-use std::{env, fs};
+use std::{fs, iter};
+
+use test_support::{is_full_size, seed};
 
 #[test]
 fn a_seed_gives_the_same_trace_in_every_process() {
     let directory = tempfile::tempdir().unwrap();
-    // `just nightly` adds a new seed.
-    let new: Option<u64> = env::var("ROUTER_HOSTS_SEED")
-        .ok()
-        .map(|seed| seed.parse().unwrap());
     let two = Some("--two-boxes");
-    let new = new.into_iter().flat_map(|seed| {
-        [None, two, Some("--failover"), Some("--recovery")].map(|mode| (seed, mode))
-    });
-    for (seed, cluster) in [(5, None), (3, two)].into_iter().chain(new) {
+    let modes = [None, two, Some("--failover"), Some("--recovery")];
+    let further = [(3, two)]
+        .into_iter()
+        .chain(modes.map(|mode| (seed(), mode)));
+    for (seed, cluster) in iter::once((5, None)).chain(further.filter(|_| is_full_size())) {
         // Both processes run at the same time, so a shared resource would make a difference.
         let traces = ["one", "two"].map(|name| directory.path().join(format!("{seed}-{name}")));
         let runs = traces.each_ref().map(|trace| start(seed, cluster, trace));

@@ -186,6 +186,8 @@ fn rendering() -> impl Strategy<Value = Vec<u8>> {
 }
 
 proptest! {
+    #![proptest_config(test_support::cases(256))]
+
     #[test]
     fn foreign_bytes_never_change(
         file in foreign(),

@@ -380,7 +380,7 @@ fn together(hosts: Vec<HostFields>) -> Vec<HostFields> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(200))]
+    #![proptest_config(test_support::cases(200))]
 
     #[test]
     fn an_unchanged_text_has_no_edits(rows in prop::collection::vec(any_host(), 0..12)) {

@@ -177,6 +177,8 @@ fn hosts_and_rows() -> impl Strategy<Value = (Vec<HostFields>, Vec<(HostFields, 
 }
 
 proptest! {
+    #![proptest_config(test_support::cases(256))]
+
     #[test]
     fn after_an_exact_import_the_hosts_equal_the_file((existing, rows) in hosts_and_rows()) {
         let mut world = World::new();

@@ -541,7 +541,7 @@ pub(crate) fn any_host() -> impl Strategy<Value = HostFields> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(200))]
+    #![proptest_config(test_support::cases(200))]
 
     #[test]
     fn an_export_can_be_imported_without_loss(rows in prop::collection::vec(any_host(), 0..12)) {

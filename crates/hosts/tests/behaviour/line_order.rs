@@ -191,6 +191,8 @@ fn the_level_never_decreases_and_keeps_the_time_of_the_first() {
 }
 
 proptest! {
+    #![proptest_config(test_support::cases(256))]
+
     /// Each leader knows only the changes of the others, and has a clock of its own.
     #[test]
     fn a_new_host_follows_all_others_after_a_change_of_the_leader(

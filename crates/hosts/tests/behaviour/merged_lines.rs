@@ -148,7 +148,7 @@ fn a_strict_import_accepts_a_file_that_repeats_itself() {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(300))]
+    #![proptest_config(test_support::cases(300))]
 
     #[test]
     fn no_name_is_lost_and_none_belongs_to_two_hosts(

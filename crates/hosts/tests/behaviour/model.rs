@@ -468,7 +468,7 @@ fn pair() -> Pair {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(test_support::cases(256))]
 
     #[test]
     fn random_requests_have_the_outcome_of_the_model(steps in vec(any_step(), 1..40)) {

@@ -118,7 +118,7 @@ fn any_step() -> impl Strategy<Value = Step> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 64, failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(test_support::cases(64))]
 
     #[test]
     fn an_updated_rendering_equals_a_new_one(

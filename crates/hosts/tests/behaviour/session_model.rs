@@ -86,7 +86,7 @@ fn is_kept(was: Option<HostFields>, theirs: Option<HostFields>, now: Option<Host
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(test_support::cases(256))]
 
     #[test]
     fn a_finished_session_has_the_effect_of_its_commands(

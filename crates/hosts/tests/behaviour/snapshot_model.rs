@@ -396,7 +396,7 @@ fn any_retention() -> impl Strategy<Value = Retention> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(test_support::cases(256))]
 
     #[test]
     fn snapshots_and_history_equal_full_copies(

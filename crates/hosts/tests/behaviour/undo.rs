@@ -242,12 +242,7 @@ fn command(world: &World, [kind, a, b, c]: [usize; 4]) -> Command {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig {
-        cases: 64,
-        failure_persistence: None,
-        rng_seed: prop::test_runner::RngSeed::Fixed(36),
-        ..ProptestConfig::default()
-    })]
+    #![proptest_config(test_support::cases(64))]
 
     #[test]
     fn a_change_followed_by_its_undo_gives_the_earlier_fields(

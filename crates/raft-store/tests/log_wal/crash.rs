@@ -183,7 +183,7 @@ fn any_runs() -> impl Strategy<Value = Vec<(Vec<Step>, u64, u64)>> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 300, failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(test_support::cases(300))]
 
     #[test]
     fn the_log_equals_its_model_after_random_steps_and_power_cuts(runs in any_runs()) {

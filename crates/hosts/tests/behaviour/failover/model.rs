@@ -139,7 +139,7 @@ fn take(world: &mut World, health: &mut BTreeMap<Address, Health>, step: &Step) 
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 96, failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(test_support::cases(96))]
 
     #[test]
     fn every_site_publishes_what_the_model_selects(steps in prop::collection::vec(step(), 1..40)) {

@@ -343,7 +343,7 @@ fn phase() -> impl Strategy<Value = (u64, Vec<String>)> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(128))]
+    #![proptest_config(test_support::cases(128))]
 
     #[test]
     fn verdicts_and_answers_are_those_of_a_simple_model(phases in prop::collection::vec(phase(), 1..16)) {

@@ -122,6 +122,8 @@ mod tests {
     }
 
     proptest::proptest! {
+        #![proptest_config(test_support::cases(256))]
+
         #[test]
         fn any_text_is_read_or_refused_with_one_of_its_lines(text in "((admin:|node:|#| |\\PC|\r|\n)[a-z]{0,40}){0,12}") {
             if let Err(line) = parse(&text) {
