@@ -12,7 +12,10 @@ set -u
 
 minutes=${1:?how many minutes}
 case ${2:-} in
-'') trial_minutes=$((minutes * 2 / 5)) skip= ;;
+'')
+    trial_minutes=$((minutes * 2 / 5)) skip=
+    export ROUTER_HOSTS_REQUIRE_CGROUP_TESTS=1
+    ;;
 --without-cgroups) trial_minutes=0 skip=--skip=small_node:: ;;
 *)
     echo "$2 is not --without-cgroups" >&2
@@ -69,12 +72,9 @@ run "third vote on sshfs" tests/nas/sshfs.sh
 for bounds in 3,4,4 3,3,6; do
     run "interleavings of two nodes" env ROUTER_HOSTS_MODEL=$bounds cargo test --profile campaign -p third-vote --test model -- --nocapture
 done
-# The tests that CI leaves out. Those with DHCP servers need the packages busybox-static, isc-dhcp-server and kea-dhcp4-server.
-run "slow tests" cargo test --profile campaign --workspace --all-features -- ${skip:+"$skip"} $(cat tests/slow.txt)
-# As many lines as a common block list.
-run "readers of a large hosts file" env ROUTER_HOSTS_LINES=42531 cargo test --profile campaign -p publish --test outputs -- --nocapture readers::
-run "one seed in two processes" cargo test --profile campaign -p sim --test same_seed
-run "large imports and snapshots" env CLUSTER_LINES=100000 cargo test --profile campaign -p router-hosts --test cluster -- --nocapture large::
+# The README's command with a new seed, and the long tests at their full size.
+run "all tests at their full size" env ROUTER_HOSTS_FULL_SIZE=1 \
+    cargo test --profile campaign --workspace --all-features --no-fail-fast -- ${skip:+"$skip"}
 run "clients of dynamic updates" sh -c "cargo build --profile campaign -p router-hosts &&
     tests/dns-clients.sh '$CARGO_TARGET_DIR/campaign/router-hosts'"
 run packages tests/packages/run.sh

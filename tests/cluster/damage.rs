@@ -8,6 +8,7 @@ use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
 
 use test_support::process::copy;
+use test_support::size;
 
 use crate::support::{Cluster, Writers, wait_for};
 
@@ -97,7 +98,9 @@ fn damage_is_reported_in_the_last_log_line_or_repaired() {
         fs::remove_dir_all(&data).unwrap();
         copy(&whole, &data);
     }
-    for ((file, damage, words), series) in REPAIRED.into_iter().zip(1..) {
+    // The small size has one row for each file.
+    let repaired = REPAIRED.into_iter().step_by(size(2, 1));
+    for ((file, damage, words), series) in repaired.zip(1..) {
         let row = format!("{file:?}, {damage:?}");
         damage_file(&data.join("raft"), file, damage);
         let writers = Writers::start(series, vec![cluster.via_all(&present); 6]);

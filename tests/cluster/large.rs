@@ -1,11 +1,11 @@
 //! Large imports and snapshots while a node is killed.
-//!
-//! `CLUSTER_LINES` sets the number of hosts; the default is low to keep the tests short.
 
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::{fs, thread};
+
+use test_support::size;
 
 use crate::support::{Cluster, Writers, wait_for};
 
@@ -127,13 +127,14 @@ fn assert_bounded_memory(cluster: &Cluster, lines: u32) {
 
 #[test]
 fn an_export_of_the_most_hosts_of_one_import_is_imported_again() {
-    const HOSTS: u32 = 200_000;
+    const HOSTS_MAX: u32 = 200_000;
+    let hosts = size(10_000, HOSTS_MAX);
     let first = Cluster::of(1);
     let import = |cluster: &Cluster, file: &str| {
         let imported = cluster.via_any().run(&["host", "import", file]);
-        assert_eq!(imported.json()["created"], HOSTS);
+        assert_eq!(imported.json()["created"], hosts);
     };
-    import(&first, &generated(&first, HOSTS));
+    import(&first, &generated(&first, hosts));
     let backup = first.scratch("backup.json");
     let backup = backup.to_str().unwrap();
     let export = || first.via_any().run(&["host", "export", "-o", backup]);
@@ -145,17 +146,18 @@ fn an_export_of_the_most_hosts_of_one_import_is_imported_again() {
     let exported = export();
     assert_eq!(exported.status, 0);
     let warning = "cannot be imported in one piece: it has more than 200000 hosts";
-    assert!(exported.stderr.contains(warning), "{exported:?}");
+    assert_eq!(
+        exported.stderr.contains(warning),
+        hosts == HOSTS_MAX,
+        "{exported:?}"
+    );
     drop(first);
 
     import(&Cluster::of(1), saved.path().to_str().unwrap());
 }
 
 fn lines() -> u32 {
-    match std::env::var("CLUSTER_LINES") {
-        Ok(lines) => lines.parse().unwrap(),
-        Err(_) => 10_000,
-    }
+    size(10_000, 100_000)
 }
 
 /// A hosts file with this number of lines, each with its own name.

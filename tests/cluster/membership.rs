@@ -1,49 +1,17 @@
 //! The leader and the members change under load: no acknowledged write is lost.
-//!
-//! The functions take the number of writers.
 
 use std::thread;
 use std::time::{Duration, Instant};
+
+use test_support::size;
 
 use crate::joining::{Machine, directory, join};
 use crate::support::{Cluster, Writers, wait_for};
 
 #[test]
 fn a_dead_node_a_follower_and_the_leader_are_removed_under_load() {
-    remove_nodes(8);
-}
-
-#[test]
-fn leadership_moves_under_load_without_a_failed_write() {
-    transfer_leadership(6);
-}
-
-#[test]
-fn writes_continue_if_the_next_leader_is_killed_during_the_transfer() {
-    kill_next_leader(4);
-}
-
-#[test]
-fn no_change_of_the_members_interrupts_writes_for_longer_than_an_election() {
-    compare_with_elections(8);
-}
-
-/// The same with many writers.
-#[test]
-fn sixty_four_writers_lose_nothing_while_the_members_change() {
-    for test in [
-        remove_nodes,
-        transfer_leadership,
-        kill_next_leader,
-        compare_with_elections,
-    ] {
-        test(64);
-    }
-}
-
-fn remove_nodes(writers: usize) {
     let mut cluster = Cluster::of(5);
-    let writers = Writers::start(0, cluster.clients(writers));
+    let writers = Writers::start(0, cluster.clients(size(8, 64)));
     writers.until_more(16);
     let leader = cluster.leader();
     let followers = cluster.others(&leader);
@@ -88,9 +56,10 @@ fn revision(file: &str) -> u64 {
     number.unwrap().parse().unwrap()
 }
 
-fn transfer_leadership(writers: usize) {
+#[test]
+fn leadership_moves_under_load_without_a_failed_write() {
     let cluster = Cluster::of(3);
-    let writers = Writers::start(0, cluster.clients(writers));
+    let writers = Writers::start(0, cluster.clients(size(6, 64)));
     for name in ["n1", "n2", "n3", "n1"] {
         writers.until_more(8);
         let moved = cluster.via_any().run(&["cluster", "transfer-leader", name]);
@@ -103,11 +72,12 @@ fn transfer_leadership(writers: usize) {
     cluster.assert_true_everywhere(&written);
 }
 
-fn kill_next_leader(writers: usize) {
+#[test]
+fn writes_continue_if_the_next_leader_is_killed_during_the_transfer() {
     let cluster = Cluster::of(3);
     let leader = cluster.leader();
     let next = &cluster.others(&leader)[0];
-    let writers = Writers::start(0, cluster.clients(writers));
+    let writers = Writers::start(0, cluster.clients(size(4, 64)));
     writers.until_more(8);
     let client = cluster.via(&leader);
     thread::scope(|scope| {
@@ -140,7 +110,9 @@ fn until_votes(cluster: &Cluster, name: &str, address: &str) {
 
 /// Makes each kind of change while all writers work. The longest time without an acknowledged write is compared with
 /// that after the loss of a leader.
-fn compare_with_elections(writers: usize) {
+#[test]
+fn no_change_of_the_members_interrupts_writes_for_longer_than_an_election() {
+    let writers = size(8, 64);
     let more = 2 * writers;
     let mut cluster = Cluster::of(3);
     let writers = Writers::start(0, cluster.clients(writers));

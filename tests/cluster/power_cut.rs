@@ -6,7 +6,7 @@
 //! than the node had reported.
 //!
 //! These tests need root and loop devices; without them they print `not run`, or fail with
-//! `ROUTER_HOSTS_REQUIRE_ROOT_TESTS=1`. `ROUTER_HOSTS_CUTS` sets the number of cuts; the default is 4.
+//! `ROUTER_HOSTS_REQUIRE_ROOT_TESTS=1`. `ROUTER_HOSTS_CUTS` sets the number of cuts; the default is 2, or 4 at the full size.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -16,6 +16,7 @@ use std::time::{Duration, Instant};
 
 use hosts::format::render;
 use rustix::process::{Pid, Signal, kill_process};
+use test_support::size;
 
 use crate::support::{
     Cluster, ClusterPermit, Machine, WriteOutcomes, Writers, in_mount_namespace, process_of,
@@ -27,7 +28,7 @@ fn every_acknowledged_host_survives_power_cuts_of_one_node_of_the_leader_and_of_
     in_mount_namespace(
         "power_cut::every_acknowledged_host_survives_power_cuts_of_one_node_of_the_leader_and_of_all",
         |dir| {
-            let cuts = test_support::number("ROUTER_HOSTS_CUTS", 4);
+            let cuts = test_support::number("ROUTER_HOSTS_CUTS", size(2, 4));
             let mut setup = MachineCluster::new(dir);
             // New nodes log this line, too.
             let new = setup.rebuilt();

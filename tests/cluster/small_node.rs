@@ -13,6 +13,7 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 use std::{env, thread};
 
+use test_support::size;
 use test_support::{Process, needs};
 
 use crate::support::{Cluster, Load, wait_for};
@@ -35,7 +36,8 @@ fn a_node_with_32_mib_and_all_hosts_that_it_accepts_survives_changes_and_starts(
     survives_changes_and_starts(None);
 }
 
-/// 30,000 changes and 5 starts after `kill -9`. The node follows, leads, and receives a snapshot.
+/// The node follows, leads, and starts after `kill -9`. At the full size, these are 30,000 changes and 5 starts, and it also
+/// receives a snapshot.
 fn survives_changes_and_starts(hosts: Option<u64>) {
     const EDITED: u64 = 32;
     let cluster = Cluster::with(3, "\n[raft]\nkeep_log = \"2s\"\n");
@@ -54,15 +56,16 @@ fn survives_changes_and_starts(hosts: Option<u64>) {
         None => assert!(imported > 5000, "{imported}"),
     }
 
-    for start in 1..=5 {
-        node.until_changes(6000);
+    let (starts, changes) = size((4..=4, 1000), (1..=5, 6000));
+    for start in starts {
+        node.until_changes(changes);
         if start == 4 {
             wait_for("the small node leads", || {
                 let admin = cluster.via_any();
                 let moved = admin.run(&["cluster", "transfer-leader", SMALL]);
                 (moved.status == 0).then_some(()).ok_or(moved.stderr)
             });
-            node.until_changes(6000);
+            node.until_changes(changes);
         }
         node.kill();
         if start == 5 {

@@ -1,5 +1,7 @@
 //! Recovery of a node whose next log entries were purged while it was down.
 
+use test_support::size;
+
 use crate::support::{Cluster, Writers, wait_for};
 
 #[test]
@@ -37,12 +39,13 @@ fn a_follower_that_was_down_briefly_catches_up_from_the_log() {
     let present = cluster.others(&behind);
     cluster.kill([&behind]);
     let writers = Writers::start(1, vec![cluster.via_all(&present); 6]);
-    writers.until_more(330);
+    let (writes, snapshot_index) = size((230, 100), (330, 200));
+    writers.until_more(writes);
     let written = writers.stop();
     let leader = cluster.leader();
     wait_for(&format!("{leader} has taken snapshots"), || {
         let status = cluster.via(&leader).status()?;
-        match status.node(&leader).snapshot_index() > 200 {
+        match status.node(&leader).snapshot_index() > snapshot_index {
             true => Ok(()),
             false => Err(format!("{status:?}")),
         }

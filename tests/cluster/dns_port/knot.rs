@@ -16,16 +16,6 @@ use crate::support::{Cluster, Knot, SeededRng, wire};
 
 const REVERSE: &str = "10.in-addr.arpa";
 
-#[test]
-fn generated_queries_get_the_responses_of_knot() {
-    compare(1, 500);
-}
-
-#[test]
-fn fifty_thousand_queries_get_the_responses_of_knot() {
-    compare(10, 50_000);
-}
-
 /// A row that a node rejects would fail the comparison, and only with a rare seed.
 #[test]
 fn generated_rows_are_valid_records() {
@@ -37,7 +27,9 @@ fn generated_rows_are_valid_records() {
     }
 }
 
-fn compare(zone_count: usize, queries: usize) {
+#[test]
+fn generated_queries_get_the_responses_of_knot() {
+    let (zone_count, queries) = size((2, 2000), (10, 50_000));
     if !Knot::can_run() {
         return;
     }

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use test_support::size;
+
 use super::client::{Key, send};
 use crate::dns_port::address;
 use crate::support::{Cluster, Knot, wire};
@@ -107,7 +109,8 @@ fn generated_updates_have_the_same_effect_as_in_knot() {
         (code, wire::transfer(server, "lan"))
     };
     let (mut added, mut known) = (BTreeSet::new(), [0; 2]);
-    for id in 0..2000 {
+    let updates = size(200, 2000);
+    for id in 0..updates {
         let steps = generated(&mut cluster);
         let records = steps.iter().filter_map(|step| {
             let (ttl, record) = step.split_once(' ')?;
@@ -134,5 +137,5 @@ fn generated_updates_have_the_same_effect_as_in_knot() {
         assert_eq!(here, there);
         added.clear();
     }
-    eprintln!("known differences in 2,000 updates, of codes and of TTLs: {known:?}");
+    eprintln!("known differences in {updates} updates, of codes and of TTLs: {known:?}");
 }

@@ -29,7 +29,7 @@ fn entries_read_after_a_kill_survive_a_power_cut() {
         "after_kill::entries_read_after_a_kill_survive_a_power_cut",
         |machine| {
             let mut rng = SeededRng::from(seed());
-            for round in 0..cuts(1) {
+            for round in 0..cuts() {
                 let dir = killed(machine, &mut rng);
                 unflush(&dir, &mut rng);
                 // The first check finds the existing entries; nothing specific is expected.

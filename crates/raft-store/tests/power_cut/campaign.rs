@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use raft_store::limits::ENTRY_BYTES_MAX;
 use test_support::namespaces::in_mount_namespace;
-use test_support::{Machine, SeededRng, number, seed};
+use test_support::{Machine, SeededRng, number, seed, size};
 
 use crate::expected::{Expected, Failure};
 
@@ -17,8 +17,8 @@ use crate::{log, store};
 /// The number of cuts of each test, over all entry sizes.
 const CUTS: &str = "ROUTER_HOSTS_CUTS";
 
-pub(crate) fn cuts(few: u64) -> u64 {
-    number(CUTS, few)
+pub(crate) fn cuts() -> u64 {
+    number(CUTS, size(2, SIZES.len() as u64))
 }
 
 /// Runs the test with this name on a machine of its own.
@@ -160,10 +160,10 @@ fn print(text: &str) {
     writeln!(io::stderr(), "{text}").unwrap();
 }
 
-/// Runs the test with this name: `ROUTER_HOSTS_CUTS` cuts, or one for each entry size.
+/// Runs the test with this name: `ROUTER_HOSTS_CUTS` cuts, or two; at the full size, one for each entry size.
 fn campaign(test: &str, target: Target, log_age: LogAge, check: Check) {
     with_machine(&format!("campaign::{test}"), |machine| {
-        let rounds = cuts(SIZES.len() as u64);
+        let rounds = cuts();
         let counts = run(machine, target, log_age, rounds, check);
         let refused = counts.refused();
         print(&format!(
