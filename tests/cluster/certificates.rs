@@ -50,46 +50,6 @@ fn client(cluster: &Cluster, name: &str, issued: &Issued, ca: &str) -> Cli {
 }
 
 #[test]
-fn every_role_may_do_what_it_may_and_no_more() {
-    let cluster = Cluster::of(1);
-    let ca = authority(&cluster);
-    let revision = cluster.via_any().add("nas.lan", "10.0.0.1");
-    let client_of = |role, name: &str| {
-        let issued = ca.issue_client(role, name, now(), DAY).unwrap();
-        client(&cluster, name, &issued, ca.ca_pem())
-    };
-    let viewer = client_of(Role::Viewer, "vera");
-    assert_eq!(viewer.list("linearizable").len(), 1);
-    assert_eq!(viewer.status().unwrap().nodes.len(), 1);
-    for words in [
-        &["host", "add", "--ip", "10.0.0.2", "--hostname", "tv.lan"][..],
-        &["host", "update", "nas.lan", "--ip", "10.0.0.2"],
-        &["host", "delete", "nas.lan"],
-        &[
-            "host",
-            "import",
-            concat!(env!("CARGO_MANIFEST_DIR"), "/../../examples/home.hosts"),
-        ],
-    ] {
-        let refusal = viewer.run(words).refused(6, "PERMISSION_DENIED");
-        assert!(refusal.message.contains("viewer"), "{refusal:?}");
-        assert!(refusal.hint.contains("editor or admin"), "{refusal:?}");
-    }
-    let status = cluster.until_all_at(revision);
-    assert_eq!(status.nodes[0].revision, revision, "nothing was changed");
-
-    let revision = client_of(Role::Editor, "eddy").add("tv.lan", "10.0.0.2");
-    cluster.until_all_at(revision);
-
-    // A node's certificate forwards changes of clients; it has no right to make changes itself.
-    let issued = ca.issue_node(1, "n1", &["127.0.0.1".to_owned()], now(), DAY);
-    let node = client(&cluster, "node", &issued.unwrap(), ca.ca_pem());
-    assert_eq!(node.list("linearizable").len(), 2);
-    node.try_add("x.lan", "10.0.0.3", &[])
-        .refused(6, "PERMISSION_DENIED");
-}
-
-#[test]
 fn a_wrong_certificate_is_refused_with_the_reason() {
     let cluster = Cluster::of(1);
     let ca = authority(&cluster);

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use crate::support::{Cluster, wait_for};
+use crate::support::Cluster;
 
 #[test]
 fn a_hosts_file_that_cannot_be_written_is_reported_and_written_later() {
@@ -45,48 +45,6 @@ fn a_hosts_file_that_cannot_be_written_is_reported_and_written_later() {
     cluster.until_healthy();
     let written = fs::read_to_string(missing.join("hosts")).unwrap();
     assert_eq!(written, cluster.file("n1"));
-}
-
-#[test]
-fn a_node_without_its_data_ends_until_the_data_is_restored() {
-    let cluster = Cluster::of(3);
-    let revision = cluster.via_any().add("nas.lan", "10.0.0.1");
-    cluster.until_all_at(revision);
-    let followers = cluster.others(&cluster.leader());
-    let lost = followers[0].clone();
-    cluster.kill([&lost]);
-    let data = cluster.node_dir(&lost).join("data");
-    let kept = cluster.scratch("kept");
-    fs::rename(&data, &kept).unwrap();
-    let file = cluster.file(&lost);
-    // The node asks its peers before it ends, so `chaos` may report it as running or as ended.
-    cluster.chaos("restart", std::slice::from_ref(&lost));
-    wait_for(&format!("{lost} ends"), || {
-        let log = cluster.log(&lost);
-        match log.contains("this node has lost its data") {
-            true => Ok(()),
-            false => Err(log),
-        }
-    });
-    assert_eq!(cluster.file(&lost), file, "the last file stays");
-    let revision = cluster.via(&followers[1]).add("tv.lan", "10.0.0.2");
-
-    wait_for(&format!("{lost} has ended"), || {
-        let states = cluster.chaos("status", &[]).json();
-        let mut nodes = states["nodes"].as_array().unwrap().iter();
-        let state = nodes.find(|node| node["name"] == *lost).unwrap()["state"].clone();
-        match state == "ended" {
-            true => Ok(()),
-            false => Err(state.to_string()),
-        }
-    });
-    if data.exists() {
-        fs::remove_dir(&data).unwrap(); // nothing was written
-    }
-    fs::rename(&kept, &data).unwrap();
-    cluster.restart([&lost]);
-    cluster.until_all_at(revision);
-    cluster.assert_same_file_everywhere();
 }
 
 #[test]

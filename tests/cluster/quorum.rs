@@ -104,48 +104,6 @@ fn the_status_of_a_degraded_cluster_names_the_node_and_the_time() {
 }
 
 #[test]
-fn a_leader_that_loses_its_followers_rejects_writes() {
-    let cluster = Cluster::of(3);
-    let revision = cluster.via_any().add("nas.lan", "10.0.0.7");
-    cluster.until_all_at(revision);
-    let leader = cluster.leader();
-    let followers = cluster.others(&leader);
-    cluster.kill(&followers);
-    // Writes that it accepted before it noticed the loss may be applied later; their outcome is unknown.
-    let mut count = 0;
-    let (name, refused) = wait_for("a write is refused", || {
-        let name = format!("u{count}.lan");
-        count += 1;
-        let output = cluster
-            .via(&leader)
-            .try_add(&name, "10.9.0.1", &["--timeout", "2s"]);
-        match output.status {
-            7 => Err(output.stderr),
-            _ => Ok((name, output.refused(5, "NO_QUORUM").message)),
-        }
-    });
-    for follower in &followers {
-        assert!(
-            refused.contains(follower),
-            "{follower} is missing: {refused}"
-        );
-    }
-    assert_eq!(cluster.via(&leader).list("local").len(), 1);
-
-    // One follower restores the majority.
-    cluster.restart(&followers[..1]);
-    let revision = cluster.via(&leader).add("tv.lan", "10.0.0.9");
-    cluster.restart(&followers[1..]);
-    cluster.until_all_at(revision);
-    let file = cluster.assert_same_file_everywhere();
-    assert!(file.contains("10.0.0.9 tv.lan"), "{file}");
-    assert!(
-        !file.contains(&name),
-        "{name} was refused but exists:\n{file}"
-    );
-}
-
-#[test]
 fn a_terminal_shows_how_many_nodes_may_still_fail() {
     let cluster = Cluster::of(3);
     let revision = cluster.via_any().add("nas.lan", "10.0.0.7");

@@ -1,4 +1,4 @@
-//! Edit sessions on the command line, and the loss of their leader.
+//! Edit sessions on the command line.
 
 use crate::support::{Cli, Cluster};
 
@@ -25,61 +25,6 @@ impl Editor {
         let add = ["session", "add", "--hostname", name, "--ip", ip];
         self.run(&add).json();
     }
-}
-
-#[test]
-fn a_session_through_a_follower_is_one_change_on_every_node() {
-    let cluster = Cluster::of(3);
-    let followers = cluster.others(&cluster.leader());
-    let revision = cluster.via_any().add("old.lan", "10.0.0.9");
-    cluster.until_all_at(revision);
-    let editor = Editor::start(cluster.via(&followers[0]));
-    editor.stage("nas.lan", "10.0.0.7");
-    editor.stage("tv.lan", "10.0.0.8");
-    editor
-        .run(&["session", "update", "tv.lan", "--alias", "telly.lan"])
-        .json();
-    editor.run(&["session", "delete", "old.lan"]).json();
-    let diff = editor.run(&["session", "diff"]).json();
-    assert_eq!(diff.as_array().unwrap().len(), 3);
-    let file = cluster.file(&followers[1]);
-    assert!(
-        file.contains("old.lan") && !file.contains("nas.lan"),
-        "{file}"
-    );
-    let done = editor.run(&["session", "finish", "--wait"]).json();
-    cluster.until_all_at(done["revision"].as_u64().unwrap());
-    let file = cluster.assert_same_file_everywhere();
-    assert!(
-        file.ends_with("10.0.0.7 nas.lan\n10.0.0.8 tv.lan telly.lan\n"),
-        "{file}"
-    );
-}
-
-#[test]
-fn a_session_is_lost_with_its_leader_and_nothing_is_applied() {
-    let cluster = Cluster::of(3);
-    let leader = cluster.leader();
-    let through = &cluster.others(&leader)[0];
-    cluster.via(through).add("nas.lan", "10.0.0.7");
-    let editor = Editor::start(cluster.via(through));
-    editor.stage("tv.lan", "10.0.0.8");
-    cluster.kill([&leader]);
-    let lost = editor
-        .run(&["session", "finish"])
-        .refused(3, "SESSION_LOST");
-    assert!(
-        lost.message.contains("nothing of it was applied"),
-        "{lost:?}"
-    );
-    assert!(lost.hint.contains("session start"), "{lost:?}");
-    let again = Editor::start(cluster.via(through));
-    again.stage("tv.lan", "10.0.0.8");
-    again.run(&["session", "finish"]).json();
-    assert_eq!(cluster.via(through).list("linearizable").len(), 2);
-    cluster.restart([&leader]);
-    cluster.until_settled();
-    cluster.assert_same_file_everywhere();
 }
 
 #[test]

@@ -1,34 +1,8 @@
-//! Recovery of a node whose next log entries were purged while it was down.
+//! The log after a snapshot. In `large`, a node receives a snapshot.
 
 use test_support::size;
 
 use crate::support::{Cluster, Writers, wait_for};
-
-#[test]
-fn a_follower_far_behind_receives_a_snapshot() {
-    let mut cluster = Cluster::with(3, "\n[raft]\nsnapshot_after = 100\nkeep_log = \"100ms\"\n");
-    let followers = cluster.others(&cluster.leader());
-    let behind = cluster.any_of(&followers);
-    let present = cluster.others(&behind);
-    let last = cluster.status().node(&behind).last_log_index;
-    cluster.kill([&behind]);
-    let clients = vec![cluster.via_all(&present); 6];
-    let writers = Writers::start(1, clients);
-    writers.until_more(230);
-    let written = writers.stop();
-    cluster.until_purged_beyond(last);
-    cluster.restart([&behind]);
-    cluster.assert_true_everywhere(&written);
-    assert!(cluster.log(&behind).contains("snapshot received"));
-    assert!(cluster.status().node(&behind).snapshot_index() > 100);
-
-    // The node is a full voter: with another node down, it is part of the majority.
-    cluster.kill([&present[0]]);
-    let revision = cluster.via(&behind).add("printer.lan", "192.168.0.8");
-    cluster.restart([&present[0]]);
-    cluster.until_all_at(revision);
-    cluster.assert_same_file_everywhere();
-}
 
 /// The log is kept for a time, and not until a number of snapshots: under full load there would always be a newer one.
 #[test]

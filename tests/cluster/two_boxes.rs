@@ -271,28 +271,3 @@ fn a_destroyed_node_is_replaced_with_one_command() {
         }
     });
 }
-
-/// The new node gets its vote after ten seconds. `tests/service/third_vote.rs` tests the same in every run.
-#[test]
-fn a_third_node_replaces_the_file() {
-    if campaign().is_none() {
-        eprintln!("not run: only a campaign runs it (ROUTER_HOSTS_TWO_BOXES)");
-        return;
-    }
-    let two = TwoNodes::new(Cluster::of(2));
-    let home = directory();
-    let mut third = Machine::new(&home, "third");
-    join(&mut third, &two.cluster.via("n1"), &[], &[]);
-    wait_for("three nodes vote, and the file is deleted", || {
-        let status = two.cluster.via("n1").status()?;
-        let votes = |role: &str| ["leader", "voter"].contains(&role);
-        let voting = status.nodes.iter().filter(|node| votes(&node.role)).count();
-        match voting == 3 && status.third_vote.is_none() && two.files().is_empty() {
-            true => Ok(()),
-            false => Err(format!("{status:?} {:?}", two.files())),
-        }
-    });
-    two.cluster.kill(["n2"]);
-    add_soon(&third.client(), "nas.lan");
-    two.cluster.restart(["n2"]);
-}

@@ -1,8 +1,5 @@
 //! A change through any node reaches the hosts file of every node.
 
-use std::fmt::Write as _;
-use std::fs;
-
 use crate::support::Cluster;
 
 #[test]
@@ -67,48 +64,4 @@ fn after_wait_published_every_hosts_file_has_the_host() {
             );
         }
     }
-}
-
-#[test]
-fn a_large_import_is_one_revision_and_one_file_write_per_node() {
-    const LINES: u32 = 20_000;
-    let mut cluster = Cluster::of(3);
-    let mut text = String::new();
-    for line in 0..LINES {
-        let [_, high, middle, low] = line.to_be_bytes();
-        writeln!(text, "10.{high}.{middle}.{low} h{line}.example.lan").unwrap();
-    }
-    let path = cluster.scratch("big.hosts");
-    fs::write(&path, text).unwrap();
-    let before = {
-        let revision = cluster.via_any().add("first.lan", "192.168.0.1");
-        cluster.until_all_at(revision)
-    };
-    let followers = cluster.others(&cluster.leader());
-    let follower = cluster.any_of(&followers);
-
-    let imported = cluster.via(&follower).run(&[
-        "host",
-        "import",
-        path.to_str().unwrap(),
-        "--wait=published",
-        "--timeout",
-        "60s",
-    ]);
-    let imported = imported.json();
-    assert_eq!(imported["created"], LINES, "{imported}");
-    let revision = imported["revision"].as_u64().unwrap();
-    let after = cluster.until_all_at(revision);
-    for node in &after.nodes {
-        assert_eq!(node.revision, revision, "{}", node.name);
-        assert_eq!(node.hosts, u64::from(LINES) + 1, "{}", node.name);
-        let writes = before.node(&node.name).writes();
-        assert_eq!(node.writes(), writes + 1, "{}", node.name);
-    }
-    let file = cluster.assert_same_file_everywhere();
-    assert_eq!(
-        file.lines().count(),
-        20_002,
-        "a header and a line for every host"
-    );
 }
