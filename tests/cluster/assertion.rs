@@ -41,9 +41,7 @@ fn a_cluster_is_converged_when_its_faults_are_over_and_not_before() {
     );
 
     let old = cluster.leader();
-    cluster
-        .chaos("partition", std::slice::from_ref(&old))
-        .json();
+    cluster.chaos("partition", &[&old]).json();
     // A lost connection is seen from both sides until it is healed.
     let output = client.run(&["assert", "converged", "--within", "4s"]);
     let problems = differences(&output, "does not");

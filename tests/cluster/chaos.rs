@@ -27,8 +27,7 @@ fn faults(answer: &Value) -> Vec<String> {
 }
 
 fn chaos(cluster: &Cluster, verb: &str, words: &[&str]) -> Value {
-    let words: Vec<_> = words.iter().map(|&word| word.to_owned()).collect();
-    cluster.chaos(verb, &words).json()
+    cluster.chaos(verb, words).json()
 }
 
 /// Waits until every active fault has taken effect.
@@ -179,15 +178,12 @@ fn a_node_that_only_the_leader_cannot_reach_is_reported() {
 fn links_that_are_too_slow_for_changes_are_not_healthy() {
     let cluster = Cluster::under_chaos(3);
     chaos(&cluster, "delay", &["all", "--by", "190ms"]);
-    wait_for("the status names the round trip", || {
-        let status = cluster.via("n1").status()?;
-        match status.verdict == "degraded"
-            && status.explanation.contains("the round trip from leader")
-        {
-            true => Ok(()),
-            false => Err(format!("{status:?}")),
-        }
-    });
+    cluster
+        .via("n1")
+        .until_status("the status names the round trip", |status| {
+            status.verdict == "degraded"
+                && status.explanation.contains("the round trip from leader")
+        });
     chaos(&cluster, "heal", &[]);
     cluster.until_healthy();
 }
@@ -314,10 +310,7 @@ fn killed_and_paused_nodes_are_reported_and_run_again_when_healed() {
     cluster.until_healthy();
 
     // Faults that need `dev --chaos` are refused with a hint.
-    let refused = |verb: &str, words: &[&str]| -> CommandOutput {
-        let words: Vec<_> = words.iter().map(|&word| word.to_owned()).collect();
-        cluster.chaos(verb, &words)
-    };
+
     for (verb, words) in [
         ("partition", &["n1"][..]),
         ("delay", &["n1", "--by", "1ms"]),
@@ -325,10 +318,10 @@ fn killed_and_paused_nodes_are_reported_and_run_again_when_healed() {
         ("disk-full", &["n1"]),
         ("hook-fail", &["n1"]),
     ] {
-        let refusal = refused(verb, words).refused(2, "NO_CHAOS");
+        let refusal = cluster.chaos(verb, words).refused(2, "NO_CHAOS");
         assert!(refusal.hint.contains("dev --chaos"), "{refusal:?}");
     }
-    refused("heal", &["n9"]).refused(4, "NOT_FOUND");
+    cluster.chaos("heal", &["n9"]).refused(4, "NOT_FOUND");
 }
 
 #[test]
@@ -369,7 +362,7 @@ fn a_node_that_ended_by_itself_is_reported_until_it_is_healed() {
     });
     assert_eq!(faults(&status), ["ended n3 -"]);
     assert_eq!(status["faults"][0]["seen"], "signal: 9 (SIGKILL)");
-    let run = cluster.chaos("run", &["--seed".to_owned(), "1".to_owned()]);
+    let run = cluster.chaos("run", &["--seed", "1"]);
     let refusal = run.refused(3, "CHAOS_IN_FORCE");
     assert!(refusal.message.contains("n3"), "{refusal:?}");
     assert_eq!(faults(&chaos(&cluster, "heal", &[])), ["ended n3 -"]);
@@ -378,7 +371,7 @@ fn a_node_that_ended_by_itself_is_reported_until_it_is_healed() {
     // With `dev` itself paused, the command must end at its timeout.
     let dev = cluster.dev_process();
     kill_process(dev, Signal::STOP).unwrap();
-    let words = ["--timeout".to_owned(), "300ms".to_owned()];
+    let words = ["--timeout", "300ms"];
     let status_output = cluster.chaos("status", &words);
     let healed = cluster.chaos("heal", &words);
     kill_process(dev, Signal::CONT).unwrap();
@@ -391,9 +384,8 @@ fn a_node_that_ended_by_itself_is_reported_until_it_is_healed() {
 fn a_partition_without_a_link_is_refused() {
     let cluster = Cluster::under_chaos(1);
     for words in [&["all"][..], &["n1"], &["n1", "--from", "n1"]] {
-        let words: Vec<_> = words.iter().map(|&word| word.to_owned()).collect();
         cluster
-            .chaos("partition", &words)
+            .chaos("partition", words)
             .refused(2, "INVALID_ARGUMENT");
     }
 }
@@ -434,7 +426,7 @@ fn a_run_applies_its_plan_verifies_each_fault_and_heals_all() {
 
     // A run does not start while another fault is active.
     chaos(&cluster, "pause", &["follower"]);
-    let words = ["--seed".to_owned(), "1".to_owned()];
+    let words = ["--seed", "1"];
     cluster.chaos("run", &words).refused(3, "CHAOS_IN_FORCE");
 }
 

@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use test_support::process::copy;
 use test_support::size;
 
-use crate::support::{Cluster, Writers, wait_for};
+use crate::support::{Cluster, Writers};
 
 /// The file that is damaged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -122,13 +122,11 @@ fn damage_is_reported_in_the_last_log_line_or_repaired() {
 
 #[track_caller]
 fn until_it_has_a_snapshot(cluster: &Cluster, node: &str) {
-    wait_for(&format!("{node} has a snapshot"), || {
-        let status = cluster.via_any().status()?;
-        match status.node(node).snapshot_index() >= 100 {
-            true => Ok(()),
-            false => Err(format!("{status:?}")),
-        }
-    });
+    cluster
+        .via_any()
+        .until_status(&format!("{node} has a snapshot"), |status| {
+            status.node(node).snapshot_index() >= 100
+        });
 }
 
 fn damage_file(raft_dir: &Path, data_file: DataFile, damage: Damage) {

@@ -367,18 +367,16 @@ fn a_node_whose_data_is_in_memory_by_mistake_is_told_and_degrades_the_cluster() 
         "{joined:?}"
     );
     router.serve();
-    wait_for("the status names the node", || {
-        let status = first.client().status()?;
-        let is_named = [
-            "router keeps its data in memory",
-            "router does not vote: its data",
-        ]
-        .map(|words| status.explanation.contains(words));
-        match status.verdict == "degraded" && is_named == [true; 2] {
-            true => Ok(()),
-            false => Err(format!("{status:?}")),
-        }
-    });
+    first
+        .client()
+        .until_status("the status names the node", |status| {
+            let is_named = [
+                "router keeps its data in memory",
+                "router does not vote: its data",
+            ]
+            .map(|words| status.explanation.contains(words));
+            status.verdict == "degraded" && is_named == [true; 2]
+        });
 }
 
 #[test]

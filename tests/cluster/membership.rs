@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use test_support::size;
 
 use crate::joining::{Machine, directory, join};
-use crate::support::{Cluster, Writers, wait_for};
+use crate::support::{Cluster, Writers};
 
 #[test]
 fn a_dead_node_a_follower_and_the_leader_are_removed_under_load() {
@@ -94,18 +94,16 @@ fn writes_continue_if_the_next_leader_is_killed_during_the_transfer() {
 /// Waits until this node votes, and answers at this address.
 #[track_caller]
 fn until_votes(cluster: &Cluster, name: &str, address: &str) {
-    wait_for(&format!("{name} votes at {address}"), || {
-        let status = cluster.via_any().status()?;
-        let votes = |role: &str| ["leader", "voter"].contains(&role);
-        let mut nodes = status.nodes.iter();
-        let found = nodes.any(|node| {
-            node.name == name && node.address == address && node.reachable && votes(&node.role)
+    cluster
+        .via_any()
+        .until_status(&format!("{name} votes at {address}"), |status| {
+            let votes = |role: &str| ["leader", "voter"].contains(&role);
+            let mut nodes = status.nodes.iter();
+            let found = nodes.any(|node| {
+                node.name == name && node.address == address && node.reachable && votes(&node.role)
+            });
+            found
         });
-        match found {
-            true => Ok(()),
-            false => Err(format!("{status:?}")),
-        }
-    });
 }
 
 /// Makes each kind of change while all writers work. The longest time without an acknowledged write is compared with

@@ -1,7 +1,6 @@
 //! The command `health`, as containers and service managers use it.
 
 use crate::support::{Cluster, CommandOutput, wait_for};
-use std::slice;
 
 #[test]
 fn the_exit_status_of_health_tells_what_works() {
@@ -52,8 +51,8 @@ fn health_tells_of_a_failing_hook_a_full_disk_and_a_killed_node() {
             }
         });
     };
-    cluster.chaos("hook-fail", slice::from_ref(&leader)).json();
-    cluster.chaos("disk-full", slice::from_ref(full)).json();
+    cluster.chaos("hook-fail", &[&leader]).json();
+    cluster.chaos("disk-full", &[full]).json();
     cluster.via(&leader).add("nas.lan", "10.0.0.1");
     until(&leader, 1, "hooks: chaos: ");
     // A node that cannot write its log ends.

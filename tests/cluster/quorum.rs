@@ -14,13 +14,11 @@ fn without_a_majority_writes_are_refused_and_the_last_state_is_still_served() {
     let missing = [leader.clone(), second.clone()];
     cluster.kill(&missing);
 
-    let explanation = wait_for("the remaining node reports the missing majority", || {
-        let status = cluster.via(left).status()?;
-        match status.verdict.as_str() {
-            "no quorum" => Ok(status.explanation),
-            _ => Err(format!("{status:?}")),
-        }
-    });
+    let what = "the remaining node reports the missing majority";
+    let explanation = cluster
+        .via(left)
+        .until_status(what, |status| status.verdict == "no quorum")
+        .explanation;
     let refused = wait_for("a write is refused", || {
         let output = cluster.via(left).try_add("tv.lan", "10.0.0.8", &[]);
         // A follower that has not noticed the loss of its leader may have tried to forward the write.
@@ -85,18 +83,12 @@ fn the_status_of_a_degraded_cluster_names_the_node_and_the_time() {
     assert!(first.ends_with('Z') && first.contains('T'), "{first}");
     // The time of the first failed poll must stay after further polls.
     let revision = cluster.via(&others[0]).add("nas.lan", "10.0.0.7");
-    wait_for("two nodes have published the change", || {
-        let status = cluster.via(&others[0]).status()?;
-        match status
-            .nodes
-            .iter()
-            .filter(|node| node.published() >= Some(revision))
-            .count()
-        {
-            2 => Ok(()),
-            _ => Err(format!("{status:?}")),
-        }
-    });
+    cluster
+        .via(&others[0])
+        .until_status("two nodes have published the change", |status| {
+            let published = status.nodes.iter().map(|node| node.published());
+            published.filter(|at| *at >= Some(revision)).count() == 2
+        });
     let status = cluster.via(&others[0]).status().unwrap();
     assert_eq!(missed(&status.explanation), Some(first), "{status:?}");
     cluster.restart([&down]);

@@ -105,7 +105,7 @@ fn continue_both(two: &TwoNodes, split: Split) -> [WriteOutcomes; 2] {
     cluster.pause([&first]);
     fs::rename(two.folder.join(&two.files()[0]), backup).unwrap();
     if split.is_cut {
-        let cut = ["n1", "--from", "n2"].map(str::to_owned);
+        let cut = ["n1", "--from", "n2"];
         cluster.chaos("partition", &cut).json();
     }
     cluster.restart([&second]);

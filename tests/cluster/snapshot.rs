@@ -2,7 +2,7 @@
 
 use test_support::size;
 
-use crate::support::{Cluster, Writers, wait_for};
+use crate::support::{Cluster, Writers};
 
 /// The log is kept for a time, and not until a number of snapshots: under full load there would always be a newer one.
 #[test]
@@ -17,13 +17,11 @@ fn a_follower_that_was_down_briefly_catches_up_from_the_log() {
     writers.until_more(writes);
     let written = writers.stop();
     let leader = cluster.leader();
-    wait_for(&format!("{leader} has taken snapshots"), || {
-        let status = cluster.via(&leader).status()?;
-        match status.node(&leader).snapshot_index() > snapshot_index {
-            true => Ok(()),
-            false => Err(format!("{status:?}")),
-        }
-    });
+    cluster
+        .via(&leader)
+        .until_status(&format!("{leader} has taken snapshots"), |status| {
+            status.node(&leader).snapshot_index() > snapshot_index
+        });
     cluster.restart([&behind]);
     cluster.assert_true_everywhere(&written);
     assert!(!cluster.log(&behind).contains("snapshot received"));

@@ -4,7 +4,7 @@ use std::fs;
 use std::net::TcpListener;
 use std::path::Path;
 
-use crate::support::{Cluster, free_ports, replace_in, wait_for};
+use crate::support::{Cluster, free_ports, replace_in};
 
 /// A stopped cluster of two nodes with data.
 fn stopped() -> Cluster {
@@ -173,13 +173,8 @@ fn a_node_with_a_new_address_is_found_by_the_configuration() {
     cluster.restart(["n3", "n1", "n2"]);
     let client = cluster.via_all(&["n1".to_owned(), "n2".to_owned()]);
     let revision = client.add("nas.lan", "10.0.0.7");
-    wait_for("the moved node has written the new host", || {
-        let status = client.status()?;
-        let moved = status.node("n3");
-        match moved.published() {
-            Some(published) if published >= revision => Ok(()),
-            _ => Err(format!("{status:?}")),
-        }
+    client.until_status("the moved node has written the new host", |status| {
+        status.node("n3").published() >= Some(revision)
     });
 }
 

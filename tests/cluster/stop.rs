@@ -32,7 +32,7 @@ fn a_second_dev_continues_with_the_data_of_the_first() {
     assert!(second > first);
 
     // The same after `dev` was killed with a node paused: no process may keep the port or the data directory.
-    cluster.chaos("pause", &["n2".to_owned()]).json();
+    cluster.chaos("pause", &["n2"]).json();
     cluster.kill_dev();
     cluster.start();
     let third = cluster.via("n2").update("tv.lan", "10.0.0.9");

@@ -57,27 +57,23 @@ impl TwoNodes {
     /// Waits until both nodes have all changes, and neither holds the third vote.
     #[track_caller]
     pub(crate) fn until_free(&self) {
-        wait_for("the third vote is free", || {
-            let status = self.cluster.via_any().status()?;
-            let state = status.third_vote.as_ref().map(|vote| vote.state.as_str());
-            match state == Some("free") && status.verdict == "healthy" {
-                true => Ok(()),
-                false => Err(format!("{status:?}")),
-            }
-        });
+        self.cluster
+            .via_any()
+            .until_status("the third vote is free", |status| {
+                let state = status.third_vote.as_ref().map(|vote| vote.state.as_str());
+                state == Some("free") && status.verdict == "healthy"
+            });
     }
 
     /// Waits until the status of this node, which has no quorum, names the holder of the third vote.
     #[track_caller]
     fn until_refused_because_of(&self, node: &str, holder: &str) {
         let reason = format!("{holder} has the third vote since ");
-        wait_for(&format!("{node} says that {reason}…"), || {
-            let status = self.cluster.via(node).status()?;
-            match status.verdict == "no quorum" && status.explanation.contains(&reason) {
-                true => Ok(()),
-                false => Err(format!("{status:?}")),
-            }
-        });
+        self.cluster
+            .via(node)
+            .until_status(&format!("{node} says that {reason}…"), |status| {
+                status.verdict == "no quorum" && status.explanation.contains(&reason)
+            });
         let client = self.cluster.via(node);
         wait_for(&format!("{node} refuses changes"), || {
             let output = client.try_add("refused.lan", "10.0.0.9", &["--timeout", "2s"]);
@@ -165,7 +161,7 @@ fn one_of_two_nodes_continues_when_their_link_is_cut() {
             .map(|(node, series)| Writers::start(series, vec![cluster.via(node); 3]));
         first.until_more(3);
         second.until_more(3);
-        let cut = ["n1", "--from", "n2"].map(str::to_owned);
+        let cut = ["n1", "--from", "n2"];
         cluster.chaos("partition", &cut).json();
         let holder = wait_for("a node takes the third vote", || {
             two.holder().ok_or_else(|| format!("{:?}", two.files()))

@@ -131,13 +131,9 @@ fn a_client_made_by_hand_follows_its_cluster_to_an_invited_node() {
 
     let mut shed = Machine::new(&home, "shed");
     shed.start(&["join", &token]);
-    wait_for("both nodes vote", || {
-        let status = shed.client().status()?;
+    shed.client().until_status("both nodes vote", |status| {
         let votes = |role: &str| ["leader", "voter"].contains(&role);
-        match status.nodes.iter().filter(|node| votes(&node.role)).count() == 2 {
-            true => Ok(()),
-            false => Err(format!("{status:?}")),
-        }
+        status.nodes.iter().filter(|node| votes(&node.role)).count() == 2
     });
     // Like a client that has not created the invitation.
     fs::remove_file(for_others).unwrap();

@@ -198,12 +198,8 @@ fn a_cluster_from_invitations_keeps_its_clients_and_takes_a_new_node() {
 
     join(&mut new, &root, &[], &[]);
     until_in_all_files(&[&new], "after.lan");
-    wait_for("both nodes have the same state", || {
-        let status = root.status()?;
-        match status.node("new").digest == status.node("attic").digest {
-            true => Ok(()),
-            false => Err(format!("{status:?}")),
-        }
+    root.until_status("both nodes have the same state", |status| {
+        status.node("new").digest == status.node("attic").digest
     });
     assert!(actions(&new.client()).contains(&"recover".to_owned()));
 }

@@ -10,6 +10,7 @@ use client::settings::Settings;
 use serde_json::Value;
 
 use super::status::Status;
+use super::wait_for;
 use super::{binary, output_within};
 
 /// The command line with one client configuration, and optionally a list of nodes.
@@ -140,6 +141,15 @@ impl Cli {
             0 => Ok(serde_json::from_str(&output.stdout).unwrap()),
             _ => Err(output.stderr),
         }
+    }
+
+    /// Waits until the status is as expected, and returns it.
+    #[track_caller]
+    pub(crate) fn until_status(&self, what: &str, is_expected: impl Fn(&Status) -> bool) -> Status {
+        wait_for(what, || match self.status()? {
+            status if is_expected(&status) => Ok(status),
+            status => Err(format!("{status:?}")),
+        })
     }
 }
 

@@ -232,31 +232,25 @@ impl Cluster {
     /// Waits until the verdict is "healthy".
     #[track_caller]
     pub(crate) fn until_healthy(&self) {
-        wait_for("the cluster is healthy", || {
-            let status = self.via_any().status()?;
-            match status.verdict.as_str() {
-                "healthy" => Ok(()),
-                _ => Err(format!("{status:?}")),
-            }
-        });
+        self.via_any()
+            .until_status("the cluster is healthy", |status| {
+                status.verdict == "healthy"
+            });
     }
 
     /// Waits until all nodes have the same state, at `revision` or later, and have written it to their hosts files.
     #[track_caller]
     pub(crate) fn until_all_at(&self, revision: u64) -> Status {
-        wait_for(&format!("all nodes are at revision {revision}"), || {
-            let status = self.via_any().status()?;
-            let first = &status.nodes[0];
-            let level = |node: &NodeStatus| {
-                node.published() == Some(node.revision)
-                    && node.revision >= revision
-                    && (node.revision, &node.digest) == (first.revision, &first.digest)
-            };
-            match status.nodes.len() == self.nodes.len() && status.nodes.iter().all(level) {
-                true => Ok(status),
-                false => Err(format!("{status:?}")),
-            }
-        })
+        self.via_any()
+            .until_status(&format!("all nodes are at revision {revision}"), |status| {
+                let first = &status.nodes[0];
+                let level = |node: &NodeStatus| {
+                    node.published() == Some(node.revision)
+                        && node.revision >= revision
+                        && (node.revision, &node.digest) == (first.revision, &first.digest)
+                };
+                status.nodes.len() == self.nodes.len() && status.nodes.iter().all(level)
+            })
     }
 
     /// Waits until all nodes have the same state and file, and no further change arrives. A new leader commits entries
@@ -283,18 +277,14 @@ impl Cluster {
     /// Waits until the success hooks of every node have run for this revision or a later one.
     #[track_caller]
     pub(crate) fn until_hooks_ran(&self, revision: u64) -> Status {
-        wait_for(
+        self.via_any().until_status(
             &format!("all hooks have run for revision {revision}"),
-            || {
-                let status = self.via_any().status()?;
+            |status| {
                 let hooks = |node: &NodeStatus| {
                     let mut hooks = node.hooks.iter().filter(|hook| hook.event == "success");
                     !node.hooks.is_empty() && hooks.all(|hook| hook.revision >= revision)
                 };
-                match status.nodes.len() == self.nodes.len() && status.nodes.iter().all(hooks) {
-                    true => Ok(status),
-                    false => Err(format!("{status:?}")),
-                }
+                status.nodes.len() == self.nodes.len() && status.nodes.iter().all(hooks)
             },
         )
     }
@@ -303,13 +293,12 @@ impl Cluster {
     /// may need, until that append has failed.
     #[track_caller]
     pub(crate) fn until_purged_beyond(&self, index: u64) {
-        wait_for(&format!("the leader has purged beyond {index}"), || {
-            let status = self.via_any().status()?;
-            match status.leader() {
-                Some(leader) if leader.purged_index() > index => Ok(()),
-                _ => Err(format!("{status:?}")),
-            }
-        });
+        self.via_any()
+            .until_status(&format!("the leader has purged beyond {index}"), |status| {
+                status
+                    .leader()
+                    .is_some_and(|leader| leader.purged_index() > index)
+            });
     }
 
     /// The current hosts file of a node.
@@ -377,7 +366,7 @@ impl Cluster {
     #[cfg(feature = "failpoints")]
     #[track_caller]
     pub(crate) fn try_start(&self, name: &str) -> String {
-        let output = self.chaos("restart", &[name.to_owned()]);
+        let output = self.chaos("restart", &[name]);
         self.unavailable.lock().unwrap().remove(name);
         output.stderr
     }
@@ -402,22 +391,22 @@ impl Cluster {
 
     #[track_caller]
     fn make_unavailable(&self, verb: &str, names: Vec<String>) {
-        self.chaos(verb, &names).json();
+        self.chaos(verb, &borrowed(&names)).json();
         self.unavailable.lock().unwrap().extend(names);
     }
 
     #[track_caller]
     fn make_available(&self, verb: &str, names: &[String]) {
-        self.chaos(verb, names).json();
+        self.chaos(verb, &borrowed(names)).json();
         let mut unavailable = self.unavailable.lock().unwrap();
         unavailable.retain(|name| !names.contains(name));
     }
 
     /// Runs `router-hosts chaos`.
     #[track_caller]
-    pub(crate) fn chaos(&self, verb: &str, names: &[String]) -> CommandOutput {
+    pub(crate) fn chaos(&self, verb: &str, words: &[&str]) -> CommandOutput {
         let mut command = binary(["--format", "json", "chaos", "--dir"]);
-        command.arg(self.dir()).arg(verb).args(names);
+        command.arg(self.dir()).arg(verb).args(words);
         CommandOutput::of(output_within(&mut command, LIMIT))
     }
 
@@ -512,6 +501,10 @@ impl Drop for Cluster {
             panic!("dev did not stop cleanly: {status:?}");
         }
     }
+}
+
+fn borrowed(names: &[String]) -> Vec<&str> {
+    names.iter().map(String::as_str).collect()
 }
 
 fn owned(names: impl IntoIterator<Item = impl AsRef<str>>) -> Vec<String> {

@@ -1,36 +1,20 @@
 //! Tests of `log`, `watch`, `host history` and `--at`.
 
 use crate::fake_server::{Behavior, FakeServer};
-use crate::run::{ClientDir, Finished, end, signal, start};
+use crate::run::{Bench, ClientDir, end, signal, start};
 use serde_json::{Value, json};
 use std::io::{BufRead as _, BufReader};
 use std::process::{Child, ChildStdout};
 
-struct Bench {
-    place: ClientDir,
-    node: FakeServer,
-}
-
 impl Bench {
     /// `nas.lan` was added, renamed and deleted; `tv.lan` exists.
-    fn new() -> Self {
-        let place = ClientDir::new();
-        let node = place.node();
-        let bench = Self { place, node };
+    fn with_history() -> Self {
+        let bench = Self::new();
         bench.json("host add --ip 10.0.0.7 --hostname nas.lan --request-id r-1");
         bench.json("host update nas.lan --hostname attic.lan --tag home");
         bench.json("host add --ip 10.0.0.8 --hostname tv.lan");
         bench.json("host delete attic.lan");
         bench
-    }
-
-    fn run(&self, line: &str) -> Finished {
-        let arguments: Vec<&str> = line.split_whitespace().collect();
-        self.place.run(&[&self.node.address], &arguments)
-    }
-
-    fn json(&self, line: &str) -> Value {
-        self.run(line).json()
     }
 }
 
@@ -41,7 +25,7 @@ fn column(changes: &Value, key: &str) -> Vec<Value> {
 
 #[test]
 fn the_log_says_who_changed_what_and_when() {
-    let bench = Bench::new();
+    let bench = Bench::with_history();
     let log = bench.json("log");
     assert_eq!(column(&log, "action"), ["add", "update", "add", "delete"]);
     assert_eq!(column(&log, "revision"), [1, 2, 3, 4]);
@@ -76,7 +60,7 @@ fn the_log_says_who_changed_what_and_when() {
 
 #[test]
 fn the_history_of_a_host_is_found_by_id_and_earlier_names() {
-    let bench = Bench::new();
+    let bench = Bench::with_history();
     let id = &bench.json("log")[0]["differences"][0]["after"]["id"];
     for host in [id.as_str().unwrap(), "attic.lan", "nas.lan"] {
         let history = bench.json(&format!("host history {host}"));
@@ -89,7 +73,7 @@ fn the_history_of_a_host_is_found_by_id_and_earlier_names() {
 
 #[test]
 fn at_shows_earlier_states() {
-    let bench = Bench::new();
+    let bench = Bench::with_history();
     let names = |at: &str| {
         let listed = bench.json(&format!("host list --at {at}"));
         column(&listed, "hostname")
@@ -138,7 +122,7 @@ impl Following {
 
 #[test]
 fn a_watch_resumes_on_another_node() {
-    let bench = Bench::new();
+    let bench = Bench::with_history();
     let other = bench.place.node();
     other.copy_hosts(&bench.node);
     let nodes = [&bench.node, &other];
@@ -163,7 +147,7 @@ fn a_watch_resumes_on_another_node() {
 
 #[test]
 fn a_followed_log_continues_after_its_last_line() {
-    let bench = Bench::new();
+    let bench = Bench::with_history();
     let line = "log --limit 2 --follow -f table";
     let mut log = Following::start(&bench.place, &[&bench.node], line);
     assert!(
@@ -180,7 +164,7 @@ fn a_followed_log_continues_after_its_last_line() {
 /// Also without any change to print.
 #[test]
 fn a_watch_ends_when_its_pipe_is_closed() {
-    let bench = Bench::new();
+    let bench = Bench::with_history();
     let Following {
         mut child,
         mut lines,
@@ -192,7 +176,7 @@ fn a_watch_ends_when_its_pipe_is_closed() {
 
 #[test]
 fn a_watch_that_cannot_start_fails_at_once() {
-    let bench = Bench::new();
+    let bench = Bench::with_history();
     let before = bench.node.calls().len();
     bench.node.behave(Behavior::NoQuorum);
     let ended = bench.run("watch --timeout 2s -f json");
@@ -202,7 +186,7 @@ fn a_watch_that_cannot_start_fails_at_once() {
 
 #[test]
 fn a_watch_that_cannot_resume_reports_the_reason() {
-    let bench = Bench::new();
+    let bench = Bench::with_history();
     let line = "watch --from 5 --consistency local -f json";
     bench.run(line).refused(2, "FUTURE_REVISION");
     bench.node.behave(Behavior::Refuses(

@@ -176,6 +176,29 @@ pub(crate) fn end(child: Child) -> Finished {
     }
 }
 
+/// A client with one node.
+pub(crate) struct Bench {
+    pub(crate) place: ClientDir,
+    pub(crate) node: FakeServer,
+}
+
+impl Bench {
+    pub(crate) fn new() -> Self {
+        let place = ClientDir::new();
+        let node = place.node();
+        Self { place, node }
+    }
+
+    pub(crate) fn run(&self, line: &str) -> Finished {
+        let arguments: Vec<&str> = line.split_whitespace().collect();
+        self.place.run(&[&self.node.address], &arguments)
+    }
+
+    pub(crate) fn json(&self, line: &str) -> serde_json::Value {
+        self.run(line).json()
+    }
+}
+
 impl Finished {
     /// Standard output as JSON; panics if the command failed.
     pub(crate) fn json(&self) -> serde_json::Value {

@@ -1,30 +1,10 @@
 //! Tests of `session`, and of `host` within a session.
 
-use crate::fake_server::{Behavior, FakeServer};
-use crate::run::{ClientDir, Finished};
+use crate::fake_server::Behavior;
+use crate::run::{Bench, Finished};
 use serde_json::{Value, json};
 
-struct Bench {
-    place: ClientDir,
-    node: FakeServer,
-}
-
 impl Bench {
-    fn new() -> Self {
-        let place = ClientDir::new();
-        let node = place.node();
-        Self { place, node }
-    }
-
-    fn run(&self, line: &str) -> Finished {
-        let arguments: Vec<&str> = line.split_whitespace().collect();
-        self.place.run(&[&self.node.address], &arguments)
-    }
-
-    fn json(&self, line: &str) -> Value {
-        self.run(line).json()
-    }
-
     fn start(&self) -> String {
         let started = self.json("session start");
         started["edit_token"].as_str().unwrap().to_owned()

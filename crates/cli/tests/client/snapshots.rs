@@ -1,32 +1,12 @@
 //! Tests of `snapshot`.
 
-use crate::fake_server::{Behavior, FakeServer, unused_address};
-use crate::run::{ClientDir, Finished};
+use crate::fake_server::{Behavior, unused_address};
+use crate::run::Bench;
 use serde_json::{Value, json};
-
-struct Bench {
-    place: ClientDir,
-    node: FakeServer,
-}
 
 const NO_SNAPSHOT: &str = "01JD8Q3Z5V7N0W6T4R2M9K1XAE";
 
 impl Bench {
-    fn new() -> Self {
-        let place = ClientDir::new();
-        let node = place.node();
-        Self { place, node }
-    }
-
-    fn run(&self, line: &str) -> Finished {
-        let arguments: Vec<&str> = line.split_whitespace().collect();
-        self.place.run(&[&self.node.address], &arguments)
-    }
-
-    fn json(&self, line: &str) -> Value {
-        self.run(line).json()
-    }
-
     fn add(&self, ip: &str, name: &str) -> String {
         let line = format!("host add --ip {ip} --hostname {name} -f json");
         self.json(&line)["id"].as_str().unwrap().to_owned()
