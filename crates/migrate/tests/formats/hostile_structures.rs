@@ -1,4 +1,4 @@
-//! Files that would need much memory or time.
+//! Archives and structured files that would need much memory or time.
 
 use migrate::Program;
 use migrate::limits::{

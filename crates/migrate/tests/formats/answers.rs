@@ -3,8 +3,6 @@
 //! Each file in `samples` has a table of names and addresses in `samples/answers`. For dnsmasq and OpenWrt, the answers
 //! are also compared with those of the original configuration.
 
-#![expect(clippy::unwrap_used, reason = "tests")]
-
 use std::collections::BTreeSet;
 use std::fs;
 use std::net::IpAddr;

@@ -1,4 +1,4 @@
-//! Files that would need much time or memory.
+//! Files of line-based formats that would need much time or memory.
 
 use std::fmt::Write as _;
 

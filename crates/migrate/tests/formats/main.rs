@@ -1,20 +1,29 @@
-//! Files of programs with line-based formats.
+//! The files of each program that `migrate` reads.
 
 #![expect(clippy::unwrap_used, reason = "helpers of tests panic on failure")]
 
+mod adguard;
+mod adguard_rules;
+mod answers;
+mod archives;
+mod config_xml;
 mod dnsmasq;
-mod hostile;
+mod existing;
+mod firewall_names;
+mod hostile_lines;
+mod hostile_structures;
 mod mikrotik;
 mod openwrt;
+mod pihole;
+mod recognition;
 mod samples;
 mod unbound;
+mod zone_file;
 
-use migrate::Program;
+use migrate::{Migrated, Program};
 
 /// The hosts as lines of a hosts file, and what was left out as `LINE: RECORD: REASON`.
-#[track_caller]
-fn read(program: Program, file: impl AsRef<[u8]>) -> (Vec<String>, Vec<String>) {
-    let migrated = migrate::read(program, file.as_ref()).unwrap();
+fn listed(migrated: &Migrated) -> (Vec<String>, Vec<String>) {
     let hosts = migrated.hosts.iter().map(|row| {
         let names: Vec<_> = row.host.names().map(ToString::to_string).collect();
         let comment = row.host.comment.as_ref();
@@ -26,6 +35,18 @@ fn read(program: Program, file: impl AsRef<[u8]>) -> (Vec<String>, Vec<String>) 
     let left_out =
         left_out.map(|record| format!("{}: {}: {}", record.line, record.record, record.why));
     (hosts.collect(), left_out.collect())
+}
+
+#[track_caller]
+fn read(program: Program, file: impl AsRef<[u8]>) -> (Vec<String>, Vec<String>) {
+    listed(&migrate::read(program, file.as_ref()).unwrap())
+}
+
+/// The line and the message of the error that rejects a file.
+#[track_caller]
+fn rejected(program: Program, file: impl AsRef<[u8]>) -> (u32, String) {
+    let (line, fault) = migrate::read(program, file.as_ref()).unwrap_err();
+    (line, fault.to_string())
 }
 
 /// Checks the hosts of texts, and the start of each record that was left out.
