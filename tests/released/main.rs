@@ -6,20 +6,19 @@
 #![expect(clippy::unwrap_used, clippy::panic, reason = "tests")]
 
 use std::{
-    fs::{self, DirBuilder, File, Permissions},
-    net::TcpListener,
+    fs::{self, DirBuilder, Permissions},
     os::unix::fs::{DirBuilderExt as _, PermissionsExt as _},
     path::{Path, PathBuf},
-    process::{self, Child, Command, Stdio},
-    sync::atomic::{AtomicU32, Ordering},
+    process::Command,
     thread::sleep,
     time::{Duration, Instant},
 };
 
-use rustix::process::{Pid, Signal, kill_process};
+use rustix::process::Signal;
 use serde::Deserialize;
 use serde_json::Value;
 use tempfile::TempDir;
+use test_support::{LIMIT, Process, free_ports};
 
 #[test]
 fn a_dev_directory_of_a_release_continues_with_all_it_had() {
@@ -268,16 +267,9 @@ fn for_each_file(folder: &Path, act: &mut impl FnMut(&Path)) {
     }
 }
 
-/// An unused address. Below the ports that the system gives to connections, of which one could take it.
+/// An unused address.
 fn free_address() -> String {
-    static NEXT: AtomicU32 = AtomicU32::new(0);
-    loop {
-        let next = process::id().wrapping_mul(16) + NEXT.fetch_add(1, Ordering::Relaxed);
-        let address = format!("127.0.0.1:{}", 20_000 + next % 12_000);
-        if TcpListener::bind(&address).is_ok() {
-            return address;
-        }
-    }
+    format!("127.0.0.1:{}", free_ports())
 }
 
 /// The program, without anything of this environment but where programs are.
@@ -299,7 +291,7 @@ fn run(words: &[&str]) -> Result<Value, String> {
 
 /// A running `dev` or `serve`.
 struct Cluster {
-    child: Child,
+    process: Process,
     log: String,
     client: String,
 }
@@ -314,15 +306,9 @@ struct RecordedCall {
 impl Cluster {
     fn start(words: &[&str], copy: &Copy, client: &str) -> Self {
         let log = copy.path("test.log");
-        let stderr = File::options().append(true).create(true).open(&log);
-        let stderr = stderr.unwrap();
-        let mut command = program(words);
-        command
-            .stdin(Stdio::null())
-            .stdout(Stdio::null())
-            .stderr(stderr);
+
         Self {
-            child: command.spawn().unwrap(),
+            process: Process::logged(&mut program(words), &log),
             log,
             client: copy.path(client),
         }
@@ -343,7 +329,7 @@ impl Cluster {
                 let Err(why) = found else { break };
                 // The first question: until all nodes run, and have what the first one has.
                 let waits = words == ["cluster", "status"] && Instant::now() < end;
-                if !waits || self.child.try_wait().unwrap().is_some() {
+                if !waits || !self.process.runs() {
                     let log = fs::read_to_string(&self.log).unwrap();
                     panic!("{}: {words:?}: {why}\n{log}", file.display());
                 }
@@ -361,16 +347,13 @@ impl Cluster {
 
 impl Drop for Cluster {
     fn drop(&mut self) {
-        if matches!(self.child.try_wait(), Ok(None)) {
+        if self.process.runs() {
             // `dev` stops its nodes then.
-            kill_process(Pid::from_child(&self.child), Signal::TERM).ok();
-            self.child.wait().ok();
+            self.process.signal(Signal::TERM);
+            self.process.wait().ok();
         }
     }
 }
-
-/// Far more than a start takes.
-const LIMIT: Duration = Duration::from_secs(60);
 
 /// Whether all that was there is there, and the same. There may be more.
 fn same(key: &str, now: &Value, then: &Value) -> Result<(), String> {
