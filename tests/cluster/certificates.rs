@@ -49,6 +49,19 @@ fn client(cluster: &Cluster, name: &str, issued: &Issued, ca: &str) -> Cli {
         .collect())
 }
 
+/// `tests/service/roles.rs` tests all calls of all roles.
+#[test]
+fn a_viewer_is_told_which_role_a_change_needs() {
+    let cluster = Cluster::of(1);
+    let ca = authority(&cluster);
+    let issued = ca.issue_client(Role::Viewer, "vera", now(), DAY).unwrap();
+    let viewer = client(&cluster, "vera", &issued, ca.ca_pem());
+    let added = viewer.try_add("tv.lan", "10.0.0.2", &[]);
+    let refusal = added.refused(6, "PERMISSION_DENIED");
+    assert!(refusal.message.contains("viewer"), "{refusal:?}");
+    assert!(refusal.hint.contains("editor or admin"), "{refusal:?}");
+}
+
 #[test]
 fn a_wrong_certificate_is_refused_with_the_reason() {
     let cluster = Cluster::of(1);

@@ -28,6 +28,18 @@ impl Editor {
 }
 
 #[test]
+fn the_user_of_a_lost_session_is_told_to_start_another() {
+    let cluster = Cluster::of(3);
+    let leader = cluster.leader();
+    let editor = Editor::start(cluster.via(&cluster.others(&leader)[0]));
+    editor.stage("tv.lan", "10.0.0.8");
+    cluster.kill([&leader]);
+    let finished = editor.run(&["session", "finish"]);
+    let lost = finished.refused(3, "SESSION_LOST");
+    assert!(lost.hint.contains("session start"), "{lost:?}");
+}
+
+#[test]
 fn commands_with_two_calls_can_be_repeated() {
     let cluster = Cluster::of(3);
     cluster.via_any().add("nas.lan", "10.0.0.7");
