@@ -53,7 +53,7 @@ fn a_backup_under_writes_has_everything_and_any_node_with_the_key_makes_one() {
     let cluster = Cluster::of(3);
     let followers = cluster.others(&cluster.leader());
     let cli = cluster.via(&followers[0]);
-    let run = |line: &str| cli.run(&line.split(' ').collect::<Vec<_>>());
+    let run = |line: &str| cli.line(line);
 
     // The certificates of `dev` are made by hand.
     let keyless = create(&cli, &cluster.scratch("keyless.backup"), &[]);

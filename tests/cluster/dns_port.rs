@@ -38,10 +38,7 @@ pub(crate) fn address(cluster: &Cluster, node: &str) -> SocketAddr {
 /// Runs a command whose arguments have no spaces, which must succeed.
 #[track_caller]
 fn run(cluster: &Cluster, line: &str) {
-    cluster
-        .via_any()
-        .run(&line.split(' ').collect::<Vec<_>>())
-        .json();
+    cluster.via_any().line(line).json();
 }
 
 fn serial(message: &Message) -> u32 {

@@ -64,7 +64,7 @@ fn nsupdate_changes_only_the_names_of_its_key_through_a_follower() {
     let (dir, file) = (cluster.scratch(""), cluster.scratch("laptop.key"));
     let create = || {
         let words = "dns key create laptop --domain lan --for nsupdate -f table";
-        let created = admin.run(&words.split(' ').collect::<Vec<_>>());
+        let created = admin.line(words);
         assert_has(&created.stderr, "created the key laptop.lan");
         fs::write(&file, created.stdout).unwrap();
     };

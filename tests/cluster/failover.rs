@@ -5,7 +5,7 @@ mod sites;
 
 use serde_json::{Value, json};
 
-use crate::support::{Cli, Cluster, CommandOutput, Dnsmasq, Service, free_ports, wait_for};
+use crate::support::{Cli, Cluster, Dnsmasq, Service, free_ports, wait_for};
 
 #[test]
 fn every_resolver_answers_the_standby_after_the_primary_dies() {
@@ -23,7 +23,7 @@ fn every_resolver_answers_the_standby_after_the_primary_dies() {
     // With the long timeout, only a closed port counts on a machine under load.
     let check = format!("--check tcp:{port} --interval 200ms --timeout 20s");
     let set = format!("failover set db.lan --to 127.0.0.2 --to 127.0.0.3 {check}");
-    let set = run(&client, &set).json();
+    let set = client.line(&set).json();
     assert_eq!(set["warnings"], Value::Null);
     for resolver in &resolvers {
         resolver.until_answers("db.lan", &["127.0.0.2"]);
@@ -42,7 +42,7 @@ fn every_resolver_answers_the_standby_after_the_primary_dies() {
     }
 
     let since = format!("log --since {}", set["revision"]);
-    let log = run(&client, &since).json();
+    let log = client.line(&since).json();
     let [change] = &log.as_array().unwrap()[..] else {
         panic!("the verdict is not one entry: {log}");
     };
@@ -62,15 +62,17 @@ fn every_resolver_answers_the_standby_after_the_primary_dies() {
     ] {
         assert!(line.contains(words), "{line}");
     }
-    let shown = run(&client, "failover show db.lan").json();
+    let shown = client.line("failover show db.lan").json();
     let name = &shown["names"][0];
     assert_eq!(name["why"], "failover");
     assert_eq!(name["since_revision"], change["revision"]);
-    run(&client, "failover drain 127.0.0.3").refused(3, "LAST_ADDRESS");
+    client
+        .line("failover drain 127.0.0.3")
+        .refused(3, "LAST_ADDRESS");
 
     // `dev` probes only loopback, so this address of the documentation is never called.
     let set = "failover set far.lan --to 192.0.2.7 --check tcp:80";
-    let warnings = run(&client, set).json()["warnings"].to_string();
+    let warnings = client.line(set).json()["warnings"].to_string();
     assert!(
         warnings.contains("no node may probe 192.0.2.7"),
         "{warnings}"
@@ -89,12 +91,6 @@ fn the_example_ends_with_a_moved_name() {
     assert!(output.stdout.contains(moved), "{output:?}");
 }
 
-/// Runs a command line without quotes.
-#[track_caller]
-fn run(client: &Cli, line: &str) -> CommandOutput {
-    client.run(&line.split(' ').collect::<Vec<_>>())
-}
-
 /// The table of a command, which must succeed.
 #[track_caller]
 fn table(client: &Cli, line: &str) -> String {
@@ -103,7 +99,7 @@ fn table(client: &Cli, line: &str) -> String {
 
 #[track_caller]
 fn text(client: &Cli, line: &str) -> String {
-    let output = run(client, line);
+    let output = client.line(line);
     assert_eq!(output.status, 0, "{line}: {output:?}");
     output.stdout
 }

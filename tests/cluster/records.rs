@@ -2,15 +2,11 @@
 
 use serde_json::json;
 
-use crate::support::{Cli, Cluster, CommandOutput};
-
-fn run(client: &Cli, line: &str) -> CommandOutput {
-    client.run(&line.split(' ').collect::<Vec<_>>())
-}
+use crate::support::{Cli, Cluster};
 
 #[track_caller]
 fn assert_shows(client: &Cli, line: &str, expected: &str) {
-    let output = run(client, &format!("{line} -f table"));
+    let output = client.line(&format!("{line} -f table"));
     let text = format!("{}{}", output.stdout, output.stderr);
     assert!(
         output.status == 0 && text.contains(expected),
@@ -26,21 +22,22 @@ fn records_are_added_explained_rolled_back_and_survive_a_restart() {
     let client = cluster.via(&follower);
     let shows = |line, expected| assert_shows(&client, line, expected);
 
-    let refused = run(&client, "host add *.apps.lan 10.0.0.9");
+    let refused = client.line("host add *.apps.lan 10.0.0.9");
     assert!(
         refused.status == 2 && refused.stderr.contains("record add"),
         "{refused:?}"
     );
     assert_eq!(
-        run(&client, "host add nas.lan 10.0.0.7 --ttl 5m").json()["ttl"],
+        client.line("host add nas.lan 10.0.0.7 --ttl 5m").json()["ttl"],
         300
     );
     assert_eq!(
-        run(&client, "host update nas.lan --tag a").json()["ttl"],
+        client.line("host update nas.lan --tag a").json()["ttl"],
         300
     );
     assert_eq!(
-        run(&client, "host update nas.lan --clear-ttl")
+        client
+            .line("host update nas.lan --clear-ttl")
             .json()
             .get("ttl"),
         None
@@ -50,23 +47,27 @@ fn records_are_added_explained_rolled_back_and_survive_a_restart() {
         "record add *.apps.lan A 10.0.0.9",
         "added *.apps.lan A 10.0.0.9 (",
     );
-    let added = run(
-        &client,
-        "record add _smb._tcp.lan SRV 0 0 445 NAS.lan --ttl 5m",
-    )
-    .json();
+    let added = client
+        .line("record add _smb._tcp.lan SRV 0 0 445 NAS.lan --ttl 5m")
+        .json();
     assert_eq!(
         (&added["data"], &added["ttl"]),
         (&json!("0 0 445 nas.lan."), &json!(300))
     );
     let id = added["id"].as_str().unwrap();
-    run(&client, &format!("host get {id}")).refused(4, "NOT_FOUND");
-    run(&client, "record add nas.lan CNAME a.lan").refused(3, "CNAME_CONFLICT");
-    run(&client, "record add *.apps.lan A 10.0.0.9").refused(3, "DUPLICATE_RECORD");
+    client
+        .line(&format!("host get {id}"))
+        .refused(4, "NOT_FOUND");
+    client
+        .line("record add nas.lan CNAME a.lan")
+        .refused(3, "CNAME_CONFLICT");
+    client
+        .line("record add *.apps.lan A 10.0.0.9")
+        .refused(3, "DUPLICATE_RECORD");
     shows("explain web.apps.lan", "the wildcard *.apps.lan");
 
-    let kept = run(&client, "record list").json();
-    let snapshot = run(&client, "snapshot create").json();
+    let kept = client.line("record list").json();
+    let snapshot = client.line("snapshot create").json();
     let snapshot = snapshot["snapshot_id"].as_str().unwrap();
     shows(
         "record add _acme.web.apps.lan TXT token",
@@ -75,25 +76,27 @@ fn records_are_added_explained_rolled_back_and_survive_a_restart() {
     shows("explain web.apps.lan", "because _acme.web.apps.lan exists");
     shows("log", "+ _acme.web.apps.lan TXT \"token\"");
     assert_eq!(
-        run(&client, "record list apps.lan --type txt").json()[0]["data"],
+        client.line("record list apps.lan --type txt").json()[0]["data"],
         "\"token\""
     );
     assert_eq!(
-        run(&client, "record delete *.apps.lan A").json()["deleted"],
+        client.line("record delete *.apps.lan A").json()["deleted"],
         1
     );
-    run(&client, "record delete *.apps.lan A").refused(4, "RECORD_NOT_FOUND");
+    client
+        .line("record delete *.apps.lan A")
+        .refused(4, "RECORD_NOT_FOUND");
     shows(
         "record delete *.apps.lan A --missing-ok",
         "nothing to delete",
     );
 
     assert_eq!(
-        run(&client, &format!("snapshot show {snapshot}")).json()["records"],
+        client.line(&format!("snapshot show {snapshot}")).json()["records"],
         kept
     );
     assert_shows(&client, &format!("snapshot diff {snapshot}"), "A 10.0.0.9");
-    let back = run(&client, &format!("snapshot rollback {snapshot}")).json();
+    let back = client.line(&format!("snapshot rollback {snapshot}")).json();
     assert_eq!(
         back["records"],
         json!({"created": 1, "updated": 0, "deleted": 1})
@@ -103,17 +106,17 @@ fn records_are_added_explained_rolled_back_and_survive_a_restart() {
         (&json!(0), &json!(1))
     );
 
-    let session = run(&client, "session start").json();
+    let session = client.line("session start").json();
     let token = session["edit_token"].as_str().unwrap();
-    let in_session = |line: &str| run(&client, &format!("{line} --session {token}")).json();
+    let in_session = |line: &str| client.line(&format!("{line} --session {token}")).json();
     in_session("record add files.lan CNAME nas.lan");
-    assert_eq!(run(&client, "record list files.lan").json(), json!([]));
+    assert_eq!(client.line("record list files.lan").json(), json!([]));
     assert_eq!(in_session("session diff")[0]["after"]["type"], "CNAME");
     assert_eq!(in_session("session finish --wait")["records"]["created"], 1);
 
-    let all = run(&client, "record list").json();
+    let all = client.line("record list").json();
     cluster.kill([&follower]);
     cluster.restart([&follower]);
-    assert_eq!(run(&client, "record list").json(), all);
+    assert_eq!(client.line("record list").json(), all);
     assert!(!cluster.file(&follower).contains("apps.lan"));
 }

@@ -111,7 +111,7 @@ fn after_wait_answering_every_checked_resolver_has_the_change() {
         ("delete db.lan", &[]),
     ] {
         let command = format!("host {command} {wait} --require-all -f table");
-        let done = cli.run(&command.split(' ').collect::<Vec<_>>());
+        let done = cli.line(&command);
         assert_eq!(done.status, 0, "{command}: {}", done.stderr);
         for resolver in &resolvers {
             assert_eq!(resolver.answer("db.lan").addresses, addresses, "{command}");

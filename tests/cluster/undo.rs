@@ -10,7 +10,7 @@ use crate::support::{Cluster, wait_for};
 fn changes_and_an_expiry_are_undone_on_the_command_line() {
     let cluster = Cluster::of(1);
     let client = cluster.via("n1");
-    let run = |line: &str| client.run(&line.split(' ').collect::<Vec<_>>());
+    let run = |line: &str| client.line(line);
     let file = cluster.scratch("two.hosts");
     fs::write(&file, "10.0.0.7 nas.lan\n10.0.0.8 tv.lan\n").unwrap();
     let imported = run(&format!("host import {}", file.display())).json()["revision"].clone();

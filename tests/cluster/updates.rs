@@ -16,7 +16,7 @@ fn concurrent_and_repeated_additions_of_aliases_are_each_applied_once() {
         let name = &names[n];
         format!("host update nas.lan --add-alias {name} --request-id r{n}{retry}")
     };
-    let run = |line: &str| client.run(&line.split(' ').collect::<Vec<_>>());
+    let run = |line: &str| client.line(line);
     let answers: Vec<_> = thread::scope(|scope| {
         let start = |n| scope.spawn(move || run(&line(n)).json());
         let started: Vec<_> = (0..names.len()).map(start).collect();

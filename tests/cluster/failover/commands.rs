@@ -6,7 +6,7 @@ use std::process::Stdio;
 
 use serde_json::{Value, json};
 
-use super::{published, run, table, text};
+use super::{published, table, text};
 use crate::support::{Cluster, binary};
 
 #[test]
@@ -15,10 +15,12 @@ fn a_name_is_set_drained_resumed_returned_and_deleted() {
     let client = cluster.via_any();
     let answer = || published(&cluster, "n1", "db.lan");
     assert_eq!(table(&client, "failover show"), "no failover names\n");
-    run(&client, "failover show db.lan").refused(4, "NO_FAILOVER");
+    client
+        .line("failover show db.lan")
+        .refused(4, "NO_FAILOVER");
 
     let set = "failover set db.lan --to 10.0.0.7 --to 10.0.0.8 --stay --wait";
-    let first = run(&client, &format!("{set} --request-id first")).json();
+    let first = client.line(&format!("{set} --request-id first")).json();
     let revision = &first["revision"];
     assert_eq!(answer(), ["10.0.0.7"]);
     let retried = table(&client, &format!("{set} --request-id first"));
@@ -27,29 +29,33 @@ fn a_name_is_set_drained_resumed_returned_and_deleted() {
         retried.starts_with(&format!("{words}\n  n1: published")),
         "{retried}"
     );
-    assert_eq!(run(&client, set).json()["changed"], false);
-    run(&client, "failover set www.lan --to 10.0.0.7,10.0.0.9").json();
+    assert_eq!(client.line(set).json()["changed"], false);
+    client
+        .line("failover set www.lan --to 10.0.0.7,10.0.0.9")
+        .json();
     client.add("other.lan", "10.0.0.20");
 
     let drained = table(&client, "failover drain 10.0.0.7 --wait");
     let names = "\ndb.lan resolves to 10.0.0.8. Drained: 10.0.0.7.\nwww.lan resolves to 10.0.0.9. Drained: 10.0.0.7.\n";
     assert!(drained.contains(names), "{drained}");
     assert_eq!(answer(), ["10.0.0.8"]);
-    let refused = run(&client, "failover drain 10.0.0.8").refused(3, "LAST_ADDRESS");
+    let refused = client
+        .line("failover drain 10.0.0.8")
+        .refused(3, "LAST_ADDRESS");
     assert!(refused.hint.contains("failover show"), "{refused:?}");
-    run(&client, "failover resume 10.0.0.7 --wait").json();
+    client.line("failover resume 10.0.0.7 --wait").json();
     assert_eq!(answer(), ["10.0.0.8"]);
     let shown = table(&client, "failover show db.lan");
     assert!(
         shown.contains("stays here") && shown.contains("settings: stay"),
         "{shown}"
     );
-    run(&client, "failover return db.lan --wait").json();
+    client.line("failover return db.lan --wait").json();
     assert_eq!(answer(), ["10.0.0.7"]);
 
-    let count = |line| run(&client, line).json().as_array().unwrap().len();
+    let count = |line| client.line(line).json().as_array().unwrap().len();
     assert_eq!(count("log --failover"), count("log") - 1);
-    let log = run(&client, "log --failover db.lan").json();
+    let log = client.line("log --failover db.lan").json();
     let changes = log.as_array().unwrap().iter();
     let answers: Vec<_> = changes.map(|it| &it["moves"][0]["after"][0]).collect();
     assert_eq!(answers, ["10.0.0.7", "10.0.0.8", "10.0.0.7"]);
@@ -62,7 +68,7 @@ fn a_name_is_set_drained_resumed_returned_and_deleted() {
     assert_eq!(Value::from_iter(lines), log);
     assert!(watch.wait().unwrap().success());
 
-    let deleted = run(&client, "failover delete db.lan --wait").json();
+    let deleted = client.line("failover delete db.lan --wait").json();
     assert_eq!(
         (&deleted["deleted"], answer()),
         (&json!(1), vec!["10.0.0.7".to_owned()])
@@ -81,14 +87,17 @@ fn a_member_that_has_just_started_is_not_taken_for_an_old_one() {
         "failover set db.lan --to 10.0.0.7",
         "host add db.lan 10.0.0.7 --site berlin",
     ] {
-        let refused = run(&others, line).refused(1, "OLD_MEMBER");
+        let refused = others.line(line).refused(1, "OLD_MEMBER");
         assert!(
             refused.message.contains(&format!("version on {node}")),
             "{refused:?}"
         );
     }
     cluster.restart([&node]);
-    run(&cluster.via(&node), "failover set db.lan --to 10.0.0.7").json();
+    cluster
+        .via(&node)
+        .line("failover set db.lan --to 10.0.0.7")
+        .json();
 }
 
 #[test]
@@ -99,7 +108,7 @@ fn lists_have_policies_and_requests_of_earlier_clients_keep_them() {
     assert!(!text(&client, "host list -f csv").contains("policy"));
     let check = "--check http:80/up --interval 200ms --elected --call-timeout 1m";
     let set = format!("failover set db.lan --to 192.0.2.7 --to 192.0.2.8 {check}");
-    run(&client, &set).json();
+    client.line(&set).json();
     let shown = table(&client, "host get db.lan@192.0.2.8");
     assert!(
         shown.ends_with("order 2, http:80/up, every 200ms, elected\n"),
@@ -107,7 +116,7 @@ fn lists_have_policies_and_requests_of_earlier_clients_keep_them() {
     );
     assert!(!text(&client, "host get tv.lan").contains("policy"));
     let policies = || {
-        let mut hosts = run(&client, "host list").json();
+        let mut hosts = client.line("host list").json();
         for host in hosts.as_array_mut().unwrap() {
             let fields = host.as_object_mut().unwrap();
             fields.retain(|key, _| key == "ip_address" || key.starts_with("policy_"));
@@ -118,8 +127,10 @@ fn lists_have_policies_and_requests_of_earlier_clients_keep_them() {
     assert_eq!(before[2]["policy_check"], "http:80/up", "{before}");
 
     // An earlier client sends updates without the new fields, and writes files without them.
-    run(&client, "host update db.lan@192.0.2.8 --comment standby").json();
-    let mut hosts = run(&client, "host list").json();
+    client
+        .line("host update db.lan@192.0.2.8 --comment standby")
+        .json();
+    let mut hosts = client.line("host list").json();
     for host in hosts.as_array_mut().unwrap() {
         let fields = host.as_object_mut().unwrap();
         fields.retain(|key, _| !key.starts_with("policy_"));
@@ -137,7 +148,7 @@ fn lists_have_policies_and_requests_of_earlier_clients_keep_them() {
 
     for format in ["json", "csv"] {
         let list = text(&client, &format!("host list -f {format}"));
-        run(&client, "failover delete db.lan").json();
+        client.line("failover delete db.lan").json();
         assert_ne!(policies(), before);
         import(&format!("list.{format}"), list);
         assert_eq!(policies(), before, "{format}");

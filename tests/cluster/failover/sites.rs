@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::{published, run, table};
+use super::{published, table};
 use crate::support::{Cluster, CommandOutput, binary, output_within};
 
 #[test]
@@ -12,7 +12,7 @@ fn each_site_gets_its_own_address_and_explain_says_why() {
     let answers =
         || ["n1", "n2", "n3"].map(|node| published(&cluster, node, "files.lan").join(" "));
     client.add("files.lan", "10.1.0.7");
-    let added = run(&client, "host add files.lan 10.2.0.7 --site Berlin --wait");
+    let added = client.line("host add files.lan 10.2.0.7 --site Berlin --wait");
     assert_eq!(added.json()["policy_site"], "berlin");
     assert_eq!(answers(), ["10.2.0.7", "10.2.0.7", "10.1.0.7"]);
     assert_eq!(
@@ -30,20 +30,27 @@ fn each_site_gets_its_own_address_and_explain_says_why() {
     }
 
     let update = "host update files.lan@10.2.0.7 --wait";
-    let moved = run(&client, &format!("{update} --site paris -f table"));
+    let moved = client.line(&format!("{update} --site paris -f table"));
     assert_eq!(moved.stderr, "site: berlin → paris\n");
     assert_eq!(answers(), ["10.1.0.7", "10.1.0.7", "10.2.0.7"]);
     let set = "failover set files.lan --site berlin --to 10.3.0.7 --to 10.3.0.8 --wait";
-    run(&client, set).json();
+    client.line(set).json();
     assert_eq!(answers(), ["10.3.0.7", "10.3.0.7", "10.2.0.7"]);
-    run(&client, "failover delete files.lan --site berlin").json();
-    run(&client, &format!("{update} --clear-site")).json();
+    client
+        .line("failover delete files.lan --site berlin")
+        .json();
+    client.line(&format!("{update} --clear-site")).json();
     assert_eq!(answers(), ["10.3.0.7", "10.3.0.7", "10.1.0.7 10.2.0.7"]);
 
     cluster.kill(["n3"]);
-    let explained = run(&cluster.via_any(), "explain files.lan --consistency local").json();
+    let explained = cluster
+        .via_any()
+        .line("explain files.lan --consistency local")
+        .json();
     assert_eq!(explained["nodes"][2]["why"], "unreachable");
-    run(&client, "explain nobody.lan --consistency local").refused(4, "NOT_FOUND");
+    client
+        .line("explain nobody.lan --consistency local")
+        .refused(4, "NOT_FOUND");
 }
 
 #[test]

@@ -47,7 +47,7 @@ impl Saved {
 /// Runs a command whose arguments have no spaces, which must succeed.
 #[track_caller]
 fn run(client: &Cli, line: &str) -> Value {
-    client.run(&line.split(' ').collect::<Vec<_>>()).json()
+    client.line(line).json()
 }
 
 /// A cluster of one node that has the host nas.lan, and has never invited.

@@ -85,6 +85,12 @@ impl Cli {
         CommandOutput::of(output_within(command.args(args), LIMIT))
     }
 
+    /// Runs a command line without quotes.
+    #[track_caller]
+    pub(crate) fn line(&self, line: &str) -> CommandOutput {
+        self.run(&line.split(' ').collect::<Vec<_>>())
+    }
+
     /// Runs a command on a terminal, which the program `script` provides, and returns what that shows.
     pub(crate) fn on_terminal(&self, line: &str) -> String {
         let program = binary([""]).get_program().display().to_string();

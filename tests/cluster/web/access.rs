@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 const PASSWORD: &str = "correct horse battery";
 
 fn run(cli: &Cli, line: &str) -> Value {
-    cli.run(&line.split(' ').collect::<Vec<_>>()).json()
+    cli.line(line).json()
 }
 
 /// The code in the link of `user add` or `user reset`.

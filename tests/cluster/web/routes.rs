@@ -70,7 +70,7 @@ fn keys(value: &Value) -> Vec<&String> {
 fn bodies_equal_the_json_of_the_commands() {
     let cluster = Cluster::of(1);
     let (web, cli) = (Web::of(&cluster, "n1"), cluster.via("n1"));
-    let run = |line: &str| cli.run(&line.split(' ').collect::<Vec<_>>()).json();
+    let run = |line: &str| cli.line(line).json();
     // A command with the same request id gets the first answer again.
     let same = |id: &str, method, path: &str, body: Value, status, line: &str| {
         let answer = web
