@@ -2,13 +2,13 @@
 //! certificate, key and authorities.
 
 use crate::endpoint::Endpoint;
-use crate::failure::{Failure, chain, reasons};
 use crate::settings::Settings;
 use hosts::Actor;
 use identity::issue::{OwnKey, write_private};
 use identity::pem_files::read_certificates;
 use identity::uri_name::{Caller, Principal};
 use identity::x509::Certificate;
+use reports::failure::{Failure, chain, reasons};
 use std::fs::{self, DirBuilder};
 use std::io;
 use std::os::unix::fs::DirBuilderExt as _;

@@ -1,10 +1,10 @@
 //! Common steps of all commands: settings, output, log, async runtime and exit status.
 
-use crate::failure::{Failure, chain, reasons};
 use crate::flags::Global;
 use crate::output::{Format, Output};
 use crate::settings::Settings;
 use clap::ValueEnum as _;
+use reports::failure::{Failure, chain, reasons};
 use std::io;
 use std::process::ExitCode;
 use tracing::Level;

@@ -1,6 +1,6 @@
 //! Learns the nodes and the authority of the cluster from the node that has answered last (ADR 31).
 
-use super::certificates::service;
+use super::calls::certificates::service;
 use super::{Client, load_tls};
 use crate::endpoint::Endpoint;
 use proto::certificates::{DiscoverRequest, DiscoverResponse, Node};

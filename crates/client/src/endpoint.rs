@@ -1,6 +1,6 @@
 //! The address of a node, as the user types it: `HOST:PORT`.
 
-use crate::failure::escaped;
+use reports::failure::escaped;
 use rustls_pki_types::ServerName;
 use std::fmt;
 use std::net::IpAddr;

@@ -2,53 +2,37 @@
 //!
 //! [`Client`] tries one node after the other until one answers or the deadline passes. All attempts at a change have
 //! the same request id, so that the cluster applies it at most once. If its outcome is unknown, the call fails with
-//! [`Exit::OutcomeUnknown`](failure::Exit::OutcomeUnknown), and the hint says how to repeat it safely.
+//! [`Exit::OutcomeUnknown`](reports::failure::Exit::OutcomeUnknown), and the hint says how to repeat it safely.
 
 #![forbid(unsafe_code)]
 
-mod access;
 pub mod atomic_file;
-mod backup;
-mod certificates;
-mod changes;
+mod calls;
 pub mod client_files;
-mod cluster;
 pub mod command;
 mod connect;
 mod discovery;
-mod dns_keys;
 pub mod endpoint;
-mod failover;
 pub mod flags;
-mod host_calls;
-mod import;
 pub mod join;
 mod known_nodes;
 mod learned;
-mod leases;
-mod logins;
 mod lookup;
-mod members;
 mod node_client;
 pub mod output;
-mod records;
 mod retry;
-mod rotation;
-mod session;
 pub mod settings;
 pub mod signals;
-mod snapshots;
 pub mod tls;
-mod undo;
-mod vote_folders;
-mod web;
 
-pub use access::Access;
-pub use changes::Changes;
+pub use calls::access::Access;
+pub use calls::changes::Changes;
+pub use calls::hosts::{ChangedHost, Listing, View, required};
+pub use calls::import::{Import, ImportFile, ImportRun};
+pub use calls::members::Invitee;
+pub use calls::rotation::Rotation;
+pub use calls::vote_folders::{FolderTest, InvalidVoteFolder, NodeFolder, VoteFolder};
 pub use discovery::AddedAuthority;
-pub use host_calls::{ChangedHost, Listing, View, required};
-pub use import::{Import, ImportFile, ImportRun};
-pub use members::Invitee;
 pub use node_client::{AttemptError, NodeClient};
 pub use reports::failure;
 pub use reports::members::{ClusterNode, Holder, Invitation, OpenInvitation};
@@ -56,16 +40,14 @@ pub use reports::status::{
     Alarm, Hook, HookState, Memory, NodeStatus, Publication, PublicationState, Published, Sink,
     Sinks, Status, StoreSize, ThirdVote,
 };
-pub use rotation::Rotation;
-pub use vote_folders::{FolderTest, InvalidVoteFolder, NodeFolder, VoteFolder};
 
-use crate::failure::{Failure, chain, reasons};
 use crate::settings::Settings;
 use connect::connect;
 use endpoint::Endpoint;
 use hosts::{EditToken, RequestId, Revision};
 use lookup::Lookups;
 use proto::metadata;
+use reports::failure::{Failure, chain, reasons};
 use retry::{Attempts, NodeFailure, Verdict};
 use signals::Interrupt;
 use std::collections::BTreeMap;

@@ -5,9 +5,9 @@
 use super::endpoint::Endpoint;
 use super::tls::{Refusal, TlsOutcome};
 use super::{RequestKey, index_of};
-use crate::failure::{Failure, chain, reasons};
 use hosts::Revision;
 use proto::metadata::REQUEST_SINCE;
+use reports::failure::{Failure, chain, reasons};
 use std::error::Error as _;
 use tonic::{Code, Status};
 use tonic_types::StatusExt as _;
@@ -265,8 +265,8 @@ pub(super) fn describe(failure: &NodeFailure) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::failure::Exit;
     use hosts::RequestId;
+    use reports::failure::Exit;
     use tonic_types::ErrorDetails;
 
     fn status(code: Code, reason: &str) -> Status {

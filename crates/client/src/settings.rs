@@ -7,11 +7,11 @@ mod earlier_file;
 mod file;
 
 use crate::endpoint::{Endpoint, InvalidEndpoint};
-use crate::failure::{Failure, escaped, reasons};
 use crate::flags::Global;
 use crate::output::Format;
 use clap::ValueEnum as _;
 use hosts::{EditToken, InvalidEditToken};
+use reports::failure::{Failure, escaped, reasons};
 use std::fmt;
 use std::io;
 use std::path::{Path, PathBuf};

@@ -3,7 +3,7 @@
 //! After [`listen`], a separate thread receives both signals. If a task holds an [`Interrupt`], it is notified and ends
 //! the command itself; otherwise the process exits at once, even while it is blocked on a full pipe or computes.
 
-use crate::failure::Exit;
+use reports::failure::Exit;
 use std::sync::OnceLock;
 use std::thread;
 use tokio::signal::unix::{SignalKind, signal};

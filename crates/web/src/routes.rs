@@ -3,20 +3,20 @@
 //! The attribute of a handler has its method and path. The router and the OpenAPI document are both made from that.
 #![allow(unused_qualifications, reason = "in the code that utoipa generates")]
 
-pub(crate) mod backup;
 pub(crate) mod changes;
 pub(crate) mod cluster;
 pub(crate) mod edits;
 pub(crate) mod events;
+pub(crate) mod export;
 pub(crate) mod failover;
 pub(crate) mod hosts;
+pub(crate) mod import;
 pub(crate) mod leases;
 pub(crate) mod logins;
 pub(crate) mod members;
 pub(crate) mod records;
 pub(crate) mod sign_in;
 pub(crate) mod snapshots;
-pub(crate) mod transfer;
 pub(crate) mod undo;
 
 use crate::App;
@@ -87,8 +87,8 @@ routes! {
     VIEWER leases::list_leases,
     EDITOR leases::keep_lease,
     EDITOR edits::edit,
-    EDITOR transfer::import,
-    VIEWER transfer::export,
+    EDITOR import::import,
+    VIEWER export::export,
     VIEWER failover::explain,
     VIEWER failover::list_failover,
     VIEWER failover::get_failover,
@@ -104,7 +104,7 @@ routes! {
     EDITOR snapshots::create_snapshot,
     EDITOR snapshots::delete_snapshot,
     EDITOR snapshots::roll_back,
-    ADMIN backup::download_backup,
+    ADMIN export::download_backup,
     VIEWER cluster::status,
     ADMIN cluster::transfer_leader,
     ADMIN cluster::remove_node,

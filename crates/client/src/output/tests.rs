@@ -1,6 +1,6 @@
 use super::*;
-use crate::failure::{FileLine, FileLines};
 use hosts::format::Place;
+use reports::failure::{FileLine, FileLines};
 
 #[test]
 fn a_failure_is_one_object() {

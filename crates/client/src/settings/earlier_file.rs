@@ -1,7 +1,7 @@
 //! Reads the `client.toml` of the earlier single server's client, which has the same path.
 
 use super::file::{File, KEYS};
-use crate::failure::escaped;
+use reports::failure::escaped;
 use toml::{Table, Value};
 
 /// The settings that still apply. Paths stay as they are: that client resolves them from the working directory.

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use thiserror::Error;
 
 use super::{beside, earlier_file};
-use crate::failure::escaped;
+use reports::failure::escaped;
 
 /// The keys of the file. Paths are relative to the file's directory.
 #[derive(Deserialize, Clone, PartialEq, Eq, Debug, Default)]

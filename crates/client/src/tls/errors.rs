@@ -1,8 +1,8 @@
 //! Explains TLS failures: which side rejected the other, and why.
 
 use super::OwnCertificate;
-use crate::failure::reasons::{self, FailureReason};
 use hosts::Timestamp;
+use reports::failure::reasons::{self, FailureReason};
 use rustls::{AlertDescription as Alert, CertificateError as Fault, Error};
 use rustls_pki_types::UnixTime;
 use std::path::PathBuf;

@@ -1,9 +1,9 @@
 //! Checks the client certificate before use, without a call to a node.
 
 use super::OwnCertificate;
-use crate::failure::reasons::{self, FailureReason};
 use hosts::Timestamp;
 use identity::uri_name::{Caller, Principal};
+use reports::failure::reasons::{self, FailureReason};
 use rustls::crypto::ring;
 use rustls::server::WebPkiClientVerifier;
 use rustls::{CertificateError, RootCertStore};

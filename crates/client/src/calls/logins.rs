@@ -1,11 +1,11 @@
 //! Accounts, tokens, and the root for browsers.
 
-use super::{CHANGE, Client, READ, RequestKey, request};
-use crate::failure::{Exit, Failure};
-use crate::host_calls::malformed;
+use super::hosts::malformed;
+use crate::{CHANGE, Client, READ, RequestKey, request};
 use proto::access::access_service_client::AccessServiceClient as Service;
 use proto::access::change_login_request::Action;
 use proto::access::{self as pb, ChangeLoginRequest, Login};
+use reports::failure::{Exit, Failure};
 
 impl Client {
     /// Lists the tokens, or else the accounts. Needs the role admin.

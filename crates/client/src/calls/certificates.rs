@@ -1,17 +1,19 @@
-//! Revocation, and the renewal of the client certificate.
+//! Revocation, the renewal of the client certificate, and keys for dynamic DNS updates, which are listed and revoked
+//! like certificates.
 
-use super::{Answer, CHANGE, Client, READ, RequestKey, load_tls, request, revision_of};
 use crate::atomic_file;
-use crate::failure::{Exit, Failure, chain, reasons};
 use crate::join::{JoinTarget, Known, greet, renew};
 use crate::settings::Settings;
+use crate::{Answer, CHANGE, Client, READ, RequestKey, load_tls, request, revision_of};
 use hosts::Actor;
+use hosts::trust::KeyName;
 use identity::issue::OwnKey;
 use identity::join_token::SECRET_BYTES;
 use identity::pem_files::{read_certificates, read_key};
 use identity::renewal::is_due;
 use proto::certificates as pb;
 use proto::certificates::certificate_service_client::CertificateServiceClient;
+use reports::failure::{Exit, Failure, chain, reasons};
 use std::error::Error;
 use std::fs;
 use std::path::Path;
@@ -51,6 +53,49 @@ impl Client {
             value: (),
             revision: revision_of(answer.metadata()),
         })
+    }
+
+    /// Creates a key, and returns its secret. Needs the role admin.
+    ///
+    /// # Errors
+    /// The key exists, a node refuses it, or none answers.
+    pub async fn create_dns_key(
+        &mut self,
+        name: &KeyName,
+        key: &RequestKey,
+    ) -> Result<Answer<Vec<u8>>, Failure> {
+        let call = async |channel, attempt| {
+            let name = name.to_string();
+            let request = request(pb::CreateDnsKeyRequest { name }, Some(&key.id), attempt)?;
+            service(channel).create_dns_key(request).await
+        };
+        let (what, limit) = (format!("create the key {name}"), Some(self.limit(CHANGE)));
+        let answer = self.change(&what, key, limit, call).await;
+        let answer = answer.map_err(|failure| match failure.exit {
+            Exit::OutcomeUnknown | Exit::Conflict => failure.hint(format!(
+                "`router-hosts dns key show {name}` prints the key if it exists"
+            )),
+            _ => failure,
+        })?;
+        Ok(Answer {
+            revision: revision_of(answer.metadata()),
+            value: answer.into_inner().secret.into(),
+        })
+    }
+
+    /// The secret of a key. Needs the role admin.
+    ///
+    /// # Errors
+    /// The key does not exist, a node refuses it, or none answers.
+    pub async fn dns_key(&mut self, name: &KeyName) -> Result<Vec<u8>, Failure> {
+        let call = async |channel, attempt| {
+            let name = name.to_string();
+            let request = request(pb::GetDnsKeyRequest { name }, None, attempt)?;
+            service(channel).get_dns_key(request).await
+        };
+        let (what, limit) = (format!("read the key {name}"), self.limit(READ));
+        let answer = self.read(&what, limit, call).await?;
+        Ok(answer.into_inner().secret.into())
     }
 
     /// Renews the client certificate if the cluster has issued it and half of its validity has passed. A failure is
@@ -156,6 +201,6 @@ impl Client {
     }
 }
 
-pub(super) fn service(channel: Channel) -> CertificateServiceClient<Channel> {
+pub(crate) fn service(channel: Channel) -> CertificateServiceClient<Channel> {
     CertificateServiceClient::new(channel)
 }

@@ -1,11 +1,11 @@
 //! Replaces the authority of the cluster, and follows such a replacement (ADR 25).
 
-use super::{Client, load_tls, request};
 use crate::atomic_file;
-use crate::failure::{Failure, chain};
+use crate::{Client, load_tls, request};
 use identity::pem_files::{read_certificates, to_pem};
 use proto::cluster::RotateAuthorityRequest;
 use proto::cluster::cluster_service_client::ClusterServiceClient as Service;
+use reports::failure::{Failure, chain};
 use rustls_pki_types::CertificateDer;
 use std::error::Error;
 use std::path::Path;
@@ -53,7 +53,7 @@ impl Client {
 
     /// Gets a certificate from the last of the `open` authorities, and then stops trusting the others among `all`. In
     /// this order, the files work at every moment. A failure is only logged: the next command tries again.
-    pub(super) async fn follow_rotation(
+    pub(crate) async fn follow_rotation(
         &mut self,
         all: &[CertificateDer<'static>],
         open: &[CertificateDer<'static>],

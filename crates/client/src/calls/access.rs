@@ -3,11 +3,11 @@
 //! The fields of these types are the keys of the JSON output.
 
 use super::certificates::service;
-use super::{CHANGE, Client, READ, RequestKey, request};
-use crate::failure::{Exit, Failure, escaped, reasons};
+use crate::{CHANGE, Client, READ, RequestKey, request};
 use hosts::{Actor, Sha256};
 use identity::join_token::JoinToken;
 use proto::certificates as pb;
+use reports::failure::{Exit, Failure, escaped, reasons};
 use reports::members::{Holder, OpenInvitation, holder, invitation};
 use serde::Serialize;
 

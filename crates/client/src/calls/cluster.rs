@@ -1,10 +1,10 @@
 //! Calls of `ClusterService` for the status and for waiting.
 
-use super::{Client, READ, request};
-use crate::failure::Failure;
+use crate::{Client, READ, request};
 use hosts::Revision;
 use proto::cluster as pb;
 use proto::cluster::cluster_service_client::ClusterServiceClient as Service;
+use reports::failure::Failure;
 use reports::status::{Publication, Status};
 use std::time::Duration;
 

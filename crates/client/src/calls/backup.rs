@@ -1,11 +1,11 @@
 //! Calls for a backup and for the recovery key.
 
-use super::retry::DOMAIN;
-use super::{Client, READ, STREAM, request};
-use crate::failure::Failure;
+use crate::retry::DOMAIN;
+use crate::{Client, READ, STREAM, request};
 use proto::cluster::cluster_service_client::ClusterServiceClient as Service;
 use proto::cluster::{BackupRequest, BackupResponse, GetRecoveryKeyRequest};
 use proto::convert::Consistency;
+use reports::failure::Failure;
 use std::cell::RefCell;
 use std::ops::ControlFlow;
 use tonic::{Code, Status};

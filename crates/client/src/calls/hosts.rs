@@ -1,12 +1,12 @@
 //! Calls of `HostsService`, with the types of `hosts`.
 
-use super::{Answer, CHANGE, Client, READ, RequestKey, STREAM, request, revision_of};
-use crate::failure::{Failure, reasons};
+use crate::{Answer, CHANGE, Client, READ, RequestKey, STREAM, request, revision_of};
 use hosts::format::FileFormat;
 use hosts::{Host, HostFields, HostId, HostPatch, HostRef, Lifetime, Revision};
 use proto::convert::{Consistency, InvalidMessage};
 use proto::v1;
 use proto::v1::hosts_service_client::HostsServiceClient as Service;
+use reports::failure::{Failure, reasons};
 use tonic::codec::Streaming;
 use tonic::metadata::MetadataMap;
 use tonic::transport::Channel;
@@ -382,7 +382,7 @@ pub(super) fn malformed(problem: &str) -> Failure {
 }
 
 pub(super) fn unreadable(fault: &InvalidMessage) -> Failure {
-    malformed(&crate::failure::chain(fault))
+    malformed(&reports::failure::chain(fault))
 }
 
 /// The revision of a change.

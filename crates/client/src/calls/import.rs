@@ -1,13 +1,13 @@
 //! Imports a file of hosts: sends it in chunks, and reads the result.
 
-use super::host_calls::{malformed, service, unreadable};
-use super::{Answer, Client, IMPORT_TRY, RequestKey, request, revision_of};
-use crate::failure::{Failure, FileLines, reasons};
+use super::hosts::{malformed, service, unreadable};
+use crate::{Answer, Client, IMPORT_TRY, RequestKey, request, revision_of};
 use bytes::Bytes;
 use hosts::format::FileFormat;
 use hosts::{ConflictMode, Difference, RecordCounts, RecordImport};
 use proto::convert::{ImportScope, conflict_mode_name};
 use proto::v1;
+use reports::failure::{Failure, FileLines, reasons};
 use std::cell::RefCell;
 use std::sync::Arc;
 use tonic::codec::Streaming;
@@ -81,7 +81,7 @@ impl Client {
         &mut self,
         file: ImportFile,
         send: ImportRun<'_>,
-        sent: impl Fn(u64) + std::marker::Send + Sync + 'static,
+        sent: impl Fn(u64) + Send + Sync + 'static,
     ) -> Result<Answer<Import>, Failure> {
         if file.records.is_some() {
             self.require_records().await?;
@@ -322,7 +322,7 @@ fn imported(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::failure::Exit;
+    use reports::failure::Exit;
 
     #[test]
     fn a_file_is_sent_completely_in_chunks() {

@@ -3,13 +3,13 @@
 //! While a client has an edit session, it sends the session's token with every call about hosts: the node stages
 //! changes in the session, and reads include them.
 
-use super::host_calls::{each, malformed, service, unreadable};
-use super::{Answer, CHANGE, Client, READ, RequestKey, STREAM, request, revision_of};
-use crate::failure::{Failure, reasons};
+use super::hosts::{each, malformed, service, unreadable};
+use crate::{Answer, CHANGE, Client, READ, RequestKey, STREAM, request, revision_of};
 use hosts::{Difference, EditCounts, EditToken, SessionId, SessionState};
 use proto::convert::difference_from_wire;
 use proto::session::session_service_client::SessionServiceClient;
 use proto::{session, v1};
+use reports::failure::{Failure, reasons};
 use tonic::transport::Channel;
 
 impl Client {

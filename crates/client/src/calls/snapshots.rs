@@ -1,13 +1,13 @@
 //! Calls about named snapshots, with the types of `hosts`.
 
-use super::host_calls::{each, malformed, service, unreadable};
-use super::{Answer, CHANGE, Client, READ, RequestKey, STREAM, request, revision_of};
-use crate::failure::Failure;
+use super::hosts::{each, malformed, service, unreadable};
+use crate::{Answer, CHANGE, Client, READ, RequestKey, STREAM, request, revision_of};
 use hosts::{Difference, Host, RollbackCounts, Snapshot, SnapshotId, SnapshotMade};
 use proto::convert::{Consistency, CreateSnapshot, RollBack, difference_from_wire};
 use proto::history::history_service_client::HistoryServiceClient;
 use proto::history::show_snapshot_response::Payload;
 use proto::{history, v1};
+use reports::failure::Failure;
 use tonic::transport::Channel;
 
 impl Client {

@@ -2,12 +2,13 @@
 //!
 //! They are sent as reads, because they change no hosts, and repeating them has no further effect.
 
-use super::{Client, ClusterNode, NodeStatus, ThirdVote, request};
-use crate::failure::Failure;
+use crate::{Client, request};
 use proto::cluster as pb;
 use proto::cluster::change_third_vote_request::Action;
 use proto::cluster::cluster_service_client::ClusterServiceClient as Service;
-use reports::members::find;
+use reports::failure::Failure;
+use reports::members::{ClusterNode, find};
+use reports::status::{NodeStatus, ThirdVote};
 use serde::Serialize;
 use std::str::FromStr;
 use std::time::Duration;

@@ -1,13 +1,13 @@
 //! Calls of `FailoverService`, and the check that all members support sites and failover.
 
-use super::{Answer, CHANGE, Client, READ, RequestKey, request};
-use crate::failure::{Failure, reasons};
+use crate::{Answer, CHANGE, Client, READ, RequestKey, request};
 use hosts::failover::{FailoverCommand, Site};
 use hosts::{FormatLevel, Hostname, Revision};
 use proto::convert::Consistency;
 use proto::failover as pb;
 use proto::failover::failover_service_client::FailoverServiceClient as Service;
 use reports::failover::{Effect, Explanation, Names};
+use reports::failure::{Failure, reasons};
 use reports::status::Status;
 
 impl Client {
@@ -113,7 +113,7 @@ impl Client {
     }
 
     /// Whether all members report the same record format; false if that cannot be found out.
-    pub(super) async fn members_read_one_format(&mut self) -> bool {
+    pub(crate) async fn members_read_one_format(&mut self) -> bool {
         self.status_without_hashes().await.is_ok_and(|status| {
             let mut formats = status.nodes.iter().map(|node| node.newest_format);
             let first = formats.next().unwrap_or(0);

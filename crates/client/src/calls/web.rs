@@ -1,11 +1,11 @@
 //! Links that sign the caller in to the page of a node.
 
-use super::host_calls::{malformed, unreadable};
-use super::{Client, READ, request};
-use crate::failure::{Failure, reasons};
+use super::hosts::{malformed, unreadable};
+use crate::{Client, READ, request};
 use proto::cluster as pb;
 use proto::cluster::cluster_service_client::ClusterServiceClient as Service;
 use proto::convert::timestamp_from_wire;
+use reports::failure::{Failure, reasons};
 use reports::members::find;
 use reports::status::{NodeStatus, Status};
 use reports::web::SignInLink;

@@ -1,11 +1,11 @@
 //! Calls of `RecordService`.
 
-use super::host_calls::{changed, many};
-use super::{Answer, CHANGE, ChangedHost, Client, RequestKey, STREAM, View, request, revision_of};
-use crate::failure::{Failure, reasons};
+use super::hosts::{changed, many};
+use crate::{Answer, CHANGE, ChangedHost, Client, RequestKey, STREAM, View, request, revision_of};
 use hosts::{FormatLevel, Host, HostFields, RecordName, RecordType};
 use proto::records as pb;
 use proto::records::record_service_client::RecordServiceClient as Service;
+use reports::failure::{Failure, reasons};
 
 impl Client {
     /// Adds a record and returns it. A and AAAA of a plain name add a host.

@@ -2,14 +2,14 @@
 //!
 //! They are sent as reads, because they change no hosts, and repeating them has no further effect.
 
-use super::{CHANGE, Client, request};
-use crate::failure::Failure;
+use crate::{CHANGE, Client, request};
 use hosts::Role;
 use identity::clock::{Clock as _, SystemClock};
 use proto::cluster as pb;
 use proto::cluster::cluster_service_client::ClusterServiceClient as Service;
 use proto::cluster::invite_request::Purpose;
 use proto::convert::timestamp_from_wire;
+use reports::failure::Failure;
 use reports::members::{ClusterNode, Invitation, find};
 use std::time::Duration;
 

@@ -1,10 +1,10 @@
 //! Calls of `LeaseService`. The node that answers has the leases in memory, and needs no majority.
 
-use super::{Client, READ, request};
-use crate::failure::Failure;
+use crate::{Client, READ, request};
 use hosts::Hostname;
 use proto::leases::lease_service_client::LeaseServiceClient as Service;
 use proto::leases::{ListLeasesRequest, ListLeasesResponse};
+use reports::failure::Failure;
 use reports::lease::Lease;
 use std::time::Duration;
 

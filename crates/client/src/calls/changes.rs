@@ -1,13 +1,15 @@
-//! Lists accepted changes, and streams new ones with failover to another node.
+//! Lists and undoes accepted changes, and streams new ones with failover to another node.
 
-use super::host_calls::{each, malformed, unreadable};
-use super::retry::{self, Verdict};
+use super::hosts::{each, malformed, unreadable};
 use super::snapshots::history_service;
-use super::{Answer, Client, READ, STREAM, request, revision_of};
-use crate::failure::{Exit, Failure};
+use crate::retry::{self, Verdict};
+use crate::{Answer, CHANGE, Client, READ, RequestKey, STREAM, request, revision_of};
 use hosts::{Revision, Timestamp};
-use proto::convert::{Consistency, FailoverFilter, ListChanges, ReceivedChange, timestamp_to_wire};
+use proto::convert::{
+    Consistency, FailoverFilter, ListChanges, ReceivedChange, Undo, UndoResult, timestamp_to_wire,
+};
 use proto::history;
+use reports::failure::{Exit, Failure};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 use tonic::codec::Streaming;
@@ -63,6 +65,51 @@ impl Client {
         let what = format!("find the revision of {time}");
         let answer = self.read(&what, self.limit(READ), call).await?;
         Ok(Revision::new(answer.into_inner().revision))
+    }
+
+    /// Undoes the change at `revision`, as a new change. With `partial`, hosts that were changed again are left out.
+    pub async fn undo(
+        &mut self,
+        revision: Revision,
+        partial: bool,
+        key: &RequestKey,
+    ) -> Result<Answer<UndoResult>, Failure> {
+        let message = history::UndoChangeRequest::from(Undo {
+            revision,
+            partial,
+            dry_run: false,
+        });
+        let call = async |channel, attempt| {
+            let request = request(message, Some(&key.id), attempt)?;
+            history_service(channel).undo_change(request).await
+        };
+        let (what, limit) = (format!("undo revision {revision}"), self.limit(CHANGE));
+        let answer = self.change(&what, key, Some(limit), call).await?;
+        let revision = revision_of(answer.metadata());
+        let value = answer.into_inner().try_into();
+        let value = value.map_err(|fault| unreadable(&fault))?;
+        Ok(Answer { value, revision })
+    }
+
+    /// Computes what [`Client::undo`] would change, without changing anything.
+    pub async fn try_undo(
+        &mut self,
+        revision: Revision,
+        partial: bool,
+    ) -> Result<UndoResult, Failure> {
+        let message = history::UndoChangeRequest::from(Undo {
+            revision,
+            partial,
+            dry_run: true,
+        });
+        let call = async |channel, attempt| {
+            let request = request(message, None, attempt)?;
+            history_service(channel).undo_change(request).await
+        };
+        let what = format!("try the undo of revision {revision}");
+        let answer = self.read(&what, self.limit(READ), call).await?;
+        let result = answer.into_inner().try_into();
+        result.map_err(|fault| unreadable(&fault))
     }
 
     /// Streams every change after the revision `after`; `None`: from now on. With `failover`, only those with a
