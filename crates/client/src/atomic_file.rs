@@ -1,10 +1,12 @@
 //! Writes a file atomically.
 
-use std::ffi::OsString;
-use std::fs::{self, File, OpenOptions};
+pub use identity::new_file::directory;
+
+use identity::new_file::{NewFile, hidden_beside};
+use std::fs::{self, OpenOptions};
 use std::io::{self, Write as _};
 use std::os::unix::fs::{MetadataExt as _, fchown};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 /// Replaces the content of a file atomically: readers see the old file or the new one, also after a power cut. Symbolic
 /// links are followed. The file mode stays, and also the owner if root writes. A device or a pipe is written directly.
@@ -28,51 +30,22 @@ pub fn replace(path: &Path, bytes: &[u8]) -> io::Result<io::Result<()>> {
         Err(cause) if cause.kind() == io::ErrorKind::NotFound => None,
         Err(cause) => return Err(cause),
     };
-    let temporary = beside(&target)?;
-    let written = OpenOptions::new()
-        .write(true)
-        .create_new(true)
-        .open(&temporary)
-        .and_then(|mut file| {
-            if let Some(old) = &old {
-                // Only root can give a file away, and only root may have to.
-                fchown(&file, Some(old.uid()), Some(old.gid())).ok();
-                file.set_permissions(old.permissions())?;
-            }
-            file.write_all(bytes)?;
-            file.sync_all()
-        })
-        .and_then(|()| fs::rename(&temporary, &target));
-    if let Err(cause) = written {
-        // The write error matters more than a leftover temporary file.
-        fs::remove_file(&temporary).ok();
-        return Err(cause);
-    }
-    Ok(File::open(directory(&target)).and_then(|directory| directory.sync_all()))
-}
-
-/// A temporary name in the same directory, because a rename cannot cross file systems.
-fn beside(target: &Path) -> io::Result<PathBuf> {
-    let name = target
-        .file_name()
+    let temporary = hidden_beside(&target, &format!("{}.tmp", std::process::id()))
         .ok_or_else(|| io::Error::new(io::ErrorKind::InvalidInput, "the path has no file name"))?;
-    let mut hidden = OsString::from(".");
-    hidden.push(name);
-    hidden.push(format!(".{}.tmp", std::process::id()));
-    Ok(directory(target).join(hidden))
-}
-
-/// The directory of a file; `.` for a path without one.
-pub fn directory(target: &Path) -> &Path {
-    match target.parent() {
-        Some(parent) if parent != Path::new("") => parent,
-        _ => Path::new("."),
+    let new = NewFile::create(temporary, 0o666)?;
+    if let Some(old) = old {
+        // Only root can give a file away, and only root may have to.
+        fchown(new.file(), Some(old.uid()), Some(old.gid())).ok();
+        new.file().set_permissions(old.permissions())?;
     }
+    new.file().write_all(bytes)?;
+    new.rename(&target)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use std::fs::File;
     use std::os::unix::fs::{PermissionsExt as _, chown, symlink};
 
     #[test]

@@ -2,13 +2,14 @@
 //!
 //! A certificate names its owner with a URI, `router-hosts://CLUSTER/ROLE/NAME` ([`uri_name`]). [`tls`] checks a node's
 //! own files and verifies its peers. [`issue`] is the certificate authority (CA) of a cluster, and [`join_token`] the
-//! text with which new nodes and clients join it.
+//! text with which new nodes and clients join it. [`new_file`] replaces keys and other files atomically.
 
 #![forbid(unsafe_code)]
 
 pub mod clock;
 pub mod issue;
 pub mod join_token;
+pub mod new_file;
 pub mod pem_files;
 pub mod recovery_key;
 pub mod renewal;

@@ -13,7 +13,7 @@ use crate::lines_table;
 use crate::snapshot::DifferenceView;
 use crate::table::{record, records};
 use crate::{Page, Report, harmless};
-use hosts::{Difference, Host, editor_text};
+use hosts::{Difference, Host, counted, editor_text};
 use serde::{Serialize, Serializer};
 use std::sync::Arc;
 
@@ -142,14 +142,15 @@ impl FileContent {
         } = self;
         let mut text = String::new();
         if let Some(detected) = detected {
-            text.push_str(&format!("read as {detected}: {}", count(*hosts, "host")));
+            text.push_str(&format!("read as {detected}: {}", counted(*hosts, "host")));
             match (records, *omitted_total) {
                 (None, 0) => {}
-                (None, left) => text.push_str(&format!(", {} left out", count(left, "record"))),
-                (Some(records), 0) => text.push_str(&format!(", {}", count(*records, "record"))),
-                (Some(records), left) => {
-                    text.push_str(&format!(", {}, {left} left out", count(*records, "record")))
-                }
+                (None, left) => text.push_str(&format!(", {} left out", counted(left, "record"))),
+                (Some(records), 0) => text.push_str(&format!(", {}", counted(*records, "record"))),
+                (Some(records), left) => text.push_str(&format!(
+                    ", {}, {left} left out",
+                    counted(*records, "record")
+                )),
             }
             text.push('\n');
         }
@@ -159,12 +160,6 @@ impl FileContent {
         }
         text
     }
-}
-
-/// A number with its noun: `1 host`, `2 hosts`.
-fn count(number: usize, noun: &str) -> String {
-    let ending = if number == 1 { "" } else { "s" };
-    format!("{number} {noun}{ending}")
 }
 
 impl Imported {

@@ -3,10 +3,10 @@
 use crate::error::{ApiError, Refusal};
 use governor::{DefaultKeyedRateLimiter, Quota};
 use hosts::Actor;
+use parking_lot::{Mutex, MutexGuard};
 use std::collections::VecDeque;
 use std::net::{IpAddr, Ipv6Addr};
 use std::num::NonZeroU32;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -95,7 +95,7 @@ impl Guesses {
     }
 
     fn recent(&self) -> MutexGuard<'_, VecDeque<Guess>> {
-        let mut guesses = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut guesses = self.0.lock();
         guesses.retain(|Guess(_, at)| at.elapsed() < GUESS_TIME);
         guesses
     }

@@ -1,11 +1,12 @@
 //! Writes a private key atomically and durably, readable by its owner only at every moment.
 
-use std::fs::{self, File, OpenOptions};
-use std::io::{self, Write};
-use std::os::unix::fs::OpenOptionsExt;
+use std::fs;
+use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 
 use thiserror::Error;
+
+use crate::new_file::{NewFile, hidden_beside};
 
 /// Writes `pem` to `path` with mode 0600, replacing an existing file. The new file is flushed before it is renamed to
 /// `path`, and the directory afterwards: on return it survives a power cut. Blocks.
@@ -13,15 +14,9 @@ use thiserror::Error;
 /// # Errors
 /// The directory is missing or not writable, or the disk fails. `path` is then unchanged.
 pub fn write_private(path: &Path, pem: &str) -> Result<(), WriteError> {
-    let failed = |cause| WriteError {
+    write(path, pem).map_err(|cause| WriteError {
         path: path.to_owned(),
         cause,
-    };
-    let temporary = temporary(path).ok_or_else(|| failed(io::ErrorKind::InvalidInput.into()))?;
-    write(&temporary, path, pem).map_err(|cause| {
-        // Report the first error. A leftover file is removed by the next attempt.
-        drop(fs::remove_file(&temporary));
-        failed(cause)
     })
 }
 
@@ -36,36 +31,20 @@ pub struct WriteError {
     pub cause: io::Error,
 }
 
-fn write(temporary: &Path, path: &Path, pem: &str) -> io::Result<()> {
-    match fs::remove_file(temporary) {
+fn write(path: &Path, pem: &str) -> io::Result<()> {
+    let temporary = temporary(path).ok_or(io::ErrorKind::InvalidInput)?;
+    // A crash may have left the temporary file.
+    match fs::remove_file(&temporary) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
         _ => {}
     }
-    // `create_new`: no other process has the file open, and no symbolic link is followed.
-    let mut file = OpenOptions::new()
-        .write(true)
-        .create_new(true)
-        .mode(0o600)
-        .open(temporary)?;
-    file.write_all(pem.as_bytes())?;
-    file.sync_all()?;
-    fs::rename(temporary, path)?;
-    File::open(directory(path))?.sync_all()
+    let new = NewFile::create(temporary, 0o600)?;
+    new.file().write_all(pem.as_bytes())?;
+    new.rename(path)?
 }
 
-/// The temporary file, in the same directory.
 fn temporary(path: &Path) -> Option<PathBuf> {
-    let mut name = std::ffi::OsString::from(".");
-    name.push(path.file_name()?);
-    name.push(".unfinished");
-    Some(path.with_file_name(name))
-}
-
-fn directory(path: &Path) -> &Path {
-    match path.parent() {
-        Some(parent) if parent != Path::new("") => parent,
-        _ => Path::new("."),
-    }
+    hidden_beside(path, "unfinished")
 }
 
 #[cfg(test)]

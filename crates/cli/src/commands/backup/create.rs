@@ -6,16 +6,15 @@ use super::file::{check, check_new_rows};
 use super::retention::{self, KEEP};
 use crate::output::BackupFile;
 use client::Client;
-use client::atomic_file::directory;
-use client::failure::{Failure, reasons};
 use client::output::{Output, to_stderr};
 use hosts::backup::{BACKUP_BYTES_MAX, FileName, InvalidBackup, Trailer};
+use identity::new_file::{NewFile, directory};
 use proto::cluster::BackupResponse;
 use proto::convert::Consistency;
-use std::fs::{self, File, OpenOptions};
+use reports::failure::{Failure, reasons};
+use std::fs;
 use std::io::{self, Write as _};
 use std::ops::ControlFlow;
-use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 
 pub(super) async fn run(
@@ -186,8 +185,7 @@ fn may_replace(path: &Path, new: FileName, has_authority_key: bool) -> Result<()
 
 /// A temporary file, which is deleted unless it is finished.
 struct Unfinished {
-    file: File,
-    temporary: PathBuf,
+    new: NewFile,
     path: PathBuf,
     bytes: u64,
 }
@@ -195,14 +193,8 @@ struct Unfinished {
 impl Unfinished {
     fn create(path: PathBuf) -> Result<Self, Failure> {
         let temporary = retention::temporary(directory(&path))?;
-        let file = OpenOptions::new()
-            .write(true)
-            .create_new(true)
-            .mode(0o600)
-            .open(&temporary);
         Ok(Self {
-            file: file.map_err(|cause| unwritten(&path, &cause))?,
-            temporary,
+            new: NewFile::create(temporary, 0o600).map_err(|cause| unwritten(&path, &cause))?,
             path,
             bytes: 0,
         })
@@ -213,37 +205,28 @@ impl Unfinished {
         if self.bytes > BACKUP_BYTES_MAX {
             return Err(malformed("it is too large"));
         }
-        self.file
-            .write_all(chunk)
-            .map_err(|cause| unwritten(&self.path, &cause))
+        let written = self.new.file().write_all(chunk);
+        written.map_err(|cause| unwritten(&self.path, &cause))
     }
 
     /// Flushes, verifies and renames the file. Returns its path, trailer and size.
     fn finish(self, output: &Output) -> Result<(PathBuf, Trailer, u64), Failure> {
         let failed = |cause: io::Error| unwritten(&self.path, &cause);
         let _bar = output.waiting("verifying the backup");
-        self.file.sync_all().map_err(failed)?;
-        let (checked, bytes) = check(&self.temporary).map_err(|cause| {
+        self.new.file().sync_all().map_err(failed)?;
+        let (checked, bytes) = check(self.new.path()).map_err(|cause| {
             let message = format!(
                 "the new backup for {} fails its check: {cause}",
                 self.path.display()
             );
             Failure::of(reasons::BACKUP_NOT_WRITTEN, message)
         })?;
-        check_new_rows(&self.temporary, output)?;
-        fs::rename(&self.temporary, &self.path).map_err(failed)?;
-        match File::open(directory(&self.path)).and_then(|directory| directory.sync_all()) {
+        check_new_rows(self.new.path(), output)?;
+        match self.new.rename(&self.path).map_err(failed)? {
             // Some network file systems cannot flush a directory.
             Err(cause) if cause.kind() != io::ErrorKind::InvalidInput => Err(failed(cause)),
-            _ => Ok((self.path.clone(), checked.trailer, bytes)),
+            _ => Ok((self.path, checked.trailer, bytes)),
         }
-    }
-}
-
-impl Drop for Unfinished {
-    fn drop(&mut self) {
-        // It is missing after its rename. Otherwise the first error matters more.
-        fs::remove_file(&self.temporary).ok();
     }
 }
 
