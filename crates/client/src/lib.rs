@@ -46,7 +46,7 @@ use connect::connect;
 use endpoint::Endpoint;
 use hosts::{EditToken, RequestId, Revision};
 use lookup::Lookups;
-use proto::metadata;
+use proto::metadata::{self, revision as revision_of};
 use reports::failure::{Failure, chain, reasons};
 use retry::{Attempts, NodeFailure, Verdict};
 use signals::Interrupt;
@@ -55,7 +55,6 @@ use std::sync::Arc;
 use std::time::Duration;
 use tls::{Tls, TlsFiles, TlsOutcome};
 use tokio::time::{Instant, sleep, timeout_at};
-use tonic::metadata::MetadataMap;
 use tonic::transport::Channel;
 
 /// A connection to a cluster, through one node at a time.
@@ -410,28 +409,7 @@ fn request<M>(
         request.set_timeout(left);
     }
     if let Some(id) = id {
-        let value = id.as_str().parse().map_err(|_| {
-            tonic::Status::invalid_argument(format!("request id {id} cannot be sent"))
-        })?;
-        request.metadata_mut().insert(metadata::REQUEST_ID, value);
-    }
-    if let Some(since) = since {
-        let index = since.get().into();
-        request
-            .metadata_mut()
-            .insert(metadata::REQUEST_SINCE, index);
+        metadata::identify(request.metadata_mut(), id, since);
     }
     Ok(request)
-}
-
-/// The revision in the metadata of an answer.
-fn revision_of(metadata: &MetadataMap) -> Option<Revision> {
-    index_of(metadata, metadata::REVISION)
-}
-
-fn index_of(metadata: &MetadataMap, key: &str) -> Option<Revision> {
-    metadata
-        .get(key)
-        .and_then(|value| value.to_str().ok())
-        .and_then(|text| text.parse().ok())
 }

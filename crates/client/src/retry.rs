@@ -2,11 +2,11 @@
 //!
 //! The main question is whether a change may have been applied although its call failed.
 
+use super::RequestKey;
 use super::endpoint::Endpoint;
 use super::tls::{Refusal, TlsOutcome};
-use super::{RequestKey, index_of};
 use hosts::Revision;
-use proto::metadata::REQUEST_SINCE;
+use proto::metadata;
 use reports::failure::{Failure, chain, reasons};
 use std::error::Error as _;
 use tonic::{Code, Status};
@@ -77,7 +77,7 @@ fn of_status<T>(status: &Status, change: bool) -> Verdict<T> {
     let failure = Failure::answered(status.code(), reason.as_deref(), status.message());
     match (status.code(), reason.as_deref()) {
         (_, Some("OUTCOME_UNKNOWN")) if change => {
-            let since = index_of(status.metadata(), REQUEST_SINCE);
+            let since = metadata::since(status.metadata());
             Verdict::Elsewhere(NodeFailure::Unsure(failure, since))
         }
         // A read that was forwarded to a leader that failed: it can be retried.
@@ -266,6 +266,7 @@ pub(super) fn describe(failure: &NodeFailure) -> String {
 mod tests {
     use super::*;
     use hosts::RequestId;
+    use proto::metadata::REQUEST_SINCE;
     use reports::failure::Exit;
     use tonic_types::ErrorDetails;
 

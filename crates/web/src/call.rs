@@ -17,7 +17,7 @@ use proto::cluster::cluster_service_client::ClusterServiceClient;
 use proto::failover::failover_service_client::FailoverServiceClient;
 use proto::history::history_service_client::HistoryServiceClient;
 use proto::leases::lease_service_client::LeaseServiceClient;
-use proto::metadata::{REQUEST_ID, REQUEST_SINCE, REVISION};
+use proto::metadata::{self, REQUEST_SINCE};
 use proto::records::record_service_client::RecordServiceClient;
 use proto::session::session_service_client::SessionServiceClient;
 use proto::v1::hosts_service_client::HostsServiceClient;
@@ -141,13 +141,9 @@ impl Call {
 
     /// The request for a change, which the cluster applies at most once. A read needs only its message.
     pub(crate) fn change<M>(&self, message: M) -> Request<M> {
-        let mut metadata = MetadataMap::new();
-        let id = self.request_id.as_str().parse();
-        metadata.insert(REQUEST_ID, id.expect("a request id is visible ASCII"));
-        if let Some(since) = self.since {
-            metadata.insert(REQUEST_SINCE, since.get().into());
-        }
-        Request::from_parts(metadata, tonic::Extensions::new(), message)
+        let mut request = Request::new(message);
+        metadata::identify(request.metadata_mut(), &self.request_id, self.since);
+        request
     }
 
     /// The version in `If-Match`; `None` if any will do.
@@ -202,9 +198,7 @@ impl Call {
 
 /// The last change that an answer includes.
 pub(crate) fn revision(answer: &MetadataMap) -> Result<u64, ApiError> {
-    let revision = answer
-        .get(REVISION)
-        .and_then(|text| text.to_str().ok()?.parse().ok());
+    let revision = metadata::revision(answer).map(Revision::get);
     revision.ok_or_else(|| ApiError::internal("the answer has no revision"))
 }
 

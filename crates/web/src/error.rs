@@ -4,7 +4,7 @@ use axum::http::StatusCode;
 use axum::http::header::{self, HeaderValue};
 use axum::response::{IntoResponse, Response};
 use proto::convert::InvalidMessage;
-use proto::metadata::REQUEST_SINCE;
+use proto::metadata::{self, REQUEST_SINCE};
 use reports::failure::{Exit, Failure, FileLine, FileLines, chain, reasons};
 use serde::Serialize;
 use std::fmt::Display;
@@ -207,9 +207,8 @@ impl From<Failure> for ApiError {
 impl From<tonic::Status> for ApiError {
     fn from(status: tonic::Status) -> Self {
         let reason = status.get_details_error_info().map(|info| info.reason);
-        let since = status.metadata().get(REQUEST_SINCE);
         Self {
-            since: since.and_then(|since| since.to_str().ok()?.parse().ok()),
+            since: metadata::since(status.metadata()).map(hosts::Revision::get),
             ..Failure::answered(status.code(), reason.as_deref(), status.message()).into()
         }
     }

@@ -1,0 +1,54 @@
+//! The gRPC metadata: its names, and the parts that callers write and read.
+
+use hosts::{RequestId, Revision};
+use tonic::metadata::MetadataMap;
+
+/// The client's id for a change. A request with the same id and content is applied once, however often it is sent.
+pub const REQUEST_ID: &str = "router-hosts-request-id";
+/// With a request id: a log index from before the first attempt, or 0 if unknown. Without it, the request is new. A
+/// node returns it with an error if the outcome of a change is unknown.
+pub const REQUEST_SINCE: &str = "router-hosts-request-since";
+/// The name that a sink reports, which distinguishes it from others with the same certificate.
+pub const INSTANCE: &str = "router-hosts-instance";
+/// The original caller of a call that a node forwards, `editor:alice`. Ignored from other clients, which are
+/// identified by their certificate.
+pub const CALLER: &str = "router-hosts-caller";
+/// The address of the original caller, `10.0.0.7`. Like [`CALLER`], ignored from other clients.
+pub const FROM: &str = "router-hosts-from";
+/// The SHA-256 of the public key in the certificate of the original caller, in hexadecimal digits. The leader
+/// refuses a key that was replaced. Like [`CALLER`], ignored from other clients.
+pub const KEY: &str = "router-hosts-key";
+/// The site whose selection `WatchHosts` and exports as a hosts file return; empty for none. Without it, that of the
+/// answering node. A node that forwards a call adds its own.
+pub const SITE: &str = "router-hosts-site";
+/// The revision of an answer: the last accepted change that it includes.
+pub const REVISION: &str = "router-hosts-revision";
+/// The log index the answering node had applied.
+pub const APPLIED: &str = "router-hosts-applied";
+/// The name of the answering node.
+pub const NODE: &str = "router-hosts-node";
+/// In answers to streams of appends: the node accepts an empty message as a repetition of the last heartbeat.
+pub const ACCEPTS_REPEATS: &str = "router-hosts-accepts-repeats";
+
+/// Marks a request as a change that the cluster applies at most once: see [`REQUEST_ID`] and [`REQUEST_SINCE`].
+pub fn identify(request: &mut MetadataMap, id: &RequestId, since: Option<Revision>) {
+    let id = id.as_str().parse().expect("a request id is visible ASCII");
+    request.insert(REQUEST_ID, id);
+    if let Some(since) = since {
+        request.insert(REQUEST_SINCE, since.get().into());
+    }
+}
+
+/// The [`REVISION`] of an answer.
+pub fn revision(answer: &MetadataMap) -> Option<Revision> {
+    log_index(answer, REVISION)
+}
+
+/// The [`REQUEST_SINCE`] of an error.
+pub fn since(error: &MetadataMap) -> Option<Revision> {
+    log_index(error, REQUEST_SINCE)
+}
+
+fn log_index(metadata: &MetadataMap, name: &str) -> Option<Revision> {
+    metadata.get(name)?.to_str().ok()?.parse().ok()
+}
