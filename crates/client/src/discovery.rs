@@ -1,6 +1,6 @@
 //! Learns the nodes and the authority of the cluster from the node that has answered last (ADR 31).
 
-use super::calls::certificates::service;
+use super::calls::Certificates;
 use super::{Client, load_tls};
 use crate::endpoint::Endpoint;
 use proto::certificates::{DiscoverRequest, DiscoverResponse, Node};
@@ -26,7 +26,7 @@ impl Client {
     /// Stores what later commands need to reach all nodes. It uses only a connection that is open, and so a node that
     /// the client trusts. A failure is only logged: the next command tries again.
     pub async fn discover(&mut self) -> Option<AddedAuthority> {
-        let mut node = service(self.connected.as_ref()?.channel.clone());
+        let mut node = Certificates::new(self.connected.as_ref()?.channel.clone());
         let limit = self.limit(DISCOVERY_TIME).min(DISCOVERY_TIME);
         let answer = timeout(limit, node.discover(DiscoverRequest {})).await;
         let DiscoverResponse {

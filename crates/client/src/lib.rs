@@ -44,17 +44,21 @@ pub use reports::status::{
 use crate::settings::Settings;
 use connect::connect;
 use endpoint::Endpoint;
+use futures::FutureExt as _;
+use futures::future::LocalBoxFuture;
 use hosts::{EditToken, RequestId, Revision};
 use lookup::Lookups;
-use proto::metadata::{self, revision as revision_of};
+use proto::metadata;
 use reports::failure::{Failure, chain, reasons};
 use retry::{Attempts, NodeFailure, Verdict};
 use signals::Interrupt;
+use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 use tls::{Tls, TlsFiles, TlsOutcome};
 use tokio::time::{Instant, sleep, timeout_at};
+use tonic::metadata::MetadataMap;
 use tonic::transport::Channel;
 
 /// A connection to a cluster, through one node at a time.
@@ -118,15 +122,6 @@ impl RequestKey {
     }
 }
 
-/// The gRPC metadata of one attempt.
-#[derive(Copy, Clone, Debug)]
-struct Attempt {
-    /// Time until the deadline.
-    left: Option<Duration>,
-    /// A log index from before the first attempt, if an earlier one may be applied.
-    since: Option<Revision>,
-}
-
 /// The answer of a node.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Answer<T> {
@@ -134,6 +129,25 @@ pub struct Answer<T> {
     pub value: T,
     /// The last accepted change that the answer includes, if the node reports it.
     pub revision: Option<Revision>,
+}
+
+impl<T> Answer<T> {
+    fn map<U>(self, convert: impl FnOnce(T) -> U) -> Answer<U> {
+        Answer {
+            value: convert(self.value),
+            revision: self.revision,
+        }
+    }
+
+    fn try_map<U>(
+        self,
+        convert: impl FnOnce(T) -> Result<U, Failure>,
+    ) -> Result<Answer<U>, Failure> {
+        Ok(Answer {
+            value: convert(self.value)?,
+            revision: self.revision,
+        })
+    }
 }
 
 /// Timeout of a read without `--timeout`: enough for a second node, after a first one that hangs during an election.
@@ -162,13 +176,29 @@ struct Connection {
 }
 
 /// Properties of a call that are the same for all attempts.
+#[derive(Copy, Clone)]
 struct Call<'a> {
     /// The operation, for messages: `add nas.lan`.
     operation: &'a str,
     /// The request key of a change; `None` for a read.
     key: Option<&'a RequestKey>,
-    deadline: Option<Instant>,
+    /// The time for all attempts.
+    limit: Option<Duration>,
 }
+
+impl<'a> Call<'a> {
+    const fn read(operation: &'a str, limit: Duration) -> Self {
+        Self {
+            operation,
+            key: None,
+            limit: Some(limit),
+        }
+    }
+}
+
+/// Makes one attempt on a connection, with this metadata, and keeps the answer.
+type Attempt<'a> =
+    dyn Fn(Channel, MetadataMap) -> LocalBoxFuture<'a, Result<(), tonic::Status>> + 'a;
 
 impl Client {
     /// A client for the configured nodes; it connects with the first call. `timeout` replaces the usual limits of each
@@ -197,59 +227,51 @@ impl Client {
         self.timeout.unwrap_or(usual)
     }
 
-    /// Reads from the first node that answers.
-    async fn read<T>(
+    /// Makes a call: `attempt` gets a connection and the metadata for one node after the other, until one answers.
+    async fn call<T>(
         &mut self,
-        operation: &str,
-        limit: Duration,
-        call: impl AsyncFn(Channel, Attempt) -> Result<T, tonic::Status>,
+        call: Call<'_>,
+        attempt: impl AsyncFn(Channel, MetadataMap) -> Result<T, tonic::Status>,
     ) -> Result<T, Failure> {
-        let properties = Call {
-            operation,
-            key: None,
-            deadline: Some(Instant::now() + limit),
+        let (answer, attempt) = (&Cell::new(None), &attempt);
+        let boxed = |channel, metadata| {
+            let attempt = async move {
+                answer.set(Some(attempt(channel, metadata).await?));
+                Ok(())
+            };
+            attempt.boxed_local()
         };
-        self.call(properties, call).await
+        self.call_boxed(call, &boxed).await?;
+        Ok(answer.take().expect("a successful attempt sets the answer"))
     }
 
-    /// Sends a change, to several nodes if necessary, always with the same request id.
-    async fn change<T>(
-        &mut self,
-        operation: &str,
-        key: &RequestKey,
-        limit: Option<Duration>,
-        call: impl AsyncFn(Channel, Attempt) -> Result<T, tonic::Status>,
-    ) -> Result<T, Failure> {
-        let give_up = Instant::now() + self.limit(VERSIONS_KNOWN).min(VERSIONS_KNOWN);
-        loop {
-            let properties = Call {
-                operation,
-                key: Some(key),
-                deadline: limit.map(|limit| Instant::now() + limit),
-            };
-            let answer = self.call(properties, &call).await;
-            // The leader takes a member that has just started for an old one, until it next asks for its status.
-            let is_old = |failure: &Failure| failure.reason == reasons::OLD_MEMBER.reason();
-            let may_pass = answer.as_ref().is_err_and(is_old) && Instant::now() < give_up;
-            if !may_pass || !self.members_read_one_format().await {
-                return answer;
+    /// The part of [`Self::call`] that is not generic, so that it is compiled once.
+    fn call_boxed<'a>(
+        &'a mut self,
+        call: Call<'a>,
+        attempt: &'a Attempt<'a>,
+    ) -> LocalBoxFuture<'a, Result<(), Failure>> {
+        Box::pin(async move {
+            let give_up = Instant::now() + self.limit(VERSIONS_KNOWN).min(VERSIONS_KNOWN);
+            loop {
+                let answer = self.try_nodes(call, attempt).await;
+                // The leader takes a member that has just started for an old one, until it next asks for its status.
+                let is_old = |failure: &Failure| failure.reason == reasons::OLD_MEMBER.reason();
+                let may_pass = answer.as_ref().is_err_and(is_old) && Instant::now() < give_up;
+                if call.key.is_none() || !may_pass || !self.members_read_one_format().await {
+                    return answer;
+                }
+                sleep(VERSIONS_PAUSE).await;
             }
-            sleep(VERSIONS_PAUSE).await;
-        }
+        })
     }
 
     /// Tries every node once. A second round tries all nodes again if the outcome of a change is unknown, because a
     /// repeated request gets its first answer again. Otherwise it tries only nodes that were slow to connect, with more
     /// time, and nodes whose connection broke, which may have been idle for long.
-    async fn call<T>(
-        &mut self,
-        Call {
-            operation,
-            key,
-            deadline,
-        }: Call<'_>,
-        call: impl AsyncFn(Channel, Attempt) -> Result<T, tonic::Status>,
-    ) -> Result<T, Failure> {
+    async fn try_nodes(&mut self, call: Call<'_>, attempt: &Attempt<'_>) -> Result<(), Failure> {
+        let Call { operation, key, .. } = call;
+        let deadline = call.limit.map(|limit| Instant::now() + limit);
         let nodes = self.endpoints.len();
         let first = self.connected.as_ref().map_or(0, |current| current.index);
         let mut attempts = Attempts::new(operation, key);
@@ -291,20 +313,16 @@ impl Client {
                 }
             };
             let left = deadline.map(|at| at.saturating_duration_since(Instant::now()));
-            let attempt = Attempt {
-                left,
-                since: attempts.since(),
-            };
-            let answer =
-                uninterrupted(&mut interrupt, within(deadline, call(channel, attempt))).await;
-            let Some(answer) = answer else {
+            let metadata = metadata_of(left, key, attempts.since());
+            let answer = within(deadline, attempt(channel, metadata));
+            let Some(answer) = uninterrupted(&mut interrupt, answer).await else {
                 attempts.add_interrupted(&node);
                 break;
             };
             match retry::classify(answer, &tls_outcome, key.is_some()) {
-                Verdict::Answered(answer) => {
+                Verdict::Answered(()) => {
                     tracing::debug!(%node, operation, "answered");
-                    return Ok(answer);
+                    return Ok(());
                 }
                 // This proves nothing about the earlier attempt: another node may know its outcome.
                 Verdict::Refused(failure) if attempts.may_be_applied() => {
@@ -398,18 +416,19 @@ async fn uninterrupted<T>(interrupt: &mut Interrupt, call: impl Future<Output = 
     }
 }
 
-/// A request with its id, deadline and log index in the metadata.
-fn request<M>(
-    message: M,
-    id: Option<&RequestId>,
-    Attempt { left, since }: Attempt,
-) -> Result<tonic::Request<M>, tonic::Status> {
-    let mut request = tonic::Request::new(message);
+/// The metadata of one attempt: the time `left` until the deadline, the id of a change, and a log index from before its
+/// first attempt if an earlier one may be applied.
+fn metadata_of(
+    left: Option<Duration>,
+    key: Option<&RequestKey>,
+    since: Option<Revision>,
+) -> MetadataMap {
+    let mut request = tonic::Request::new(());
     if let Some(left) = left {
         request.set_timeout(left);
     }
-    if let Some(id) = id {
-        metadata::identify(request.metadata_mut(), id, since);
+    if let Some(key) = key {
+        metadata::identify(request.metadata_mut(), &key.id, since);
     }
-    Ok(request)
+    request.into_parts().0
 }

@@ -4,16 +4,16 @@
 //! decides about retries. The next call replaces a broken connection. After a failed connect, further calls fail at
 //! once for 50 ms, however many tasks make them.
 
+use super::calls::{Hosts, Method, send};
 use super::connect::connect;
 use super::endpoint::Endpoint;
 use super::lookup::look_up;
 use super::retry::{self, NodeFailure, Verdict};
 use super::tls::{Tls, TlsOutcome};
-use super::{Answer, Attempt, CONNECT, RequestKey, request, revision_of};
-use hosts::{HostFields, HostId, HostPatch, HostRef, Revision};
+use super::{Answer, CONNECT, RequestKey, metadata_of};
+use hosts::{HostFields, HostId, HostPatch, HostRef};
 use proto::convert::Consistency;
 use proto::v1;
-use proto::v1::hosts_service_client::HostsServiceClient as Service;
 use reports::failure::Failure;
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -21,7 +21,6 @@ use std::time::Duration;
 use tokio::sync::Mutex;
 use tokio::time::{Instant, timeout_at};
 use tonic::transport::Channel;
-use tonic::{Response, Status};
 
 /// A node, and the connection to it.
 pub struct NodeClient {
@@ -67,15 +66,10 @@ impl NodeClient {
         limit: Duration,
     ) -> Result<Answer<HostId>, AttemptError> {
         let message = v1::AddHostRequest::from(host);
-        let answer = self
-            .call(limit, true, |channel| async move {
-                let request = request(message, Some(&key.id), attempt(limit, key.since))?;
-                Service::new(channel).add_host(request).await
-            })
+        let Answer { value, revision } = self
+            .call(Some(key), limit, message, Hosts::add_host)
             .await?;
-        let revision = revision_of(answer.metadata());
-        let v1::AddHostResponse { id, .. } = answer.into_inner();
-        let value = id.parse().map_err(|_| malformed())?;
+        let value = value.id.parse().map_err(|_| malformed())?;
         Ok(Answer { value, revision })
     }
 
@@ -88,13 +82,8 @@ impl NodeClient {
         limit: Duration,
     ) -> Result<Answer<()>, AttemptError> {
         let message = v1::UpdateHostRequest::from((&HostRef::Id(host), patch));
-        let answer = self
-            .call(limit, true, |channel| async move {
-                let request = request(message, Some(&key.id), attempt(limit, key.since))?;
-                Service::new(channel).update_host(request).await
-            })
-            .await?;
-        Ok(done(&answer))
+        let answer = self.call(Some(key), limit, message, Hosts::update_host);
+        Ok(answer.await?.map(drop))
     }
 
     /// Deletes a host.
@@ -105,13 +94,8 @@ impl NodeClient {
         limit: Duration,
     ) -> Result<Answer<()>, AttemptError> {
         let message = v1::DeleteHostRequest::from(&HostRef::Id(host));
-        let answer = self
-            .call(limit, true, |channel| async move {
-                let request = request(message, Some(&key.id), attempt(limit, key.since))?;
-                Service::new(channel).delete_host(request).await
-            })
-            .await?;
-        Ok(done(&answer))
+        let answer = self.call(Some(key), limit, message, Hosts::delete_host);
+        Ok(answer.await?.map(drop))
     }
 
     /// Reads a host, and drops it.
@@ -127,31 +111,26 @@ impl NodeClient {
             consistency: consistency.to_wire(),
             at_revision: None,
         };
-        let answer = self
-            .call(limit, false, |channel| async move {
-                let request = request(message, None, attempt(limit, None))?;
-                Service::new(channel).get_host(request).await
-            })
-            .await?;
-        Ok(done(&answer))
+        let answer = self.call(None, limit, message, Hosts::get_host);
+        Ok(answer.await?.map(drop))
     }
 
-    async fn call<M, F>(
+    /// Makes one attempt; with a `key`, at a change.
+    async fn call<M, A>(
         &self,
+        key: Option<&RequestKey>,
         limit: Duration,
-        change: bool,
-        call: impl FnOnce(Channel) -> F,
-    ) -> Result<Response<M>, AttemptError>
-    where
-        F: Future<Output = Result<Response<M>, Status>>,
-    {
+        message: M,
+        method: impl Method<Hosts, M, A>,
+    ) -> Result<Answer<A>, AttemptError> {
         let deadline = Instant::now() + limit;
         let (channel, tls_outcome) = self
             .connection(deadline)
             .await
             .map_err(|failure| AttemptError::Elsewhere(reason(&failure)))?;
-        let answer = timeout_at(deadline, call(channel)).await.ok();
-        match retry::classify(answer, &tls_outcome, change) {
+        let metadata = metadata_of(Some(limit), key, key.and_then(|key| key.since));
+        let answer = timeout_at(deadline, send(channel, metadata, message, &method)).await;
+        match retry::classify(answer.ok(), &tls_outcome, key.is_some()) {
             Verdict::Answered(answer) => Ok(answer),
             Verdict::Settled(failure) | Verdict::Refused(failure) => {
                 Err(AttemptError::Refused(failure))
@@ -226,20 +205,6 @@ fn reason(failure: &NodeFailure) -> Cow<'static, str> {
         NodeFailure::Lost(_) | NodeFailure::NoTime | NodeFailure::Interrupted => {
             Cow::Borrowed("NO_ANSWER")
         }
-    }
-}
-
-fn done<M>(answer: &Response<M>) -> Answer<()> {
-    Answer {
-        value: (),
-        revision: revision_of(answer.metadata()),
-    }
-}
-
-const fn attempt(limit: Duration, since: Option<Revision>) -> Attempt {
-    Attempt {
-        left: Some(limit),
-        since,
     }
 }
 

@@ -141,8 +141,15 @@ impl Call {
 
     /// The request for a change, which the cluster applies at most once. A read needs only its message.
     pub(crate) fn change<M>(&self, message: M) -> Request<M> {
+        self.change_or_try(message, false)
+    }
+
+    /// As [`Self::change`], but a dry run is a read.
+    pub(crate) fn change_or_try<M>(&self, message: M, dry_run: bool) -> Request<M> {
         let mut request = Request::new(message);
-        metadata::identify(request.metadata_mut(), &self.request_id, self.since);
+        if !dry_run {
+            metadata::identify(request.metadata_mut(), &self.request_id, self.since);
+        }
         request
     }
 

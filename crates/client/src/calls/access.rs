@@ -2,8 +2,8 @@
 //!
 //! The fields of these types are the keys of the JSON output.
 
-use super::certificates::service;
-use crate::{CHANGE, Client, READ, RequestKey, request};
+use super::Certificates;
+use crate::{CHANGE, Client, READ, RequestKey};
 use hosts::{Actor, Sha256};
 use identity::join_token::JoinToken;
 use proto::certificates as pb;
@@ -28,23 +28,13 @@ impl Client {
     /// # Errors
     /// A node refuses it, or none answers.
     pub async fn access(&mut self) -> Result<Access, Failure> {
-        let call = async |channel, attempt| {
-            let request = request(pb::ListRequest {}, None, attempt)?;
-            service(channel).list(request).await
-        };
-        let limit = self.limit(READ);
-        let pb::ListResponse {
-            holders,
-            invitations,
-            has_unknown_clients,
-        } = self
-            .read("list who has access", limit, call)
-            .await?
-            .into_inner();
+        let message = pb::ListRequest {};
+        let answer = self.read("list who has access", READ, message, Certificates::list);
+        let answer = answer.await?;
         Ok(Access {
-            certificates: holders.into_iter().map(holder).collect(),
-            invitations: invitations.into_iter().map(invitation).collect(),
-            has_unknown_clients,
+            certificates: answer.holders.into_iter().map(holder).collect(),
+            invitations: answer.invitations.into_iter().map(invitation).collect(),
+            has_unknown_clients: answer.has_unknown_clients,
         })
     }
 
@@ -57,14 +47,11 @@ impl Client {
         OpenInvitation { id, .. }: &OpenInvitation,
         key: &RequestKey,
     ) -> Result<(), Failure> {
-        let call = async |channel, attempt| {
-            let message = pb::CancelInvitationRequest { id: id.clone() };
-            let request = request(message, Some(&key.id), attempt)?;
-            service(channel).cancel_invitation(request).await
-        };
-        let (what, limit) = (format!("cancel invitation {id}"), Some(self.limit(CHANGE)));
-        let answer = self.change(&what, key, limit, call).await;
-        answer.map(drop).map_err(|failure| match failure.exit {
+        let message = pb::CancelInvitationRequest { id: id.clone() };
+        let what = format!("cancel invitation {id}");
+        let answer = self.change(&what, key, CHANGE, message, Certificates::cancel_invitation);
+        let answer = answer.await.map(drop);
+        answer.map_err(|failure| match failure.exit {
             Exit::OutcomeUnknown | Exit::NotFound | Exit::Conflict => {
                 failure.hint(reasons::CLIENT_NOT_FOUND.hint())
             }

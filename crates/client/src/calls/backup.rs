@@ -1,8 +1,8 @@
 //! Calls for a backup and for the recovery key.
 
+use super::{Cluster, send};
 use crate::retry::DOMAIN;
-use crate::{Client, READ, STREAM, request};
-use proto::cluster::cluster_service_client::ClusterServiceClient as Service;
+use crate::{Call, Client, READ, STREAM};
 use proto::cluster::{BackupRequest, BackupResponse, GetRecoveryKeyRequest};
 use proto::convert::Consistency;
 use reports::failure::Failure;
@@ -20,41 +20,32 @@ impl Client {
         take: impl FnMut(BackupResponse) -> Result<ControlFlow<()>, Failure>,
     ) -> Result<(), Failure> {
         let take = RefCell::new(take);
-        self.read(
-            "make a backup",
-            self.limit(STREAM),
-            async |channel, attempt| {
-                let local = consistency == Consistency::Local;
-                let message = request(BackupRequest { local }, None, attempt)?;
-                let answer = Service::new(channel).backup(message).await;
-                let mut stream = answer.map_err(try_another_if_old)?.into_inner();
-                while let Some(message) = stream.message().await? {
-                    let taken = (*take.borrow_mut())(message);
-                    match taken {
-                        Ok(ControlFlow::Continue(())) => {}
-                        ended => return Ok(ended.map(drop)),
-                    }
+        let local = consistency == Consistency::Local;
+        let attempt = async |channel, metadata| {
+            let answer = send(channel, metadata, BackupRequest { local }, &Cluster::backup).await;
+            let mut stream = answer.map_err(try_another_if_old)?.value;
+            while let Some(message) = stream.message().await? {
+                let taken = (*take.borrow_mut())(message);
+                match taken {
+                    Ok(ControlFlow::Continue(())) => {}
+                    ended => return Ok(ended.map(drop)),
                 }
-                Ok(Ok(()))
-            },
-        )
-        .await?
+            }
+            Ok(Ok(()))
+        };
+        let call = Call::read("make a backup", self.limit(STREAM));
+        self.call(call, attempt).await?
     }
 
     /// Reads the recovery key.
     pub async fn recovery_key(&mut self) -> Result<String, Failure> {
-        let answer = self
-            .read(
-                "get the recovery key",
-                self.limit(READ),
-                async |channel, attempt| {
-                    let message = request(GetRecoveryKeyRequest {}, None, attempt)?;
-                    let answer = Service::new(channel).get_recovery_key(message).await;
-                    answer.map_err(try_another_if_old)
-                },
-            )
-            .await?;
-        Ok(answer.into_inner().recovery_key)
+        let attempt = async |channel, metadata| {
+            let message = GetRecoveryKeyRequest {};
+            let answer = send(channel, metadata, message, &Cluster::get_recovery_key).await;
+            answer.map_err(try_another_if_old)
+        };
+        let call = Call::read("get the recovery key", self.limit(READ));
+        Ok(self.call(call, attempt).await?.value.recovery_key)
     }
 }
 

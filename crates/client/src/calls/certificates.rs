@@ -1,10 +1,11 @@
 //! Revocation, the renewal of the client certificate, and keys for dynamic DNS updates, which are listed and revoked
 //! like certificates.
 
+use super::{Certificates, if_unknown};
 use crate::atomic_file;
 use crate::join::{JoinTarget, Known, greet, renew};
 use crate::settings::Settings;
-use crate::{Answer, CHANGE, Client, READ, RequestKey, load_tls, request, revision_of};
+use crate::{Answer, CHANGE, Call, Client, READ, RequestKey, load_tls};
 use hosts::Actor;
 use hosts::trust::KeyName;
 use identity::issue::OwnKey;
@@ -12,14 +13,12 @@ use identity::join_token::SECRET_BYTES;
 use identity::pem_files::{read_certificates, read_key};
 use identity::renewal::is_due;
 use proto::certificates as pb;
-use proto::certificates::certificate_service_client::CertificateServiceClient;
 use reports::failure::{Exit, Failure, chain, reasons};
 use std::error::Error;
 use std::fs;
 use std::path::Path;
 use std::time::Duration;
 use tokio::time::timeout;
-use tonic::transport::Channel;
 
 /// Timeout of a renewal, which must not delay a command noticeably: the next one tries again.
 const RENEWAL_TIME: Duration = Duration::from_secs(2);
@@ -37,22 +36,11 @@ impl Client {
         let message = pb::RevokeRequest {
             identity: identity.to_string(),
         };
-        let call = async |channel, attempt| {
-            let request = request(message.clone(), Some(&key.id), attempt)?;
-            service(channel).revoke(request).await
-        };
-        let (what, limit) = (format!("revoke {identity}"), Some(self.limit(CHANGE)));
-        let answer = self.change(&what, key, limit, call).await;
-        let answer = answer.map_err(|failure| match failure.exit {
-            Exit::OutcomeUnknown => {
-                failure.hint("run the command again: this changes nothing else")
-            }
-            _ => failure,
-        })?;
-        Ok(Answer {
-            value: (),
-            revision: revision_of(answer.metadata()),
-        })
+        let what = format!("revoke {identity}");
+        let answer = self.change(&what, key, CHANGE, message, Certificates::revoke);
+        let hint = "run the command again: this changes nothing else";
+        let answer = answer.await.map_err(|failure| if_unknown(failure, hint))?;
+        Ok(answer.map(drop))
     }
 
     /// Creates a key, and returns its secret. Needs the role admin.
@@ -64,23 +52,18 @@ impl Client {
         name: &KeyName,
         key: &RequestKey,
     ) -> Result<Answer<Vec<u8>>, Failure> {
-        let call = async |channel, attempt| {
-            let name = name.to_string();
-            let request = request(pb::CreateDnsKeyRequest { name }, Some(&key.id), attempt)?;
-            service(channel).create_dns_key(request).await
+        let message = pb::CreateDnsKeyRequest {
+            name: name.to_string(),
         };
-        let (what, limit) = (format!("create the key {name}"), Some(self.limit(CHANGE)));
-        let answer = self.change(&what, key, limit, call).await;
-        let answer = answer.map_err(|failure| match failure.exit {
+        let what = format!("create the key {name}");
+        let answer = self.change(&what, key, CHANGE, message, Certificates::create_dns_key);
+        let answer = answer.await.map_err(|failure| match failure.exit {
             Exit::OutcomeUnknown | Exit::Conflict => failure.hint(format!(
                 "`router-hosts dns key show {name}` prints the key if it exists"
             )),
             _ => failure,
         })?;
-        Ok(Answer {
-            revision: revision_of(answer.metadata()),
-            value: answer.into_inner().secret.into(),
-        })
+        Ok(answer.map(|created| created.secret.into()))
     }
 
     /// The secret of a key. Needs the role admin.
@@ -88,14 +71,12 @@ impl Client {
     /// # Errors
     /// The key does not exist, a node refuses it, or none answers.
     pub async fn dns_key(&mut self, name: &KeyName) -> Result<Vec<u8>, Failure> {
-        let call = async |channel, attempt| {
-            let name = name.to_string();
-            let request = request(pb::GetDnsKeyRequest { name }, None, attempt)?;
-            service(channel).get_dns_key(request).await
+        let message = pb::GetDnsKeyRequest {
+            name: name.to_string(),
         };
-        let (what, limit) = (format!("read the key {name}"), self.limit(READ));
-        let answer = self.read(&what, limit, call).await?;
-        Ok(answer.into_inner().secret.into())
+        let what = format!("read the key {name}");
+        let answer = self.read(&what, READ, message, Certificates::get_dns_key);
+        Ok(answer.await?.secret.into())
     }
 
     /// Renews the client certificate if the cluster has issued it and half of its validity has passed. A failure is
@@ -111,13 +92,10 @@ impl Client {
 
     /// Has the cluster sign the client certificate, at `path`, again. Returns whether it is replaced.
     pub(super) async fn renew_now(&mut self, path: &Path) -> bool {
-        let call = async |channel, attempt| {
-            let request = request(pb::RenewRequest {}, None, attempt)?;
-            service(channel).renew(request).await
-        };
-        let operation = "renew the client certificate";
-        let renewed = match self.read(operation, RENEWAL_TIME, call).await {
-            Ok(answer) => answer.into_inner().certificate,
+        let call = Call::read("renew the client certificate", RENEWAL_TIME);
+        let answer = self.answer(call, pb::RenewRequest {}, Certificates::renew);
+        let renewed = match answer.await {
+            Ok(answer) => answer.value.certificate,
             Err(failure) => {
                 tracing::info!(reason = %failure.reason, "the client certificate is not renewed yet");
                 return false;
@@ -199,8 +177,4 @@ impl Client {
             }
         }
     }
-}
-
-pub(crate) fn service(channel: Channel) -> CertificateServiceClient<Channel> {
-    CertificateServiceClient::new(channel)
 }

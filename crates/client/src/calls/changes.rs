@@ -1,9 +1,8 @@
 //! Lists and undoes accepted changes, and streams new ones with failover to another node.
 
-use super::hosts::{each, malformed, unreadable};
-use super::snapshots::history_service;
+use super::{History, malformed, parsed};
 use crate::retry::{self, Verdict};
-use crate::{Answer, CHANGE, Client, READ, RequestKey, STREAM, request, revision_of};
+use crate::{Answer, CHANGE, Call, Client, READ, RequestKey, STREAM};
 use hosts::{Revision, Timestamp};
 use proto::convert::{
     Consistency, FailoverFilter, ListChanges, ReceivedChange, Undo, UndoResult, timestamp_to_wire,
@@ -26,26 +25,15 @@ impl Client {
         query: &ListChanges,
     ) -> Result<Answer<Vec<ReceivedChange>>, Failure> {
         let message = history::ListChangesRequest::from(query);
-        let call = async |channel, attempt| {
-            let request = request(message.clone(), None, attempt)?;
-            let answer = history_service(channel).list_changes(request).await?;
-            let mut pieces = Vec::new();
-            let metadata = each(answer, |history::ListChangesResponse { change }| {
-                pieces.push(change);
-            })
-            .await?;
-            Ok((pieces, revision_of(&metadata)))
+        let add = |(partial, all): &mut (PartialChange, Vec<_>),
+                   history::ListChangesResponse { change }| {
+            all.extend(partial.add(change.ok_or_else(|| malformed("a change is missing"))?)?);
+            Ok(())
         };
-        let limit = self.limit(STREAM);
-        let (pieces, revision) = self.read("list changes", limit, call).await?;
-        let mut partial = PartialChange::default();
-        let mut value = Vec::new();
-        for piece in pieces {
-            let piece = piece.ok_or_else(|| malformed("a change is missing"))?;
-            value.extend(partial.add(piece)?);
-        }
-        apply_filter(query.failover.as_ref(), &mut value);
-        Ok(Answer { value, revision })
+        let answer = self.collect("list changes", STREAM, message, History::list_changes, add);
+        let mut answer = answer.await?.map(|(_, all)| all);
+        apply_filter(query.failover.as_ref(), &mut answer.value);
+        Ok(answer)
     }
 
     /// The last revision that was committed at `time` or before.
@@ -54,17 +42,13 @@ impl Client {
         time: Timestamp,
         consistency: Consistency,
     ) -> Result<Revision, Failure> {
-        let call = async |channel, attempt| {
-            let message = history::FindRevisionRequest {
-                time: Some(timestamp_to_wire(time)),
-                consistency: consistency.to_wire(),
-            };
-            let request = request(message, None, attempt)?;
-            history_service(channel).find_revision(request).await
+        let message = history::FindRevisionRequest {
+            time: Some(timestamp_to_wire(time)),
+            consistency: consistency.to_wire(),
         };
         let what = format!("find the revision of {time}");
-        let answer = self.read(&what, self.limit(READ), call).await?;
-        Ok(Revision::new(answer.into_inner().revision))
+        let answer = self.read(&what, READ, message, History::find_revision);
+        Ok(Revision::new(answer.await?.revision))
     }
 
     /// Undoes the change at `revision`, as a new change. With `partial`, hosts that were changed again are left out.
@@ -79,16 +63,9 @@ impl Client {
             partial,
             dry_run: false,
         });
-        let call = async |channel, attempt| {
-            let request = request(message, Some(&key.id), attempt)?;
-            history_service(channel).undo_change(request).await
-        };
-        let (what, limit) = (format!("undo revision {revision}"), self.limit(CHANGE));
-        let answer = self.change(&what, key, Some(limit), call).await?;
-        let revision = revision_of(answer.metadata());
-        let value = answer.into_inner().try_into();
-        let value = value.map_err(|fault| unreadable(&fault))?;
-        Ok(Answer { value, revision })
+        let what = format!("undo revision {revision}");
+        let answer = self.change(&what, key, CHANGE, message, History::undo_change);
+        answer.await?.try_map(parsed)
     }
 
     /// Computes what [`Client::undo`] would change, without changing anything.
@@ -102,14 +79,9 @@ impl Client {
             partial,
             dry_run: true,
         });
-        let call = async |channel, attempt| {
-            let request = request(message, None, attempt)?;
-            history_service(channel).undo_change(request).await
-        };
         let what = format!("try the undo of revision {revision}");
-        let answer = self.read(&what, self.limit(READ), call).await?;
-        let result = answer.into_inner().try_into();
-        result.map_err(|fault| unreadable(&fault))
+        let answer = self.read(&what, READ, message, History::undo_change);
+        parsed(answer.await?)
     }
 
     /// Streams every change after the revision `after`; `None`: from now on. With `failover`, only those with a
@@ -197,25 +169,22 @@ impl Changes<'_> {
     /// Opens a stream after the last received revision. The first one is an ordinary read; later ones are retried for
     /// [`RESUME`].
     async fn open(&mut self) -> Result<Streaming<history::WatchChangesResponse>, Failure> {
-        let (after, consistency) = (self.after, self.consistency);
-        let failover = self.failover.as_ref().map(FailoverFilter::to_wire);
-        let call = async |channel, attempt| {
-            let message = history::WatchChangesRequest {
-                after: after.map(Revision::get),
-                consistency: consistency.to_wire(),
-                failover: failover.clone(),
-                records: true,
-            };
-            let request = request(message, None, attempt)?;
-            history_service(channel).watch_changes(request).await
+        let message = history::WatchChangesRequest {
+            after: self.after.map(Revision::get),
+            consistency: self.consistency.to_wire(),
+            failover: self.failover.as_ref().map(FailoverFilter::to_wire),
+            records: true,
         };
-        let limit = self.client.limit(READ);
+        let call = Call::read("watch changes", self.client.limit(READ));
         let give_up = Instant::now() + self.client.limit(RESUME);
         loop {
-            match self.client.read("watch changes", limit, call).await {
+            let answer = self
+                .client
+                .answer(call, message.clone(), History::watch_changes);
+            match answer.await {
                 Ok(answer) => {
                     self.was_open = true;
-                    return Ok(answer.into_inner());
+                    return Ok(answer.value);
                 }
                 Err(failure) if !self.was_open || Instant::now() >= give_up => return Err(failure),
                 // A TLS error of another node is not final: the first node was trusted, and may return. An expired
@@ -247,7 +216,7 @@ struct PartialChange(Option<ReceivedChange>);
 impl PartialChange {
     /// Adds a message, and returns the change if it is complete.
     fn add(&mut self, piece: history::Change) -> Result<Option<ReceivedChange>, Failure> {
-        let piece = ReceivedChange::try_from(piece).map_err(|fault| unreadable(&fault))?;
+        let piece: ReceivedChange = parsed(piece)?;
         let change = match self.0.take() {
             None => piece,
             Some(begun) if begun.revision != piece.revision => {

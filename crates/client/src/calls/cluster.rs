@@ -1,9 +1,9 @@
 //! Calls of `ClusterService` for the status and for waiting.
 
-use crate::{Client, READ, request};
+use super::Cluster;
+use crate::{Call, Client, READ};
 use hosts::Revision;
 use proto::cluster as pb;
-use proto::cluster::cluster_service_client::ClusterServiceClient as Service;
 use reports::failure::Failure;
 use reports::status::{Publication, Status};
 use std::time::Duration;
@@ -37,19 +37,9 @@ impl Client {
         limit: Duration,
         without_file_hash: bool,
     ) -> Result<Status, Failure> {
-        let answer = self
-            .read(
-                "ask for the status of the cluster",
-                limit,
-                async |channel, attempt| {
-                    let message = pb::StatusRequest { without_file_hash };
-                    Service::new(channel)
-                        .status(request(message, None, attempt)?)
-                        .await
-                },
-            )
-            .await?;
-        let answer = answer.into_inner();
+        let message = pb::StatusRequest { without_file_hash };
+        let call = Call::read("ask for the status of the cluster", limit);
+        let answer = self.answer(call, message, Cluster::status).await?.value;
         let addresses = answer.nodes.iter();
         let addresses = addresses.filter_map(|node| Some((node.id, node.address.parse().ok()?)));
         self.nodes = addresses.collect();
@@ -82,19 +72,14 @@ impl Client {
     ) -> Result<Vec<Publication>, Failure> {
         let wait = self.limit(WAIT).min(WAIT_MAX);
         let what = format!("wait until revision {revision} is published");
-        let answer = self
-            .read(&what, wait + GRACE, async |channel, attempt| {
-                let message = pb::WaitPublishedRequest {
-                    revision: revision.get(),
-                    timeout_ms: u32::try_from(wait.as_millis()).unwrap_or(u32::MAX),
-                    answering,
-                };
-                Service::new(channel)
-                    .wait_published(request(message, None, attempt)?)
-                    .await
-            })
-            .await?;
-        let pb::WaitPublishedResponse { nodes } = answer.into_inner();
+        let message = pb::WaitPublishedRequest {
+            revision: revision.get(),
+            timeout_ms: u32::try_from(wait.as_millis()).unwrap_or(u32::MAX),
+            answering,
+        };
+        let call = Call::read(&what, wait + GRACE);
+        let answer = self.answer(call, message, Cluster::wait_published);
+        let nodes = answer.await?.value.nodes;
         Ok(nodes.into_iter().map(Publication::from).collect())
     }
 }

@@ -1,11 +1,11 @@
 //! Calls of `FailoverService`, and the check that all members support sites and failover.
 
-use crate::{Answer, CHANGE, Client, READ, RequestKey, request};
+use super::Failover;
+use crate::{Answer, CHANGE, Client, READ, RequestKey};
 use hosts::failover::{FailoverCommand, Site};
 use hosts::{FormatLevel, Hostname, Revision};
 use proto::convert::Consistency;
 use proto::failover as pb;
-use proto::failover::failover_service_client::FailoverServiceClient as Service;
 use reports::failover::{Effect, Explanation, Names};
 use reports::failure::{Failure, reasons};
 use reports::status::Status;
@@ -17,38 +17,39 @@ impl Client {
         command: &FailoverCommand,
         key: &RequestKey,
     ) -> Result<Answer<Effect>, Failure> {
-        let call = async |channel, attempt| {
-            let (mut service, id) = (Service::new(channel), Some(&key.id));
-            match command {
-                FailoverCommand::Set(set) => {
-                    let message = pb::SetFailoverRequest::from(set);
-                    service.set_failover(request(message, id, attempt)?).await
-                }
-                FailoverCommand::Delete { name, site } => {
-                    let (name, site) = (name.to_string(), Site::text_of(site.as_ref()));
-                    let request = request(pb::DeleteFailoverRequest { name, site }, id, attempt)?;
-                    service.delete_failover(request).await
-                }
-                FailoverCommand::Drain { address } => {
-                    let address = address.to_string();
-                    let request = request(pb::DrainAddressRequest { address }, id, attempt)?;
-                    service.drain_address(request).await
-                }
-                FailoverCommand::Resume { address } => {
-                    let address = address.to_string();
-                    let request = request(pb::ResumeAddressRequest { address }, id, attempt)?;
-                    service.resume_address(request).await
-                }
-                FailoverCommand::Return { name } => {
-                    let name = name.to_string();
-                    let request = request(pb::ReturnFailoverRequest { name }, id, attempt)?;
-                    service.return_failover(request).await
-                }
+        let what = &operation(command);
+        let answer = match command {
+            FailoverCommand::Set(set) => {
+                let message = pb::SetFailoverRequest::from(set);
+                let answer = self.change(what, key, CHANGE, message, Failover::set_failover);
+                answer.await
+            }
+            FailoverCommand::Delete { name, site } => {
+                let (name, site) = (name.to_string(), Site::text_of(site.as_ref()));
+                let message = pb::DeleteFailoverRequest { name, site };
+                let answer = self.change(what, key, CHANGE, message, Failover::delete_failover);
+                answer.await
+            }
+            FailoverCommand::Drain { address } => {
+                let address = address.to_string();
+                let message = pb::DrainAddressRequest { address };
+                let answer = self.change(what, key, CHANGE, message, Failover::drain_address);
+                answer.await
+            }
+            FailoverCommand::Resume { address } => {
+                let address = address.to_string();
+                let message = pb::ResumeAddressRequest { address };
+                let answer = self.change(what, key, CHANGE, message, Failover::resume_address);
+                answer.await
+            }
+            FailoverCommand::Return { name } => {
+                let name = name.to_string();
+                let message = pb::ReturnFailoverRequest { name };
+                let answer = self.change(what, key, CHANGE, message, Failover::return_failover);
+                answer.await
             }
         };
-        let limit = Some(self.limit(CHANGE));
-        let answer = self.change(&operation(command), key, limit, call).await;
-        let answer = self.naming_old_members(answer).await?.into_inner();
+        let answer = self.naming_old_members(answer).await?.value;
         Ok(Answer {
             revision: Some(Revision::new(answer.revision)),
             value: answer.into(),
@@ -61,17 +62,14 @@ impl Client {
         name: Option<&Hostname>,
         consistency: Consistency,
     ) -> Result<Names, Failure> {
-        let call = async |channel, attempt| {
-            let message = pb::ShowFailoverRequest {
-                name: name.map(Hostname::to_string).unwrap_or_default(),
-                consistency: consistency.to_wire(),
-            };
-            let request = request(message, None, attempt)?;
-            Service::new(channel).show_failover(request).await
+        let message = pb::ShowFailoverRequest {
+            name: name.map(Hostname::to_string).unwrap_or_default(),
+            consistency: consistency.to_wire(),
         };
-        let limit = self.limit(READ);
-        let answer = self.read("show failover names", limit, call).await;
-        Ok(self.naming_old_members(answer).await?.into_inner().into())
+        let what = "show failover names";
+        let answer = self.read(what, READ, message, Failover::show_failover);
+        let answer = answer.await;
+        Ok(self.naming_old_members(answer).await?.into())
     }
 
     /// Reads the addresses that each node publishes for a name, and why.
@@ -80,19 +78,16 @@ impl Client {
         name: &Hostname,
         consistency: Consistency,
     ) -> Result<Explanation, Failure> {
-        let call = async |channel, attempt| {
-            let message = pb::ExplainRequest {
-                records: true,
-                name: name.to_string(),
-                consistency: consistency.to_wire(),
-            };
-            let request = request(message, None, attempt)?;
-            Service::new(channel).explain(request).await
+        let message = pb::ExplainRequest {
+            records: true,
+            name: name.to_string(),
+            consistency: consistency.to_wire(),
         };
         let what = format!("explain {name}");
-        let answer = self.read(&what, self.limit(READ), call).await;
+        let answer = self.read(&what, READ, message, Failover::explain);
+        let answer = answer.await;
         let answer = self.naming_old_members(answer).await?;
-        Ok(Explanation::new(name, answer.into_inner()))
+        Ok(Explanation::new(name, answer))
     }
 
     /// Checks that a policy may be sent in a host or a file. An earlier node would ignore it, and report success.

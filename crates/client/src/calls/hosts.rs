@@ -1,16 +1,12 @@
 //! Calls of `HostsService`, with the types of `hosts`.
 
-use crate::{Answer, CHANGE, Client, READ, RequestKey, STREAM, request, revision_of};
+use super::{Hosts, each, malformed, parsed};
+use crate::{Answer, CHANGE, Call, Client, READ, RequestKey, STREAM};
 use hosts::format::FileFormat;
 use hosts::{Host, HostFields, HostId, HostPatch, HostRef, Lifetime, Revision};
-use proto::convert::{Consistency, InvalidMessage};
+use proto::convert::Consistency;
 use proto::v1;
-use proto::v1::hosts_service_client::HostsServiceClient as Service;
-use reports::failure::{Failure, reasons};
-use tonic::codec::Streaming;
-use tonic::metadata::MetadataMap;
-use tonic::transport::Channel;
-use tonic::{Response, Status};
+use reports::failure::Failure;
 
 /// Selects a part of the list of hosts.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -75,45 +71,23 @@ impl Client {
         let mut message = v1::AddHostRequest::from(host);
         message.expires_in_seconds = lifetime.map(Lifetime::seconds);
         message.edit_token = self.edit_token();
-        let answer = self
-            .change(
-                &what,
-                key,
-                Some(self.limit(CHANGE)),
-                async |channel, attempt| {
-                    let request = request(message.clone(), Some(&key.id), attempt)?;
-                    service(channel).add_host(request).await
-                },
-            )
-            .await?;
-        changed(answer, |message| {
-            let v1::AddHostResponse {
-                id: _,
-                entry,
-                warnings,
-            } = message;
-            (entry, warnings)
-        })
+        let answer = self.change(&what, key, CHANGE, message, Hosts::add_host);
+        let answer = answer.await?;
+        answer.try_map(|added| changed(added.entry, added.warnings))
     }
 
     /// Reads the host with this id.
     pub async fn host(&mut self, id: HostId, view: View) -> Result<Answer<Host>, Failure> {
-        let token = self.edit_token();
+        let message = v1::GetHostRequest {
+            id: id.to_string(),
+            edit_token: self.edit_token(),
+            consistency: view.consistency.to_wire(),
+            at_revision: view.at_revision(),
+        };
         let what = format!("get host {id}");
-        let answer = self
-            .read(&what, self.limit(READ), async |channel, attempt| {
-                let message = v1::GetHostRequest {
-                    id: id.to_string(),
-                    edit_token: token.clone(),
-                    consistency: view.consistency.to_wire(),
-                    at_revision: view.at_revision(),
-                };
-                service(channel)
-                    .get_host(request(message, None, attempt)?)
-                    .await
-            })
-            .await?;
-        one(answer, |v1::GetHostResponse { entry }| entry)
+        let call = Call::read(&what, self.limit(READ));
+        let answer = self.answer(call, message, Hosts::get_host).await?;
+        answer.try_map(|found| host(found.entry))
     }
 
     /// Changes the parts of a host that `patch` names, and returns the host. With `expected`, only if the host has this
@@ -136,21 +110,9 @@ impl Client {
             edit_token: self.edit_token(),
             ..v1::UpdateHostRequest::from((host, patch))
         };
-        let answer = self
-            .change(
-                &what,
-                key,
-                Some(self.limit(CHANGE)),
-                async |channel, attempt| {
-                    let request = request(message.clone(), Some(&key.id), attempt)?;
-                    service(channel).update_host(request).await
-                },
-            )
-            .await?;
-        changed(answer, |message| {
-            let v1::UpdateHostResponse { entry, warnings } = message;
-            (entry, warnings)
-        })
+        let answer = self.change(&what, key, CHANGE, message, Hosts::update_host);
+        let answer = answer.await?;
+        answer.try_map(|updated| changed(updated.entry, updated.warnings))
     }
 
     /// Deletes a host and returns its id. With `expected`, only if the host has this version.
@@ -166,59 +128,29 @@ impl Client {
             edit_token: self.edit_token(),
             ..v1::DeleteHostRequest::from(host)
         };
-        let answer = self
-            .change(
-                &what,
-                key,
-                Some(self.limit(CHANGE)),
-                async |channel, attempt| {
-                    let request = request(message.clone(), Some(&key.id), attempt)?;
-                    service(channel).delete_host(request).await
-                },
-            )
-            .await?;
-        let revision = revision_of(answer.metadata());
-        match answer.into_inner() {
-            v1::DeleteHostResponse { success: true, id } => Ok(Answer {
-                value: id
-                    .parse()
-                    .map_err(|_| malformed("the id of the host is not valid"))?,
-                revision,
-            }),
-            v1::DeleteHostResponse { success: false, .. } => {
-                Err(malformed("the node did not delete the host"))
-            }
-        }
+        let answer = self.change(&what, key, CHANGE, message, Hosts::delete_host);
+        let answer = answer.await?;
+        answer.try_map(|v1::DeleteHostResponse { success, id }| match success {
+            true => id
+                .parse()
+                .map_err(|_| malformed("the id of the host is not valid")),
+            false => Err(malformed("the node did not delete the host")),
+        })
     }
 
     /// Lists hosts by address and then by name.
     pub async fn list_hosts(&mut self, listing: &Listing) -> Result<Answer<Vec<Host>>, Failure> {
-        let token = self.edit_token();
-        self.read(
-            "list hosts",
-            self.limit(STREAM),
-            async |channel, attempt| {
-                let Listing {
-                    filter,
-                    limit,
-                    offset,
-                    view,
-                } = listing.clone();
-                let message = v1::ListHostsRequest {
-                    filter,
-                    limit,
-                    offset,
-                    edit_token: token.clone(),
-                    consistency: view.consistency.to_wire(),
-                    at_revision: view.at_revision(),
-                };
-                let answer = service(channel)
-                    .list_hosts(request(message, None, attempt)?)
-                    .await?;
-                many(answer, |v1::ListHostsResponse { entry }| entry).await
-            },
-        )
-        .await?
+        let message = v1::ListHostsRequest {
+            filter: listing.filter.clone(),
+            limit: listing.limit,
+            offset: listing.offset,
+            edit_token: self.edit_token(),
+            consistency: listing.view.consistency.to_wire(),
+            at_revision: listing.view.at_revision(),
+        };
+        let add = each(|v1::ListHostsResponse { entry }| host(entry));
+        let answer = self.collect("list hosts", STREAM, message, Hosts::list_hosts, add);
+        answer.await
     }
 
     /// Lists the hosts that match a query, by address and then by name.
@@ -227,24 +159,16 @@ impl Client {
         query: &str,
         view: View,
     ) -> Result<Answer<Vec<Host>>, Failure> {
-        let token = self.edit_token();
-        self.read(
-            "search for hosts",
-            self.limit(STREAM),
-            async |channel, attempt| {
-                let message = v1::SearchHostsRequest {
-                    query: query.to_owned(),
-                    edit_token: token.clone(),
-                    consistency: view.consistency.to_wire(),
-                    at_revision: view.at_revision(),
-                };
-                let answer = service(channel)
-                    .search_hosts(request(message, None, attempt)?)
-                    .await?;
-                many(answer, |v1::SearchHostsResponse { entry }| entry).await
-            },
-        )
-        .await?
+        let message = v1::SearchHostsRequest {
+            query: query.to_owned(),
+            edit_token: self.edit_token(),
+            consistency: view.consistency.to_wire(),
+            at_revision: view.at_revision(),
+        };
+        let add = each(|v1::SearchHostsResponse { entry }| host(entry));
+        let what = "search for hosts";
+        let answer = self.collect(what, STREAM, message, Hosts::search_hosts, add);
+        answer.await
     }
 
     /// Exports all hosts as the content of a file.
@@ -253,136 +177,35 @@ impl Client {
         format: FileFormat,
         view: View,
     ) -> Result<Answer<Vec<u8>>, Failure> {
-        let token = self.edit_token();
-        let (metadata, answers) = self
-            .read(
-                "export hosts",
-                self.limit(STREAM),
-                async |channel, attempt| {
-                    let message = v1::ExportHostsRequest {
-                        format: format.to_string(),
-                        edit_token: token.clone(),
-                        consistency: view.consistency.to_wire(),
-                        at_revision: view.at_revision(),
-                    };
-                    let answer = service(channel)
-                        .export_hosts(request(message, None, attempt)?)
-                        .await?;
-                    drain(answer).await
-                },
-            )
-            .await?;
-        let mut file = Vec::new();
-        for v1::ExportHostsResponse { chunk } in answers {
+        let message = v1::ExportHostsRequest {
+            format: format.to_string(),
+            edit_token: self.edit_token(),
+            consistency: view.consistency.to_wire(),
+            at_revision: view.at_revision(),
+        };
+        let add = |file: &mut Vec<u8>, v1::ExportHostsResponse { chunk }| {
             file.extend_from_slice(&chunk);
-        }
-        Ok(Answer {
-            value: file,
-            revision: revision_of(&metadata),
-        })
+            Ok(())
+        };
+        let answer = self.collect("export hosts", STREAM, message, Hosts::export_hosts, add);
+        answer.await
     }
 }
 
-pub(super) fn service(channel: Channel) -> Service<Channel> {
-    Service::new(channel)
+/// The host in an answer.
+pub(super) fn host(entry: Option<v1::HostEntry>) -> Result<Host, Failure> {
+    parsed(entry.ok_or_else(|| malformed("a host is missing"))?)
 }
 
-fn one<M>(
-    answer: Response<M>,
-    entry: impl Fn(M) -> Option<v1::HostEntry>,
-) -> Result<Answer<Host>, Failure> {
-    let revision = revision_of(answer.metadata());
-    let entry = entry(answer.into_inner()).ok_or_else(|| malformed("a host is missing"))?;
-    Ok(Answer {
-        value: Host::try_from(entry).map_err(|fault| unreadable(&fault))?,
-        revision,
-    })
-}
-
-pub(super) fn changed<M>(
-    answer: Response<M>,
-    parts: impl Fn(M) -> (Option<v1::HostEntry>, Vec<v1::Warning>),
-) -> Result<Answer<ChangedHost>, Failure> {
-    let (metadata, message, extensions) = answer.into_parts();
-    let (entry, warnings) = parts(message);
-    let answer = Response::from_parts(metadata, entry, extensions);
-    let Answer {
-        value: host,
-        revision,
-    } = one(answer, |entry| entry)?;
+pub(super) fn changed(
+    entry: Option<v1::HostEntry>,
+    warnings: Vec<v1::Warning>,
+) -> Result<ChangedHost, Failure> {
     let warnings = warnings.into_iter().map(|warning| warning.message);
-    Ok(Answer {
-        value: ChangedHost {
-            host,
-            warnings: warnings.collect(),
-        },
-        revision,
+    Ok(ChangedHost {
+        host: host(entry)?,
+        warnings: warnings.collect(),
     })
-}
-
-/// Collects the hosts of a stream. Each message is converted at once, because messages need several times the memory.
-pub(super) async fn many<M>(
-    answer: Response<Streaming<M>>,
-    entry: impl Fn(M) -> Option<v1::HostEntry>,
-) -> Result<Result<Answer<Vec<Host>>, Failure>, Status> {
-    let mut hosts = Vec::new();
-    let mut fault = None;
-    let metadata = each(answer, |message| {
-        let host = entry(message)
-            .ok_or_else(|| malformed("a host is missing"))
-            .and_then(|entry| Host::try_from(entry).map_err(|fault| unreadable(&fault)));
-        match host {
-            Ok(host) => hosts.push(host),
-            Err(failure) => fault = fault.take().or(Some(failure)),
-        }
-    })
-    .await?;
-    Ok(match fault {
-        Some(failure) => Err(failure),
-        None => Ok(Answer {
-            value: hosts,
-            revision: revision_of(&metadata),
-        }),
-    })
-}
-
-/// Collects all messages of a stream; an incomplete stream is an error.
-pub(super) async fn drain<M>(
-    answer: Response<Streaming<M>>,
-) -> Result<(MetadataMap, Vec<M>), Status> {
-    let mut messages = Vec::new();
-    let metadata = each(answer, |message| messages.push(message)).await?;
-    Ok((metadata, messages))
-}
-
-/// Calls `take` for every message of a stream, and returns the metadata.
-pub(super) async fn each<M>(
-    answer: Response<Streaming<M>>,
-    mut take: impl FnMut(M),
-) -> Result<MetadataMap, Status> {
-    let (mut metadata, mut stream, _) = answer.into_parts();
-    while let Some(message) = stream.message().await? {
-        take(message);
-    }
-    // A revision that is known only at the end comes in the trailers.
-    if let Some(trailers) = stream.trailers().await?
-        && let Some(revision) = trailers.get(proto::metadata::REVISION)
-    {
-        metadata.insert(proto::metadata::REVISION, revision.clone());
-    }
-    Ok(metadata)
-}
-
-/// The failure for an answer that does not follow the protocol.
-pub(super) fn malformed(problem: &str) -> Failure {
-    Failure::of(
-        reasons::MALFORMED_ANSWER,
-        format!("the answer of the node is not valid: {problem}"),
-    )
-}
-
-pub(super) fn unreadable(fault: &InvalidMessage) -> Failure {
-    malformed(&reports::failure::chain(fault))
 }
 
 /// The revision of a change.

@@ -1,18 +1,19 @@
 //! Imports a file of hosts: sends it in chunks, and reads the result.
 
-use super::hosts::{malformed, service, unreadable};
-use crate::{Answer, Client, IMPORT_TRY, RequestKey, request, revision_of};
+use super::{Hosts, malformed, unreadable};
+use crate::{Answer, Call, Client, IMPORT_TRY, RequestKey};
 use bytes::Bytes;
 use hosts::format::FileFormat;
 use hosts::{ConflictMode, Difference, RecordCounts, RecordImport};
 use proto::convert::{ImportScope, conflict_mode_name};
+use proto::metadata;
 use proto::v1;
 use reports::failure::{Failure, FileLines, reasons};
 use std::cell::RefCell;
 use std::sync::Arc;
 use tonic::codec::Streaming;
 use tonic::metadata::MetadataMap;
-use tonic::{Response, Status};
+use tonic::{Extensions, Request, Response, Status};
 
 /// A file to import.
 #[derive(Debug)]
@@ -100,7 +101,7 @@ impl Client {
         let chunks = Arc::new(chunks);
         let sent = Arc::new(sent);
         let received = RefCell::new(Received::default());
-        let call = async |channel, attempt| {
+        let attempt = async |channel, metadata| {
             received.take();
             let stream = Outgoing {
                 chunks: Arc::clone(&chunks),
@@ -108,23 +109,20 @@ impl Client {
                 bytes: 0,
                 sent: Arc::clone(&sent),
             };
-            let answer = service(channel)
-                .import_hosts(request(
-                    tokio_stream::iter(stream),
-                    key.map(|key| &key.id),
-                    attempt,
-                )?)
-                .await?;
+            let request =
+                Request::from_parts(metadata, Extensions::new(), tokio_stream::iter(stream));
+            let answer = Hosts::new(channel).import_hosts(request).await?;
             receive(answer, changes_max, &received).await
         };
-        let answered = match key {
-            Some(key) => self.change("import", key, self.timeout, call).await,
-            None => {
-                let limit = self.limit(IMPORT_TRY);
-                self.read("try the import", limit, call).await
-            }
+        let call = match key {
+            Some(_) => Call {
+                operation: "import",
+                key,
+                limit: self.timeout,
+            },
+            None => Call::read("try the import", self.limit(IMPORT_TRY)),
         };
-        match answered {
+        match self.call(call, attempt).await {
             Ok(metadata) => imported(received.take(), dry_run, &metadata),
             Err(failure) => Err(match received.take().summary {
                 Some(lines) => with_lines(failure, lines),
@@ -166,7 +164,7 @@ async fn receive(
             match Difference::try_from(change) {
                 Ok(change) => received.changes.push(change),
                 Err(fault) => {
-                    received.fault.get_or_insert_with(|| unreadable(&fault));
+                    received.fault.get_or_insert_with(|| unreadable(fault));
                 }
             }
         }
@@ -315,7 +313,7 @@ fn imported(
             warnings: FileLines::from_wire(warnings, warnings_total),
             changes: (listed == changed).then_some(changes),
         },
-        revision: revision_of(metadata),
+        revision: metadata::revision(metadata),
     })
 }
 

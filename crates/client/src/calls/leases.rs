@@ -1,8 +1,8 @@
 //! Calls of `LeaseService`. The node that answers has the leases in memory, and needs no majority.
 
-use crate::{Client, READ, request};
+use super::Leases;
+use crate::{Call, Client, READ};
 use hosts::Hostname;
-use proto::leases::lease_service_client::LeaseServiceClient as Service;
 use proto::leases::{ListLeasesRequest, ListLeasesResponse};
 use reports::failure::Failure;
 use reports::lease::Lease;
@@ -50,14 +50,8 @@ impl Client {
         message: ListLeasesRequest,
         limit: Duration,
     ) -> Result<ListLeasesResponse, Failure> {
-        let call = async |channel, attempt| {
-            let request = request(message.clone(), None, attempt)?;
-            Service::new(channel).list_leases(request).await
-        };
-        Ok(self
-            .read("list the leases", limit, call)
-            .await?
-            .into_inner())
+        let call = Call::read("list the leases", limit);
+        Ok(self.answer(call, message, Leases::list_leases).await?.value)
     }
 }
 

@@ -2,11 +2,11 @@
 //!
 //! They are sent as reads, because they change no hosts, and repeating them has no further effect.
 
-use crate::{CHANGE, Client, request};
+use super::Cluster;
+use crate::{CHANGE, Client};
 use hosts::Role;
 use identity::clock::{Clock as _, SystemClock};
 use proto::cluster as pb;
-use proto::cluster::cluster_service_client::ClusterServiceClient as Service;
 use proto::cluster::invite_request::Purpose;
 use proto::convert::timestamp_from_wire;
 use reports::failure::Failure;
@@ -64,13 +64,8 @@ impl Client {
             valid_seconds: 0,
             replaces,
         };
-        let call = async |channel, attempt| {
-            let request = request(message.clone(), None, attempt)?;
-            Service::new(channel).invite(request).await
-        };
-        let limit = self.limit(INVITE);
-        let answer = self.read("create an invitation", limit, call).await?;
-        let pb::InviteResponse { token, ends_at } = answer.into_inner();
+        let answer = self.read("create an invitation", INVITE, message, Cluster::invite);
+        let pb::InviteResponse { token, ends_at } = answer.await?;
         let ends_at = timestamp_from_wire("ends_at", ends_at).ok();
         Ok(Invitation {
             token,
@@ -94,16 +89,11 @@ impl Client {
         without_spare: bool,
     ) -> Result<u32, Failure> {
         let id = node.id;
-        let call = async |channel, attempt| {
-            let message = pb::RemoveNodeRequest { id, without_spare };
-            let request = request(message, None, attempt)?;
-            Service::new(channel).remove_node(request).await
-        };
+        let message = pb::RemoveNodeRequest { id, without_spare };
         let operation = format!("remove {}", node.name);
-        let limit = self.limit(CHANGE);
-        let answer = self.read(&operation, limit, call).await?;
+        let answer = self.read(&operation, CHANGE, message, Cluster::remove_node);
+        let pb::RemoveNodeResponse { voters } = answer.await?;
         self.nodes.remove(&id);
-        let pb::RemoveNodeResponse { voters } = answer.into_inner();
         Ok(voters)
     }
 
@@ -126,13 +116,8 @@ impl Client {
                 },
             ),
         };
-        let call = async |channel, attempt| {
-            let request = request(message, None, attempt)?;
-            Service::new(channel).transfer_leader(request).await
-        };
-        let limit = self.limit(CHANGE);
-        let answer = self.read(&operation, limit, call).await?;
-        let pb::TransferLeaderResponse { id, name } = answer.into_inner();
+        let answer = self.read(&operation, CHANGE, message, Cluster::transfer_leader);
+        let pb::TransferLeaderResponse { id, name } = answer.await?;
         Ok(ClusterNode { id, name })
     }
 

@@ -1,10 +1,10 @@
 //! Calls of `RecordService`.
 
-use super::hosts::{changed, many};
-use crate::{Answer, CHANGE, ChangedHost, Client, RequestKey, STREAM, View, request, revision_of};
+use super::hosts::{changed, host};
+use super::{Records, each};
+use crate::{Answer, CHANGE, ChangedHost, Client, RequestKey, STREAM, View};
 use hosts::{FormatLevel, Host, HostFields, RecordName, RecordType};
 use proto::records as pb;
-use proto::records::record_service_client::RecordServiceClient as Service;
 use reports::failure::{Failure, reasons};
 
 impl Client {
@@ -19,17 +19,10 @@ impl Client {
             record: Some(record.into()),
             edit_token: self.edit_token(),
         };
-        let call = async |channel, attempt| {
-            let request = request(message.clone(), Some(&key.id), attempt)?;
-            Service::new(channel).add_record(request).await
-        };
-        let answer = self
-            .change(&what, key, Some(self.limit(CHANGE)), call)
-            .await;
+        let answer = self.change(&what, key, CHANGE, message, Records::add_record);
+        let answer = answer.await;
         let answer = self.naming_members_without_records(answer).await?;
-        changed(answer, |pb::AddRecordResponse { entry, warnings }| {
-            (entry, warnings)
-        })
+        answer.try_map(|added| changed(added.entry, added.warnings))
     }
 
     /// Deletes the records of a name and type, or only the one with `data`. Returns their number.
@@ -48,18 +41,10 @@ impl Client {
             edit_token: self.edit_token(),
             ..Default::default()
         };
-        let call = async |channel, attempt| {
-            let request = request(message.clone(), Some(&key.id), attempt)?;
-            Service::new(channel).delete_records(request).await
-        };
-        let answer = self
-            .change(&what, key, Some(self.limit(CHANGE)), call)
-            .await;
+        let answer = self.change(&what, key, CHANGE, message, Records::delete_records);
+        let answer = answer.await;
         let answer = self.naming_members_without_records(answer).await?;
-        Ok(Answer {
-            revision: revision_of(answer.metadata()),
-            value: answer.into_inner().deleted,
-        })
+        Ok(answer.map(|answer| answer.deleted))
     }
 
     /// Lists the records of a name and of the names below it, or all.
@@ -77,13 +62,10 @@ impl Client {
             at_revision: view.at_revision(),
             edit_token: self.edit_token(),
         };
-        let call = async |channel, attempt| {
-            let request = request(message.clone(), None, attempt)?;
-            let answer = Service::new(channel).list_records(request).await?;
-            many(answer, |pb::ListRecordsResponse { entry }| entry).await
-        };
-        let answer = self.read("list records", self.limit(STREAM), call).await;
-        self.naming_members_without_records(answer).await?
+        let add = each(|pb::ListRecordsResponse { entry }| host(entry));
+        let answer = self.collect("list records", STREAM, message, Records::list_records, add);
+        let answer = answer.await;
+        self.naming_members_without_records(answer).await
     }
 
     /// Checks that a record, a TTL or an end may be sent in a host or an import, which an earlier node would ignore.

@@ -1,10 +1,10 @@
 //! Replaces the authority of the cluster, and follows such a replacement (ADR 25).
 
+use super::Cluster;
 use crate::atomic_file;
-use crate::{Client, load_tls, request};
+use crate::{Client, load_tls};
 use identity::pem_files::{read_certificates, to_pem};
 use proto::cluster::RotateAuthorityRequest;
-use proto::cluster::cluster_service_client::ClusterServiceClient as Service;
 use reports::failure::{Failure, chain};
 use rustls_pki_types::CertificateDer;
 use std::error::Error;
@@ -42,13 +42,9 @@ impl Client {
     }
 
     async fn rotation(&mut self, message: RotateAuthorityRequest) -> Result<Rotation, Failure> {
-        let call = async |channel, attempt| {
-            let request = request(message, None, attempt)?;
-            Service::new(channel).rotate_authority(request).await
-        };
-        let limit = self.limit(ROTATE);
-        let answer = self.read("replace the certificate authority", limit, call);
-        Ok(answer.await?.into_inner())
+        let operation = "replace the certificate authority";
+        let answer = self.read(operation, ROTATE, message, Cluster::rotate_authority);
+        answer.await
     }
 
     /// Gets a certificate from the last of the `open` authorities, and then stops trusting the others among `all`. In

@@ -3,14 +3,12 @@
 //! While a client has an edit session, it sends the session's token with every call about hosts: the node stages
 //! changes in the session, and reads include them.
 
-use super::hosts::{each, malformed, service, unreadable};
-use crate::{Answer, CHANGE, Client, READ, RequestKey, STREAM, request, revision_of};
+use super::snapshots::difference;
+use super::{Hosts, Sessions, each, malformed, parsed};
+use crate::{Answer, CHANGE, Client, READ, RequestKey, STREAM};
 use hosts::{Difference, EditCounts, EditToken, SessionId, SessionState};
-use proto::convert::difference_from_wire;
-use proto::session::session_service_client::SessionServiceClient;
 use proto::{session, v1};
 use reports::failure::{Failure, reasons};
-use tonic::transport::Channel;
 
 impl Client {
     /// Uses this edit session for all further calls about hosts; `None`: no session.
@@ -30,14 +28,10 @@ impl Client {
 
     /// Opens an edit session. Calls use it only after [`enter`](Self::enter).
     pub async fn start_edit(&mut self, key: &RequestKey) -> Result<EditToken, Failure> {
-        let limit = Some(self.limit(CHANGE));
-        let call = async |channel, attempt| {
-            let request = request(v1::StartEditRequest {}, Some(&key.id), attempt)?;
-            service(channel).start_edit(request).await
-        };
-        let answer = self.change("open an edit session", key, limit, call);
-        let v1::StartEditResponse { edit_token } = answer.await?.into_inner();
-        let token = edit_token.parse();
+        let message = v1::StartEditRequest {};
+        let what = "open an edit session";
+        let answer = self.change(what, key, CHANGE, message, Hosts::start_edit);
+        let token = answer.await?.value.edit_token.parse();
         token.map_err(|_| malformed("the token of the edit session is not valid"))
     }
 
@@ -54,97 +48,55 @@ impl Client {
             rebase,
         };
         // A session may change as many hosts as an import.
-        let limit = Some(self.limit(STREAM));
-        let call = async |channel, attempt| {
-            let request = request(message.clone(), Some(&key.id), attempt)?;
-            service(channel).finish_edit(request).await
-        };
-        let answer = self.change("finish the edit session", key, limit, call);
-        let answer = answer.await?;
-        let revision = revision_of(answer.metadata());
-        let value = answer.into_inner().try_into();
-        Ok(Answer {
-            value: value.map_err(|fault| unreadable(&fault))?,
-            revision,
-        })
+        let what = "finish the edit session";
+        let answer = self.change(what, key, STREAM, message, Hosts::finish_edit);
+        answer.await?.try_map(parsed)
     }
 
     /// Closes the current session without committing its changes.
     pub async fn cancel_edit(&mut self) -> Result<(), Failure> {
         let edit_token = self.required_token()?;
+        let message = v1::CancelEditRequest { edit_token };
         // Sent as a read: it changes no hosts, and repeating it has no further effect.
-        let call = async |channel, attempt| {
-            let edit_token = edit_token.clone();
-            let request = request(v1::CancelEditRequest { edit_token }, None, attempt)?;
-            service(channel).cancel_edit(request).await
-        };
-        let limit = self.limit(CHANGE);
-        self.read("cancel the edit session", limit, call).await?;
-        Ok(())
+        let what = "cancel the edit session";
+        let answer = self.read(what, CHANGE, message, Hosts::cancel_edit);
+        answer.await.map(drop)
     }
 
     /// The state of the current session. The call resets its idle timeout.
     pub async fn session_state(&mut self) -> Result<SessionState, Failure> {
         let edit_token = self.required_token()?;
-        let call = async |channel, attempt| {
-            let edit_token = edit_token.clone();
-            let request = request(session::GetSessionRequest { edit_token }, None, attempt)?;
-            session_service(channel).get_session(request).await
-        };
-        let limit = self.limit(READ);
-        let answer = self.read("show the edit session", limit, call).await?;
-        read_session(answer.into_inner().session)
+        let message = session::GetSessionRequest { edit_token };
+        let what = "show the edit session";
+        let answer = self.read(what, READ, message, Sessions::get_session);
+        let session = answer.await?.session;
+        parsed(session.ok_or_else(|| malformed("the session is missing"))?)
     }
 
     /// The hosts that committing the session would change, by address and then by name.
     pub async fn diff_session(&mut self) -> Result<Vec<Difference>, Failure> {
-        let edit_token = self.required_token()?;
-        let call = async |channel, attempt| {
-            let edit_token = edit_token.clone();
-            let request = request(
-                session::DiffSessionRequest {
-                    records: true,
-                    edit_token,
-                },
-                None,
-                attempt,
-            )?;
-            let answer = session_service(channel).diff_session(request).await?;
-            let mut found = Vec::new();
-            each(answer, |difference| {
-                let read = difference_from_wire(difference);
-                found.push(read.map_err(|fault| unreadable(&fault)));
-            })
-            .await?;
-            Ok(found)
+        let message = session::DiffSessionRequest {
+            records: true,
+            edit_token: self.required_token()?,
         };
-        let limit = self.limit(STREAM);
-        let found = self.read("compare the edit session", limit, call).await?;
-        found.into_iter().collect()
+        let (what, add) = ("compare the edit session", each(difference));
+        let answer = self.collect(what, STREAM, message, Sessions::diff_session, add);
+        Ok(answer.await?.value)
     }
 
     /// The open sessions of all users.
     pub async fn list_sessions(&mut self) -> Result<Vec<SessionState>, Failure> {
-        let call = async |channel, attempt| {
-            let request = request(session::ListSessionsRequest {}, None, attempt)?;
-            session_service(channel).list_sessions(request).await
-        };
-        let limit = self.limit(READ);
-        let answer = self.read("list edit sessions", limit, call).await?;
-        let sessions = answer.into_inner().sessions.into_iter();
-        sessions.map(|one| read_session(Some(one))).collect()
+        let message = session::ListSessionsRequest {};
+        let answer = self.read("list edit sessions", READ, message, Sessions::list_sessions);
+        answer.await?.sessions.into_iter().map(parsed).collect()
     }
 
     /// Closes a session of any user, without committing it. Needs the role admin.
     pub async fn break_session(&mut self, id: SessionId) -> Result<(), Failure> {
-        let call = async |channel, attempt| {
-            let id = id.to_string();
-            let request = request(session::BreakSessionRequest { id }, None, attempt)?;
-            session_service(channel).break_session(request).await
-        };
-        let limit = self.limit(CHANGE);
-        self.read("end the edit session", limit, call).await?;
-        Ok(())
+        let message = session::BreakSessionRequest { id: id.to_string() };
+        let what = "end the edit session";
+        let answer = self.read(what, CHANGE, message, Sessions::break_session);
+        answer.await.map(drop)
     }
 
     /// The current edit session.
@@ -159,13 +111,4 @@ impl Client {
     fn required_token(&self) -> Result<String, Failure> {
         self.required_session().map(|token| token.to_string())
     }
-}
-
-fn session_service(channel: Channel) -> SessionServiceClient<Channel> {
-    SessionServiceClient::new(channel)
-}
-
-fn read_session(session: Option<session::Session>) -> Result<SessionState, Failure> {
-    let session = session.ok_or_else(|| malformed("the session is missing"))?;
-    SessionState::try_from(session).map_err(|fault| unreadable(&fault))
 }

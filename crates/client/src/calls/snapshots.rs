@@ -1,14 +1,12 @@
 //! Calls about named snapshots, with the types of `hosts`.
 
-use super::hosts::{each, malformed, service, unreadable};
-use crate::{Answer, CHANGE, Client, READ, RequestKey, STREAM, request, revision_of};
+use super::{History, Hosts, each, malformed, parsed, unreadable};
+use crate::{Answer, CHANGE, Client, READ, RequestKey, STREAM};
 use hosts::{Difference, Host, RollbackCounts, Snapshot, SnapshotId, SnapshotMade};
 use proto::convert::{Consistency, CreateSnapshot, RollBack, difference_from_wire};
-use proto::history::history_service_client::HistoryServiceClient;
 use proto::history::show_snapshot_response::Payload;
 use proto::{history, v1};
 use reports::failure::Failure;
-use tonic::transport::Channel;
 
 impl Client {
     /// Creates a snapshot of the current hosts.
@@ -18,16 +16,9 @@ impl Client {
         key: &RequestKey,
     ) -> Result<Answer<SnapshotMade>, Failure> {
         let message = v1::CreateSnapshotRequest::from(snapshot);
-        let limit = Some(self.limit(CHANGE));
-        let call = async |channel, attempt| {
-            let request = request(message.clone(), Some(&key.id), attempt)?;
-            service(channel).create_snapshot(request).await
-        };
-        let answer = self.change("create a snapshot", key, limit, call).await?;
-        let revision = revision_of(answer.metadata());
-        let value = answer.into_inner().try_into();
-        let value = value.map_err(|fault| unreadable(&fault))?;
-        Ok(Answer { value, revision })
+        let what = "create a snapshot";
+        let answer = self.change(what, key, CHANGE, message, Hosts::create_snapshot);
+        answer.await?.try_map(parsed)
     }
 
     /// Lists snapshots, the newest first, after skipping `offset` of them.
@@ -37,24 +28,14 @@ impl Client {
         offset: Option<u32>,
         consistency: Consistency,
     ) -> Result<Vec<Snapshot>, Failure> {
-        let call = async |channel, attempt| {
-            let message = v1::ListSnapshotsRequest {
-                limit: limit.unwrap_or(0),
-                offset: offset.unwrap_or(0),
-                consistency: consistency.to_wire(),
-            };
-            let request = request(message, None, attempt)?;
-            let answer = service(channel).list_snapshots(request).await?;
-            let mut snapshots = Vec::new();
-            each(answer, |v1::ListSnapshotsResponse { snapshot }| {
-                snapshots.push(read_snapshot(snapshot));
-            })
-            .await?;
-            Ok(snapshots)
+        let message = v1::ListSnapshotsRequest {
+            limit: limit.unwrap_or(0),
+            offset: offset.unwrap_or(0),
+            consistency: consistency.to_wire(),
         };
-        let limit = self.limit(READ);
-        let snapshots = self.read("list snapshots", limit, call).await?;
-        snapshots.into_iter().collect()
+        let add = each(|one: v1::ListSnapshotsResponse| parsed(one.snapshot.ok_or_else(missing)?));
+        let answer = self.collect("list snapshots", READ, message, Hosts::list_snapshots, add);
+        Ok(answer.await?.value)
     }
 
     /// A snapshot, its hosts by address and then by name, and its records.
@@ -63,35 +44,15 @@ impl Client {
         id: SnapshotId,
         consistency: Consistency,
     ) -> Result<(Snapshot, Vec<Host>), Failure> {
-        let call = async |channel, attempt| {
-            let message = history::ShowSnapshotRequest {
-                snapshot_id: id.to_string(),
-                consistency: consistency.to_wire(),
-                records: true,
-            };
-            let request = request(message, None, attempt)?;
-            let answer = history_service(channel).show_snapshot(request).await?;
-            let (mut shown, mut hosts) = (None, Vec::new());
-            each(
-                answer,
-                |history::ShowSnapshotResponse { payload }| match payload {
-                    Some(Payload::Snapshot(snapshot)) => {
-                        shown = Some(read_snapshot(Some(snapshot)));
-                    }
-                    Some(Payload::Entry(entry)) => {
-                        hosts.push(Host::try_from(entry).map_err(|fault| unreadable(&fault)));
-                    }
-                    None => hosts.push(Err(malformed("a message is empty"))),
-                },
-            )
-            .await?;
-            Ok((shown, hosts))
+        let message = history::ShowSnapshotRequest {
+            snapshot_id: id.to_string(),
+            consistency: consistency.to_wire(),
+            records: true,
         };
-        let limit = self.limit(STREAM);
         let what = format!("show snapshot {id}");
-        let (shown, hosts) = self.read(&what, limit, call).await?;
-        let shown = shown.ok_or_else(|| malformed("the snapshot is missing"))??;
-        Ok((shown, hosts.into_iter().collect::<Result<_, _>>()?))
+        let answer = self.collect(&what, STREAM, message, History::show_snapshot, add_shown);
+        let (shown, hosts) = answer.await?.value;
+        Ok((shown.ok_or_else(missing)?, hosts))
     }
 
     /// Compares a snapshot with another one, or with the current hosts.
@@ -101,27 +62,16 @@ impl Client {
         to: Option<SnapshotId>,
         consistency: Consistency,
     ) -> Result<Vec<Difference>, Failure> {
-        let call = async |channel, attempt| {
-            let message = history::DiffSnapshotRequest {
-                from: from.to_string(),
-                to: to.map(|to| to.to_string()),
-                records: true,
-                consistency: consistency.to_wire(),
-            };
-            let request = request(message, None, attempt)?;
-            let answer = history_service(channel).diff_snapshot(request).await?;
-            let mut found = Vec::new();
-            each(answer, |difference| {
-                let read = difference_from_wire(difference);
-                found.push(read.map_err(|fault| unreadable(&fault)));
-            })
-            .await?;
-            Ok(found)
+        let message = history::DiffSnapshotRequest {
+            from: from.to_string(),
+            to: to.map(|to| to.to_string()),
+            records: true,
+            consistency: consistency.to_wire(),
         };
-        let limit = self.limit(STREAM);
         let what = format!("compare snapshot {from}");
-        let found = self.read(&what, limit, call).await?;
-        found.into_iter().collect()
+        let add = each(difference);
+        let answer = self.collect(&what, STREAM, message, History::diff_snapshot, add);
+        Ok(answer.await?.value)
     }
 
     /// Restores the hosts of a snapshot, as one change. The cluster keeps the previous state in a new snapshot.
@@ -134,15 +84,8 @@ impl Client {
         let dry_run = false;
         let message = v1::RollbackToSnapshotRequest::from(RollBack { to, dry_run });
         // A rollback may change as many hosts as an import.
-        let limit = Some(self.limit(STREAM));
-        let call = async |channel, attempt| {
-            let request = request(message.clone(), Some(&key.id), attempt)?;
-            service(channel).rollback_to_snapshot(request).await
-        };
-        let answer = self.change(&what, key, limit, call).await?;
-        let revision = revision_of(answer.metadata());
-        let value = counts(answer.into_inner(), dry_run)?;
-        Ok(Answer { value, revision })
+        let answer = self.change(&what, key, STREAM, message, Hosts::rollback_to_snapshot);
+        answer.await?.try_map(|answer| counts(answer, dry_run))
     }
 
     /// Counts what a rollback would change, without changing anything.
@@ -150,13 +93,8 @@ impl Client {
         let what = format!("try the rollback to snapshot {to}");
         let dry_run = true;
         let message = v1::RollbackToSnapshotRequest::from(RollBack { to, dry_run });
-        let call = async |channel, attempt| {
-            let request = request(message.clone(), None, attempt)?;
-            service(channel).rollback_to_snapshot(request).await
-        };
-        let limit = self.limit(STREAM);
-        let answer = self.read(&what, limit, call).await?;
-        counts(answer.into_inner(), dry_run)
+        let answer = self.read(&what, STREAM, message, Hosts::rollback_to_snapshot);
+        counts(answer.await?, dry_run)
     }
 
     /// Deletes a snapshot.
@@ -169,32 +107,31 @@ impl Client {
         let message = v1::DeleteSnapshotRequest {
             snapshot_id: id.to_string(),
         };
-        let limit = Some(self.limit(CHANGE));
-        let call = async |channel, attempt| {
-            let request = request(message.clone(), Some(&key.id), attempt)?;
-            service(channel).delete_snapshot(request).await
-        };
-        let answer = self.change(&what, key, limit, call).await?;
-        let revision = revision_of(answer.metadata());
-        match answer.into_inner() {
-            v1::DeleteSnapshotResponse { success: true } => Ok(Answer {
-                value: (),
-                revision,
-            }),
-            v1::DeleteSnapshotResponse { success: false } => {
-                Err(malformed("the node did not delete the snapshot"))
-            }
-        }
+        let answer = self.change(&what, key, CHANGE, message, Hosts::delete_snapshot);
+        answer.await?.try_map(|deleted| match deleted.success {
+            true => Ok(()),
+            false => Err(malformed("the node did not delete the snapshot")),
+        })
     }
 }
 
-pub(super) fn history_service(channel: Channel) -> HistoryServiceClient<Channel> {
-    HistoryServiceClient::new(channel)
+fn add_shown(
+    (shown, hosts): &mut (Option<Snapshot>, Vec<Host>),
+    history::ShowSnapshotResponse { payload }: history::ShowSnapshotResponse,
+) -> Result<(), Failure> {
+    match payload.ok_or_else(|| malformed("a message is empty"))? {
+        Payload::Snapshot(snapshot) => *shown = Some(parsed(snapshot)?),
+        Payload::Entry(entry) => hosts.push(parsed(entry)?),
+    }
+    Ok(())
 }
 
-fn read_snapshot(snapshot: Option<v1::Snapshot>) -> Result<Snapshot, Failure> {
-    let snapshot = snapshot.ok_or_else(|| malformed("the snapshot is missing"))?;
-    Snapshot::try_from(snapshot).map_err(|fault| unreadable(&fault))
+pub(super) fn difference(message: history::DiffSnapshotResponse) -> Result<Difference, Failure> {
+    difference_from_wire(message).map_err(unreadable)
+}
+
+fn missing() -> Failure {
+    malformed("the snapshot is missing")
 }
 
 /// Reads the counts. A node that does not know `dry_run` may have rolled back: its answer is an error.
@@ -208,6 +145,6 @@ fn counts(
             "the node does not support --dry-run, and may have rolled back",
         )),
         (true, false) => Err(malformed("the node only tried the rollback")),
-        (true, true) => message.try_into().map_err(|fault| unreadable(&fault)),
+        (true, true) => parsed(message),
     }
 }

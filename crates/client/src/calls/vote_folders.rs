@@ -2,10 +2,10 @@
 //!
 //! They are sent as reads, because they change no hosts, and repeating them has no further effect.
 
-use crate::{Client, request};
+use super::Cluster;
+use crate::Client;
 use proto::cluster as pb;
 use proto::cluster::change_third_vote_request::Action;
-use proto::cluster::cluster_service_client::ClusterServiceClient as Service;
 use reports::failure::Failure;
 use reports::members::{ClusterNode, find};
 use reports::status::{NodeStatus, ThirdVote};
@@ -156,13 +156,8 @@ impl Client {
             action: action.into(),
             folders,
         };
-        let call = async |channel, attempt| {
-            let request = request(message.clone(), None, attempt)?;
-            Service::new(channel).change_third_vote(request).await
-        };
-        let limit = self.limit(TEST);
-        let answer = self.read(operation, limit, call).await?;
-        Ok(answer.into_inner())
+        let answer = self.read(operation, TEST, message, Cluster::change_third_vote);
+        answer.await
     }
 }
 

@@ -1,9 +1,8 @@
 //! Links that sign the caller in to the page of a node.
 
-use super::hosts::{malformed, unreadable};
-use crate::{Client, READ, request};
+use super::{Cluster, malformed, unreadable};
+use crate::{Client, READ};
 use proto::cluster as pb;
-use proto::cluster::cluster_service_client::ClusterServiceClient as Service;
 use proto::convert::timestamp_from_wire;
 use reports::failure::{Failure, reasons};
 use reports::members::find;
@@ -54,17 +53,14 @@ impl Client {
     }
 
     async fn create_link(&mut self, account: &str) -> Result<SignInLink, Failure> {
-        let call = async |channel, attempt| {
-            let account = account.to_owned();
-            let request = request(pb::CreateSignInLinkRequest { account }, None, attempt)?;
-            Service::new(channel).create_sign_in_link(request).await
+        let message = pb::CreateSignInLinkRequest {
+            account: account.to_owned(),
         };
-        let answer = self
-            .read("create a sign-in link", self.limit(READ), call)
-            .await?;
-        let pb::CreateSignInLinkResponse { url, expires_at } = answer.into_inner();
+        let what = "create a sign-in link";
+        let answer = self.read(what, READ, message, Cluster::create_sign_in_link);
+        let pb::CreateSignInLinkResponse { url, expires_at } = answer.await?;
         let end = timestamp_from_wire("expires_at", expires_at);
-        let expires_at = end.map_err(|fault| unreadable(&fault))?.to_string();
+        let expires_at = end.map_err(unreadable)?.to_string();
         Ok(SignInLink { url, expires_at })
     }
 }

@@ -13,7 +13,6 @@ use reports::snapshot::Differences;
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::{Map, Value};
-use tonic::Request;
 use utoipa::ToSchema;
 
 /// At most 1,000 edits, each about another host or record.
@@ -111,11 +110,7 @@ pub(crate) async fn edit(
 ) -> Result<Reply, ApiError> {
     let edits = edits.into_iter().map(Into::into).collect();
     let message = v1::EditHostsRequest { edits, dry_run };
-    let request = if dry_run {
-        Request::new(message)
-    } else {
-        call.change(message)
-    };
+    let request = call.change_or_try(message, dry_run);
     // The number of edits bounds the answer.
     let mut hosts = call.hosts().max_decoding_message_size(usize::MAX);
     let (answer, edited, _) = hosts.edit_hosts(request).await?.into_parts();

@@ -22,8 +22,8 @@ use std::time::Duration;
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::task::spawn_blocking;
 use tokio::time::timeout;
+use tonic::Code;
 use tonic::metadata::MetadataMap;
-use tonic::{Code, Request};
 use utoipa::{IntoParams, ToSchema};
 
 #[derive(Deserialize, IntoParams)]
@@ -126,10 +126,7 @@ pub(crate) async fn import(
     };
     let records = content.record_import(mode);
     let messages = messages(first, records, mem::take(&mut content.bytes).into());
-    let request = match options.dry_run {
-        true => Request::new(stream::iter(messages)),
-        false => call.change(stream::iter(messages)),
-    };
+    let request = call.change_or_try(stream::iter(messages), options.dry_run);
     let (answer, replies, _) = call.hosts().import_hosts(request).await?.into_parts();
     let (summary, changes) = receive(replies, &content).await?;
     drop(turn);

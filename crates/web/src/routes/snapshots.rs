@@ -15,7 +15,7 @@ use reports::snapshot::{
     TriedRollback,
 };
 use serde::{Deserialize, Serialize};
-use tonic::{Request, Response, Streaming};
+use tonic::{Response, Streaming};
 use utoipa::{IntoParams, ToSchema};
 
 /// List the snapshots
@@ -129,11 +129,7 @@ pub(crate) async fn roll_back(
         snapshot_id: id.clone(),
         dry_run: Some(dry_run),
     };
-    let request = if dry_run {
-        Request::new(message)
-    } else {
-        call.change(message)
-    };
+    let request = call.change_or_try(message, dry_run);
     let (answer, counts, _) = call
         .hosts()
         .rollback_to_snapshot(request)

@@ -8,7 +8,6 @@ use proto::convert::{Undo, UndoResult};
 use proto::history::UndoChangeRequest;
 use reports::undo::{TriedUndo, Undone};
 use serde::{Deserialize, Serialize};
-use tonic::Request;
 use utoipa::{IntoParams, ToSchema};
 
 #[derive(Deserialize, IntoParams)]
@@ -52,10 +51,7 @@ pub(crate) async fn undo_change(
         partial,
         dry_run,
     });
-    let request = match dry_run {
-        true => Request::new(message),
-        false => call.change(message),
-    };
+    let request = call.change_or_try(message, dry_run);
     let (answer, result, _) = call.history().undo_change(request).await?.into_parts();
     let result = UndoResult::try_from(result)?;
     let report = match dry_run {
