@@ -108,5 +108,5 @@ pub use snapshot::{Difference, InvalidSnapshotId, Point, Snapshot, SnapshotId};
 pub use snapshot_label::Label;
 pub use stamp::{InvalidRequestId, InvalidRevision, RequestId, Revision, Stamp};
 pub use tags::{Comment, InvalidText, Tag, Tags, TextFault, TooMany};
-pub use time::Timestamp;
+pub use time::{Timestamp, unix_seconds};
 pub use undo::UndoRejection;

@@ -2,8 +2,8 @@
 //!
 //! Nothing here reads a clock: the leader does, once per change, and puts the [`Timestamp`] into the log entry.
 
-use std::cmp::Ordering;
 use std::fmt;
+use std::ops::RangeInclusive;
 use std::time::Duration;
 
 /// Milliseconds since the Unix epoch, UTC. Displayed as RFC 3339 with milliseconds: `2026-11-20T18:00:00.000Z`.
@@ -29,17 +29,10 @@ impl Timestamp {
 
     /// The time that is displayed as this text.
     pub(crate) fn from_display(text: &str) -> Option<Self> {
-        // Up to the year 9999, the texts have the order of their times.
-        let (mut low, mut high) = (0, 253_402_300_800_000_u64);
-        while low < high && text.len() == "1970-01-01T00:00:00.000Z".len() {
-            let middle = Self(low.midpoint(high));
-            match middle.to_string().as_str().cmp(text) {
-                Ordering::Equal => return Some(middle),
-                Ordering::Less => low = middle.0 + 1,
-                Ordering::Greater => high = middle.0,
-            }
-        }
-        None
+        let millis: u64 = text.get(20..23)?.parse().ok()?;
+        let time = Self(unix_seconds(text)? * SECOND + millis);
+        // The comparison rejects other separators, and days that the month does not have.
+        (time.to_string() == text).then_some(time)
     }
 }
 
@@ -53,6 +46,24 @@ impl fmt::Display for Timestamp {
             "{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}.{milli:03}Z"
         )
     }
+}
+
+/// The seconds since 1970 of a date and time in UTC: six numbers from the year to the second, with any separators.
+/// Earlier dates give 0.
+pub fn unix_seconds(text: &str) -> Option<u64> {
+    let mut numbers = text.split(|c: char| !c.is_ascii_digit());
+    let mut next = |range: RangeInclusive<i64>| {
+        let number = numbers.next()?.parse().ok();
+        number.filter(|number| range.contains(number))
+    };
+    let (year, month, day) = (next(1..=9999)?, next(1..=12)?, next(1..=31)?);
+    let (hour, minute, second) = (next(0..=23)?, next(0..=59)?, next(0..=60)?);
+    // Years begin in March, so that the leap day is the last day.
+    let (year, month) = (year - i64::from(month < 3), (month + 9) % 12);
+    let leap_days = year / 4 - year / 100 + year / 400;
+    let days = year * 365 + leap_days + (153 * month + 2) / 5 + day - 719_469;
+    let seconds = ((days * 24 + hour) * 60 + minute) * 60 + second;
+    Some(seconds.max(0).unsigned_abs())
 }
 
 const SECOND: u64 = 1000;
@@ -96,6 +107,25 @@ mod tests {
         ] {
             assert_eq!(Timestamp::from_millis(millis).to_string(), text);
             assert_eq!(Timestamp::from_display(text), Some(Timestamp(millis)));
+        }
+    }
+
+    #[test]
+    fn only_the_displayed_form_of_a_timestamp_is_parsed() {
+        for text in [
+            "",
+            "1969-12-31T23:59:59.999Z",
+            "2026-02-29T18:00:00.000Z",
+            "2026-11-20T18:00:60.000Z",
+            "2026-11-20 18:00:00.000Z",
+            "2026-11-20T18:00:00.+00Z",
+            "2026-11-20T18:00:00.000",
+            "2026-11-20T18:00:00.0000Z",
+            "2026-11-20T18:00:00.00ü",
+            "2026-11-20T18:00:00Z",
+            "10000-01-01T00:00:00.000Z",
+        ] {
+            assert_eq!(Timestamp::from_display(text), None, "{text}");
         }
     }
 

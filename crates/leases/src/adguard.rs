@@ -2,10 +2,10 @@
 
 use std::net::IpAddr;
 
+use hosts::unix_seconds;
 use serde::Deserialize;
 
 use crate::file::{End, FileLease, InvalidFile, LeaseFile, Mac, Source, device_name};
-use crate::time::unix_seconds;
 
 pub(crate) fn parse(text: &str) -> Result<LeaseFile, InvalidFile> {
     let stored = match serde_json::from_str::<Stored>(text) {

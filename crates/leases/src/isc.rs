@@ -1,7 +1,8 @@
 //! Lease files of ISC dhcpd (dhcpd.leases(5)): a journal of blocks `lease ADDRESS { … }`, with one statement per line.
 
+use hosts::unix_seconds;
+
 use crate::file::{End, FileLease, LeaseFile, Mac, Source, device_name};
-use crate::time::unix_seconds;
 
 pub(crate) fn recognises(text: &str) -> bool {
     let is_distinctive = |line: &str| {

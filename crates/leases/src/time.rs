@@ -1,6 +1,5 @@
 //! Time. Ends and renewals are kept on the monotonic clock, because routers set their wall clocks late.
 
-use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use hosts::Timestamp;
@@ -53,24 +52,6 @@ pub(crate) fn seconds(count: u64) -> Millis {
 /// Moves an instant, which may come from a message, to another clock.
 pub(crate) fn shifted(instant: Millis, by: Millis) -> Millis {
     instant.clamp(-TIME_MAX, TIME_MAX) + by
-}
-
-/// The seconds since 1970 of a date and time in UTC: six numbers from the year to the second, with any separators.
-/// Earlier dates give 0.
-pub(crate) fn unix_seconds(text: &str) -> Option<u64> {
-    let mut numbers = text.split(|c: char| !c.is_ascii_digit());
-    let mut next = |range: RangeInclusive<i64>| {
-        let number = numbers.next()?.parse().ok();
-        number.filter(|number| range.contains(number))
-    };
-    let (year, month, day) = (next(1..=9999)?, next(1..=12)?, next(1..=31)?);
-    let (hour, minute, second) = (next(0..=23)?, next(0..=59)?, next(0..=60)?);
-    // Years begin in March, so that the leap day is the last day.
-    let (year, month) = (year - i64::from(month < 3), (month + 9) % 12);
-    let leap_days = year / 4 - year / 100 + year / 400;
-    let days = year * 365 + leap_days + (153 * month + 2) / 5 + day - 719_469;
-    let seconds = ((days * 24 + hour) * 60 + minute) * 60 + second;
-    Some(seconds.max(0).unsigned_abs())
 }
 
 /// Times are limited to this, so that sums cannot overflow.

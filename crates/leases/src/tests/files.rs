@@ -1,8 +1,9 @@
 //! The parsers. The samples were written by dnsmasq 2.90, Kea 2.2 and ISC dhcpd 4.4.3 for busybox's `udhcpc`; that of
 //! AdGuard Home follows its source.
 
+use hosts::unix_seconds;
+
 use super::*;
-use crate::time::unix_seconds;
 
 const DNSMASQ: &str = include_str!("samples/dnsmasq.leases");
 const KEA: &str = include_str!("samples/kea-leases4.csv");
