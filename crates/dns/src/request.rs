@@ -3,6 +3,8 @@
 //! Only the name of the question is read, and it cannot be compressed. Other names are skipped, so no pointer is ever
 //! followed, and the time is linear in the length of the message.
 
+use hosts::ByteReader;
+
 use crate::codes::{kind, opcode};
 
 /// The header of a request.
@@ -47,7 +49,7 @@ pub(crate) const RESPONSE: u16 = 0x8000;
 impl Header {
     /// `None` if the bytes are too few, or a response.
     pub(crate) fn read(bytes: &[u8]) -> Option<Self> {
-        let mut reader = Reader(bytes.get(..HEADER_BYTES)?);
+        let mut reader = ByteReader(bytes.get(..HEADER_BYTES)?);
         let (id, flags) = (reader.u16()?, reader.u16()?);
         (flags & RESPONSE == 0).then_some(Self { id, flags })
     }
@@ -60,12 +62,12 @@ impl Header {
 impl<'a> Request<'a> {
     /// `None` if the message is malformed.
     pub(crate) fn read(header: Header, bytes: &'a [u8]) -> Option<Self> {
-        let mut reader = Reader(bytes.get(4..)?);
+        let mut reader = ByteReader(bytes.get(4..)?);
         let (questions, answers) = (reader.u16()?, u32::from(reader.u16()?));
         let before_additional = answers + u32::from(reader.u16()?);
         let records = before_additional + u32::from(reader.u16()?);
         let start = reader.0;
-        if questions != 1 || reader.name()?.is_some() {
+        if questions != 1 || skip_name(&mut reader)?.is_some() {
             return None;
         }
         let (kind, class) = (reader.u16()?, reader.u16()?);
@@ -80,12 +82,12 @@ impl<'a> Request<'a> {
         };
         for index in 0..records {
             let (at, is_root) = (bytes.len() - reader.0.len(), reader.0.first() == Some(&0));
-            let pointer = reader.name()?;
+            let pointer = skip_name(&mut reader)?;
             if request.is_signed || pointer.is_some_and(|to| !(HEADER_BYTES..at).contains(&to)) {
                 return None;
             }
             let (kind, class, ttl) = (reader.u16()?, reader.u16()?, reader.u32()?);
-            let data = Reader(reader.counted()?);
+            let data = ByteReader(reader.counted()?);
             let is_additional = index >= before_additional;
             match kind {
                 kind::OPT if is_additional && is_root && request.edns.is_none() => {
@@ -94,7 +96,7 @@ impl<'a> Request<'a> {
                 kind::TSIG if is_additional => request.is_signed = true,
                 kind::OPT | kind::TSIG => return None,
                 kind::SOA if index == answers && header.opcode() == opcode::QUERY => {
-                    request.serial = Some(data.serial()?);
+                    request.serial = Some(soa_serial(data)?);
                 }
                 _ => {}
             }
@@ -123,7 +125,7 @@ impl<'a> Request<'a> {
 }
 
 impl Edns {
-    fn read(class: u16, ttl: u32, mut options: Reader<'_>) -> Option<Self> {
+    fn read(class: u16, ttl: u32, mut options: ByteReader<'_>) -> Option<Self> {
         while !options.0.is_empty() {
             options.u16()?;
             options.counted()?;
@@ -137,51 +139,26 @@ impl Edns {
     }
 }
 
-/// The bytes that were not read yet.
-struct Reader<'a>(&'a [u8]);
-
-impl<'a> Reader<'a> {
-    fn take<const N: usize>(&mut self) -> Option<[u8; N]> {
-        let (taken, rest) = self.0.split_first_chunk()?;
-        self.0 = rest;
-        Some(*taken)
-    }
-
-    fn u16(&mut self) -> Option<u16> {
-        self.take().map(u16::from_be_bytes)
-    }
-
-    fn u32(&mut self) -> Option<u32> {
-        self.take().map(u32::from_be_bytes)
-    }
-
-    /// Bytes after their number.
-    fn counted(&mut self) -> Option<&'a [u8]> {
-        let length = self.u16()?;
-        self.0.split_off(..length.into())
-    }
-
-    /// Skips a name, and returns the pointer with which it ends.
-    fn name(&mut self) -> Option<Option<usize>> {
-        let mut bytes = 1;
-        while bytes <= NAME_BYTES_MAX {
-            match self.take()? {
-                [0] => return Some(None),
-                [length @ 1..=63] => bytes += 1 + self.0.split_off(..length.into())?.len(),
-                [high @ 0xc0..=0xff] => {
-                    let [low] = self.take()?;
-                    return Some(Some(u16::from_be_bytes([high & 0x3f, low]).into()));
-                }
-                _ => return None,
+/// Skips a name, and returns the pointer with which it ends.
+fn skip_name(reader: &mut ByteReader<'_>) -> Option<Option<usize>> {
+    let mut bytes = 1;
+    while bytes <= NAME_BYTES_MAX {
+        match reader.array()? {
+            [0] => return Some(None),
+            [length @ 1..=63] => bytes += 1 + reader.take(length.into())?.len(),
+            [high @ 0xc0..=0xff] => {
+                let [low] = reader.array()?;
+                return Some(Some(u16::from_be_bytes([high & 0x3f, low]).into()));
             }
+            _ => return None,
         }
-        None
     }
+    None
+}
 
-    /// The serial in the data of an SOA record.
-    fn serial(mut self) -> Option<u32> {
-        self.name()?;
-        self.name()?;
-        self.u32()
-    }
+/// The serial in the data of an SOA record.
+fn soa_serial(mut data: ByteReader<'_>) -> Option<u32> {
+    skip_name(&mut data)?;
+    skip_name(&mut data)?;
+    data.u32()
 }

@@ -4,6 +4,9 @@
 
 use hickory_proto::rr::Name;
 use hickory_proto::serialize::binary::{BinDecodable as _, BinDecoder};
+use hosts::ByteReader;
+
+use crate::request::HEADER_BYTES;
 
 /// The four sections of a message. In an update, they are zone, prerequisites, updates and additional data.
 pub(crate) struct Sections<'a> {
@@ -25,19 +28,17 @@ pub(crate) struct Entry<'a> {
     pub(crate) data: &'a [u8],
 }
 
-/// The length of the header of a message.
-pub(crate) const HEADER_BYTES: usize = 12;
-
 /// The class, and the type, that stands for all.
 pub(crate) const ANY: u16 = 255;
 
 impl<'a> Sections<'a> {
     /// Splits a message, without following compression pointers. `None`: it is too short or too long for its counts.
     pub(crate) fn of(message: &'a [u8]) -> Option<Self> {
-        let mut counts = Reader(message.get(4..HEADER_BYTES)?);
-        let mut reader = Reader(message.get(HEADER_BYTES..)?);
+        let mut counts = ByteReader(message.get(4..HEADER_BYTES)?);
+        let mut reader = ByteReader(message.get(HEADER_BYTES..)?);
         let mut section = |is_question| -> Option<Vec<Entry<'a>>> {
-            let entries = (0..counts.u16()?).map(|_| reader.entry(message.len(), is_question));
+            let entries =
+                (0..counts.u16()?).map(|_| Entry::read(&mut reader, message.len(), is_question));
             entries.collect()
         };
         let sections = Self {
@@ -50,51 +51,29 @@ impl<'a> Sections<'a> {
     }
 }
 
-/// The bytes that are not read yet.
-pub(crate) struct Reader<'a>(pub(crate) &'a [u8]);
-
-impl<'a> Reader<'a> {
-    pub(crate) fn take(&mut self, len: usize) -> Option<&'a [u8]> {
-        let (taken, rest) = self.0.split_at_checked(len)?;
-        self.0 = rest;
-        Some(taken)
-    }
-
-    pub(crate) fn array<const N: usize>(&mut self) -> Option<[u8; N]> {
-        self.take(N)?.try_into().ok()
-    }
-
-    pub(crate) fn u16(&mut self) -> Option<u16> {
-        self.array().map(u16::from_be_bytes)
-    }
-
-    /// Reads bytes that follow their length.
-    pub(crate) fn counted(&mut self) -> Option<&'a [u8]> {
-        let len = self.u16()?;
-        self.take(len.into())
-    }
-
-    fn entry(&mut self, message_len: usize, is_question: bool) -> Option<Entry<'a>> {
-        let start = message_len - self.0.len();
+impl<'a> Entry<'a> {
+    /// Reads the next entry. Its name is skipped, and may have any length.
+    fn read(reader: &mut ByteReader<'a>, message_len: usize, is_question: bool) -> Option<Self> {
+        let start = message_len - reader.0.len();
         loop {
-            match self.array()? {
+            match reader.array()? {
                 [0] => break,
-                [len @ 1..64] => self.take(len.into()).map(drop)?,
-                [0xc0..=0xff] => break self.take(1).map(drop)?,
+                [len @ 1..64] => reader.take(len.into()).map(drop)?,
+                [0xc0..=0xff] => break reader.take(1).map(drop)?,
                 [_] => return None,
             }
         }
-        let (kind, class) = (self.u16()?, self.u16()?);
+        let (kind, class) = (reader.u16()?, reader.u16()?);
         let (ttl, data) = match is_question {
             true => (0, &[][..]),
-            false => (u32::from_be_bytes(self.array()?), self.counted()?),
+            false => (reader.u32()?, reader.counted()?),
         };
-        Some(Entry {
+        Some(Self {
             start,
             kind,
             class,
             ttl,
-            data_start: message_len - self.0.len() - data.len(),
+            data_start: message_len - reader.0.len() - data.len(),
             data,
         })
     }

@@ -2,9 +2,9 @@
 //!
 //! The MAC is verified over the received bytes. The algorithms are HMAC-SHA256 and HMAC-SHA512, without truncation.
 
-use crate::sections::{ANY, Reader, Sections, WireName};
+use crate::sections::{ANY, Sections, WireName};
 use hosts::trust::KeyName;
-use hosts::{Sha256, Timestamp};
+use hosts::{ByteReader, Sha256, Timestamp};
 use ring::hmac;
 use std::fmt;
 
@@ -139,7 +139,7 @@ impl<'a> Signature<'a> {
         let record = sections.additionals.last();
         let record = record.filter(|last| (last.kind, last.class, last.ttl) == (TSIG, ANY, 0))?;
         let algorithm = WireName::at(message, record.data_start)?;
-        let mut data = Reader(message.get(algorithm.end..)?);
+        let mut data = ByteReader(message.get(algorithm.end..)?);
         let time: [u8; 6] = data.array()?;
         let (fudge, mac) = (data.u16()?, data.counted()?);
         let fields = Fields {

@@ -13,6 +13,7 @@ mod actor;
 mod address;
 pub mod backup;
 mod batch;
+mod byte_reader;
 mod command;
 mod composed;
 mod counted;
@@ -68,6 +69,7 @@ mod undo;
 pub use actor::{Actor, ActorName, InvalidActor, InvalidRole, Role};
 pub use address::{Address, InvalidAddress};
 pub use batch::HostEdit;
+pub use byte_reader::ByteReader;
 pub use command::{
     Answer, Command, ConflictMode, Decision, EditCounts, HostPatch, ImportCounts, ImportRow,
     LeftOut, Outcome, PolicyParts, RollbackCounts, SnapshotMade,

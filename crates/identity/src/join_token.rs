@@ -9,6 +9,7 @@ use std::fmt;
 use std::net::{IpAddr, SocketAddr};
 use std::str::FromStr;
 
+use hosts::ByteReader;
 use rustls_pki_types::CertificateDer;
 use thiserror::Error;
 
@@ -142,7 +143,7 @@ impl JoinToken {
 
     /// Reads a message with a valid checksum. `None`: it was not written by [`JoinToken::message`].
     fn read(message: &[u8]) -> Option<Self> {
-        let mut rest = Rest(message);
+        let mut rest = ByteReader(message);
         let invitee = match rest.array()? {
             [0] => Invitee::Client,
             [1] => Invitee::Node,
@@ -153,7 +154,7 @@ impl JoinToken {
         let pin = Pin(rest.array()?);
         let mut addresses = Vec::new();
         while !rest.0.is_empty() {
-            addresses.push(rest.address()?);
+            addresses.push(read_address(&mut rest)?);
         }
         let token = Self {
             invitee,
@@ -298,35 +299,21 @@ pub(crate) fn checksum(message: &[u8]) -> [u8; CHECKSUM_BYTES] {
     [a, b, c, d]
 }
 
-/// The part of a message that is not read yet.
-struct Rest<'a>(&'a [u8]);
-
-impl<'a> Rest<'a> {
-    fn bytes(&mut self, count: usize) -> Option<&'a [u8]> {
-        let (bytes, rest) = self.0.split_at_checked(count)?;
-        self.0 = rest;
-        Some(bytes)
-    }
-
-    fn array<const N: usize>(&mut self) -> Option<[u8; N]> {
-        self.bytes(N)?.try_into().ok()
-    }
-
-    fn address(&mut self) -> Option<String> {
-        let [kind] = self.array()?;
-        let ip = match kind {
-            KIND_V4 => IpAddr::from(self.array::<4>()?),
-            KIND_V6 => IpAddr::from(self.array::<16>()?),
-            KIND_TEXT => {
-                let [len] = self.array()?;
-                let text = str::from_utf8(self.bytes(len.into())?).ok()?;
-                return Some(text.to_owned());
-            }
-            _ => return None,
-        };
-        let port = u16::from_be_bytes(self.array()?);
-        Some(SocketAddr::new(ip, port).to_string())
-    }
+/// Reads an address of a node as `HOST:PORT`.
+fn read_address(rest: &mut ByteReader<'_>) -> Option<String> {
+    let [kind] = rest.array()?;
+    let ip = match kind {
+        KIND_V4 => IpAddr::from(rest.array::<4>()?),
+        KIND_V6 => IpAddr::from(rest.array::<16>()?),
+        KIND_TEXT => {
+            let [len] = rest.array()?;
+            let text = str::from_utf8(rest.take(len.into())?).ok()?;
+            return Some(text.to_owned());
+        }
+        _ => return None,
+    };
+    let port = rest.u16()?;
+    Some(SocketAddr::new(ip, port).to_string())
 }
 
 /// Crockford's base 32 in lower case, without padding: easy to read aloud, and selected by a double click.

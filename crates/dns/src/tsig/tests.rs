@@ -51,7 +51,10 @@ fn answered(request: &[u8], Unverified { mut signer, .. }: Unverified) -> (Field
     let sections = Sections::of(&answer).unwrap();
     let data = sections.additionals[0].data_start;
     let mac = WireName::at(&answer, data).unwrap().end + 8;
-    (signer.fields, Reader(&answer[mac..]).u16().unwrap().into())
+    (
+        signer.fields,
+        ByteReader(&answer[mac..]).u16().unwrap().into(),
+    )
 }
 
 #[test]
