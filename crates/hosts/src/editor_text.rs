@@ -15,6 +15,7 @@ use std::sync::Arc;
 
 use thiserror::Error;
 
+use crate::counted;
 use crate::format::ParseFault;
 use crate::format::text::{BYTE_ORDER_MARK, convert_utf16, decode, line_ranges, lines};
 use crate::host::{Host, HostFields};
@@ -50,7 +51,7 @@ pub enum Edit {
 
 /// Lines that cannot be read. The whole text is rejected then.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
-#[error("{total} {} cannot be read", if *total == 1 { "line" } else { "lines" })]
+#[error("{} cannot be read", counted(total, "line"))]
 pub struct EditErrors {
     /// The first 100, in the order of lines.
     pub shown: Vec<LineError>,

@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 
-use hosts::{Address, Network};
+use hosts::{Address, Network, counted};
 
 use crate::containers::NAMES_MAX;
 use crate::file::Source;
@@ -167,10 +167,6 @@ fn omitted(omissions: &Omissions) -> impl Iterator<Item = String> {
     ];
     let causes = causes.into_iter().filter(|(count, ..)| *count > 0);
     causes.map(|(count, noun, why)| format!("{} left out: {why}", counted(count, noun)))
-}
-
-fn counted(count: usize, noun: &str) -> String {
-    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
 }
 
 fn more(count: usize) -> String {

@@ -12,6 +12,7 @@ use super::merge_lines::{MergedLines, NameHashes, merge_lines};
 use super::text::{LineCounter, decode};
 use crate::address::Address;
 use crate::command::{ImportRow, PolicyParts};
+use crate::counted;
 use crate::host::{HostFields, HostId};
 use crate::limits::{FILE_ERRORS_MAX, IMPORT_ROWS_MAX, LISTED_MAX, SKIPPED_FIELDS_LISTED};
 use crate::name::Hostname;
@@ -157,8 +158,8 @@ pub enum WarningKind {
 /// The errors of a file.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Error)]
 #[error(
-    "{total} {} cannot be read{}{}",
-    if *total == 1 { "line" } else { "lines" },
+    "{} cannot be read{}{}",
+    counted(total, "line"),
     self.first_line(),
     self.unchecked_rest()
 )]
