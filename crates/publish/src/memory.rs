@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 use std::io::{self, Cursor, ErrorKind};
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use parking_lot::Mutex;
 
 use super::{FileMark, Files, Overwrite, ReadSeek, ReplaceError, Replaced};
 
@@ -56,7 +57,7 @@ impl MemoryFiles {
     /// Makes the next `times` calls of [`Files::replace`] fail with an error of this kind, leaving the old file
     /// unchanged.
     pub fn fail(&self, kind: ErrorKind, times: u64) {
-        self.state().fault = Some(Fault {
+        self.state.lock().fault = Some(Fault {
             kind,
             times,
             at: Stage::Write,
@@ -65,7 +66,7 @@ impl MemoryFiles {
 
     /// Makes every call from now on fail when it renames the complete new file over the old one.
     pub fn fail_renames(&self, kind: ErrorKind) {
-        self.state().fault = Some(Fault {
+        self.state.lock().fault = Some(Fault {
             kind,
             times: u64::MAX,
             at: Stage::Rename,
@@ -74,7 +75,7 @@ impl MemoryFiles {
 
     /// Makes every flush of a directory fail, after the new file is in it.
     pub fn fail_directory_flushes(&self, kind: ErrorKind) {
-        self.state().fault = Some(Fault {
+        self.state.lock().fault = Some(Fault {
             kind,
             times: u64::MAX,
             at: Stage::SyncDirectory,
@@ -83,42 +84,41 @@ impl MemoryFiles {
 
     /// Stops all injected failures.
     pub fn heal(&self) {
-        self.state().fault = None;
+        self.state.lock().fault = None;
     }
 
     /// Writes a file, as another process would.
     pub fn put(&self, path: &Path, bytes: &[u8]) {
-        self.state().put(path, bytes);
+        self.state.lock().put(path, bytes);
     }
 
     /// Removes a file, as another process would.
     pub fn remove(&self, path: &Path) {
-        self.state().files.remove(path);
+        self.state.lock().files.remove(path);
     }
 
     /// Returns the content of the file; `None` if there is none.
     pub fn bytes(&self, path: &Path) -> Option<Vec<u8>> {
-        self.state().files.get(path).map(|file| file.bytes.clone())
+        self.state
+            .lock()
+            .files
+            .get(path)
+            .map(|file| file.bytes.clone())
     }
 
     /// The number of calls of [`Files::replace`], failed ones included.
     pub fn attempts(&self) -> u64 {
-        self.state().attempts
+        self.state.lock().attempts
     }
 
     /// The number of calls of [`Files::open`].
     pub fn reads(&self) -> u64 {
-        self.state().reads
+        self.state.lock().reads
     }
 
     /// Everything [`Files::replace`] has written, in order.
     pub fn written(&self) -> Vec<Vec<u8>> {
-        self.state().written.clone()
-    }
-
-    fn state(&self) -> MutexGuard<'_, State> {
-        // A poisoned lock is no problem: a panic cannot leave an incomplete change.
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock().written.clone()
     }
 }
 
@@ -155,11 +155,11 @@ impl Files for MemoryFiles {
     }
 
     fn mark(&self, path: &Path) -> io::Result<Option<FileMark>> {
-        Ok(self.state().files.get(path).map(|file| file.mark))
+        Ok(self.state.lock().files.get(path).map(|file| file.mark))
     }
 
     fn open(&self, path: &Path) -> io::Result<Option<Box<dyn ReadSeek>>> {
-        self.state().reads += 1;
+        self.state.lock().reads += 1;
         Ok(self
             .bytes(path)
             .map(|bytes| Box::new(Cursor::new(bytes)) as Box<dyn ReadSeek>))
@@ -171,7 +171,7 @@ impl Files for MemoryFiles {
         parts: &[&[u8]],
         overwrite: Overwrite,
     ) -> Result<Replaced, ReplaceError> {
-        let mut state = self.state();
+        let mut state = self.state.lock();
         state.attempts += 1;
         if let Some(kind) = state.failure(Stage::Write) {
             return Err(ReplaceError::Write {
@@ -202,11 +202,11 @@ impl Files for MemoryFiles {
 
     fn copy_of(&self, path: &Path) -> io::Result<Option<PathBuf>> {
         let copy = copy_at(path);
-        Ok(self.state().files.contains_key(&copy).then_some(copy))
+        Ok(self.state.lock().files.contains_key(&copy).then_some(copy))
     }
 
     fn keep_copy(&self, path: &Path, bytes: &[u8]) -> Result<PathBuf, ReplaceError> {
-        let (copy, mut state) = (copy_at(path), self.state());
+        let (copy, mut state) = (copy_at(path), self.state.lock());
         state.put(&copy, bytes);
         match state.failure(Stage::SyncDirectory) {
             None => Ok(copy),
@@ -218,7 +218,7 @@ impl Files for MemoryFiles {
     }
 
     fn remove_copy(&self, path: &Path) -> io::Result<()> {
-        self.state().files.remove(&copy_at(path));
+        self.state.lock().files.remove(&copy_at(path));
         Ok(())
     }
 }
