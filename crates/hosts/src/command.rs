@@ -1,12 +1,7 @@
 //! Commands that change hosts, verdicts or the trust table, and their outcomes.
 
-mod counts;
-mod import_row;
-
 use std::sync::Arc;
 
-pub use self::counts::{EditCounts, ImportCounts, LeftOut, RollbackCounts, SnapshotMade};
-pub use self::import_row::{ImportRow, PolicyParts};
 use crate::address::Address;
 use crate::batch::HostEdit;
 use crate::digest::{Canon, Fingerprint};
@@ -16,7 +11,7 @@ use crate::expiry::Lifetime;
 use crate::failover::{FailoverCommand, Judgement, Site, with_site};
 use crate::host::{Host, HostFields, HostId};
 use crate::name::{Aliases, Hostname};
-use crate::record::{Data, RecordCommand, RecordImport, Ttl};
+use crate::record::{Data, RecordCommand, RecordCounts, RecordImport, Ttl};
 use crate::recovery::RecoveryKind;
 use crate::snapshot::SnapshotId;
 use crate::snapshot_label::Label;
@@ -442,5 +437,129 @@ impl Command {
             Self::Record(command) => command.add_to(canon.byte(61)),
         };
         canon.fingerprint()
+    }
+}
+
+/// The hosts that an edit session, a failover command or an undo changed.
+#[derive(Copy, Clone, PartialEq, Eq, Debug, Default)]
+pub struct EditCounts {
+    /// Created hosts.
+    pub created: u32,
+    /// Updated hosts.
+    pub updated: u32,
+    /// Deleted hosts.
+    pub deleted: u32,
+    /// Hosts that others changed meanwhile, and that keep those changes.
+    pub left_out: u32,
+    /// The records that it changed. The other numbers are those of hosts.
+    pub records: RecordCounts,
+}
+
+/// A created snapshot.
+#[derive(Copy, Clone, PartialEq, Eq, Debug)]
+pub struct SnapshotMade {
+    /// Its id.
+    pub id: SnapshotId,
+    /// When it was created.
+    pub created: Timestamp,
+    /// How many hosts it contains.
+    pub hosts: u32,
+}
+
+/// The hosts that a rollback changed.
+#[derive(Copy, Clone, PartialEq, Eq, Debug)]
+pub struct RollbackCounts {
+    /// The snapshot of the hosts before the rollback; `None` if nothing had to be changed.
+    pub backup: Option<SnapshotId>,
+    /// All hosts after the rollback, as many as the snapshot contains.
+    pub hosts: u32,
+    /// Hosts restored after their deletion.
+    pub created: u32,
+    /// Hosts whose fields were restored.
+    pub updated: u32,
+    /// Hosts deleted because they were added after the snapshot.
+    pub deleted: u32,
+    /// The records that it changed.
+    pub records: RecordCounts,
+}
+
+/// The result of an import: `processed` is the sum of `created`, `updated` and `skipped`.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct ImportCounts {
+    /// Rows in the file.
+    pub processed: u32,
+    /// Rows that became new hosts.
+    pub created: u32,
+    /// Rows that changed an existing host.
+    pub updated: u32,
+    /// Rows that changed nothing: their names belong to another host, or they repeat a row or an existing host.
+    pub skipped: u32,
+    /// Those skipped rows with information that no host has now.
+    pub left_out: LeftOut,
+    /// Hosts that an exact import deleted. They are no rows, so `processed` does not include them.
+    pub deleted: u32,
+    /// The records that it changed. They are no rows either.
+    pub records: RecordCounts,
+}
+
+/// Skipped rows whose information is lost: one of their names does not exist now, or the host with their names has
+/// other fields.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct LeftOut {
+    /// The first 100 row numbers, counted from 1, in the order of the file. Shared: a retry gets the same answer.
+    pub rows: Arc<[u32]>,
+    /// The number of all such rows.
+    pub total: u32,
+}
+
+/// A host of an imported file.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct ImportRow {
+    /// The host that it was exported from. If that exists, the row updates it.
+    pub id: Option<HostId>,
+    /// Its fields.
+    pub host: HostFields,
+    /// The parts of a policy that the row has as empty fields. An existing host keeps the other parts that `host` lacks.
+    pub cleared: PolicyParts,
+}
+
+/// A set of the parts of a policy.
+#[derive(Copy, Clone, PartialEq, Eq, Debug, Default)]
+pub struct PolicyParts {
+    /// The site.
+    pub site: bool,
+    /// The place in a failover name.
+    pub failover: bool,
+}
+
+impl PolicyParts {
+    /// The set as a number: 1 for the site plus 2 for the place.
+    pub fn bits(self) -> u8 {
+        u8::from(self.site) | u8::from(self.failover) << 1
+    }
+
+    /// The reverse of [`PolicyParts::bits`].
+    pub const fn from_bits(bits: u8) -> Self {
+        Self {
+            site: bits & 1 != 0,
+            failover: bits & 2 != 0,
+        }
+    }
+}
+
+impl ImportRow {
+    /// Whether it sets or clears a part of a policy, which earlier versions would ignore.
+    pub fn has_policy(&self) -> bool {
+        self.host.policy.is_some() || self.cleared != PolicyParts::default()
+    }
+}
+
+impl From<HostFields> for ImportRow {
+    fn from(host: HostFields) -> Self {
+        Self {
+            id: None,
+            host,
+            cleared: PolicyParts::default(),
+        }
     }
 }

@@ -5,14 +5,14 @@
 
 mod conflicts;
 mod known_ids;
-mod policies;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use crate::command::{ConflictMode, ImportCounts, ImportRow, LeftOut, Outcome};
+use crate::command::{ConflictMode, ImportCounts, ImportRow, LeftOut, Outcome, PolicyParts};
 use crate::decide::{Draft, Drafted, NewIds, update_events};
 use crate::event::{DeleteReason, Event, Expected, Reply};
+use crate::failover::{Failover, Mode, Policy};
 use crate::format::render::shown_comment;
 use crate::host::{Host, HostFields, HostId};
 use crate::limits::{IMPORT_ROWS_MAX, LISTED_MAX};
@@ -22,9 +22,9 @@ use crate::projection::Projection;
 use crate::record::{self, Data, RecordImport, RecordRejection};
 use crate::rejection::{Holder, Rejection};
 use crate::stamp::Stamp;
+use crate::time::Timestamp;
 use conflicts::Conflicts;
 use known_ids::KnownIds;
-use policies::{merged_policy, sets_other_policy};
 
 /// Decides the import of `rows`.
 ///
@@ -450,6 +450,41 @@ fn within_rows(rows: usize) -> Result<(), Rejection> {
         return Err(Rejection::ImportTooLarge { rows, limit });
     }
     Ok(())
+}
+
+/// The policy that `row` gives a host with the policy `old`. A file may have none, a part, or all of a policy. The host
+/// keeps the parts that the row neither has nor clears, and its time of [`Mode::Stay`], which no file has.
+fn merged_policy(
+    row: &HostFields,
+    cleared: PolicyParts,
+    old: Option<&Policy>,
+    now: Timestamp,
+) -> Option<Arc<Policy>> {
+    let new = row.policy.as_deref();
+    let old_site = old.and_then(|old| old.site.as_ref());
+    let old_failover = old.and_then(|old| old.failover.as_ref());
+    let site = new.and_then(|new| new.site.as_ref());
+    let site = site.or(old_site.filter(|_| !cleared.site));
+    let failover = new.and_then(|new| new.failover.as_ref());
+    let failover = failover.or(old_failover.filter(|_| !cleared.failover));
+    let failover = failover.map(|failover| Failover {
+        mode: match failover.mode {
+            Mode::Stay { .. } => Mode::Stay {
+                since: old_failover
+                    .and_then(|old| old.mode.stay_since())
+                    .unwrap_or(now),
+            },
+            mode => mode,
+        },
+        ..failover.clone()
+    });
+    Policy::new(site.cloned(), failover)
+}
+
+/// Whether `row` has a part of a policy that `other` lacks.
+fn sets_other_policy(row: &HostFields, other: &HostFields) -> bool {
+    let old = other.policy.as_deref();
+    merged_policy(row, PolicyParts::default(), old, Timestamp::default()) != other.policy
 }
 
 #[cfg(test)]

@@ -7,11 +7,9 @@ mod dns;
 mod lookup;
 mod name_index;
 mod names;
-mod position;
 
 pub use dns::Lookup;
 pub use names::Names;
-pub use position::Position;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -26,14 +24,15 @@ use crate::digest::{Canon, Digest, Fingerprint, Sum};
 use crate::event::{Change, Reply};
 use crate::expiry::Ends;
 use crate::failover::{self, FailoverTable};
+use crate::format::RenderOptions;
 use crate::format_level::FormatLevel;
 use crate::history::{History, HistoryEntry};
 use crate::host::{Host, HostId};
 use crate::memory::Texts;
 use crate::name::Hostname;
 use crate::plan::{Plan, Touched, plan};
+use crate::recovery::LastRecovery;
 use crate::rejection::Rejection;
-use crate::render_options::RenderOptions;
 use crate::requests::{RequestRow, Requests};
 use crate::row::{Changed, RowKey};
 use crate::snapshot::{Difference, OldHosts, Snapshot, Snapshots};
@@ -575,4 +574,56 @@ fn host_sum(host: &Host) -> Sum {
     let mut canon = Canon::new(b"host");
     canon.host(host);
     canon.sum()
+}
+
+/// The revisions and the time up to which a projection is current.
+#[derive(Copy, Clone, PartialEq, Eq, Debug, Default)]
+pub struct Position {
+    /// The last accepted change.
+    pub revision: Revision,
+    /// The last change that affected a rendering without comments.
+    pub rendered: Revision,
+    /// The last change that affected a rendering with comments; never before `rendered`.
+    pub rendered_with_comments: Revision,
+    /// The time of the last accepted change; it never decreases.
+    pub last_stamp: Timestamp,
+    /// The newest record format that changes may use; `None` before the first was set.
+    pub level: Option<FormatLevel>,
+    /// The newest recovery, if there was one.
+    pub recovery: Option<LastRecovery>,
+}
+
+impl Position {
+    fn sum(&self) -> Sum {
+        let Self {
+            revision,
+            rendered,
+            rendered_with_comments,
+            last_stamp,
+            level,
+            recovery,
+        } = self;
+        let mut canon = Canon::new(b"position");
+        canon
+            .number(revision.get())
+            .number(rendered.get())
+            .number(rendered_with_comments.get())
+            .number(last_stamp.as_millis());
+        // Without a level the digest is that of earlier versions, with which nodes compare theirs.
+        if let Some(level) = level {
+            level.add_to(&mut canon);
+        }
+        if let Some(LastRecovery {
+            revision,
+            certain,
+            serial,
+        }) = recovery
+        {
+            canon
+                .number(revision.get())
+                .number(certain.get())
+                .number(u64::from(*serial));
+        }
+        canon.sum()
+    }
 }

@@ -12,7 +12,6 @@ mod invitation;
 mod login;
 mod pass;
 mod rejection;
-mod rotation;
 mod table;
 mod web_root;
 

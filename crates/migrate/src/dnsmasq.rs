@@ -5,7 +5,6 @@
 
 mod dns;
 mod domains;
-mod options;
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, HashMap, HashSet};
@@ -18,11 +17,11 @@ use self::domains::Domains;
 use crate::leases;
 use crate::limits::NAMES_MAX;
 use crate::records::{Records, WhyLeftOut, completed};
-use crate::text::{fits, statements};
+use crate::text::{Fit, fits, statements};
 
 /// Whether a text is a configuration file or a lease file of dnsmasq.
 pub(crate) fn recognises(text: &str) -> bool {
-    fits(statements(text).map(options::fit)) || leases::recognises(text)
+    fits(statements(text).map(fit)) || leases::recognises(text)
 }
 
 pub(crate) fn records(text: &str) -> Records {
@@ -369,7 +368,7 @@ impl Reader {
                 Some(_) => WhyLeftOut::Forwarder,
                 None => WhyLeftOut::OtherRecord,
             },
-            name if !options::is_name(name) => WhyLeftOut::Syntax("it is not `OPTION=VALUE`"),
+            name if !is_option_name(name) => WhyLeftOut::Syntax("it is not `OPTION=VALUE`"),
             _ => return,
         };
         let is_record = why == WhyLeftOut::OtherRecord;
@@ -487,4 +486,57 @@ fn is_lease_time(word: &str) -> bool {
     let number = word.strip_suffix(['s', 'm', 'h', 'd', 'w', 'S', 'M', 'H', 'D', 'W']);
     let number = number.unwrap_or(word);
     word == "infinite" || !number.is_empty() && number.bytes().all(|b| b.is_ascii_digit())
+}
+
+/// Options that no other program has, besides those that begin with `dhcp-`.
+const DISTINCTIVE_OPTIONS: [&str; 23] = [
+    "addn-hosts",
+    "bind-dynamic",
+    "bind-interfaces",
+    "bogus-priv",
+    "cache-size",
+    "conf-dir",
+    "conf-file",
+    "domain-needed",
+    "expand-hosts",
+    "host-record",
+    "hostsdir",
+    "interface-name",
+    "listen-address",
+    "log-queries",
+    "mx-host",
+    "no-hosts",
+    "no-resolv",
+    "ptr-record",
+    "read-ethers",
+    "rev-server",
+    "srv-host",
+    "strict-order",
+    "txt-record",
+];
+
+/// How a line fits a configuration of dnsmasq.
+fn fit(line: &str) -> Fit {
+    let line = line.strip_prefix("--").unwrap_or(line);
+    let (name, value) = line.split_once('=').unwrap_or((line, ""));
+    let name = name.split('#').next().unwrap_or_default().trim();
+    let is_distinctive = match name {
+        "address" | "local" => value.trim_start().starts_with('/'),
+        "server" => {
+            let address = value.split(['#', '@']).next().unwrap_or_default().trim();
+            address.starts_with('/') || address.parse::<IpAddr>().is_ok()
+        }
+        "cname" => value.contains(','),
+        _ => DISTINCTIVE_OPTIONS.contains(&name) || name.starts_with("dhcp-") && !value.is_empty(),
+    };
+    match (is_option_name(name), is_distinctive) {
+        (false, _) => Fit::Odd,
+        (true, false) => Fit::Valid,
+        (true, true) => Fit::Distinctive,
+    }
+}
+
+/// Whether a text can be the name of an option. That of a blank line is empty.
+fn is_option_name(name: &str) -> bool {
+    name.bytes().all(|b| b.is_ascii_alphanumeric() || b == b'-')
 }

@@ -21,7 +21,6 @@ mod rendering;
 pub(crate) mod text;
 mod toml_text;
 
-pub use crate::render_options::RenderOptions;
 pub use csv::escape_formula;
 pub use export::Export;
 pub use file_format::{FileFormat, UnknownFormat};
@@ -45,4 +44,15 @@ pub fn parse(format: FileFormat, bytes: &[u8], invalid: Invalid) -> Result<Parse
         FileFormat::Json => json::parse(bytes, invalid),
         FileFormat::Csv => csv::parse(bytes, invalid),
     }
+}
+
+/// Options of one rendering. Two nodes with equal options write equal bytes at equal revisions. The default writes
+/// neither comments nor the cluster id.
+#[derive(Copy, Clone, PartialEq, Eq, Debug, Default)]
+pub struct RenderOptions {
+    /// Whether the comment of a host is written after its names, on its first line.
+    pub comments: bool,
+    /// The cluster's ULID, for the header; `None` omits it, as in an export. A node reads it back from its own file and
+    /// ignores the revision of another cluster.
+    pub cluster: Option<u128>,
 }

@@ -6,7 +6,7 @@ use super::table::Trust;
 use super::{
     Accepts, Admitted, Applicant, Authority, AuthorityCertificate, Invitation, InvitationId,
     KeyName, MemberNames, NewInvitation, Pass, TrustCommand, TrustEvent, TrustOutcome,
-    TrustRejection, TrustReply, invitation, login, rotation, web_root,
+    TrustRejection, TrustReply, invitation, login, web_root,
 };
 use crate::actor::{Actor, ActorName};
 use crate::command::{Decision, Outcome};
@@ -59,7 +59,7 @@ pub(crate) fn draft(
             replaces,
             certificate,
             link,
-        } => rotation::draft(hosts, *replaces, certificate, link),
+        } => replace_authority(hosts, *replaces, certificate, link),
         TrustCommand::Login(command) => login::draft(hosts, command, stamp),
         TrustCommand::SetWebRoot(new) => web_root::draft(hosts, new),
         TrustCommand::Invite(new) => invite(hosts, new, stamp),
@@ -394,4 +394,48 @@ fn free_name(wanted: &ActorName, is_taken: impl Fn(&str) -> bool) -> ActorName {
     let name = names.find(|name| !is_taken(name));
     let name = name.expect("there are fewer nodes than numbers");
     ActorName::parse(&name).expect("a part of a name with a number is the name of an actor")
+}
+
+impl Projection {
+    /// The authorities that accept anyone, the oldest first: those made by hand, and last the one that signs.
+    pub fn open_authorities(&self) -> impl DoubleEndedIterator<Item = &Arc<Authority>> {
+        let all = self.authorities();
+        all.filter(|authority| authority.accepts == Accepts::Anyone)
+    }
+
+    /// Whether the authority that signs has replaced another one.
+    pub fn was_rotated(&self) -> bool {
+        let newest = self.authorities().next_back();
+        newest.is_some_and(|newest| newest.link.is_some())
+    }
+}
+
+/// Replaces the authority that signs (ADR 25).
+fn replace_authority(
+    hosts: &Projection,
+    replaces: u32,
+    certificate: &AuthorityCertificate,
+    link: &AuthorityCertificate,
+) -> Result<TrustDraft, TrustRejection> {
+    let newest = hosts.authorities().next_back();
+    let newest = newest.ok_or(TrustRejection::NoAuthority)?;
+    let generation = newest.generation;
+    if newest.certificate == *certificate {
+        let outcome = TrustOutcome::AuthorityReplaced { generation };
+        return Ok(TrustDraft::Nothing(outcome));
+    }
+    // The link would not lead to the newest one.
+    if generation != replaces {
+        return Err(TrustRejection::AuthorityExists);
+    }
+    let event = TrustEvent::AuthorityReplaced(Arc::new(Authority {
+        generation: generation.saturating_add(1),
+        certificate: certificate.clone(),
+        accepts: Accepts::Anyone,
+        link: Some(link.clone()),
+    }));
+    Ok(TrustDraft::Change(
+        vec![event],
+        TrustReply::AuthorityReplaced,
+    ))
 }

@@ -1,7 +1,6 @@
 //! The rows of the trust table, and the effect of events on them.
 
 mod logins;
-mod rotation;
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -12,13 +11,15 @@ use imbl::OrdMap;
 
 use super::invitation::identity;
 use super::{
-    Admission, Admitted, Authority, Invitation, InvitationId, Login, Pass, PassId, TrustEvent,
-    TrustOutcome, TrustRejection, TrustReply, WebRoot, node_identity,
+    Accepts, Admission, Admitted, Authority, Invitation, InvitationId, Login, Pass, PassId,
+    TrustEvent, TrustOutcome, TrustRejection, TrustReply, WebRoot, node_identity,
 };
 use crate::actor::Actor;
 use crate::digest::{Digest, Sha256, Sum, hex};
 use crate::event::DropReason;
-use crate::limits::{AUTHORITIES_MAX, INVITATION_TIME, INVITATIONS_MAX, PASSES_MAX};
+use crate::limits::{
+    AUTHORITIES_MAX, INVITATION_TIME, INVITATIONS_MAX, PASSES_MAX, REPLACED_AUTHORITIES_KEPT,
+};
 use crate::projection::Projection;
 use crate::stamp::Revision;
 use crate::time::Timestamp;
@@ -474,5 +475,42 @@ impl Invitation {
             None if self.end <= now => Err(TrustRejection::InvitationEnded { end: self.end }),
             None => Ok(()),
         }
+    }
+}
+
+impl TrustPlan {
+    /// Puts a new authority into the table. The event names no deleted row: one that was added since the decision must
+    /// go, too.
+    fn replace_authority(&mut self, new: &Arc<Authority>) -> Result<(), TrustRejection> {
+        let old = self.after.authorities.values().next_back().cloned();
+        let old = old.filter(|old| old.generation.checked_add(1) == Some(new.generation));
+        let old = old.ok_or(TrustRejection::Moved)?;
+        self.put(TrustRow::Authority(Arc::new(Authority {
+            accepts: Accepts::Listed,
+            ..Authority::clone(&old)
+        })));
+        self.put(TrustRow::Authority(Arc::clone(new)));
+
+        let newest_first = self.after.authorities.values().rev();
+        let replaced = newest_first.filter(|one| one.accepts == Accepts::Listed);
+        let dropped: Vec<_> = replaced.skip(REPLACED_AUTHORITIES_KEPT).cloned().collect();
+        for authority in dropped {
+            self.after.authorities.remove(&authority.generation);
+            self.note_deleted(&TrustRow::Authority(authority));
+        }
+        let invitations: Vec<_> = self.after.invitations.keys().copied().collect();
+        for id in invitations {
+            self.rows.insert(TrustKey::Invitation(id));
+            self.after.remove_invitation(id);
+        }
+        if let Some(root) = self.after.web_root.take() {
+            self.note_deleted(&TrustRow::WebRoot(root));
+        }
+        Ok(())
+    }
+
+    fn note_deleted(&mut self, row: &TrustRow) {
+        self.rows.insert(row.key());
+        self.after.sum.remove(row.sum());
     }
 }

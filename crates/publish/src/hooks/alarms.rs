@@ -9,20 +9,24 @@
 //! ```
 
 use std::collections::BTreeSet;
+use std::io;
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
 use hosts::{Revision, Timestamp};
+use raft_store::blocking::run_blocking;
+use raft_store::disk::{Disk, Work, read_to_end, replace};
 use tokio::sync::watch;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
+use tracing::warn;
 
 use super::{Facts, Hook, HookReport, HookResult, Shell, reached, run_once};
+use crate::limits;
 
-mod file;
 mod reported;
 
-pub use file::AlarmFile;
 use reported::{Notice, Reported, State, Step};
 
 /// A problem of a node or of the cluster, as this node sees it.
@@ -232,4 +236,49 @@ fn facts(node: &str, notice: &Notice) -> Facts {
         ("ROUTER_HOSTS_ALARM_ID", notice.id.clone()),
         ("ROUTER_HOSTS_NODE", node.to_owned()),
     ]
+}
+
+/// The file `ALARMS` in the data directory. It stores which alarms the hooks have reported, so that a later process
+/// reports their ends. It is written only when a hook has reported an alarm, so it hardly wears flash memory.
+#[derive(Clone, Debug)]
+pub struct AlarmFile {
+    /// The disk of the data directory.
+    pub disk: Arc<dyn Disk>,
+    /// The data directory, which exists.
+    pub directory: PathBuf,
+    /// Where reading and writing run.
+    pub work: Work,
+}
+
+const FILE_NAME: &str = "ALARMS";
+
+impl AlarmFile {
+    /// Returns the stored lines; none if the file is missing. An error is logged.
+    async fn read(&self) -> String {
+        let (disk, path) = (Arc::clone(&self.disk), self.directory.join(FILE_NAME));
+        let job = move || match disk.len(&path)? {
+            Some(_) => read_to_end(&*disk, &path, limits::ALARM_FILE_BYTES_MAX),
+            None => Ok(Vec::new()),
+        };
+        let read = run_blocking(self.work, job).await;
+        match read.map_err(io::Error::from).flatten() {
+            Ok(bytes) => String::from_utf8_lossy(&bytes).into_owned(),
+            Err(cause) => {
+                let directory = self.directory.display();
+                warn!(%directory, %cause, "cannot read the reported alarms: their ends are not reported");
+                String::new()
+            }
+        }
+    }
+
+    /// Stores these lines. An error is logged.
+    async fn write(&self, lines: String) {
+        let (disk, path) = (Arc::clone(&self.disk), self.directory.join(FILE_NAME));
+        let job = move || replace(&*disk, &path, lines.as_bytes()).map(drop);
+        let written = run_blocking(self.work, job).await;
+        if let Err(cause) = written.map_err(io::Error::from).flatten() {
+            let directory = self.directory.display();
+            warn!(%directory, %cause, "cannot store the reported alarms: after a restart, their ends are not reported");
+        }
+    }
 }
