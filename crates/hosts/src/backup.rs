@@ -16,7 +16,7 @@ use thiserror::Error;
 
 use crate::digest::Hasher;
 use crate::host::HostId;
-use crate::time::Timestamp;
+use crate::value::Timestamp;
 
 /// The first bytes of every backup.
 pub const MAGIC: &[u8; 10] = b"RHBACKUP1\n";

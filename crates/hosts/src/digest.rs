@@ -8,14 +8,11 @@ use std::net::IpAddr;
 
 use ring::digest::{Context, SHA256};
 
-use crate::address::Address;
-use crate::command::HostPatch;
+use crate::change::HostPatch;
 use crate::failover::Policy;
 use crate::host::{Host, HostFields, HostId};
-use crate::name::Aliases;
 use crate::record::{Data, Ttl};
-use crate::tags::{Comment, Tags};
-use crate::time::Timestamp;
+use crate::value::{Address, Aliases, Comment, Tags, Timestamp};
 
 /// The SHA-256 of `bytes` (FIPS 180-4).
 pub fn sha256(bytes: impl AsRef<[u8]>) -> [u8; 32] {

@@ -9,8 +9,8 @@ use thiserror::Error;
 
 pub(crate) use self::decide::draft;
 use crate::digest::Canon;
-use crate::name::Hostname;
 use crate::record::{Data, RecordName, RecordType, Ttl};
+use crate::value::Hostname;
 
 /// A dynamic update. Its caller is a DNS key.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]

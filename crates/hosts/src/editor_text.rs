@@ -20,8 +20,8 @@ use crate::format::ParseFault;
 use crate::format::text::{BYTE_ORDER_MARK, convert_utf16, decode, line_ranges, lines};
 use crate::host::{Host, HostFields};
 use crate::limits::LISTED_MAX;
-use crate::name::Hostname;
 use crate::record::Data;
+use crate::value::Hostname;
 
 pub use commands::commands;
 pub use line::line;

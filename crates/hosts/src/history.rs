@@ -11,22 +11,19 @@ use std::sync::Arc;
 use imbl::OrdMap;
 use thiserror::Error;
 
+use crate::change::plan::count;
 use crate::digest::{Canon, Sum};
 use crate::failover::{Judgement, Move, policy_bytes};
 use crate::host::{Host, HostId};
 use crate::limits::{
     HISTORY_BYTES_MAX, HISTORY_CHANGE_BYTES_MAX, HISTORY_FIRST_ROW_BYTES, HISTORY_ROW_BYTES,
 };
-use crate::name::Hostname;
-use crate::plan::count;
-use crate::projection::{Position, Projection};
-use crate::requests;
-use crate::requests::RequestRow;
-use crate::restore::RestoreError;
-use crate::row::{PastRow, RowKey};
+use crate::projection::load::RestoreError;
+use crate::projection::requests::RequestRow;
+use crate::projection::row::{PastRow, RowKey};
+use crate::projection::{Position, Projection, requests};
 use crate::snapshot::{Difference, OldHosts};
-use crate::stamp::Revision;
-use crate::time::Timestamp;
+use crate::value::{Hostname, Revision, Timestamp};
 
 /// An accepted change in the history.
 #[derive(Clone, PartialEq, Eq, Debug)]

@@ -3,14 +3,9 @@
 use std::ops::Deref;
 use std::sync::Arc;
 
-use crate::address::Address;
 use crate::failover::{Policy, policy_bytes};
-use crate::name::{Aliases, Hostname};
 use crate::record::{Data, Record, RecordName, Ttl};
-use crate::stamp::Revision;
-use crate::tags::{Comment, Tags};
-use crate::time::Timestamp;
-use crate::ulid::ulid_type;
+use crate::value::{Address, Aliases, Comment, Hostname, Revision, Tags, Timestamp, ulid_type};
 
 /// A row of the hosts table: a host, or a DNS record. No two rows, disabled ones included, may have the same data
 /// together with the same name.

@@ -8,14 +8,11 @@ use std::sync::Arc;
 
 use thiserror::Error;
 
-use crate::actor::Actor;
-use crate::command::Answer;
+use crate::change::{Answer, Rejection};
 use crate::digest::Fingerprint;
 use crate::host::{Host, HostId};
-use crate::name::Hostname;
 use crate::projection::Projection;
-use crate::rejection::Rejection;
-use crate::stamp::{RequestId, Revision};
+use crate::value::{Actor, Hostname, RequestId, Revision};
 
 /// A reference to a host, as a caller gives it.
 #[derive(Clone, PartialEq, Eq, Debug)]

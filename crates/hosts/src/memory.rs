@@ -12,11 +12,11 @@ mod texts;
 use thiserror::Error;
 
 pub(crate) use self::texts::{Texts, long_request_bytes};
-use crate::event::{Change, Event, Reply};
+use crate::change::{Change, Event, Reply};
 use crate::host::HostId;
 use crate::limits::{HISTORY_BYTES_KEPT, HISTORY_CHANGE_BYTES_MAX, REQUESTS_MAX};
 use crate::projection::Projection;
-use crate::row::Row;
+use crate::projection::row::Row;
 use crate::snapshot::old_bytes;
 
 /// A node without hosts and changes.

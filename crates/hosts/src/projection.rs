@@ -4,9 +4,14 @@
 //! deterministic: equal changes at equal revisions give equal projections on every node.
 
 mod dns;
+pub(crate) mod format_level;
+pub(crate) mod load;
 mod lookup;
 mod name_index;
 mod names;
+mod records_touched;
+pub(crate) mod requests;
+pub(crate) mod row;
 
 pub use dns::Lookup;
 pub use names::Names;
@@ -16,29 +21,23 @@ use std::sync::Arc;
 
 use imbl::OrdMap;
 
+use self::format_level::FormatLevel;
 use self::name_index::NameIndex;
-use crate::actor::Actor;
-use crate::address::Address;
-use crate::command::{Answer, Outcome, SnapshotMade};
+use self::requests::{RequestRow, Requests};
+use self::row::{Changed, RowKey};
+use crate::change::expiry::Ends;
+use crate::change::plan::{Plan, Touched, plan};
+use crate::change::recovery::LastRecovery;
+use crate::change::{Answer, Change, Outcome, Rejection, Reply, SnapshotMade};
 use crate::digest::{Canon, Digest, Fingerprint, Sum};
-use crate::event::{Change, Reply};
-use crate::expiry::Ends;
 use crate::failover::{self, FailoverTable};
 use crate::format::RenderOptions;
-use crate::format_level::FormatLevel;
 use crate::history::{History, HistoryEntry};
 use crate::host::{Host, HostId};
 use crate::memory::Texts;
-use crate::name::Hostname;
-use crate::plan::{Plan, Touched, plan};
-use crate::recovery::LastRecovery;
-use crate::rejection::Rejection;
-use crate::requests::{RequestRow, Requests};
-use crate::row::{Changed, RowKey};
 use crate::snapshot::{Difference, OldHosts, Snapshot, Snapshots};
-use crate::stamp::{RequestId, Revision};
-use crate::time::Timestamp;
 use crate::trust::Trust;
+use crate::value::{Actor, Address, Hostname, RequestId, Revision, Timestamp};
 
 /// The replicated state; the default is empty.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]

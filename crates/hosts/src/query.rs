@@ -4,13 +4,10 @@ use std::sync::Arc;
 
 use thiserror::Error;
 
-use crate::composed::composed;
 use crate::host::Host;
 use crate::limits::{QUERY_BYTES_MAX, QUERY_TERMS_MAX};
-use crate::name::Hostname;
-use crate::network::Network;
 use crate::projection::Projection;
-use crate::tags::{Tag, shorten};
+use crate::value::{Hostname, Network, Tag, composed, shorten};
 
 /// Terms separated by white space. A host must match all of them; without terms, every host matches.
 ///

@@ -27,10 +27,9 @@ pub(crate) use self::plan::check;
 pub use self::rejection::{InvalidRecord, RecordRejection};
 pub use self::ttl::{InvalidTtl, Ttl};
 pub use self::warning::RecordWarning;
-use crate::address::Address;
 use crate::host::HostFields;
 use crate::limits::{HOSTNAME_BYTES_MAX, RECORD_BYTES_MAX};
-use crate::name::Hostname;
+use crate::value::{Address, Hostname};
 
 /// What the name of a row resolves to. Addresses sort before records.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]

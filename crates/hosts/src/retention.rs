@@ -2,15 +2,14 @@
 
 use std::time::Duration;
 
-use crate::event::{DropReason, Event};
+use crate::change::{DropReason, Event};
 use crate::limits::{
     HISTORY_AGE_KEPT, HISTORY_BYTES_KEPT, HISTORY_CHANGES_KEPT, SCHEDULED_SNAPSHOTS_KEPT,
     SNAPSHOT_AGE_KEPT, SNAPSHOT_BYTES_KEPT, SNAPSHOTS_KEPT, SNAPSHOTS_MAX,
 };
 use crate::projection::Projection;
-use crate::snapshot::{Snapshot, SnapshotId};
-use crate::snapshot_limit;
-use crate::time::Timestamp;
+use crate::snapshot::{Snapshot, SnapshotId, limit};
+use crate::value::Timestamp;
 
 /// The retention of a leader. Defaults: 50 snapshots or 16 MiB of them for 30 days, and 10,000 changes or 4 MiB of them
 /// for 90 days.
@@ -72,7 +71,7 @@ impl Retention {
 
     /// Adds events that delete snapshots if all of them would be too large after a change with these events.
     pub(crate) fn limit_snapshots(&self, hosts: &Projection, events: &mut Vec<Event>) {
-        let excess = snapshot_limit::excess(hosts, events, self.snapshots_bytes_max);
+        let excess = limit::excess(hosts, events, self.snapshots_bytes_max);
         events.extend(excess.into_iter().map(retired));
     }
 

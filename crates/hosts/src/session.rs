@@ -13,12 +13,9 @@ use std::time::Duration;
 
 use thiserror::Error;
 
-use crate::actor::Actor;
-use crate::command::Answer;
+use crate::change::{Answer, Rejection};
 use crate::projection::Projection;
-use crate::rejection::Rejection;
-use crate::stamp::{RequestId, Revision};
-use crate::time::Timestamp;
+use crate::value::{Actor, RequestId, Revision, Timestamp};
 
 pub use finish::{ConflictReason, SessionConflict, finish};
 pub use staged::Session;

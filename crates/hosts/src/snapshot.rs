@@ -5,23 +5,26 @@
 //! nothing, a change adds at most one old record per host, and the memory of all snapshots depends only on what has
 //! changed.
 
+mod label;
+pub(crate) mod limit;
+pub(crate) mod rollback;
+pub(crate) mod schedule;
+
+pub use label::Label;
+
 use std::collections::BTreeMap;
 use std::ops::Bound;
 use std::sync::Arc;
 
 use imbl::OrdMap;
 
-use crate::actor::Actor;
 use crate::digest::{Canon, Sum};
 use crate::history::host_bytes;
 use crate::host::{Host, HostId};
 use crate::projection::Projection;
+use crate::projection::row::RowKey;
 use crate::record::RecordCounts;
-use crate::row::RowKey;
-use crate::snapshot_label::Label;
-use crate::stamp::Revision;
-use crate::time::Timestamp;
-use crate::ulid::ulid_type;
+use crate::value::{Actor, Revision, Timestamp, ulid_type};
 
 /// The trigger of a snapshot without one.
 pub(crate) const MANUAL: &str = "manual";

@@ -35,9 +35,9 @@ pub(crate) use table::{Trust, TrustPlan};
 pub use table::{TrustKey, TrustRow};
 pub use web_root::WebRoot;
 
-use crate::actor::{Actor, ActorName, Role};
+use crate::change::DropReason;
 use crate::digest::Sha256;
-use crate::event::DropReason;
+use crate::value::{Actor, ActorName, Role};
 
 /// A change of the trust table. Only admins may send one, and nodes, for callers that they have verified. An
 /// account may change its own password.

@@ -4,16 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::{NameSet, NameUpdate, Operation, Prerequisite, UpdateFault, UpdateRejection};
-use crate::command::{EditCounts, Outcome};
-use crate::decide::{Drafted, NewIds, unconditional, update_events};
-use crate::event::{DeleteReason, Event, Reply};
+use crate::change::decide::{Drafted, NewIds, unconditional, update_events};
+use crate::change::{DeleteReason, EditCounts, Event, Outcome, Rejection, Reply};
 use crate::host::{Host, HostFields};
 use crate::projection::Projection;
 use crate::record::{Data, RecordName, RecordType, Ttl};
-use crate::rejection::Rejection;
-use crate::stamp::Stamp;
-use crate::tags::{Tag, Tags};
 use crate::trust::{KeyName, TrustRejection};
+use crate::value::{Stamp, Tag, Tags};
 
 /// The events and the reply of `update`. No event says that a name is absent, so the leader decides only while no other
 /// change is in flight.

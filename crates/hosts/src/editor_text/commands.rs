@@ -6,10 +6,10 @@ use std::sync::Arc;
 
 use super::Edit;
 
-use crate::command::{Command, HostPatch};
+use crate::change::{Command, HostPatch};
 use crate::host::{Host, HostFields, HostId};
-use crate::name::{Aliases, Hostname};
 use crate::record::Data;
+use crate::value::{Aliases, Hostname};
 
 /// The commands for `edits`, which [`super::EditableText::read`] returned. A host that has changed since the text was
 /// created is rejected, not overwritten.

@@ -1,13 +1,11 @@
 //! One host as a line of text: `10.0.0.7 nas.lan files.lan tag:home # under the stairs`.
 
 use super::{EditFault, NOTE};
-use crate::address::Address;
 use crate::format::hosts_file::split_comment;
 use crate::format::text::{self, is_blank, is_legacy};
 use crate::format::{ParseFault, aliases_beside};
 use crate::host::HostFields;
-use crate::name::Hostname;
-use crate::tags::{Comment, Tag, Tags};
+use crate::value::{Address, Comment, Hostname, Tag, Tags};
 
 /// The prefix of a tag, as in a query. No host name contains a colon.
 const TAG: &str = "tag:";

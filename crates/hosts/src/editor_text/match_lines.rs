@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use crate::host::HostFields;
-use crate::name::Hostname;
 use crate::record::Data;
+use crate::value::Hostname;
 
 /// Returns for each new host the index of the old host that it was, or `None`.
 pub(super) fn match_lines(old: &[HostFields], new: &[HostFields]) -> Vec<Option<usize>> {

@@ -10,7 +10,7 @@ use crate::digest::Canon;
 use crate::limits::{
     CHECK_INTERVAL, CHECK_INTERVAL_MIN, CHECK_PATH_CHARS_MAX, CHECK_TIME_MAX, CHECK_TIMEOUT_MIN,
 };
-use crate::tags::shorten;
+use crate::value::shorten;
 
 /// The health check of a host.
 #[derive(Clone, PartialEq, Eq, Debug)]

@@ -4,10 +4,9 @@ use std::collections::BTreeSet;
 
 use super::check::Check;
 use super::policy::{InvalidPolicy, Mode, Site};
-use crate::address::Address;
 use crate::digest::Canon;
 use crate::limits::POLICY_NAME_HOSTS_MAX;
-use crate::name::Hostname;
+use crate::value::{Address, Hostname};
 
 /// A change of the hosts of failover names.
 #[derive(Clone, PartialEq, Eq, Debug)]

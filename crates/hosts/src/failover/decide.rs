@@ -8,17 +8,12 @@ use super::policy::{Failover, Mode, Policy, Site, with_failover};
 use super::rejection::FailoverRejection;
 use super::selection::{Candidate, Standing, Why};
 use super::verdict::Judgement;
-use crate::actor::Role;
-use crate::address::Address;
-use crate::command::{EditCounts, Outcome};
-use crate::decide::{Draft, Drafted, NewIds, unconditional, update_events};
-use crate::event::{DeleteReason, Event, Expected, Reply};
+use crate::change::decide::{Draft, Drafted, NewIds, unconditional, update_events};
+use crate::change::plan::count;
+use crate::change::{DeleteReason, EditCounts, Event, Expected, Outcome, Reply};
 use crate::host::{Host, HostFields};
-use crate::name::{Aliases, Hostname};
-use crate::plan::count;
 use crate::projection::Projection;
-use crate::stamp::Stamp;
-use crate::time::Timestamp;
+use crate::value::{Address, Aliases, Hostname, Role, Stamp, Timestamp};
 
 /// Decides a failover command.
 pub(crate) fn draft(

@@ -5,10 +5,9 @@
 
 use std::fmt;
 
-use crate::address::Address;
 use crate::host::Host;
-use crate::name::Hostname;
 use crate::projection::Projection;
+use crate::value::{Address, Hostname};
 
 /// An alias of one host that another host of the same name lacks, and that host can be selected in its place.
 #[derive(Clone, PartialEq, Eq, Debug)]

@@ -6,13 +6,12 @@ use std::sync::Arc;
 use super::check::Timing;
 use super::rejection::{FailoverLimit, FailoverRejection};
 use super::verdict::{Judgement, Target, Verdict};
-use crate::event::Event;
+use crate::change::Event;
+use crate::change::plan::Touched;
 use crate::host::{Host, HostId};
 use crate::limits::{POLICY_HOSTS_MAX, POLICY_NAME_HOSTS_MAX, PROBES_PER_SECOND_MAX, TARGETS_MAX};
-use crate::name::Hostname;
-use crate::plan::Touched;
 use crate::projection::Projection;
-use crate::time::Timestamp;
+use crate::value::{Hostname, Timestamp};
 
 /// The effect of a change on failover; the default is none.
 #[derive(Default)]

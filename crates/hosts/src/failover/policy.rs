@@ -8,15 +8,13 @@ use std::time::Duration;
 use thiserror::Error;
 
 use super::check::Check;
-use crate::address::Address;
 use crate::digest::Canon;
 use crate::host::HostFields;
 use crate::limits::{
     CHECK_INTERVAL_MIN, CHECK_PATH_CHARS_MAX, CHECK_TIMEOUT_MIN, POLICY_NAME_HOSTS_MAX,
     SITE_CHARS_MAX,
 };
-use crate::tags::shorten;
-use crate::time::Timestamp;
+use crate::value::{Address, Timestamp, shorten};
 
 /// Decides where and when a host is published. A host with neither part has no policy: see [`Policy::new`].
 #[derive(Clone, PartialEq, Eq, Debug)]

@@ -2,9 +2,8 @@
 
 use thiserror::Error;
 
-use crate::address::Address;
 use crate::limits::{POLICY_HOSTS_MAX, POLICY_NAME_HOSTS_MAX, PROBES_PER_SECOND_MAX, TARGETS_MAX};
-use crate::name::Hostname;
+use crate::value::{Address, Hostname};
 
 /// Why a change of policies or verdicts is rejected.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]

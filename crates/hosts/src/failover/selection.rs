@@ -11,12 +11,10 @@ use std::sync::Arc;
 
 use super::policy::{Mode, Site};
 use super::verdict::{Target, Verdict};
-use crate::address::Address;
 use crate::host::Host;
-use crate::name::Hostname;
 use crate::projection::Projection;
 use crate::snapshot::OldHosts;
-use crate::time::Timestamp;
+use crate::value::{Address, Hostname, Timestamp};
 
 /// The hosts of a name as the nodes of one site see them.
 #[derive(Clone, PartialEq, Eq, Debug)]

@@ -7,11 +7,10 @@ use imbl::OrdMap;
 
 use super::check::Timing;
 use super::verdict::{Target, Verdict};
-use crate::address::Address;
 use crate::digest::{Fingerprint, Sum};
 use crate::host::Host;
-use crate::name::Hostname;
 use crate::projection::Projection;
+use crate::value::{Address, Hostname};
 
 /// The hosts with a policy, and the verdicts on their targets.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]

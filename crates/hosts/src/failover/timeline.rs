@@ -4,12 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::policy::Site;
 use super::verdict::Judgement;
-use crate::address::Address;
 use crate::digest::Canon;
 use crate::history::HistoryEntry;
 use crate::limits::POLICY_NAME_HOSTS_MAX;
-use crate::name::Hostname;
 use crate::projection::Projection;
+use crate::value::{Address, Hostname};
 
 /// A changed answer of a name that has a policy before or after the change.
 #[derive(Clone, PartialEq, Eq, Debug)]

@@ -5,12 +5,10 @@ use std::net::IpAddr;
 
 use super::check::Probe;
 use super::policy::Site;
-use crate::address::Address;
 use crate::digest::{Canon, Fingerprint, Sum};
 use crate::host::Host;
 use crate::limits::FALLS_FORGOTTEN_AFTER;
-use crate::name::Hostname;
-use crate::time::Timestamp;
+use crate::value::{Address, Hostname, Timestamp};
 
 /// What a verdict is about. Hosts with the same target share its probes and its verdict.
 ///

@@ -11,8 +11,8 @@ use std::net::IpAddr;
 use thiserror::Error;
 
 use crate::limits::LISTED_MAX;
-use crate::name::Hostname;
 use crate::projection::Projection;
+use crate::value::Hostname;
 
 /// The line before a block. White space around it is ignored, including the CR of a CRLF.
 pub const BEGIN: &str = "# BEGIN router-hosts";

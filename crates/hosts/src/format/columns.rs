@@ -6,8 +6,7 @@ use std::collections::btree_map::Entry;
 use super::host_fields::{ADDRESS, HOSTNAME, on_one_line};
 use super::policy_fields::PolicyColumn;
 use super::text;
-use crate::composed::composed;
-use crate::tags::shorten;
+use crate::value::{composed, shorten};
 
 /// A column whose content is read.
 #[derive(Copy, Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]

@@ -8,14 +8,12 @@ use serde::Serialize;
 use super::parsed::{ParseFault, ParsedRecord, WarningKind};
 use super::policy_fields::{PolicyFields, PolicyRecord};
 use super::text::{self, is_legacy};
-use crate::address::Address;
-use crate::composed::composed;
 use crate::host::{Host, HostFields, HostId, InvalidHostId};
-use crate::idna2008::is_invisible;
-use crate::name::{Aliases, Hostname};
 use crate::record::Ttl;
-use crate::tags::{Comment, Tag, Tags, TooMany, breaks_a_line, shorten};
-use crate::time::Timestamp;
+use crate::value::{
+    Address, Aliases, Comment, Hostname, Tag, Tags, Timestamp, TooMany, breaks_a_line, composed,
+    is_invisible, shorten,
+};
 
 pub(super) const ID: &str = "id";
 pub(super) const ADDRESS: &str = "ip_address";

@@ -17,12 +17,9 @@ use super::merge_lines::NameHashes;
 use super::parsed::{Collector, Invalid, ParseErrors, ParseFault, Parsed, Place, WarningKind};
 use super::rendered_lines::RenderedLines;
 use super::text::{comment, is_blank, is_legacy, lines};
-use crate::address::Address;
 use crate::host::HostFields;
-use crate::idna2008::is_invisible;
 use crate::limits::{ALIASES_MAX, FILE_LINE_BYTES_MAX};
-use crate::name::Hostname;
-use crate::tags::{Comment, Tags};
+use crate::value::{Address, Comment, Hostname, Tags, is_invisible};
 
 /// Parses a hosts file.
 ///

@@ -34,7 +34,7 @@ use super::parsed::{
 use super::text::{LineCounter, is_blank, is_legacy};
 use crate::host::Host;
 use crate::limits::{FILE_RECORD_BYTES_MAX, LISTED_MAX, PARSER_WORDS_CHARS_MAX};
-use crate::tags::shorten_to;
+use crate::value::shorten_to;
 
 mod object;
 

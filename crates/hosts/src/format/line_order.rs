@@ -4,10 +4,9 @@ use std::cmp::Ordering;
 use std::sync::Arc;
 use std::vec;
 
-use crate::address::Address;
 use crate::host::Host;
 use crate::projection::Projection;
-use crate::time::Timestamp;
+use crate::value::{Address, Timestamp};
 
 /// The hosts in the order of the lines of a hosts file: by address, and those of one address in the order in which they
 /// were created.

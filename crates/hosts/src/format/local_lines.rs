@@ -6,8 +6,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::address::Address;
-use crate::name::Hostname;
+use crate::value::{Address, Hostname};
 
 /// Whether a line only concerns one machine. `word` is its first word: an address, perhaps with a zone id. `own` are its
 /// [`own_names`].

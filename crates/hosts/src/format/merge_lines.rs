@@ -10,11 +10,9 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 use super::parsed::{Place, Row};
-use crate::address::Address;
 use crate::host::HostFields;
 use crate::limits::ALIASES_MAX;
-use crate::name::{Aliases, Hostname};
-use crate::tags::Comment;
+use crate::value::{Address, Aliases, Comment, Hostname};
 
 /// The hosts of a file, which have no name of an address in common.
 #[derive(Default)]

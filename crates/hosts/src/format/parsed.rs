@@ -10,13 +10,11 @@ use thiserror::Error;
 pub use self::fault::ParseFault;
 use super::merge_lines::{MergedLines, NameHashes, merge_lines};
 use super::text::{LineCounter, decode};
-use crate::address::Address;
-use crate::command::{ImportRow, PolicyParts};
+use crate::change::{ImportRow, PolicyParts};
 use crate::counted;
 use crate::host::{HostFields, HostId};
 use crate::limits::{FILE_ERRORS_MAX, IMPORT_ROWS_MAX, LISTED_MAX, SKIPPED_FIELDS_LISTED};
-use crate::name::Hostname;
-use crate::tags::InvalidText;
+use crate::value::{Address, Hostname, InvalidText};
 
 /// What happens to a file with invalid lines or records.
 #[derive(Copy, Clone, PartialEq, Eq, Debug, Default)]

@@ -7,10 +7,10 @@ use serde::Serialize;
 
 use super::host_fields::{in_field, parse_bool, trim};
 use super::parsed::ParseFault;
-use crate::command::PolicyParts;
+use crate::change::PolicyParts;
 use crate::failover::{Check, Failover, InvalidPolicy, Mode, Policy, Probe, Site, Timing};
 use crate::host::Host;
-use crate::tags::shorten;
+use crate::value::shorten;
 use std::sync::Arc;
 
 /// A column with a part of a policy.

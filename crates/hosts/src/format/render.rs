@@ -8,15 +8,13 @@
 use std::fmt::Write as _;
 use std::net::IpAddr;
 
-use crate::address::Address;
 use crate::digest::{hex, sha256};
 use crate::format::RenderOptions;
 use crate::format::rendering::Rendering;
 use crate::host::{Host, HostId};
 use crate::limits::{RENDERED_LINE_BYTES_MAX, RENDERED_NAMES_MAX};
 use crate::projection::Projection;
-use crate::stamp::Revision;
-use crate::tags::Comment;
+use crate::value::{Address, Comment, Revision};
 
 /// Renders the enabled hosts, under a header with the last revision that affected this rendering, and the SHA-256 of
 /// everything after the header. An empty projection renders only the header.

@@ -7,10 +7,8 @@
 
 use super::block;
 use super::render::is_header;
-use crate::address::Address;
 use crate::limits::{HOSTNAME_BYTES_MAX, RENDERED_LINE_BYTES_MAX, RENDERED_NAMES_MAX};
-use crate::name::Hostname;
-use crate::tags::Comment;
+use crate::value::{Address, Comment, Hostname};
 
 /// The line after a host in an export if the next host could seem to continue it.
 pub(super) const HOST_END: &str = "#";

@@ -4,9 +4,8 @@
 //! which skips the parts that both share. Only the lines of changed hosts are written anew; the other lines of their
 //! pieces are copied. The SHA-256 in the header continues from the state before the first changed piece.
 
-use std::iter;
-use std::mem;
 use std::sync::Arc;
+use std::{iter, mem};
 
 use imbl::OrdMap;
 use imbl::ordmap::DiffItem;
@@ -17,7 +16,7 @@ use super::render::{Header, write_host};
 use crate::digest::Hasher;
 use crate::host::{Host, HostId};
 use crate::projection::Projection;
-use crate::time::Timestamp;
+use crate::value::Timestamp;
 
 /// A rendered hosts file, which [`Rendering::update`] brings to another state of the same cluster. Its bytes are always
 /// those of [`render`](super::render::render).

@@ -3,15 +3,11 @@
 //! The estimates of a host and of a request include ordinary texts. Longer ones are counted by their length: a record can
 //! have 26 KiB, and each of the last 16,384 requests can have a record of its own.
 
-use crate::actor::Actor;
-use crate::command::Outcome;
-use crate::event::Event;
+use crate::change::{Event, Outcome};
 use crate::failover::policy_bytes;
 use crate::host::HostFields;
-use crate::name::Aliases;
-use crate::requests::RequestRow;
-use crate::stamp::RequestId;
-use crate::tags::{Comment, Tags};
+use crate::projection::requests::RequestRow;
+use crate::value::{Actor, Aliases, Comment, RequestId, Tags};
 
 /// The sizes of the texts of one record, in bytes of memory.
 #[derive(Copy, Clone, Debug, Default)]

@@ -6,11 +6,10 @@
 use std::sync::Arc;
 
 use super::Projection;
-use crate::address::Address;
+use crate::change::reverse_name::first_line;
 use crate::host::{Host, HostId};
-use crate::name::Hostname;
 use crate::record::{Data, Record, RecordName, RecordType, Ttl};
-use crate::reverse_name::first_line;
+use crate::value::{Address, Hostname};
 
 /// What the enabled hosts and records say about a name (RFC 4592).
 #[derive(Clone, PartialEq, Eq, Debug)]

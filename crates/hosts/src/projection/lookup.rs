@@ -6,9 +6,8 @@ use std::sync::Arc;
 use imbl::OrdMap;
 
 use super::Projection;
-use crate::address::Address;
 use crate::host::{Host, HostId};
-use crate::name::Hostname;
+use crate::value::{Address, Hostname};
 
 impl Projection {
     /// The host or record with this id.

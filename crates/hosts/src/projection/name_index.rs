@@ -6,10 +6,9 @@ use std::sync::Arc;
 
 use imbl::OrdMap;
 
-use crate::address::Address;
 use crate::host::Host;
-use crate::name::Hostname;
 use crate::record::Data;
+use crate::value::{Address, Hostname};
 
 /// A name that sorts directly before the names below it.
 #[derive(Clone, PartialEq, Eq, Debug)]

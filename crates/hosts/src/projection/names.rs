@@ -8,8 +8,8 @@ use imbl::ordmap::DiffItem;
 use super::Projection;
 use super::name_index::{FromEnd, NameIndex};
 use crate::host::Host;
-use crate::name::Hostname;
 use crate::record::{Data, RecordType};
+use crate::value::Hostname;
 
 /// The hostnames and aliases of the enabled hosts of a projection, and the names of some of its records. A wildcard is
 /// represented by one name that it covers. A clone costs a few pointers.

@@ -1,11 +1,11 @@
 //! Commands about existing records. [`Command::AddHost`](crate::Command::AddHost) adds one.
 
 use super::{Record, RecordName, RecordType};
-use crate::command::HostPatch;
+use crate::change::HostPatch;
 use crate::digest::Canon;
 use crate::host::{HostFields, HostId};
 use crate::snapshot::Difference;
-use crate::stamp::Revision;
+use crate::value::Revision;
 
 /// A requested change of records.
 #[derive(Clone, PartialEq, Eq, Debug)]

@@ -4,17 +4,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::{RecordCommand, RecordCounts, RecordImport, RecordRejection};
-use crate::command::{ConflictMode, EditCounts};
-use crate::decide::{
+use crate::change::decide::{
     Drafted, NewIds, delete, difference_events, unconditional, update, update_events,
 };
-use crate::event::{Event, Expected, Reply};
+use crate::change::{ConflictMode, EditCounts, Event, Expected, Rejection, Reply};
 use crate::host::{Host, HostId};
 use crate::limits::RECORDS_MAX;
 use crate::projection::Projection;
-use crate::rejection::Rejection;
 use crate::snapshot::Difference;
-use crate::stamp::Stamp;
+use crate::value::Stamp;
 
 pub(crate) fn draft(
     hosts: &Projection,

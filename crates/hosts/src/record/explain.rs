@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use super::RecordName;
 use crate::host::Host;
-use crate::name::Hostname;
 use crate::projection::{Lookup, Projection};
+use crate::value::Hostname;
 
 /// The records of a name, and why it has them.
 #[derive(Clone, PartialEq, Eq, Debug)]

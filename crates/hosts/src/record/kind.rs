@@ -4,7 +4,7 @@ use std::fmt;
 use std::str::FromStr;
 
 use super::InvalidRecord;
-use crate::tags::shorten;
+use crate::value::shorten;
 
 /// A supported record type, by its number in DNS messages.
 #[derive(Copy, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use super::{RecordName, RecordRejection, RecordType};
+use crate::change::plan::Touched;
 use crate::host::{Host, HostId};
 use crate::limits::RECORDS_MAX;
-use crate::plan::Touched;
 use crate::projection::Projection;
 
 /// Checks the number of records, their fields, that no two are equal, and that every CNAME is alone at its name.

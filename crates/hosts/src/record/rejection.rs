@@ -3,10 +3,9 @@
 use thiserror::Error;
 
 use super::{RecordName, RecordType};
-use crate::address::InvalidAddress;
 use crate::host::HostId;
 use crate::limits::{HOSTNAME_BYTES_MAX, RECORD_BYTES_MAX, RECORDS_MAX};
-use crate::name::{Hostname, InvalidHostname};
+use crate::value::{Hostname, InvalidAddress, InvalidHostname};
 
 /// Why a name, type and data are no record.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]

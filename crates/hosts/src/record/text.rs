@@ -3,11 +3,9 @@
 use std::fmt::{self, Write as _};
 
 use super::{InvalidRecord, Record, RecordType, wire};
-use crate::address::Address;
 use crate::digest::hex;
 use crate::limits::RECORD_TEXT_BYTES_MAX;
-use crate::name::Hostname;
-use crate::tags::shorten;
+use crate::value::{Address, Hostname, shorten};
 
 /// Begins the form that every type has.
 const GENERIC: &str = r"\#";

@@ -6,7 +6,7 @@ use std::str::FromStr;
 
 use thiserror::Error;
 
-use crate::tags::shorten;
+use crate::value::shorten;
 
 /// A time to live, from 0 to 2³¹ − 1 seconds (RFC 2181, 8). Displayed as the number of seconds.
 // It holds the seconds plus one, so that a host needs four bytes for an optional one.

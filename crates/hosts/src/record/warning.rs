@@ -6,9 +6,9 @@ use std::sync::Arc;
 
 use super::{Record, RecordType};
 use crate::host::{Host, HostFields};
-use crate::name::Hostname;
 use crate::projection::{Lookup, Projection};
 use crate::snapshot::OldHosts;
+use crate::value::Hostname;
 
 /// An unexpected effect of a record.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]

@@ -4,7 +4,7 @@ use std::net::IpAddr;
 
 use super::RecordType;
 use crate::limits::{HOSTNAME_BYTES_MAX, LABEL_BYTES_MAX};
-use crate::name::Hostname;
+use crate::value::Hostname;
 
 /// The data with its names in lower case; `None` if it is malformed.
 pub(super) fn canonical(kind: RecordType, rdata: &[u8]) -> Option<Vec<u8>> {

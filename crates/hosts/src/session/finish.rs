@@ -7,19 +7,17 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 
-use crate::command::{Decision, EditCounts, Outcome};
-use crate::decide::{Draft, Drafted, decide_with, difference_events};
-use crate::event::{Event, Expected, Reply};
+use crate::change::decide::{Draft, Drafted, decide_with, difference_events};
+use crate::change::{Decision, EditCounts, Event, Expected, Outcome, Reply};
 use crate::failover::Policy;
 use crate::host::{Host, HostFields, HostId};
 use crate::limits::LISTED_MAX;
-use crate::name::Hostname;
 use crate::projection::Projection;
 use crate::record::Data;
 use crate::retention::Retention;
 use crate::session::{Session, SessionError};
 use crate::snapshot::Difference;
-use crate::stamp::Stamp;
+use crate::value::{Hostname, Stamp};
 
 /// A change in a session that conflicts with changes of others.
 #[derive(Clone, PartialEq, Eq, Debug)]

@@ -7,18 +7,15 @@ use std::sync::Arc;
 
 use imbl::OrdSet;
 
-use crate::actor::Actor;
-use crate::command::{Answer, Command, Decision};
-use crate::decide::decide;
-use crate::event::Event;
+use crate::change::decide::decide;
+use crate::change::id_seeds::IdSeeds;
+use crate::change::{Answer, Command, Decision, Event};
 use crate::host::{Host, HostId};
-use crate::id_seeds::IdSeeds;
 use crate::limits::{SESSION_BYTES_MAX, SESSION_COMMANDS_MAX};
 use crate::projection::Projection;
 use crate::session::SessionError;
 use crate::snapshot::Difference;
-use crate::stamp::{Revision, Stamp};
-use crate::time::Timestamp;
+use crate::value::{Actor, Revision, Stamp, Timestamp};
 
 /// The state of an edit session. Cloning it copies a few pointers.
 #[derive(Clone, Debug)]

@@ -6,7 +6,7 @@ use std::str::FromStr;
 use thiserror::Error;
 
 use crate::digest::{Canon, Fingerprint};
-use crate::tags::shorten;
+use crate::value::shorten;
 
 /// An edit session: the n-th of a leader's term. Displayed and parsed as `7-1`.
 #[derive(Copy, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]

@@ -4,8 +4,8 @@ use super::{
     Accepts, Admission, Applicant, Authority, Invitation, NewInvitation, Pass, TrustCommand,
     TrustOutcome, TrustRow,
 };
-use crate::actor::Actor;
 use crate::digest::{Canon, Sum};
+use crate::value::Actor;
 
 impl TrustCommand {
     pub(crate) fn add_to<'c>(&self, canon: &'c mut Canon) -> &'c mut Canon {

@@ -8,21 +8,17 @@ use super::{
     KeyName, MemberNames, NewInvitation, Pass, TrustCommand, TrustEvent, TrustOutcome,
     TrustRejection, TrustReply, invitation, login, web_root,
 };
-use crate::actor::{Actor, ActorName};
-use crate::command::{Decision, Outcome};
-use crate::decide::{Drafted, decide_with, unconditional};
+use crate::change::decide::{Drafted, decide_with, unconditional};
+use crate::change::{Decision, DropReason, Event, Outcome, Rejection, Reply};
 use crate::digest::Sha256;
-use crate::event::{DropReason, Event, Reply};
-use crate::format_level::FormatLevel;
 use crate::limits::{
     AUTHORITIES_MAX, INVITATION_TIME_MAX, INVITATION_USE_KEPT, INVITATIONS_MAX,
     NODE_NAME_CHARS_MAX, REVOCATION_KEPT,
 };
 use crate::projection::Projection;
-use crate::rejection::Rejection;
+use crate::projection::format_level::FormatLevel;
 use crate::retention::Retention;
-use crate::stamp::{Revision, Stamp};
-use crate::time::Timestamp;
+use crate::value::{Actor, ActorName, Revision, Stamp, Timestamp};
 
 /// Decides which change `command` makes, as [`decide_within`](crate::decide_within) does. Only the leader knows the
 /// `members` of the cluster: a new node gets neither the name nor the id of one of them.

@@ -5,9 +5,7 @@ use std::str::FromStr;
 
 use thiserror::Error;
 
-use crate::actor::{Actor, ActorName, Role};
-use crate::name::{Hostname, InvalidHostname};
-use crate::tags::Tag;
+use crate::value::{Actor, ActorName, Hostname, InvalidHostname, Role, Tag};
 
 /// The name of a DNS key: a label, and the domain that the key may change. `k8s.lan` is for `lan`, `kea` for all.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]

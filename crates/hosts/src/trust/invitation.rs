@@ -3,11 +3,8 @@
 use std::fmt;
 use std::net::IpAddr;
 
-use crate::actor::{Actor, ActorName, Role};
 use crate::digest::Sha256;
-use crate::stamp::Revision;
-use crate::time::Timestamp;
-use crate::ulid::ulid_type;
+use crate::value::{Actor, ActorName, Revision, Role, Timestamp, ulid_type};
 
 /// An invitation: its secret admits one member, until its end.
 #[derive(Clone, PartialEq, Eq, Debug)]

@@ -17,12 +17,9 @@ pub(super) use decide::{draft, end};
 pub(crate) use domain::check_domain;
 pub use rejection::LoginRejection;
 
-use crate::actor::{Actor, ActorName, Role};
 use crate::digest::{Sha256, hex};
 use crate::limits::LOGIN_NAME_CHARS_MAX;
-use crate::name::Hostname;
-use crate::tags::shorten;
-use crate::time::Timestamp;
+use crate::value::{Actor, ActorName, Hostname, Role, Timestamp, shorten};
 
 /// An account or a token.
 #[derive(Clone, PartialEq, Eq, Debug)]

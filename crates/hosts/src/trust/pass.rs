@@ -1,8 +1,7 @@
 //! Passes: the only public key that counts for an identity.
 
-use crate::actor::Actor;
 use crate::digest::{Sha256, sha256};
-use crate::time::Timestamp;
+use crate::value::{Actor, Timestamp};
 
 /// The only public key that counts for an identity. This revokes certificates without clocks and lists of serial numbers.
 ///

@@ -7,9 +7,8 @@ use thiserror::Error;
 
 use super::invitation::{Admission, Purpose};
 use super::login::LoginRejection;
-use crate::actor::{Actor, ActorName};
 use crate::limits::{AUTHORITIES_MAX, INVITATIONS_MAX, PASSES_MAX};
-use crate::time::Timestamp;
+use crate::value::{Actor, ActorName, Timestamp};
 
 /// Why a change of the trust table is rejected.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]

@@ -14,15 +14,13 @@ use super::{
     Accepts, Admission, Admitted, Authority, Invitation, InvitationId, Login, Pass, PassId,
     TrustEvent, TrustOutcome, TrustRejection, TrustReply, WebRoot, node_identity,
 };
-use crate::actor::Actor;
+use crate::change::DropReason;
 use crate::digest::{Digest, Sha256, Sum, hex};
-use crate::event::DropReason;
 use crate::limits::{
     AUTHORITIES_MAX, INVITATION_TIME, INVITATIONS_MAX, PASSES_MAX, REPLACED_AUTHORITIES_KEPT,
 };
 use crate::projection::Projection;
-use crate::stamp::Revision;
-use crate::time::Timestamp;
+use crate::value::{Actor, Revision, Timestamp};
 
 /// The trust table. Its sum is zero while it is empty, so that nodes of earlier versions have the same digest.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]

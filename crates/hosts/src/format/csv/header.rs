@@ -9,7 +9,7 @@ use crate::format::host_fields::is_address;
 use crate::format::parsed::{ParseFault, Place};
 use crate::format::text::{is_blank, line_ranges};
 use crate::limits::{FILE_COLUMNS_MAX, FILE_RECORD_BYTES_MAX, HEADER_LINES_MAX};
-use crate::tags::shorten;
+use crate::value::shorten;
 
 /// The header of a file.
 pub(super) struct Header {

@@ -2,13 +2,11 @@
 
 use thiserror::Error;
 
-use crate::address::{Address, InvalidAddress};
 use crate::failover::InvalidPolicy;
 use crate::limits::{
     FILE_BYTES_MAX, FILE_COLUMNS_MAX, FILE_LINE_BYTES_MAX, FILE_RECORD_BYTES_MAX, IMPORT_ROWS_MAX,
 };
-use crate::name::InvalidHostname;
-use crate::tags::{InvalidText, TooMany};
+use crate::value::{Address, InvalidAddress, InvalidHostname, InvalidText, TooMany};
 
 /// Errors of a line or a record.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]

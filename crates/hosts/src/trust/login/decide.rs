@@ -6,14 +6,12 @@ use super::{
     Login, LoginAction, LoginChanged, LoginCommand, LoginKind, LoginName, LoginRejection,
     LoginVerb, PasswordHash, Proof, key_of,
 };
-use crate::actor::{Actor, Role};
 use crate::digest::Sha256;
 use crate::limits::REVOKED_TOKEN_KEPT;
 use crate::projection::Projection;
-use crate::stamp::Stamp;
-use crate::time::Timestamp;
 use crate::trust::decide::{TrustDraft, cancelled};
 use crate::trust::{TrustEvent, TrustOutcome, TrustRejection, TrustReply};
+use crate::value::{Actor, Role, Stamp, Timestamp};
 
 pub(in crate::trust) fn draft(
     hosts: &Projection,

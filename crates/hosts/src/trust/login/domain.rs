@@ -2,12 +2,10 @@
 
 use super::decide::is_over;
 use super::{LoginRejection, key_of};
-use crate::event::{Change, DropReason, Event};
-use crate::name::Hostname;
-use crate::plan::Plan;
+use crate::change::plan::Plan;
+use crate::change::{Change, DropReason, Event, Rejection};
 use crate::projection::Projection;
-use crate::rejection::Rejection;
-use crate::stamp::Stamp;
+use crate::value::{Hostname, Stamp};
 
 /// Rejects a change by a token with a domain, unless all names of its hosts and records are in that domain, before and
 /// after, and it changes nothing else.

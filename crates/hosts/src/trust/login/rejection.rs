@@ -3,9 +3,8 @@
 use thiserror::Error;
 
 use super::LoginName;
-use crate::actor::Actor;
 use crate::limits::{ACCOUNTS_MAX, TOKENS_MAX};
-use crate::name::Hostname;
+use crate::value::{Actor, Hostname};
 
 /// Why a change of a login, or one by a token with a domain, is rejected.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]

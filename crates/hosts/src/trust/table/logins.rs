@@ -3,12 +3,12 @@
 use std::sync::Arc;
 
 use super::{Trust, TrustKey, TrustPlan, TrustRow};
-use crate::actor::Actor;
 use crate::digest::Sha256;
 use crate::limits::{ACCOUNTS_MAX, TOKENS_MAX};
 use crate::projection::Projection;
 use crate::trust::login::key_of;
 use crate::trust::{Login, LoginKind, LoginRejection, Proof, TrustRejection, WebRoot};
+use crate::value::Actor;
 
 impl Projection {
     /// The account or token with this name, in any case. A token may have ended.

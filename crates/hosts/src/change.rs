@@ -1,0 +1,25 @@
+//! The way from a command to a change: `decide` turns a [`Command`] into events, and `plan` validates them.
+//!
+//! The other modules decide single kinds of commands, or compute previews and warnings for a change.
+
+pub(crate) mod batch;
+mod command;
+pub(crate) mod decide;
+mod event;
+pub(crate) mod expiry;
+pub(crate) mod id_seeds;
+pub(crate) mod import;
+pub(crate) mod plan;
+pub(crate) mod preview;
+pub(crate) mod recovery;
+mod rejection;
+pub(crate) mod reverse_name;
+pub(crate) mod second_address;
+pub(crate) mod undo;
+
+pub use command::{
+    Answer, Command, ConflictMode, Decision, EditCounts, HostPatch, ImportCounts, ImportRow,
+    LeftOut, Outcome, PolicyParts, RollbackCounts, SnapshotMade,
+};
+pub use event::{Change, DeleteReason, DropReason, Event, Expected, Reply};
+pub use rejection::{Holder, ImportConflict, Rejection};

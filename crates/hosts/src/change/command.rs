@@ -1,0 +1,560 @@
+//! Commands that change hosts, verdicts or the trust table, and their outcomes.
+
+use std::sync::Arc;
+
+use crate::change::Change;
+use crate::change::batch::HostEdit;
+use crate::change::expiry::Lifetime;
+use crate::change::recovery::RecoveryKind;
+use crate::digest::{Canon, Fingerprint};
+use crate::dynamic_update::NameUpdate;
+use crate::failover::{FailoverCommand, Judgement, Site, with_site};
+use crate::host::{Host, HostFields, HostId};
+use crate::record::{Data, RecordCommand, RecordCounts, RecordImport, Ttl};
+use crate::snapshot::{Label, SnapshotId};
+use crate::trust::{TrustCommand, TrustOutcome};
+use crate::value::{Address, Aliases, Comment, Hostname, Revision, Tags, Timestamp};
+
+/// A requested change, parsed and validated.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Command {
+    /// Add one host or record.
+    AddHost(HostFields),
+    /// Add one host that the leader deletes again.
+    AddExpiring {
+        /// Its fields. The end is set from the stamp of the change.
+        host: HostFields,
+        /// The time until its end.
+        lifetime: Lifetime,
+    },
+    /// Delete hosts whose end has come. Only the leader itself sends it.
+    Expire,
+    /// Reverse what one change did to hosts and records.
+    Undo {
+        /// The change.
+        revision: Revision,
+        /// Whether hosts that were changed again are left out. Otherwise they reject the command.
+        partial: bool,
+    },
+    /// Change some fields of one host.
+    UpdateHost {
+        /// The host.
+        id: HostId,
+        /// The fields to change.
+        patch: HostPatch,
+        /// The version the caller has seen; `None` updates any version.
+        expected: Option<Revision>,
+    },
+    /// Delete one host.
+    DeleteHost {
+        /// The host.
+        id: HostId,
+        /// The version the caller has seen; `None` deletes any version.
+        expected: Option<Revision>,
+    },
+    /// Import the hosts of a file as one change.
+    ImportHosts {
+        /// In the order of the file; errors count them from 1.
+        rows: Vec<ImportRow>,
+        /// What to do with existing hosts.
+        mode: ConflictMode,
+        /// Whether an exact import may delete all hosts.
+        delete_all: bool,
+        /// The records to import in the same change; `None` leaves all records alone.
+        records: Option<RecordImport>,
+    },
+    /// An import that is rejected if a host or record has changed since its preview.
+    IfUnchanged {
+        /// The revision of the preview.
+        since: Revision,
+        /// A [`Command::ImportHosts`].
+        import: Arc<Self>,
+    },
+    /// Add, change and delete hosts and records as one change. Each id occurs once.
+    Edits(Vec<HostEdit>),
+    /// Create a snapshot of all hosts. Snapshots that exceed the leader's retention are deleted in the same change.
+    CreateSnapshot {
+        /// Its name, given by the user.
+        name: Option<Label>,
+        /// Why it is created; `None` means `manual`.
+        trigger: Option<Label>,
+    },
+    /// Delete a snapshot.
+    DeleteSnapshot {
+        /// The snapshot.
+        id: SnapshotId,
+    },
+    /// Restore the hosts of a snapshot, and keep the current ones in a new snapshot.
+    RollBack {
+        /// The snapshot.
+        to: SnapshotId,
+    },
+    /// Reserve the request id so that the request can never take effect: an earlier attempt may still arrive after
+    /// the caller got the answer that nothing was changed.
+    Withdraw,
+    /// Change who belongs to the cluster.
+    Trust(TrustCommand),
+    /// Change the hosts of failover names.
+    Failover(FailoverCommand),
+    /// Change verdicts. Only the leader itself sends it.
+    Judge(Vec<Judgement>),
+    /// Change or delete records.
+    Record(RecordCommand),
+    /// Apply a dynamic update of a DNS key.
+    UpdateNames(NameUpdate),
+}
+
+/// Fields to change; `None` keeps the current value.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct HostPatch {
+    /// A new address.
+    pub address: Option<Address>,
+    /// A new first name.
+    pub hostname: Option<Hostname>,
+    /// New aliases, which replace all old ones.
+    pub aliases: Option<Aliases>,
+    /// New tags, which replace all old ones.
+    pub tags: Option<Tags>,
+    /// A new comment; `Some(None)` clears it.
+    pub comment: Option<Option<Comment>>,
+    /// Whether it is written to the hosts file.
+    pub enabled: Option<bool>,
+    /// A new site; `Some(None)` clears it. The rest of a policy is changed with [`Command::Failover`].
+    pub site: Option<Option<Site>>,
+    /// A new TTL; `Some(None)` clears it.
+    pub ttl: Option<Option<Ttl>>,
+    /// A new end; `Some(None)` clears it.
+    pub expires: Option<Option<Timestamp>>,
+}
+
+impl HostPatch {
+    /// The fields of `host` with this patch applied. The aliases may still contain the hostname.
+    pub fn applied_to(&self, host: &Host) -> HostFields {
+        let Self {
+            address,
+            hostname,
+            aliases,
+            tags,
+            comment,
+            enabled,
+            site,
+            ttl,
+            expires,
+        } = self.clone();
+        let old = host.fields.clone();
+        HostFields {
+            data: address.map_or(old.data, Data::Address),
+            hostname: hostname.unwrap_or(old.hostname),
+            aliases: aliases.unwrap_or(old.aliases),
+            tags: tags.unwrap_or(old.tags),
+            comment: comment.unwrap_or(old.comment),
+            enabled: enabled.unwrap_or(old.enabled),
+            policy: match site {
+                Some(site) => with_site(old.policy.as_deref(), site),
+                None => old.policy,
+            },
+            ttl: ttl.unwrap_or(old.ttl),
+            expires: expires.unwrap_or(old.expires),
+        }
+    }
+}
+
+/// What an import does with existing hosts: with those that have the address and a name of a row, and with all others.
+#[derive(Copy, Clone, PartialEq, Eq, Debug, Default)]
+pub enum ConflictMode {
+    /// Skip the row.
+    #[default]
+    Skip,
+    /// Replace all fields of the host with those of the row.
+    Replace,
+    /// Replace only what a line of a hosts file has: tags, the enabled state, the policy and the truncated end of a
+    /// comment stay.
+    ReplaceLine,
+    /// Reject the whole import.
+    Strict,
+    /// As `Replace`, and delete all other hosts: afterwards the hosts equal the file.
+    Exact,
+    /// As `ReplaceLine`, and delete all other enabled hosts, except those of names with a policy: a hosts file has no
+    /// disabled hosts, and only the selected ones of such names.
+    ExactLine,
+}
+
+impl ConflictMode {
+    /// Whether hosts that are not in the file are deleted.
+    pub const fn is_exact(self) -> bool {
+        matches!(self, Self::Exact | Self::ExactLine)
+    }
+}
+
+/// The result of [`decide`](fn@crate::decide).
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Decision {
+    /// Propose this change.
+    Commit(Change),
+    /// The request was answered before; this is the first answer.
+    Answered(Answer),
+    /// The command changes nothing, so it needs no log entry.
+    Unchanged(Answer),
+}
+
+/// The answer to a request. Kept in the request table, so that a retry gets the same answer.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Answer {
+    /// The revision that includes the outcome.
+    pub revision: Revision,
+    /// The outcome.
+    pub outcome: Outcome,
+}
+
+/// The outcome of a command.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Outcome {
+    /// The new host.
+    Added(Arc<Host>),
+    /// The host after the update.
+    Updated(Arc<Host>),
+    /// The deleted host.
+    Deleted(HostId),
+    /// How many rows were created, updated and skipped.
+    Imported(ImportCounts),
+    /// The new snapshot.
+    SnapshotCreated(SnapshotMade),
+    /// The deleted snapshot.
+    SnapshotDeleted(SnapshotId),
+    /// The hosts that a rollback changed.
+    RolledBack(RollbackCounts),
+    /// The hosts that an edit session or a failover command changed.
+    Edited(EditCounts),
+    /// The hosts that an undo changed.
+    Undone(EditCounts),
+    /// The number of hosts that were deleted at their end.
+    Expired(u32),
+    /// The request was withdrawn: it changed nothing and never will.
+    Withdrawn,
+    /// The changed row of the trust table.
+    Trust(TrustOutcome),
+    /// The number of changed verdicts.
+    Judged(u32),
+    /// One node continues the cluster.
+    Recovered {
+        /// From which state.
+        kind: RecoveryKind,
+        /// The last earlier revision that is a position in the history.
+        certain: Revision,
+    },
+}
+
+impl Outcome {
+    /// The kind of the command in one or two words, stable across versions.
+    pub fn action(&self) -> &'static str {
+        match self {
+            Self::Added(_) => "add",
+            Self::Updated(_) => "update",
+            Self::Deleted(_) => "delete",
+            Self::Imported(_) => "import",
+            Self::SnapshotCreated(_) => "create snapshot",
+            Self::SnapshotDeleted(_) => "delete snapshot",
+            Self::RolledBack(_) => "rollback",
+            Self::Edited(_) => "edit",
+            Self::Undone(_) => "undo",
+            Self::Expired(_) => "expire",
+            Self::Withdrawn => "withdraw",
+            Self::Trust(outcome) => outcome.action(),
+            Self::Judged(_) => "judge",
+            Self::Recovered { kind, .. } => match kind {
+                RecoveryKind::Recover => "recover",
+                RecoveryKind::Restore => "restore",
+            },
+        }
+    }
+
+    /// The host after the change, if the command was about one host that still exists.
+    pub const fn host(&self) -> Option<&Arc<Host>> {
+        match self {
+            Self::Added(host) | Self::Updated(host) => Some(host),
+            Self::Deleted(_)
+            | Self::Imported(_)
+            | Self::SnapshotCreated(_)
+            | Self::SnapshotDeleted(_)
+            | Self::RolledBack(_)
+            | Self::Edited(_)
+            | Self::Undone(_)
+            | Self::Expired(_)
+            | Self::Withdrawn
+            | Self::Trust(_)
+            | Self::Recovered { .. }
+            | Self::Judged(_) => None,
+        }
+    }
+}
+
+impl Command {
+    /// An import of hosts without ids, which deletes none.
+    pub fn import(hosts: Vec<HostFields>, mode: ConflictMode) -> Self {
+        Self::ImportHosts {
+            rows: hosts.into_iter().map(ImportRow::from).collect(),
+            mode,
+            delete_all: false,
+            records: None,
+        }
+    }
+
+    /// Its approximate size in memory, in bytes.
+    pub fn bytes(&self) -> usize {
+        match self {
+            Self::IfUnchanged { import, .. } => import.bytes(),
+            Self::Edits(edits) => edits.iter().map(|edit| edit.alone().bytes()).sum(),
+            Self::AddHost(host) | Self::AddExpiring { host, .. } => host.bytes(),
+            Self::ImportHosts { rows, records, .. } => {
+                let records = records.iter().flat_map(|records| &records.rows);
+                rows.iter()
+                    .map(|row| &row.host)
+                    .chain(records)
+                    .map(HostFields::bytes)
+                    .sum()
+            }
+            Self::UpdateHost { patch, .. } | Self::Record(RecordCommand::Update { patch, .. }) => {
+                let HostPatch {
+                    address: _,
+                    hostname: _,
+                    aliases,
+                    tags,
+                    comment,
+                    enabled: _,
+                    site: _,
+                    ttl: _,
+                    expires: _,
+                } = patch;
+                let aliases = aliases.iter().flatten().map(|name| name.as_str().len());
+                let tags = tags.iter().flatten().map(|tag| tag.as_str().len());
+                let comment = comment.iter().flatten().map(|text| text.as_str().len());
+                size_of::<HostPatch>() + aliases.chain(tags).chain(comment).sum::<usize>()
+            }
+            Self::DeleteHost { .. }
+            | Self::CreateSnapshot { .. }
+            | Self::DeleteSnapshot { .. }
+            | Self::RollBack { .. }
+            | Self::Undo { .. }
+            | Self::Expire
+            | Self::Failover(_)
+            | Self::Record(_)
+            | Self::Withdraw => size_of::<Self>(),
+            Self::Trust(command) => command.bytes(),
+            Self::UpdateNames(update) => update.bytes(),
+            Self::Judge(judgements) => judgements.iter().map(Judgement::bytes).sum(),
+        }
+    }
+
+    /// The fingerprint of a command about the host called `name`. It does not depend on the host's id, so a retry has
+    /// the same fingerprint even if another host has the name by then.
+    pub fn fingerprint_by_name(command: impl Fn(HostId) -> Self, name: &Hostname) -> Fingerprint {
+        let mut canon = Canon::new(b"command by name");
+        let without_id = command(HostId::from_u128(0)).fingerprint();
+        canon.text(name.as_str()).bytes(without_id.as_bytes());
+        canon.fingerprint()
+    }
+
+    /// The first 16 bytes of the SHA-256 of its canonical encoding. Equal commands have equal fingerprints.
+    pub fn fingerprint(&self) -> Fingerprint {
+        let mut canon = Canon::new(b"command");
+        match self {
+            Self::AddHost(host) => canon.byte(1).fields(host),
+            Self::AddExpiring { host, lifetime } => {
+                canon.byte(95).number(lifetime.seconds()).fields(host)
+            }
+            Self::Expire => canon.byte(96),
+            Self::Undo { revision, partial } => canon
+                .byte(97)
+                .number(revision.get())
+                .byte(u8::from(*partial)),
+            Self::UpdateHost {
+                id,
+                patch,
+                expected,
+            } => canon
+                .byte(2)
+                .id(*id)
+                .patch(patch)
+                .option(expected.as_ref(), |canon, version| {
+                    canon.number(version.get())
+                }),
+            Self::DeleteHost { id, expected } => canon
+                .byte(3)
+                .id(*id)
+                .option(expected.as_ref(), |canon, version| {
+                    canon.number(version.get())
+                }),
+            // Without the ids: an older leader ignores them, and must recognise a retry. Without the permission to delete
+            // all: it does not change what is requested.
+            Self::ImportHosts {
+                rows,
+                mode,
+                records,
+                ..
+            } => {
+                if let Some(RecordImport { rows, only }) = records {
+                    canon
+                        .byte(60)
+                        .byte(u8::from(*only))
+                        .list(rows, Canon::fields);
+                }
+                canon.byte(4).byte(match mode {
+                    ConflictMode::Skip => 1,
+                    // Both have one code: older versions had only `Replace`, and must recognise a retry.
+                    ConflictMode::Replace | ConflictMode::ReplaceLine => 2,
+                    ConflictMode::Strict => 3,
+                    ConflictMode::Exact | ConflictMode::ExactLine => 4,
+                });
+                canon.list(rows, |canon, row| canon.fields(&row.host));
+                match rows.iter().any(ImportRow::has_policy) {
+                    true => canon.list(rows, |canon, row| canon.byte(row.cleared.bits())),
+                    false => &mut canon,
+                }
+            }
+            Self::CreateSnapshot { name, trigger } => canon
+                .byte(5)
+                .option(name.as_ref(), |canon, name| canon.text(name.as_str()))
+                .option(trigger.as_ref(), |canon, trigger| {
+                    canon.text(trigger.as_str())
+                }),
+            Self::DeleteSnapshot { id } => canon.byte(6).bytes(&id.as_u128().to_le_bytes()),
+            Self::RollBack { to } => canon.byte(7).bytes(&to.as_u128().to_le_bytes()),
+            Self::Withdraw => canon.byte(8),
+            // The condition does not change what is requested.
+            Self::IfUnchanged { import, .. } => return import.fingerprint(),
+            Self::Edits(edits) => canon.byte(75).list(edits, |canon, edit| {
+                canon.bytes(edit.alone().fingerprint().as_bytes())
+            }),
+            Self::Trust(command) => command.add_to(canon.byte(9)),
+            Self::Failover(command) => command.add_to(canon.byte(10)),
+            Self::Judge(judgements) => canon.byte(11).list(judgements, Canon::judgement),
+            Self::UpdateNames(update) => update.add_to(canon.byte(70)),
+            Self::Record(command) => command.add_to(canon.byte(61)),
+        };
+        canon.fingerprint()
+    }
+}
+
+/// The hosts that an edit session, a failover command or an undo changed.
+#[derive(Copy, Clone, PartialEq, Eq, Debug, Default)]
+pub struct EditCounts {
+    /// Created hosts.
+    pub created: u32,
+    /// Updated hosts.
+    pub updated: u32,
+    /// Deleted hosts.
+    pub deleted: u32,
+    /// Hosts that others changed meanwhile, and that keep those changes.
+    pub left_out: u32,
+    /// The records that it changed. The other numbers are those of hosts.
+    pub records: RecordCounts,
+}
+
+/// A created snapshot.
+#[derive(Copy, Clone, PartialEq, Eq, Debug)]
+pub struct SnapshotMade {
+    /// Its id.
+    pub id: SnapshotId,
+    /// When it was created.
+    pub created: Timestamp,
+    /// How many hosts it contains.
+    pub hosts: u32,
+}
+
+/// The hosts that a rollback changed.
+#[derive(Copy, Clone, PartialEq, Eq, Debug)]
+pub struct RollbackCounts {
+    /// The snapshot of the hosts before the rollback; `None` if nothing had to be changed.
+    pub backup: Option<SnapshotId>,
+    /// All hosts after the rollback, as many as the snapshot contains.
+    pub hosts: u32,
+    /// Hosts restored after their deletion.
+    pub created: u32,
+    /// Hosts whose fields were restored.
+    pub updated: u32,
+    /// Hosts deleted because they were added after the snapshot.
+    pub deleted: u32,
+    /// The records that it changed.
+    pub records: RecordCounts,
+}
+
+/// The result of an import: `processed` is the sum of `created`, `updated` and `skipped`.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct ImportCounts {
+    /// Rows in the file.
+    pub processed: u32,
+    /// Rows that became new hosts.
+    pub created: u32,
+    /// Rows that changed an existing host.
+    pub updated: u32,
+    /// Rows that changed nothing: their names belong to another host, or they repeat a row or an existing host.
+    pub skipped: u32,
+    /// Those skipped rows with information that no host has now.
+    pub left_out: LeftOut,
+    /// Hosts that an exact import deleted. They are no rows, so `processed` does not include them.
+    pub deleted: u32,
+    /// The records that it changed. They are no rows either.
+    pub records: RecordCounts,
+}
+
+/// Skipped rows whose information is lost: one of their names does not exist now, or the host with their names has
+/// other fields.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct LeftOut {
+    /// The first 100 row numbers, counted from 1, in the order of the file. Shared: a retry gets the same answer.
+    pub rows: Arc<[u32]>,
+    /// The number of all such rows.
+    pub total: u32,
+}
+
+/// A host of an imported file.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct ImportRow {
+    /// The host that it was exported from. If that exists, the row updates it.
+    pub id: Option<HostId>,
+    /// Its fields.
+    pub host: HostFields,
+    /// The parts of a policy that the row has as empty fields. An existing host keeps the other parts that `host` lacks.
+    pub cleared: PolicyParts,
+}
+
+/// A set of the parts of a policy.
+#[derive(Copy, Clone, PartialEq, Eq, Debug, Default)]
+pub struct PolicyParts {
+    /// The site.
+    pub site: bool,
+    /// The place in a failover name.
+    pub failover: bool,
+}
+
+impl PolicyParts {
+    /// The set as a number: 1 for the site plus 2 for the place.
+    pub fn bits(self) -> u8 {
+        u8::from(self.site) | u8::from(self.failover) << 1
+    }
+
+    /// The reverse of [`PolicyParts::bits`].
+    pub const fn from_bits(bits: u8) -> Self {
+        Self {
+            site: bits & 1 != 0,
+            failover: bits & 2 != 0,
+        }
+    }
+}
+
+impl ImportRow {
+    /// Whether it sets or clears a part of a policy, which earlier versions would ignore.
+    pub fn has_policy(&self) -> bool {
+        self.host.policy.is_some() || self.cleared != PolicyParts::default()
+    }
+}
+
+impl From<HostFields> for ImportRow {
+    fn from(host: HostFields) -> Self {
+        Self {
+            id: None,
+            host,
+            cleared: PolicyParts::default(),
+        }
+    }
+}

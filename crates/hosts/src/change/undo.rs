@@ -1,0 +1,162 @@
+//! Undo of one change: the differences in its history entry, reversed, become a new change.
+//!
+//! A host is restored if its fields still equal those after that change. Its version does not matter, so the changes of
+//! one host can be undone one after the other, the newest first.
+
+use std::fmt;
+use std::sync::Arc;
+
+use thiserror::Error;
+
+use crate::change::decide::{Draft, Drafted, difference_events};
+use crate::change::plan::count;
+use crate::change::{EditCounts, Event, Expected, Outcome, Reply};
+use crate::history::HistoryEntry;
+use crate::host::Host;
+use crate::limits::UNDO_NAMES_MAX;
+use crate::projection::Projection;
+use crate::record::RecordName;
+use crate::snapshot::Difference;
+use crate::value::Revision;
+
+/// Why a change cannot be undone.
+#[derive(Clone, PartialEq, Eq, Debug, Error)]
+pub enum UndoRejection {
+    /// No change has this revision, or the history no longer has it.
+    #[error("the history has no change at revision {0}")]
+    NotFound(Revision),
+    /// The change touched no host and no record.
+    #[error("revision {0} cannot be undone: it has changed no hosts or records")]
+    NoHosts(Revision),
+    /// The change consists of verdicts.
+    #[error("revision {0} cannot be undone: it is a verdict of health checks")]
+    Verdict(Revision),
+    /// The history has only the number of its hosts.
+    #[error(
+        "revision {0} cannot be undone: it has changed too many hosts for the history to keep them"
+    )]
+    TooLarge(Revision),
+    /// Hosts no longer have the fields that the change gave them.
+    #[error("{} changed again after revision {revision}", Names(shown, *total))]
+    Conflict {
+        /// The change to undo.
+        revision: Revision,
+        /// The names of the first 10 hosts.
+        shown: Vec<RecordName>,
+        /// The number of all such hosts.
+        total: u32,
+    },
+}
+
+impl UndoRejection {
+    /// The reason code, stable across versions.
+    pub const fn reason(&self) -> &'static str {
+        match self {
+            Self::NotFound(_) => "CHANGE_NOT_FOUND",
+            Self::NoHosts(_) | Self::Verdict(_) | Self::TooLarge(_) => "NOT_UNDOABLE",
+            Self::Conflict { .. } => "UNDO_CONFLICT",
+        }
+    }
+}
+
+/// Decides the undo of the change at `revision`. With `partial`, hosts that were changed again stay as they are.
+pub(crate) fn undo(
+    hosts: &Projection,
+    revision: Revision,
+    partial: bool,
+) -> Result<Drafted, UndoRejection> {
+    let entry = hosts.kept_history().get(revision);
+    let made = differences(entry.ok_or(UndoRejection::NotFound(revision))?)?;
+    let request = hosts.request_at(revision);
+    let is_expiry = request.is_some_and(|row| matches!(row.answer.outcome, Outcome::Expired(_)));
+    let (mut back, mut conflicts) = (Vec::new(), Vec::new());
+    for difference @ Difference { before, after } in made {
+        let now = difference.id().and_then(|id| hosts.host(id));
+        if now.map(|host| &host.fields) != after.as_ref().map(|host| &host.fields) {
+            conflicts.extend(now.or(after.as_ref()));
+            continue;
+        }
+        back.push(Difference {
+            before: now.cloned(),
+            after: match before {
+                // With its end, the leader would delete it again at once.
+                Some(host) if is_expiry => {
+                    let mut host = Host::clone(host);
+                    host.fields.expires = None;
+                    Some(Arc::new(host))
+                }
+                _ => before.clone(),
+            },
+        });
+    }
+    let total = count(conflicts.len());
+    if total > 0 && !partial {
+        let shown = conflicts.iter().take(UNDO_NAMES_MAX);
+        return Err(UndoRejection::Conflict {
+            revision,
+            shown: shown.map(|host| host.name()).collect(),
+            total,
+        });
+    }
+    Ok(draft(back, total))
+}
+
+/// The hosts that a change has touched, if it can be undone.
+fn differences(entry: &HistoryEntry) -> Result<Vec<&Difference>, UndoRejection> {
+    let revision = entry.revision;
+    let kept = entry.differences.as_deref();
+    let kept = kept.ok_or(UndoRejection::TooLarge(revision))?;
+    let made: Vec<_> = kept.iter().filter(|one| one.is_change()).collect();
+    match (made.is_empty(), entry.verdicts.is_empty()) {
+        (false, _) => Ok(made),
+        (true, true) => Err(UndoRejection::NoHosts(revision)),
+        (true, false) => Err(UndoRejection::Verdict(revision)),
+    }
+}
+
+fn draft(back: Vec<Difference>, left_out: u32) -> Drafted {
+    let mut counts = EditCounts {
+        left_out,
+        ..EditCounts::default()
+    };
+    for one in &back {
+        let hosts = [
+            &mut counts.created,
+            &mut counts.updated,
+            &mut counts.deleted,
+        ];
+        one.count(hosts, &mut counts.records);
+    }
+    if back.is_empty() {
+        return Drafted::Nothing(Outcome::Undone(counts));
+    }
+    // Fields without a difference have no event. Only the version ensures that they are still equal at `apply`.
+    let present = back.iter().filter_map(|one| one.before.as_ref());
+    let expected = present.map(|host| Expected {
+        id: host.id,
+        version: host.version,
+    });
+    let expected = expected.collect();
+    let events = |one| difference_events(one, |host| Event::HostRestored { host });
+    Drafted::Change(Draft {
+        events: back.into_iter().flat_map(events).collect(),
+        reply: Reply::Undone(counts),
+        expected,
+    })
+}
+
+/// The first names of so many, as the subject of a sentence with its verb.
+struct Names<'a>(&'a [RecordName], u32);
+
+impl fmt::Display for Names<'_> {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self(shown, total) = *self;
+        let names: Vec<_> = shown.iter().map(ToString::to_string).collect();
+        out.write_str(&names.join(", "))?;
+        match (total, total.saturating_sub(count(shown.len()))) {
+            (1, _) => write!(out, " was"),
+            (_, 0) => write!(out, " were"),
+            (_, more) => write!(out, " and {more} more were"),
+        }
+    }
+}

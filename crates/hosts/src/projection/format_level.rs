@@ -1,0 +1,44 @@
+//! The newest record format that changes may use.
+//!
+//! Every node must be able to read the whole log. So a feature that older versions cannot read, or would apply in
+//! another way, waits until every member reads its format. The leader then raises the level with its next change
+//! (`Event::FormatRaised`): from that change on, all nodes use the feature, and older versions can no longer take part.
+
+use crate::digest::Canon;
+use crate::value::Timestamp;
+
+/// The newest record format that changes may use. A projection has none before the first was set.
+#[derive(Copy, Clone, PartialEq, Eq, Debug)]
+pub struct FormatLevel {
+    /// The format.
+    pub format: u32,
+    /// The time of the change that set the first level, later than that of all changes before. Hosts created from then
+    /// on keep their order in the hosts file.
+    pub since: Timestamp,
+}
+
+impl FormatLevel {
+    /// The first format in which passes of revoked identities can have an end.
+    pub const PASS_ENDS: u32 = 9;
+
+    /// The first format with policies and verdicts.
+    pub const FAILOVER: u32 = 10;
+
+    /// The first format with DNS records, and with the TTL and the end of a host.
+    pub const RECORDS: u32 = 11;
+
+    /// The first format with recoveries, and with authorities that replace others.
+    pub const RECOVERY: u32 = 12;
+
+    /// The level after a change at `now` has raised it to `format`. It never decreases.
+    pub(crate) fn raised(before: Option<Self>, format: u32, now: Timestamp) -> Self {
+        let Self { format: old, since } = before.unwrap_or(Self { format, since: now });
+        let format = old.max(format);
+        Self { format, since }
+    }
+
+    pub(crate) fn add_to(self, canon: &mut Canon) {
+        let Self { format, since } = self;
+        canon.number(u64::from(format)).number(since.as_millis());
+    }
+}

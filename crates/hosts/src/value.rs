@@ -1,0 +1,24 @@
+//! Small values that are always valid: addresses, names, tags, times, ids and callers. They are parsed from input once.
+
+mod actor;
+mod address;
+mod composed;
+mod idna2008;
+mod name;
+mod network;
+mod stamp;
+mod tags;
+mod time;
+pub(crate) mod ulid;
+
+pub use actor::{Actor, ActorName, InvalidActor, InvalidRole, Role};
+pub use address::{Address, InvalidAddress};
+pub(crate) use composed::composed;
+pub(crate) use idna2008::{Described, corrected, first_disallowed, is_invisible, is_joiner};
+pub use name::{Aliases, Hostname, HostnameFault, InvalidHostname};
+pub use network::{InvalidNetwork, Network};
+pub use stamp::{InvalidRequestId, InvalidRevision, RequestId, Revision, Stamp};
+pub use tags::{Comment, InvalidText, Tag, Tags, TextFault, TooMany};
+pub(crate) use tags::{breaks_a_line, shorten, shorten_to};
+pub use time::{Timestamp, unix_seconds};
+pub(crate) use ulid::ulid_type;
