@@ -39,7 +39,5 @@ pub(crate) use health::{Check, Checks};
 pub(crate) use left::Left;
 #[cfg(feature = "node")]
 pub(crate) use recovered::Recovered;
-pub(crate) use reports::difference_lines::SHOWN_MAX;
-pub(crate) use reports::import::{Changes as ImportChanges, FileContent, Imported, Imports};
 pub(crate) use updated_fields::UpdatedFields;
 pub(crate) use vote::{VoteAdded, VoteChecked, VoteRemoved};

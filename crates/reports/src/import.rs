@@ -14,8 +14,45 @@ use crate::snapshot::DifferenceView;
 use crate::table::{record, records};
 use crate::{Page, Report, harmless};
 use hosts::{Difference, Host, counted, editor_text};
+use migrate::{Content, Take};
+use proto::convert::InvalidMessage;
+use proto::v1;
 use serde::{Serialize, Serializer};
 use std::sync::Arc;
+
+/// The messages that a node has answered an import with.
+#[derive(Debug, Default)]
+pub struct Replies {
+    /// The last message without changes. It lists bad lines if an error status follows.
+    pub summary: Option<v1::ImportHostsResponse>,
+    /// The first changes of a dry run.
+    pub changes: Vec<Difference>,
+    /// The number of all received changes.
+    pub listed: usize,
+}
+
+impl Replies {
+    /// Adds a message, and keeps the first `changes_max` changes.
+    ///
+    /// # Errors
+    /// One of these changes is not valid.
+    pub fn add(
+        &mut self,
+        reply: v1::ImportHostsResponse,
+        changes_max: usize,
+    ) -> Result<(), InvalidMessage> {
+        if reply.changes.is_empty() {
+            self.summary = Some(reply);
+            return Ok(());
+        }
+        let room = changes_max.saturating_sub(self.changes.len());
+        self.listed += reply.changes.len();
+        for change in reply.changes.into_iter().take(room) {
+            self.changes.push(change.try_into()?);
+        }
+        Ok(())
+    }
+}
 
 /// Report of `host import`.
 #[derive(Serialize, Clone, PartialEq, Debug, utoipa::ToSchema)]
@@ -162,7 +199,43 @@ impl FileContent {
     }
 }
 
+/// Whether the aliases of `content` depend on the existing hosts, besides the existing CNAME records.
+pub fn needs_hosts(content: &Content, exact: bool) -> bool {
+    // An exact import of hosts deletes those that are not in the file.
+    content.take == Take::Records || (content.has_unknown_targets() && !exact)
+}
+
 impl Imported {
+    /// The report for the `summary` and the `changes` of a node. Its lines are those of the original file.
+    pub fn new(
+        summary: v1::ImportHostsResponse,
+        changes: Option<Vec<Difference>>,
+        content: &Content,
+        at: Imports,
+    ) -> Self {
+        let lines = |lines, total| FileLines::from_wire(lines, total).in_original(content);
+        let left_out = lines(summary.lines, summary.lines_total);
+        let warnings = lines(summary.warnings, summary.warnings_total).without_invalid(content);
+        let report = Self {
+            dry_run: matches!(at, Imports::DryRun { .. }),
+            processed: summary.processed,
+            created: summary.created,
+            updated: summary.updated,
+            skipped: summary.skipped,
+            left_out: left_out.shown,
+            left_out_total: left_out.total,
+            at,
+            deleted: summary.deleted,
+            warnings: warnings.shown,
+            warnings_total: warnings.total,
+            records: None,
+            are_records: false,
+            content: (&content.summary).into(),
+            changes: changes.map(Changes),
+        };
+        report.with_records(content, summary.records.unwrap_or_default().into())
+    }
+
     /// The warnings of the node.
     pub fn warnings(&self) -> FileLines {
         FileLines {

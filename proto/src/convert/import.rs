@@ -1,9 +1,10 @@
-//! Options and results of imports.
+//! Options, messages and results of imports.
 
 use super::{InvalidMessage, count_to_wire};
 use crate::v1;
+use bytes::Bytes;
 use hosts::format::{FileFormat, Invalid, Place};
-use hosts::{ConflictMode, Difference, ImportCounts, LeftOut};
+use hosts::{ConflictMode, Difference, HostFields, ImportCounts, LeftOut, RecordImport};
 use prost::Message as _;
 
 /// Parses the name of a format; an empty one means `hosts`.
@@ -33,6 +34,15 @@ pub enum ImportScope {
 }
 
 impl ImportScope {
+    /// The scope of an import with these records.
+    pub const fn of(records: Option<&RecordImport>) -> Self {
+        match records {
+            None => Self::Hosts,
+            Some(RecordImport { only: true, .. }) => Self::Records,
+            Some(_) => Self::All,
+        }
+    }
+
     /// Its name on the wire.
     pub const fn name(self) -> &'static str {
         match self {
@@ -62,6 +72,48 @@ pub struct ImportOptions {
     pub unchanged_since: Option<hosts::Revision>,
     /// Whether it has hosts, records or both.
     pub scope: ImportScope,
+}
+
+/// Bytes of the file in one message, as in clients of the earlier server.
+const CHUNK_BYTES: usize = 64 * 1024;
+
+/// Records in one message: each has up to 20 KiB as text.
+const CHUNK_RECORDS: usize = 32;
+
+impl ImportOptions {
+    /// Splits a file and its records into messages. The first one has the options, and the last one is marked.
+    pub fn messages(self, mut file: Bytes, records: &[HostFields]) -> Vec<v1::ImportHostsRequest> {
+        let mut messages = Vec::new();
+        while !file.is_empty() {
+            messages.push(v1::ImportHostsRequest {
+                chunk: file.split_to(file.len().min(CHUNK_BYTES)),
+                ..Default::default()
+            });
+        }
+        for records in records.chunks(CHUNK_RECORDS) {
+            messages.push(v1::ImportHostsRequest {
+                records: records.iter().map(Into::into).collect(),
+                ..Default::default()
+            });
+        }
+        if messages.is_empty() {
+            messages.push(v1::ImportHostsRequest::default());
+        }
+        if let Some(first) = messages.first_mut() {
+            first.format = Some(self.format.to_string());
+            first.conflict_mode = Some(conflict_mode_name(self.mode).to_owned());
+            first.skip_invalid = (self.invalid == Invalid::Skip).then_some(true);
+            first.delete_all = self.delete_all.then_some(true);
+            first.dry_run = self.dry_run.then_some(true);
+            first.list_changes = self.list_changes.then_some(true);
+            first.if_unchanged_since = self.unchanged_since.map(hosts::Revision::get);
+            first.scope = self.scope.name().to_owned();
+        }
+        if let Some(last) = messages.last_mut() {
+            last.last_chunk = true;
+        }
+        messages
+    }
 }
 
 impl TryFrom<&v1::ImportHostsRequest> for ImportOptions {
@@ -214,7 +266,7 @@ pub fn import_line(place: Place, reason: &str, message: String) -> v1::ImportLin
 #[cfg(test)]
 mod tests {
     use super::*;
-    use hosts::{Address, Comment, Host, HostFields, HostId, Hostname, Revision, Timestamp};
+    use hosts::{Address, Comment, Host, HostId, Hostname, Revision, Timestamp};
     use std::sync::Arc;
 
     #[test]
@@ -332,5 +384,31 @@ mod tests {
             refused(first_chunk(None, Some("merge"), None)),
             "conflict_mode is none of skip, replace, strict, exact"
         );
+    }
+
+    #[test]
+    fn a_file_is_sent_completely_in_chunks() {
+        let options = ImportOptions {
+            format: FileFormat::Csv,
+            mode: ConflictMode::Strict,
+            invalid: Invalid::Skip,
+            unchanged_since: Some(Revision::new(7)),
+            ..ImportOptions::default()
+        };
+        for size in [0, 1, CHUNK_BYTES, CHUNK_BYTES + 1, 3 * CHUNK_BYTES] {
+            let bytes: Vec<u8> = (0..=u8::MAX).cycle().take(size).collect();
+            let chunks = options.messages(bytes.clone().into(), &[]);
+            let joined: Vec<u8> = chunks.iter().flat_map(|part| part.chunk.to_vec()).collect();
+            assert_eq!(joined, bytes);
+            assert!(chunks.iter().all(|part| part.chunk.len() <= CHUNK_BYTES));
+            let last: Vec<bool> = chunks.iter().map(|part| part.last_chunk).collect();
+            assert_eq!(last.iter().filter(|last| **last).count(), 1);
+            assert_eq!(last.last(), Some(&true));
+            assert_eq!(chunks[0].conflict_mode.as_deref(), Some("strict"));
+            assert_eq!(chunks[0].format.as_deref(), Some("csv"));
+            assert_eq!(chunks[0].skip_invalid, Some(true));
+            assert_eq!(chunks[0].delete_all, None);
+            assert_eq!(ImportOptions::try_from(&chunks[0]), Ok(options));
+        }
     }
 }

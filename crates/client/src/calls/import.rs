@@ -2,18 +2,17 @@
 
 use super::{Hosts, malformed, unreadable};
 use crate::{Answer, Call, Client, IMPORT_TRY, RequestKey};
-use bytes::Bytes;
-use hosts::format::FileFormat;
+use hosts::format::{FileFormat, Invalid};
 use hosts::{ConflictMode, Difference, RecordCounts, RecordImport};
-use proto::convert::{ImportScope, conflict_mode_name};
+use proto::convert::{ImportOptions, ImportScope};
 use proto::metadata;
 use proto::v1;
 use reports::failure::{Failure, FileLines, reasons};
+use reports::import::Replies;
 use std::cell::RefCell;
 use std::sync::Arc;
-use tonic::codec::Streaming;
 use tonic::metadata::MetadataMap;
-use tonic::{Extensions, Request, Response, Status};
+use tonic::{Extensions, Request};
 
 /// A file to import.
 #[derive(Debug)]
@@ -33,27 +32,12 @@ pub struct ImportFile {
 }
 
 /// The result of an import, or of its dry run.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Debug)]
 pub struct Import {
-    /// Hosts in the file.
-    pub processed: i32,
-    /// Hosts that were added.
-    pub created: i32,
-    /// Existing hosts that were changed.
-    pub updated: i32,
-    /// Hosts that an exact import deleted.
-    pub deleted: i32,
-    /// Hosts that were not imported.
-    pub skipped: i32,
-    /// The changed records.
-    pub records: RecordCounts,
-    /// Skipped lines whose content differs from the existing host.
-    pub left_out: FileLines,
-    /// Invalid lines that were skipped, names that have several addresses now, and reverse names that are not those of
-    /// the file.
-    pub warnings: FileLines,
+    /// The numbers, skipped lines and warnings, without a failure.
+    pub summary: v1::ImportHostsResponse,
     /// The first changes of a dry run, in the order of the hosts file: as many as were requested. `None` if the node is
-    /// too old to list them. `created`, `updated` and `deleted` count all.
+    /// too old to list them. The summary counts all.
     pub changes: Option<Vec<Difference>>,
 }
 
@@ -69,12 +53,6 @@ pub enum ImportRun<'a> {
     },
 }
 
-/// Bytes of the file in one message, as in clients of the earlier server.
-const CHUNK: usize = 64 * 1024;
-
-/// Records in one message: each has up to 20 KiB as text.
-const CHUNK_RECORDS: usize = 32;
-
 impl Client {
     /// Imports a file as one change. `sent` is called with the number of bytes sent so far; it restarts at 0 when the
     /// client tries another node.
@@ -87,20 +65,33 @@ impl Client {
         if file.records.is_some() {
             self.require_records().await?;
         }
-        let mut chunks = import_chunks(file);
         let (key, changes_max) = match send {
             ImportRun::Change(key) => (Some(key), 0),
             ImportRun::DryRun { changes_max } => (None, changes_max),
         };
         let dry_run = key.is_none();
+        let options = ImportOptions {
+            format: file.format,
+            mode: file.mode,
+            invalid: match file.skip_invalid {
+                true => Invalid::Skip,
+                false => Invalid::Reject,
+            },
+            delete_all: file.delete_all,
+            dry_run,
+            list_changes: changes_max > 0,
+            unchanged_since: None,
+            scope: ImportScope::of(file.records.as_ref()),
+        };
+        let records = file.records.map(|records| records.rows);
+        let mut chunks = options.messages(file.bytes.into(), &records.unwrap_or_default());
         if let Some(first) = chunks.first_mut() {
             first.edit_token = self.edit_token();
-            first.dry_run = dry_run.then_some(true);
-            first.list_changes = (changes_max > 0).then_some(true);
         }
         let chunks = Arc::new(chunks);
         let sent = Arc::new(sent);
-        let received = RefCell::new(Received::default());
+        // The replies before an error are needed, too.
+        let received = RefCell::new(Replies::default());
         let attempt = async |channel, metadata| {
             received.take();
             let stream = Outgoing {
@@ -111,8 +102,13 @@ impl Client {
             };
             let request =
                 Request::from_parts(metadata, Extensions::new(), tokio_stream::iter(stream));
-            let answer = Hosts::new(channel).import_hosts(request).await?;
-            receive(answer, changes_max, &received).await
+            let mut service = Hosts::new(channel);
+            let (metadata, mut replies, _) = service.import_hosts(request).await?.into_parts();
+            let mut added = Ok(());
+            while let Some(reply) = replies.message().await? {
+                added = added.and(received.borrow_mut().add(reply, changes_max));
+            }
+            Ok((metadata, added))
         };
         let call = match key {
             Some(_) => Call {
@@ -123,53 +119,14 @@ impl Client {
             None => Call::read("try the import", self.limit(IMPORT_TRY)),
         };
         match self.call(call, attempt).await {
-            Ok(metadata) => imported(received.take(), dry_run, &metadata),
+            Ok((_, Err(fault))) => Err(unreadable(fault)),
+            Ok((metadata, Ok(()))) => imported(received.take(), dry_run, &metadata),
             Err(failure) => Err(match received.take().summary {
                 Some(lines) => with_lines(failure, lines),
                 None => failure,
             }),
         }
     }
-}
-
-/// The messages of a node.
-#[derive(Debug, Default)]
-struct Received {
-    /// The last message. It lists bad lines if an error status follows.
-    summary: Option<v1::ImportHostsResponse>,
-    /// The first changes.
-    changes: Vec<Difference>,
-    /// The number of all received changes.
-    listed: usize,
-    /// The first change that cannot be read.
-    fault: Option<Failure>,
-}
-
-/// Reads the answer to its end, and keeps `changes_max` changes. What was received before an error stays, too.
-async fn receive(
-    answer: Response<Streaming<v1::ImportHostsResponse>>,
-    changes_max: usize,
-    received: &RefCell<Received>,
-) -> Result<MetadataMap, Status> {
-    let (metadata, mut stream, _) = answer.into_parts();
-    while let Some(message) = stream.message().await? {
-        let mut received = received.borrow_mut();
-        if message.changes.is_empty() {
-            received.summary = Some(message);
-            continue;
-        }
-        let room = changes_max.saturating_sub(received.changes.len());
-        received.listed += message.changes.len();
-        for change in message.changes.into_iter().take(room) {
-            match Difference::try_from(change) {
-                Ok(change) => received.changes.push(change),
-                Err(fault) => {
-                    received.fault.get_or_insert_with(|| unreadable(fault));
-                }
-            }
-        }
-    }
-    Ok(metadata)
 }
 
 /// Adds the bad lines to a failure. The node's message repeats the first ones for older clients; they are cut off.
@@ -181,52 +138,6 @@ fn with_lines(mut failure: Failure, summary: v1::ImportHostsResponse) -> Failure
         failure.message.truncate(first);
     }
     failure.lines(lines)
-}
-
-/// Splits the file into messages. The first one has the options, the last one is marked.
-fn import_chunks(file: ImportFile) -> Vec<v1::ImportHostsRequest> {
-    let ImportFile {
-        bytes,
-        format,
-        mode,
-        skip_invalid,
-        delete_all,
-        records,
-    } = file;
-    // The chunks share one buffer.
-    let mut rest = Bytes::from(bytes);
-    let mut chunks = Vec::new();
-    while !rest.is_empty() {
-        chunks.push(v1::ImportHostsRequest {
-            chunk: rest.split_to(rest.len().min(CHUNK)),
-            ..Default::default()
-        });
-    }
-    for records in records.iter().flat_map(|it| it.rows.chunks(CHUNK_RECORDS)) {
-        chunks.push(v1::ImportHostsRequest {
-            records: records.iter().map(Into::into).collect(),
-            ..Default::default()
-        });
-    }
-    if chunks.is_empty() {
-        chunks.push(v1::ImportHostsRequest::default());
-    }
-    if let Some(first) = chunks.first_mut() {
-        first.format = Some(format.to_string());
-        first.conflict_mode = Some(conflict_mode_name(mode).to_owned());
-        first.skip_invalid = skip_invalid.then_some(true);
-        first.delete_all = delete_all.then_some(true);
-        let scope = match records {
-            None => ImportScope::Hosts,
-            Some(RecordImport { only: true, .. }) => ImportScope::Records,
-            Some(_) => ImportScope::All,
-        };
-        scope.name().clone_into(&mut first.scope);
-    }
-    if let Some(last) = chunks.last_mut() {
-        last.last_chunk = true;
-    }
-    chunks
 }
 
 /// The chunks to send to one node; counts the bytes.
@@ -250,69 +161,41 @@ impl<F: Fn(u64)> Iterator for Outgoing<F> {
 }
 
 fn imported(
-    Received {
-        summary,
-        changes,
-        listed,
-        fault,
-    }: Received,
+    replies: Replies,
     dry_run: bool,
     metadata: &MetadataMap,
 ) -> Result<Answer<Import>, Failure> {
-    if let Some(fault) = fault {
-        return Err(fault);
-    }
-    let v1::ImportHostsResponse {
-        processed,
-        created,
-        updated,
-        skipped,
-        failed,
-        error,
-        validation_errors,
-        lines,
-        lines_total,
-        dry_run: was_dry_run,
-        deleted,
-        warnings,
-        warnings_total,
-        changes: _,
-        records,
-    } = summary.ok_or_else(|| malformed("the summary is missing"))?;
-    if dry_run && !was_dry_run {
+    let summary = replies
+        .summary
+        .ok_or_else(|| malformed("the summary is missing"))?;
+    if dry_run && !summary.dry_run {
         return Err(malformed(
             "the node does not support --dry-run, and may have imported the file",
         ));
     }
-    let lines = FileLines::from_wire(lines, lines_total);
-    if failed > 0 || error.is_some() || !validation_errors.is_empty() {
-        let mut message = error.unwrap_or_else(|| format!("{failed} rows failed"));
+    if summary.failed > 0 || summary.error.is_some() || !summary.validation_errors.is_empty() {
+        let lines = FileLines::from_wire(summary.lines, summary.lines_total);
+        let mut message = summary
+            .error
+            .unwrap_or_else(|| format!("{} rows failed", summary.failed));
         if lines.total == 0 {
-            for line in validation_errors {
+            for line in summary.validation_errors {
                 message.push_str("\n  ");
                 message.push_str(&line);
             }
         }
         return Err(Failure::of(reasons::IMPORT_FAILED, message).lines(lines));
     }
-    let changed = [created, updated, deleted].map(|count| usize::try_from(count).unwrap_or(0));
-    let records = RecordCounts::from(records.unwrap_or_default());
-    let changed = changed.iter().sum::<usize>() + records.total() as usize;
-    if listed > 0 && listed != changed {
+    let hosts = [summary.created, summary.updated, summary.deleted];
+    let hosts = hosts.map(|count| usize::try_from(count).unwrap_or(0));
+    let records = RecordCounts::from(summary.records.unwrap_or_default());
+    let changed = hosts.iter().sum::<usize>() + records.total() as usize;
+    if replies.listed > 0 && replies.listed != changed {
         return Err(malformed("the list of changes is incomplete"));
     }
+    let changes = (replies.listed == changed).then_some(replies.changes);
     Ok(Answer {
-        value: Import {
-            processed,
-            created,
-            updated,
-            deleted,
-            skipped,
-            records,
-            left_out: lines,
-            warnings: FileLines::from_wire(warnings, warnings_total),
-            changes: (listed == changed).then_some(changes),
-        },
+        value: Import { summary, changes },
         revision: metadata::revision(metadata),
     })
 }
@@ -322,36 +205,10 @@ mod tests {
     use super::*;
     use reports::failure::Exit;
 
-    #[test]
-    fn a_file_is_sent_completely_in_chunks() {
-        for size in [0, 1, CHUNK, CHUNK + 1, 3 * CHUNK] {
-            let bytes: Vec<u8> = (0..=u8::MAX).cycle().take(size).collect();
-            let file = ImportFile {
-                bytes: bytes.clone(),
-                format: FileFormat::Csv,
-                mode: ConflictMode::Strict,
-                skip_invalid: true,
-                delete_all: false,
-                records: None,
-            };
-            let chunks = import_chunks(file);
-            let joined: Vec<u8> = chunks.iter().flat_map(|part| part.chunk.to_vec()).collect();
-            assert_eq!(joined, bytes);
-            assert!(chunks.iter().all(|part| part.chunk.len() <= CHUNK));
-            let last: Vec<bool> = chunks.iter().map(|part| part.last_chunk).collect();
-            assert_eq!(last.iter().filter(|last| **last).count(), 1);
-            assert_eq!(last.last(), Some(&true));
-            assert_eq!(chunks[0].conflict_mode.as_deref(), Some("strict"));
-            assert_eq!(chunks[0].format.as_deref(), Some("csv"));
-            assert_eq!(chunks[0].skip_invalid, Some(true));
-            assert_eq!(chunks[0].delete_all, None);
-        }
-    }
-
-    fn answered(summary: v1::ImportHostsResponse) -> Received {
-        Received {
+    fn answered(summary: v1::ImportHostsResponse) -> Replies {
+        Replies {
             summary: Some(summary),
-            ..Received::default()
+            ..Replies::default()
         }
     }
 
@@ -366,7 +223,7 @@ mod tests {
         let listed = |created| read(answered(summary(created))).unwrap().value.changes;
         assert_eq!(listed(0), Some(Vec::new()));
         assert_eq!(listed(2), None);
-        let incomplete = Received {
+        let incomplete = Replies {
             listed: 1,
             ..answered(summary(2))
         };

@@ -5,16 +5,16 @@ use crate::call::{Call, required, revision};
 use crate::error::ApiError;
 use crate::extract::{Query, Wait, read_body};
 use crate::reply::Reply;
-use axum::body::{Body, Bytes};
+use axum::body::Body;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use hosts::format::Invalid;
-use hosts::{ConflictMode, Difference, Host, RecordImport};
+use hosts::{ConflictMode, Host};
 use migrate::{Content, ContentError, ImportFormat, Options, Take};
-use proto::convert::{ImportScope, conflict_mode_name};
+use proto::convert::{self as wire, ImportScope};
 use proto::records::ListRecordsRequest;
 use proto::v1;
 use reports::failure::{Failure, FileLines, escaped};
-use reports::import::{Changes, Imported, Imports, not_imported};
+use reports::import::{Imported, Imports, Replies, needs_hosts, not_imported};
 use serde::Deserialize;
 use std::mem;
 use std::sync::Arc;
@@ -23,7 +23,6 @@ use tokio::sync::OwnedSemaphorePermit;
 use tokio::task::spawn_blocking;
 use tokio::time::timeout;
 use tonic::Code;
-use tonic::metadata::MetadataMap;
 use utoipa::{IntoParams, ToSchema};
 
 #[derive(Deserialize, IntoParams)]
@@ -79,12 +78,6 @@ const TURN_TIME: Duration = Duration::from_secs(30);
 /// Time for the upload.
 const UPLOAD_TIME: Duration = Duration::from_secs(300);
 
-/// Bytes of the file in one message.
-const CHUNK_BYTES: usize = 64 * 1024;
-
-/// Records in one message: each has up to 20 KiB as text.
-const CHUNK_RECORDS: usize = 32;
-
 /// The most changed hosts that a dry run lists. Each needs about 1 KiB.
 const CHANGES_MAX: usize = 2000;
 
@@ -114,23 +107,39 @@ pub(crate) async fn import(
     };
     let turn = Arc::new(turn);
     let mut content = read(&call, &options, mode, body, &turn).await?;
-    let first = v1::ImportHostsRequest {
-        format: Some(content.format.to_string()),
-        conflict_mode: Some(conflict_mode_name(mode).to_owned()),
-        skip_invalid: Some(content.summary.invalid.total > 0),
-        delete_all: Some(options.delete_all),
-        dry_run: Some(options.dry_run),
-        list_changes: Some(options.dry_run),
-        if_unchanged_since: call.if_match()?.map(hosts::Revision::get),
-        ..Default::default()
-    };
     let records = content.record_import(mode);
-    let messages = messages(first, records, mem::take(&mut content.bytes).into());
+    let sent = wire::ImportOptions {
+        format: content.format,
+        mode,
+        invalid: match content.summary.invalid.total {
+            0 => Invalid::Reject,
+            _ => Invalid::Skip,
+        },
+        delete_all: options.delete_all,
+        dry_run: options.dry_run,
+        list_changes: options.dry_run,
+        unchanged_since: call.if_match()?,
+        scope: ImportScope::of(records.as_ref()),
+    };
+    let records = records.map(|records| records.rows);
+    let messages = sent.messages(
+        mem::take(&mut content.bytes).into(),
+        &records.unwrap_or_default(),
+    );
     let request = call.change_or_try(stream::iter(messages), options.dry_run);
     let (answer, replies, _) = call.hosts().import_hosts(request).await?.into_parts();
-    let (summary, changes) = receive(replies, &content).await?;
+    let received = receive(replies, &content).await?;
+    let summary = required(received.summary)?;
     drop(turn);
-    let report = report(&call, &answer, &options, &content, summary, changes).await?;
+    let at = match options.dry_run {
+        true => Imports::DryRun {
+            revision: revision(&answer)?,
+        },
+        false => Imports::Done(call.commit(&answer, options.wait).await?),
+    };
+    let changes = options.dry_run.then_some(received.changes);
+    let report = Imported::new(summary, changes, &content, at);
+    let report = report.with_warnings(&(&content.warnings).into());
     Ok(Reply::json(&report).at(&answer))
 }
 
@@ -169,8 +178,7 @@ async fn read(
         return Ok(content);
     }
     let mut existing: Vec<Host> = Vec::new();
-    // An exact import deletes the hosts that are not in the file.
-    if content.has_unknown_targets() && !options.exact {
+    if needs_hosts(&content, options.exact) {
         let all = v1::ListHostsRequest::default();
         let listed = call.hosts().list_hosts(all).await?.into_inner();
         existing = listed.map(|one| host(one?.entry)).try_collect().await?;
@@ -199,53 +207,17 @@ async fn convert(
     Ok(converted.map_err(|error| not_imported(name, &error))?)
 }
 
-/// The options, the records and the file in chunks, and its end.
-fn messages(
-    mut first: v1::ImportHostsRequest,
-    records: Option<RecordImport>,
-    mut file: Bytes,
-) -> Vec<v1::ImportHostsRequest> {
-    let (scope, records) = match records {
-        Some(records) => (ImportScope::All, records.rows),
-        None => (ImportScope::Hosts, Vec::new()),
-    };
-    scope.name().clone_into(&mut first.scope);
-    let mut messages = vec![first];
-    messages.extend(
-        records
-            .chunks(CHUNK_RECORDS)
-            .map(|records| v1::ImportHostsRequest {
-                records: records.iter().map(Into::into).collect(),
-                ..Default::default()
-            }),
-    );
-    loop {
-        let (chunk, last_chunk) = (file.split_to(file.len().min(CHUNK_BYTES)), file.is_empty());
-        messages.push(v1::ImportHostsRequest {
-            chunk,
-            last_chunk,
-            ..Default::default()
-        });
-        if last_chunk {
-            return messages;
-        }
-    }
-}
-
 /// Reads the summary and the first changes. An error gets the lines that the node has sent before it.
 async fn receive(
     mut replies: tonic::Streaming<v1::ImportHostsResponse>,
     content: &Content,
-) -> Result<(v1::ImportHostsResponse, Vec<Difference>), ApiError> {
-    let (mut summary, mut changes) = (None, Vec::new());
+) -> Result<Replies, ApiError> {
+    let mut received = Replies::default();
     loop {
         match replies.message().await {
-            Ok(None) => return Ok((required(summary)?, changes)),
-            Ok(Some(reply)) if reply.changes.is_empty() => summary = Some(reply),
+            Ok(None) => return Ok(received),
             Ok(Some(reply)) => {
-                for change in reply.changes.into_iter().take(CHANGES_MAX - changes.len()) {
-                    changes.push(Difference::try_from(change)?);
-                }
+                received.add(reply, CHANGES_MAX)?;
                 tokio::task::yield_now().await;
             }
             Err(status) => {
@@ -255,7 +227,7 @@ async fn receive(
                     lines_total,
                     error: Some(message),
                     ..
-                }) = summary
+                }) = received.summary
                 {
                     error.failure.lines =
                         FileLines::from_wire(lines, lines_total).in_original(content);
@@ -265,43 +237,4 @@ async fn receive(
             }
         }
     }
-}
-
-async fn report(
-    call: &Call,
-    answer: &MetadataMap,
-    options: &ImportOptions,
-    content: &Content,
-    summary: v1::ImportHostsResponse,
-    changes: Vec<Difference>,
-) -> Result<Imported, ApiError> {
-    let at = match options.dry_run {
-        true => Imports::DryRun {
-            revision: revision(answer)?,
-        },
-        false => Imports::Done(call.commit(answer, options.wait).await?),
-    };
-    let left_out = FileLines::from_wire(summary.lines, summary.lines_total).in_original(content);
-    let warnings =
-        FileLines::from_wire(summary.warnings, summary.warnings_total).in_original(content);
-    let warnings = warnings.without_invalid(content);
-    let report = Imported {
-        records: None,
-        are_records: false,
-        dry_run: options.dry_run,
-        processed: summary.processed,
-        created: summary.created,
-        updated: summary.updated,
-        skipped: summary.skipped,
-        deleted: summary.deleted,
-        left_out: left_out.shown,
-        left_out_total: left_out.total,
-        at,
-        warnings: warnings.shown,
-        warnings_total: warnings.total,
-        content: (&content.summary).into(),
-        changes: options.dry_run.then_some(Changes(changes)),
-    };
-    let report = report.with_records(content, summary.records.unwrap_or_default().into());
-    Ok(report.with_warnings(&(&content.warnings).into()))
 }

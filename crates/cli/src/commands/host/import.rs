@@ -11,15 +11,16 @@ use crate::args::host::Import as Arguments;
 use crate::commands::prompt::{Confirmation, Decision};
 use crate::commands::request_id;
 use crate::commands::wait::Request;
-use crate::output::{FileContent, ImportChanges, Imported, Imports, SHOWN_MAX};
-use client::failure::{Failure, FileLines, reasons};
-use client::output::{Format, Output, harmless, lines_table, shell_word, to_stderr};
+use client::output::{Format, Output, shell_word, to_stderr};
 use client::signals::Interrupt;
 use client::{Answer, Client, Import, ImportFile, ImportRun, Listing, RequestKey, View, required};
 use hosts::limits::IMPORT_ROWS_MAX;
 use hosts::{ConflictMode, Host, RecordType};
 use migrate::{Content, Options, Take};
-use reports::import::not_imported;
+use reports::difference_lines::SHOWN_MAX;
+use reports::failure::{Failure, FileLines, reasons};
+use reports::import::{Imported, Imports, needs_hosts, not_imported};
+use reports::{harmless, lines_table};
 
 pub(in crate::commands) async fn run(
     arguments: Arguments,
@@ -145,8 +146,7 @@ async fn existing_for(
         Err(failure) if failure.reason == reasons::OLD_MEMBER.reason() => Vec::new(),
         Err(failure) => return Err(failure),
     };
-    // An exact import of hosts deletes those that are not in the file.
-    if content.take == Take::Records || (content.has_unknown_targets() && !exact) {
+    if needs_hosts(content, exact) {
         let all = Listing {
             filter: None,
             limit: None,
@@ -266,41 +266,8 @@ impl FileImport {
         }
     }
 
-    fn report(&self, import: Import, at: Imports) -> Imported {
-        let Import {
-            records,
-            processed,
-            created,
-            updated,
-            deleted,
-            skipped,
-            left_out,
-            warnings,
-            changes,
-        } = import;
-        let left_out = left_out.in_original(&self.content);
-        let warnings = warnings
-            .in_original(&self.content)
-            .without_invalid(&self.content);
-        let content = FileContent::from(&self.content.summary);
-        Imported {
-            dry_run: matches!(at, Imports::DryRun { .. }),
-            processed,
-            created,
-            updated,
-            skipped,
-            left_out: left_out.shown,
-            left_out_total: left_out.total,
-            at,
-            deleted,
-            warnings: warnings.shown,
-            warnings_total: warnings.total,
-            records: None,
-            are_records: false,
-            content,
-            changes: changes.map(ImportChanges),
-        }
-        .with_records(&self.content, records)
+    fn report(&self, Import { summary, changes }: Import, at: Imports) -> Imported {
+        Imported::new(summary, changes, &self.content, at)
     }
 }
 

@@ -1,6 +1,6 @@
 //! Reads a file to import, or standard input.
 
-use client::failure::{Failure, reasons};
+use reports::failure::{Failure, reasons};
 use std::fs::{self, File};
 use std::io::{self, Read as _};
 use std::os::unix::fs::MetadataExt as _;
