@@ -22,6 +22,7 @@ mod history;
 mod import_effects;
 mod imports;
 mod joining;
+mod lagging_follower;
 mod leadership;
 mod leases;
 mod membership;

@@ -64,6 +64,12 @@ impl MemoryNetwork {
         });
     }
 
+    /// Stops all data on the connections that other nodes have opened to `address`, until [`Self::reconnect`]. A follower
+    /// then gets no log entries, and still reaches the leader.
+    pub(crate) fn hold_calls_to(&self, address: &str) {
+        self.isolate(&called(address));
+    }
+
     /// Closes all connections between the node at `address` and other nodes. Data that was held back is lost.
     pub(crate) fn disconnect(&self, address: &str) {
         self.broken.send_modify(|all| {
@@ -75,6 +81,7 @@ impl MemoryNetwork {
         for closed in [&self.isolate, &self.broken] {
             closed.send_modify(|all| {
                 all.remove(address);
+                all.remove(&called(address));
             });
         }
     }
@@ -115,7 +122,7 @@ impl MemoryNetwork {
         };
         let arrival = (Box::new(far) as Io, remote);
         listener.try_send(arrival).map_err(|_| refused())?;
-        let ends: Vec<String> = from.map_or_else(Vec::new, |from| vec![from.into(), to.into()]);
+        let ends = from.map_or_else(Vec::new, |from| vec![from.into(), to.into(), called(to)]);
         let (near_read, near_write) = tokio::io::split(near_pump);
         let (far_read, far_write) = tokio::io::split(far_pump);
         let mut pipes = self.pipes.lock().unwrap();
@@ -130,6 +137,11 @@ impl MemoryNetwork {
         pipes.spawn(gate.run(far_read, near_write));
         Ok(Box::new(near))
     }
+}
+
+/// A second name for the end of a connection that has accepted it.
+fn called(address: &str) -> String {
+    format!("called {address}")
 }
 
 /// Delays the data of a connection while one of its ends is cut off.

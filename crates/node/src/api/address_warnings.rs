@@ -1,8 +1,9 @@
 //! Warnings about names that a change has given a second address of the same family, about aliases that a selection
 //! can hide, about effects of DNS records, and about reverse names that are not those of an imported file.
 //!
-//! They are computed from the hosts that this node has applied, after the change has succeeded. So no error of this
-//! module may fail the call, and a node that is behind may miss a warning.
+//! They are computed after the change has succeeded, so no error of this module may fail the call. A follower gets the
+//! leader's answer before it has applied the change, and perhaps earlier ones. It waits for them, and gives no warnings if
+//! they are late.
 
 use super::hosts::HostsApi;
 use cluster::limits::CATCH_UP_TIME_MAX;
@@ -13,8 +14,8 @@ use hosts::{
     Revision, SecondAddress, SecondAddresses,
 };
 use proto::convert::Consistency;
+use proto::metadata::REQUEST_ID;
 use proto::v1;
-use raft_store::Applied;
 use raft_store::blocking::run_blocking;
 use std::sync::Arc;
 use tokio::time::Instant;
@@ -62,48 +63,100 @@ impl HostsApi {
         metadata: &MetadataMap,
         by: &Actor,
         token: Option<EditToken>,
-    ) -> Arc<Applied> {
+    ) -> Arc<Projection> {
         let view = self.select_view(metadata, by, token, Consistency::Local, None);
-        view.await.unwrap_or_default()
+        Arc::clone(&view.await.unwrap_or_default().projection)
     }
 
-    /// The warnings about `host`, which was added or updated. `before` are the hosts before the change; for a new host,
-    /// none: a retry gets the same warnings.
+    /// The hosts of the edit session, or those of this node when it has applied the change at `revision`. `None` if that
+    /// takes more than a quarter of the time until `deadline`, or after an error.
+    pub(super) async fn hosts_after(
+        &self,
+        metadata: &MetadataMap,
+        by: &Actor,
+        token: Option<EditToken>,
+        revision: Revision,
+        deadline: Instant,
+    ) -> Option<Arc<Projection>> {
+        if let Some(token) = token {
+            let view = self.view_of_session(metadata, by, token).await.ok()?;
+            return Some(Arc::clone(&view.projection));
+        }
+        let left = deadline.saturating_duration_since(Instant::now());
+        let limit = CATCH_UP_TIME_MAX.min(left / 4);
+        let mut applied = self.reads.follow();
+        let reached = applied.wait_for(|applied| applied.projection.revision() >= revision);
+        let reached = tokio::time::timeout(limit, reached).await.ok()?.ok()?;
+        Some(Arc::clone(&reached.projection))
+    }
+
+    /// The hosts before the change of a call, which was answered with `revision`. `seen` are the hosts at the beginning
+    /// of the call, and may lack earlier changes. `after` has the change.
+    pub(super) async fn hosts_before(
+        &self,
+        metadata: &MetadataMap,
+        token: Option<EditToken>,
+        revision: Revision,
+        seen: Arc<Projection>,
+        after: &Arc<Projection>,
+    ) -> Arc<Projection> {
+        if token.is_some() || seen.revision() >= revision {
+            return seen;
+        }
+        // A call that changes nothing is answered with the revision of another request.
+        if let (Some(own), Some(row)) = (metadata.get(REQUEST_ID), after.request_at(revision))
+            && own != row.request.as_str()
+        {
+            return Arc::clone(after);
+        }
+        let (after, previous) = (Arc::clone(after), Revision::new(revision.get() - 1));
+        // The history has no differences of a large change. With `seen`, a warning is true, but may be no news.
+        let before = run_blocking(self.work, move || {
+            after.as_of(previous).map_or(seen, Arc::new)
+        });
+        before.await.unwrap_or_default()
+    }
+
+    /// The warnings about `host`, which was added or updated at `revision`. `seen` are the hosts at the beginning of an
+    /// update. A new host has none: a retry gets the same warnings.
+    #[expect(clippy::too_many_arguments, reason = "four of them describe the call")]
     pub(super) async fn host_warnings(
         &self,
         metadata: &MetadataMap,
         by: &Actor,
         token: Option<EditToken>,
-        before: &Projection,
+        deadline: Instant,
+        revision: Revision,
+        seen: Option<Arc<Projection>>,
         host: &Host,
     ) -> Vec<v1::Warning> {
-        let after = self.hosts_here(metadata, by, token).await;
-        let found = SecondAddress::of_host(before, &after.projection, host).into_iter();
-        let warnings = found.map(|second| v1::Warning {
+        let Some(after) = self
+            .hosts_after(metadata, by, token, revision, deadline)
+            .await
+        else {
+            return Vec::new();
+        };
+        let mut found = SecondAddress::of_host(&Projection::new(), &after, host);
+        if let Some(seen) = seen.filter(|_| !found.is_empty()) {
+            let before = self
+                .hosts_before(metadata, token, revision, seen, &after)
+                .await;
+            found = SecondAddress::of_host(&before, &after, host);
+        }
+        let warnings = found.iter().map(|second| v1::Warning {
             reason: SecondAddress::REASON.to_owned(),
             message: second.to_string(),
         });
-        let hidden = HiddenAlias::of_host(&after.projection, host).map(|hidden| v1::Warning {
+        let hidden = HiddenAlias::of_host(&after, host).map(|hidden| v1::Warning {
             reason: HiddenAlias::REASON.to_owned(),
             message: hidden.to_string(),
         });
-        let of_dns = RecordWarning::of(&after.projection, host).into_iter();
+        let of_dns = RecordWarning::of(&after, host).into_iter();
         let of_dns = of_dns.map(|warning| v1::Warning {
             reason: warning.reason().to_owned(),
             message: warning.to_string(),
         });
         warnings.chain(hidden).chain(of_dns).collect()
-    }
-
-    /// Waits until this node has applied a change, so that its effect is known: at most a quarter of the time until
-    /// `deadline`.
-    pub(super) async fn until_applied(&self, revision: Revision, deadline: Instant) {
-        let left = deadline.saturating_duration_since(Instant::now());
-        let limit = CATCH_UP_TIME_MAX.min(left / 4);
-        let mut applied = self.reads.follow();
-        let reached = applied.wait_for(|applied| applied.index() >= Some(revision.get()));
-        // Without it, warnings are missing.
-        let _late = tokio::time::timeout(limit, reached).await;
     }
 
     /// The warnings about the rows of an import, which has turned `before` into `after`. `is_list` is

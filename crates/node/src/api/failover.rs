@@ -10,7 +10,7 @@ use hosts::failover::{FailoverCommand, FailoverRejection, Site};
 use hosts::{Command, EditCounts, Hostname, Outcome, Projection};
 use monitoring::cluster_status::StatusCollector;
 use proto::cluster::NodeStatus;
-use proto::convert::{Consistency, Explain, InvalidMessage, ShowFailover, names_to_wire};
+use proto::convert::{Explain, InvalidMessage, ShowFailover, names_to_wire};
 use proto::failover::failover_service_server::FailoverService;
 use proto::failover::{
     ChangeFailoverResponse, DeleteFailoverRequest, DrainAddressRequest, ExplainRequest,
@@ -127,7 +127,9 @@ impl FailoverApi {
         let command = parsed(command)?;
         let deadline = metadata::deadline(&metadata, limits::CALL_TIME);
         let order = Arc::new(Command::Failover(command.clone()));
-        let written = self.hosts.write(&metadata, by, None, order, deadline);
+        let written = self
+            .hosts
+            .write(&metadata, by.clone(), None, order, deadline);
         let answer = written.await?;
         let answer = answer.map_err(|error| grpc_status::write_failed(&error))?;
         let Outcome::Edited(EditCounts {
@@ -139,19 +141,19 @@ impl FailoverApi {
         else {
             return Err(unexpected_outcome("a change of failover names"));
         };
-        self.hosts.until_applied(answer.revision, deadline).await;
-        let view = self.hosts.view(&metadata, Consistency::Local).await?;
-        let hosts = &view.projection;
+        let after = self
+            .hosts
+            .hosts_after(&metadata, &by, None, answer.revision, deadline);
+        // The change has succeeded. A node that is behind must not show the state before it.
+        let names = after
+            .await
+            .map(|hosts| names_to_wire(&hosts, &names_of(&command, &hosts)));
         let message = ChangeFailoverResponse {
             revision: answer.revision.get(),
             created,
             updated,
             deleted,
-            // The change has succeeded. A node that is behind must not show the state before it.
-            names: match hosts.revision() >= answer.revision {
-                true => names_to_wire(hosts, &names_of(&command, hosts)),
-                false => Vec::new(),
-            },
+            names: names.unwrap_or_default(),
             warnings: self.warning(&command).into_iter().collect(),
         };
         Ok(self.hosts.respond_at(message, answer.revision))

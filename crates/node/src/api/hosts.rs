@@ -198,7 +198,7 @@ impl HostsService for HostsApi {
             id: host.id.to_string(),
             entry: Some(host.as_ref().into()),
             warnings: self
-                .host_warnings(&metadata, &by, token, &Projection::new(), host)
+                .host_warnings(&metadata, &by, token, deadline, answer.revision, None, host)
                 .await,
         };
         Ok(self.respond_at(message, answer.revision))
@@ -245,7 +245,8 @@ impl HostsService for HostsApi {
             expected,
         };
         let version = version.as_deref();
-        let before = self.hosts_here(&metadata, &by, token).await;
+        let deadline = metadata::deadline(&metadata, limits::CALL_TIME);
+        let seen = self.hosts_here(&metadata, &by, token).await;
         let answer = self.write_to(&metadata, by.clone(), token, host, version, command);
         let answer = answer.await?;
         let Outcome::Updated(host) = &answer.outcome else {
@@ -254,7 +255,15 @@ impl HostsService for HostsApi {
         let message = v1::UpdateHostResponse {
             entry: Some(host.as_ref().into()),
             warnings: self
-                .host_warnings(&metadata, &by, token, &before.projection, host)
+                .host_warnings(
+                    &metadata,
+                    &by,
+                    token,
+                    deadline,
+                    answer.revision,
+                    Some(seen),
+                    host,
+                )
                 .await,
         };
         Ok(self.respond_at(message, answer.revision))

@@ -109,7 +109,7 @@ impl HostsApi {
         import: &ReceivedImport,
         deadline: Instant,
     ) -> Result<Response<AnswerStream<v1::ImportHostsResponse>>, ImportFailure> {
-        let before = self.hosts_here(metadata, &by, import.token).await;
+        let seen = self.hosts_here(metadata, &by, import.token).await;
         let command = import.with_condition();
         let written = self
             .write(metadata, by.clone(), import.token, command, deadline)
@@ -118,12 +118,21 @@ impl HostsApi {
         let Outcome::Imported(counts) = &answer.outcome else {
             return Err(unexpected_outcome("an import").into());
         };
-        self.until_applied(answer.revision, deadline).await;
-        let after = self.hosts_here(metadata, &by, import.token).await;
-        let [before, after] = [&before, &after].map(|view| Arc::clone(&view.projection));
-        let (command, permit) = (Arc::clone(&import.command), Arc::clone(&import.permit));
-        let warnings = self.import_warnings(before, after, command, import.is_list, permit);
-        let summary = import.summary(counts, &warnings.await);
+        let (token, revision) = (import.token, answer.revision);
+        let mut warnings = ImportWarnings::default();
+        if let Some(after) = self
+            .hosts_after(metadata, &by, token, revision, deadline)
+            .await
+        {
+            let before = self
+                .hosts_before(metadata, token, revision, seen, &after)
+                .await;
+            let (command, permit) = (Arc::clone(&import.command), Arc::clone(&import.permit));
+            warnings = self
+                .import_warnings(before, after, command, import.is_list, permit)
+                .await;
+        }
+        let summary = import.summary(counts, &warnings);
         let summary = stream::iter([Ok(summary)]).boxed();
         Ok(self.respond_at(summary, answer.revision))
     }

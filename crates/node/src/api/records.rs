@@ -36,16 +36,18 @@ impl RecordService for RecordApi {
         let token = token(edit_token.as_deref())?;
         let record = record.ok_or(InvalidMessage::Missing { field: "record" });
         let command = Command::AddHost(parsed(record.and_then(HostFields::try_from))?);
+        let deadline = metadata::deadline(&metadata, limits::CALL_TIME);
         let answer = self
             .write(&metadata, by.clone(), token, command, None)
             .await?;
         let Outcome::Added(row) = &answer.outcome else {
             return Err(unexpected_outcome("an add"));
         };
-        let none = hosts::Projection::new();
         let message = AddRecordResponse {
             entry: Some(row.as_ref().into()),
-            warnings: api.host_warnings(&metadata, &by, token, &none, row).await,
+            warnings: api
+                .host_warnings(&metadata, &by, token, deadline, answer.revision, None, row)
+                .await,
         };
         Ok(api.respond_at(message, answer.revision))
     }
