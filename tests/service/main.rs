@@ -43,6 +43,7 @@ mod snapshots;
 mod stalled_disk;
 mod startup_errors;
 mod support;
+mod suspended;
 mod third_vote;
 mod trust;
 mod undo;
