@@ -1,7 +1,7 @@
 //! The configuration of a node: the file and its validated form.
 //!
 //! `File` (`file.rs`) is the TOML file; an unknown key is an error that suggests the nearest known one. [`Config`] is
-//! the result of all checks (`check.rs`), with all defaults filled in: no other module reads the file. Relative paths
+//! the result of all checks (`validate.rs`), with all defaults filled in: no other module reads the file. Relative paths
 //! are relative to the directory of the file. A node that has joined its cluster with an invitation has its place there
 //! in the data directory ([`MemberFile`]), and not in the configuration.
 
@@ -25,30 +25,30 @@ use publish::Mode;
 use publish::hooks::Hook;
 use publish::hooks::alarms::AlarmHook;
 
-mod check;
 mod checks;
 mod dns;
 mod env_vars;
 mod escape;
 mod file;
-mod formed_cluster;
 mod hooks;
+mod joined_members;
 mod leases;
 mod member_file;
 mod mounts;
 mod resolver;
+mod validate;
 pub mod vote_folder;
 mod web;
 
-use check::Check;
-pub(crate) use check::{is_loopback, is_peer_address};
 pub use checks::AllowedNetworks;
 pub use dns::{DNS_LISTEN, DNS_ZONES_MAX, DnsConfig};
-pub use formed_cluster::FormedCluster;
+pub use joined_members::FormedCluster;
 pub use leases::{ContainersConfig, LeasesConfig, usual_lease_files};
 pub(crate) use member_file::more_cas;
 pub use member_file::{MemberFile, MemberFileError, Stage, member_tls};
 pub use resolver::resolver_address;
+use validate::Check;
+pub(crate) use validate::{is_loopback, is_peer_address};
 pub use web::WebConfig;
 
 /// A validated configuration.

@@ -6,14 +6,12 @@
 #![forbid(unsafe_code)]
 
 pub mod api;
-pub mod backup;
 mod certificates;
 pub mod chaos;
 pub mod config;
 pub mod data_dir;
 mod dns;
 pub mod formation;
-mod former_nodes;
 pub mod join;
 pub mod leases;
 pub mod limits;
@@ -22,15 +20,15 @@ pub mod membership;
 pub mod memory_limit;
 mod own_changes;
 pub mod probes;
-pub mod recover;
+mod recovery;
 pub mod resolver;
 mod seams;
 mod server;
 pub mod setup;
-pub mod sole_member;
 
 /// Named places where test builds can inject failures.
 pub use raft_store::failpoint;
 
+pub use recovery::{backup, recover, sole_member};
 pub use seams::Seams;
 pub use server::{NodeError, NodeInternals, Serving, serve};

@@ -2,9 +2,9 @@
 
 use super::auth::{Permission, caller};
 use super::certificates::CertificateApi;
+use super::cluster::sign_in_links::SignIn;
 use super::grpc_status;
 use super::hosts::HostsApi;
-use super::sign_in_links::SignIn;
 use crate::join::open_certificates;
 use hosts::error_chain::chain;
 use hosts::trust::{LoginKind, LoginName, LoginRejection, TrustCommand, TrustOutcome};

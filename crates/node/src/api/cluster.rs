@@ -1,9 +1,13 @@
 //! `router_hosts.cluster.v1.ClusterService`: the state of the cluster, its leader and its members.
 
+mod backup;
+pub(super) mod leader_calls;
+mod rotation;
+pub mod sign_in_links;
+
 use super::access::without_password;
 use super::auth::{Permission, caller};
 use super::hosts::HostsApi;
-use super::sign_in_links::{LINK_TIME, SignIn, SignInLinks};
 use super::streaming::AnswerStream;
 use super::vote_folder::{folder_from_wire, millis};
 use super::{auth, grpc_status, metadata};
@@ -29,6 +33,7 @@ use proto::cluster::{
     WaitPublishedResponse, change_third_vote_request, invite_request,
 };
 use proto::convert::{Consistency, timestamp_to_wire};
+use sign_in_links::{LINK_TIME, SignIn, SignInLinks};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;

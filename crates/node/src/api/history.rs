@@ -1,5 +1,7 @@
 //! `router_hosts.history.v1.HistoryService`: snapshots, changes and their undo.
 
+mod changes;
+
 use super::auth::{Permission, caller};
 use super::grpc_status;
 use super::hosts::{HostsApi, parsed};

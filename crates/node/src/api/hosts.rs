@@ -1,7 +1,10 @@
 //! `router_hosts.v1.HostsService`: reading and changing hosts.
 
+mod bulk;
+mod import;
+mod watch;
+
 use super::auth::{Permission, address, caller, connection};
-use super::import::ImportFailure;
 use super::metadata::{self, ResponseMetadata};
 use super::stream_limits::{StreamLimits, with_permit};
 use super::streaming::{AnswerStream, ResponseStreams, Selection};
@@ -17,6 +20,7 @@ use hosts::{
     Actor, Command, EditToken, HostPatch, HostRef, Outcome, Projection, Revision, SnapshotId,
 };
 use identity::clock::Clock;
+use import::ImportFailure;
 use monitoring::watchers::Watchers;
 use proto::convert::{
     Consistency, CreateSnapshot, Get, InvalidMessage, List, ListSnapshots, RollBack, Search,

@@ -4,15 +4,15 @@
 //! asks. This is safe to repeat: the same key gets the same answer.
 
 use super::auth::key_hash;
+use super::cluster::leader_calls::{answer_of_leader, may_have_moved};
 use super::grpc_status;
-use super::leader_calls::{answer_of_leader, may_have_moved};
 use super::metadata;
-use crate::former_nodes::supersede;
 use crate::join::{
     Enrolment, Joined, Joining, JoiningNode, Sender, certified_names, format_in_use,
     open_certificates,
 };
 use crate::limits;
+use crate::recovery::former_nodes::supersede;
 use cluster::accept::{Connection, JoinConnection};
 use cluster::forward::LeaderLocation;
 use futures::FutureExt as _;

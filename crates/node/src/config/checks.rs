@@ -1,7 +1,7 @@
 //! The table `[checks]`: the addresses that a node may probe.
 
 use super::ConfigError;
-use super::check::Check;
+use super::validate::Check;
 use hosts::{Address, Network};
 use serde::Deserialize;
 

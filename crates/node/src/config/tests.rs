@@ -1,6 +1,6 @@
 //! Tests of the configuration: defaults, errors, and the example in `deploy/node.toml`.
 
-use super::check::{DEFAULT_HEALTH, DEFAULT_LISTEN};
+use super::validate::{DEFAULT_HEALTH, DEFAULT_LISTEN};
 use super::*;
 use publish::hooks::Event;
 use publish::limits::HOOK_TIME;

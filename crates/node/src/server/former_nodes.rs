@@ -3,7 +3,7 @@
 use crate::config::Config;
 use crate::data_dir::{FORMER, Former};
 use crate::formation::FormationError;
-use crate::former_nodes::FormerNodes;
+use crate::recovery::former_nodes::FormerNodes;
 use crate::seams::Seams;
 use cluster::tasks::Tasks;
 use monitoring::http::Sources;

@@ -9,8 +9,8 @@ mod secrets;
 
 use super::core::Core;
 use super::port::Apis;
+use crate::api::cluster::sign_in_links::{SignIn, SignInLinks};
 use crate::api::grpc_status::with_bound;
-use crate::api::sign_in_links::{SignIn, SignInLinks};
 use crate::config::{Config, WebConfig};
 use crate::limits;
 use crate::seams::Seams;

@@ -5,11 +5,11 @@
 //! its position, the stream ends with an error. Between two messages there is a pause, which grows with the number of
 //! watchers.
 
-use super::grpc_status;
-use super::hosts::HostsApi;
-use super::read_view::check_reached;
-use super::stream_limits::with_permit;
-use super::streaming::AnswerStream;
+use crate::api::grpc_status;
+use crate::api::hosts::HostsApi;
+use crate::api::read_view::check_reached;
+use crate::api::stream_limits::with_permit;
+use crate::api::streaming::AnswerStream;
 use crate::limits;
 use futures::{StreamExt as _, stream};
 use hosts::{

@@ -4,9 +4,9 @@
 //! changes receives the newest set next and skips those between. It holds a view only while a set is being sent. After
 //! each set there is a pause, which grows with the size of the set and the number of watchers.
 
-use super::hosts::HostsApi;
-use super::streaming::{AnswerStream, Selection};
-use super::{grpc_status, metadata};
+use super::HostsApi;
+use crate::api::streaming::{AnswerStream, Selection};
+use crate::api::{grpc_status, metadata};
 use crate::limits;
 use futures::future::BoxFuture;
 use futures::{FutureExt as _, Stream, StreamExt as _, stream};

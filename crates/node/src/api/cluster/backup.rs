@@ -2,10 +2,10 @@
 //!
 //! A thread encodes one frozen view as the client reads it, so a backup needs a few frames of memory, and no disk.
 
-use super::auth::{Permission, caller};
-use super::cluster::ClusterApi;
-use super::streaming::AnswerStream;
-use super::{grpc_status, metadata};
+use super::ClusterApi;
+use crate::api::auth::{Permission, caller};
+use crate::api::streaming::AnswerStream;
+use crate::api::{grpc_status, metadata};
 use crate::certificates::signing_certificate;
 use crate::{backup, limits};
 use bytes::Bytes;

@@ -4,9 +4,9 @@
 //! to the next leader if that one has lost its leadership. This is safe: such a call names the state that it asks for, or
 //! the one that it is to end, so a repetition has no further effect.
 
-use super::auth::{self, Permission};
-use super::cluster::ClusterApi;
-use super::{grpc_status, metadata};
+use super::ClusterApi;
+use crate::api::auth::{self, Permission};
+use crate::api::{grpc_status, metadata};
 use crate::limits;
 use cluster::forward::{LeaderLocation, ReadError, Router};
 use cluster::peers::Peer;
@@ -119,7 +119,7 @@ impl ClusterApi {
 ///
 /// # Errors
 /// Those of the leader, or that it was lost, is too slow or has an earlier version.
-pub(super) async fn answer_of_leader<T>(
+pub(in crate::api) async fn answer_of_leader<T>(
     router: &Router,
     id: u64,
     peer: &Peer,
@@ -138,7 +138,7 @@ pub(super) async fn answer_of_leader<T>(
 }
 
 /// Whether the next leader may give another answer: this one does not lead, or its answer was lost.
-pub(super) fn may_have_moved(status: &Status) -> bool {
+pub(in crate::api) fn may_have_moved(status: &Status) -> bool {
     status.code() == Code::Unavailable || grpc_status::reason(status).is_none()
 }
 

@@ -4,11 +4,11 @@
 //! answers cannot send more rows. The request id of a row is that of the call plus the row number, so a repeated call
 //! adds nothing twice and gets the same answers, as long as the requests of its rows are stored.
 
-use super::hosts::{HostsApi, token, unexpected_outcome};
-use super::leader_proxy::LeaderProxy;
-use super::stream_limits::with_permit;
-use super::streaming::AnswerStream;
-use super::{grpc_status, metadata};
+use super::{HostsApi, token, unexpected_outcome};
+use crate::api::leader_proxy::LeaderProxy;
+use crate::api::stream_limits::with_permit;
+use crate::api::streaming::AnswerStream;
+use crate::api::{grpc_status, metadata};
 use crate::limits;
 use cluster::accept::Connection;
 use cluster::forward::{FirstAttempt, WriteRequest};

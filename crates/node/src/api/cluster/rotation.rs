@@ -1,7 +1,7 @@
 //! Answers `ClusterService.RotateAuthority` on the leader: the nodes that have followed, and who keeps access.
 
-use super::cluster::ClusterApi;
-use super::grpc_status;
+use super::ClusterApi;
+use crate::api::grpc_status;
 use futures::future::join_all;
 use hosts::trust::{KeyName, LoginKind};
 use hosts::{Actor, Projection, Role, Sha256};

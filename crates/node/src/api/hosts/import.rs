@@ -1,10 +1,10 @@
 //! Imports: a file in chunks becomes one command. Errors name the lines of the file.
 
-use super::address_warnings::ImportWarnings;
-use super::hosts::{HostsApi, token, unexpected_outcome};
-use super::stream_limits::with_permit;
-use super::streaming::AnswerStream;
-use super::{grpc_status, metadata};
+use super::{HostsApi, token, unexpected_outcome};
+use crate::api::address_warnings::ImportWarnings;
+use crate::api::stream_limits::with_permit;
+use crate::api::streaming::AnswerStream;
+use crate::api::{grpc_status, metadata};
 use crate::limits;
 use cluster::forward::WriteError;
 use futures::{StreamExt as _, stream};
