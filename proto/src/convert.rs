@@ -23,7 +23,7 @@ use thiserror::Error;
 pub use access::{InvalidLogin, login_command, login_to_wire};
 pub use change::{FindRevision, ListChanges, ReceivedChange, WatchChanges, change_to_wire};
 pub use edits::{InvalidEdits, edits_from_wire};
-pub use failover::{Explain, FailoverFilter, ShowFailover, names_to_wire};
+pub use failover::{FailoverFilter, hostname, names_to_wire, optional_hostname};
 pub use import::{
     ImportOptions, ImportScope, change_messages, conflict_mode_name, file_format, import_line,
 };

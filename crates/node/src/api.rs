@@ -1,13 +1,15 @@
 //! The gRPC services for clients and peers.
 //!
-//! [`auth`] has the table of permissions, [`grpc_status`] the mapping from errors to status codes.
+//! A handler begins with `Call::open`. [`auth`] has the table of permissions, [`grpc_status`] the mapping from
+//! errors to status codes.
 
 pub mod access;
 mod address_warnings;
 pub mod auth;
+mod call;
 pub mod certificates;
 pub mod cluster;
-mod edits;
+mod dry_run;
 pub mod failover;
 pub mod grpc_status;
 pub mod health;
@@ -21,10 +23,8 @@ pub mod peer;
 mod read_view;
 pub mod records;
 pub mod sessions;
-mod snapshots;
 mod stream_limits;
 mod streaming;
 pub mod suspended;
-mod undo;
 mod vote_folder;
 mod writes;

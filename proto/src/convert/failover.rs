@@ -1,7 +1,7 @@
 //! Failover names: their commands, their state, and their verdicts and moves in the history.
 
 use super::policy::{invalid, mode_from_wire, mode_to_wire, site_from_wire};
-use super::{Consistency, InvalidMessage, timestamp_to_wire};
+use super::{InvalidMessage, timestamp_to_wire};
 use crate::failover as wire;
 use hosts::failover::{
     Candidate, Check, FailoverCommand, Fault, Judgement, Move, Observation, Opinion, Probe,
@@ -88,57 +88,6 @@ impl TryFrom<wire::ReturnFailoverRequest> for FailoverCommand {
         wire::ReturnFailoverRequest { name }: wire::ReturnFailoverRequest,
     ) -> Result<Self, InvalidMessage> {
         hostname(&name).map(|name| Self::Return { name })
-    }
-}
-
-/// A request for the state of names with a policy.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct ShowFailover {
-    /// Only this name; `None` for all.
-    pub name: Option<Hostname>,
-    /// The consistency of the read.
-    pub consistency: Consistency,
-}
-
-impl TryFrom<wire::ShowFailoverRequest> for ShowFailover {
-    type Error = InvalidMessage;
-
-    fn try_from(
-        wire::ShowFailoverRequest { name, consistency }: wire::ShowFailoverRequest,
-    ) -> Result<Self, InvalidMessage> {
-        Ok(Self {
-            name: optional_hostname(&name)?,
-            consistency: Consistency::from_wire(consistency)?,
-        })
-    }
-}
-
-/// A request for the answers of all nodes for one name.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Explain {
-    /// Whether DNS records are explained, too.
-    pub records: bool,
-    /// A hostname or an alias.
-    pub name: Hostname,
-    /// The consistency of the read.
-    pub consistency: Consistency,
-}
-
-impl TryFrom<wire::ExplainRequest> for Explain {
-    type Error = InvalidMessage;
-
-    fn try_from(
-        wire::ExplainRequest {
-            records,
-            name,
-            consistency,
-        }: wire::ExplainRequest,
-    ) -> Result<Self, InvalidMessage> {
-        Ok(Self {
-            records,
-            name: hostname(&name)?,
-            consistency: Consistency::from_wire(consistency)?,
-        })
     }
 }
 
@@ -375,11 +324,19 @@ impl TryFrom<wire::Move> for Move {
     }
 }
 
-fn hostname(text: &str) -> Result<Hostname, InvalidMessage> {
+/// Parses the field `name`.
+///
+/// # Errors
+/// [`InvalidMessage::Name`].
+pub fn hostname(text: &str) -> Result<Hostname, InvalidMessage> {
     Hostname::parse(text).map_err(InvalidMessage::Name)
 }
 
-fn optional_hostname(text: &str) -> Result<Option<Hostname>, InvalidMessage> {
+/// Like [`hostname`]; `None` for an empty field.
+///
+/// # Errors
+/// [`InvalidMessage::Name`].
+pub fn optional_hostname(text: &str) -> Result<Option<Hostname>, InvalidMessage> {
     (!text.is_empty()).then(|| hostname(text)).transpose()
 }
 

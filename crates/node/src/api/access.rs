@@ -1,6 +1,7 @@
 //! `router_hosts.access.v1.AccessService`: accounts, tokens, and the root for browsers.
 
 use super::auth::{Permission, caller};
+use super::call::{Call, CallResult};
 use super::certificates::CertificateApi;
 use super::cluster::sign_in_links::SignIn;
 use super::grpc_status;
@@ -21,7 +22,7 @@ use raft_store::blocking::run_blocking;
 use rustls_pki_types::CertificateDer;
 use std::path::PathBuf;
 use std::sync::Arc;
-use tonic::{Request, Response, Status};
+use tonic::{Request, Status};
 
 /// The service of one node.
 #[derive(Clone, Debug)]
@@ -37,13 +38,10 @@ impl AccessService for AccessApi {
     async fn list_logins(
         &self,
         request: Request<ListLoginsRequest>,
-    ) -> Result<Response<ListLoginsResponse>, Status> {
-        caller(&request, Permission::Manage)?;
-        let ListLoginsRequest { tokens } = *request.get_ref();
+    ) -> CallResult<ListLoginsResponse> {
+        let (call, ListLoginsRequest { tokens }) = Call::open(request, Permission::Manage)?;
         let api = &self.trust.hosts;
-        let view = api
-            .view(request.metadata(), Consistency::Linearizable)
-            .await?;
+        let view = api.view(&call.metadata, Consistency::Linearizable).await?;
         let now = self.trust.tls.borrow().now();
         let all = view.projection.logins();
         let wanted = all.filter(|login| (login.kind() == LoginKind::Token) == tokens);
@@ -55,15 +53,16 @@ impl AccessService for AccessApi {
     async fn change_login(
         &self,
         request: Request<ChangeLoginRequest>,
-    ) -> Result<Response<ChangeLoginResponse>, Status> {
+    ) -> CallResult<ChangeLoginResponse> {
         let now = self.trust.tls.borrow().now();
         let command = login_command(request.get_ref(), now);
-        let by = match &command {
-            Ok(command) if command.is_own() => caller(&request, Permission::Read)?,
-            _ => caller(&request, Permission::Manage)?,
+        let need = match &command {
+            Ok(command) if command.is_own() => Permission::Read,
+            _ => Permission::Manage,
         };
+        let (mut call, _) = Call::open(request, need)?;
         let command = TrustCommand::Login(command.map_err(|error| grpc_status::invalid(&error))?);
-        let answer = self.trust.write(request, by, command).await?;
+        let answer = self.trust.write(&mut call, command).await?;
         let Outcome::Trust(TrustOutcome::Login(changed)) = &answer.outcome else {
             return Err(grpc_status::internal("the leader's answer is not a login"));
         };
@@ -79,13 +78,13 @@ impl AccessService for AccessApi {
     async fn get_web_root(
         &self,
         request: Request<GetWebRootRequest>,
-    ) -> Result<Response<GetWebRootResponse>, Status> {
+    ) -> CallResult<GetWebRootResponse> {
         caller(&request, Permission::Read)?;
         let GetWebRootRequest { create } = *request.get_ref();
         let (api, metadata) = (&self.trust.hosts, request.metadata().clone());
         let mut view = api.view(&metadata, Consistency::Linearizable).await?;
         if create && !has_complete_root(&view.projection) {
-            let by = caller(&request, Permission::Manage)?;
+            let (mut call, _) = Call::open(request, Permission::Manage)?;
             let (mut authorities, ca) = (open_certificates(&view.projection), self.ca.clone());
             let new = run_blocking(api.work, move || {
                 if authorities.is_empty() {
@@ -95,7 +94,7 @@ impl AccessService for AccessApi {
             });
             let new = new.await.map_err(grpc_status::internal)?;
             let command = TrustCommand::SetWebRoot(Arc::new(new.map_err(grpc_status::internal)?));
-            self.trust.write(request, by, command).await?;
+            self.trust.write(&mut call, command).await?;
             // Another admin may have been first.
             view = api.view(&metadata, Consistency::Linearizable).await?;
         }

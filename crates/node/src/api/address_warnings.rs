@@ -2,24 +2,26 @@
 //! can hide, about effects of DNS records, and about reverse names that are not those of an imported file.
 //!
 //! They are computed after the change has succeeded, so no error of this module may fail the call. A follower gets the
-//! leader's answer before it has applied the change, and perhaps earlier ones. It waits for them, and gives no warnings if
-//! they are late.
+//! leader's answer before it has applied the change, and perhaps earlier ones. It waits for them, and gives no
+//! warnings if they are late.
 
+use super::call::Call;
 use super::hosts::HostsApi;
 use cluster::limits::CATCH_UP_TIME_MAX;
 use hosts::failover::HiddenAlias;
 use hosts::limits::LISTED_MAX;
 use hosts::{
-    Actor, Command, EditToken, Host, Projection, RecordWarning, ReverseName, ReverseNames,
-    Revision, SecondAddress, SecondAddresses,
+    Command, Host, Projection, RecordWarning, ReverseName, ReverseNames, Revision, SecondAddress,
+    SecondAddresses,
 };
 use proto::convert::Consistency;
 use proto::metadata::REQUEST_ID;
 use proto::v1;
 use raft_store::blocking::run_blocking;
+use std::fmt::Display;
 use std::sync::Arc;
+use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::Instant;
-use tonic::metadata::MetadataMap;
 
 /// The warnings about the effect of an import.
 #[derive(Debug, Default)]
@@ -58,13 +60,8 @@ impl ImportWarnings {
 
 impl HostsApi {
     /// The hosts of the edit session, or those that this node has applied; none after an error.
-    pub(super) async fn hosts_here(
-        &self,
-        metadata: &MetadataMap,
-        by: &Actor,
-        token: Option<EditToken>,
-    ) -> Arc<Projection> {
-        let view = self.select_view(metadata, by, token, Consistency::Local, None);
+    pub(super) async fn hosts_here(&self, call: &Call) -> Arc<Projection> {
+        let view = self.select_view(call, Consistency::Local, None);
         Arc::clone(&view.await.unwrap_or_default().projection)
     }
 
@@ -72,14 +69,12 @@ impl HostsApi {
     /// takes more than a quarter of the time until `deadline`, or after an error.
     pub(super) async fn hosts_after(
         &self,
-        metadata: &MetadataMap,
-        by: &Actor,
-        token: Option<EditToken>,
+        call: &Call,
         revision: Revision,
         deadline: Instant,
     ) -> Option<Arc<Projection>> {
-        if let Some(token) = token {
-            let view = self.view_of_session(metadata, by, token).await.ok()?;
+        if let Some(token) = call.token {
+            let view = self.view_of_session(call, token).await.ok()?;
             return Some(Arc::clone(&view.projection));
         }
         let left = deadline.saturating_duration_since(Instant::now());
@@ -94,17 +89,16 @@ impl HostsApi {
     /// of the call, and may lack earlier changes. `after` has the change.
     pub(super) async fn hosts_before(
         &self,
-        metadata: &MetadataMap,
-        token: Option<EditToken>,
+        call: &Call,
         revision: Revision,
         seen: Arc<Projection>,
         after: &Arc<Projection>,
     ) -> Arc<Projection> {
-        if token.is_some() || seen.revision() >= revision {
+        if call.token.is_some() || seen.revision() >= revision {
             return seen;
         }
         // A call that changes nothing is answered with the revision of another request.
-        if let (Some(own), Some(row)) = (metadata.get(REQUEST_ID), after.request_at(revision))
+        if let (Some(own), Some(row)) = (call.metadata.get(REQUEST_ID), after.request_at(revision))
             && own != row.request.as_str()
         {
             return Arc::clone(after);
@@ -119,56 +113,39 @@ impl HostsApi {
 
     /// The warnings about `host`, which was added or updated at `revision`. `seen` are the hosts at the beginning of an
     /// update. A new host has none: a retry gets the same warnings.
-    #[expect(clippy::too_many_arguments, reason = "four of them describe the call")]
     pub(super) async fn host_warnings(
         &self,
-        metadata: &MetadataMap,
-        by: &Actor,
-        token: Option<EditToken>,
-        deadline: Instant,
+        call: &Call,
         revision: Revision,
         seen: Option<Arc<Projection>>,
         host: &Host,
+        deadline: Instant,
     ) -> Vec<v1::Warning> {
-        let Some(after) = self
-            .hosts_after(metadata, by, token, revision, deadline)
-            .await
-        else {
+        let Some(after) = self.hosts_after(call, revision, deadline).await else {
             return Vec::new();
         };
         let mut found = SecondAddress::of_host(&Projection::new(), &after, host);
         if let Some(seen) = seen.filter(|_| !found.is_empty()) {
-            let before = self
-                .hosts_before(metadata, token, revision, seen, &after)
-                .await;
+            let before = self.hosts_before(call, revision, seen, &after).await;
             found = SecondAddress::of_host(&before, &after, host);
         }
-        let warnings = found.iter().map(|second| v1::Warning {
-            reason: SecondAddress::REASON.to_owned(),
-            message: second.to_string(),
-        });
-        let hidden = HiddenAlias::of_host(&after, host).map(|hidden| v1::Warning {
-            reason: HiddenAlias::REASON.to_owned(),
-            message: hidden.to_string(),
-        });
+        let second = found.iter().map(|it| warning(SecondAddress::REASON, it));
+        let hidden = HiddenAlias::of_host(&after, host).map(|it| warning(HiddenAlias::REASON, &it));
         let of_dns = RecordWarning::of(&after, host).into_iter();
-        let of_dns = of_dns.map(|warning| v1::Warning {
-            reason: warning.reason().to_owned(),
-            message: warning.to_string(),
-        });
-        warnings.chain(hidden).chain(of_dns).collect()
+        let of_dns = of_dns.map(|it| warning(it.reason(), &it));
+        second.chain(hidden).chain(of_dns).collect()
     }
 
     /// The warnings about the rows of an import, which has turned `before` into `after`. `is_list` is
     /// [`Parsed::is_list`](hosts::format::Parsed::is_list). `permit` is held until the work ends, also if the call is
     /// cancelled.
-    pub(super) async fn import_warnings<T: Send + 'static>(
+    pub(super) async fn import_warnings(
         &self,
         before: Arc<Projection>,
         after: Arc<Projection>,
         command: Arc<Command>,
         is_list: bool,
-        permit: T,
+        permit: Arc<OwnedSemaphorePermit>,
     ) -> ImportWarnings {
         let found = run_blocking(self.work, move || {
             let _permit = permit;
@@ -185,5 +162,12 @@ impl HostsApi {
             }
         });
         found.await.unwrap_or_default()
+    }
+}
+
+fn warning(reason: &str, message: &dyn Display) -> v1::Warning {
+    v1::Warning {
+        reason: reason.to_owned(),
+        message: message.to_string(),
     }
 }

@@ -61,9 +61,16 @@ pub fn may_send(role: Role, command: &Command) -> bool {
 /// # Errors
 /// `PERMISSION_DENIED` names the role and the missing permission, or says that the caller is revoked.
 pub fn caller<T>(request: &Request<T>, need: Permission) -> Result<Actor, Status> {
-    let connection = connection(request)?;
+    permitted(connection(request)?, request.metadata().as_ref(), need)
+}
+
+/// Like [`caller`], for the parts of a request.
+pub(super) fn permitted(
+    connection: &Connection,
+    headers: &HeaderMap,
+    need: Permission,
+) -> Result<Actor, Status> {
     let caller = &connection.caller;
-    let headers: &HeaderMap = request.metadata().as_ref();
     let original = forwarded_caller(caller, headers)?;
     if let Some(original) = &original {
         check_revocation(connection, original, forwarded_key(headers)?.as_ref())?;
@@ -189,7 +196,12 @@ pub(super) fn key_hash(text: &str) -> Option<Sha256> {
 /// # Errors
 /// `PERMISSION_DENIED` if the certificate does not belong to a node.
 pub fn peer<T>(request: &Request<T>) -> Result<u64, Status> {
-    match &connection(request)?.caller.principal {
+    node_of(connection(request)?)
+}
+
+/// Like [`peer`], for the connection of a request.
+pub(super) fn node_of(connection: &Connection) -> Result<u64, Status> {
+    match &connection.caller.principal {
         Principal::Node(id) => Ok(*id),
         Principal::Client(actor) => Err(grpc_status::forbidden(actor, Permission::Peer)),
     }
@@ -208,8 +220,12 @@ pub fn address<T>(request: &Request<T>) -> Result<IpAddr, Status> {
 /// # Errors
 /// `INTERNAL`: the connection has no identity, which is a bug.
 pub fn connection<T>(request: &Request<T>) -> Result<&Connection, Status> {
-    let connection = request.extensions().get();
-    connection.ok_or_else(|| grpc_status::internal("the connection has no identity"))
+    request.extensions().get().ok_or_else(no_identity)
+}
+
+/// The error for a request without a [`Connection`], which is a bug.
+pub(super) fn no_identity() -> Status {
+    grpc_status::internal("the connection has no identity")
 }
 
 #[cfg(test)]

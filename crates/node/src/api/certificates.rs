@@ -4,11 +4,11 @@ mod dns_keys;
 mod list;
 
 use super::auth::{Permission, caller, check_certificate, connection};
+use super::call::{Call, CallResult};
 use super::hosts::HostsApi;
-use super::{grpc_status, leader_proxy, metadata};
+use super::{grpc_status, leader_proxy};
 use crate::certificates::{AuthorityKeys, SeenCertificates, authorities_after_rotation};
 use crate::join::{Enrolment, certificates, certified_names};
-use crate::limits;
 use hosts::error_chain::chain;
 use hosts::trust::{TrustCommand, node_identity};
 use hosts::{Actor, Answer, Command};
@@ -48,7 +48,7 @@ pub struct CertificateApi {
 
 #[tonic::async_trait]
 impl CertificateService for CertificateApi {
-    async fn list(&self, request: Request<ListRequest>) -> Result<Response<ListResponse>, Status> {
+    async fn list(&self, request: Request<ListRequest>) -> CallResult<ListResponse> {
         caller(&request, Permission::Manage)?;
         let metadata = request.metadata();
         let view = self.hosts.view(metadata, Consistency::Linearizable).await?;
@@ -59,18 +59,14 @@ impl CertificateService for CertificateApi {
     async fn cancel_invitation(
         &self,
         request: Request<CancelInvitationRequest>,
-    ) -> Result<Response<CancelInvitationResponse>, Status> {
-        let by = caller(&request, Permission::Manage)?;
-        let CancelInvitationRequest { id } = request.get_ref();
+    ) -> CallResult<CancelInvitationResponse> {
+        let (call, CancelInvitationRequest { id }) = Call::open(request, Permission::Manage)?;
         let id = id.parse().map_err(|error| grpc_status::invalid(&error))?;
         let cancel = TrustCommand::CancelInvitation { id };
-        self.change(request, by, cancel).await
+        self.change(call, cancel).await
     }
 
-    async fn discover(
-        &self,
-        request: Request<DiscoverRequest>,
-    ) -> Result<Response<DiscoverResponse>, Status> {
+    async fn discover(&self, request: Request<DiscoverRequest>) -> CallResult<DiscoverResponse> {
         caller(&request, Permission::Read)?;
         let hosts = &self.hosts.reads.local().projection;
         let authorities = certificates(hosts).into_iter();
@@ -92,10 +88,7 @@ impl CertificateService for CertificateApi {
         }))
     }
 
-    async fn list_seen(
-        &self,
-        request: Request<ListSeenRequest>,
-    ) -> Result<Response<ListSeenResponse>, Status> {
+    async fn list_seen(&self, request: Request<ListSeenRequest>) -> CallResult<ListSeenResponse> {
         caller(&request, Permission::Peer)?;
         let ends = self.seen.ends().into_iter();
         let ends = ends.map(|(identity, end)| (identity.to_string(), timestamp_to_wire(end)));
@@ -104,40 +97,27 @@ impl CertificateService for CertificateApi {
         }))
     }
 
-    async fn revoke(
-        &self,
-        request: Request<RevokeRequest>,
-    ) -> Result<Response<RevokeResponse>, Status> {
-        let by = caller(&request, Permission::Manage)?;
-        let RevokeRequest { identity } = request.get_ref();
+    async fn revoke(&self, request: Request<RevokeRequest>) -> CallResult<RevokeResponse> {
+        let (call, RevokeRequest { identity }) = Call::open(request, Permission::Manage)?;
         let identity: Actor = identity
             .parse()
             .map_err(|error| grpc_status::invalid(&error))?;
-        self.check_revocable(&identity, &by)?;
+        self.check_revocable(&identity, &call.by)?;
         let revoke = TrustCommand::Revoke { identity };
-        self.change(request, by, revoke).await
+        self.change(call, revoke).await
     }
 
-    async fn create_dns_key(
-        &self,
-        request: Request<CreateDnsKeyRequest>,
-    ) -> Result<Response<DnsKey>, Status> {
-        let by = caller(&request, Permission::Manage)?;
-        self.create_key(request, by).await
+    async fn create_dns_key(&self, request: Request<CreateDnsKeyRequest>) -> CallResult<DnsKey> {
+        let (call, CreateDnsKeyRequest { name }) = Call::open(request, Permission::Manage)?;
+        self.create_key(call, &name).await
     }
 
-    async fn get_dns_key(
-        &self,
-        request: Request<GetDnsKeyRequest>,
-    ) -> Result<Response<DnsKey>, Status> {
-        caller(&request, Permission::Manage)?;
-        self.get_key(request).await
+    async fn get_dns_key(&self, request: Request<GetDnsKeyRequest>) -> CallResult<DnsKey> {
+        let (call, GetDnsKeyRequest { name }) = Call::open(request, Permission::Manage)?;
+        self.get_key(call, &name).await
     }
 
-    async fn renew(
-        &self,
-        request: Request<RenewRequest>,
-    ) -> Result<Response<RenewResponse>, Status> {
+    async fn renew(&self, request: Request<RenewRequest>) -> CallResult<RenewResponse> {
         caller(&request, Permission::Read)?;
         let connection = connection(&request)?;
         let certificate = connection
@@ -183,32 +163,20 @@ impl CertificateService for CertificateApi {
 }
 
 impl CertificateApi {
-    /// Changes the trust table for the caller of `request`, and answers with an empty message.
-    async fn change<M, T: Default>(
-        &self,
-        request: Request<M>,
-        by: Actor,
-        command: TrustCommand,
-    ) -> Result<Response<T>, Status> {
-        let answer = self.write(request, by, command).await?;
+    /// Changes the trust table for the caller, and answers with an empty message.
+    async fn change<T: Default>(&self, mut call: Call, command: TrustCommand) -> CallResult<T> {
+        let answer = self.write(&mut call, command).await?;
         Ok(self.hosts.respond_at(T::default(), answer.revision))
     }
 
-    /// Changes the trust table for the caller of `request`.
-    pub(super) async fn write<M>(
+    /// Changes the trust table for the caller.
+    pub(super) async fn write(
         &self,
-        request: Request<M>,
-        by: Actor,
+        call: &mut Call,
         command: TrustCommand,
     ) -> Result<Answer, Status> {
-        let from = connection(&request)?.clone();
-        let (mut metadata, ..) = request.into_parts();
-        leader_proxy::describe(&from, metadata.as_mut());
-        let command = Arc::new(Command::Trust(command));
-        let deadline = metadata::deadline(&metadata, limits::CALL_TIME);
-        let write = self.hosts.write(&metadata, by, None, command, deadline);
-        let written = write.await?;
-        written.map_err(|error| grpc_status::write_failed(&error))
+        leader_proxy::describe(&call.connection, call.metadata.as_mut());
+        self.hosts.write(call, Command::Trust(command)).await
     }
 
     /// Refuses a revocation that would lock out its caller or separate a member.

@@ -7,6 +7,7 @@ pub mod sign_in_links;
 
 use super::access::without_password;
 use super::auth::{Permission, caller};
+use super::call::{Call, CallResult, StreamResult};
 use super::hosts::HostsApi;
 use super::streaming::AnswerStream;
 use super::vote_folder::{folder_from_wire, millis};
@@ -63,24 +64,18 @@ pub struct ClusterApi {
 impl ClusterService for ClusterApi {
     type BackupStream = AnswerStream<BackupResponse>;
 
-    async fn backup(
-        &self,
-        request: Request<BackupRequest>,
-    ) -> Result<Response<AnswerStream<BackupResponse>>, Status> {
+    async fn backup(&self, request: Request<BackupRequest>) -> StreamResult<BackupResponse> {
         self.stream_backup(request).await
     }
 
     async fn get_recovery_key(
         &self,
         request: Request<GetRecoveryKeyRequest>,
-    ) -> Result<Response<GetRecoveryKeyResponse>, Status> {
+    ) -> CallResult<GetRecoveryKeyResponse> {
         self.recovery_key(request).await
     }
 
-    async fn status(
-        &self,
-        request: Request<StatusRequest>,
-    ) -> Result<Response<StatusResponse>, Status> {
+    async fn status(&self, request: Request<StatusRequest>) -> CallResult<StatusResponse> {
         caller(&request, Permission::Read)?;
         let StatusRequest { without_file_hash } = request.into_inner();
         let status = self.cluster.status(!without_file_hash).await;
@@ -90,11 +85,10 @@ impl ClusterService for ClusterApi {
     async fn wait_published(
         &self,
         request: Request<WaitPublishedRequest>,
-    ) -> Result<Response<WaitPublishedResponse>, Status> {
-        let by = caller(&request, Permission::Read)?;
-        let (metadata, _, message) = request.into_parts();
+    ) -> CallResult<WaitPublishedResponse> {
+        let (call, message) = Call::open(request, Permission::Read)?;
         // End before the caller's deadline, with time for the answers of slow peers.
-        let caller = metadata::deadline(&metadata, limits::CALL_TIME_MAX);
+        let caller = metadata::deadline(&call.metadata, limits::CALL_TIME_MAX);
         let WaitPublishedRequest {
             revision,
             timeout_ms,
@@ -102,11 +96,11 @@ impl ClusterService for ClusterApi {
         } = message;
         let requested = Instant::now() + Duration::from_millis(timeout_ms.into());
         let deadline = requested.min(caller - ANSWER_GRACE.min(caller - Instant::now()));
-        let _permit = self.hosts.stream_permit(&metadata, by).await?;
+        let _permit = self.hosts.stream_permit(&call).await?;
         // A revision that does not exist yet may never exist: refuse it, or all nodes would wait for it.
         let (known, now) = (Revision::new(revision), Consistency::Local);
         self.hosts
-            .view_reaching(&metadata, now, Some(known))
+            .view_reaching(&call.metadata, now, Some(known))
             .await?;
         let nodes = self
             .cluster
@@ -118,7 +112,7 @@ impl ClusterService for ClusterApi {
     async fn transfer_leader(
         &self,
         request: Request<TransferLeaderRequest>,
-    ) -> Result<Response<TransferLeaderResponse>, Status> {
+    ) -> CallResult<TransferLeaderResponse> {
         self.by_leader(
             request,
             |api, message, leader| api.moved_leadership(message, leader),
@@ -128,10 +122,7 @@ impl ClusterService for ClusterApi {
         .await
     }
 
-    async fn invite(
-        &self,
-        request: Request<InviteRequest>,
-    ) -> Result<Response<InviteResponse>, Status> {
+    async fn invite(&self, request: Request<InviteRequest>) -> CallResult<InviteResponse> {
         let by = caller(&request, Permission::Manage)?;
         let (from, key) = (auth::address(&request)?, auth::caller_key(&request)?);
         let deadline = metadata::deadline(request.metadata(), limits::JOIN_TIME);
@@ -170,7 +161,7 @@ impl ClusterService for ClusterApi {
     async fn create_sign_in_link(
         &self,
         request: Request<CreateSignInLinkRequest>,
-    ) -> Result<Response<CreateSignInLinkResponse>, Status> {
+    ) -> CallResult<CreateSignInLinkResponse> {
         let actor = caller(&request, Permission::Read)?;
         if actor.role == Role::Node {
             return Err(invalid(
@@ -216,7 +207,7 @@ impl ClusterService for ClusterApi {
     async fn remove_node(
         &self,
         request: Request<RemoveNodeRequest>,
-    ) -> Result<Response<RemoveNodeResponse>, Status> {
+    ) -> CallResult<RemoveNodeResponse> {
         self.by_leader(
             request,
             |_, _, _| None,
@@ -229,7 +220,7 @@ impl ClusterService for ClusterApi {
     async fn rotate_authority(
         &self,
         request: Request<RotateAuthorityRequest>,
-    ) -> Result<Response<RotateAuthorityResponse>, Status> {
+    ) -> CallResult<RotateAuthorityResponse> {
         let by = caller(&request, Permission::Manage)?;
         self.by_leader(
             request.map(|message| (message, by)),
@@ -246,7 +237,7 @@ impl ClusterService for ClusterApi {
     async fn change_third_vote(
         &self,
         request: Request<ChangeThirdVoteRequest>,
-    ) -> Result<Response<ChangeThirdVoteResponse>, Status> {
+    ) -> CallResult<ChangeThirdVoteResponse> {
         self.by_leader(
             request,
             |_, _, _| None,

@@ -1,16 +1,15 @@
 //! The service for failover names: changes of their hosts, their state, and the answer of each node for a name.
 
-use super::auth::{Permission, caller};
+use super::auth::Permission::{Read, Write};
+use super::call::{Call, CallResult, parsed, unexpected_outcome};
 use super::grpc_status;
-use super::hosts::{HostsApi, parsed, unexpected_outcome};
-use super::metadata;
-use crate::limits;
+use super::hosts::HostsApi;
 use crate::probes::Observers;
 use hosts::failover::{FailoverCommand, FailoverRejection, Site};
 use hosts::{Command, EditCounts, Hostname, Outcome, Projection};
 use monitoring::cluster_status::StatusCollector;
 use proto::cluster::NodeStatus;
-use proto::convert::{Explain, InvalidMessage, ShowFailover, names_to_wire};
+use proto::convert::{Consistency, InvalidMessage, hostname, names_to_wire, optional_hostname};
 use proto::failover::failover_service_server::FailoverService;
 use proto::failover::{
     ChangeFailoverResponse, DeleteFailoverRequest, DrainAddressRequest, ExplainRequest,
@@ -19,7 +18,7 @@ use proto::failover::{
 };
 use proto::v1::Warning;
 use std::sync::Arc;
-use tonic::{Request, Response, Status};
+use tonic::Request;
 
 /// The service of one node.
 #[derive(Clone, Debug)]
@@ -32,7 +31,7 @@ pub struct FailoverApi {
     pub observers: Observers,
 }
 
-type Changed = Result<Response<ChangeFailoverResponse>, Status>;
+type Changed = CallResult<ChangeFailoverResponse>;
 
 #[tonic::async_trait]
 impl FailoverService for FailoverApi {
@@ -59,11 +58,11 @@ impl FailoverService for FailoverApi {
     async fn show_failover(
         &self,
         request: Request<ShowFailoverRequest>,
-    ) -> Result<Response<ShowFailoverResponse>, Status> {
-        caller(&request, Permission::Read)?;
-        let (metadata, _, message) = request.into_parts();
-        let ShowFailover { name, consistency } = parsed(message.try_into())?;
-        let view = self.hosts.view(&metadata, consistency).await?;
+    ) -> CallResult<ShowFailoverResponse> {
+        let (call, ShowFailoverRequest { name, consistency }) = Call::open(request, Read)?;
+        let name = parsed(optional_hostname(&name))?;
+        let consistency = parsed(Consistency::from_wire(consistency))?;
+        let view = self.hosts.view(&call.metadata, consistency).await?;
         let hosts = &view.projection;
         let names = match &name {
             None => hosts.policy_names(),
@@ -82,18 +81,16 @@ impl FailoverService for FailoverApi {
         Ok(self.hosts.respond(message, &view))
     }
 
-    async fn explain(
-        &self,
-        request: Request<ExplainRequest>,
-    ) -> Result<Response<ExplainResponse>, Status> {
-        caller(&request, Permission::Read)?;
-        let (metadata, _, message) = request.into_parts();
-        let Explain {
+    async fn explain(&self, request: Request<ExplainRequest>) -> CallResult<ExplainResponse> {
+        let (call, message) = Call::open(request, Read)?;
+        let ExplainRequest {
+            records,
             name,
             consistency,
-            records,
-        } = parsed(message.try_into())?;
-        let view = self.hosts.view(&metadata, consistency).await?;
+        } = message;
+        let name = parsed(hostname(&name))?;
+        let consistency = parsed(Consistency::from_wire(consistency))?;
+        let view = self.hosts.view(&call.metadata, consistency).await?;
         let hosts = &view.projection;
         let of_records = records.then(|| hosts.explain_records(&name)).flatten();
         if hosts.named(&name).is_empty() && of_records.is_none() {
@@ -122,16 +119,10 @@ impl FailoverService for FailoverApi {
 impl FailoverApi {
     /// Executes a command, and answers with the state of its names.
     async fn change(&self, request: Request<Result<FailoverCommand, InvalidMessage>>) -> Changed {
-        let by = caller(&request, Permission::Write)?;
-        let (metadata, _, command) = request.into_parts();
-        let command = parsed(command)?;
-        let deadline = metadata::deadline(&metadata, limits::CALL_TIME);
-        let order = Arc::new(Command::Failover(command.clone()));
-        let written = self
-            .hosts
-            .write(&metadata, by.clone(), None, order, deadline);
-        let answer = written.await?;
-        let answer = answer.map_err(|error| grpc_status::write_failed(&error))?;
+        let (call, command) = Call::open(request, Write)?;
+        let (command, deadline) = (parsed(command)?, call.deadline());
+        let order = Command::Failover(command.clone());
+        let answer = self.hosts.write(&call, order).await?;
         let Outcome::Edited(EditCounts {
             created,
             updated,
@@ -141,9 +132,7 @@ impl FailoverApi {
         else {
             return Err(unexpected_outcome("a change of failover names"));
         };
-        let after = self
-            .hosts
-            .hosts_after(&metadata, &by, None, answer.revision, deadline);
+        let after = self.hosts.hosts_after(&call, answer.revision, deadline);
         // The change has succeeded. A node that is behind must not show the state before it.
         let names = after
             .await

@@ -1,5 +1,6 @@
 //! Health checks: `grpc.health.v1`, and the calls of the earlier server.
 
+use super::call::CallResult;
 use super::hosts::HostsApi;
 use futures::StreamExt as _;
 use futures::stream::{self, BoxStream};
@@ -44,10 +45,7 @@ impl HealthProbes {
 impl Health for HealthProbes {
     type WatchStream = BoxStream<'static, Result<HealthCheckResponse, Status>>;
 
-    async fn check(
-        &self,
-        request: Request<HealthCheckRequest>,
-    ) -> Result<Response<HealthCheckResponse>, Status> {
+    async fn check(&self, request: Request<HealthCheckRequest>) -> CallResult<HealthCheckResponse> {
         match self.status(&request.into_inner().service).await {
             ServingStatus::ServiceUnknown => Err(Status::not_found("unknown service")),
             status => Ok(Response::new(response(status))),

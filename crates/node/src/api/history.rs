@@ -2,14 +2,15 @@
 
 mod changes;
 
-use super::auth::{Permission, caller};
+use super::auth::Permission::{Read, Write};
+use super::call::{Call, CallResult, StreamResult, unexpected_outcome};
 use super::grpc_status;
-use super::hosts::{HostsApi, parsed};
+use super::hosts::HostsApi;
 use super::stream_limits::with_permit;
 use super::streaming::{AnswerStream, Selection};
 use futures::{StreamExt as _, stream};
-use hosts::Point;
-use proto::convert::{DiffSnapshot, ShowSnapshot};
+use hosts::{Command, Outcome, Point};
+use proto::convert::{DiffSnapshot, FindRevision, ShowSnapshot, Undo};
 use proto::history::history_service_server::HistoryService;
 use proto::history::show_snapshot_response::Payload;
 use proto::history::{
@@ -19,7 +20,7 @@ use proto::history::{
 };
 use raft_store::blocking::run_blocking;
 use std::sync::Arc;
-use tonic::{Request, Response, Status};
+use tonic::Request;
 
 /// The service of one node.
 #[derive(Clone, Debug)]
@@ -35,25 +36,18 @@ impl HistoryService for HistoryApi {
     async fn show_snapshot(
         &self,
         request: Request<ShowSnapshotRequest>,
-    ) -> Result<Response<AnswerStream<ShowSnapshotResponse>>, Status> {
+    ) -> StreamResult<ShowSnapshotResponse> {
         let Self(api) = self;
-        let by = caller(&request, Permission::Read)?;
-        let (metadata, _, message) = request.into_parts();
-        let ShowSnapshot {
-            id,
-            consistency,
-            records,
-        } = parsed(message.try_into())?;
-        let permit = api.stream_permit(&metadata, by).await?;
-        let view = api.view(&metadata, consistency).await?;
+        let (call, show): (_, ShowSnapshot) = Call::parse(request, Read)?;
+        let (permit, view) = api.stream_view(&call, show.consistency, None).await?;
         let base = Arc::clone(&view);
         let shown = run_blocking(api.work, move || {
-            let snapshot = base.projection.snapshot(id)?.clone();
-            let hosts = base.projection.as_of_snapshot(id)?;
+            let snapshot = base.projection.snapshot(show.id)?.clone();
+            let hosts = base.projection.as_of_snapshot(show.id)?;
             Some((snapshot, base.with_projection(hosts)))
         });
         let Some((snapshot, shown)) = shown.await.map_err(grpc_status::internal)? else {
-            return Err(grpc_status::no_snapshot(id));
+            return Err(grpc_status::no_snapshot(show.id));
         };
         let payload = |payload| ShowSnapshotResponse {
             payload: Some(payload),
@@ -61,7 +55,7 @@ impl HistoryService for HistoryApi {
         let first = payload(Payload::Snapshot(snapshot.as_ref().into()));
         let entry = move |entry| payload(Payload::Entry(entry));
         let entries = api.streams.entries(Selection::of(&shown), entry);
-        let records = shown.projection.records().take_while(|_| records);
+        let records = shown.projection.records().take_while(|_| show.records);
         let records = stream::iter(records.cloned().collect::<Vec<_>>());
         let records = records.map(move |record| Ok(entry(record.as_ref().into())));
         let answers = stream::iter([Ok(first)])
@@ -74,18 +68,11 @@ impl HistoryService for HistoryApi {
     async fn diff_snapshot(
         &self,
         request: Request<DiffSnapshotRequest>,
-    ) -> Result<Response<AnswerStream<DiffSnapshotResponse>>, Status> {
+    ) -> StreamResult<DiffSnapshotResponse> {
         let Self(api) = self;
-        let by = caller(&request, Permission::Read)?;
-        let (metadata, _, message) = request.into_parts();
-        let DiffSnapshot {
-            from,
-            to,
-            records,
-            consistency,
-        } = parsed(message.try_into())?;
-        let permit = api.stream_permit(&metadata, by).await?;
-        let view = api.view(&metadata, consistency).await?;
+        let (call, diff): (_, DiffSnapshot) = Call::parse(request, Read)?;
+        let (permit, view) = api.stream_view(&call, diff.consistency, None).await?;
+        let (from, to) = (diff.from, diff.to);
         let base = Arc::clone(&view);
         let found = run_blocking(api.work, move || {
             base.projection.differences(Point::Snapshot(from), to)
@@ -97,7 +84,7 @@ impl HistoryService for HistoryApi {
             };
             return Err(grpc_status::no_snapshot(missing));
         };
-        found.retain(|difference| records || !difference.is_record());
+        found.retain(|difference| diff.records || !difference.is_record());
         // These are pointers into the view; the messages are created as the client reads them.
         let answers = stream::iter(found).map(|difference| Ok((&difference).into()));
         Ok(api.respond(with_permit(answers.boxed(), permit), &view))
@@ -106,39 +93,51 @@ impl HistoryService for HistoryApi {
     async fn list_changes(
         &self,
         request: Request<ListChangesRequest>,
-    ) -> Result<Response<AnswerStream<ListChangesResponse>>, Status> {
-        let by = caller(&request, Permission::Read)?;
-        let (metadata, _, message) = request.into_parts();
-        let query = parsed(message.try_into())?;
-        self.0.changes(&metadata, by, query).await
+    ) -> StreamResult<ListChangesResponse> {
+        let (call, query) = Call::parse(request, Read)?;
+        self.0.changes(call, query).await
     }
 
     async fn watch_changes(
         &self,
         request: Request<WatchChangesRequest>,
-    ) -> Result<Response<AnswerStream<WatchChangesResponse>>, Status> {
-        let by = caller(&request, Permission::Read)?;
-        let (metadata, _, message) = request.into_parts();
-        let query = parsed(message.try_into())?;
-        self.0.watch_changes(&metadata, by, query).await
+    ) -> StreamResult<WatchChangesResponse> {
+        let (call, query) = Call::parse(request, Read)?;
+        self.0.watch_changes(call, query).await
     }
 
     async fn find_revision(
         &self,
         request: Request<FindRevisionRequest>,
-    ) -> Result<Response<FindRevisionResponse>, Status> {
-        caller(&request, Permission::Read)?;
-        let (metadata, _, message) = request.into_parts();
-        let query = parsed(message.try_into())?;
-        self.0.revision_at(&metadata, query).await
+    ) -> CallResult<FindRevisionResponse> {
+        let Self(api) = self;
+        let (call, FindRevision { time, consistency }) = Call::parse(request, Read)?;
+        let view = api.view(&call.metadata, consistency).await?;
+        let hosts = &view.projection;
+        let Some(revision) = hosts.revision_at(time) else {
+            return Err(grpc_status::time_unavailable(time, hosts.history_begins()));
+        };
+        let revision = revision.get();
+        Ok(api.respond(FindRevisionResponse { revision }, &view))
     }
 
     async fn undo_change(
         &self,
         request: Request<UndoChangeRequest>,
-    ) -> Result<Response<UndoChangeResponse>, Status> {
-        let by = caller(&request, Permission::Write)?;
-        let (metadata, _, message) = request.into_parts();
-        self.0.undo(&metadata, by, message.into()).await
+    ) -> CallResult<UndoChangeResponse> {
+        let Self(api) = self;
+        let (call, message) = Call::open(request, Write)?;
+        let undo = Undo::from(message);
+        let (revision, partial) = (undo.revision, undo.partial);
+        let command = Command::Undo { revision, partial };
+        if undo.dry_run {
+            let message = |counts, _, differences: &_| UndoChangeResponse::of(counts, differences);
+            return api.try_edits(&call, command, message).await;
+        }
+        let answer = api.write(&call, command).await?;
+        let Outcome::Undone(counts) = answer.outcome else {
+            return Err(unexpected_outcome("an undo"));
+        };
+        Ok(api.respond_at(UndoChangeResponse::of(counts, &[]), answer.revision))
     }
 }

@@ -4,6 +4,7 @@
 //! asks. This is safe to repeat: the same key gets the same answer.
 
 use super::auth::key_hash;
+use super::call::CallResult;
 use super::cluster::leader_calls::{answer_of_leader, may_have_moved};
 use super::grpc_status;
 use super::metadata;
@@ -48,14 +49,14 @@ type AnswerHere<M, T> =
 
 /// Sends a call to another node.
 type AskLeader<M, T> =
-    fn(JoinServiceClient<Channel>, Request<M>) -> BoxFuture<'static, Result<Response<T>, Status>>;
+    fn(JoinServiceClient<Channel>, Request<M>) -> BoxFuture<'static, CallResult<T>>;
 
 /// Pause before a call is repeated.
 const PAUSE: Duration = Duration::from_millis(100);
 
 #[tonic::async_trait]
 impl JoinService for JoinApi {
-    async fn greet(&self, _: Request<GreetRequest>) -> Result<Response<GreetResponse>, Status> {
+    async fn greet(&self, _: Request<GreetRequest>) -> CallResult<GreetResponse> {
         let view = self.0.reads.local();
         let authorities = open_certificates(&view.projection);
         Ok(Response::new(GreetResponse {
@@ -66,10 +67,7 @@ impl JoinService for JoinApi {
         }))
     }
 
-    async fn enrol(
-        &self,
-        request: Request<EnrolRequest>,
-    ) -> Result<Response<EnrolResponse>, Status> {
+    async fn enrol(&self, request: Request<EnrolRequest>) -> CallResult<EnrolResponse> {
         self.by_leader(
             request,
             |enrolment, message, sender, deadline| {
@@ -80,10 +78,7 @@ impl JoinService for JoinApi {
         .await
     }
 
-    async fn renew(
-        &self,
-        request: Request<RenewRequest>,
-    ) -> Result<Response<RenewResponse>, Status> {
+    async fn renew(&self, request: Request<RenewRequest>) -> CallResult<RenewResponse> {
         let now = self.0.now(&self.0.reads.local().projection);
         check_renewable(&request, now)?;
         self.by_leader(
@@ -96,10 +91,7 @@ impl JoinService for JoinApi {
         .await
     }
 
-    async fn supersede(
-        &self,
-        request: Request<SupersedeRequest>,
-    ) -> Result<Response<SupersedeResponse>, Status> {
+    async fn supersede(&self, request: Request<SupersedeRequest>) -> CallResult<SupersedeResponse> {
         let SupersedeRequest { index } = *request.get_ref();
         let connection = request.extensions().get::<JoinConnection>();
         let connection = connection.ok_or_else(|| invalid("this call is never forwarded"))?;
@@ -120,7 +112,7 @@ impl JoinApi {
         request: Request<M>,
         here: AnswerHere<M, T>,
         there: AskLeader<M, T>,
-    ) -> Result<Response<T>, Status>
+    ) -> CallResult<T>
     where
         M: Clone + Send + Sync + 'static,
         T: Send + 'static,

@@ -1,13 +1,14 @@
 //! `router_hosts.leases.v1.LeaseService`: the names of DHCP devices, from the memory of this node.
 
 use super::auth::{Permission, caller, may};
+use super::call::CallResult;
 use crate::leases::Shown;
 use leases::Row;
 use proto::convert::timestamp_to_wire;
 use proto::leases::lease_service_server::LeaseService;
 use proto::leases::{Lease, ListLeasesRequest, ListLeasesResponse};
 use tokio::sync::watch;
-use tonic::{Request, Response, Status};
+use tonic::{Request, Response};
 
 /// The service of one node. Without the table `[leases]`, it has no leases.
 #[derive(Clone, Debug)]
@@ -18,7 +19,7 @@ impl LeaseService for LeaseApi {
     async fn list_leases(
         &self,
         request: Request<ListLeasesRequest>,
-    ) -> Result<Response<ListLeasesResponse>, Status> {
+    ) -> CallResult<ListLeasesResponse> {
         let by = caller(&request, Permission::Read)?;
         let ListLeasesRequest {
             name,

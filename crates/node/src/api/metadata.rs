@@ -11,8 +11,8 @@ use raft_store::Applied;
 use std::net::IpAddr;
 use std::time::Duration;
 use tokio::time::Instant;
+use tonic::Status;
 use tonic::metadata::{MetadataMap, MetadataValue};
-use tonic::{Response, Status};
 
 /// The client's request id, or a new one if there is none.
 ///
@@ -130,17 +130,16 @@ impl ResponseMetadata {
         Self { node }
     }
 
-    /// Creates a response with the revision and applied index of the state it shows.
-    pub(super) fn on<T>(&self, message: T, revision: Revision, applied: &Applied) -> Response<T> {
-        let mut response = Response::new(message);
-        let metadata = response.metadata_mut();
+    /// The metadata of a response, with the revision and applied index of the state it shows.
+    pub(super) fn at(&self, revision: Revision, applied: &Applied) -> MetadataMap {
+        let mut metadata = MetadataMap::new();
         metadata.insert(REVISION, revision.get().into());
         metadata.insert(
             APPLIED,
             applied.index().unwrap_or(0).max(revision.get()).into(),
         );
         metadata.insert(NODE, self.node.clone());
-        response
+        metadata
     }
 }
 

@@ -7,6 +7,7 @@
 mod sender;
 mod snapshots;
 
+use super::call::CallResult;
 use super::{auth, grpc_status, metadata};
 use crate::certificates::{
     AuthorityKeys, authorities_after_rotation, open_certificates, passes_to_wire,
@@ -143,14 +144,14 @@ impl PeerService for PeerApi {
         Ok(response)
     }
 
-    async fn vote(&self, request: Request<Envelope>) -> Result<Response<Reply>, Status> {
+    async fn vote(&self, request: Request<Envelope>) -> CallResult<Reply> {
         let body = self.raft_message(request).await?;
         let request = readable(record::decode_vote_request(&body))?;
         let response = answered(self.raft.vote(request)).await?;
         reply(record::encode_vote_response(&response))
     }
 
-    async fn pre_vote(&self, request: Request<Envelope>) -> Result<Response<Reply>, Status> {
+    async fn pre_vote(&self, request: Request<Envelope>) -> CallResult<Reply> {
         let body = self.raft_message(request).await?;
         let request = readable(record::decode_vote_request(&body))?;
         let (candidate, log) = (request.vote.leader_id.voted_for, request.last_log_id);
@@ -162,7 +163,7 @@ impl PeerService for PeerApi {
         reply(record::encode_vote_response(&response))
     }
 
-    async fn transfer_leader(&self, request: Request<Envelope>) -> Result<Response<Reply>, Status> {
+    async fn transfer_leader(&self, request: Request<Envelope>) -> CallResult<Reply> {
         let body = self.raft_message(request).await?;
         let request = readable(record::decode_transfer_leader_request(&body))?;
         let response = self.raft.handle_transfer_leader(request).await;
@@ -170,17 +171,11 @@ impl PeerService for PeerApi {
         reply(record::encode_transfer_leader_response(&response))
     }
 
-    async fn snapshot(
-        &self,
-        request: Request<Streaming<Envelope>>,
-    ) -> Result<Response<Reply>, Status> {
+    async fn snapshot(&self, request: Request<Streaming<Envelope>>) -> CallResult<Reply> {
         self.receive_snapshot(request).await
     }
 
-    async fn forward(
-        &self,
-        request: Request<Streaming<ForwardRequest>>,
-    ) -> Result<Response<Reply>, Status> {
+    async fn forward(&self, request: Request<Streaming<ForwardRequest>>) -> CallResult<Reply> {
         let from = auth::peer(&request)?;
         let connection = auth::connection(&request)?.clone();
         let deadline = metadata::deadline(request.metadata(), limits::CALL_TIME);
@@ -241,10 +236,7 @@ impl PeerService for PeerApi {
         reply(record::encode_forward_outcome(&outcome))
     }
 
-    async fn read_index(
-        &self,
-        request: Request<Envelope>,
-    ) -> Result<Response<ReadIndexReply>, Status> {
+    async fn read_index(&self, request: Request<Envelope>) -> CallResult<ReadIndexReply> {
         self.envelope(request)?;
         match read_index(&self.raft).await {
             Ok(index) => Ok(Response::new(ReadIndexReply { index })),
@@ -257,7 +249,7 @@ impl PeerService for PeerApi {
         }
     }
 
-    async fn status(&self, request: Request<StatusPeer>) -> Result<Response<PeerStatus>, Status> {
+    async fn status(&self, request: Request<StatusPeer>) -> CallResult<PeerStatus> {
         let from = auth::peer(&request)?;
         let StatusPeer {
             route,
@@ -296,7 +288,7 @@ impl PeerService for PeerApi {
         Ok(Response::new(status))
     }
 
-    async fn prepare(&self, request: Request<Envelope>) -> Result<Response<PeerStatus>, Status> {
+    async fn prepare(&self, request: Request<Envelope>) -> CallResult<PeerStatus> {
         let from = auth::peer(&request)?;
         let Envelope { route, body: _ } = request.into_inner();
         self.check_newcomer(from, route.as_ref())?;
@@ -307,7 +299,7 @@ impl PeerService for PeerApi {
     async fn wait_published(
         &self,
         request: Request<WaitPublishedPeer>,
-    ) -> Result<Response<PublishOutcome>, Status> {
+    ) -> CallResult<PublishOutcome> {
         let from = auth::peer(&request)?;
         let WaitPublishedPeer {
             route,
@@ -336,7 +328,7 @@ impl PeerService for PeerApi {
     async fn keep_authority(
         &self,
         request: Request<AuthorityKey>,
-    ) -> Result<Response<KeepAuthorityResponse>, Status> {
+    ) -> CallResult<KeepAuthorityResponse> {
         let from = auth::peer(&request)?;
         let AuthorityKey {
             route,
@@ -358,7 +350,7 @@ impl PeerService for PeerApi {
     async fn fetch_authority(
         &self,
         request: Request<FetchAuthorityRequest>,
-    ) -> Result<Response<AuthorityKey>, Status> {
+    ) -> CallResult<AuthorityKey> {
         let from = auth::peer(&request)?;
         let connection = auth::connection(&request)?.clone();
         let FetchAuthorityRequest { route, certificate } = request.into_inner();
@@ -391,7 +383,7 @@ impl PeerService for PeerApi {
     async fn use_vote_folder(
         &self,
         request: Request<UseVoteFolderRequest>,
-    ) -> Result<Response<UseVoteFolderResponse>, Status> {
+    ) -> CallResult<UseVoteFolderResponse> {
         let from = auth::peer(&request)?;
         let deadline = metadata::deadline(request.metadata(), limits::CALL_TIME);
         let UseVoteFolderRequest { route, action } = request.into_inner();
@@ -569,7 +561,7 @@ fn readable<T>(result: Result<T, record::DecodeError>) -> Result<T, Status> {
     result.map_err(|error| grpc_status::invalid(&error))
 }
 
-fn reply(body: Bytes) -> Result<Response<Reply>, Status> {
+fn reply(body: Bytes) -> CallResult<Reply> {
     Ok(Response::new(Reply { body }))
 }
 

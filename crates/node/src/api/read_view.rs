@@ -1,13 +1,15 @@
 //! Selects the state that a read sees: the current one, that of an earlier revision, or that of an edit session.
 
+use super::call::Call;
 use super::hosts::HostsApi;
 use super::{grpc_status, metadata};
 use crate::limits;
-use hosts::{Actor, EditToken, HistoryUnavailable, Revision};
+use hosts::{HistoryUnavailable, Revision};
 use proto::convert::{Consistency, InvalidMessage};
 use raft_store::Applied;
 use raft_store::blocking::run_blocking;
 use std::sync::Arc;
+use tokio::sync::OwnedSemaphorePermit;
 use tonic::Status;
 use tonic::metadata::MetadataMap;
 
@@ -16,21 +18,34 @@ impl HostsApi {
     /// session.
     pub(super) async fn select_view(
         &self,
-        metadata: &MetadataMap,
-        by: &Actor,
-        token: Option<EditToken>,
+        call: &Call,
         consistency: Consistency,
         at: Option<Revision>,
     ) -> Result<Arc<Applied>, Status> {
-        match (token, at) {
-            (None, None) => self.view(metadata, consistency).await,
+        match (call.token, at) {
+            (None, None) => self.view(&call.metadata, consistency).await,
             (None, Some(at)) => {
-                let view = self.view(metadata, consistency).await?;
+                let view = self.view(&call.metadata, consistency).await?;
                 self.as_of(view, at).await
             }
-            (Some(token), None) => self.view_of_session(metadata, by, token).await,
+            (Some(token), None) => self.view_of_session(call, token).await,
             (Some(_), Some(_)) => Err(grpc_status::invalid(&InvalidMessage::PastOfSession)),
         }
+    }
+
+    /// Like [`Self::select_view`], after the permit for a long response.
+    pub(super) async fn stream_view(
+        &self,
+        call: &Call,
+        consistency: Consistency,
+        at: Option<Revision>,
+    ) -> Result<(OwnedSemaphorePermit, Arc<Applied>), Status> {
+        // An invalid token fails without a wait for the permit.
+        if let Some(token) = call.token {
+            self.session_state(call, token).await?;
+        }
+        let permit = self.stream_permit(call).await?;
+        Ok((permit, self.select_view(call, consistency, at).await?))
     }
 
     pub(super) async fn view(

@@ -2,32 +2,28 @@
 //!
 //! They run on the leader: [`super::leader_proxy`] forwards them.
 
-use super::auth::{Permission, caller};
-use super::hosts::{HostsApi, parsed, unexpected_outcome};
+use super::auth::Permission::{Manage, Read, Write};
+use super::call::{Call, CallResult, StreamResult, required_token};
+use super::grpc_status;
+use super::hosts::HostsApi;
 use super::stream_limits::with_permit;
 use super::streaming::AnswerStream;
-use super::{grpc_status, metadata};
-use crate::limits;
-use cluster::forward::{FirstAttempt, WriteError};
-use cluster::leader::{ProposeError, Submission, WriteOperation};
+use cluster::forward::WriteError;
+use cluster::leader::ProposeError;
 use futures::{StreamExt as _, stream};
 use hosts::{
-    Actor, Decision, EditToken, Outcome, Projection, Retention, Revision, Session, SessionId,
-    SessionState, Stamp, finish,
+    Decision, EditToken, Projection, Retention, Revision, Session, SessionState, Stamp, finish,
 };
-use proto::convert::{InvalidMessage, edit_token};
 use proto::history::DiffSnapshotResponse;
 use proto::session::session_service_server::SessionService;
 use proto::session::{
     BreakSessionRequest, BreakSessionResponse, DiffSessionRequest, GetSessionRequest,
     GetSessionResponse, ListSessionsRequest, ListSessionsResponse,
 };
-use proto::v1;
 use raft_store::Applied;
 use raft_store::blocking::run_blocking;
 use raft_store::record::{self, ChangeTooLong};
 use std::sync::Arc;
-use tonic::metadata::MetadataMap;
 use tonic::{Request, Response, Status};
 
 /// The service of one node.
@@ -35,99 +31,29 @@ use tonic::{Request, Response, Status};
 pub struct SessionApi(pub HostsApi);
 
 impl HostsApi {
-    /// Opens a session on the current hosts.
-    pub(super) async fn open_session(
-        &self,
-        metadata: &MetadataMap,
-        by: Actor,
-    ) -> Result<Response<v1::StartEditResponse>, Status> {
-        let deadline = metadata::deadline(metadata, limits::CALL_TIME);
-        let request = metadata::request_id(metadata, &*self.clock)?;
-        let view = self.reads.linearizable(deadline).await;
-        let view = view.map_err(|error| grpc_status::read_failed(&error))?;
-        let (at, secret) = (self.clock.now(), self.clock.seed());
-        let hosts = Arc::clone(&view.projection);
-        let started = self.edits.start(hosts, by, request, at, secret, deadline);
-        let token = started.await.map_err(|error| self.refused(error))?;
-        let message = v1::StartEditResponse {
-            edit_token: token.to_string(),
-        };
-        Ok(self.respond(message, &view))
-    }
-
-    /// Commits the staged changes as one change.
-    pub(super) async fn finish_session(
-        &self,
-        metadata: &MetadataMap,
-        by: Actor,
-        message: v1::FinishEditRequest,
-    ) -> Result<Response<v1::FinishEditResponse>, Status> {
-        let since = self.since(metadata)?;
-        let (FirstAttempt::New(begun) | FirstAttempt::Known(begun)) = since;
-        let token = required(&message.edit_token)?;
-        let submission = Submission {
-            order: WriteOperation::FinishEdit {
-                token,
-                rebase: message.rebase,
-            },
-            by,
-            from: metadata::caller_address(metadata),
-            request: metadata::request_id(metadata, &*self.clock)?,
-            since: Some(begun),
-            fingerprint: None,
-            deadline: metadata::deadline(metadata, limits::CALL_TIME),
-        };
-        let finished = self.router.finish(submission, &token, since).await;
-        let answer = finished.map_err(|error| grpc_status::write_failed(&error))?;
-        let Outcome::Edited(counts) = answer.outcome else {
-            return Err(unexpected_outcome("the end of an edit session"));
-        };
-        let message = v1::FinishEditResponse::of(counts, answer.revision);
-        Ok(self.respond_at(message, answer.revision))
-    }
-
-    /// Discards a session and its staged changes.
-    pub(super) async fn cancel_session(
-        &self,
-        metadata: &MetadataMap,
-        by: Actor,
-        message: v1::CancelEditRequest,
-    ) -> Result<Response<v1::CancelEditResponse>, Status> {
-        let deadline = metadata::deadline(metadata, limits::CALL_TIME);
-        let token = required(&message.edit_token)?;
-        let cancelled = self.edits.cancel(token, by, deadline).await;
-        cancelled.map_err(|error| self.refused(error))?;
-        let message = v1::CancelEditResponse { success: true };
-        Ok(self.respond(message, &self.reads.local()))
-    }
-
     /// A view of the hosts of a session.
     pub(super) async fn view_of_session(
         &self,
-        metadata: &MetadataMap,
-        by: &Actor,
+        call: &Call,
         token: EditToken,
     ) -> Result<Arc<Applied>, Status> {
-        let deadline = metadata::deadline(metadata, limits::CALL_TIME);
-        let session = self.edits.session(token, by.clone(), deadline).await;
-        let session = session.map_err(|error| self.refused(error))?;
+        let session = self.edits.session(token, call.by.clone(), call.deadline());
+        let session = session.await.map_err(|error| self.refused(error))?;
         Ok(self.reads.local().with_projection(session.hosts()))
     }
 
     /// The public state of a session, for its owner.
     pub(super) async fn session_state(
         &self,
-        metadata: &MetadataMap,
-        by: &Actor,
+        call: &Call,
         token: EditToken,
     ) -> Result<SessionState, Status> {
-        let deadline = metadata::deadline(metadata, limits::CALL_TIME);
-        let state = self.edits.state(token, by.clone(), deadline).await;
-        state.map_err(|error| self.refused(error))
+        let state = self.edits.state(token, call.by.clone(), call.deadline());
+        state.await.map_err(|error| self.refused(error))
     }
 
     /// Converts an error of the leader to a status.
-    fn refused(&self, error: ProposeError) -> Status {
+    pub(super) fn refused(&self, error: ProposeError) -> Status {
         grpc_status::write_failed(&self.router.not_here(error, Revision::default()))
     }
 }
@@ -139,12 +65,11 @@ impl SessionService for SessionApi {
     async fn get_session(
         &self,
         request: Request<GetSessionRequest>,
-    ) -> Result<Response<GetSessionResponse>, Status> {
+    ) -> CallResult<GetSessionResponse> {
         let Self(api) = self;
-        let by = caller(&request, Permission::Write)?;
-        let (metadata, _, message) = request.into_parts();
-        let token = required(&message.edit_token)?;
-        let state = api.session_state(&metadata, &by, token).await?;
+        let (call, message) = Call::open(request, Write)?;
+        let token = required_token(&message.edit_token)?;
+        let state = api.session_state(&call, token).await?;
         Ok(Response::new(GetSessionResponse {
             session: Some((&state).into()),
         }))
@@ -153,20 +78,18 @@ impl SessionService for SessionApi {
     async fn diff_session(
         &self,
         request: Request<DiffSessionRequest>,
-    ) -> Result<Response<AnswerStream<DiffSnapshotResponse>>, Status> {
+    ) -> StreamResult<DiffSnapshotResponse> {
         let Self(api) = self;
-        let by = caller(&request, Permission::Write)?;
-        let (metadata, _, message) = request.into_parts();
-        let deadline = metadata::deadline(&metadata, limits::CALL_TIME);
-        let token = required(&message.edit_token)?;
-        let permit = api
-            .session_stream_permit(&metadata, &by, Some(token))
-            .await?;
-        let session = api.edits.session(token, by.clone(), deadline).await;
+        let (call, message) = Call::open(request, Write)?;
+        let (token, deadline) = (required_token(&message.edit_token)?, call.deadline());
+        // An invalid token fails without a wait for the permit.
+        api.session_state(&call, token).await?;
+        let permit = api.stream_permit(&call).await?;
+        let session = api.edits.session(token, call.by.clone(), deadline).await;
         let session = session.map_err(|error| api.refused(error))?;
         let live = api.reads.local();
         let view = live.with_projection(session.hosts());
-        let stamp = api.stamp_of_trial(by, &live.projection);
+        let stamp = api.stamp_of_trial(call.by, &live.projection);
         let found = run_blocking(api.work, move || {
             let checked = check_length(&live.projection, &session, stamp);
             checked.map(|()| session.differences())
@@ -183,11 +106,10 @@ impl SessionService for SessionApi {
     async fn list_sessions(
         &self,
         request: Request<ListSessionsRequest>,
-    ) -> Result<Response<ListSessionsResponse>, Status> {
+    ) -> CallResult<ListSessionsResponse> {
         let Self(api) = self;
-        caller(&request, Permission::Read)?;
-        let deadline = metadata::deadline(request.metadata(), limits::CALL_TIME);
-        let open = api.edits.open(deadline).await;
+        let (call, _) = Call::open(request, Read)?;
+        let open = api.edits.open(call.deadline()).await;
         let open = open.map_err(|error| api.refused(error))?;
         Ok(Response::new(ListSessionsResponse {
             sessions: open.iter().map(Into::into).collect(),
@@ -197,13 +119,11 @@ impl SessionService for SessionApi {
     async fn break_session(
         &self,
         request: Request<BreakSessionRequest>,
-    ) -> Result<Response<BreakSessionResponse>, Status> {
+    ) -> CallResult<BreakSessionResponse> {
         let Self(api) = self;
-        let by = caller(&request, Permission::Manage)?;
-        let (metadata, _, message) = request.into_parts();
-        let deadline = metadata::deadline(&metadata, limits::CALL_TIME);
-        let id: SessionId = parsed(message.try_into())?;
-        let broken = api.edits.break_off(id, by, deadline).await;
+        let (call, id) = Call::parse(request, Manage)?;
+        let deadline = call.deadline();
+        let broken = api.edits.break_off(id, call.by, deadline).await;
         broken.map_err(|error| api.refused(error))?;
         Ok(Response::new(BreakSessionResponse {}))
     }
@@ -216,12 +136,4 @@ fn check_length(live: &Projection, session: &Session, stamp: Stamp) -> Result<()
         Ok(Decision::Commit(change)) => record::check_length(&change),
         _ => Ok(()),
     }
-}
-
-/// Parses a required token.
-fn required(text: &str) -> Result<EditToken, Status> {
-    let missing = InvalidMessage::Missing {
-        field: "edit_token",
-    };
-    parsed(edit_token(Some(text)).and_then(|token| token.ok_or(missing)))
 }

@@ -3,18 +3,16 @@
 //! A call can identify a host by its name: that is the host that has the name now, or had it when the request first
 //! arrived.
 
+use super::call::Call;
 use super::hosts::HostsApi;
 use super::{grpc_status, metadata};
-use crate::limits;
 use cluster::forward::{FirstAttempt, WriteError, WriteRequest};
 use cluster::leader::is_long;
 use hosts::{
-    Actor, Answer, Command, Decision, EditToken, ExpiryRejection, HostId, HostRef, IdSeeds,
-    Projection, Revision, Stamp, Target,
+    Answer, Command, EditToken, ExpiryRejection, HostId, HostRef, Revision, Stamp, Target,
 };
 use proto::convert::Consistency;
 use raft_store::blocking::run_blocking;
-use raft_store::{Applied, record};
 use std::sync::Arc;
 use tokio::time::Instant;
 use tonic::Status;
@@ -22,27 +20,44 @@ use tonic::metadata::MetadataMap;
 
 impl HostsApi {
     /// Sends `command` to the leader or stages it, and waits for the answer.
-    pub(super) async fn write(
+    pub(super) async fn write(&self, call: &Call, command: Command) -> Result<Answer, Status> {
+        self.write_expecting(call, command, None).await
+    }
+
+    /// Like [`Self::write`]. `version` is the one that the command expects, as the caller has sent it.
+    pub(super) async fn write_expecting(
         &self,
-        metadata: &MetadataMap,
-        by: Actor,
-        token: Option<EditToken>,
+        call: &Call,
+        command: Command,
+        version: Option<String>,
+    ) -> Result<Answer, Status> {
+        let write_request = self.write_request(call, Arc::new(command))?;
+        let written = self
+            .submit(call.token, write_request, call.deadline())
+            .await;
+        written.map_err(|error| grpc_status::change_failed(&error, version.as_deref()))
+    }
+
+    /// `command` with the caller and the request id of `call`.
+    pub(super) fn write_request(
+        &self,
+        call: &Call,
         command: Arc<Command>,
-        deadline: Instant,
-    ) -> Result<Result<Answer, WriteError>, Status> {
-        let write_request = WriteRequest {
+    ) -> Result<WriteRequest, Status> {
+        let Call { by, metadata, .. } = call;
+        Ok(WriteRequest {
             command,
-            by,
+            by: by.clone(),
             from: metadata::caller_address(metadata),
             key: metadata::caller_key(metadata),
             request: metadata::request_id(metadata, &*self.clock)?,
             since: self.since(metadata)?,
             fingerprint: None,
-        };
-        Ok(self.submit(token, write_request, deadline).await)
+        })
     }
 
-    async fn submit(
+    /// Sends a request to the leader, or stages it in the edit session of `token`.
+    pub(super) async fn submit(
         &self,
         token: Option<EditToken>,
         write_request: WriteRequest,
@@ -89,33 +104,22 @@ impl HostsApi {
     /// Executes `command` for the host that `host` refers to, and waits for the answer.
     pub(super) async fn write_to(
         &self,
-        metadata: &MetadataMap,
-        by: Actor,
-        token: Option<EditToken>,
+        call: &Call,
         host: HostRef,
-        version: Option<&str>,
-        command: impl Fn(HostId) -> Command,
+        version: Option<String>,
+        command: &(dyn Fn(HostId) -> Command + Sync),
     ) -> Result<Answer, Status> {
-        let deadline = metadata::deadline(metadata, limits::CALL_TIME);
-        let request = metadata::request_id(metadata, &*self.clock)?;
-        let since = self.since(metadata)?;
-        let mut write_request = WriteRequest {
-            command: Arc::new(Command::Withdraw),
-            by,
-            from: metadata::caller_address(metadata),
-            key: metadata::caller_key(metadata),
-            request,
-            since,
-            fingerprint: None,
-        };
+        let (token, deadline) = (call.token, call.deadline());
+        let mut write_request = self.write_request(call, Arc::new(Command::Withdraw))?;
+        let since = write_request.since;
         let id = match host {
             HostRef::Id(id) => id,
             HostRef::Name(name) => {
-                let fingerprint = Command::fingerprint_by_name(&command, &name);
+                let fingerprint = Command::fingerprint_by_name(command, &name);
                 write_request.fingerprint = Some(fingerprint);
                 let (by, request) = (&write_request.by, &write_request.request);
                 let earlier = since.known().filter(|_| token.is_none());
-                let view = self.select_view(metadata, by, token, Consistency::default(), None);
+                let view = self.select_view(call, Consistency::default(), None);
                 // Without a view the outcome of an earlier attempt is unknown.
                 let view = view.await.map_err(|unread| match earlier {
                     Some(since) => grpc_status::write_failed(&WriteError::Unknown { since }),
@@ -143,49 +147,7 @@ impl HostsApi {
         };
         write_request.command = Arc::new(command(id));
         let written = self.submit(token, write_request, deadline).await;
-        written.map_err(|error| grpc_status::change_failed(&error, version))
-    }
-
-    /// Computes the result of `command` on the hosts of `view` without changing them. Fails if a member has too little
-    /// memory for it. `permit` is held until the work ends, also if the call is cancelled.
-    pub(super) async fn simulate<T: Send + 'static>(
-        &self,
-        view: &Arc<Applied>,
-        by: Actor,
-        command: Arc<Command>,
-        permit: T,
-    ) -> Result<Result<Decision, WriteError>, Status> {
-        let stamp = self.stamp_of_trial(by, &view.projection);
-        let (seen, router) = (Arc::clone(view), Arc::clone(&self.router));
-        let decide = move || -> Result<Decision, WriteError> {
-            let _permit = permit;
-            let decision = hosts::decide(&seen.projection, &command, stamp);
-            let decision = decision.map_err(WriteError::Rejected)?;
-            if let Decision::Commit(change) = &decision {
-                record::check_length(change).map_err(WriteError::TooLong)?;
-            }
-            router.check_memory(&seen.projection, &decision)?;
-            Ok(decision)
-        };
-        run_blocking(self.work, decide)
-            .await
-            .map_err(grpc_status::internal)
-    }
-
-    /// The stamp of a change of `hosts` that is only computed.
-    pub(super) fn stamp_of_trial(&self, by: Actor, hosts: &Projection) -> Stamp {
-        let (now, random) = (self.clock.now(), self.clock.seed());
-        let (at, seed) = IdSeeds::default().next(now, hosts.last_stamp(), random);
-        Stamp {
-            at,
-            by,
-            from: None,
-            request: metadata::own_request_id(&*self.clock),
-            since: Some(hosts.revision()),
-            // It is only compared with that of a request with the same id, and there is none.
-            fingerprint: Command::Withdraw.fingerprint(),
-            seed,
-        }
+        written.map_err(|error| grpc_status::change_failed(&error, version.as_deref()))
     }
 
     /// Whether an earlier attempt of the call may exist.

@@ -1,31 +1,27 @@
 //! Creates DNS keys, and derives their secrets for an admin (ADR 37).
 
-use super::{CertificateApi, grpc_status, limits, metadata};
+use super::CertificateApi;
+use crate::api::call::{Call, CallResult};
+use crate::api::{grpc_status, metadata};
 use crate::join::EnrolError;
+use crate::limits;
 use dns::tsig::Secret;
 use hosts::trust::{KeyName, TrustCommand, TrustOutcome};
-use hosts::{Actor, Outcome, Projection, Sha256};
+use hosts::{Outcome, Projection, Sha256};
 use identity::issue::Authority;
-use proto::certificates::{CreateDnsKeyRequest, DnsKey, GetDnsKeyRequest};
+use proto::certificates::DnsKey;
 use proto::convert::Consistency;
 use std::sync::Arc;
 use tokio::time::Instant;
-use tonic::{Code, Request, Response, Status};
+use tonic::{Code, Status};
 
 impl CertificateApi {
-    pub(super) async fn create_key(
-        &self,
-        request: Request<CreateDnsKeyRequest>,
-        by: Actor,
-    ) -> Result<Response<DnsKey>, Status> {
-        let CreateDnsKeyRequest { name } = request.get_ref();
+    pub(super) async fn create_key(&self, mut call: Call, name: &str) -> CallResult<DnsKey> {
         let name: KeyName = name.parse().map_err(|error| grpc_status::invalid(&error))?;
-        let deadline = metadata::deadline(request.metadata(), limits::JOIN_TIME);
+        let deadline = metadata::deadline(&call.metadata, limits::JOIN_TIME);
         let founded = self.enrolment.found(deadline).await;
         founded.map_err(|error| grpc_status::enrolment_failed(&error))?;
-        let view = self
-            .hosts
-            .view(request.metadata(), Consistency::Linearizable);
+        let view = self.hosts.view(&call.metadata, Consistency::Linearizable);
         let view = view.await?;
         // Before the change: a node that cannot tell the secret leaves the call to the next one.
         let authority = self.authority(&view.projection, deadline).await?;
@@ -34,7 +30,7 @@ impl CertificateApi {
             name: name.clone(),
             salt: Sha256::of(random.map(u128::to_le_bytes).concat()),
         };
-        let answer = self.write(request, by, issue).await?;
+        let answer = self.write(&mut call, issue).await?;
         // A retry gets the salt of its first attempt.
         let salt = match &answer.outcome {
             Outcome::Trust(TrustOutcome::KeyIssued(pass)) => pass.key,
@@ -45,16 +41,10 @@ impl CertificateApi {
         Ok(self.hosts.respond_at(key, answer.revision))
     }
 
-    pub(super) async fn get_key(
-        &self,
-        request: Request<GetDnsKeyRequest>,
-    ) -> Result<Response<DnsKey>, Status> {
-        let GetDnsKeyRequest { name } = request.get_ref();
+    pub(super) async fn get_key(&self, call: Call, name: &str) -> CallResult<DnsKey> {
         let name: KeyName = name.parse().map_err(|error| grpc_status::invalid(&error))?;
-        let deadline = metadata::deadline(request.metadata(), limits::CALL_TIME);
-        let view = self
-            .hosts
-            .view(request.metadata(), Consistency::Linearizable);
+        let deadline = call.deadline();
+        let view = self.hosts.view(&call.metadata, Consistency::Linearizable);
         let view = view.await?;
         let hosts = &view.projection;
         let salt = hosts.pass(&name.identity()).and_then(|pass| pass.key);

@@ -3,9 +3,10 @@
 //! A thread encodes one frozen view as the client reads it, so a backup needs a few frames of memory, and no disk.
 
 use super::ClusterApi;
-use crate::api::auth::{Permission, caller};
+use crate::api::auth::Permission;
+use crate::api::call::{Call, CallResult, StreamResult};
+use crate::api::grpc_status;
 use crate::api::streaming::AnswerStream;
-use crate::api::{grpc_status, metadata};
 use crate::certificates::signing_certificate;
 use crate::{backup, limits};
 use bytes::Bytes;
@@ -25,29 +26,27 @@ use std::sync::{Arc, Mutex, PoisonError, mpsc};
 use std::time::Duration;
 use std::{io, thread};
 use tokio::time::timeout_at;
-use tonic::{Code, Request, Response, Status};
+use tonic::{Code, Request, Status};
 
 impl ClusterApi {
     pub(super) async fn stream_backup(
         &self,
         request: Request<BackupRequest>,
-    ) -> Result<Response<AnswerStream<BackupResponse>>, Status> {
-        let by = caller(&request, Permission::Manage)?;
-        let (metadata, _, BackupRequest { local }) = request.into_parts();
+    ) -> StreamResult<BackupResponse> {
+        let (call, BackupRequest { local }) = Call::open(request, Permission::Manage)?;
         let consistency = match local {
             true => Consistency::Local,
             false => Consistency::Linearizable,
         };
-        let deadline = metadata::deadline(&metadata, limits::CALL_TIME);
         let turn = Arc::clone(&self.backups).acquire_owned();
-        let Ok(Ok(turn)) = timeout_at(deadline, turn).await else {
+        let Ok(Ok(turn)) = timeout_at(call.deadline(), turn).await else {
             let message = format!(
                 "this node sends {} backups already: try again later",
                 limits::BACKUPS_AT_ONCE
             );
             return Err(grpc_status::refused(Code::Unavailable, "BUSY", message));
         };
-        let view = self.hosts.view(&metadata, consistency).await?;
+        let view = self.hosts.view(&call.metadata, consistency).await?;
         let authority = match consistency {
             Consistency::Linearizable => self.authority(&view.projection).await?,
             // Without a majority, this node cannot know that its trust table is the current one.
@@ -61,7 +60,7 @@ impl ClusterApi {
             has_authority_key: authority.is_some(),
             chunk: Bytes::new(),
         };
-        tracing::info!(%by, %revision, "a backup is requested");
+        tracing::info!(by = %call.by, %revision, "a backup is requested");
         let chunks = from_thread(limits::BACKUP_STALL, move |take| {
             let _turn = turn;
             backup::write(cluster, &view, authority.as_deref(), now, take)
@@ -73,12 +72,10 @@ impl ClusterApi {
     pub(super) async fn recovery_key(
         &self,
         request: Request<GetRecoveryKeyRequest>,
-    ) -> Result<Response<GetRecoveryKeyResponse>, Status> {
-        let by = caller(&request, Permission::Manage)?;
-        let view = self
-            .hosts
-            .view(request.metadata(), Consistency::Linearizable)
-            .await?;
+    ) -> CallResult<GetRecoveryKeyResponse> {
+        let (call, _) = Call::open(request, Permission::Manage)?;
+        let view = self.hosts.view(&call.metadata, Consistency::Linearizable);
+        let view = view.await?;
         let Some(authority) = self.authority(&view.projection).await? else {
             let message = "the cluster issues no certificates, so it has no recovery key";
             return Err(grpc_status::refused(
@@ -87,7 +84,7 @@ impl ClusterApi {
                 message,
             ));
         };
-        tracing::info!(%by, "the recovery key is sent");
+        tracing::info!(by = %call.by, "the recovery key is sent");
         let recovery_key = RecoveryKey::of(&authority).to_string();
         Ok(self
             .hosts

@@ -6,6 +6,7 @@
 
 use super::ClusterApi;
 use crate::api::auth::{self, Permission};
+use crate::api::call::CallResult;
 use crate::api::{grpc_status, metadata};
 use crate::limits;
 use cluster::forward::{LeaderLocation, ReadError, Router};
@@ -29,10 +30,8 @@ pub(super) type AnswerHere<M, T> =
     for<'a> fn(&'a ClusterApi, M, Instant) -> BoxFuture<'a, Result<T, Status>>;
 
 /// Sends a call to another node.
-pub(super) type AskLeader<M, T> = fn(
-    ClusterServiceClient<Channel>,
-    Request<M>,
-) -> BoxFuture<'static, Result<Response<T>, Status>>;
+pub(super) type AskLeader<M, T> =
+    fn(ClusterServiceClient<Channel>, Request<M>) -> BoxFuture<'static, CallResult<T>>;
 
 /// Pause before a call is repeated.
 const PAUSE: Duration = Duration::from_millis(50);
@@ -45,7 +44,7 @@ impl ClusterApi {
         at_once: AnswerAtOnce<M, T>,
         here: AnswerHere<M, T>,
         there: AskLeader<M, T>,
-    ) -> Result<Response<T>, Status>
+    ) -> CallResult<T>
     where
         M: Clone + Debug + Send + Sync + 'static,
         T: Send + 'static,
@@ -123,7 +122,7 @@ pub(in crate::api) async fn answer_of_leader<T>(
     router: &Router,
     id: u64,
     peer: &Peer,
-    call: impl Future<Output = Result<Response<T>, Status>>,
+    call: impl Future<Output = CallResult<T>>,
     deadline: Instant,
 ) -> Result<T, Status> {
     match timeout_at(deadline, router.answer_of(id, call)).await {

@@ -5,37 +5,34 @@
 //! its position, the stream ends with an error. Between two messages there is a pause, which grows with the number of
 //! watchers.
 
+use crate::api::call::{Call, StreamResult};
 use crate::api::grpc_status;
 use crate::api::hosts::HostsApi;
 use crate::api::read_view::check_reached;
 use crate::api::stream_limits::with_permit;
-use crate::api::streaming::AnswerStream;
 use crate::limits;
 use futures::{StreamExt as _, stream};
 use hosts::{
     Actor, HistoryEntry, HostId, HostLookupError, HostRef, Projection, RequestRow, Revision,
 };
 use monitoring::watchers::WatchStream;
-use proto::convert::{
-    Consistency, FailoverFilter, FindRevision, ListChanges, WatchChanges, change_to_wire,
-};
-use proto::history::{Change, FindRevisionResponse, ListChangesResponse, WatchChangesResponse};
+use proto::convert::{Consistency, FailoverFilter, ListChanges, WatchChanges, change_to_wire};
+use proto::history::{Change, ListChangesResponse, WatchChangesResponse};
 use raft_store::{Applied, failpoint};
 use std::slice;
 use std::sync::Arc;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until, timeout};
+use tonic::Status;
 use tonic::metadata::MetadataMap;
-use tonic::{Response, Status};
 
 impl HostsApi {
     /// Returns a page of the stored changes.
     pub(super) async fn changes(
         &self,
-        metadata: &MetadataMap,
-        by: Actor,
+        call: Call,
         query: ListChanges,
-    ) -> Result<Response<AnswerStream<ListChangesResponse>>, Status> {
+    ) -> StreamResult<ListChangesResponse> {
         let ListChanges {
             after,
             limit,
@@ -44,8 +41,7 @@ impl HostsApi {
             consistency,
             records,
         } = query;
-        let permit = self.stream_permit(metadata, by).await?;
-        let view = self.view(metadata, consistency).await?;
+        let (permit, view) = self.stream_view(&call, consistency, None).await?;
         let hosts = &view.projection;
         let after = match after {
             Some(after) => check_reached(after, &view)?,
@@ -87,33 +83,18 @@ impl HostsApi {
         Ok(self.respond(with_permit(answers.boxed(), permit), &view))
     }
 
-    /// Finds the last revision before a time.
-    pub(super) async fn revision_at(
-        &self,
-        metadata: &MetadataMap,
-        FindRevision { time, consistency }: FindRevision,
-    ) -> Result<Response<FindRevisionResponse>, Status> {
-        let view = self.view(metadata, consistency).await?;
-        let hosts = &view.projection;
-        let Some(revision) = hosts.revision_at(time) else {
-            return Err(grpc_status::time_unavailable(time, hosts.history_begins()));
-        };
-        let revision = revision.get();
-        Ok(self.respond(FindRevisionResponse { revision }, &view))
-    }
-
     /// Streams all changes after a revision, and then each new one when this node has applied it.
     pub(super) async fn watch_changes(
         &self,
-        metadata: &MetadataMap,
-        by: Actor,
+        call: Call,
         WatchChanges {
             after,
             failover,
             consistency,
             records,
         }: WatchChanges,
-    ) -> Result<Response<AnswerStream<WatchChangesResponse>>, Status> {
+    ) -> StreamResult<WatchChangesResponse> {
+        let (by, metadata) = (call.by, &call.metadata);
         let watch_stream = self.sinks.add_change_reader(by.clone());
         let watch_stream = watch_stream.map_err(|error| grpc_status::too_many_watchers(&error))?;
         // The client's position may be from a node that is ahead of this one: wait for it.

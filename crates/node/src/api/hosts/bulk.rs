@@ -4,17 +4,17 @@
 //! answers cannot send more rows. The request id of a row is that of the call plus the row number, so a repeated call
 //! adds nothing twice and gets the same answers, as long as the requests of its rows are stored.
 
-use super::{HostsApi, token, unexpected_outcome};
+use super::HostsApi;
+use crate::api::call::{Call, StreamResult, parsed, unexpected_outcome};
 use crate::api::leader_proxy::LeaderProxy;
 use crate::api::stream_limits::with_permit;
-use crate::api::streaming::AnswerStream;
 use crate::api::{grpc_status, metadata};
 use crate::limits;
-use cluster::accept::Connection;
 use cluster::forward::{FirstAttempt, WriteRequest};
 use futures::future::{BoxFuture, Shared, join_all};
 use futures::{FutureExt as _, Stream, StreamExt as _, stream};
-use hosts::{Actor, Command, Data, HostFields, Hostname, Outcome, RequestId};
+use hosts::{Command, Data, HostFields, Hostname, Outcome, RequestId};
+use proto::convert::edit_token;
 use proto::metadata::{REQUEST_ID, REQUEST_SINCE};
 use proto::v1;
 use proto::v1::hosts_service_client::HostsServiceClient;
@@ -23,8 +23,7 @@ use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 use tokio::sync::oneshot;
 use tokio::time::Instant;
-use tonic::metadata::MetadataMap;
-use tonic::{Code, Request, Response, Status, Streaming};
+use tonic::{Code, Request, Status, Streaming};
 
 impl HostsApi {
     /// Adds the hosts of a stream of rows.
@@ -33,13 +32,11 @@ impl HostsApi {
     /// The call is invalid; no row was read.
     pub(super) async fn bulk_add(
         &self,
-        metadata: MetadataMap,
-        by: Actor,
-        from: Connection,
+        call: Call,
         rows: Streaming<v1::BulkAddHostsRequest>,
-    ) -> Result<Response<AnswerStream<v1::BulkAddHostsResponse>>, Status> {
+    ) -> StreamResult<v1::BulkAddHostsResponse> {
         let began = Instant::now();
-        let request = metadata::request_id(&metadata, &*self.clock)?;
+        let request = metadata::request_id(&call.metadata, &*self.clock)?;
         if row_id(&request, u32::MAX).is_none() {
             return Err(grpc_status::refused(
                 Code::InvalidArgument,
@@ -50,8 +47,8 @@ impl HostsApi {
                 ),
             ));
         }
-        let (FirstAttempt::New(since) | FirstAttempt::Known(since)) = self.since(&metadata)?;
-        let permit = self.stream_permit(&metadata, by.clone()).await?;
+        let (FirstAttempt::New(since) | FirstAttempt::Known(since)) = self.since(&call.metadata)?;
+        let permit = self.stream_permit(&call).await?;
         let (api, closing) = (self.clone(), self.closing.clone());
         let rows = stream::unfold(Some(rows), move |rows| {
             let closing = closing.clone();
@@ -66,15 +63,15 @@ impl HostsApi {
                 }
             }
         });
+        let call = Arc::new(call);
         let add = move |number, row: v1::AddHostRequest, host| {
-            let (api, metadata) = (api.clone(), metadata.clone());
-            let (by, from) = (by.clone(), from.clone());
+            let (api, call) = (api.clone(), Arc::clone(&call));
             let request = row_id(&request, number);
             async move {
                 let request = request.ok_or_else(|| grpc_status::too_large("too many rows"))?;
-                match token(row.edit_token.as_deref())? {
-                    None => api.add_row(&metadata, began, by, request, host).await,
-                    Some(_) => api.stage_row(&metadata, began, from, &request, row).await,
+                match parsed(edit_token(row.edit_token.as_deref()))? {
+                    None => api.add_row(&call, began, request, host).await,
+                    Some(_) => api.stage_row(&call, began, &request, row).await,
                 }
             }
         };
@@ -90,15 +87,15 @@ impl HostsApi {
     /// Adds the host of one row, and returns its id.
     async fn add_row(
         &self,
-        metadata: &MetadataMap,
+        call: &Call,
         began: Instant,
-        by: Actor,
         request: RequestId,
         host: HostFields,
     ) -> Result<String, Status> {
+        let metadata = &call.metadata;
         let write_request = WriteRequest {
             command: Arc::new(Command::AddHost(host)),
-            by,
+            by: call.by.clone(),
             from: metadata::caller_address(metadata),
             key: metadata::caller_key(metadata),
             request,
@@ -117,18 +114,17 @@ impl HostsApi {
     /// Stages the host of one row in its edit session, which another node may hold, and returns its id.
     async fn stage_row(
         &self,
-        metadata: &MetadataMap,
+        call: &Call,
         began: Instant,
-        from: Connection,
         request: &RequestId,
         row: v1::AddHostRequest,
     ) -> Result<String, Status> {
         let service = HostsServiceServer::new(self.clone());
         let proxy = LeaderProxy::new(service, self);
-        let deadline = metadata::part_deadline(metadata, began, limits::CALL_TIME);
+        let deadline = metadata::part_deadline(&call.metadata, began, limits::CALL_TIME);
         let mut add = Request::new(row);
         add.set_timeout(deadline.saturating_duration_since(Instant::now()));
-        add.extensions_mut().insert(from);
+        add.extensions_mut().insert(call.connection.clone());
         let id = request.as_str().parse().map_err(grpc_status::internal)?;
         add.metadata_mut().insert(REQUEST_ID, id);
         let added = HostsServiceClient::new(proxy).add_host(add).await?;

@@ -1,7 +1,8 @@
 //! Imports: a file in chunks becomes one command. Errors name the lines of the file.
 
-use super::{HostsApi, token, unexpected_outcome};
+use super::HostsApi;
 use crate::api::address_warnings::ImportWarnings;
+use crate::api::call::{Call, parsed, unexpected_outcome};
 use crate::api::stream_limits::with_permit;
 use crate::api::streaming::AnswerStream;
 use crate::api::{grpc_status, metadata};
@@ -12,14 +13,14 @@ use hosts::error_chain::chain;
 use hosts::format::{self, ParseError, ParseErrors, ParseFault, Parsed, Place};
 use hosts::limits::{LISTED_MAX, RECORDS_MAX};
 use hosts::{
-    Actor, Answer, Change, Command, Decision, Difference, EditToken, Holder, HostFields,
-    ImportConflict, ImportCounts, ImportRow, Outcome, Preview, RecordImport, RecordRejection,
-    Rejection, Reply, preview,
+    Answer, Change, Command, Decision, Difference, EditToken, Holder, HostFields, ImportConflict,
+    ImportCounts, ImportRow, Outcome, Preview, RecordImport, RecordRejection, Rejection, Reply,
+    preview,
 };
 
 use proto::convert::{
-    Consistency, ImportOptions, ImportScope, InvalidMessage, change_messages, import_line,
-    records_from_wire,
+    Consistency, ImportOptions, ImportScope, InvalidMessage, change_messages, edit_token,
+    import_line, records_from_wire,
 };
 use proto::v1;
 use raft_store::Applied;
@@ -30,7 +31,6 @@ use std::sync::Arc;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::task::yield_now;
 use tokio::time::{Instant, timeout, timeout_at};
-use tonic::metadata::MetadataMap;
 use tonic::{Code, Response, Status, Streaming};
 
 /// A received and parsed import.
@@ -86,16 +86,16 @@ impl HostsApi {
     /// Nothing was changed, or the outcome is unknown.
     pub(super) async fn import(
         &self,
-        metadata: &MetadataMap,
-        by: Actor,
+        mut call: Call,
         chunks: Streaming<v1::ImportHostsRequest>,
     ) -> Result<Response<AnswerStream<v1::ImportHostsResponse>>, ImportFailure> {
-        let deadline = metadata::deadline(metadata, limits::IMPORT_TIME);
+        let deadline = metadata::deadline(&call.metadata, limits::IMPORT_TIME);
         let bytes_max = self.import_bytes_max;
         let import = receive(chunks, bytes_max, &self.imports, self.work, deadline).await?;
+        call.token = import.token;
         let answered = match import.dry_run {
-            true => self.try_import(metadata, by, &import).await,
-            false => self.run_import(metadata, by, &import, deadline).await,
+            true => self.try_import(&call, &import).await,
+            false => self.run_import(&call, &import, deadline).await,
         };
         drop_on_thread(self.work, import);
         answered
@@ -104,33 +104,23 @@ impl HostsApi {
     /// Has an import applied, and returns its summary.
     async fn run_import(
         &self,
-        metadata: &MetadataMap,
-        by: Actor,
+        call: &Call,
         import: &ReceivedImport,
         deadline: Instant,
     ) -> Result<Response<AnswerStream<v1::ImportHostsResponse>>, ImportFailure> {
-        let seen = self.hosts_here(metadata, &by, import.token).await;
-        let command = import.with_condition();
-        let written = self
-            .write(metadata, by.clone(), import.token, command, deadline)
-            .await?;
+        let seen = self.hosts_here(call).await;
+        let write_request = self.write_request(call, import.with_condition())?;
+        let written = self.submit(call.token, write_request, deadline).await;
         let answer = written.map_err(|error| import.refused(&error))?;
         let Outcome::Imported(counts) = &answer.outcome else {
             return Err(unexpected_outcome("an import").into());
         };
-        let (token, revision) = (import.token, answer.revision);
         let mut warnings = ImportWarnings::default();
-        if let Some(after) = self
-            .hosts_after(metadata, &by, token, revision, deadline)
-            .await
-        {
-            let before = self
-                .hosts_before(metadata, token, revision, seen, &after)
-                .await;
+        if let Some(after) = self.hosts_after(call, answer.revision, deadline).await {
+            let before = self.hosts_before(call, answer.revision, seen, &after).await;
             let (command, permit) = (Arc::clone(&import.command), Arc::clone(&import.permit));
-            warnings = self
-                .import_warnings(before, after, command, import.is_list, permit)
-                .await;
+            let found = self.import_warnings(before, after, command, import.is_list, permit);
+            warnings = found.await;
         }
         let summary = import.summary(counts, &warnings);
         let summary = stream::iter([Ok(summary)]).boxed();
@@ -140,16 +130,15 @@ impl HostsApi {
     /// Returns the result that an import would have, on the state of a new linearizable read.
     async fn try_import(
         &self,
-        metadata: &MetadataMap,
-        by: Actor,
+        call: &Call,
         import: &ReceivedImport,
     ) -> Result<Response<AnswerStream<v1::ImportHostsResponse>>, ImportFailure> {
         // A client that reads slowly must not keep others from importing: this permit replaces that of the import.
         let response_permit = match import.list_changes {
-            true => Some(self.stream_permit(metadata, by.clone()).await?),
+            true => Some(self.stream_permit(call).await?),
             false => None,
         };
-        let (tried, view) = self.compute_import(metadata, by, import).await?;
+        let (tried, view) = self.compute_import(call, import).await?;
         let DryRunResult {
             counts,
             differences,
@@ -171,14 +160,14 @@ impl HostsApi {
 
     async fn compute_import(
         &self,
-        metadata: &MetadataMap,
-        by: Actor,
+        call: &Call,
         import: &ReceivedImport,
     ) -> Result<(Result<DryRunResult, WriteError>, Arc<Applied>), Status> {
-        let view = self.select_view(metadata, &by, import.token, Consistency::Linearizable, None);
+        let view = self.select_view(call, Consistency::Linearizable, None);
         let view = view.await?;
         let (command, permit) = (import.with_condition(), Arc::clone(&import.permit));
-        let decision = match self.simulate(&view, by, command, permit).await? {
+        let decided = self.simulate(&view, call.by.clone(), command, Some(permit));
+        let decision = match decided.await? {
             Err(error) => return Ok((Err(error), view)),
             Ok(decision) => decision,
         };
@@ -329,7 +318,7 @@ async fn collect_file(
         let options = match options {
             Some(known) => known,
             None => {
-                let token = token(message.edit_token.as_deref())?;
+                let token = parsed(edit_token(message.edit_token.as_deref()))?;
                 let read = ImportOptions::try_from(&message);
                 *options.insert((token, read.map_err(|error| grpc_status::invalid(&error))?))
             }

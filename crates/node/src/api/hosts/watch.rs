@@ -5,6 +5,7 @@
 //! each set there is a pause, which grows with the size of the set and the number of watchers.
 
 use super::HostsApi;
+use crate::api::call::{Call, StreamResult};
 use crate::api::streaming::{AnswerStream, Selection};
 use crate::api::{grpc_status, metadata};
 use crate::limits;
@@ -17,15 +18,13 @@ use proto::convert::{Consistency, timestamp_to_wire};
 use proto::v1;
 use proto::v1::watch_hosts_response::Payload;
 use raft_store::Applied;
-use std::net::IpAddr;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, sleep_until};
-use tonic::metadata::MetadataMap;
-use tonic::{Response, Status, Streaming};
+use tonic::{Status, Streaming};
 
 /// Version of the data that the templates of sinks receive.
 const CONTRACT_VERSION: &str = "1";
@@ -37,11 +36,10 @@ impl HostsApi {
     /// The limit of watchers is reached, or the first read fails.
     pub(super) async fn watch(
         &self,
-        metadata: &MetadataMap,
-        by: Actor,
-        from: IpAddr,
+        call: Call,
         mut requests: Streaming<v1::WatchHostsRequest>,
-    ) -> Result<Response<AnswerStream<v1::WatchHostsResponse>>, Status> {
+    ) -> StreamResult<v1::WatchHostsResponse> {
+        let (by, metadata, from) = (call.by, &call.metadata, call.connection.remote.ip());
         let instance = metadata::instance(metadata)?.unwrap_or_else(|| from.to_string());
         let watch_stream = self.sinks.add_sink(by.clone(), instance);
         let mut watch_stream =

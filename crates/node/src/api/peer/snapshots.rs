@@ -4,6 +4,7 @@
 //! one itself.
 
 use super::{PeerApi, diverged, readable, reply, truncated};
+use crate::api::call::CallResult;
 use crate::api::{auth, grpc_status, metadata};
 use crate::limits;
 use bytes::Bytes;
@@ -28,7 +29,7 @@ impl PeerApi {
     pub(super) async fn receive_snapshot(
         &self,
         request: Request<Streaming<Envelope>>,
-    ) -> Result<Response<Reply>, Status> {
+    ) -> CallResult<Reply> {
         let from = auth::peer(&request)?;
         let mut pieces = request.into_inner();
         let offer = self.piece(from, &mut pieces).await?;
