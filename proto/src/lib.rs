@@ -13,6 +13,7 @@ pub mod convert;
 mod erased;
 pub mod happy_eyeballs;
 pub mod metadata;
+pub mod methods;
 
 pub use generated::access::v1 as access;
 pub use generated::certificates::v1 as certificates;

@@ -5,8 +5,6 @@ use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use hyper::header::HeaderMap;
 use hyper::{Request, Response};
-use prost::Message as _;
-use prost_types::FileDescriptorSet;
 use raft_store::histogram::Histogram;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -48,25 +46,15 @@ const CODES: [&str; 17] = [
     "UNAUTHENTICATED",
 ];
 
-/// The package of the calls between nodes, which are not counted.
-const BETWEEN_NODES: &str = "router_hosts.peer.v1";
+/// The beginning of the paths of calls between nodes, which are not counted.
+const BETWEEN_NODES: &str = "/router_hosts.peer.v1.";
 
 impl Calls {
     /// Counters for all methods of the API, each at zero.
     pub fn new() -> Self {
-        let api = FileDescriptorSet::decode(proto::DESCRIPTORS);
-        let api = api.expect("the build has encoded the descriptors");
-        let mut methods = BTreeMap::new();
-        for file in api.file {
-            let package = file.package();
-            for service in file.service.iter().filter(|_| package != BETWEEN_NODES) {
-                for method in &service.method {
-                    let path = format!("/{package}.{}/{}", service.name(), method.name());
-                    methods.insert(path, Arc::default());
-                }
-            }
-        }
-        Self(methods)
+        let paths = proto::methods::paths().into_iter();
+        let paths = paths.filter(|path| !path.starts_with(BETWEEN_NODES));
+        Self(paths.map(|path| (path, Arc::default())).collect())
     }
 
     /// Writes the metrics of all methods that were called.

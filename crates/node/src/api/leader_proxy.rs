@@ -4,7 +4,7 @@
 //! most one hop. The leader checks the permissions again, and a majority confirms its leadership before it answers, so
 //! its answer about a session is current.
 
-use super::auth::forwarded_caller;
+use super::auth::{forwarded_caller, no_identity};
 use super::hosts::HostsApi;
 use super::{grpc_status, metadata};
 use crate::limits;
@@ -115,7 +115,7 @@ where
         body: Body,
     ) -> Result<Response<Body>, Status> {
         let Some(Connection { caller, .. }) = head.extensions.get().cloned() else {
-            return Err(grpc_status::internal("the connection has no identity"));
+            return Err(no_identity());
         };
         let metadata = MetadataMap::from_headers(head.headers.clone());
         let deadline = metadata::deadline(&metadata, limits::IMPORT_TIME);

@@ -3,58 +3,44 @@
 //! It answers status and health, and forwards the other calls of clients to the leader. The calls of nodes are refused,
 //! except for their status requests: the node neither votes nor acknowledges entries.
 
-mod forwarded;
+mod routes;
 
-pub(crate) use forwarded::Forwarded;
-
-use super::auth::{self, Permission, caller};
+use super::auth::{self, Permission};
+use super::call::{Call, CallResult, StreamResult};
+use super::cluster::leader_calls::in_the_name_of;
 use super::health::{HOSTS_SERVICE, response};
 use super::peer::{check_route, is_newcomer};
+use super::streaming::AnswerStream;
 use super::{grpc_status, metadata};
 use crate::limits;
-use cluster::peers::Peers;
+use cluster::peers::{self, Peers};
 use futures::future::{join_all, ready};
-use futures::stream::{self, BoxStream, StreamExt as _};
+use futures::stream::{self, StreamExt as _};
 use hosts::failover::Site;
 use hosts::memory::OverMemory;
 use identity::clock::Clock;
 use identity::tls::Tls;
-use identity::uri_name::Peer;
+use identity::uri_name::{Caller, Peer};
 use monitoring::cluster_status::{CONFIRMATION_TIME, peer_status, usable_format};
 use proto::cluster::cluster_service_client::ClusterServiceClient;
-use proto::cluster::cluster_service_server::ClusterService;
 use proto::cluster::{
-    BackupRequest, BackupResponse, ChangeThirdVoteRequest, ChangeThirdVoteResponse,
-    CreateSignInLinkRequest, CreateSignInLinkResponse, GetRecoveryKeyRequest,
-    GetRecoveryKeyResponse, InviteRequest, InviteResponse, NodeMemory, NodeStatus, PublishOutcome,
-    RemoveNodeRequest, RemoveNodeResponse, Role, RotateAuthorityRequest, RotateAuthorityResponse,
-    StatusRequest, StatusResponse, TransferLeaderRequest, TransferLeaderResponse, Verdict,
-    WaitPublishedRequest, WaitPublishedResponse,
+    NodeMemory, NodeStatus, Role, StatusRequest, StatusResponse, Verdict, WaitPublishedRequest,
+    WaitPublishedResponse,
 };
 use proto::convert::timestamp_to_wire;
-use proto::metadata::{CALLER, KEY};
-use proto::peer::peer_service_server::PeerService;
-use proto::peer::{
-    AuthorityKey, CheckReport, Envelope, FetchAuthorityRequest, FetchSnapshotRequest,
-    ForwardRequest, KeepAuthorityResponse, PeerStatus, ReadIndexReply, Reply, ShareLeasesRequest,
-    ShareLeasesResponse, StatusPeer, UseVoteFolderRequest, UseVoteFolderResponse,
-    WaitPublishedPeer, WatchChecksRequest,
-};
+use proto::peer::{PeerStatus, StatusPeer};
 use raft_store::raft::Member;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use tokio::sync::watch;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
-use tonic::metadata::AsciiMetadataValue;
-use tonic::{Code, Request, Response, Status, Streaming};
+use tonic::codegen::http::HeaderMap;
+use tonic::{Code, Request, Response, Status};
 use tonic_health::pb::health_check_response::ServingStatus;
 use tonic_health::pb::health_server::Health;
 use tonic_health::pb::{HealthCheckRequest, HealthCheckResponse};
-
-/// The services of one suspended node; clones share its state.
-#[derive(Clone, Debug)]
-pub struct SuspendedApi(pub Arc<SuspendedNode>);
 
 /// What a suspended node reports and uses.
 #[derive(Debug)]
@@ -83,6 +69,8 @@ pub struct SuspendedNode {
     pub peers: Arc<Peers>,
     /// The id of the leader that the others report; 0: unknown.
     pub leader: AtomicU64,
+    /// The paths of the methods that this version has.
+    pub methods: BTreeSet<String>,
     /// Cancelled when the port closes; ends all streams.
     pub closing: CancellationToken,
 }
@@ -116,13 +104,9 @@ impl SuspendedNode {
         }
     }
 
+    /// The answer to a call of a client, which then tries another node.
     fn refusal(&self) -> Status {
         self.refused(Code::Unavailable)
-    }
-
-    /// The answer to a call of another node. The code tells it that the call has had no effect.
-    fn peer_refusal(&self) -> Status {
-        self.refused(Code::FailedPrecondition)
     }
 
     fn refused(&self, code: Code) -> Status {
@@ -130,12 +114,16 @@ impl SuspendedNode {
         grpc_status::refused(code, "NODE_SUSPENDED", message)
     }
 
-    /// The state of all nodes, as far as this node can tell; the hashes of their hosts files only if `with_hashes`.
-    async fn cluster_status(&self, with_hashes: bool) -> StatusResponse {
+    /// `ClusterService.Status`: the state of all nodes, as far as this node can tell.
+    async fn cluster_status(
+        self: Arc<Self>,
+        request: Request<StatusRequest>,
+    ) -> CallResult<StatusResponse> {
+        let (_, StatusRequest { without_file_hash }) = Call::open(request, Permission::Read)?;
         let members = self.peers.members();
         let others = members
             .iter()
-            .map(|(id, member)| peer_status(&self.peers, *id, member, with_hashes));
+            .map(|(id, member)| peer_status(&self.peers, *id, member, !without_file_hash));
         let mut nodes = join_all(others).await;
         nodes.push(self.status());
         hosts::sort::by_key(&mut nodes, |node| node.id);
@@ -152,7 +140,7 @@ impl SuspendedNode {
         };
         let troubled = nodes.iter().filter(|node| !node.problem.is_empty());
         let problems = troubled.map(|node| format!("{}: {}", node.name, node.problem));
-        StatusResponse {
+        Ok(Response::new(StatusResponse {
             overview: None,
             usable_format: usable_format(&nodes),
             cluster_id: self.own.cluster.to_string(),
@@ -162,109 +150,62 @@ impl SuspendedNode {
             answered_by: self.own.node,
             third_vote: None,
             alarms: Vec::new(),
-        }
-    }
-}
-
-#[tonic::async_trait]
-impl ClusterService for SuspendedApi {
-    type BackupStream = BoxStream<'static, Result<BackupResponse, Status>>;
-
-    async fn backup(
-        &self,
-        _: Request<BackupRequest>,
-    ) -> Result<Response<BoxStream<'static, Result<BackupResponse, Status>>>, Status> {
-        Err(self.0.refusal())
+        }))
     }
 
-    async fn get_recovery_key(
-        &self,
-        _: Request<GetRecoveryKeyRequest>,
-    ) -> Result<Response<GetRecoveryKeyResponse>, Status> {
-        Err(self.0.refusal())
-    }
-
-    async fn status(
-        &self,
-        request: Request<StatusRequest>,
-    ) -> Result<Response<StatusResponse>, Status> {
-        caller(&request, Permission::Read)?;
-        let StatusRequest { without_file_hash } = request.into_inner();
-        let status = self.0.cluster_status(!without_file_hash).await;
-        Ok(Response::new(status))
-    }
-
-    /// The leader waits for all nodes, and reports this one as unreachable.
+    /// `ClusterService.WaitPublished`: the leader waits for all nodes, and reports this one as unreachable.
     async fn wait_published(
-        &self,
+        self: Arc<Self>,
         request: Request<WaitPublishedRequest>,
-    ) -> Result<Response<WaitPublishedResponse>, Status> {
-        let by = caller(&request, Permission::Read)?;
-        let connection = auth::connection(&request)?;
-        let key = connection.key.map(|key| (KEY, key.to_string()));
-        let leader = self
-            .0
-            .leader_for(&connection.caller, request.metadata().as_ref())?;
-        let deadline = metadata::deadline(request.metadata(), limits::CALL_TIME_MAX);
-        let mut forwarded = Request::new(request.into_inner());
-        forwarded.set_timeout(deadline.saturating_duration_since(Instant::now()));
-        for (field, text) in key.into_iter().chain([(CALLER, by.to_string())]) {
-            let value = AsciiMetadataValue::try_from(text).map_err(grpc_status::internal)?;
-            forwarded.metadata_mut().insert(field, value);
-        }
+    ) -> CallResult<WaitPublishedResponse> {
+        let (call, message) = Call::open(request, Permission::Read)?;
+        let leader = self.leader_for(&call.connection.caller, call.metadata.as_ref())?;
+        let deadline = metadata::deadline(&call.metadata, limits::CALL_TIME_MAX);
+        let forwarded = in_the_name_of(&call.by, call.connection.key, message, deadline);
         ClusterServiceClient::new(leader.forwarded_streams())
             .wait_published(forwarded)
             .await
     }
 
-    async fn transfer_leader(
-        &self,
-        _: Request<TransferLeaderRequest>,
-    ) -> Result<Response<TransferLeaderResponse>, Status> {
-        Err(self.0.refusal())
+    /// `PeerService.Status`.
+    async fn peer_status(self: Arc<Self>, request: Request<StatusPeer>) -> CallResult<PeerStatus> {
+        let from = auth::peer(&request)?;
+        let route = request.get_ref().route.as_ref();
+        let lineage = self.peers.lineage();
+        let lineage = lineage.filter(|_| !is_newcomer(self.own, route));
+        check_route(self.own, lineage, from, route)?;
+        Ok(Response::new(PeerStatus {
+            node: Some(self.status()),
+            // Only a member of a cluster has hosts.
+            formed: true,
+            initialized: true,
+            leader: 0,
+            clock_ms: self.clock.now().as_millis(),
+            newest_format: self.newest_format,
+            round_trips: Vec::new(),
+            passes: Vec::new(),
+            open_authorities: Vec::new(),
+            accepts_lineage: true,
+            last_log_term: None,
+            instance: self.peers.instance(),
+        }))
     }
 
-    async fn invite(&self, _: Request<InviteRequest>) -> Result<Response<InviteResponse>, Status> {
-        Err(self.0.refusal())
-    }
-
-    async fn create_sign_in_link(
-        &self,
-        _: Request<CreateSignInLinkRequest>,
-    ) -> Result<Response<CreateSignInLinkResponse>, Status> {
-        Err(self.0.refusal())
-    }
-
-    async fn remove_node(
-        &self,
-        _: Request<RemoveNodeRequest>,
-    ) -> Result<Response<RemoveNodeResponse>, Status> {
-        Err(self.0.refusal())
-    }
-
-    async fn rotate_authority(
-        &self,
-        _: Request<RotateAuthorityRequest>,
-    ) -> Result<Response<RotateAuthorityResponse>, Status> {
-        Err(self.0.refusal())
-    }
-
-    async fn change_third_vote(
-        &self,
-        _: Request<ChangeThirdVoteRequest>,
-    ) -> Result<Response<ChangeThirdVoteResponse>, Status> {
-        Err(self.0.refusal())
+    /// The leader, which answers the calls of clients. A call that was forwarded once is not forwarded again.
+    fn leader_for(&self, caller: &Caller, headers: &HeaderMap) -> Result<Arc<peers::Peer>, Status> {
+        let was_forwarded = auth::forwarded_caller(caller, headers)?.is_some();
+        let leader = self.peers.get(self.leader.load(Ordering::Relaxed));
+        leader
+            .filter(|_| !was_forwarded)
+            .ok_or_else(|| self.refusal())
     }
 }
 
 #[tonic::async_trait]
-impl Health for SuspendedApi {
-    type WatchStream = BoxStream<'static, Result<HealthCheckResponse, Status>>;
+impl Health for SuspendedNode {
+    type WatchStream = AnswerStream<HealthCheckResponse>;
 
-    async fn check(
-        &self,
-        request: Request<HealthCheckRequest>,
-    ) -> Result<Response<HealthCheckResponse>, Status> {
+    async fn check(&self, request: Request<HealthCheckRequest>) -> CallResult<HealthCheckResponse> {
         match serving(&request.into_inner().service) {
             ServingStatus::ServiceUnknown => Err(Status::not_found("unknown service")),
             status => Ok(Response::new(response(status))),
@@ -274,10 +215,10 @@ impl Health for SuspendedApi {
     async fn watch(
         &self,
         request: Request<HealthCheckRequest>,
-    ) -> Result<Response<BoxStream<'static, Result<HealthCheckResponse, Status>>>, Status> {
+    ) -> StreamResult<HealthCheckResponse> {
         let status = serving(&request.into_inner().service);
         let statuses = stream::once(ready(Ok(response(status)))).chain(stream::pending());
-        let closing = self.0.closing.clone().cancelled_owned();
+        let closing = self.closing.clone().cancelled_owned();
         Ok(Response::new(statuses.take_until(closing).boxed()))
     }
 }
@@ -287,126 +228,5 @@ fn serving(service: &str) -> ServingStatus {
         "" => ServingStatus::Serving,
         HOSTS_SERVICE => ServingStatus::NotServing,
         _ => ServingStatus::ServiceUnknown,
-    }
-}
-
-#[tonic::async_trait]
-impl PeerService for SuspendedApi {
-    type AppendStream = BoxStream<'static, Result<Reply, Status>>;
-
-    async fn append(
-        &self,
-        _: Request<Streaming<Envelope>>,
-    ) -> Result<Response<BoxStream<'static, Result<Reply, Status>>>, Status> {
-        Err(self.0.peer_refusal())
-    }
-
-    async fn vote(&self, _: Request<Envelope>) -> Result<Response<Reply>, Status> {
-        Err(self.0.peer_refusal())
-    }
-
-    async fn pre_vote(&self, _: Request<Envelope>) -> Result<Response<Reply>, Status> {
-        Err(self.0.peer_refusal())
-    }
-
-    async fn transfer_leader(&self, _: Request<Envelope>) -> Result<Response<Reply>, Status> {
-        Err(self.0.peer_refusal())
-    }
-
-    async fn snapshot(&self, _: Request<Streaming<Envelope>>) -> Result<Response<Reply>, Status> {
-        Err(self.0.peer_refusal())
-    }
-
-    async fn forward(
-        &self,
-        _: Request<Streaming<ForwardRequest>>,
-    ) -> Result<Response<Reply>, Status> {
-        Err(self.0.peer_refusal())
-    }
-
-    async fn read_index(&self, _: Request<Envelope>) -> Result<Response<ReadIndexReply>, Status> {
-        Err(self.0.peer_refusal())
-    }
-
-    async fn status(&self, request: Request<StatusPeer>) -> Result<Response<PeerStatus>, Status> {
-        let from = auth::peer(&request)?;
-        let route = request.get_ref().route.as_ref();
-        let lineage = self.0.peers.lineage();
-        let lineage = lineage.filter(|_| !is_newcomer(self.0.own, route));
-        check_route(self.0.own, lineage, from, route)?;
-        Ok(Response::new(PeerStatus {
-            node: Some(self.0.status()),
-            // Only a member of a cluster has hosts.
-            formed: true,
-            initialized: true,
-            leader: 0,
-            clock_ms: self.0.clock.now().as_millis(),
-            newest_format: self.0.newest_format,
-            round_trips: Vec::new(),
-            passes: Vec::new(),
-            open_authorities: Vec::new(),
-            accepts_lineage: true,
-            last_log_term: None,
-            instance: self.0.peers.instance(),
-        }))
-    }
-
-    async fn prepare(&self, _: Request<Envelope>) -> Result<Response<PeerStatus>, Status> {
-        Err(self.0.peer_refusal())
-    }
-
-    async fn wait_published(
-        &self,
-        _: Request<WaitPublishedPeer>,
-    ) -> Result<Response<PublishOutcome>, Status> {
-        Err(self.0.peer_refusal())
-    }
-
-    type FetchSnapshotStream = BoxStream<'static, Result<Reply, Status>>;
-
-    async fn fetch_snapshot(
-        &self,
-        _: Request<FetchSnapshotRequest>,
-    ) -> Result<Response<BoxStream<'static, Result<Reply, Status>>>, Status> {
-        Err(self.0.peer_refusal())
-    }
-
-    async fn keep_authority(
-        &self,
-        _: Request<AuthorityKey>,
-    ) -> Result<Response<KeepAuthorityResponse>, Status> {
-        Err(self.0.refusal())
-    }
-
-    async fn fetch_authority(
-        &self,
-        _: Request<FetchAuthorityRequest>,
-    ) -> Result<Response<AuthorityKey>, Status> {
-        Err(self.0.refusal())
-    }
-
-    async fn use_vote_folder(
-        &self,
-        _: Request<UseVoteFolderRequest>,
-    ) -> Result<Response<UseVoteFolderResponse>, Status> {
-        Err(self.0.peer_refusal())
-    }
-
-    type WatchChecksStream = BoxStream<'static, Result<CheckReport, Status>>;
-
-    async fn watch_checks(
-        &self,
-        _: Request<WatchChecksRequest>,
-    ) -> Result<Response<BoxStream<'static, Result<CheckReport, Status>>>, Status> {
-        Err(self.0.peer_refusal())
-    }
-
-    type ShareLeasesStream = BoxStream<'static, Result<ShareLeasesResponse, Status>>;
-
-    async fn share_leases(
-        &self,
-        _: Request<ShareLeasesRequest>,
-    ) -> Result<Response<BoxStream<'static, Result<ShareLeasesResponse, Status>>>, Status> {
-        Err(self.0.peer_refusal())
     }
 }

@@ -13,7 +13,7 @@ use super::port::limited_server;
 use super::{NodeError, OnServing, Seams, Serving, StopSignal, hosts_file};
 use crate::api::auth;
 use crate::api::grpc_status::with_bound;
-use crate::api::suspended::{Forwarded, SuspendedApi, SuspendedNode};
+use crate::api::suspended::SuspendedNode;
 use crate::certificates::{Certificates, Passes};
 use crate::config::Config;
 use crate::data_dir;
@@ -29,18 +29,8 @@ use hosts::error_chain::chain;
 use hosts::memory::{self, OverMemory};
 use identity::tls::Tls;
 use identity::uri_name::Peer;
-use proto::access::access_service_server::AccessServiceServer;
-use proto::certificates::certificate_service_server::CertificateServiceServer;
 use proto::cluster::NodeStatus;
-use proto::cluster::cluster_service_server::ClusterServiceServer;
-use proto::failover::failover_service_server::FailoverServiceServer;
-use proto::history::history_service_server::HistoryServiceServer;
-use proto::leases::lease_service_server::LeaseServiceServer;
 use proto::peer::PeerStatus;
-use proto::peer::peer_service_server::PeerServiceServer;
-use proto::records::record_service_server::RecordServiceServer;
-use proto::session::session_service_server::SessionServiceServer;
-use proto::v1::hosts_service_server::HostsServiceServer;
 use raft_store::blocking::run_blocking;
 use raft_store::raft::Member;
 use raft_store::{Identity, MemoryLimit, SuspendedStore};
@@ -52,9 +42,9 @@ use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::{Instant, MissedTickBehavior, interval};
 use tokio_util::sync::CancellationToken;
-use tonic::service::interceptor::{InterceptedService, InterceptorLayer};
+use tonic::service::interceptor::InterceptorLayer;
 use tonic::{Request, Status};
-use tonic_health::pb::health_server::HealthServer;
+use tower::service_fn;
 use tower::util::MapResponseLayer;
 
 /// Why a node is suspended.
@@ -170,6 +160,7 @@ pub(super) async fn run(
         clock: Arc::clone(&seams.clock),
         peers: Arc::new(peers),
         leader: AtomicU64::new(0),
+        methods: proto::methods::paths(),
         closing: port.clone(),
     });
     let mut tasks = Tasks::default();
@@ -237,16 +228,6 @@ async fn serve(
     listener: Box<dyn Listener>,
     tls: watch::Receiver<Arc<Tls>>,
 ) -> PartResult {
-    let api = SuspendedApi(Arc::clone(&node));
-    let health =
-        HealthServer::new(api.clone()).max_decoding_message_size(limits::SMALL_REQUEST_BYTES_MAX);
-    let cluster = ClusterServiceServer::new(api.clone())
-        .max_decoding_message_size(limits::SMALL_REQUEST_BYTES_MAX);
-    let peer = PeerServiceServer::new(api);
-    let peer = InterceptedService::new(peer, |call: Request<()>| {
-        auth::peer(&call)?;
-        Ok(call)
-    });
     // Only the others know which nodes were removed.
     let still_valid = InterceptorLayer::new(|call: Request<()>| {
         auth::refuse_revoked(&call, |_| false)?;
@@ -256,24 +237,8 @@ async fn serve(
     limited_server()
         .layer(still_valid)
         .layer(MapResponseLayer::new(with_bound))
-        .add_service(health)
-        .add_service(cluster)
-        .add_service(peer)
-        .add_service(Forwarded::<HostsServiceServer<()>>::new(Arc::clone(&node)))
-        .add_service(Forwarded::<AccessServiceServer<()>>::new(Arc::clone(&node)))
-        .add_service(Forwarded::<CertificateServiceServer<()>>::new(Arc::clone(
-            &node,
-        )))
-        .add_service(Forwarded::<HistoryServiceServer<()>>::new(Arc::clone(
-            &node,
-        )))
-        .add_service(Forwarded::<FailoverServiceServer<()>>::new(Arc::clone(
-            &node,
-        )))
-        .add_service(Forwarded::<RecordServiceServer<()>>::new(Arc::clone(&node)))
-        .add_service(Forwarded::<LeaseServiceServer<()>>::new(Arc::clone(&node)))
-        .add_service(Forwarded::<SessionServiceServer<()>>::new(node))
         .serve_with_incoming_shutdown(
+            service_fn(move |request| Arc::clone(&node).answer(request)),
             accept::incoming(listener, tls, None, closing.clone()),
             closing.cancelled_owned(),
         )

@@ -142,7 +142,12 @@ pub(in crate::api) fn may_have_moved(status: &Status) -> bool {
 }
 
 /// The request for the leader. It checks the permission of `by` again, and whether its key still counts.
-fn in_the_name_of<M>(by: &Actor, key: Option<Sha256>, message: M, deadline: Instant) -> Request<M> {
+pub(in crate::api) fn in_the_name_of<M>(
+    by: &Actor,
+    key: Option<Sha256>,
+    message: M,
+    deadline: Instant,
+) -> Request<M> {
     let name = AsciiMetadataValue::try_from(by.to_string().as_str());
     let name = name.expect("role and name of an actor are visible ASCII characters");
     let mut request = Request::new(message);
