@@ -17,7 +17,7 @@ use std::{fmt, io};
 
 use futures::Stream;
 use futures::future::{AbortHandle, Abortable, BoxFuture};
-use futures::stream::{self, FuturesUnordered, StreamExt};
+use futures::stream::{self, FuturesUnordered};
 use hosts::{Actor, Sha256};
 use rustls::server::Acceptor;
 use rustls_pki_types::CertificateDer;
@@ -38,6 +38,7 @@ mod rejected;
 pub use close_revoked::RevokedLater;
 pub use join_endpoint::{JoinConnection, JoinEndpoint, KnownMember};
 
+use crate::backoff::Backoff;
 use crate::connect::RevocableStream;
 use crate::network::{Io, Listener};
 use connection_counter::{ConnectionCounter, CounterPermit};
@@ -337,7 +338,7 @@ struct AcceptBackoff {
 
 impl AcceptBackoff {
     fn doubled(&self) -> Self {
-        let delay = (self.delay * 2).clamp(BACKOFF_MIN, BACKOFF_MAX);
+        let delay = PAUSES.after(self.delay);
         Self {
             delay,
             until: Some(Instant::now() + delay),
@@ -364,8 +365,8 @@ const CLIENT_CONNECTIONS_MAX: usize = 512;
 /// at most 64.
 const CONNECTIONS_PER_CLIENT: usize = 128;
 
-const BACKOFF_MIN: Duration = Duration::from_millis(10);
-const BACKOFF_MAX: Duration = Duration::from_secs(1);
+/// The pauses after connections that could not be accepted.
+const PAUSES: Backoff = Backoff::new(Duration::from_millis(10), Duration::from_secs(1));
 
 impl<C: fmt::Debug> fmt::Debug for Accepted<C> {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {

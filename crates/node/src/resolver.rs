@@ -10,6 +10,7 @@ mod tests;
 
 pub use ask::{NoAnswer, ask};
 
+use cluster::backoff::Backoff;
 use cluster::network::Network;
 use dns::check::Check;
 use hosts::Revision;
@@ -25,11 +26,12 @@ use tokio::task::JoinError;
 use tokio::time::{Instant, sleep_until};
 use tokio_util::sync::CancellationToken;
 
-/// The pause before the first attempt of a round, in which the hooks run. Each further one is twice as long.
-const PAUSE_MIN: Duration = Duration::from_millis(50);
+/// The pauses before the attempts of a round. The hooks run in the first one. The longest one is the time until a
+/// repaired resolver is noticed.
+const PAUSES: Backoff = Backoff::new(Duration::from_millis(50), Duration::from_secs(5));
 
-/// The longest pause, and so the time until a repaired resolver is noticed.
-const PAUSE_MAX: Duration = Duration::from_secs(5);
+/// The pauses between runs of the hooks while the answers are wrong.
+const HOOK_PAUSES: Backoff = Backoff::new(HOOK_REPEAT, HOOK_REPEAT_MAX);
 
 /// How long answers may be wrong: hooks rest for 1 s, and dnsmasq reads 100,000 lines in up to 2 s.
 const GRACE: Duration = Duration::from_secs(5);
@@ -71,7 +73,7 @@ impl ResolverCheck {
     async fn follow(&mut self) -> Result<(), JoinError> {
         let Written { revision, names } = self.next_written().await;
         let mut check = run_blocking(self.work, move || Check::new(revision, names)).await?;
-        let (mut pause, mut trouble) = (PAUSE_MIN, None);
+        let (mut pause, mut trouble) = (PAUSES.first, None);
         let mut due = Instant::now() + pause;
         loop {
             tokio::select! {
@@ -79,8 +81,8 @@ impl ResolverCheck {
                 () = sleep_until(due) => {
                     trouble = self.attempt(&mut check, trouble).await;
                     pause = match trouble {
-                        Some(_) => PAUSE_MAX.min(pause * 2),
-                        None => PAUSE_MIN,
+                        Some(_) => PAUSES.after(pause),
+                        None => PAUSES.first,
                     };
                     due = Instant::now() + check.round().map_or(IDLE, |_| pause);
                     let end = trouble.as_ref().map(|trouble| trouble.since + GRACE);
@@ -96,7 +98,7 @@ impl ResolverCheck {
                         };
                         check = run_blocking(self.work, job).await?;
                         if check.round().is_some() {
-                            pause = PAUSE_MIN;
+                            pause = PAUSES.first;
                             due = due.min(Instant::now() + pause);
                         }
                     }
@@ -137,7 +139,7 @@ impl ResolverCheck {
         let mut trouble = trouble.unwrap_or(Trouble {
             since: began,
             hooks_at: began + GRACE,
-            hooks_pause: HOOK_REPEAT,
+            hooks_pause: HOOK_PAUSES.first,
         });
         let since = trouble.since;
         if since.elapsed() < GRACE {
@@ -151,7 +153,7 @@ impl ResolverCheck {
         if Instant::now() >= trouble.hooks_at {
             self.run_hooks.notify_one();
             trouble.hooks_at = Instant::now() + trouble.hooks_pause;
-            trouble.hooks_pause = HOOK_REPEAT_MAX.min(trouble.hooks_pause * 2);
+            trouble.hooks_pause = HOOK_PAUSES.after(trouble.hooks_pause);
         }
         self.state.send_modify(|state| {
             if state.wrong.is_none() {

@@ -3,6 +3,7 @@
 //! The first attempts follow each other quickly, because changes wait for them. The folder may be gone for days, or the
 //! other node may have the file: then an attempt every ten seconds is enough.
 
+use crate::backoff::Backoff;
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -14,17 +15,16 @@ pub(super) struct Attempts {
     pause: Duration,
 }
 
-const PAUSE_MIN: Duration = Duration::from_millis(200);
-const PAUSE_MAX: Duration = Duration::from_secs(10);
+const PAUSES: Backoff = Backoff::new(Duration::from_millis(200), Duration::from_secs(10));
 
 impl Attempts {
     /// Whether an attempt may begin now, which then counts. `heard` is when the other node was last heard.
     pub(super) fn begin(&mut self, heard: Option<Instant>) -> bool {
         let earlier = self.last.filter(|last| heard < Some(*last));
         let pause = match earlier {
-            None => PAUSE_MIN,
+            None => PAUSES.first,
             Some(last) if last.elapsed() < self.pause => return false,
-            Some(_) => (2 * self.pause).min(PAUSE_MAX),
+            Some(_) => PAUSES.after(self.pause),
         };
         *self = Self {
             last: Some(Instant::now()),

@@ -5,6 +5,7 @@
 
 use super::{Leases, State, wire};
 use crate::api::grpc_status;
+use cluster::backoff::Backoff;
 use cluster::limits::LEASE_LISTS_MAX;
 use cluster::peers::CallError;
 use cluster::tasks::PartResult;
@@ -50,12 +51,12 @@ impl Leases {
 
     async fn keep_calling(&self, id: u64, name: &str) {
         let (mut share, mut skipped) = (self.share.subscribe(), self.skipped.subscribe());
-        let (mut theirs, mut retry) = (Vec::new(), RETRY_PAUSE_MIN);
+        let (mut theirs, mut retry) = (Vec::new(), Duration::ZERO);
         loop {
             share.mark_unchanged();
             let pause = match self.call(id, name, &mut theirs).await {
                 Ok(Answered::Current) => {
-                    retry = RETRY_PAUSE_MIN;
+                    retry = Duration::ZERO;
                     INTERVAL
                 }
                 Ok(Answered::NoPart) => {
@@ -70,9 +71,8 @@ impl Leases {
                     if let Err(error) = failed {
                         tracing::debug!(node = id, %error, "cannot share leases");
                     }
-                    let pause = retry;
-                    retry = RETRY_PAUSE_MAX.min(retry * 2);
-                    pause
+                    retry = RETRY_PAUSES.after(retry);
+                    retry
                 }
             };
             _ = timeout(pause, share.changed()).await;
@@ -184,8 +184,7 @@ impl State {
 const INTERVAL: Duration = Duration::from_secs(60);
 
 /// The pause after a failed call. It doubles: nodes that start together miss each other only for a moment.
-const RETRY_PAUSE_MIN: Duration = Duration::from_millis(125);
-const RETRY_PAUSE_MAX: Duration = Duration::from_secs(2);
+const RETRY_PAUSES: Backoff = Backoff::new(Duration::from_millis(125), Duration::from_secs(2));
 
 /// How long a member that takes no part is not called.
 const SKIP_TIME: Duration = Duration::from_secs(60 * 60);

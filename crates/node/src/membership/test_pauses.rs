@@ -1,5 +1,6 @@
 //! Pauses between the tests of two folders without a request: each test wakes the disk of the third machine.
 
+use cluster::backoff::Backoff;
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 use third_vote::Pair;
@@ -18,11 +19,8 @@ struct Failed {
     pause: Duration,
 }
 
-/// Pause after the first failure. Each further one doubles it.
-const PAUSE_MIN: Duration = Duration::from_secs(10);
-
-/// Longest pause.
-const PAUSE_MAX: Duration = Duration::from_secs(60 * 60);
+/// The pauses after failed tests.
+const PAUSES: Backoff = Backoff::new(Duration::from_secs(10), Duration::from_secs(60 * 60));
 
 impl TestPauses {
     /// Whether the folders of these nodes may be tested now.
@@ -36,7 +34,7 @@ impl TestPauses {
     pub(super) fn note_failure(&self, pair: Pair, now: Instant) {
         let mut last = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let before = last.filter(|failed| failed.pair == pair);
-        let pause = before.map_or(PAUSE_MIN, |failed| (2 * failed.pause).min(PAUSE_MAX));
+        let pause = before.map_or(PAUSES.first, |failed| PAUSES.after(failed.pause));
         *last = Some(Failed {
             pair,
             at: now,

@@ -8,6 +8,7 @@ use super::fetch::fetch_snapshot;
 use super::saved_hosts::SavedHosts;
 use crate::config::Config;
 use crate::limits;
+use cluster::backoff::Backoff;
 use cluster::divergence::Diverged;
 use cluster::peers::Peers;
 use hosts::error_chain::chain;
@@ -43,8 +44,8 @@ pub(super) struct RepairPause {
 
 type Failure = Box<dyn Error + Send + Sync>;
 
-const PAUSE_MIN: Duration = Duration::from_secs(1);
 const PAUSE_MAX: Duration = Duration::from_secs(300);
+const PAUSES: Backoff = Backoff::new(Duration::from_secs(1), PAUSE_MAX);
 
 /// How often the leader is asked whether it is ready.
 const ASK_INTERVAL: Duration = Duration::from_millis(200);
@@ -54,8 +55,8 @@ impl RepairPause {
     pub(super) fn note(&mut self) {
         let last = self.last.replace(Instant::now());
         self.time = match last.is_some_and(|last| last.elapsed() < 2 * PAUSE_MAX) {
-            true => (2 * self.time).min(PAUSE_MAX),
-            false => PAUSE_MIN,
+            true => PAUSES.after(self.time),
+            false => PAUSES.first,
         };
     }
 }
