@@ -5,6 +5,7 @@
 mod dns;
 
 use std::net::SocketAddr;
+use std::time::Duration;
 use std::{fmt, io};
 
 use futures::future::BoxFuture;
@@ -13,6 +14,7 @@ use rustix::io::Errno;
 use rustix::net::sockopt::set_socket_send_buffer_size;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpListener;
+use tokio::time::sleep;
 use tracing::debug;
 
 use crate::limits;
@@ -55,6 +57,16 @@ pub trait Listener: Send {
     /// # Errors
     /// The operating system does not return it.
     fn local_addr(&self) -> io::Result<SocketAddr>;
+}
+
+/// The connection that a listener has accepted. After an error, it logs that `what` was not accepted, and returns `None`
+/// a second later: there may be no file descriptors left.
+pub async fn accepted<T>(result: io::Result<T>, what: &str) -> Option<T> {
+    if let Err(error) = &result {
+        debug!(%error, "cannot accept {what}");
+        sleep(Duration::from_secs(1)).await;
+    }
+    result.ok()
 }
 
 /// TCP of the operating system, with `TCP_NODELAY`, because most messages are small and awaited. Outgoing connections

@@ -2,7 +2,7 @@
 
 use crate::http::Node;
 use crate::http::answer::answer;
-use cluster::network::{Io, Listener, Network};
+use cluster::network::{Io, Listener, Network, accepted};
 use hyper::body::Incoming;
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
@@ -29,25 +29,18 @@ const REQUEST_BYTES_MAX: usize = 8 * 1024;
 /// Time between two attempts to open the port.
 const RETRY_INTERVAL: Duration = Duration::from_secs(5);
 
-/// Pause after a connection that could not be accepted: there may be no file descriptors left.
-const ACCEPT_PAUSE: Duration = Duration::from_secs(1);
-
 /// Answers requests. Never returns.
 pub(super) async fn serve(node: &Arc<Node>, network: &dyn Network) {
     let mut listener = open(node, network).await;
     let mut connections = JoinSet::new();
     loop {
-        match listener.accept().await {
-            Ok((stream, _)) => {
-                while connections.try_join_next().is_some() {}
-                if connections.len() < CONNECTIONS_MAX {
-                    connections.spawn(connection(Arc::clone(node), stream));
-                }
-            }
-            Err(error) => {
-                tracing::debug!(%error, "cannot accept a connection for health checks and metrics");
-                sleep(ACCEPT_PAUSE).await;
-            }
+        let what = "a connection for health checks and metrics";
+        let Some((stream, _)) = accepted(listener.accept().await, what).await else {
+            continue;
+        };
+        while connections.try_join_next().is_some() {}
+        if connections.len() < CONNECTIONS_MAX {
+            connections.spawn(connection(Arc::clone(node), stream));
         }
     }
 }

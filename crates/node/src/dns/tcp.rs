@@ -6,6 +6,7 @@
 use super::Port;
 use super::exchange::{Channel, Exchange};
 use super::port::lock;
+use cluster::network::accepted;
 use dns::Transport;
 use std::io;
 use std::net::SocketAddr;
@@ -15,7 +16,7 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
 use tokio::task::{AbortHandle, JoinSet, yield_now};
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, timeout};
 
 /// The open connections of all addresses.
 #[derive(Default)]
@@ -40,35 +41,28 @@ const CONNECTIONS_MAX: usize = 32;
 /// How long a client may take to send or to read one message, and how long it may be idle.
 pub(super) const MESSAGE_TIME: Duration = Duration::from_secs(10);
 
-/// Pause after a connection that could not be accepted: there may be no file descriptors left.
-const ACCEPT_PAUSE: Duration = Duration::from_secs(1);
-
 /// Answers connections. Never returns.
 pub(super) async fn serve(port: &Arc<Port>, listener: TcpListener) {
     let mut tasks = JoinSet::new();
     loop {
-        match listener.accept().await {
-            Ok((stream, source)) => {
-                while tasks.try_join_next().is_some() {}
-                let is_allowed = port.asker(source, Transport::Tcp).is_allowed;
-                let mut connections = lock(&port.connections);
-                if connections.make_room(is_allowed) {
-                    let (sender, progress) = watch::channel(Instant::now());
-                    let stream = Stream {
-                        stream,
-                        progress: sender,
-                    };
-                    connections.0.push(Open {
-                        task: tasks.spawn(connection(Arc::clone(port), stream, source)),
-                        is_allowed,
-                        progress,
-                    });
-                }
-            }
-            Err(error) => {
-                tracing::debug!(%error, "cannot accept a DNS connection");
-                sleep(ACCEPT_PAUSE).await;
-            }
+        let Some((stream, source)) = accepted(listener.accept().await, "a DNS connection").await
+        else {
+            continue;
+        };
+        while tasks.try_join_next().is_some() {}
+        let is_allowed = port.asker(source, Transport::Tcp).is_allowed;
+        let mut connections = lock(&port.connections);
+        if connections.make_room(is_allowed) {
+            let (sender, progress) = watch::channel(Instant::now());
+            let stream = Stream {
+                stream,
+                progress: sender,
+            };
+            connections.0.push(Open {
+                task: tasks.spawn(connection(Arc::clone(port), stream, source)),
+                is_allowed,
+                progress,
+            });
         }
         // The new connection gets its turn before further ones can replace it.
         yield_now().await;

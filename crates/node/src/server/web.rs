@@ -17,7 +17,7 @@ use crate::seams::Seams;
 use allow::Allowed;
 use certificate::PageCertificate;
 use cluster::accept::{Connection, RevokedLater};
-use cluster::network::{Listener, Network};
+use cluster::network::{Listener, Network, accepted};
 use cluster::reads::Reads;
 use cluster::tasks::PartResult;
 use futures::future::BoxFuture;
@@ -56,9 +56,6 @@ pub(super) struct Page {
 
 /// Time between two attempts to open the port.
 const RETRY_INTERVAL: Duration = Duration::from_secs(5);
-
-/// Pause after a connection that could not be accepted: there may be no file descriptors left.
-const ACCEPT_PAUSE: Duration = Duration::from_secs(1);
 
 impl Page {
     /// `None` without the table `[web]`.
@@ -173,18 +170,15 @@ async fn accept(
     allowed: &mut Allowed,
 ) -> (Box<dyn web::Io>, SocketAddr) {
     loop {
-        match listener.accept().await {
-            Ok((stream, remote)) => {
-                // A socket for both families shows IPv4 addresses as IPv6 ones.
-                let remote = SocketAddr::new(remote.ip().to_canonical(), remote.port());
-                if allowed.admits(remote.ip()) {
-                    return (Box::new(stream), remote);
-                }
-            }
-            Err(error) => {
-                tracing::debug!(%error, "cannot accept a connection for the page");
-                sleep(ACCEPT_PAUSE).await;
-            }
+        let Some((stream, remote)) =
+            accepted(listener.accept().await, "a connection for the page").await
+        else {
+            continue;
+        };
+        // A socket for both families shows IPv4 addresses as IPv6 ones.
+        let remote = SocketAddr::new(remote.ip().to_canonical(), remote.port());
+        if allowed.admits(remote.ip()) {
+            return (Box::new(stream), remote);
         }
     }
 }
