@@ -119,6 +119,7 @@ impl Tls {
             .map_err(TlsError::Setup)?
             .with_client_cert_verifier(Arc::new(CallerVerifier::new(
                 callers,
+                &provider,
                 caller.cluster,
                 Arc::clone(&revocation),
             )))

@@ -10,20 +10,17 @@
 
 use std::sync::Arc;
 
-use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
+use rustls::client::danger::{ServerCertVerified, ServerCertVerifier};
 use rustls::client::{Resumption, verify_server_cert_signed_by_trust_anchor};
-use rustls::crypto::{WebPkiSupportedAlgorithms, ring, verify_tls13_signature};
+use rustls::crypto::{WebPkiSupportedAlgorithms, ring};
 use rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
 use rustls::server::{NoServerSessionStorage, ParsedCertificate, WebPkiClientVerifier};
-use rustls::{
-    ClientConfig, DigitallySignedStruct, DistinguishedName, Error, RootCertStore, ServerConfig,
-    SignatureScheme, version,
-};
+use rustls::{ClientConfig, DistinguishedName, Error, RootCertStore, ServerConfig, version};
 use rustls_pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
 use thiserror::Error as ThisError;
 
 use super::time::unix_time;
-use super::verify::{CallerVerifier, tls12};
+use super::verify::{CallerVerifier, tls13_signatures};
 use super::{Tls, TlsError};
 use crate::uri_name::{Caller, InvalidIdentity, Peer};
 use crate::x509::{Certificate, InvalidCertificate};
@@ -66,7 +63,12 @@ impl Tls {
                 .build()
                 .map_err(TlsError::Verifier)?;
         let verifier = AnyDate {
-            callers: CallerVerifier::new(chain, self.own.cluster, self.revocation.clone()),
+            callers: CallerVerifier::new(
+                chain,
+                &self.provider,
+                self.own.cluster,
+                self.revocation.clone(),
+            ),
             strangers,
         };
         let mut server =
@@ -206,27 +208,7 @@ impl ClientCertVerifier for AnyDate {
         self.callers.root_hint_subjects()
     }
 
-    fn verify_tls12_signature(
-        &self,
-        _: &[u8],
-        _: &CertificateDer<'_>,
-        _: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, Error> {
-        Err(tls12())
-    }
-
-    fn verify_tls13_signature(
-        &self,
-        message: &[u8],
-        cert: &CertificateDer<'_>,
-        dss: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, Error> {
-        self.callers.verify_tls13_signature(message, cert, dss)
-    }
-
-    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        self.callers.supported_verify_schemes()
-    }
+    tls13_signatures!(callers.algorithms);
 }
 
 /// Accepts every server that has the key of its certificate.
@@ -245,27 +227,7 @@ impl ServerCertVerifier for AnyServer {
         Ok(ServerCertVerified::assertion())
     }
 
-    fn verify_tls12_signature(
-        &self,
-        _: &[u8],
-        _: &CertificateDer<'_>,
-        _: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, Error> {
-        Err(tls12())
-    }
-
-    fn verify_tls13_signature(
-        &self,
-        message: &[u8],
-        cert: &CertificateDer<'_>,
-        dss: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, Error> {
-        verify_tls13_signature(message, cert, dss, &self.0)
-    }
-
-    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        self.0.supported_schemes()
-    }
+    tls13_signatures!(0);
 }
 
 #[cfg(test)]
@@ -307,10 +269,10 @@ mod tests {
         let mut roots = RootCertStore::empty();
         roots.add(der(authority.ca_pem())).unwrap();
         let provider = Arc::new(ring::default_provider());
-        let chain = WebPkiClientVerifier::builder_with_provider(Arc::new(roots), provider);
+        let chain = WebPkiClientVerifier::builder_with_provider(Arc::new(roots), provider.clone());
         let chain = chain.build().unwrap();
         let verifier = AnyDate {
-            callers: CallerVerifier::new(chain, CLUSTER, Arc::new(NoRevocation)),
+            callers: CallerVerifier::new(chain, &provider, CLUSTER, Arc::new(NoRevocation)),
             strangers: false,
         };
         let day = Duration::from_secs(24 * 60 * 60);

@@ -5,15 +5,12 @@
 
 use std::sync::Arc;
 
-use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
+use rustls::client::danger::{ServerCertVerified, ServerCertVerifier};
 use rustls::client::verify_server_cert_signed_by_trust_anchor;
-use rustls::crypto::{CryptoProvider, WebPkiSupportedAlgorithms, ring, verify_tls13_signature};
+use rustls::crypto::{CryptoProvider, WebPkiSupportedAlgorithms, ring};
 use rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
 use rustls::server::{ParsedCertificate, WebPkiClientVerifier};
-use rustls::{
-    CertificateError, DigitallySignedStruct, DistinguishedName, Error, OtherError,
-    PeerIncompatible, RootCertStore, SignatureScheme,
-};
+use rustls::{CertificateError, DistinguishedName, Error, OtherError, RootCertStore};
 use rustls_pki_types::{CertificateDer, ServerName, UnixTime};
 use thiserror::Error as ThisError;
 
@@ -21,6 +18,36 @@ use super::time::unix_time;
 use crate::revocation::Revocation;
 use crate::uri_name::{Caller, ClusterId, InvalidIdentity, Peer};
 use crate::x509::Certificate;
+
+/// The three methods with which a verifier of either side checks the signature of a handshake. The argument is its field
+/// with the [`WebPkiSupportedAlgorithms`].
+macro_rules! tls13_signatures {
+    ($($algorithms:tt)+) => {
+        /// TLS 1.2 is disabled, so rustls never calls this.
+        fn verify_tls12_signature(
+            &self,
+            _: &[u8],
+            _: &CertificateDer<'_>,
+            _: &rustls::DigitallySignedStruct,
+        ) -> Result<rustls::client::danger::HandshakeSignatureValid, Error> {
+            Err(rustls::PeerIncompatible::ServerTlsVersionIsDisabledByOurConfig.into())
+        }
+
+        fn verify_tls13_signature(
+            &self,
+            message: &[u8],
+            cert: &CertificateDer<'_>,
+            dss: &rustls::DigitallySignedStruct,
+        ) -> Result<rustls::client::danger::HandshakeSignatureValid, Error> {
+            rustls::crypto::verify_tls13_signature(message, cert, dss, &self.$($algorithms)+)
+        }
+
+        fn supported_verify_schemes(&self) -> Vec<rustls::SignatureScheme> {
+            self.$($algorithms)+.supported_schemes()
+        }
+    };
+}
+pub(super) use tls13_signatures;
 
 /// The client's certificate belongs to another cluster.
 #[derive(Clone, PartialEq, Eq, Debug, ThisError)]
@@ -48,6 +75,7 @@ pub struct WrongPeer {
 #[derive(Debug)]
 pub(super) struct CallerVerifier {
     chain: Arc<dyn ClientCertVerifier>,
+    pub(super) algorithms: WebPkiSupportedAlgorithms,
     cluster: ClusterId,
     revocation: Arc<dyn Revocation>,
 }
@@ -55,11 +83,13 @@ pub(super) struct CallerVerifier {
 impl CallerVerifier {
     pub(super) fn new(
         chain: Arc<dyn ClientCertVerifier>,
+        provider: &CryptoProvider,
         cluster: ClusterId,
         revocation: Arc<dyn Revocation>,
     ) -> Self {
         Self {
             chain,
+            algorithms: provider.signature_verification_algorithms,
             cluster,
             revocation,
         }
@@ -97,27 +127,7 @@ impl ClientCertVerifier for CallerVerifier {
         &[] // do not reveal the names of the CAs to unauthenticated clients
     }
 
-    fn verify_tls12_signature(
-        &self,
-        _: &[u8],
-        _: &CertificateDer<'_>,
-        _: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, Error> {
-        Err(tls12())
-    }
-
-    fn verify_tls13_signature(
-        &self,
-        message: &[u8],
-        cert: &CertificateDer<'_>,
-        dss: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, Error> {
-        self.chain.verify_tls13_signature(message, cert, dss)
-    }
-
-    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        self.chain.supported_verify_schemes()
-    }
+    tls13_signatures!(algorithms);
 }
 
 /// Accepts one node as the server; a trusted CA has signed its certificate, which is not revoked.
@@ -178,27 +188,7 @@ impl ServerCertVerifier for PeerVerifier {
         Ok(ServerCertVerified::assertion())
     }
 
-    fn verify_tls12_signature(
-        &self,
-        _: &[u8],
-        _: &CertificateDer<'_>,
-        _: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, Error> {
-        Err(tls12())
-    }
-
-    fn verify_tls13_signature(
-        &self,
-        message: &[u8],
-        cert: &CertificateDer<'_>,
-        dss: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, Error> {
-        verify_tls13_signature(message, cert, dss, &self.algorithms)
-    }
-
-    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        self.algorithms.supported_schemes()
-    }
+    tls13_signatures!(algorithms);
 }
 
 /// The identity in a certificate.
@@ -262,9 +252,4 @@ fn check_revocation(
 /// `certificate_unknown`.
 fn refuse(reason: impl std::error::Error + Send + Sync + 'static) -> Error {
     Error::InvalidCertificate(CertificateError::Other(OtherError(Arc::new(reason))))
-}
-
-/// TLS 1.2 is disabled, so rustls never calls its verifiers.
-pub(super) fn tls12() -> Error {
-    Error::PeerIncompatible(PeerIncompatible::ServerTlsVersionIsDisabledByOurConfig)
 }
