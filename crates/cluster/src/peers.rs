@@ -31,6 +31,7 @@ use bytes::Bytes;
 use dashmap::DashMap;
 use identity::uri_name::{ClusterId, Peer as PeerIdentity};
 use last_heard::LastHeard;
+use parking_lot::Mutex;
 use proto::peer::Route;
 use proto::peer::peer_service_client::PeerServiceClient;
 use raft_store::raft::Member;
@@ -40,8 +41,8 @@ pub use removal::{Exclusion, REMOVED};
 use round_trips::RoundTrips;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use third_vote::is_third_vote;
 use tonic::transport::Channel;
@@ -177,13 +178,11 @@ impl Peers {
     /// Tells the others the address of this node at the next status requests, because the log has another one. An empty
     /// one ends this.
     pub fn announce(&self, address: &str) {
-        let announced = self.announced.lock();
-        address.clone_into(&mut announced.unwrap_or_else(PoisonError::into_inner));
+        address.clone_into(&mut self.announced.lock());
     }
 
     fn announced(&self) -> String {
-        let announced = self.announced.lock();
-        announced.unwrap_or_else(PoisonError::into_inner).clone()
+        self.announced.lock().clone()
     }
 
     /// Records the address that node `id` has announced.

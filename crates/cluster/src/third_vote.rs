@@ -25,10 +25,11 @@ use hosts::Timestamp;
 use hosts::error_chain::Chain;
 use identity::clock::Clock;
 use jobs::OpenFile;
+use parking_lot::{Mutex, MutexGuard};
 use raft_store::disk::Work;
 use raft_store::log::Log;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 use third_vote::{FolderAccess, FolderError, Hold, State, VoteFile, VoteFileId};
 use tokio::sync::{Notify, watch};
@@ -339,7 +340,7 @@ impl ThirdVote {
     }
 
     fn inner(&self) -> MutexGuard<'_, Inner> {
-        self.inner.lock().unwrap_or_else(PoisonError::into_inner)
+        self.inner.lock()
     }
 }
 

@@ -3,8 +3,8 @@
 use crate::cluster_status::StatusCollector;
 use cluster::raft::{known_leader, lease, led_term, quorum_silence};
 use openraft::async_runtime::WatchReceiver as _;
+use parking_lot::{Mutex, MutexGuard};
 use proto::cluster::NodeStatus;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -109,9 +109,8 @@ impl LeaderContact {
         is_heard && status.is_none_or(reaches_majority)
     }
 
-    /// A poisoned lock is no problem: a panic cannot leave an incomplete update.
     fn leaders(&self) -> MutexGuard<'_, Leaders> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }
 

@@ -6,9 +6,10 @@
 
 use crate::limits;
 use hosts::{Actor, Timestamp};
+use parking_lot::{Mutex, MutexGuard};
 use proto::convert::SinkState;
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 /// The table of watching streams and known sinks. Clones share it.
 #[derive(Clone, Debug, Default)]
@@ -164,7 +165,7 @@ impl Watchers {
     }
 
     fn table(&self) -> MutexGuard<'_, Table> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }
 

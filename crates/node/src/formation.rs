@@ -22,12 +22,13 @@ use cluster::raft::Raft;
 use futures::future::join_all;
 use identity::uri_name::{ClusterId, Peer};
 use openraft::async_runtime::WatchReceiver as _;
+use parking_lot::Mutex;
 use raft_store::disk::{Disk, replace};
 use raft_store::raft::Member;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -112,7 +113,7 @@ impl Formation {
     /// # Errors
     /// The marker cannot be written.
     pub fn prepare(&self, lineage: Option<ClusterId>) -> Result<(), FormationError> {
-        let _marker = self.marker.lock().unwrap_or_else(PoisonError::into_inner);
+        let _marker = self.marker.lock();
         let known = self.peers.lineage();
         let new = lineage.filter(|new| known != Some(*new) && !self.is_initialized());
         if self.is_formed() && new.is_none() {

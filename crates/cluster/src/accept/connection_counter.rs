@@ -1,8 +1,9 @@
 //! Counts open connections by their origin, so that one origin cannot lock out others.
 
+use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 /// The number of open connections of each origin; those without any are absent. Clones share it.
 #[derive(Clone, Debug)]
@@ -23,7 +24,7 @@ impl<K> Default for ConnectionCounter<K> {
 impl<K: Ord + Clone> ConnectionCounter<K> {
     /// Counts a further connection of `origin`; `None` if it already has `max`.
     pub(super) fn admit(&self, origin: &K, max: usize) -> Option<CounterPermit<K>> {
-        let mut open = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut open = self.0.lock();
         let count = open.get(origin).copied().unwrap_or(0);
         if count >= max {
             return None;
@@ -38,8 +39,7 @@ impl<K: Ord + Clone> ConnectionCounter<K> {
 
 impl<K: Ord + Clone> Drop for CounterPermit<K> {
     fn drop(&mut self) {
-        let open = self.counter.0.lock();
-        let mut open = open.unwrap_or_else(PoisonError::into_inner);
+        let mut open = self.counter.0.lock();
         if let Entry::Occupied(mut count) = open.entry(self.origin.clone()) {
             *count.get_mut() -= 1;
             if *count.get() == 0 {
@@ -61,6 +61,6 @@ mod tests {
         assert!(counter.admit(&"b", 1).is_some());
         drop(first);
         assert!(counter.admit(&"a", 1).is_some());
-        assert!(counter.0.lock().unwrap().is_empty());
+        assert!(counter.0.lock().is_empty());
     }
 }

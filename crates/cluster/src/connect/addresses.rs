@@ -3,7 +3,7 @@
 //! A node that has moved announces its new address, and the leader writes it to the log. A node that was off meanwhile
 //! may still know it from there only, or only from its configuration.
 
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use parking_lot::{Mutex, MutexGuard};
 
 /// The known addresses of one node, each `HOST:PORT`.
 #[derive(Debug, Default)]
@@ -66,7 +66,7 @@ impl Addresses {
     }
 
     fn known(&self) -> MutexGuard<'_, Known> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }
 

@@ -10,9 +10,10 @@ use hosts::{
     Actor, Answer, Command, EditToken, Fingerprint, HostId, Rejection, RequestId, Revision,
     SessionError,
 };
+use parking_lot::{Mutex, MutexGuard};
 use raft_store::record;
 use std::net::IpAddr;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
 use tokio::time::{Instant, timeout_at};
@@ -282,9 +283,8 @@ impl Stage {
         was
     }
 
-    /// A poisoned lock is no problem: the value is written as a whole.
     fn at(&self) -> MutexGuard<'_, At> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }
 

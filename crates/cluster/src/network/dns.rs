@@ -5,9 +5,10 @@
 //! one running lookup. If it is slow or fails, the last successful result is used; the certificate at that address
 //! shows whether it is still the right node.
 
+use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::net::{SocketAddr, ToSocketAddrs as _};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 use std::{fmt, io, thread};
 use tokio::sync::watch;
@@ -95,7 +96,7 @@ impl DnsCache {
 
     /// Returns the last successful result and the running lookup. Starts one if none is running.
     fn lookup(&self, address: &str) -> io::Result<(Option<Vec<SocketAddr>>, Lookup)> {
-        let mut names = self.names();
+        let mut names = self.names.lock();
         if names.len() >= NAMES_MAX && !names.contains_key(address) {
             names.retain(|_, name| name.running().is_some());
             if names.len() >= NAMES_MAX {
@@ -125,7 +126,7 @@ impl DnsCache {
                     true => Err(io::Error::other(format!("{address} has no address"))),
                     false => Ok(found),
                 });
-                if let Some(name) = dns.names().get_mut(&address) {
+                if let Some(name) = dns.names.lock().get_mut(&address) {
                     name.running = None;
                     if let Ok(found) = &found {
                         name.last_good = Some(found.clone());
@@ -138,11 +139,6 @@ impl DnsCache {
             began: Instant::now(),
             outcome,
         })
-    }
-
-    /// The map stays consistent after a panic, because each change is a single assignment.
-    fn names(&self) -> MutexGuard<'_, BTreeMap<String, CachedName>> {
-        self.names.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -9,9 +9,10 @@ use crate::connect::{self, Addresses, Pings};
 use futures::FutureExt as _;
 use futures::future::{BoxFuture, Shared};
 use identity::uri_name::Peer as PeerIdentity;
+use parking_lot::{Mutex, MutexGuard};
 use proto::peer::StatusPeer;
 use proto::peer::peer_service_client::PeerServiceClient;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::timeout;
 use tonic::Status;
@@ -48,7 +49,7 @@ impl Instances {
     }
 
     fn known(&self) -> MutexGuard<'_, Known> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }
 

@@ -4,7 +4,7 @@
 //! is left must be able to continue without it.
 
 use super::{Peer, Peers};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use parking_lot::{Mutex, MutexGuard};
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -14,7 +14,7 @@ pub(super) struct LastHeard(Mutex<Option<Instant>>);
 
 impl LastHeard {
     fn get(&self) -> MutexGuard<'_, Option<Instant>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }
 

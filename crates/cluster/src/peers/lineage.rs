@@ -9,17 +9,16 @@
 
 use super::Peers;
 use identity::uri_name::ClusterId;
-use std::sync::PoisonError;
 
 impl Peers {
     /// The lineage of this node's log; `None` before the node belongs to one.
     pub fn lineage(&self) -> Option<ClusterId> {
-        *self.lineage.lock().unwrap_or_else(PoisonError::into_inner)
+        *self.lineage.lock()
     }
 
     /// Records the lineage of this node's log. Messages to the other nodes name it from now on.
     pub fn set_lineage(&self, lineage: ClusterId) {
-        *self.lineage.lock().unwrap_or_else(PoisonError::into_inner) = Some(lineage);
+        *self.lineage.lock() = Some(lineage);
     }
 }
 

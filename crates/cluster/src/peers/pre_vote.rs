@@ -4,7 +4,7 @@
 //! other's pre-vote, and then both would vote for themselves, round after round. So a candidate refuses its pre-vote to
 //! one with a higher id and an equal log, at most twice in a row: a candidate that cannot win must not block the others.
 
-use std::sync::{Mutex, PoisonError};
+use parking_lot::Mutex;
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -25,14 +25,14 @@ const REFUSALS_MAX: u32 = 2;
 impl PreVotes {
     /// Records that this node requests pre-votes.
     pub(super) fn request(&self) {
-        let mut recent = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut recent = self.0.lock();
         recent.requested = Some(Instant::now());
     }
 
     /// Whether to grant a pre-vote to a candidate with an equal log. `is_first` if its id is lower than this node's;
     /// `round` is the longest duration of an election.
     pub(super) fn grants(&self, is_first: bool, round: Duration) -> bool {
-        let mut recent = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut recent = self.0.lock();
         let is_candidate = recent.requested.is_some_and(|at| at.elapsed() < round);
         let grants = is_first || !is_candidate || recent.refusals == REFUSALS_MAX;
         recent.refusals = if grants { 0 } else { recent.refusals + 1 };

@@ -4,10 +4,10 @@
 //! member, learners included, has reported that it reads it. A third vote reads none: the node that holds it does.
 
 use super::Peers;
+use parking_lot::{Mutex, MutexGuard};
 use proto::peer::PeerStatus;
 use raft_store::raft::StoredMembership;
 use raft_store::record::{OutdatedMembers, UNREPORTED};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use third_vote::is_third_vote;
 use tokio::time::Instant;
@@ -54,7 +54,7 @@ impl ReportedFormat {
     }
 
     fn reported(&self) -> MutexGuard<'_, Reported> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }
 

@@ -4,9 +4,9 @@
 //! counts: busy processors and queues only add to the time of the link.
 
 use super::Peers;
+use parking_lot::Mutex;
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::atomic::Ordering;
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 /// The last round trips to a peer, oldest first.
@@ -22,7 +22,7 @@ const LONGER: Duration = Duration::from_millis(20);
 impl RoundTrips {
     /// Adds the newest round trip.
     pub(super) fn note(&self, time: Duration) {
-        let mut times = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut times = self.0.lock();
         if times.len() == KEPT {
             times.pop_front();
         }
@@ -31,7 +31,7 @@ impl RoundTrips {
 
     /// Whether the newest round trip was about as short as the shortest.
     fn is_steady(&self) -> bool {
-        let times = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let times = self.0.lock();
         let shortest = times.iter().min();
         let (Some(newest), Some(shortest)) = (times.back(), shortest) else {
             return true;
@@ -40,7 +40,7 @@ impl RoundTrips {
     }
 
     fn shortest(&self) -> Option<Duration> {
-        let times = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let times = self.0.lock();
         times.iter().min().copied()
     }
 }

@@ -7,7 +7,7 @@ use super::requests::cannot;
 use super::{Inner, ThirdVote};
 use raft_store::blocking::run_on_thread;
 use std::path::PathBuf;
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 use third_vote::{Confirmed, FolderError, State, VoteFile, VoteFileId, VoteFolder};
 use tokio::time::Instant;
@@ -236,7 +236,7 @@ impl ThirdVote {
             let inner = self.inner();
             (inner.folder.clone()?, inner.voter()?.file_id)
         };
-        let mut open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut open = self.open.lock();
         let same = open
             .take()
             .filter(|open| open.path == path && open.file_id == file_id);

@@ -398,7 +398,7 @@ async fn the_state_is_not_locked_while_raft_is_asked() {
     assert!(votes(&node).await);
     let asked = AtomicU32::new(0);
     let progress = |_: VoteFileId, _: u64| {
-        assert!(node.inner.try_lock().is_ok());
+        assert!(node.inner.try_lock().is_some());
         asked.fetch_add(1, Ordering::Relaxed);
         None
     };

@@ -3,9 +3,9 @@
 use super::exposition::Page;
 use hosts::Projection;
 use hosts::failover::{Fault, Site, Why};
+use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 /// Counts the probes of this node, and the verdicts that it has committed as the leader.
 #[derive(Debug, Default)]
@@ -18,16 +18,12 @@ pub struct CheckCounts {
 impl CheckCounts {
     /// Counts a probe.
     pub fn probed(&self, result: Result<(), Fault>) {
-        *self.probes().entry(result.err()).or_default() += 1;
+        *self.probes.lock().entry(result.err()).or_default() += 1;
     }
 
     /// Counts the verdicts of a change.
     pub fn judged(&self, verdicts: u32) {
         self.verdicts.fetch_add(verdicts.into(), Relaxed);
-    }
-
-    fn probes(&self) -> MutexGuard<'_, BTreeMap<Option<Fault>, u64>> {
-        self.probes.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Writes the counters, and the verdicts in `hosts`.
@@ -48,7 +44,7 @@ impl CheckCounts {
         page.gauge("names_down", "Failover names without a healthy address.")
             .value(names.count())
             .counter("probes_total", "Probes that this node has made.");
-        let mut probes = self.probes().clone();
+        let mut probes = self.probes.lock().clone();
         probes.entry(None).or_default();
         for (fault, count) in probes {
             page.sample(&[("result", fault.map_or("up", Fault::as_str))], count);

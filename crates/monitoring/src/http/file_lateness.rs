@@ -2,7 +2,7 @@
 
 use crate::cluster_status::StatusCollector;
 use hosts::Revision;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use parking_lot::Mutex;
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -43,7 +43,7 @@ impl FileLateness {
 
     /// Records the newest known revision and that in the file. Returns whether the file lacks a change.
     fn note(&self, known: Revision, in_file: Revision) -> bool {
-        let mut goal = self.goal();
+        let mut goal = self.0.lock();
         if goal.is_some_and(|goal| in_file >= goal.revision) {
             *goal = None;
         }
@@ -58,13 +58,8 @@ impl FileLateness {
 
     /// How long the file has lacked a change; zero if it has all that this node knows of.
     pub(super) fn get(&self) -> Duration {
-        let goal = *self.goal();
+        let goal = *self.0.lock();
         goal.map_or(Duration::ZERO, |goal| goal.since.elapsed())
-    }
-
-    /// A poisoned lock is no problem: a panic cannot leave an incomplete update.
-    fn goal(&self) -> MutexGuard<'_, Option<Goal>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

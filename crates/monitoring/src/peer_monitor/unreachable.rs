@@ -1,8 +1,8 @@
 //! Peers that do not answer.
 
 use hosts::Timestamp;
+use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 /// Members that do not answer, each with the time of the first unanswered poll, by this node's clock. Empty before the
 /// first poll.
@@ -12,7 +12,7 @@ pub struct UnreachablePeers(Mutex<BTreeMap<u64, Timestamp>>);
 impl UnreachablePeers {
     /// Records a poll at `now` to which exactly the nodes in `silent` did not answer.
     pub(super) fn note(&self, silent: &BTreeSet<u64>, now: Timestamp) {
-        let mut unreachable = self.lock();
+        let mut unreachable = self.0.lock();
         unreachable.retain(|id, _| silent.contains(id));
         for id in silent {
             unreachable.entry(*id).or_insert(now);
@@ -21,12 +21,7 @@ impl UnreachablePeers {
 
     /// Returns since when each of them has not answered, by id.
     pub(crate) fn since(&self) -> BTreeMap<u64, Timestamp> {
-        self.lock().clone()
-    }
-
-    /// A poisoned lock is no problem: a panic cannot leave an incomplete update.
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<u64, Timestamp>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock().clone()
     }
 }
 

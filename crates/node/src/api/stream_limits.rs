@@ -8,8 +8,9 @@ use super::streaming::AnswerStream;
 use crate::limits;
 use futures::StreamExt as _;
 use hosts::Actor;
+use parking_lot::Mutex;
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Instant, timeout_at};
 use tonic::{Code, Status};
@@ -45,7 +46,7 @@ impl StreamLimits {
     }
 
     fn of(&self, caller: &Actor) -> Arc<Semaphore> {
-        let mut callers = self.callers.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut callers = self.callers.lock();
         // Removes clients without open responses, so the map is not larger than the number of connections.
         callers.retain(|_, places| Arc::strong_count(places) > 1);
         let places = callers
@@ -101,7 +102,7 @@ mod tests {
         drop(open);
         stream_limits.of(&"viewer:other".parse().unwrap());
         assert_eq!(
-            stream_limits.callers.lock().unwrap().len(),
+            stream_limits.callers.lock().len(),
             1,
             "clients without open responses are removed"
         );

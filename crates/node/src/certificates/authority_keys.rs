@@ -9,10 +9,11 @@ use hosts::Timestamp;
 use hosts::limits::AUTHORITIES_MAX;
 use identity::issue::{Authority, PkiError, WriteError, write_private};
 use identity::uri_name::ClusterId;
+use parking_lot::Mutex;
 use rustls_pki_types::CertificateDer;
 use std::os::unix::fs::DirBuilderExt as _;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::{fs, io};
 
 /// The keys on the disk of one node. All functions block.
@@ -105,7 +106,7 @@ impl AuthorityKeys {
     /// # Errors
     /// The disk fails, or there are too many keys.
     pub fn write(&self, authority: &Authority) -> Result<(), AuthorityKeyError> {
-        let _turn = self.writing.lock().unwrap_or_else(PoisonError::into_inner);
+        let _turn = self.writing.lock();
         let directory = &self.directory;
         let path = self.path(authority.certificate());
         if path.exists() {
@@ -136,7 +137,7 @@ impl AuthorityKeys {
     /// # Errors
     /// The disk fails.
     pub fn delete_all(&self) -> Result<usize, AuthorityKeyError> {
-        let _turn = self.writing.lock().unwrap_or_else(PoisonError::into_inner);
+        let _turn = self.writing.lock();
         let files = self.files_named(|name| name.trim_start_matches('.').starts_with(PREFIX))?;
         self.delete(&files)
     }
@@ -153,7 +154,7 @@ impl AuthorityKeys {
         signing: &CertificateDer<'_>,
         link: &[u8],
     ) -> Result<usize, AuthorityKeyError> {
-        let _turn = self.writing.lock().unwrap_or_else(PoisonError::into_inner);
+        let _turn = self.writing.lock();
         let (mut files, signing) = (self.files()?, self.path(signing));
         // Without it, this node may be applying its log again, and have a much later key.
         let is_current = files.contains(&signing);

@@ -15,9 +15,10 @@ use identity::clock::Clock;
 use identity::renewal::RENEWED_WITH;
 use identity::tls::Tls;
 use identity::uri_name::Peer;
+use parking_lot::Mutex;
 use raft_store::raft::Member;
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::Instant;
@@ -75,10 +76,7 @@ impl CorrectedClock {
     }
 
     fn set(&self, shown: Timestamp, time: Timestamp) {
-        let mut correction = self
-            .correction
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner);
+        let mut correction = self.correction.lock();
         *correction = Some(Correction {
             since: shown,
             ahead_ms: shown.as_millis().saturating_sub(time.as_millis()),
@@ -89,10 +87,7 @@ impl CorrectedClock {
 impl Clock for CorrectedClock {
     fn now(&self) -> Timestamp {
         let shown = self.clock.now();
-        let mut correction = self
-            .correction
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner);
+        let mut correction = self.correction.lock();
         *correction = correction.filter(|correction| shown >= correction.since);
         let ahead_ms = correction.map_or(0, |correction| correction.ahead_ms);
         Timestamp::from_millis(shown.as_millis() - ahead_ms)

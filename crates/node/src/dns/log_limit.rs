@@ -1,6 +1,6 @@
 //! Limits the log lines that requests can cause.
 
-use std::sync::{Mutex, PoisonError};
+use parking_lot::Mutex;
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -17,7 +17,7 @@ const INTERVAL: Duration = Duration::from_secs(10);
 impl LogLimit {
     /// Whether a line may be written `now`. If so, it is counted.
     pub(super) fn permits(&self, now: Instant) -> bool {
-        let mut full_at = self.full_at.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut full_at = self.full_at.lock();
         let later = full_at.map_or(now, |at| at.max(now)) + INTERVAL;
         let permits = later <= now + INTERVAL * LINES_AT_ONCE;
         if permits {

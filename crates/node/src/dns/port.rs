@@ -10,6 +10,7 @@ use hosts::failover::Site;
 use leases::Names;
 use monitoring::cluster_status::StatusCollector;
 use monitoring::http::DnsCounts;
+use parking_lot::Mutex;
 use proto::cluster::DnsPort;
 use raft_store::Applied;
 use raft_store::blocking::run_on_thread;
@@ -17,7 +18,7 @@ use raft_store::disk::Work;
 use std::future::pending;
 use std::io;
 use std::net::{SocketAddr, UdpSocket};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::net::TcpListener;
 use tokio::runtime;
@@ -134,7 +135,7 @@ impl Port {
 
     /// The view of the newest state that this node has applied, with its newest leases.
     pub(super) fn view(&self) -> Arc<View> {
-        let mut newest = lock(&self.newest);
+        let mut newest = self.newest.lock();
         if matches!(newest.changes.has_changed(), Ok(true)) {
             let applied = Arc::clone(&newest.changes.borrow_and_update());
             if !Arc::ptr_eq(&applied.projection, &newest.applied.projection) {
@@ -169,7 +170,7 @@ impl Port {
 
     /// Whether a refused request may be logged now.
     pub(super) fn may_log(&self) -> bool {
-        let (mut quiet_until, now) = (lock(&self.quiet_until), Instant::now());
+        let (mut quiet_until, now) = (self.quiet_until.lock(), Instant::now());
         let may = now >= *quiet_until;
         if may {
             *quiet_until = now + LOG_INTERVAL;
@@ -262,9 +263,4 @@ async fn open(address: SocketAddr) -> io::Result<(udp::Socket, TcpListener, Sock
             Err(cause) => return Err(cause),
         }
     }
-}
-
-/// Only the thread of the port takes its locks, and no change under one can stop halfway.
-pub(super) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

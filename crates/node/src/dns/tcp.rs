@@ -5,7 +5,6 @@
 
 use super::Port;
 use super::exchange::{Channel, Exchange};
-use super::port::lock;
 use cluster::network::accepted;
 use dns::Transport;
 use std::io;
@@ -51,7 +50,7 @@ pub(super) async fn serve(port: &Arc<Port>, listener: TcpListener) {
         };
         while tasks.try_join_next().is_some() {}
         let is_allowed = port.asker(source, Transport::Tcp).is_allowed;
-        let mut connections = lock(&port.connections);
+        let mut connections = port.connections.lock();
         if connections.make_room(is_allowed) {
             let (sender, progress) = watch::channel(Instant::now());
             let stream = Stream {

@@ -8,10 +8,10 @@ use super::{Membership, MembershipError};
 use crate::config::is_peer_address;
 use cluster::raft::{known_leader, led_term_soon};
 use openraft::ChangeMembers;
+use parking_lot::Mutex;
 use raft_store::raft::Member;
 use std::collections::BTreeMap;
 use std::mem;
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep};
@@ -42,13 +42,13 @@ impl Announced {
     }
 
     fn add(&self, id: u64, address: &str) {
-        let mut new = self.new.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut new = self.new.lock();
         new.insert(id, address.to_owned());
         self.changed.notify_one();
     }
 
     fn take(&self) -> BTreeMap<u64, String> {
-        mem::take(&mut *self.new.lock().unwrap_or_else(PoisonError::into_inner))
+        mem::take(&mut *self.new.lock())
     }
 }
 

@@ -3,9 +3,9 @@
 //! A removal also revokes the administrator of the node, whose identity contains the name. If that is repeated after a
 //! lost answer, the membership lacks the node already.
 
+use parking_lot::Mutex;
 use raft_store::raft::Member;
 use std::collections::BTreeMap;
-use std::sync::{Mutex, PoisonError};
 use third_vote::is_third_vote;
 
 /// The names of all members since the start of this node, by id.
@@ -17,7 +17,7 @@ const NAMES_MAX: usize = 64;
 
 impl SeenNames {
     pub(super) fn note(&self, members: &BTreeMap<u64, Member>) {
-        let mut names = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut names = self.0.lock();
         let current = members.iter().filter(|(id, _)| !is_third_vote(**id));
         names.extend(current.map(|(id, member)| (*id, member.name.clone())));
         while names.len() > NAMES_MAX {
@@ -26,7 +26,7 @@ impl SeenNames {
     }
 
     pub(super) fn get(&self, id: u64) -> Option<String> {
-        let names = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let names = self.0.lock();
         names.get(&id).cloned()
     }
 }

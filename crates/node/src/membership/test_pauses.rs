@@ -1,7 +1,7 @@
 //! Pauses between the tests of two folders without a request: each test wakes the disk of the third machine.
 
 use cluster::backoff::Backoff;
-use std::sync::{Mutex, PoisonError};
+use parking_lot::Mutex;
 use std::time::Duration;
 use third_vote::Pair;
 use tokio::time::Instant;
@@ -25,14 +25,14 @@ const PAUSES: Backoff = Backoff::new(Duration::from_secs(10), Duration::from_sec
 impl TestPauses {
     /// Whether the folders of these nodes may be tested now.
     pub(super) fn permit(&self, pair: Pair, now: Instant) -> bool {
-        let failed = *self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let failed = *self.0.lock();
         let failed = failed.filter(|failed| failed.pair == pair);
         failed.is_none_or(|failed| now.duration_since(failed.at) >= failed.pause)
     }
 
     /// Records a failed test of these nodes.
     pub(super) fn note_failure(&self, pair: Pair, now: Instant) {
-        let mut last = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut last = self.0.lock();
         let before = last.filter(|failed| failed.pair == pair);
         let pause = before.map_or(PAUSES.first, |failed| PAUSES.after(failed.pause));
         *last = Some(Failed {
@@ -44,7 +44,7 @@ impl TestPauses {
 
     /// Ends the pause.
     pub(super) fn clear(&self) {
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = None;
+        *self.0.lock() = None;
     }
 }
 

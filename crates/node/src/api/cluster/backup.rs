@@ -17,12 +17,13 @@ use hosts::error_chain::chain;
 use identity::issue::Authority;
 use identity::pem_files::read_certificates;
 use identity::recovery_key::RecoveryKey;
+use parking_lot::Mutex;
 use proto::cluster::{
     BackupRequest, BackupResponse, GetRecoveryKeyRequest, GetRecoveryKeyResponse,
 };
 use proto::convert::Consistency;
 use raft_store::blocking::run_blocking;
-use std::sync::{Arc, Mutex, PoisonError, mpsc};
+use std::sync::{Arc, mpsc};
 use std::time::Duration;
 use std::{io, thread};
 use tokio::time::timeout_at;
@@ -139,7 +140,7 @@ fn from_thread(
         let was_taken = Mutex::new(was_taken);
         let written = write(&mut |bytes: &[u8]| {
             let sent = sender.unbounded_send(Ok(Bytes::copy_from_slice(bytes)));
-            let was_taken = was_taken.lock().unwrap_or_else(PoisonError::into_inner);
+            let was_taken = was_taken.lock();
             match sent.is_ok() && was_taken.recv_timeout(stall).is_ok() {
                 true => Ok(()),
                 false => Err(io::Error::other(

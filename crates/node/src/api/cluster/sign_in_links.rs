@@ -1,8 +1,8 @@
 //! Links that sign a caller in to the page. They are in the memory of one node, so they need no majority.
 
 use hosts::{Actor, Sha256, Timestamp};
+use parking_lot::{Mutex, MutexGuard};
 use std::collections::VecDeque;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -79,7 +79,7 @@ impl SignInLinks {
     }
 
     fn open(&self) -> MutexGuard<'_, VecDeque<Link>> {
-        let mut links = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut links = self.0.lock();
         links.retain(|link| link.ends > Instant::now());
         links
     }

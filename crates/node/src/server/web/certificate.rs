@@ -14,6 +14,7 @@ use identity::issue::{Authority, PAGE_VALID, cross_certificates, write_private};
 use identity::pem_files::{read_certificates, read_key};
 use identity::x509::Certificate;
 use monitoring::cluster_status::StatusCollector;
+use parking_lot::Mutex;
 use raft_store::blocking::run_blocking;
 use rustls::ServerConfig;
 use rustls::sign::{CertifiedKey, SingleCertAndKey};
@@ -23,7 +24,7 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -157,7 +158,7 @@ impl PageCertificate {
             None => own.signed(),
         });
         let chosen = chosen.await.map_err(|error| error.to_string())??;
-        *self.chosen.lock().unwrap_or_else(PoisonError::into_inner) = chosen;
+        *self.chosen.lock() = chosen;
         Ok(())
     }
 
@@ -217,8 +218,7 @@ impl PageCertificate {
     }
 
     fn chosen(&self) -> Option<Chosen> {
-        let chosen = self.chosen.lock();
-        chosen.unwrap_or_else(PoisonError::into_inner).clone()
+        self.chosen.lock().clone()
     }
 }
 
