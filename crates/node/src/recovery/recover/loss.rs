@@ -196,8 +196,7 @@ impl fmt::Display for Loss {
             _ => "do not answer. If they are only off or cut off, start them instead",
         };
         writeln!(out, "{silent} {advice}.")?;
-        let plural = if hosts == 1 { "" } else { "s" };
-        write!(out, "{name} has {hosts} host{plural}")?;
+        write!(out, "{name} has {}", hosts::counted(hosts, "host"))?;
         if revision > Revision::default() {
             write!(out, ", up to revision {revision} of {}", self.time)?;
         }
