@@ -17,7 +17,7 @@ use std::{fmt, io};
 
 use futures::Stream;
 use futures::future::{AbortHandle, Abortable, BoxFuture};
-use futures::stream::{self, FuturesUnordered};
+use futures::stream::{self, FuturesUnordered, StreamExt as _};
 use hosts::{Actor, Sha256};
 use rustls::server::Acceptor;
 use rustls_pki_types::CertificateDer;

@@ -50,7 +50,7 @@ impl TestFolder {
 impl FolderAccess for TestFolder {
     fn list(&self, folder: &Path) -> io::Result<Vec<String>> {
         self.reads.fetch_add(1, Ordering::Relaxed);
-        let cached = self.cached.lock().unwrap().clone();
+        let cached = self.cached.lock().clone();
         cached.map_or_else(|| self.files().list(folder), Ok)
     }
 
@@ -441,9 +441,9 @@ async fn a_node_that_has_taken_the_file_unnoticed_finds_out_soon() {
     let folder = folder().await;
     let (node, mut steps) = (node(1, &folder, Work::Inline), ReleaseSteps::default());
     advance(START_TIME).await;
-    *folder.cached.lock().unwrap() = Some(folder.files.names());
+    *folder.cached.lock() = Some(folder.files.names());
     assert!(!votes(&node).await);
-    *folder.cached.lock().unwrap() = None;
+    *folder.cached.lock() = None;
     assert!(is_held(&folder, 1) && !node.is_held());
     together(&node, &mut steps, Duration::from_secs(60), LEVEL).await;
     assert_eq!(name(&folder), (3, State::Free));

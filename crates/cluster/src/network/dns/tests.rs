@@ -22,7 +22,7 @@ impl Nameserver {
         let counted = Arc::clone(&count);
         let dns = DnsCache::with(move |_| {
             counted.fetch_add(1, Ordering::SeqCst);
-            let answer = next.lock().unwrap().recv();
+            let answer = next.lock().recv();
             answer.unwrap_or_else(|_| Err(io::ErrorKind::BrokenPipe.into()))
         });
         Self {
