@@ -11,6 +11,7 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::pin::Pin;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::task::{Context, Poll};
 use std::time::Duration;
 use std::{fmt, io};
@@ -23,26 +24,24 @@ use rustls::server::Acceptor;
 use rustls_pki_types::CertificateDer;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
-use tokio::time::{Instant, sleep_until, timeout};
+use tokio::time::{Instant, sleep, sleep_until, timeout};
 use tokio_rustls::LazyConfigAcceptor;
 use tokio_rustls::server::TlsStream;
 use tokio_util::sync::CancellationToken;
 use tonic::transport::server::Connected;
 use tracing::debug;
 
-mod close_revoked;
 mod connection_counter;
 mod join_endpoint;
 mod rejected;
 
-pub use close_revoked::RevokedLater;
 pub use join_endpoint::{JoinConnection, JoinEndpoint, KnownMember};
 
 use crate::backoff::Backoff;
 use crate::connect::RevocableStream;
 use crate::network::{Io, Listener};
 use connection_counter::{ConnectionCounter, CounterPermit};
-use identity::revocation::Revocation;
+use identity::revocation::{Revocation, Revoked};
 use identity::tls::Tls;
 use identity::tls::join::JOIN;
 use identity::uri_name::{Caller, InvalidIdentity, Principal};
@@ -413,5 +412,60 @@ impl<C: Unpin> AsyncWrite for Accepted<C> {
 
     fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
         Pin::new(&mut self.stream).poll_shutdown(cx)
+    }
+}
+
+/// Whether the certificate of a connection was revoked after the handshake. Clones share it.
+///
+/// Such a connection takes no further calls, and is closed a moment later, so that the answers to earlier
+/// calls arrive. One of these calls may be the cause: a node also forwards the request to remove itself, and its
+/// administrator may have sent it.
+#[derive(Clone, Debug, Default)]
+pub struct RevokedLater(Arc<AtomicBool>);
+
+/// Time for the last answers to a node. Within this time it also sends a message, and learns from the answer that it
+/// was removed.
+const NODE_TIME: Duration = Duration::from_secs(10);
+
+/// Time for the last answers to a client.
+const CLIENT_TIME: Duration = Duration::from_millis(500);
+
+impl RevokedLater {
+    /// Whether the connection takes no further calls.
+    pub fn is_set(&self) -> bool {
+        self.0.load(Ordering::Relaxed)
+    }
+
+    /// Completes when the connection of `caller` must be closed. `revoked` completes at the revocation.
+    fn closing(&self, caller: &Principal, revoked: Revoked) -> Revoked {
+        let time = match caller {
+            Principal::Node(_) => NODE_TIME,
+            Principal::Client(_) => CLIENT_TIME,
+        };
+        let Self(is_set) = self.clone();
+        Box::pin(async move {
+            revoked.await;
+            is_set.store(true, Ordering::Relaxed);
+            sleep(time).await;
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use futures::FutureExt as _;
+    use std::future::ready;
+    use tokio::time::advance;
+
+    #[tokio::test(start_paused = true)]
+    async fn a_revoked_connection_takes_no_calls_and_stays_open_for_a_moment() {
+        let later = RevokedLater::default();
+        let mut closing = later.closing(&Principal::Node(7), Box::pin(ready(())));
+        assert!(!later.is_set());
+        assert!(closing.as_mut().now_or_never().is_none());
+        assert!(later.is_set());
+        advance(NODE_TIME).await;
+        closing.await;
     }
 }

@@ -5,7 +5,6 @@
 //! call would wait minutes for the TCP timeout.
 
 mod addresses;
-mod any_node;
 mod revocable_stream;
 
 use std::io;
@@ -15,7 +14,7 @@ use std::time::Duration;
 
 use hyper_util::rt::TokioIo;
 use proto::happy_eyeballs;
-use rustls_pki_types::ServerName;
+use rustls_pki_types::{CertificateDer, ServerName};
 use thiserror::Error;
 use tokio::io::AsyncBufReadExt;
 use tokio::sync::watch;
@@ -30,11 +29,12 @@ use crate::network::{Io, Network};
 use crate::tls_errors::chain;
 use crate::{limits, tls_errors};
 pub use addresses::Addresses;
-pub use any_node::AnyNode;
+use futures::future::ready;
 use identity::revocation::Revoked;
 use identity::tls::Tls;
 use identity::uri_name::Peer;
 pub(crate) use revocable_stream::RevocableStream;
+use rustls::ClientConfig;
 
 /// Network, certificates and timeouts for new connections. Clones share them.
 #[derive(Clone, Debug)]
@@ -279,4 +279,53 @@ const AUTHORITY: &str = "http://router-hosts";
 /// identities.
 fn server_name() -> ServerName<'static> {
     IpAddr::from(Ipv4Addr::UNSPECIFIED).into()
+}
+
+/// The join endpoint of whichever node has an address: one that is no member any more.
+///
+/// The server has shown its certificate. Nothing has checked that, and the server may still refuse ours.
+pub struct AnyNode(TlsStream<Io>);
+
+/// Timeout of [`AnyNode::connect`]: name lookup, TCP and TLS together.
+const ANY_NODE_TIME: Duration = Duration::from_secs(3);
+
+impl AnyNode {
+    /// Connects to `address`, `HOST:PORT`, with a configuration of [`identity::tls::join`].
+    ///
+    /// # Errors
+    /// Nothing answers there in time, or it has no join endpoint.
+    pub async fn connect(
+        network: &dyn Network,
+        address: &str,
+        tls: Arc<ClientConfig>,
+    ) -> io::Result<Self> {
+        let attempt = async {
+            let io = network.connect(address).await?;
+            TlsConnector::from(tls).connect(server_name(), io).await
+        };
+        timeout(ANY_NODE_TIME, attempt).await?.map(Self)
+    }
+
+    /// The certificates that the server has sent. It has the key of the first one.
+    pub fn certificates(&self) -> &[CertificateDer<'static>] {
+        self.0.get_ref().1.peer_certificates().unwrap_or_default()
+    }
+
+    /// A channel on this connection. It never connects again, so it reaches no other server.
+    ///
+    /// # Errors
+    /// The server has closed the connection.
+    pub async fn channel(self) -> Result<Channel, tonic::transport::Error> {
+        let mut stream = Some(TokioIo::new(self.0));
+        let closed = || io::Error::from(io::ErrorKind::NotConnected);
+        let connector = service_fn(move |_| ready(stream.take().ok_or_else(closed)));
+        let endpoint = Endpoint::from_static(AUTHORITY);
+        endpoint.connect_with_connector(connector).await
+    }
+}
+
+impl std::fmt::Debug for AnyNode {
+    fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        out.debug_struct("AnyNode").finish_non_exhaustive()
+    }
 }

@@ -6,7 +6,6 @@
 //!
 //! A shared folder can hang for ever. So only one thread at a time uses it (`jobs`), and calls do not wait for it.
 
-mod attempts;
 mod check;
 mod jobs;
 mod keeper;
@@ -20,11 +19,11 @@ pub use link::{FileLink, Link};
 pub use requests::RaceError;
 
 use crate::peers::Peers;
-use attempts::Attempts;
 use hosts::Timestamp;
 use hosts::error_chain::Chain;
 use identity::clock::Clock;
 use jobs::OpenFile;
+use keeper::Attempts;
 use parking_lot::{Mutex, MutexGuard};
 use raft_store::disk::Work;
 use raft_store::log::Log;

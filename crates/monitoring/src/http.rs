@@ -21,7 +21,6 @@ mod file_lateness;
 mod host_header;
 mod metrics;
 mod port;
-mod process;
 mod query;
 mod status;
 

@@ -11,8 +11,6 @@ mod authorities;
 mod authority_keys;
 mod ca_file;
 mod corrected_clock;
-mod file_marks;
-mod names;
 mod passes;
 mod renewal;
 mod seen;
@@ -20,8 +18,6 @@ mod seen;
 pub(crate) use authorities::signing_certificate;
 pub use authorities::{Authorities, AuthorityError, certificates, open_certificates};
 pub use authority_keys::{AuthorityKeyError, AuthorityKeys};
-pub use names::certified_names;
-pub(crate) use names::node_id;
 pub(crate) use passes::{Passes, authorities_after_rotation, passes_to_wire};
 pub use seen::SeenCertificates;
 pub(crate) use seen::{Ends, keep_later};
@@ -32,14 +28,18 @@ use ca_file::CaFile;
 use cluster::peers::Peers;
 use cluster::tasks::PartResult;
 use corrected_clock::{CorrectedClock, OtherNodes};
-use file_marks::FileMarks;
 use hosts::error_chain::chain;
+use hosts::{Actor, Role};
 use identity::TlsFiles;
 use identity::clock::Clock;
 use identity::tls::{Tls, TlsError};
 use identity::uri_name::Peer;
 use raft_store::blocking::run_blocking;
 use raft_store::disk::Work;
+use std::fs;
+use std::net::SocketAddr;
+use std::os::unix::fs::MetadataExt as _;
+use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{Notify, watch};
@@ -223,6 +223,65 @@ fn load(
     tls.check_identity(files, own)?;
     Ok(tls)
 }
+
+/// The marks of certificate, key and both CA files. Any change of content or permissions changes them.
+#[derive(Clone, PartialEq, Eq, Debug)]
+struct FileMarks([Option<FileMark>; 4]);
+
+/// Device, inode, size and time of the last change, of the file itself if the path is a symbolic link.
+#[derive(Clone, PartialEq, Eq, Debug)]
+struct FileMark {
+    file: (u64, u64),
+    mode: u32,
+    size: u64,
+    changed: (i64, i64),
+}
+
+impl FileMarks {
+    /// The present marks; a file that cannot be accessed has none. Blocks on the disk.
+    fn of(files: &TlsFiles) -> Self {
+        let TlsFiles {
+            cert,
+            key,
+            ca,
+            more_cas,
+        } = files;
+        let paths = [Some(cert), Some(key), Some(ca), more_cas.as_ref()];
+        Self(paths.map(|path| path.and_then(|path| mark(path))))
+    }
+}
+
+fn mark(path: &Path) -> Option<FileMark> {
+    let found = fs::metadata(path).ok()?;
+    Some(FileMark {
+        file: (found.dev(), found.ino()),
+        mode: found.mode(),
+        size: found.size(),
+        // Unlike the time of modification, programs cannot set this one.
+        changed: (found.ctime(), found.ctime_nsec()),
+    })
+}
+
+/// The names in the certificate of a node at `address`, `HOST:PORT`. Clients compare them with the host that they call.
+pub fn certified_names(address: &str) -> [String; 2] {
+    let host = match address.parse::<SocketAddr>() {
+        Ok(address) => address.ip().to_string(),
+        Err(_) => {
+            let host = address.rsplit_once(':').map(|(host, _)| host);
+            host.unwrap_or(address).to_owned()
+        }
+    };
+    [host, SHARED_NAME.to_owned()]
+}
+
+/// The id of a node, from its identity.
+pub(crate) fn node_id(identity: &Actor) -> Option<u64> {
+    let is_node = identity.role == Role::Node;
+    identity.name.as_str().parse().ok().filter(|_| is_node)
+}
+
+/// A DNS name of all nodes: one gRPC channel can use several nodes.
+const SHARED_NAME: &str = "router-hosts";
 
 #[cfg(test)]
 mod tests;

@@ -12,7 +12,6 @@
 
 mod exchange;
 mod keys;
-mod log_limit;
 mod notify;
 mod port;
 mod signed;

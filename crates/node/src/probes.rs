@@ -14,7 +14,6 @@ mod opinions;
 mod probe;
 mod report;
 mod rule;
-mod status_line;
 mod targets;
 #[cfg(test)]
 mod test_support;
@@ -23,5 +22,5 @@ pub(crate) use judge::Judge;
 pub use observers::Observers;
 pub(crate) use opinions::Observer;
 pub(crate) use probe::Prober;
+pub use probe::{StatusLine, status_line};
 pub(crate) use report::Report;
-pub use status_line::{StatusLine, status_line};

@@ -6,11 +6,11 @@
 use crate::cluster_view::changes_between;
 use crate::http::Node;
 use crate::http::exposition::{Page, seconds};
-use crate::http::process::{open_files, resident_bytes};
 use crate::http::status::VERSION;
 use hosts::{Revision, Timestamp};
 use proto::cluster::{NodeStatus, Role};
 use publish::hooks::HookReport;
+use std::fs;
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -239,4 +239,37 @@ fn unix_seconds(time: Timestamp) -> f64 {
 fn signed_seconds(ms: i64) -> f64 {
     let size = seconds(ms.unsigned_abs());
     if ms < 0 { -size } else { size }
+}
+
+/// The memory of the process that is not swapped out, in bytes. Known only on Linux.
+fn resident_bytes() -> Option<u64> {
+    resident(&fs::read_to_string("/proc/self/status").ok()?)
+}
+
+/// The number of open files and connections. Known only on Linux.
+fn open_files() -> Option<usize> {
+    // The directory itself is open while it is read.
+    let files = fs::read_dir("/proc/self/fd").ok()?;
+    Some(files.count().saturating_sub(1))
+}
+
+/// Reads a line such as `VmRSS:      5316 kB`.
+fn resident(status: &str) -> Option<u64> {
+    let value = status
+        .lines()
+        .find_map(|line| line.strip_prefix("VmRSS:"))?;
+    let kib: u64 = value.trim().strip_suffix(" kB")?.parse().ok()?;
+    kib.checked_mul(1024)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_resident_memory_is_read_in_bytes() {
+        let status = "VmHWM:\t    9000 kB\nVmRSS:\t    5316 kB\nThreads:\t4\n";
+        assert_eq!(resident(status), Some(5316 * 1024));
+        assert_eq!(resident("Threads:\t4\n"), None);
+    }
 }

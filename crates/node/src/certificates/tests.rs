@@ -4,6 +4,7 @@ use identity::issue::{Authority, Issued, Subject, write_private};
 use identity::uri_name::ClusterId;
 use identity::x509::Certificate;
 use std::fs;
+use std::os::unix::fs::{PermissionsExt as _, symlink};
 use std::sync::atomic::{AtomicU64, Ordering};
 use tempfile::TempDir;
 
@@ -201,4 +202,58 @@ async fn a_certificate_made_by_hand_is_never_replaced() {
     let before = fs::read(&path).unwrap();
     node_1.certificates.renew_if_due().await.unwrap();
     assert_eq!(fs::read(&path).unwrap(), before);
+}
+
+#[test]
+fn every_change_of_a_file_changes_its_mark() {
+    let dir = tempfile::tempdir().unwrap();
+    let path = |name| dir.path().join(name);
+    let files = TlsFiles {
+        cert: path("cert.pem"),
+        key: path("key.pem"),
+        ca: path("ca.pem"),
+        more_cas: Some(path("more.pem")),
+    };
+    let mut last = FileMarks::of(&files);
+    assert_eq!(last.0, [None, None, None, None]);
+    let mut differs = |what: &str| {
+        let now = FileMarks::of(&files);
+        assert_ne!(now, last, "{what}");
+        assert_eq!(now, FileMarks::of(&files));
+        last = now;
+    };
+    fs::write(path("one"), "1").unwrap();
+    fs::write(path("two"), "2").unwrap();
+    symlink("one", path("cert.pem")).unwrap();
+    differs("the file is new");
+    fs::write(path("one"), "longer").unwrap();
+    differs("the target of the link was written");
+    fs::remove_file(path("cert.pem")).unwrap();
+    symlink("two", path("cert.pem")).unwrap();
+    differs("the link has another target");
+    fs::write(path("key.pem"), "key").unwrap();
+    differs("the key is new");
+    fs::rename(path("one"), path("key.pem")).unwrap();
+    differs("the key was replaced");
+    fs::set_permissions(path("key.pem"), fs::Permissions::from_mode(0o400)).unwrap();
+    differs("the permissions of the key were changed");
+    fs::write(path("more.pem"), "ca").unwrap();
+    differs("there are more CAs");
+}
+
+#[test]
+fn a_certificate_has_the_host_without_port_and_brackets() {
+    for (address, host) in [
+        ("192.168.1.11:50051", "192.168.1.11"),
+        ("[fd00::1]:50051", "fd00::1"),
+        ("attic.lan:50051", "attic.lan"),
+    ] {
+        assert_eq!(certified_names(address), [host, SHARED_NAME]);
+    }
+}
+
+#[test]
+fn only_a_node_has_an_id() {
+    assert_eq!(node_id(&"node:41".parse().unwrap()), Some(41));
+    assert_eq!(node_id(&"admin:41".parse().unwrap()), None);
 }

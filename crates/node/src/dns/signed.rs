@@ -5,7 +5,6 @@
 
 use super::exchange::Exchange;
 use super::keys::{Key, Keys};
-use super::log_limit::LogLimit;
 use crate::certificates::Authorities;
 use cluster::forward::{FirstAttempt, Router, WriteError, WriteRequest};
 use cluster::reads::Reads;
@@ -17,6 +16,7 @@ use futures::future::BoxFuture;
 use hosts::error_chain::chain;
 use hosts::{Command, Projection, RequestId, Revision, Sha256};
 use identity::clock::Clock;
+use parking_lot::Mutex;
 use raft_store::Applied;
 use std::io;
 use std::net::IpAddr;
@@ -282,5 +282,44 @@ fn failure_of(error: &WriteError) -> Failure {
             Failure::new(Code::Refused, error)
         }
         _ => Failure::new(Code::ServFail, chain(error)),
+    }
+}
+
+/// Limits the log lines that requests can cause. It permits a few at once, so that a person who tries a client sees each
+/// failure, and then one per interval.
+#[derive(Default)]
+struct LogLimit {
+    /// When all [`LINES_AT_ONCE`] are available again.
+    full_at: Mutex<Option<Instant>>,
+}
+
+const LINES_AT_ONCE: u32 = 10;
+const LINE_INTERVAL: Duration = Duration::from_secs(10);
+
+impl LogLimit {
+    /// Whether a line may be written `now`. If so, it is counted.
+    fn permits(&self, now: Instant) -> bool {
+        let mut full_at = self.full_at.lock();
+        let later = full_at.map_or(now, |at| at.max(now)) + LINE_INTERVAL;
+        let permits = later <= now + LINE_INTERVAL * LINES_AT_ONCE;
+        if permits {
+            *full_at = Some(later);
+        }
+        permits
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_flood_causes_ten_lines_and_then_one_per_interval() {
+        let (limit, start) = (LogLimit::default(), Instant::now());
+        let lines = |intervals| {
+            let now = start + LINE_INTERVAL * intervals;
+            (0..1000).filter(|_| limit.permits(now)).count()
+        };
+        assert_eq!([0, 0, 1, 3, 100].map(lines), [10, 0, 1, 2, 10]);
     }
 }

@@ -7,7 +7,7 @@
 mod folders;
 
 pub use folders::FolderTest;
-pub(crate) use folders::{folder_problem, race_problem};
+pub(crate) use folders::{TestPauses, folder_problem, race_problem};
 
 use super::{ANSWER_TIME, Basis, Membership, MembershipError, Voter};
 use folders::Folders;

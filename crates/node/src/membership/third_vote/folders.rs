@@ -2,9 +2,11 @@
 
 use crate::config::{is_loopback, vote_folder};
 use crate::membership::{ANSWER_TIME, Membership, MembershipError};
+use cluster::backoff::Backoff;
 use cluster::members::is_suspended;
 use cluster::third_vote::RaceError;
 use hosts::error_chain::chain;
+use parking_lot::Mutex;
 use proto::cluster::VoteFolderStatus;
 use proto::peer::use_vote_folder_request::Action;
 use proto::peer::{UseVoteFolderResponse, VoteRace};
@@ -13,7 +15,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::PathBuf;
 use std::time::Duration;
-use third_vote::{FolderError, RaceResult, is_third_vote, judge};
+use third_vote::{FolderError, Pair, RaceResult, is_third_vote, judge};
 use tokio::time::Instant;
 
 /// How a folder has passed its test: both nodes raced for a file there, and one of them won each time.
@@ -244,6 +246,49 @@ const RACE_TIME: Duration = Duration::from_secs(20);
 
 const NO_FOLDER: &str = "it has none: name one with `router-hosts cluster vote add`";
 
+/// Pauses between the tests of two folders without a request: each test wakes the disk of the third machine.
+#[derive(Debug, Default)]
+pub(crate) struct TestPauses(Mutex<Option<Failed>>);
+
+/// The last test that has failed.
+#[derive(Clone, Copy, Debug)]
+struct Failed {
+    /// The nodes that were tested.
+    pair: Pair,
+    at: Instant,
+    /// The time until the next test.
+    pause: Duration,
+}
+
+/// The pauses after failed tests.
+const PAUSES: Backoff = Backoff::new(Duration::from_secs(10), Duration::from_secs(60 * 60));
+
+impl TestPauses {
+    /// Whether the folders of these nodes may be tested now.
+    pub(crate) fn permit(&self, pair: Pair, now: Instant) -> bool {
+        let failed = *self.0.lock();
+        let failed = failed.filter(|failed| failed.pair == pair);
+        failed.is_none_or(|failed| now.duration_since(failed.at) >= failed.pause)
+    }
+
+    /// Records a failed test of these nodes.
+    pub(crate) fn note_failure(&self, pair: Pair, now: Instant) {
+        let mut last = self.0.lock();
+        let before = last.filter(|failed| failed.pair == pair);
+        let pause = before.map_or(PAUSES.first, |failed| PAUSES.after(failed.pause));
+        *last = Some(Failed {
+            pair,
+            at: now,
+            pause,
+        });
+    }
+
+    /// Ends the pause.
+    pub(crate) fn clear(&self) {
+        *self.0.lock() = None;
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -280,5 +325,23 @@ mod tests {
         assert!(advice.contains("systemctl edit"), "{advice}");
         let other = failed(io::ErrorKind::PermissionDenied);
         assert_eq!(other, "cannot create a file in /mnt/nas: permission denied");
+    }
+
+    #[test]
+    fn the_pause_grows_with_each_failure_up_to_an_hour() {
+        let (pauses, pair) = (TestPauses::default(), Pair::new(1, 2));
+        let mut now = Instant::now();
+        assert!(pauses.permit(pair, now));
+        for expected in [10, 20, 40, 80, 160, 320, 640, 1280, 2560, 3600, 3600] {
+            pauses.note_failure(pair, now);
+            now += Duration::from_secs(expected - 1);
+            assert!(!pauses.permit(pair, now), "{expected}");
+            assert!(pauses.permit(Pair::new(1, 3), now), "another pair");
+            now += Duration::from_secs(1);
+            assert!(pauses.permit(pair, now), "{expected}");
+        }
+        pauses.note_failure(pair, now);
+        pauses.clear();
+        assert!(pauses.permit(pair, now));
     }
 }

@@ -183,3 +183,20 @@ fn metadata_services_are_not_permitted_even_if_all_networks_are_allowed() {
         assert!(permitted.is_none(), "{address}");
     }
 }
+
+#[test]
+fn the_code_is_read_with_and_without_a_reason() {
+    for (text, expected) in [
+        ("HTTP/1.1 200 OK\r\n", StatusLine::Code(200)),
+        ("HTTP/1.0 503\r\n", StatusLine::Code(503)),
+        ("HTTP/1.1 204\n", StatusLine::Code(204)),
+        ("", StatusLine::Incomplete),
+        ("HTTP/1.1 200", StatusLine::Incomplete),
+        ("HTTP/1.1 2000 OK\r\n", StatusLine::Invalid),
+        ("HTTP/1.1 20 OK\r\n", StatusLine::Invalid),
+        ("HTTP/1.1 200$", StatusLine::Invalid),
+        ("SSH", StatusLine::Invalid),
+    ] {
+        assert_eq!(status_line(text.as_bytes()), expected, "{text:?}");
+    }
+}
