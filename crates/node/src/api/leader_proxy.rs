@@ -40,6 +40,12 @@ use tower::ServiceExt as _;
 #[derive(Clone, Debug)]
 pub struct LeaderProxy<S> {
     service: S,
+    leader: ToLeader,
+}
+
+/// The part of the proxy that does not depend on the service, and so is compiled once.
+#[derive(Clone, Debug)]
+struct ToLeader {
     router: Arc<Router>,
     reads: Reads,
     site: Option<Site>,
@@ -48,12 +54,12 @@ pub struct LeaderProxy<S> {
 impl<S> LeaderProxy<S> {
     /// Wraps `service`, which uses `api`.
     pub fn new(service: S, api: &HostsApi) -> Self {
-        Self {
-            service,
+        let leader = ToLeader {
             router: Arc::clone(&api.router),
             reads: api.reads.clone(),
             site: api.site.clone(),
-        }
+        };
+        Self { service, leader }
     }
 }
 
@@ -84,46 +90,56 @@ where
         if session_use == SessionUse::Never {
             return self.service.call(request).boxed();
         }
-        let proxy = self.clone();
+        let Self { service, leader } = self.clone();
         async move {
-            let (head, mut body) = request.into_parts();
-            let mut in_session = session_use == SessionUse::Always;
-            if !in_session {
-                let first;
-                (first, body) = peek(body).await;
-                in_session = has_token(&first);
+            match leader.route(request, session_use).await {
+                Routed::Here(request) => service.oneshot(request).await,
+                Routed::Answered(response) => Ok(response),
             }
-            if !in_session {
-                return proxy.service.oneshot(Request::from_parts(head, body)).await;
-            }
-            let metadata = MetadataMap::from_headers(head.headers.clone());
-            let answer = proxy.answer_in_session(head, body).await;
-            let answer = answer.map_err(|status| unknown_if_repeated(status, &metadata));
-            Ok(answer.unwrap_or_else(Status::into_http))
         }
         .boxed()
     }
 }
 
-impl<S> LeaderProxy<S>
-where
-    S: Service<Request<Body>, Response = Response<Body>, Error = Infallible>,
-{
-    async fn answer_in_session(
-        self,
+/// A call that may be about an edit session, after the proxy has seen it.
+enum Routed {
+    /// The service of this node answers it.
+    Here(Request<Body>),
+    /// The leader has answered it, or it has failed.
+    Answered(Response<Body>),
+}
+
+impl ToLeader {
+    async fn route(self, request: Request<Body>, session_use: SessionUse) -> Routed {
+        let (head, mut body) = request.into_parts();
+        if session_use != SessionUse::Always {
+            let first;
+            (first, body) = peek(body).await;
+            if !has_token(&first) {
+                return Routed::Here(Request::from_parts(head, body));
+            }
+        }
+        let metadata = MetadataMap::from_headers(head.headers.clone());
+        let routed = self.in_session(head, body, &metadata).await;
+        let routed = routed.map_err(|status| unknown_if_repeated(status, &metadata));
+        routed.unwrap_or_else(|status| Routed::Answered(status.into_http()))
+    }
+
+    async fn in_session(
+        &self,
         mut head: Parts,
         body: Body,
-    ) -> Result<Response<Body>, Status> {
+        metadata: &MetadataMap,
+    ) -> Result<Routed, Status> {
         let Some(Connection { caller, .. }) = head.extensions.get().cloned() else {
             return Err(no_identity());
         };
-        let metadata = MetadataMap::from_headers(head.headers.clone());
-        let deadline = metadata::deadline(&metadata, limits::IMPORT_TIME);
+        let deadline = metadata::deadline(metadata, limits::IMPORT_TIME);
         let body = match head.uri.path().ends_with("/ImportHosts") {
             true => body,
             false => collect_body(body, deadline).await?,
         };
-        let location = self.location(&caller, &metadata).await?;
+        let location = self.location(&caller, metadata).await?;
         if let Some(timeout) = head.headers.get_mut(TIMEOUT) {
             // The leader gets the remaining time.
             let left = deadline.saturating_duration_since(Instant::now());
@@ -136,16 +152,13 @@ where
                     true => leader.forwarded_streams(),
                     false => leader.forwarded_calls(),
                 };
-                let since = metadata::request_since(&metadata)?
+                let since = metadata::request_since(metadata)?
                     .unwrap_or_else(|| Revision::new(self.reads.local().index().unwrap_or(0)));
                 add_site(&mut head.headers, self.site.as_ref());
-                forward_call(leader, &caller, since, deadline, head, body).await
+                let answer = forward_call(leader, &caller, since, deadline, head, body);
+                answer.await.map(Routed::Answered)
             }
-            LeaderLocation::Here => {
-                let request = Request::from_parts(head, body);
-                let answer = self.service.oneshot(request).await;
-                answer.map_err(|never| match never {})
-            }
+            LeaderLocation::Here => Ok(Routed::Here(Request::from_parts(head, body))),
         }
     }
 
