@@ -49,22 +49,27 @@ pub(super) async fn serve(port: &Arc<Port>, listener: TcpListener) {
             continue;
         };
         while tasks.try_join_next().is_some() {}
-        let is_allowed = port.asker(source, Transport::Tcp).is_allowed;
-        let mut connections = port.connections.lock();
-        if connections.make_room(is_allowed) {
-            let (sender, progress) = watch::channel(Instant::now());
-            let stream = Stream {
-                stream,
-                progress: sender,
-            };
-            connections.0.push(Open {
-                task: tasks.spawn(connection(Arc::clone(port), stream, source)),
-                is_allowed,
-                progress,
-            });
-        }
+        admit(port, &mut tasks, stream, source);
         // The new connection gets its turn before further ones can replace it.
         yield_now().await;
+    }
+}
+
+/// Spawns the task of a connection, if there is room for it.
+fn admit(port: &Arc<Port>, tasks: &mut JoinSet<()>, stream: TcpStream, source: SocketAddr) {
+    let is_allowed = port.asker(source, Transport::Tcp).is_allowed;
+    let mut connections = port.connections.lock();
+    if connections.make_room(is_allowed) {
+        let (sender, progress) = watch::channel(Instant::now());
+        let stream = Stream {
+            stream,
+            progress: sender,
+        };
+        connections.0.push(Open {
+            task: tasks.spawn(connection(Arc::clone(port), stream, source)),
+            is_allowed,
+            progress,
+        });
     }
 }
 
