@@ -6,6 +6,7 @@ use crate::settings::Settings;
 use clap::ValueEnum as _;
 use reports::failure::{Failure, chain, reasons};
 use std::io;
+use std::pin::Pin;
 use std::process::ExitCode;
 use tracing::Level;
 use tracing_subscriber::filter::Targets;
@@ -17,6 +18,13 @@ use tracing_subscriber::util::SubscriberInitExt as _;
 /// # Errors
 /// The failure of the command, or one if the runtime cannot start.
 pub fn in_one_thread<T>(command: impl Future<Output = Result<T, Failure>>) -> Result<T, Failure> {
+    block_on(Box::pin(command))
+}
+
+/// Takes a trait object, so that the runtime is not compiled again for each command.
+fn block_on<T>(
+    command: Pin<Box<dyn Future<Output = Result<T, Failure>> + '_>>,
+) -> Result<T, Failure> {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()

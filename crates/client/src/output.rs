@@ -82,22 +82,12 @@ impl Output {
     /// # Errors
     /// When standard output cannot be written. A closed pipe is no error.
     pub fn report(&self, report: &impl Report) -> Result<(), Failure> {
-        let out = io::stdout().lock();
-        let written = written(match self.format {
+        let write = |out: &mut dyn io::Write| match self.format {
             // Written in pieces: a long report need not fit into memory.
             Format::Json => write_json(report, out),
-            Format::Table | Format::Csv => {
-                let mut out = out;
-                out.write_all(self.text(report).as_bytes())
-            }
-        });
-        written.map_err(|failure| match report.done() {
-            Some(done) => Failure {
-                message: format!("{}; {done}", failure.message),
-                ..failure
-            },
-            None => failure,
-        })
+            Format::Table | Format::Csv => out.write_all(self.text(report).as_bytes()),
+        };
+        write_report(&write, &|| report.done())
     }
 
     /// The text that [`report`](Self::report) would write.
@@ -198,6 +188,20 @@ impl Output {
         bar.enable_steady_tick(Duration::from_millis(120));
         bar
     }
+}
+
+/// The part of [`Output::report`] that is the same for all reports, compiled once.
+fn write_report(
+    write: &dyn Fn(&mut dyn io::Write) -> io::Result<()>,
+    done: &dyn Fn() -> Option<String>,
+) -> Result<(), Failure> {
+    written(write(&mut io::stdout().lock())).map_err(|failure| match done() {
+        Some(done) => Failure {
+            message: format!("{}; {done}", failure.message),
+            ..failure
+        },
+        None => failure,
+    })
 }
 
 /// Waits until the reader of standard output closes the pipe, without writing to it. Never returns for other outputs,
