@@ -34,12 +34,6 @@ pub use calls::rotation::Rotation;
 pub use calls::vote_folders::{FolderTest, InvalidVoteFolder, NodeFolder, VoteFolder};
 pub use discovery::AddedAuthority;
 pub use node_client::{AttemptError, NodeClient};
-pub use reports::failure;
-pub use reports::members::{ClusterNode, Holder, Invitation, OpenInvitation};
-pub use reports::status::{
-    Alarm, Hook, HookState, Memory, NodeStatus, Publication, PublicationState, Published, Sink,
-    Sinks, Status, StoreSize, ThirdVote,
-};
 
 use crate::settings::Settings;
 use connect::connect;

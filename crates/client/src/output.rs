@@ -2,12 +2,13 @@
 //!
 //! JSON is complete and stable across versions. A table fits the terminal; in a pipe it is never shortened.
 
-pub use reports::{Page, Report, harmless, json, json_line, lines_table, table, visible};
-
 use clap::ValueEnum;
 use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
 use reports::failure::{Failure, reasons};
-use reports::{failure_as_json, is_invisible, write_json};
+use reports::{
+    Page, Report, failure_as_json, harmless, is_invisible, json, lines_table, table, visible,
+    write_json,
+};
 use std::ffi::OsString;
 use std::io::{self, IsTerminal as _, Write as _};
 use std::os::fd::AsFd as _;

@@ -11,9 +11,9 @@ use std::sync::{Arc, Mutex};
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
-use client::failure::{Exit, Failure};
 use client::{Client, RequestKey};
 use hosts::{Address, HostFields, Hostname, RequestId};
+use reports::failure::{Exit, Failure};
 use tokio::runtime::Builder;
 
 use super::cli::Cli;
