@@ -2,6 +2,8 @@
 
 use std::panic::catch_unwind;
 
+use test_support::SeededRng;
+
 use super::*;
 
 const NAMES: [&str; 4] = ["phone", "tablet", "tv", "*"];
@@ -14,7 +16,7 @@ fn connected_nodes_agree_on_every_name_once_nothing_changes() {
 }
 
 fn run(seed: u64) {
-    let (mut random, mut house) = (Random(seed), House::new());
+    let (mut random, mut house) = (SeededRng::from(seed), House::new());
     let mut files: [BTreeMap<u16, String>; 3] = Default::default();
     let text = |file: &BTreeMap<u16, String>| file.values().cloned().collect::<String>();
     for _ in 0..40 {
@@ -24,7 +26,7 @@ fn run(seed: u64) {
             random.pick(&[ATTIC, CELLAR, SHED]),
             random.pick(&[1, 2, 3, 4, 5]),
         );
-        match random.next() % 12 {
+        match random.below(12) {
             0..5 => {
                 let (mac, name) = (random.pick(&[1, 2, 3, 4]), random.pick(&NAMES));
                 let line = house.line(at, mac, host, name, random.pick(&[120, HOUR, 1000 * HOUR]));
@@ -79,21 +81,4 @@ fn run(seed: u64) {
         &(text(&files[at]) + &house.line(at, 9, 9, "phone", HOUR)),
     );
     house.assert_resolves("phone.lan", Some(9));
-}
-
-/// A linear congruential generator, with the constants of Knuth's MMIX.
-struct Random(u64);
-
-impl Random {
-    fn next(&mut self) -> usize {
-        self.0 = self
-            .0
-            .wrapping_mul(6_364_136_223_846_793_005)
-            .wrapping_add(1_442_695_040_888_963_407);
-        usize::try_from(self.0 >> 40).unwrap()
-    }
-
-    fn pick<T: Copy>(&mut self, choices: &[T]) -> T {
-        choices[self.next() % choices.len()]
-    }
 }

@@ -2,23 +2,21 @@
 //! addresses and no others.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::io::{self, Write as _};
+use std::fs;
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::Command;
 use std::sync::Arc;
-use std::{env, fs};
 
 use crate::mounts::with_machine;
 use crate::support::{History, Publisher, options};
 use hosts::format::{block, hosts_file};
 use publish::{Files as _, Mode, PublishOptions, RealFiles, Work};
+use test_support::{Dnsmasq, needs};
 
-mod dns;
 mod libc;
 mod records;
 
-use dns::Dnsmasq;
 use libc::Libc;
 
 /// The addresses of each name.
@@ -90,7 +88,7 @@ fn sets() -> [(&'static str, String); 3] {
 
 #[test]
 fn dnsmasq_answers_every_name_with_every_address() {
-    if !has("dnsmasq", &["--version"]) {
+    if !needs::programs(&["dnsmasq"]) {
         return;
     }
     for (set, text) in sets() {
@@ -102,7 +100,14 @@ fn dnsmasq_answers_every_name_with_every_address() {
         fs::write(dir.path().join(".hosts.rh-1-1"), "66.6.6.6 host-1.lan\n").unwrap();
         publish(&path, Mode::Block, &history);
         assert!(RealFiles::new().copy_of(&path).unwrap().is_some());
-        let mut dnsmasq = Dnsmasq::start(dir.path());
+        let hosts = format!("--addn-hosts={}", dir.path().display());
+        let dnsmasq = Dnsmasq::start(&[
+            "--conf-file=/dev/null",
+            "--no-hosts",
+            "--pid-file=",
+            "--edns-packet-max=4096",
+            &hosts,
+        ]);
         let mut expected = expected(&history);
         expected.insert(
             "theirs.lan".into(),
@@ -121,7 +126,7 @@ fn dnsmasq_answers_every_name_with_every_address() {
                 if let IpAddr::V4(address) = host.address().unwrap().ip()
                     && seen.insert(address)
                 {
-                    let name = dnsmasq.name_of(address);
+                    let name = dnsmasq.names_of(address.into()).into_iter().next();
                     assert_eq!(name.as_deref(), Some(host.hostname.as_str()));
                 }
             }
@@ -133,7 +138,7 @@ fn dnsmasq_answers_every_name_with_every_address() {
 #[test]
 fn glibc_and_musl_find_every_name_with_every_address() {
     let name = "readers::glibc_and_musl_find_every_name_with_every_address";
-    if !has("cc", &["--version"]) || !has("musl-gcc", &["--version"]) {
+    if !needs::programs(&["cc", "musl-gcc"]) {
         return;
     }
     with_machine(name, |machine| {
@@ -185,7 +190,7 @@ fn glibc_and_musl_find_every_name_with_every_address() {
 #[test]
 fn musl_would_read_a_long_comment_as_a_line_and_forty_eight_addresses_a_name() {
     let name = "readers::musl_would_read_a_long_comment_as_a_line_and_forty_eight_addresses_a_name";
-    if !has("cc", &["--version"]) || !has("musl-gcc", &["--version"]) {
+    if !needs::programs(&["cc", "musl-gcc"]) {
         return;
     }
     with_machine(name, |machine| {
@@ -277,23 +282,3 @@ fn names_of(lines: &[&[u8]]) -> BTreeSet<String> {
 
 /// Lines in a piece: looking up as many names takes as long as starting the process, some 50 µs for each.
 const LINES_OF_A_PIECE: usize = 64;
-
-/// Whether a program exists. If not, the test is skipped with a message, or fails where every test has to run.
-fn has(program: &str, arguments: &[&str]) -> bool {
-    const REQUIRED: &str = "ROUTER_HOSTS_REQUIRE_ROOT_TESTS";
-    let mut command = Command::new(program);
-    command
-        .args(arguments)
-        .stdout(Stdio::null())
-        .stderr(Stdio::null());
-    if command.status().is_ok_and(|status| status.success()) {
-        return true;
-    }
-    assert!(
-        env::var_os(REQUIRED).is_none_or(|required| required != "1"),
-        "{REQUIRED} is set, and {program} is missing"
-    );
-    let mut log = io::stderr();
-    writeln!(log, "not run: needs {program}").unwrap();
-    false
-}

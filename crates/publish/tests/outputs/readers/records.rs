@@ -1,12 +1,11 @@
 //! Generates host records for readers: many, the same in every run, and some with misleading comments.
 
-use std::env;
 use std::fmt::Write as _;
 
-/// Many lines, with every kind of record that a projection can hold. `ROUTER_HOSTS_LINES` sets their number; by default,
-/// each kind occurs 200 times.
+/// Many lines, with every kind of record that a projection can hold. Each kind occurs 200 times; the full size is
+/// that of a common block list.
 pub(super) fn large() -> String {
-    let lines: usize = env::var("ROUTER_HOSTS_LINES").map_or(3200, |lines| lines.parse().unwrap());
+    let lines: usize = test_support::size(3200, 42_531);
     let mut text = String::new();
     for n in 0..lines {
         let name = format!("host-{n:06}.{}", SITES[n % SITES.len()]);
