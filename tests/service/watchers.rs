@@ -16,6 +16,8 @@ use std::io::{self, Write as _};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
+
+use test_support::size;
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
 use tokio::time::interval;
@@ -92,6 +94,7 @@ fn a_thousand_readers_of_changes_use_bounded_memory() {
 }
 
 async fn a_thousand_watchers() {
+    let changes = size(100, 200);
     let cluster = Cluster::of(1).await;
     let client = &mut cluster.editor(1);
     let mut host = added(client, "10.0.0.1", "h.lan").await;
@@ -129,7 +132,7 @@ async fn a_thousand_watchers() {
     let (before, mut most) = (memory(), 0);
     let (began, mut slowest) = (Instant::now(), Duration::ZERO);
     let mut pace = interval(Duration::from_millis(10));
-    for turn in 0..CHANGES {
+    for turn in 0..changes {
         pace.tick().await;
         let begun = Instant::now();
         let change = v1::UpdateHostRequest {
@@ -159,15 +162,15 @@ async fn a_thousand_watchers() {
     let mut stdout = io::stdout();
     writeln!(
         stdout,
-        "{CHANGES} changes in {took:?}, the slowest in {slowest:?}; {sets} sets of 20 hosts to \
+        "{changes} changes in {took:?}, the slowest in {slowest:?}; {sets} sets of 20 hosts to \
          {reading} that read and {} that did not; {before} KiB before, {most} KiB at most",
         silent.len()
     )
     .unwrap();
-    // One stored set per change and watcher would take more than 1 GiB.
+    // One stored set per change and watcher would take more than 512 MiB.
     assert!(most < before + 256 * 1024, "{before} KiB, then {most} KiB");
     assert!(
-        sets < reading * CHANGES / 2,
+        sets < reading * changes / 2,
         "{sets} sets were not coalesced"
     );
     drop(silent);
@@ -175,13 +178,9 @@ async fn a_thousand_watchers() {
     cluster.end().await;
 }
 
-const CHANGES: usize = 200;
-
-/// Number of changes for the readers of the change stream.
-const STREAMED_CHANGES: usize = 60;
-
 /// Each reader must get every change once and in order; one client in ten does not read.
 async fn a_thousand_readers() {
+    let changes: usize = size(20, 60);
     let cluster = Cluster::of(1).await;
     let client = &mut cluster.editor(1);
     let host = added(client, "10.0.0.1", "h.lan").await;
@@ -213,7 +212,7 @@ async fn a_thousand_readers() {
         }
         readers.spawn(async move {
             let (mut last, mut received, mut messages) = (known, 0, 0);
-            while received < STREAMED_CHANGES {
+            while received < changes {
                 messages += 1;
                 for change in answers.message().await.unwrap().unwrap().changes {
                     assert_eq!(change.previous, last, "a change is missing or duplicated");
@@ -227,7 +226,7 @@ async fn a_thousand_readers() {
     assert_eq!(cluster.node(1).await.watchers, 1000);
     let (before, mut most) = (memory(), 0);
     let (began, mut pace) = (Instant::now(), interval(Duration::from_millis(10)));
-    for turn in 0..STREAMED_CHANGES {
+    for turn in 0..changes {
         pace.tick().await;
         let change = v1::UpdateHostRequest {
             comment: Some(format!("change {turn}")),
@@ -247,7 +246,7 @@ async fn a_thousand_readers() {
     let mut stdout = io::stdout();
     writeln!(
         stdout,
-        "{STREAMED_CHANGES} changes in {took:?}, sent to {} readers in {messages} messages after {:?}; {before} KiB \
+        "{changes} changes in {took:?}, sent to {} readers in {messages} messages after {:?}; {before} KiB \
          before, {most} KiB at most",
         ended.len(),
         began.elapsed(),
