@@ -103,9 +103,14 @@ fn commands_about_logins_keep_their_bytes_and_need_format_11() {
         let name = name();
         TrustCommand::Login(LoginCommand { name, action })
     });
+    // The leader rejects this role, so a follower must be able to forward it.
+    let node = TrustCommand::Login(LoginCommand {
+        name: name(),
+        action: LoginAction::AddAccount(Role::Node),
+    });
     let commands = commands
         .into_iter()
-        .chain([TrustCommand::SetWebRoot(root())]);
+        .chain([TrustCommand::SetWebRoot(root()), node]);
     for (n, command) in commands.map(Command::Trust).enumerate() {
         assert_eq!(record::command_format(&command), 11);
         let (encode, decode) = (record::encode_command, record::decode_command);

@@ -135,6 +135,10 @@ fn commands_about_the_trust_table_keep_their_bytes() {
         replaces: Some(2),
         ..invite.clone()
     };
+    let editor = NewInvitation {
+        purpose: Purpose::Editor,
+        ..invite.clone()
+    };
     for (name, command) in [
         (
             "found",
@@ -143,6 +147,7 @@ fn commands_about_the_trust_table_keep_their_bytes() {
             },
         ),
         ("invite", TrustCommand::Invite(invite)),
+        ("invite_editor", TrustCommand::Invite(editor)),
         ("replace", TrustCommand::Invite(replace)),
         (
             "admit",
