@@ -3,7 +3,11 @@
 //! The Protocol Buffers messages are private to the files below. This module returns validated
 //! domain types, or an error that names the record and the field. The size is checked before a
 //! record is parsed. A record with a newer format is rejected; the leader writes one only if every
-//! member can read it (ADR 22). `tests/frozen` has frozen bytes of each record.
+//! member can read it (ADR 22). `tests/frozen` has frozen bytes of each record. `stored` has the
+//! notation in which the messages are declared.
+
+#[macro_use]
+mod stored;
 
 mod answer;
 mod change;
@@ -18,17 +22,18 @@ mod host;
 mod peer;
 mod proposal;
 mod recovery;
+mod rejection;
 mod reply;
 mod row;
 mod snapshot;
 mod trust;
-mod undo;
 mod update;
+mod values;
 mod wire;
 
 use hosts::FormatLevel;
 
-pub use self::answer::{decode_answer, decode_rejection, encode_answer, encode_rejection};
+pub use self::answer::{decode_answer, encode_answer};
 pub use self::change::change_format;
 pub use self::command::{command_format, decode_command, encode_command};
 pub use self::entry::{decode_payload, encode_payload};
@@ -50,6 +55,7 @@ pub use self::proposal::{
     join_parts, split_change,
 };
 pub(crate) use self::proposal::{encode_change, reply_of_parts};
+pub use self::rejection::{decode_rejection, encode_rejection};
 pub use self::row::{
     PositionRow, SnapshotHead, SnapshotTail, decode_host_row, decode_position_row,
     decode_request_row, decode_snapshot_head, decode_snapshot_tail, encode_host_row,

@@ -3,89 +3,66 @@
 //! An earlier version would skip these fields without an error, so whatever has one has the format [`RECORDS`].
 
 use bytes::Bytes;
-use hosts::{
-    Data, Record, RecordCommand, RecordCounts, RecordName, RecordRejection, RecordType, Revision,
-    Ttl,
-};
+use hosts::{Data, Record, RecordCommand, RecordCounts, RecordName, RecordRejection, RecordType};
 
-use super::host::{
-    PatchShape, host_id_bytes, host_id_from, hostname_from, patch_from, patch_shape,
-};
+use super::host::PatchShape;
+use super::stored::{Stored, load, within};
 use super::wire::{FieldError, required};
 use super::{FIRST, RECORDS};
 
-/// The data of a record.
-#[derive(Clone, PartialEq, prost::Message)]
-pub(crate) struct RecordShape {
-    #[prost(uint32, tag = "1")]
-    kind: u32,
-    #[prost(bool, tag = "2")]
-    wildcard: bool,
-    #[prost(bytes = "bytes", tag = "3")]
-    rdata: Bytes,
-}
-
-pub(crate) fn record_shape(record: &Record) -> RecordShape {
+message! {
+    /// The data of a record.
     RecordShape {
-        kind: record.kind().number().into(),
-        wildcard: record.is_wildcard(),
-        rdata: Bytes::copy_from_slice(record.rdata()),
+        1 kind: uint32,
+        2 wildcard: bool,
+        3 rdata: bytes,
     }
 }
 
-pub(crate) fn record_from(shape: &RecordShape) -> Result<Record, FieldError> {
-    match Data::from_wire(kind_from(shape.kind)?, shape.wildcard, &shape.rdata) {
-        Ok(Data::Record(record)) => Ok(record),
-        Ok(Data::Address(_)) => Err(FieldError::new("record", "it is the address of a host")),
-        Err(cause) => Err(FieldError::new("record", cause)),
+impl Stored<RecordShape> for Record {
+    fn store(&self) -> RecordShape {
+        RecordShape {
+            kind: self.kind().number().into(),
+            wildcard: self.is_wildcard(),
+            rdata: Bytes::copy_from_slice(self.rdata()),
+        }
+    }
+
+    fn load(field: &'static str, wire: RecordShape) -> Result<Self, FieldError> {
+        within(field, || {
+            match Data::from_wire(kind_from(wire.kind)?, wire.wildcard, &wire.rdata) {
+                Ok(Data::Record(record)) => Ok(record),
+                Ok(Data::Address(_)) => {
+                    Err(FieldError::new("record", "it is the address of a host"))
+                }
+                Err(cause) => Err(FieldError::new("record", cause)),
+            }
+        })
     }
 }
 
 fn kind_from(number: u32) -> Result<RecordType, FieldError> {
     let kind = u16::try_from(number).ok().and_then(RecordType::from_number);
-    kind.ok_or_else(|| FieldError::new("kind", format!("{number} is not a known record type")))
+    kind.ok_or_else(|| FieldError::unknown("kind", number, "record type"))
 }
 
-pub(crate) fn ttl_from(field: &str, seconds: Option<u32>) -> Result<Option<Ttl>, FieldError> {
-    let ttl = seconds.map(Ttl::try_from).transpose();
-    ttl.map_err(|cause| FieldError::new(field, cause))
+message! {
+    /// Numbers of changed records.
+    RecordCountsShape for RecordCounts {
+        1 created: uint32,
+        2 updated: uint32,
+        3 deleted: uint32,
+    }
 }
 
-/// Numbers of changed records.
-#[derive(Clone, Copy, PartialEq, prost::Message)]
-pub(crate) struct RecordCountsShape {
-    #[prost(uint32, tag = "1")]
-    created: u32,
-    #[prost(uint32, tag = "2")]
-    updated: u32,
-    #[prost(uint32, tag = "3")]
-    deleted: u32,
-}
+/// The message is absent if no record was changed.
+impl Stored<Option<RecordCountsShape>> for RecordCounts {
+    fn store(&self) -> Option<RecordCountsShape> {
+        (self.total() > 0).then(|| self.store())
+    }
 
-/// Absent if no record was changed.
-pub(crate) fn record_counts_shape(counts: RecordCounts) -> Option<RecordCountsShape> {
-    let RecordCounts {
-        created,
-        updated,
-        deleted,
-    } = counts;
-    (counts.total() > 0).then_some(RecordCountsShape {
-        created,
-        updated,
-        deleted,
-    })
-}
-
-pub(crate) fn record_counts_from(shape: Option<RecordCountsShape>) -> RecordCounts {
-    let RecordCountsShape {
-        created,
-        updated,
-        deleted,
-    } = shape.unwrap_or_default();
-    RecordCounts {
-        created,
-        updated,
-        deleted,
+    fn load(field: &'static str, wire: Option<RecordCountsShape>) -> Result<Self, FieldError> {
+        load(field, wire.unwrap_or_default())
     }
 }
 
@@ -97,35 +74,81 @@ pub(crate) const fn counts_format(counts: RecordCounts) -> u32 {
     }
 }
 
-/// A command: with `set` it deletes that; otherwise it updates the record `id`, or deletes it if there is no patch.
-#[derive(Clone, PartialEq, prost::Message)]
-pub(crate) struct RecordCommandShape {
-    #[prost(bytes = "bytes", tag = "1")]
-    id: Bytes,
-    #[prost(message, optional, tag = "2")]
-    patch: Option<PatchShape>,
-    #[prost(uint64, optional, tag = "3")]
-    expected: Option<u64>,
-    #[prost(message, optional, tag = "4")]
-    set: Option<SetShape>,
-    #[prost(message, optional, tag = "5")]
-    data: Option<RecordShape>,
+message! {
+    /// A command: with `set` it deletes that; otherwise it updates the record `id`, or deletes it if there is no patch.
+    RecordCommandShape {
+        1 id: bytes,
+        2 patch: optional message(PatchShape),
+        3 expected: optional uint64,
+        4 set: optional message(SetShape),
+        5 data: optional message(RecordShape),
+    }
 }
 
-/// A name and, where it matters, a type.
-#[derive(Clone, PartialEq, prost::Message)]
-struct SetShape {
-    #[prost(string, tag = "1")]
-    hostname: String,
-    #[prost(bool, tag = "2")]
-    wildcard: bool,
-    #[prost(uint32, tag = "3")]
-    kind: u32,
+impl Stored<RecordCommandShape> for RecordCommand {
+    fn store(&self) -> RecordCommandShape {
+        let (id, patch, expected) = match self {
+            Self::Update {
+                id,
+                patch,
+                expected,
+            } => (id, Some(patch.store()), expected),
+            Self::Delete { id, expected } => (id, None, expected),
+            Self::DeleteSet { name, kind, data } => {
+                return RecordCommandShape {
+                    set: Some(set_shape(name, *kind)),
+                    data: data.store(),
+                    ..RecordCommandShape::default()
+                };
+            }
+        };
+        RecordCommandShape {
+            id: id.store(),
+            patch,
+            expected: expected.store(),
+            ..RecordCommandShape::default()
+        }
+    }
+
+    fn load(field: &'static str, wire: RecordCommandShape) -> Result<Self, FieldError> {
+        let RecordCommandShape {
+            id,
+            patch,
+            expected,
+            set,
+            data,
+        } = wire;
+        within(field, || {
+            if set.is_some() {
+                let (name, kind) = set_from(set)?;
+                let data = load("", data)?;
+                return Ok(Self::DeleteSet { name, kind, data });
+            }
+            let (id, expected) = (load("id", id)?, load("expected", expected)?);
+            Ok(match load("", patch)? {
+                Some(patch) => Self::Update {
+                    id,
+                    patch,
+                    expected,
+                },
+                None => Self::Delete { id, expected },
+            })
+        })
+    }
+}
+
+message! {
+    /// A name and, where it matters, a type.
+    SetShape {
+        1 hostname: string,
+        2 wildcard: bool,
+        3 kind: uint32,
+    }
 }
 
 fn set_shape(name: &RecordName, kind: RecordType) -> SetShape {
     SetShape {
-        hostname: name.hostname.to_string(),
+        hostname: name.hostname.store(),
         wildcard: name.wildcard,
         kind: kind.number().into(),
     }
@@ -137,67 +160,17 @@ fn set_from(shape: Option<SetShape>) -> Result<(RecordName, RecordType), FieldEr
         wildcard,
         kind,
     } = required("set", shape)?;
-    let hostname = hostname_from("set.hostname", &hostname)?;
+    let hostname = load("set.hostname", hostname)?;
     Ok((RecordName { hostname, wildcard }, kind_from(kind)?))
 }
 
-pub(crate) fn record_command_shape(command: &RecordCommand) -> RecordCommandShape {
-    let (id, patch, expected) = match command {
-        RecordCommand::Update {
-            id,
-            patch,
-            expected,
-        } => (id, Some(patch), expected),
-        RecordCommand::Delete { id, expected } => (id, None, expected),
-        RecordCommand::DeleteSet { name, kind, data } => {
-            return RecordCommandShape {
-                set: Some(set_shape(name, *kind)),
-                data: data.as_ref().map(record_shape),
-                ..RecordCommandShape::default()
-            };
-        }
-    };
-    RecordCommandShape {
-        id: host_id_bytes(*id),
-        patch: patch.map(patch_shape),
-        expected: expected.map(Revision::get),
-        ..RecordCommandShape::default()
+message! {
+    /// A kind, and those of the other fields that it has.
+    RecordRejectionShape {
+        1 kind: uint32,
+        2 set: optional message(SetShape),
+        3 id: bytes,
     }
-}
-
-pub(crate) fn record_command_from(shape: RecordCommandShape) -> Result<RecordCommand, FieldError> {
-    let RecordCommandShape {
-        id,
-        patch,
-        expected,
-        set,
-        data,
-    } = shape;
-    if set.is_some() {
-        let (name, kind) = set_from(set)?;
-        let data = data.as_ref().map(record_from).transpose()?;
-        return Ok(RecordCommand::DeleteSet { name, kind, data });
-    }
-    let (id, expected) = (host_id_from("id", &id)?, expected.map(Revision::new));
-    Ok(match patch.map(patch_from).transpose()? {
-        Some(patch) => RecordCommand::Update {
-            id,
-            patch,
-            expected,
-        },
-        None => RecordCommand::Delete { id, expected },
-    })
-}
-
-/// A kind, and those of the other fields that it has.
-#[derive(Clone, PartialEq, prost::Message)]
-pub(crate) struct RecordRejectionShape {
-    #[prost(uint32, tag = "1")]
-    kind: u32,
-    #[prost(message, optional, tag = "2")]
-    set: Option<SetShape>,
-    #[prost(bytes = "bytes", tag = "3")]
-    id: Bytes,
 }
 
 const DUPLICATE: u32 = 1;
@@ -207,52 +180,49 @@ const UNKNOWN_ID: u32 = 4;
 const TOO_MANY: u32 = 5;
 const HOST_FIELD: u32 = 6;
 
-pub(crate) fn record_rejection_shape(rejection: &RecordRejection) -> RecordRejectionShape {
-    use RecordRejection as Is;
-    let (kind, set, id) = match rejection {
-        Is::Duplicate {
-            name,
-            kind,
-            existing,
-        } => (DUPLICATE, Some((name, *kind)), Some(*existing)),
-        Is::CnameNotAlone { name } => (CNAME_NOT_ALONE, Some((name, RecordType::CNAME)), None),
-        Is::NotFound { name, kind } => (NOT_FOUND, Some((name, *kind)), None),
-        Is::UnknownId { id } => (UNKNOWN_ID, None, Some(*id)),
-        Is::TooMany => (TOO_MANY, None, None),
-        Is::HostField => (HOST_FIELD, None, None),
-    };
-    RecordRejectionShape {
-        kind,
-        set: set.map(|(name, kind)| set_shape(name, kind)),
-        id: id.map(host_id_bytes).unwrap_or_default(),
-    }
-}
-
-pub(crate) fn record_rejection_from(
-    shape: RecordRejectionShape,
-) -> Result<RecordRejection, FieldError> {
-    use RecordRejection as Is;
-    // Only the fields of the kind must be valid.
-    let (set, id) = (set_from(shape.set), host_id_from("id", &shape.id));
-    Ok(match shape.kind {
-        DUPLICATE => {
-            let ((name, kind), existing) = (set?, id?);
-            Is::Duplicate {
+impl Stored<RecordRejectionShape> for RecordRejection {
+    fn store(&self) -> RecordRejectionShape {
+        let (kind, set, id) = match self {
+            Self::Duplicate {
                 name,
                 kind,
                 existing,
+            } => (DUPLICATE, Some((name, *kind)), Some(*existing)),
+            Self::CnameNotAlone { name } => {
+                (CNAME_NOT_ALONE, Some((name, RecordType::CNAME)), None)
             }
+            Self::NotFound { name, kind } => (NOT_FOUND, Some((name, *kind)), None),
+            Self::UnknownId { id } => (UNKNOWN_ID, None, Some(*id)),
+            Self::TooMany => (TOO_MANY, None, None),
+            Self::HostField => (HOST_FIELD, None, None),
+        };
+        RecordRejectionShape {
+            kind,
+            set: set.map(|(name, kind)| set_shape(name, kind)),
+            id: id.store(),
         }
-        CNAME_NOT_ALONE => Is::CnameNotAlone { name: set?.0 },
-        NOT_FOUND => set.map(|(name, kind)| Is::NotFound { name, kind })?,
-        UNKNOWN_ID => Is::UnknownId { id: id? },
-        TOO_MANY => Is::TooMany,
-        HOST_FIELD => Is::HostField,
-        other => {
-            return Err(FieldError::new(
-                "kind",
-                format!("{other} is not a known value"),
-            ));
-        }
-    })
+    }
+
+    fn load(field: &'static str, wire: RecordRejectionShape) -> Result<Self, FieldError> {
+        // Only the fields of the kind must be valid.
+        let (set, id) = (set_from(wire.set), load("id", wire.id));
+        within(field, || {
+            Ok(match wire.kind {
+                DUPLICATE => {
+                    let ((name, kind), existing) = (set?, id?);
+                    Self::Duplicate {
+                        name,
+                        kind,
+                        existing,
+                    }
+                }
+                CNAME_NOT_ALONE => Self::CnameNotAlone { name: set?.0 },
+                NOT_FOUND => set.map(|(name, kind)| Self::NotFound { name, kind })?,
+                UNKNOWN_ID => Self::UnknownId { id: id? },
+                TOO_MANY => Self::TooMany,
+                HOST_FIELD => Self::HostField,
+                other => return Err(FieldError::unknown("kind", other, "value")),
+            })
+        })
+    }
 }

@@ -10,170 +10,146 @@ mod verdict;
 
 use std::sync::Arc;
 
-use hosts::Timestamp;
-use hosts::failover::{Check, Failover, InvalidPolicy, Mode, Policy, Probe, Site, Timing};
+use hosts::failover::{Check, Failover, InvalidPolicy, Mode, Policy, Timing};
 
-pub(crate) use self::command::{
-    FailoverCommandShape, failover_command_from, failover_command_shape,
-};
-pub(crate) use self::rejection::{
-    FailoverRejectionShape, failover_rejection_from, failover_rejection_shape,
-};
-pub(crate) use self::verdict::{
-    JudgedShape, JudgementShape, MoveShape, judged_from, judged_shape, judgement_from,
-    judgement_shape, move_from, move_shape,
-};
+pub(crate) use self::command::FailoverCommandShape;
+pub(crate) use self::rejection::FailoverRejectionShape;
+pub(crate) use self::verdict::{JudgementShape, MoveShape, VerdictShape};
 pub use self::verdict::{decode_verdict_row, encode_verdict_row};
+use super::stored::{Stored, load, within};
 use super::wire::{FieldError, required};
 
-#[derive(Clone, PartialEq, prost::Message)]
-pub(crate) struct PolicyShape {
-    /// Empty for none.
-    #[prost(string, tag = "1")]
-    site: String,
-    #[prost(message, optional, tag = "2")]
-    failover: Option<FailoverShape>,
+message! {
+    PolicyShape {
+        // Empty for none.
+        1 site: string,
+        2 failover: optional message(FailoverShape),
+    }
 }
 
-#[derive(Clone, PartialEq, prost::Message)]
-struct FailoverShape {
-    #[prost(uint32, tag = "1")]
-    priority: u32,
-    #[prost(message, optional, tag = "2")]
-    check: Option<CheckShape>,
-    #[prost(bool, tag = "3")]
-    drained: bool,
-    #[prost(message, optional, tag = "4")]
-    mode: Option<ModeShape>,
+/// The shape is boxed, because an import holds the shapes of all its hosts at once.
+impl Stored<Box<PolicyShape>> for Arc<Policy> {
+    fn store(&self) -> Box<PolicyShape> {
+        let Policy { site, failover } = &**self;
+        Box::new(PolicyShape {
+            site: site.store(),
+            failover: failover.store(),
+        })
+    }
+
+    fn load(field: &'static str, wire: Box<PolicyShape>) -> Result<Self, FieldError> {
+        let PolicyShape { site, failover } = *wire;
+        within(field, || {
+            let failover = load("", failover)?;
+            required("site", Policy::new(load("site", site)?, failover))
+        })
+    }
 }
 
-#[derive(Clone, PartialEq, prost::Message)]
-struct CheckShape {
-    #[prost(string, tag = "1")]
-    probe: String,
-    #[prost(uint32, tag = "2")]
-    interval_ms: u32,
-    #[prost(uint32, tag = "3")]
-    timeout_ms: u32,
+message! {
+    FailoverShape {
+        1 priority: uint32,
+        2 check: optional message(CheckShape),
+        3 drained: bool,
+        4 mode: message(ModeShape),
+    }
 }
 
-#[derive(Clone, Copy, PartialEq, prost::Message)]
-struct ModeShape {
-    #[prost(uint32, tag = "1")]
-    kind: u32,
-    #[prost(uint64, tag = "2")]
-    stay_since: u64,
+impl Stored<FailoverShape> for Failover {
+    fn store(&self) -> FailoverShape {
+        let Self {
+            priority,
+            check,
+            drained,
+            mode,
+        } = self;
+        FailoverShape {
+            priority: (*priority).into(),
+            check: check.store(),
+            drained: *drained,
+            mode: Some(mode.store()),
+        }
+    }
+
+    fn load(field: &'static str, wire: FailoverShape) -> Result<Self, FieldError> {
+        let FailoverShape {
+            priority,
+            check,
+            drained,
+            mode,
+        } = wire;
+        within(field, || {
+            Ok(Self {
+                priority: valid("priority", Self::priority_from(priority))?,
+                check: load("check", check)?,
+                drained,
+                mode: load("mode", required("mode", mode)?)?,
+            })
+        })
+    }
+}
+
+message! {
+    CheckShape {
+        1 probe: string,
+        2 interval_ms: uint32,
+        3 timeout_ms: uint32,
+    }
+}
+
+impl Stored<CheckShape> for Check {
+    fn store(&self) -> CheckShape {
+        let Self { probe, timing } = self;
+        CheckShape {
+            probe: probe.store(),
+            interval_ms: timing.interval_ms(),
+            timeout_ms: timing.timeout_ms(),
+        }
+    }
+
+    fn load(field: &'static str, wire: CheckShape) -> Result<Self, FieldError> {
+        let timing = Timing::from_millis(Some(wire.interval_ms), Some(wire.timeout_ms));
+        Ok(Self {
+            probe: within(field, || load("probe", wire.probe))?,
+            timing: valid(field, timing)?,
+        })
+    }
+}
+
+message! {
+    ModeShape {
+        1 kind: uint32,
+        2 stay_since: uint64,
+    }
 }
 
 const FAILBACK: u32 = 1;
 const STAY: u32 = 2;
 const ELECTED: u32 = 3;
 
-/// Encodes an optional policy. It is boxed, because an import holds the shapes of all its hosts at once.
-pub(crate) fn policy_shape(policy: Option<&Policy>) -> Option<Box<PolicyShape>> {
-    let Policy { site, failover } = policy?;
-    Some(Box::new(PolicyShape {
-        site: Site::text_of(site.as_ref()),
-        failover: failover.as_ref().map(failover_shape),
-    }))
-}
-
-pub(crate) fn policy_from(
-    field: &str,
-    shape: Option<Box<PolicyShape>>,
-) -> Result<Option<Arc<Policy>>, FieldError> {
-    let read = |shape: Box<PolicyShape>| {
-        let PolicyShape { site, failover } = *shape;
-        let failover = failover.map(failover_from).transpose()?;
-        required("site", Policy::new(site_from(&site)?, failover))
-    };
-    let policy = shape.map(read).transpose();
-    policy.map_err(|error| error.within(field))
-}
-
-fn failover_shape(failover: &Failover) -> FailoverShape {
-    let Failover {
-        priority,
-        check,
-        drained,
-        mode,
-    } = failover;
-    FailoverShape {
-        priority: (*priority).into(),
-        check: check.as_ref().map(check_shape),
-        drained: *drained,
-        mode: Some(mode_shape(*mode)),
+impl Stored<ModeShape> for Mode {
+    fn store(&self) -> ModeShape {
+        ModeShape {
+            kind: match self {
+                Self::Failback => FAILBACK,
+                Self::Stay { .. } => STAY,
+                Self::Elected => ELECTED,
+            },
+            stay_since: self.stay_since().unwrap_or_default().store(),
+        }
     }
-}
 
-fn failover_from(
-    FailoverShape {
-        priority,
-        check,
-        drained,
-        mode,
-    }: FailoverShape,
-) -> Result<Failover, FieldError> {
-    Ok(Failover {
-        priority: valid("priority", Failover::priority_from(priority))?,
-        check: check.as_ref().map(check_from).transpose()?,
-        drained,
-        mode: mode_from(mode)?,
-    })
-}
-
-fn check_shape(Check { probe, timing }: &Check) -> CheckShape {
-    CheckShape {
-        probe: probe.to_string(),
-        interval_ms: timing.interval_ms(),
-        timeout_ms: timing.timeout_ms(),
+    fn load(field: &'static str, wire: ModeShape) -> Result<Self, FieldError> {
+        let since = load(field, wire.stay_since)?;
+        match wire.kind {
+            FAILBACK => Ok(Self::Failback),
+            STAY => Ok(Self::Stay { since }),
+            ELECTED => Ok(Self::Elected),
+            other => Err(FieldError::unknown(field, other, "value")),
+        }
     }
-}
-
-fn check_from(shape: &CheckShape) -> Result<Check, FieldError> {
-    let CheckShape {
-        probe,
-        interval_ms,
-        timeout_ms,
-    } = shape;
-    let timing = Timing::from_millis(Some(*interval_ms), Some(*timeout_ms));
-    Ok(Check {
-        probe: valid("check.probe", Probe::parse(probe))?,
-        timing: valid("check", timing)?,
-    })
-}
-
-fn mode_shape(mode: Mode) -> ModeShape {
-    ModeShape {
-        kind: match mode {
-            Mode::Failback => FAILBACK,
-            Mode::Stay { .. } => STAY,
-            Mode::Elected => ELECTED,
-        },
-        stay_since: mode.stay_since().unwrap_or_default().as_millis(),
-    }
-}
-
-fn mode_from(shape: Option<ModeShape>) -> Result<Mode, FieldError> {
-    let ModeShape { kind, stay_since } = required("mode", shape)?;
-    let since = Timestamp::from_millis(stay_since);
-    match kind {
-        FAILBACK => Ok(Mode::Failback),
-        STAY => Ok(Mode::Stay { since }),
-        ELECTED => Ok(Mode::Elected),
-        other => Err(unknown("mode", other)),
-    }
-}
-
-/// Decodes a site; empty for none.
-pub(crate) fn site_from(text: &str) -> Result<Option<Site>, FieldError> {
-    valid("site", Site::parse_optional(text))
 }
 
 fn valid<T>(field: &str, value: Result<T, InvalidPolicy>) -> Result<T, FieldError> {
     value.map_err(|cause| FieldError::new(field, cause))
-}
-
-fn unknown(field: &str, number: u32) -> FieldError {
-    FieldError::new(field, format!("{number} is not a known value"))
 }

@@ -5,7 +5,8 @@ use hosts::memory::{self, OverMemory};
 use hosts::{Answer, Rejection};
 
 use super::ChangeTooLong;
-use super::answer::{decode_answer, decode_rejection, encode_answer, encode_rejection};
+use super::answer::{decode_answer, encode_answer};
+use super::rejection::{decode_rejection, encode_rejection};
 use super::wire::{DecodeError, encoded, message, required};
 use crate::limits::COMMAND_BYTES_MAX;
 

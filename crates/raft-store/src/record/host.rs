@@ -1,29 +1,15 @@
 //! Hosts and their fields.
-//!
-//! The domain types check the form of texts again, so a damaged name is rejected. The permitted
-//! characters are not checked, because versions may differ in them.
 
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
+use hosts::{Address, Aliases, Data, Host, HostFields, HostPatch, Record, Tags, Timestamp, Ttl};
 
-use bytes::Bytes;
-use hosts::failover::Site;
-use hosts::{
-    Address, Aliases, Comment, Data, Host, HostFields, HostId, HostPatch, Hostname, Revision, Tag,
-    Tags, Timestamp, Ttl,
-};
-
-use super::dns::{RecordShape, record_from, record_shape, ttl_from};
-use super::failover::{PolicyShape, policy_from, policy_shape, site_from};
-use super::wire::{FieldError, array, id, id_bytes, required};
+use super::dns::RecordShape;
+use super::failover::PolicyShape;
+use super::stored::{Stored, load, load_required, within};
+use super::wire::FieldError;
 use super::{FAILOVER, FIRST, RECORDS};
 
 /// The oldest format that supports the fields of a host or record.
-pub(crate) fn host_format(host: &Host) -> u32 {
-    facts_format(host)
-}
-
-/// As [`host_format`].
-pub(crate) const fn facts_format(host: &HostFields) -> u32 {
+pub(crate) const fn host_format(host: &HostFields) -> u32 {
     match (host.policy.is_some(), &host.data, host.ttl, host.expires) {
         (false, Data::Address(_), None, None) => FIRST,
         (true, Data::Address(_), None, None) => FAILOVER,
@@ -31,327 +17,189 @@ pub(crate) const fn facts_format(host: &HostFields) -> u32 {
     }
 }
 
-/// The fields of a host that users set.
-#[derive(Clone, PartialEq, prost::Message)]
-pub(crate) struct FactsShape {
-    #[prost(bytes = "bytes", tag = "1")]
-    address: Bytes,
-    #[prost(string, tag = "2")]
-    hostname: String,
-    #[prost(string, repeated, tag = "3")]
-    aliases: Vec<String>,
-    #[prost(string, repeated, tag = "4")]
-    tags: Vec<String>,
-    #[prost(string, optional, tag = "5")]
-    comment: Option<String>,
-    #[prost(bool, tag = "6")]
-    enabled: bool,
-    #[prost(message, optional, boxed, tag = "7")]
-    policy: Option<Box<PolicyShape>>,
-    /// Instead of the address.
-    #[prost(message, optional, boxed, tag = "8")]
-    record: Option<Box<RecordShape>>,
-    #[prost(uint32, optional, tag = "9")]
-    ttl: Option<u32>,
-    #[prost(uint64, optional, tag = "10")]
-    expires: Option<u64>,
-}
-
-pub(crate) fn facts_shape(facts: &HostFields) -> FactsShape {
-    let HostFields {
-        data,
-        hostname,
-        aliases,
-        tags,
-        comment,
-        enabled,
-        policy,
-        ttl,
-        expires,
-    } = facts;
-    FactsShape {
-        address: data.address().map(address_bytes).unwrap_or_default(),
-        record: data.record().map(|it| Box::new(record_shape(it))),
-        hostname: hostname.as_str().to_owned(),
-        aliases: alias_texts(aliases),
-        tags: tag_texts(tags),
-        comment: comment_text(comment.as_ref()),
-        enabled: *enabled,
-        policy: policy_shape(policy.as_deref()),
-        ttl: ttl.map(Ttl::seconds),
-        expires: expires.map(Timestamp::as_millis),
+message! {
+    /// The fields of a host that users set.
+    FieldsShape {
+        1 address: bytes,
+        2 hostname: string,
+        3 aliases: repeated string,
+        4 tags: repeated string,
+        5 comment: optional string,
+        6 enabled: bool,
+        7 policy: optional message(Box<PolicyShape>),
+        // Instead of the address.
+        8 record: optional message(Box<RecordShape>),
+        9 ttl: optional uint32,
+        10 expires: optional uint64,
     }
 }
 
-pub(crate) fn facts_from(
-    FactsShape {
-        address,
-        record,
-        hostname,
-        aliases,
-        tags,
-        comment,
-        enabled,
-        policy,
-        ttl,
-        expires,
-    }: FactsShape,
-) -> Result<HostFields, FieldError> {
-    Ok(HostFields {
-        data: match record {
-            Some(record) => record_from(&record)?.into(),
-            None => address_from("address", &address)?.into(),
-        },
-        hostname: hostname_from("hostname", &hostname)?,
-        aliases: aliases_from("aliases", &aliases)?,
-        tags: tags_from("tags", &tags)?,
-        comment: comment_from("comment", comment.as_deref())?,
-        enabled,
-        policy: policy_from("policy", policy)?,
-        ttl: ttl_from("ttl", ttl)?,
-        expires: expires.map(Timestamp::from_millis),
-    })
-}
-
-/// A host record.
-#[derive(Clone, PartialEq, prost::Message)]
-pub(crate) struct HostShape {
-    #[prost(bytes = "bytes", tag = "1")]
-    id: Bytes,
-    #[prost(message, optional, tag = "2")]
-    facts: Option<FactsShape>,
-    #[prost(uint64, tag = "3")]
-    version: u64,
-    #[prost(uint64, tag = "4")]
-    created: u64,
-    #[prost(uint64, tag = "5")]
-    updated: u64,
-}
-
-pub(crate) fn host_shape(host: &Host) -> HostShape {
-    HostShape {
-        id: host_id_bytes(host.id),
-        facts: Some(facts_shape(&host.fields)),
-        version: host.version.get(),
-        created: host.created.as_millis(),
-        updated: host.updated.as_millis(),
+impl Stored<FieldsShape> for HostFields {
+    fn store(&self) -> FieldsShape {
+        let Self {
+            data,
+            hostname,
+            aliases,
+            tags,
+            comment,
+            enabled,
+            policy,
+            ttl,
+            expires,
+        } = self;
+        FieldsShape {
+            address: data.address().map(|it| it.store()).unwrap_or_default(),
+            record: data.record().map(|it| Box::new(it.store())),
+            hostname: hostname.store(),
+            aliases: aliases.store(),
+            tags: tags.store(),
+            comment: comment.store(),
+            enabled: *enabled,
+            policy: policy.store(),
+            ttl: ttl.store(),
+            expires: expires.store(),
+        }
     }
-}
 
-pub(crate) fn host_from(
-    HostShape {
-        id,
-        facts,
-        version,
-        created,
-        updated,
-    }: HostShape,
-) -> Result<Host, FieldError> {
-    let fields = facts_from(required("facts", facts)?)?;
-    Ok(Host {
-        id: host_id_from("id", &id)?,
-        fields,
-        version: Revision::new(version),
-        created: Timestamp::from_millis(created),
-        updated: Timestamp::from_millis(updated),
-    })
-}
-
-/// Fields to change; absent ones remain unchanged.
-#[derive(Clone, PartialEq, prost::Message)]
-pub(crate) struct PatchShape {
-    #[prost(bytes = "bytes", optional, tag = "1")]
-    address: Option<Bytes>,
-    #[prost(string, optional, tag = "2")]
-    hostname: Option<String>,
-    #[prost(message, optional, tag = "3")]
-    aliases: Option<Texts>,
-    #[prost(message, optional, tag = "4")]
-    tags: Option<Texts>,
-    /// An empty text removes the comment, because no comment is empty.
-    #[prost(string, optional, tag = "5")]
-    comment: Option<String>,
-    #[prost(bool, optional, tag = "6")]
-    enabled: Option<bool>,
-    /// An empty text removes the site.
-    #[prost(string, optional, tag = "7")]
-    site: Option<String>,
-    /// Without `new`, it removes the TTL.
-    #[prost(message, optional, tag = "8")]
-    ttl: Option<TtlMove>,
-    /// Without `new`, it removes the end.
-    #[prost(message, optional, tag = "9")]
-    expires: Option<TimeMove>,
-}
-
-/// The old and new value of an optional TTL.
-#[derive(Clone, Copy, PartialEq, prost::Message)]
-pub(crate) struct TtlMove {
-    #[prost(uint32, optional, tag = "1")]
-    pub(crate) old: Option<u32>,
-    #[prost(uint32, optional, tag = "2")]
-    pub(crate) new: Option<u32>,
-}
-
-/// The old and new value of an optional time.
-#[derive(Clone, Copy, PartialEq, prost::Message)]
-pub(crate) struct TimeMove {
-    #[prost(uint64, optional, tag = "1")]
-    pub(crate) old: Option<u64>,
-    #[prost(uint64, optional, tag = "2")]
-    pub(crate) new: Option<u64>,
-}
-
-/// A list that may be absent.
-#[derive(Clone, PartialEq, prost::Message)]
-pub(crate) struct Texts {
-    #[prost(string, repeated, tag = "1")]
-    texts: Vec<String>,
-}
-
-pub(crate) fn patch_shape(patch: &HostPatch) -> PatchShape {
-    let HostPatch {
-        address,
-        hostname,
-        aliases,
-        tags,
-        comment,
-        enabled,
-        site,
-        ttl,
-        expires,
-    } = patch;
-    PatchShape {
-        address: address.map(address_bytes),
-        hostname: hostname.as_ref().map(|name| name.as_str().to_owned()),
-        aliases: aliases.as_ref().map(|aliases| Texts {
-            texts: alias_texts(aliases),
-        }),
-        tags: tags.as_ref().map(|tags| Texts {
-            texts: tag_texts(tags),
-        }),
-        comment: comment
-            .as_ref()
-            .map(|comment| comment_text(comment.as_ref()).unwrap_or_default()),
-        enabled: *enabled,
-        site: site.as_ref().map(|site| Site::text_of(site.as_ref())),
-        ttl: ttl.map(|new| TtlMove {
-            old: None,
-            new: new.map(Ttl::seconds),
-        }),
-        expires: expires.map(|new| TimeMove {
-            old: None,
-            new: new.map(Timestamp::as_millis),
-        }),
-    }
-}
-
-pub(crate) fn patch_from(
-    PatchShape {
-        address,
-        hostname,
-        aliases,
-        tags,
-        comment,
-        enabled,
-        site,
-        ttl,
-        expires,
-    }: PatchShape,
-) -> Result<HostPatch, FieldError> {
-    Ok(HostPatch {
-        address: address
-            .map(|address| address_from("address", &address))
-            .transpose()?,
-        hostname: hostname
-            .map(|name| hostname_from("hostname", &name))
-            .transpose()?,
-        aliases: aliases
-            .map(|Texts { texts }| aliases_from("aliases", &texts))
-            .transpose()?,
-        tags: tags
-            .map(|Texts { texts }| tags_from("tags", &texts))
-            .transpose()?,
-        comment: comment
-            .map(|text| {
-                let text = (!text.is_empty()).then_some(text);
-                comment_from("comment", text.as_deref())
+    fn load(field: &'static str, wire: FieldsShape) -> Result<Self, FieldError> {
+        let FieldsShape {
+            address,
+            record,
+            hostname,
+            aliases,
+            tags,
+            comment,
+            enabled,
+            policy,
+            ttl,
+            expires,
+        } = wire;
+        within(field, || {
+            Ok(Self {
+                data: match record {
+                    Some(record) => Record::load("", *record)?.into(),
+                    None => Address::load("address", address)?.into(),
+                },
+                hostname: load("hostname", hostname)?,
+                aliases: load("aliases", aliases)?,
+                tags: load("tags", tags)?,
+                comment: load("comment", comment)?,
+                enabled,
+                policy: load("policy", policy)?,
+                ttl: load("ttl", ttl)?,
+                expires: load("expires", expires)?,
             })
-            .transpose()?,
-        enabled,
-        site: site.as_deref().map(site_from).transpose()?,
-        ttl: ttl.map(|it| ttl_from("ttl", it.new)).transpose()?,
-        expires: expires.map(|it| it.new.map(Timestamp::from_millis)),
-    })
-}
-
-pub(crate) fn host_id_bytes(id: HostId) -> Bytes {
-    id_bytes(id.as_u128())
-}
-
-pub(crate) fn host_id_from(field: &str, bytes: &[u8]) -> Result<HostId, FieldError> {
-    id(field, bytes).map(HostId::from_u128)
-}
-
-/// Encodes an address: 4 bytes for IPv4, 16 for IPv6, in network order.
-pub(crate) fn address_bytes(address: Address) -> Bytes {
-    match address.ip() {
-        IpAddr::V4(ip) => Bytes::copy_from_slice(&ip.octets()),
-        IpAddr::V6(ip) => Bytes::copy_from_slice(&ip.octets()),
+        })
     }
 }
 
-pub(crate) fn address_from(field: &str, bytes: &[u8]) -> Result<Address, FieldError> {
-    if bytes.len() == 4 {
-        let ip: [u8; 4] = array(field, bytes)?;
-        return Ok(Address::new(Ipv4Addr::from(ip).into()));
+message! {
+    /// A host record.
+    HostShape {
+        1 id: bytes,
+        2 fields: message(FieldsShape),
+        3 version: uint64,
+        4 created: uint64,
+        5 updated: uint64,
     }
-    let ip: [u8; 16] = array(field, bytes)?;
-    Ok(Address::new(Ipv6Addr::from(ip).into()))
 }
 
-pub(crate) fn hostname_from(field: &str, text: &str) -> Result<Hostname, FieldError> {
-    Hostname::stored(text).map_err(|cause| FieldError::new(field, cause))
-}
-
-pub(crate) fn alias_texts(aliases: &Aliases) -> Vec<String> {
-    aliases
-        .iter()
-        .map(|name| name.as_str().to_owned())
-        .collect()
-}
-
-pub(crate) fn aliases_from(field: &str, texts: &[String]) -> Result<Aliases, FieldError> {
-    if texts.is_empty() {
-        return Ok(Aliases::default());
+impl Stored<HostShape> for Host {
+    fn store(&self) -> HostShape {
+        let Self {
+            id,
+            fields,
+            version,
+            created,
+            updated,
+        } = self;
+        HostShape {
+            id: id.store(),
+            fields: Some(fields.store()),
+            version: version.store(),
+            created: created.store(),
+            updated: updated.store(),
+        }
     }
-    let names = texts
-        .iter()
-        .map(|text| hostname_from(field, text))
-        .collect::<Result<_, _>>()?;
-    Aliases::new(names).map_err(|cause| FieldError::new(field, cause))
-}
 
-pub(crate) fn tag_texts(tags: &Tags) -> Vec<String> {
-    tags.iter().map(|tag| tag.as_str().to_owned()).collect()
-}
-
-pub(crate) fn tags_from(field: &str, texts: &[String]) -> Result<Tags, FieldError> {
-    if texts.is_empty() {
-        return Ok(Tags::default());
+    fn load(field: &'static str, wire: HostShape) -> Result<Self, FieldError> {
+        let HostShape {
+            id,
+            fields,
+            version,
+            created,
+            updated,
+        } = wire;
+        within(field, || {
+            Ok(Self {
+                fields: load_required("", "facts", fields)?,
+                id: load("id", id)?,
+                version: load("version", version)?,
+                created: load("created", created)?,
+                updated: load("updated", updated)?,
+            })
+        })
     }
-    let tags = texts
-        .iter()
-        .map(|text| Tag::stored(text).map_err(|cause| FieldError::new(field, cause)))
-        .collect::<Result<_, _>>()?;
-    Tags::new(tags).map_err(|cause| FieldError::new(field, cause))
 }
 
-pub(crate) fn comment_text(comment: Option<&Comment>) -> Option<String> {
-    comment.map(|comment| comment.as_str().to_owned())
+message! {
+    /// Fields to change; absent ones remain unchanged.
+    PatchShape for HostPatch {
+        1 address: optional bytes,
+        2 hostname: optional string,
+        3 aliases: optional message(Texts),
+        4 tags: optional message(Texts),
+        // An empty text removes the comment, because no comment is empty.
+        5 comment: optional string,
+        6 enabled: optional bool,
+        // An empty text removes the site.
+        7 site: optional string,
+        // Without `new`, it removes the TTL.
+        8 ttl: optional message(TtlMove),
+        // Without `new`, it removes the end.
+        9 expires: optional message(TimeMove),
+    }
 }
 
-pub(crate) fn comment_from(field: &str, text: Option<&str>) -> Result<Option<Comment>, FieldError> {
-    text.map(|text| Comment::parse(text).map_err(|cause| FieldError::new(field, cause)))
-        .transpose()
+message! {
+    /// A list that may be absent.
+    Texts {
+        1 texts: repeated string,
+    }
 }
+
+message! {
+    /// The old and new value of an optional TTL.
+    TtlMove {
+        1 old: optional uint32,
+        2 new: optional uint32,
+    }
+}
+
+message! {
+    /// The old and new value of an optional time.
+    TimeMove {
+        1 old: optional uint64,
+        2 new: optional uint64,
+    }
+}
+
+/// Stores a value of a patch in one field of a message.
+macro_rules! wrapped {
+    ($domain:ty, $shape:ident { $name:ident $($others:tt)* }) => {
+        impl Stored<$shape> for $domain {
+            fn store(&self) -> $shape {
+                $shape { $name: self.store() $($others)* }
+            }
+
+            fn load(field: &'static str, wire: $shape) -> Result<Self, FieldError> {
+                load(field, wire.$name)
+            }
+        }
+    };
+}
+
+wrapped! { Aliases, Texts { texts } }
+wrapped! { Tags, Texts { texts } }
+wrapped! { Option<Ttl>, TtlMove { new, old: None } }
+wrapped! { Option<Timestamp>, TimeMove { new, old: None } }

@@ -7,10 +7,11 @@
 use bytes::Bytes;
 use hosts::{Change, Reply, sha256};
 
-use super::change::{ChangeShape, ReplyOnly, change_format, change_from, change_shape};
+use super::change::{ChangeShape, ReplyOnly, change_format};
+use super::stored::{Stored, load, load_required};
 use super::wire::{
-    DecodeError, FieldError, array, bounded, check_format, encoded, id, id_bytes, message,
-    required, versioned,
+    DecodeError, FieldError, bounded, check_format, encoded, exact, id_bytes, message, required,
+    versioned,
 };
 use super::{FIRST, UNREPORTED};
 use crate::limits::{CHANGE_BYTES_MAX, ENTRY_BYTES_MAX, PARTS_SPAN_MAX};
@@ -71,7 +72,7 @@ pub fn encode_proposal(proposal: &Proposal) -> Bytes {
         Proposal::Part { format, .. } | Proposal::Commit { format, .. } => *format,
     };
     let body = match proposal {
-        Proposal::Change { term: _, change } => Body::Change(Box::new(change_shape(change))),
+        Proposal::Change { term: _, change } => Body::Change(Box::new(change.store())),
         Proposal::Part {
             term: _,
             format: _,
@@ -122,29 +123,21 @@ pub fn decode_proposal(bytes: &Bytes) -> Result<Proposal, DecodeError> {
         Ok(match required("body", body)? {
             Body::Change(change) => Proposal::Change {
                 term,
-                change: change_from(*change).map_err(|error| error.within("change"))?,
+                change: load("change", *change)?,
             },
-            Body::Part(PartShape {
-                id: part_of,
-                number,
-                bytes,
-            }) => Proposal::Part {
+            Body::Part(PartShape { id, number, bytes }) => Proposal::Part {
                 term,
                 format,
-                id: id("part.id", &part_of)?,
+                id: load("part.id", id)?,
                 number,
                 bytes,
             },
-            Body::Commit(CommitShape {
-                id: commits,
-                parts,
-                digest,
-            }) => Proposal::Commit {
+            Body::Commit(CommitShape { id, parts, digest }) => Proposal::Commit {
                 term,
                 format,
-                id: id("commit.id", &commits)?,
+                id: load("commit.id", id)?,
                 parts,
-                digest: array("commit.digest", &digest)?,
+                digest: exact(&digest).map_err(|cause| FieldError::new("commit.digest", cause))?,
             },
         })
     };
@@ -242,7 +235,7 @@ pub fn check_length(change: &Change) -> Result<(), ChangeTooLong> {
 fn change_record(change: &Change) -> ChangeRecord {
     ChangeRecord {
         format: change_format(change),
-        change: Some(change_shape(change)),
+        change: Some(change.store()),
     }
 }
 
@@ -280,8 +273,7 @@ pub fn join_parts(parts: &[Bytes], digest: &[u8; 32]) -> Result<Change, InvalidP
     }
     let ChangeRecord { format: _, change } =
         versioned(WHOLE, &bytes, CHANGE_BYTES_MAX).map_err(InvalidParts::Decode)?;
-    required("change", change)
-        .and_then(change_from)
+    load_required("", "change", change)
         .map_err(|error| InvalidParts::Decode(error.in_record(WHOLE)))
 }
 

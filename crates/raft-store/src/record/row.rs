@@ -1,22 +1,18 @@
 //! Rows of the state, and head and tail of a snapshot, which contains the same rows.
 
 use bytes::Bytes;
-use hosts::{Digest, FormatLevel, Host, Position, RequestRow, Revision, Timestamp};
+use hosts::{Digest, FormatLevel, Host, Position, RequestRow, Timestamp};
 
-use super::answer::{AnswerShape, answer_from, answer_shape};
-use super::change::{
-    actor_from, fingerprint_bytes, fingerprint_from, ip_bytes, ip_from, request_from,
-};
+use super::answer::AnswerShape;
 use super::entry::{
     LogIdShape, StoredMembershipShape, log_id_from, log_id_shape, stored_membership_from,
     stored_membership_shape,
 };
 use super::event::level_from;
-use super::host::{HostShape, host_from, host_shape};
+use super::host::HostShape;
 use super::recovery::RecoveryShape;
-use super::wire::{
-    DecodeError, FieldError, array, encoded, id, id_bytes, message, required, versioned,
-};
+use super::stored::{Stored, load, load_required, within};
+use super::wire::{DecodeError, FieldError, decode_row, encoded, message, required, versioned};
 use super::{FIRST, HISTORY, SNAPSHOTS};
 use crate::limits::{FRAME_BYTES_MAX, ROW_BYTES_MAX};
 use crate::raft::{RaftLogId, StoredMembership};
@@ -74,63 +70,29 @@ pub struct SnapshotTail {
 
 /// Encodes the row of a host.
 pub fn encode_host_row(host: &Host) -> Bytes {
-    encoded(&host_shape(host))
+    encoded::<HostShape>(&host.store())
 }
 
 /// Decodes the row of a host.
 pub fn decode_host_row(bytes: &Bytes) -> Result<Host, DecodeError> {
-    const WHAT: &str = "the row of a host";
-    let shape: HostShape = message(WHAT, bytes, ROW_BYTES_MAX)?;
-    host_from(shape).map_err(|error| error.in_record(WHAT))
+    decode_row::<HostShape, _>("the row of a host", bytes)
 }
 
 /// Encodes the row of a request.
 pub fn encode_request_row(row: &RequestRow) -> Bytes {
-    let RequestRow {
-        by,
-        from,
-        request,
-        fingerprint,
-        answer,
-    } = row;
-    encoded(&RequestShape {
-        by: by.to_string(),
-        request: request.as_str().to_owned(),
-        fingerprint: fingerprint_bytes(fingerprint),
-        answer: Some(answer_shape(answer)),
-        from: ip_bytes(*from),
-    })
+    encoded::<RequestShape>(&row.store())
 }
 
 /// Decodes the row of a request.
 pub fn decode_request_row(bytes: &Bytes) -> Result<RequestRow, DecodeError> {
-    const WHAT: &str = "the row of a request";
-    let RequestShape {
-        by,
-        request,
-        fingerprint,
-        answer,
-        from,
-    } = message(WHAT, bytes, ROW_BYTES_MAX)?;
-    let read = || {
-        Ok(RequestRow {
-            by: actor_from("by", &by)?,
-            from: ip_from("from", &from)?,
-            request: request_from("request", &request)?,
-            fingerprint: fingerprint_from("fingerprint", &fingerprint)?,
-            answer: required("answer", answer)
-                .and_then(answer_from)
-                .map_err(|error| error.within("answer"))?,
-        })
-    };
-    read().map_err(|error: FieldError| error.in_record(WHAT))
+    decode_row::<RequestShape, _>("the row of a request", bytes)
 }
 
 /// Encodes the position.
 pub fn encode_position_row(row: &PositionRow) -> Bytes {
     encoded(&PositionRecord {
         format: row.format(),
-        position: Some(position_shape(row)),
+        position: Some(row.store()),
     })
 }
 
@@ -141,17 +103,15 @@ pub fn decode_position_row(bytes: &Bytes) -> Result<PositionRow, DecodeError> {
         format: _,
         position,
     } = versioned(WHAT, bytes, ROW_BYTES_MAX)?;
-    required("position", position)
-        .and_then(position_from)
-        .map_err(|error| error.in_record(WHAT))
+    load_required("", "position", position).map_err(|error| error.in_record(WHAT))
 }
 
 /// Encodes the head of a snapshot.
 pub fn encode_snapshot_head(head: &SnapshotHead) -> Bytes {
     encoded(&HeadRecord {
         format: head.position.format(),
-        cluster: id_bytes(head.cluster),
-        position: Some(position_shape(&head.position)),
+        cluster: head.cluster.store(),
+        position: Some(head.position.store()),
     })
 }
 
@@ -165,8 +125,8 @@ pub fn decode_snapshot_head(bytes: &Bytes) -> Result<SnapshotHead, DecodeError> 
     } = versioned(WHAT, bytes, FRAME_BYTES_MAX)?;
     let read = || {
         Ok(SnapshotHead {
-            cluster: id("cluster", &cluster)?,
-            position: position_from(required("position", position)?)?,
+            cluster: load("cluster", cluster)?,
+            position: load_required("", "position", position)?,
         })
     };
     read().map_err(|error: FieldError| error.in_record(WHAT))
@@ -184,156 +144,139 @@ pub fn decode_snapshot_tail(bytes: &Bytes) -> Result<SnapshotTail, DecodeError> 
     Ok(SnapshotTail { rows, crc })
 }
 
-#[derive(Clone, PartialEq, prost::Message)]
-struct RequestShape {
-    #[prost(string, tag = "1")]
-    by: String,
-    #[prost(string, tag = "2")]
-    request: String,
-    #[prost(bytes = "bytes", tag = "3")]
-    fingerprint: Bytes,
-    #[prost(message, optional, tag = "4")]
-    answer: Option<AnswerShape>,
-    #[prost(bytes = "bytes", tag = "5")]
-    from: Bytes,
-}
-
-#[derive(Clone, PartialEq, prost::Message)]
-struct PositionRecord {
-    #[prost(uint32, tag = "1")]
-    format: u32,
-    #[prost(message, optional, tag = "2")]
-    position: Option<PositionShape>,
-}
-
-#[derive(Clone, PartialEq, prost::Message)]
-struct HeadRecord {
-    #[prost(uint32, tag = "1")]
-    format: u32,
-    #[prost(bytes = "bytes", tag = "2")]
-    cluster: Bytes,
-    #[prost(message, optional, tag = "3")]
-    position: Option<PositionShape>,
-}
-
-#[derive(Clone, Copy, PartialEq, prost::Message)]
-struct TailRecord {
-    #[prost(uint64, tag = "1")]
-    rows: u64,
-    #[prost(fixed32, tag = "2")]
-    crc: u32,
-}
-
-#[derive(Clone, PartialEq, prost::Message)]
-struct PositionShape {
-    #[prost(message, optional, tag = "1")]
-    applied: Option<LogIdShape>,
-    #[prost(message, optional, tag = "2")]
-    membership: Option<StoredMembershipShape>,
-    #[prost(uint64, tag = "3")]
-    revision: u64,
-    #[prost(uint64, tag = "4")]
-    rendered: u64,
-    #[prost(uint64, tag = "5")]
-    rendered_with_comments: u64,
-    #[prost(uint64, tag = "6")]
-    last_stamp: u64,
-    #[prost(bytes = "bytes", tag = "7")]
-    digest: Bytes,
-    #[prost(uint64, tag = "8")]
-    hosts: u64,
-    #[prost(uint64, tag = "9")]
-    snapshots: u64,
-    #[prost(uint64, tag = "10")]
-    changes: u64,
-    /// Absent before the first level.
-    #[prost(message, optional, tag = "11")]
-    level: Option<LevelShape>,
-    /// Absent before the first recovery.
-    #[prost(message, optional, tag = "110")]
-    recovery: Option<RecoveryShape>,
-}
-
-/// The newest record format that changes may use, and the time of the first such level.
-#[derive(Clone, Copy, PartialEq, prost::Message)]
-struct LevelShape {
-    #[prost(uint32, tag = "1")]
-    format: u32,
-    #[prost(uint64, tag = "2")]
-    since: u64,
-}
-
-fn position_shape(row: &PositionRow) -> PositionShape {
-    let PositionRow {
-        applied,
-        membership,
-        position:
-            Position {
-                revision,
-                rendered,
-                rendered_with_comments,
-                last_stamp,
-                level,
-                recovery,
-            },
-        digest,
-        hosts,
-        snapshots,
-        changes,
-    } = row;
-    PositionShape {
-        applied: applied.as_ref().map(log_id_shape),
-        membership: Some(stored_membership_shape(membership)),
-        revision: revision.get(),
-        rendered: rendered.get(),
-        rendered_with_comments: rendered_with_comments.get(),
-        last_stamp: last_stamp.as_millis(),
-        digest: Bytes::copy_from_slice(digest.as_bytes()),
-        hosts: *hosts,
-        snapshots: *snapshots,
-        changes: *changes,
-        recovery: recovery.map(RecoveryShape::of_position),
-        level: level.map(|FormatLevel { format, since }| LevelShape {
-            format,
-            since: since.as_millis(),
-        }),
+message! {
+    RequestShape for RequestRow {
+        1 by: string,
+        2 request: string,
+        3 fingerprint: bytes,
+        4 answer: message(AnswerShape),
+        5 from: bytes,
     }
 }
 
-fn position_from(
+message! {
+    PositionRecord {
+        1 format: uint32,
+        2 position: message(PositionShape),
+    }
+}
+
+message! {
+    HeadRecord {
+        1 format: uint32,
+        2 cluster: bytes,
+        3 position: message(PositionShape),
+    }
+}
+
+message! {
+    TailRecord {
+        1 rows: uint64,
+        2 crc: fixed32,
+    }
+}
+
+message! {
     PositionShape {
-        applied,
-        membership,
-        revision,
-        rendered,
-        rendered_with_comments,
-        last_stamp,
-        digest,
-        hosts,
-        snapshots,
-        changes,
-        level,
-        recovery,
-    }: PositionShape,
-) -> Result<PositionRow, FieldError> {
-    Ok(PositionRow {
-        applied: applied.map(log_id_from),
-        membership: required("membership", membership)
-            .and_then(stored_membership_from)
-            .map_err(|error| error.within("membership"))?,
-        position: Position {
-            revision: Revision::new(revision),
-            rendered: Revision::new(rendered),
-            rendered_with_comments: Revision::new(rendered_with_comments),
-            last_stamp: Timestamp::from_millis(last_stamp),
-            level: level.map(format_level_from).transpose()?,
-            recovery: recovery.map(RecoveryShape::position),
-        },
-        digest: array("digest", &digest).map(Digest::from_bytes)?,
-        hosts,
-        snapshots,
-        changes,
-    })
+        1 applied: optional message(LogIdShape),
+        2 membership: message(StoredMembershipShape),
+        3 revision: uint64,
+        4 rendered: uint64,
+        5 rendered_with_comments: uint64,
+        6 last_stamp: uint64,
+        7 digest: bytes,
+        8 hosts: uint64,
+        9 snapshots: uint64,
+        10 changes: uint64,
+        // Absent before the first level.
+        11 level: optional message(LevelShape),
+        // Absent before the first recovery.
+        110 recovery: optional message(RecoveryShape),
+    }
+}
+
+impl Stored<PositionShape> for PositionRow {
+    fn store(&self) -> PositionShape {
+        let Self {
+            applied,
+            membership,
+            position,
+            digest,
+            hosts,
+            snapshots,
+            changes,
+        } = self;
+        let Position {
+            revision,
+            rendered,
+            rendered_with_comments,
+            last_stamp,
+            level,
+            recovery,
+        } = position;
+        PositionShape {
+            applied: applied.as_ref().map(log_id_shape),
+            membership: Some(stored_membership_shape(membership)),
+            revision: revision.store(),
+            rendered: rendered.store(),
+            rendered_with_comments: rendered_with_comments.store(),
+            last_stamp: last_stamp.store(),
+            digest: digest.store(),
+            hosts: *hosts,
+            snapshots: *snapshots,
+            changes: *changes,
+            recovery: recovery.store(),
+            level: level.map(|FormatLevel { format, since }| LevelShape {
+                format,
+                since: since.store(),
+            }),
+        }
+    }
+
+    fn load(field: &'static str, wire: PositionShape) -> Result<Self, FieldError> {
+        let PositionShape {
+            applied,
+            membership,
+            revision,
+            rendered,
+            rendered_with_comments,
+            last_stamp,
+            digest,
+            hosts,
+            snapshots,
+            changes,
+            level,
+            recovery,
+        } = wire;
+        within(field, || {
+            Ok(Self {
+                applied: applied.map(log_id_from),
+                membership: within("membership", || {
+                    stored_membership_from(required("membership", membership)?)
+                })?,
+                position: Position {
+                    revision: load("revision", revision)?,
+                    rendered: load("rendered", rendered)?,
+                    rendered_with_comments: load("rendered_with_comments", rendered_with_comments)?,
+                    last_stamp: load("last_stamp", last_stamp)?,
+                    level: level.map(format_level_from).transpose()?,
+                    recovery: load("recovery", recovery)?,
+                },
+                digest: load("digest", digest)?,
+                hosts,
+                snapshots,
+                changes,
+            })
+        })
+    }
+}
+
+message! {
+    /// The newest record format that changes may use, and the time of the first such level.
+    LevelShape {
+        1 format: uint32,
+        2 since: uint64,
+    }
 }
 
 fn format_level_from(LevelShape { format, since }: LevelShape) -> Result<FormatLevel, FieldError> {

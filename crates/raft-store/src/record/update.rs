@@ -1,38 +1,31 @@
 //! Dynamic updates that a follower forwards, and their rejections.
 
-use bytes::Bytes;
 use hosts::dynamic_update::{
     NameSet, NameUpdate, Operation, Prerequisite, UpdateFault, UpdateRejection,
 };
-use hosts::{Data, Hostname, RecordName, RecordType, Ttl};
+use hosts::{Data, Hostname, RecordName, RecordType};
 
-use super::host::hostname_from;
-use super::wire::{FieldError, list, required};
+use super::stored::{Stored, load, within};
+use super::wire::{FieldError, required};
 
-#[derive(Clone, PartialEq, prost::Message)]
-pub(crate) struct NameUpdateShape {
-    #[prost(message, repeated, tag = "1")]
-    prerequisites: Vec<PartShape>,
-    #[prost(message, repeated, tag = "2")]
-    operations: Vec<PartShape>,
+message! {
+    NameUpdateShape for NameUpdate {
+        1 prerequisites: repeated message(PartShape),
+        2 operations: repeated message(PartShape),
+    }
 }
 
-/// A prerequisite or an operation.
-#[derive(Clone, PartialEq, prost::Message)]
-struct PartShape {
-    #[prost(uint32, tag = "1")]
-    form: u32,
-    #[prost(string, tag = "2")]
-    hostname: String,
-    #[prost(bool, tag = "3")]
-    wildcard: bool,
-    /// The number of the type; absent for all types.
-    #[prost(uint32, optional, tag = "4")]
-    kind: Option<u32>,
-    #[prost(bytes = "bytes", tag = "5")]
-    rdata: Bytes,
-    #[prost(uint32, tag = "6")]
-    ttl: u32,
+message! {
+    /// A prerequisite or an operation.
+    PartShape {
+        1 form: uint32,
+        2 hostname: string,
+        3 wildcard: bool,
+        // The number of the type; absent for all types.
+        4 kind: optional uint32,
+        5 rdata: bytes,
+        6 ttl: uint32,
+    }
 }
 
 const EXISTS: u32 = 1;
@@ -42,59 +35,55 @@ const ADD: u32 = 4;
 const DELETE: u32 = 5;
 const DELETE_SET: u32 = 6;
 
-pub(crate) fn name_update_shape(update: &NameUpdate) -> NameUpdateShape {
-    let NameUpdate {
-        prerequisites,
-        operations,
-    } = update;
-    let prerequisites = prerequisites.iter().map(|one| match one {
-        Prerequisite::Exists(set) => PartShape::of_set(EXISTS, set),
-        Prerequisite::Absent(set) => PartShape::of_set(ABSENT, set),
-        Prerequisite::Has(name, data) => PartShape::of_row(HAS, name, data),
-    });
-    let operations = operations.iter().map(|one| match one {
-        Operation::Add(name, data, ttl) => PartShape {
-            ttl: ttl.seconds(),
-            ..PartShape::of_row(ADD, name, data)
-        },
-        Operation::Delete(name, data) => PartShape::of_row(DELETE, name, data),
-        Operation::DeleteSet(set) => PartShape::of_set(DELETE_SET, set),
-    });
-    NameUpdateShape {
-        prerequisites: prerequisites.collect(),
-        operations: operations.collect(),
+impl Stored<PartShape> for Prerequisite {
+    fn store(&self) -> PartShape {
+        match self {
+            Self::Exists(set) => PartShape::of_set(EXISTS, set),
+            Self::Absent(set) => PartShape::of_set(ABSENT, set),
+            Self::Has(name, data) => PartShape::of_row(HAS, name, data),
+        }
+    }
+
+    fn load(field: &'static str, part: PartShape) -> Result<Self, FieldError> {
+        within(field, || match part.form {
+            EXISTS => part.set().map(Self::Exists),
+            ABSENT => part.set().map(Self::Absent),
+            HAS => part.row().map(|(name, data)| Self::Has(name, data)),
+            other => Err(FieldError::unknown("form", other, "form")),
+        })
     }
 }
 
-pub(crate) fn name_update_from(shape: NameUpdateShape) -> Result<NameUpdate, FieldError> {
-    let unknown = |form| FieldError::new("form", format!("{form} is not a known form"));
-    let prerequisite = |part: PartShape| match part.form {
-        EXISTS => part.set().map(Prerequisite::Exists),
-        ABSENT => part.set().map(Prerequisite::Absent),
-        HAS => part.row().map(|(name, data)| Prerequisite::Has(name, data)),
-        form => Err(unknown(form)),
-    };
-    let operation = |part: PartShape| match part.form {
-        ADD => {
-            let ttl = Ttl::try_from(part.ttl).map_err(|cause| FieldError::new("ttl", cause))?;
-            let (name, data) = part.row()?;
-            Ok(Operation::Add(name, data, ttl))
+impl Stored<PartShape> for Operation {
+    fn store(&self) -> PartShape {
+        match self {
+            Self::Add(name, data, ttl) => PartShape {
+                ttl: ttl.store(),
+                ..PartShape::of_row(ADD, name, data)
+            },
+            Self::Delete(name, data) => PartShape::of_row(DELETE, name, data),
+            Self::DeleteSet(set) => PartShape::of_set(DELETE_SET, set),
         }
-        DELETE => part.row().map(|(name, data)| Operation::Delete(name, data)),
-        DELETE_SET => part.set().map(Operation::DeleteSet),
-        form => Err(unknown(form)),
-    };
-    Ok(NameUpdate {
-        prerequisites: list("prerequisites", shape.prerequisites, prerequisite)?,
-        operations: list("operations", shape.operations, operation)?,
-    })
+    }
+
+    fn load(field: &'static str, part: PartShape) -> Result<Self, FieldError> {
+        within(field, || match part.form {
+            ADD => {
+                let ttl = load("ttl", part.ttl)?;
+                part.row().map(|(name, data)| Self::Add(name, data, ttl))
+            }
+            DELETE => part.row().map(|(name, data)| Self::Delete(name, data)),
+            DELETE_SET => part.set().map(Self::DeleteSet),
+            other => Err(FieldError::unknown("form", other, "form")),
+        })
+    }
 }
 
 impl PartShape {
     fn of_set(form: u32, NameSet { name, kind }: &NameSet) -> Self {
         Self {
             form,
-            hostname: name.hostname.as_str().to_owned(),
+            hostname: name.hostname.store(),
             wildcard: name.wildcard,
             kind: kind.map(|kind| kind.number().into()),
             ..Self::default()
@@ -108,74 +97,67 @@ impl PartShape {
         }
     }
 
-    fn set(&self) -> Result<NameSet, FieldError> {
+    fn set(self) -> Result<NameSet, FieldError> {
         let kind = self.kind.map(|number| {
             let kind = u16::try_from(number).ok().and_then(RecordType::from_number);
-            kind.ok_or_else(|| FieldError::new("kind", format!("{number} is not a known type")))
+            kind.ok_or_else(|| FieldError::unknown("kind", number, "type"))
         });
         Ok(NameSet {
             name: RecordName {
-                hostname: hostname_from("hostname", &self.hostname)?,
+                hostname: load("hostname", self.hostname)?,
                 wildcard: self.wildcard,
             },
             kind: kind.transpose()?,
         })
     }
 
-    fn row(&self) -> Result<(Hostname, Data), FieldError> {
+    fn row(self) -> Result<(Hostname, Data), FieldError> {
+        let rdata = self.rdata.clone();
         let NameSet { name, kind } = self.set()?;
-        let data = Data::from_wire(required("kind", kind)?, name.wildcard, &self.rdata);
+        let data = Data::from_wire(required("kind", kind)?, name.wildcard, &rdata);
         let data = data.map_err(|cause| FieldError::new("rdata", cause))?;
         Ok((name.hostname, data))
     }
 }
 
-#[derive(Clone, PartialEq, prost::Message)]
-pub(crate) struct UpdateRejectionShape {
-    #[prost(uint32, tag = "1")]
-    fault: u32,
-    #[prost(string, tag = "2")]
-    hostname: String,
-    #[prost(bool, tag = "3")]
-    wildcard: bool,
-}
-
-pub(crate) fn update_rejection_shape(
-    UpdateRejection { name, fault }: &UpdateRejection,
-) -> UpdateRejectionShape {
+message! {
     UpdateRejectionShape {
-        fault: match fault {
-            UpdateFault::NameInUse => 1,
-            UpdateFault::NameNotInUse => 2,
-            UpdateFault::SetExists => 3,
-            UpdateFault::SetDiffers => 4,
-            UpdateFault::OutsideDomain => 5,
-            UpdateFault::NotOwned => 6,
-        },
-        hostname: name.hostname.as_str().to_owned(),
-        wildcard: name.wildcard,
+        1 fault: uint32,
+        2 hostname: string,
+        3 wildcard: bool,
     }
 }
 
-pub(crate) fn update_rejection_from(
-    shape: &UpdateRejectionShape,
-) -> Result<UpdateRejection, FieldError> {
-    Ok(UpdateRejection {
-        name: RecordName {
-            hostname: hostname_from("hostname", &shape.hostname)?,
-            wildcard: shape.wildcard,
-        },
-        fault: match shape.fault {
-            1 => UpdateFault::NameInUse,
-            2 => UpdateFault::NameNotInUse,
-            3 => UpdateFault::SetExists,
-            4 => UpdateFault::SetDiffers,
-            5 => UpdateFault::OutsideDomain,
-            6 => UpdateFault::NotOwned,
-            other => {
-                let text = format!("{other} is not a known fault");
-                return Err(FieldError::new("fault", text));
-            }
-        },
-    })
+impl Stored<UpdateRejectionShape> for UpdateRejection {
+    fn store(&self) -> UpdateRejectionShape {
+        let Self { name, fault } = self;
+        UpdateRejectionShape {
+            fault: fault.store(),
+            hostname: name.hostname.store(),
+            wildcard: name.wildcard,
+        }
+    }
+
+    fn load(field: &'static str, wire: UpdateRejectionShape) -> Result<Self, FieldError> {
+        within(field, || {
+            Ok(Self {
+                name: RecordName {
+                    hostname: load("hostname", wire.hostname)?,
+                    wildcard: wire.wildcard,
+                },
+                fault: load("fault", wire.fault)?,
+            })
+        })
+    }
+}
+
+numbers! {
+    UpdateFault as "fault" {
+        1 NameInUse,
+        2 NameNotInUse,
+        3 SetExists,
+        4 SetDiffers,
+        5 OutsideDomain,
+        6 NotOwned,
+    }
 }

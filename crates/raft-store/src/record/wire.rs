@@ -3,9 +3,11 @@
 use std::error::Error;
 
 use bytes::Bytes;
+use hosts::error_chain::causes;
 
 use super::FORMAT;
-use hosts::error_chain::causes;
+use super::stored::Stored;
+use crate::limits::ROW_BYTES_MAX;
 
 /// Why a record cannot be decoded.
 #[derive(Debug, thiserror::Error)]
@@ -62,16 +64,19 @@ pub(crate) fn is_newer(error: &(dyn Error + 'static)) -> bool {
     causes(error).any(|error| matches!(error, DecodeError::Newer { .. }))
 }
 
+/// Why a value is invalid.
+pub(crate) type Cause = Box<dyn Error + Send + Sync>;
+
 /// An invalid field; the decoder of the record adds the kind of record.
 #[derive(Debug)]
 pub(crate) struct FieldError {
     field: String,
-    cause: Box<dyn Error + Send + Sync>,
+    cause: Cause,
 }
 
 impl FieldError {
     /// An invalid field and the reason.
-    pub(crate) fn new(field: &str, cause: impl Into<Box<dyn Error + Send + Sync>>) -> Self {
+    pub(crate) fn new(field: &str, cause: impl Into<Cause>) -> Self {
         Self {
             field: field.to_owned(),
             cause: cause.into(),
@@ -83,16 +88,26 @@ impl FieldError {
         Self::new(field, "it is missing")
     }
 
-    /// Adds the enclosing field to the path.
+    /// A field has a number that stands for no `noun`.
+    pub(crate) fn unknown(field: &str, number: u32, noun: &str) -> Self {
+        Self::new(field, format!("{number} is not a known {noun}"))
+    }
+
+    /// Adds the enclosing field to the path. Each of the two may be empty.
     pub(crate) fn within(mut self, outer: &str) -> Self {
-        self.field = format!("{outer}.{}", self.field);
+        if !outer.is_empty() && !self.field.is_empty() {
+            self.field.insert(0, '.');
+        }
+        self.field.insert_str(0, outer);
         self
     }
 
-    /// Adds a list and the position in it to the path.
-    pub(crate) fn at(mut self, list: &str, position: usize) -> Self {
-        self.field = format!("{list}[{position}].{}", self.field);
-        self
+    /// Adds a list to the path, with the position if the error is in a field of an item.
+    pub(crate) fn at(self, list: &str, position: usize) -> Self {
+        match list.is_empty() || self.field.is_empty() {
+            true => self.within(list),
+            false => self.within(&format!("{list}[{position}]")),
+        }
     }
 
     /// Converts to the error of the whole record.
@@ -125,6 +140,14 @@ pub(crate) fn message<M: prost::Message + Default>(
         len: bytes.len(),
         cause,
     })
+}
+
+/// Decodes and validates a row that is stored as the message `M`.
+pub(crate) fn decode_row<M: prost::Message + Default, T: Stored<M>>(
+    what: &'static str,
+    bytes: &Bytes,
+) -> Result<T, DecodeError> {
+    T::load("", message(what, bytes, ROW_BYTES_MAX)?).map_err(|error| error.in_record(what))
 }
 
 /// Decodes a message whose first field is its format. A newer format is rejected before the other
@@ -160,7 +183,7 @@ struct Format {
 }
 
 /// Encodes a message.
-pub(crate) fn encoded(message: &impl prost::Message) -> Bytes {
+pub(crate) fn encoded<M: prost::Message>(message: &M) -> Bytes {
     message.encode_to_vec().into()
 }
 
@@ -169,30 +192,13 @@ pub(crate) fn required<T>(field: &str, value: Option<T>) -> Result<T, FieldError
     value.ok_or_else(|| FieldError::missing(field))
 }
 
-/// Decodes the items of a list.
-pub(crate) fn list<S, T>(
-    field: &str,
-    shapes: Vec<S>,
-    item_from: impl Fn(S) -> Result<T, FieldError>,
-) -> Result<Vec<T>, FieldError> {
-    let shapes = shapes.into_iter().enumerate();
-    let items = shapes.map(|(at, shape)| item_from(shape).map_err(|error| error.at(field, at)));
-    items.collect()
+/// Decodes exactly `N` bytes.
+pub(crate) fn exact<const N: usize>(bytes: &[u8]) -> Result<[u8; N], Cause> {
+    let wrong = |_| format!("it has {} bytes, not {N}", bytes.len()).into();
+    bytes.try_into().map_err(wrong)
 }
 
-/// Decodes a field of exactly `N` bytes.
-pub(crate) fn array<const N: usize>(field: &str, bytes: &[u8]) -> Result<[u8; N], FieldError> {
-    bytes
-        .try_into()
-        .map_err(|_| FieldError::new(field, format!("it has {} bytes, not {N}", bytes.len())))
-}
-
-/// Decodes a 128-bit id: 16 bytes, big-endian.
-pub(crate) fn id(field: &str, bytes: &[u8]) -> Result<u128, FieldError> {
-    array(field, bytes).map(u128::from_be_bytes)
-}
-
-/// Encodes a 128-bit id.
+/// Encodes a 128-bit id: 16 bytes, big-endian.
 pub(crate) fn id_bytes(id: u128) -> Bytes {
     Bytes::copy_from_slice(&id.to_be_bytes())
 }
