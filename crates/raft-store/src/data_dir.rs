@@ -5,10 +5,11 @@
 
 use crate::REMEDY;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::{fmt, io};
 
 use hosts::HostId;
+use parking_lot::Mutex;
 
 use crate::disk::{self, Disk, DiskLock, read_to_end};
 use crate::limits::IDENTITY_BYTES_MAX;

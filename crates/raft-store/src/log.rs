@@ -13,13 +13,14 @@
 
 use std::ops::Range;
 use std::path::Path;
+use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use std::{fmt, io, thread};
 
 use bytes::Bytes;
 use futures::channel::oneshot;
+use parking_lot::Mutex;
 
 use crate::disk::{Disk, Work};
 use crate::histogram::Histogram;
@@ -372,11 +373,7 @@ fn apply(state: &mut State, record: &Record<'_>, operation: Operation) -> io::Re
 impl Inner {
     /// Waits for the end of the writer thread after `close`.
     fn join(&self) {
-        let thread = self
-            .thread
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .take();
+        let thread = self.thread.lock().take();
         // A callback may drop the last handle on the writer thread, which cannot join itself.
         let Some(thread) = thread.filter(|thread| thread.thread().id() != thread::current().id())
         else {
@@ -390,8 +387,7 @@ impl Inner {
 
 impl Drop for Inner {
     fn drop(&mut self) {
-        let has_thread = self.thread.get_mut().is_ok_and(|thread| thread.is_some());
-        if has_thread {
+        if self.thread.get_mut().is_some() {
             self.shared.close();
             self.join();
         }

@@ -14,12 +14,13 @@ mod log_tail;
 pub use log_tail::LogTail;
 
 use std::io;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Instant;
 
 use futures::Stream;
 use openraft::storage::{EntryResponder, RaftStateMachine};
 use openraft::{OptionalSend, RaftSnapshotBuilder};
+use parking_lot::Mutex;
 use tokio::sync::watch;
 
 use self::applier::Applier;
@@ -95,10 +96,10 @@ impl StateMachine {
     /// also send and answer heartbeats.
     async fn apply_batch(&self, batch: Batch) -> io::Result<()> {
         if !batch.is_long() {
-            return lock(&self.applier).apply(batch);
+            return self.applier.lock().apply(batch);
         }
         let applier = Arc::clone(&self.applier);
-        let apply = move || lock(&applier).apply(batch);
+        let apply = move || applier.lock().apply(batch);
         run_on_thread(self.storage.work, "apply", apply).await?
     }
 
@@ -120,15 +121,10 @@ impl StateMachine {
 
     fn builder(&self) -> SnapshotBuilder {
         SnapshotBuilder {
-            state: lock(&self.applier).complete_state(),
+            state: self.applier.lock().complete_state(),
             storage: self.storage.clone(),
         }
     }
-}
-
-/// Locks the applier. After a panic the node stops.
-fn lock(applier: &Mutex<Applier>) -> MutexGuard<'_, Applier> {
-    applier.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 impl RaftStateMachine<TypeConfig> for StateMachine {
@@ -187,9 +183,9 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         })
         .await??;
         failpoint::SNAPSHOT_INSTALLED.pass()?;
-        let state = lock(&self.applier).replace_with(&state);
+        let state = self.applier.lock().replace_with(&state);
         writer.replace(Arc::clone(&state)).await?;
-        lock(&self.applier).publish(state);
+        self.applier.lock().publish(state);
         Ok(())
     }
 

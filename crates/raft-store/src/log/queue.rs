@@ -5,10 +5,12 @@
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
-use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use std::{io, mem};
+
+use parking_lot::{Condvar, Mutex, MutexGuard};
 
 use super::Entry;
 use super::failure::LogFailure;
@@ -134,8 +136,10 @@ impl Shared {
         }
     }
 
+    /// Locks the state. It is consistent after a panic, too: every change happens under one lock
+    /// after its checks.
     pub(super) fn state(&self) -> MutexGuard<'_, State> {
-        lock(&self.state)
+        self.state.lock()
     }
 
     /// Rejects a call after a failure or after `close`.
@@ -195,10 +199,7 @@ impl Shared {
             if let Some(failure) = &state.failure {
                 return Err(failure.clone());
             }
-            state = self
-                .durable
-                .wait(state)
-                .unwrap_or_else(PoisonError::into_inner);
+            self.durable.wait(&mut state);
         }
         Ok(())
     }
@@ -221,7 +222,9 @@ impl Shared {
     /// Has the queue written: by the writer thread, or on this thread unless that is delayed.
     fn wake(&self) {
         match &self.inline {
-            None => self.work.notify_one(),
+            None => {
+                self.work.notify_one();
+            }
             Some(_) if self.state().is_delayed => {}
             Some(writer) => self.write_queue(writer),
         }
@@ -232,15 +235,15 @@ impl Shared {
         let mut jobs = Vec::new();
         let written = {
             // Locked before the queue is taken, so that two callers write in queue order.
-            let mut writer = lock(writer);
+            let mut writer = writer.lock();
             mem::swap(&mut jobs, &mut self.state().queue);
             self.state().has_waiters = false;
             self.write(&mut writer, &jobs)
         };
         answer(&mut jobs, &written);
-        while self.remove_obsolete(&mut lock(writer)) {}
+        while self.remove_obsolete(&mut writer.lock()) {}
         // There is no thread that could do it at the end.
-        self.mark(&mut lock(writer));
+        self.mark(&mut writer.lock());
     }
 
     /// The loop of the writer thread.
@@ -264,9 +267,7 @@ impl Shared {
     fn next(&self, jobs: &mut Vec<Job>, idle: bool) -> bool {
         let mut state = self.state();
         while idle && !state.has_waiters && !state.closing {
-            let waited = self.work.wait_timeout(state, self.commit_delay);
-            let (woken, waited) = waited.unwrap_or_else(PoisonError::into_inner);
-            state = woken;
+            let waited = self.work.wait_for(&mut state, self.commit_delay);
             if waited.timed_out() && !state.queue.is_empty() {
                 break;
             }
@@ -377,10 +378,4 @@ impl Drop for FailPending<'_> {
         drop(state);
         answer(&mut jobs, &Err(failure));
     }
-}
-
-/// Locks a mutex, also after a panic: every state change happens under one lock after its checks,
-/// so the state is consistent.
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

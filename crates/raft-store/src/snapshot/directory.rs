@@ -6,8 +6,10 @@
 
 use std::io;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use parking_lot::{Mutex, MutexGuard};
 
 use super::reader::verify;
 use super::{IncomingSnapshot, SnapshotError, SnapshotFile, writer};
@@ -180,10 +182,7 @@ impl Snapshots {
     }
 
     pub(crate) fn current(&self) -> MutexGuard<'_, Option<Current>> {
-        self.inner
-            .current
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
+        self.inner.current.lock()
     }
 
     pub(crate) fn cluster(&self) -> u128 {
@@ -290,8 +289,7 @@ impl Snapshots {
         };
         // Locked until the end: a built snapshot must not replace a newer one that arrived
         // meanwhile.
-        let naming = &self.inner.naming;
-        let _naming = naming.lock().unwrap_or_else(PoisonError::into_inner);
+        let _naming = self.inner.naming.lock();
         let current = self.current().clone();
         if let Some(newer) = current
             && origin == Origin::Built

@@ -5,9 +5,10 @@
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use bytes::Bytes;
+use parking_lot::{Mutex, MutexGuard};
 
 use super::{RowIter, StateError, StateStore, StateStores, Write};
 
@@ -59,7 +60,7 @@ impl MemoryStates {
 
     /// Makes all later writes and flushes fail with `why`.
     pub fn fail(&self, why: &'static str) {
-        *self.fail.lock().unwrap_or_else(PoisonError::into_inner) = Some(why);
+        *self.fail.lock() = Some(why);
     }
 
     /// Changes the rows of the database at `path` without its owner. Returns whether it exists.
@@ -75,11 +76,11 @@ impl MemoryStates {
     }
 
     fn all(&self) -> MutexGuard<'_, BTreeMap<PathBuf, Contents>> {
-        self.all.lock().unwrap_or_else(PoisonError::into_inner)
+        self.all.lock()
     }
 
     fn check_failure(&self, action: &'static str, path: &Path) -> Result<(), StateError> {
-        match *self.fail.lock().unwrap_or_else(PoisonError::into_inner) {
+        match *self.fail.lock() {
             Some(why) => Err(StateError::new(action, path, why)),
             None => Ok(()),
         }

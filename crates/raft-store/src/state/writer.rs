@@ -25,11 +25,12 @@ use std::error::Error;
 use std::io;
 use std::mem;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::thread::{self, JoinHandle};
 
 use futures::channel::oneshot;
 use hosts::RowKey;
+use parking_lot::{Condvar, Mutex, MutexGuard};
 use tokio::sync::watch;
 
 use super::generations::panic_text;
@@ -223,11 +224,7 @@ impl StateWriter {
     pub(crate) fn stop(&self) -> Result<(), StateFault> {
         self.shared.queue().stop = true;
         self.shared.wake.notify_one();
-        let thread = self
-            .thread
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .take();
+        let thread = self.thread.lock().take();
         match thread {
             // The thread catches panics and reports them as the fault.
             Some(thread) => drop(thread.join()),
@@ -276,7 +273,7 @@ impl Shared {
     }
 
     fn queue(&self) -> MutexGuard<'_, Queue> {
-        self.queue.lock().unwrap_or_else(PoisonError::into_inner)
+        self.queue.lock()
     }
 
     fn check(&self) -> Result<(), StateFault> {
@@ -301,10 +298,7 @@ impl Shared {
             let queue = {
                 let mut queue = self.queue();
                 while !self.is_due(&queue) {
-                    queue = self
-                        .wake
-                        .wait(queue)
-                        .unwrap_or_else(PoisonError::into_inner);
+                    self.wake.wait(&mut queue);
                 }
                 queue.take()
             };
@@ -324,7 +318,7 @@ impl Shared {
             }
             queue.take()
         };
-        let mut worker = worker.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut worker = worker.lock();
         self.work(&mut worker, queue);
     }
 

@@ -47,7 +47,7 @@ impl BlockingStates {
     fn block(&self) -> (mpsc::Receiver<()>, mpsc::Sender<()>) {
         let (started, until_started) = mpsc::channel();
         let (release, released) = mpsc::channel();
-        *self.gate.lock().unwrap() = Some(Gate { started, released });
+        *self.gate.lock() = Some(Gate { started, released });
         (until_started, release)
     }
 
@@ -87,7 +87,7 @@ impl StateStore for BlockingState {
         self.state.rows()
     }
     fn write(&mut self, batch: Vec<Write>) -> Result<(), StateError> {
-        if let Some(Gate { started, released }) = self.gate.lock().unwrap().take() {
+        if let Some(Gate { started, released }) = self.gate.lock().take() {
             started.send(()).unwrap();
             released.recv().unwrap();
         }
