@@ -5,12 +5,14 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use super::failure::Indexes;
-use super::format::{BadHeader, HEADER_BYTES, Header, Record, SEGMENT_FILE_BYTES_MAX, VERSION};
+use super::format::{
+    BadHeader, BadRecord, HEADER_BYTES, Header, Record, SEGMENT_FILE_BYTES_MAX, VERSION,
+};
 use super::index::Stored;
 use super::open::{Damage, OpenLogError};
 use super::replay::Replay;
 use super::writer::{Current, Sealed, Segment, segment_path};
-use super::{Identity, torn_write, vote_backup};
+use super::{Identity, vote_backup};
 use crate::disk::{self, Disk, DiskFile};
 use crate::log_id::Vote;
 
@@ -142,7 +144,7 @@ impl<'a> Scan<'a> {
                     at = next;
                 }
                 Err(bad) => {
-                    let damage = match torn_write::damage(&bytes, at, seed, bad) {
+                    let damage = match damage_at(&bytes, at, seed, bad) {
                         None if may_tear => break,
                         None => Damage::Cut,
                         Some(damage) => damage,
@@ -349,5 +351,61 @@ fn failed(doing: &'static str, path: &Path) -> impl FnOnce(io::Error) -> OpenLog
         doing,
         path: path.to_path_buf(),
         cause,
+    }
+}
+
+/// The unit that a disk writes atomically, in bytes.
+const SECTOR: usize = 512;
+
+/// The damage at `at`, where no valid record is; `None` if a torn write explains it. A torn write
+/// leaves an unwritten sector or the end of the file, and no flush marker after it. A complete
+/// record with one wrong bit is damage, also at the end of the log: a torn write does not cause it,
+/// and the record may have been acknowledged.
+///
+/// Until a group is flushed, its sectors can reach the disk in any order: a power cut leaves any of
+/// them, with zeros in place of the others. Such a group was never acknowledged, so it is cut off.
+/// Zeros after the last record are no torn write: the file is extended in advance.
+/// Data before a flush marker ([`Record::Flushed`]) was flushed, so there a power cut cannot be the
+/// cause.
+fn damage_at(bytes: &[u8], at: usize, seed: u32, bad: BadRecord) -> Option<Damage> {
+    if bad == BadRecord::Unknown {
+        return Some(Damage::Unknown);
+    }
+    let mut next = None;
+    let mut from = at;
+    while let Some((record, found)) = Record::search(bytes, from, seed) {
+        let first = *next.get_or_insert(found);
+        if record == Record::Flushed {
+            return Some(Damage::Overwritten(first as u64));
+        }
+        from = found;
+    }
+    // Without a later record, the sectors after this one may never have been used.
+    let until = next.unwrap_or_else(|| Record::end(bytes, at));
+    if has_unwritten_sector(bytes, at, until) {
+        return None;
+    }
+    match next {
+        Some(next) => Some(Damage::Overwritten(next as u64)),
+        // The file ends within the record.
+        None if bad == BadRecord::Incomplete => None,
+        None => Some(Damage::Checksum),
+    }
+}
+
+/// Whether a sector that starts before `until` contains only zeros from `from` on. True also if
+/// there are no bytes.
+fn has_unwritten_sector(bytes: &[u8], from: usize, until: usize) -> bool {
+    let mut from = from;
+    loop {
+        let to = (from + 1).next_multiple_of(SECTOR).min(bytes.len());
+        let sector = bytes.get(from..to).unwrap_or_default();
+        if sector.iter().all(|byte| *byte == 0) {
+            return true;
+        }
+        from = to;
+        if from >= until {
+            return false;
+        }
     }
 }
