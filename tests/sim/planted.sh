@@ -3,6 +3,7 @@
 #
 #   planted.sh [SEEDS] [BUG ...]       all bugs, or the given ones, with at most SEEDS seeds each (default: 60)
 #   planted.sh --rotate COUNT [SEEDS]  COUNT bugs, different ones every day
+#   planted.sh --check                 only checks that all patches apply
 #
 # Prints one line per bug: its name, the check that found it, the number of seeds, the seed and the report of the check.
 # Exit status 1: a bug was not found. PLANTED_FROM is the first seed (default: 1).
@@ -73,6 +74,7 @@ cd "$copy"
 for patch in "$here"/planted/*.patch; do
   patch -p1 --quiet --no-backup-if-mismatch <"$patch" || { echo "$patch does not apply" >&2 && exit 1; }
 done
+[ "$seeds" != --check ] || exit 0
 # openraft depends on this crate: with the original path, cargo reuses the existing build of openraft.
 sed -i "s|\"crates/base2histogram\" }|\"$root/crates/base2histogram\" }|; /^  \"crates\/base2histogram\",/d" Cargo.toml
 # The profile of tests/nightly.sh: its seeds share the dependencies.
