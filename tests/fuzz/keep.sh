@@ -8,7 +8,7 @@
 set -eu
 
 cd "$(dirname "$0")"
-[ $# -gt 0 ] || set -- $(cd engine/src/bin && ls | sed 's/\.rs$//')
+[ $# -gt 0 ] || set -- $(ls corpus)
 built=${CARGO_TARGET_DIR:-$(pwd)/engine/target}
 programs=${FUZZ_PROGRAMS:-$built/$(rustc -vV | sed -n 's/^host: //p')/release}
 found=${FUZZ_FOUND:-$built/found}
@@ -16,7 +16,7 @@ found=${FUZZ_FOUND:-$built/found}
 for target in "$@"; do
     new=$(mktemp -d)
     cp "corpus/$target"/* "$new"
-    "$programs/$target" -set_cover_merge=1 -max_len=512 "$new" "$found/$target" >/dev/null 2>&1
+    FUZZ_NAME=$target "$programs/fuzz-engine" -set_cover_merge=1 -max_len=512 "$new" "$found/$target" >/dev/null 2>&1
     files=$(ls "corpus/$target" | wc -l)
     bytes=$(du -sb "corpus/$target" | cut -f1)
     for input in $(ls -Sr "$new"); do

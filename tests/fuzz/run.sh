@@ -15,7 +15,7 @@ seconds=${1:?usage: run.sh SECONDS [TARGET...]}
 shift
 cd "$(dirname "$0")"
 root=$(pwd)
-[ $# -gt 0 ] || set -- $(cd engine/src/bin && ls | sed 's/\.rs$//')
+[ $# -gt 0 ] || set -- $(ls corpus)
 
 # These variables would replace the instrumentation flags.
 unset RUSTFLAGS CARGO_ENCODED_RUSTFLAGS
@@ -30,7 +30,7 @@ mkdir -p "$logs"
 export seconds root programs found logs
 printf '%s\n' "$@" | xargs -P "${FUZZ_JOBS:-$(getconf _NPROCESSORS_ONLN)}" -I TARGET sh -c '
     mkdir -p "$found/TARGET"
-    "$programs/TARGET" "$found/TARGET" "$root/corpus/TARGET" \
+    FUZZ_NAME=TARGET "$programs/fuzz-engine" "$found/TARGET" "$root/corpus/TARGET" \
         -max_total_time="$seconds" -max_len=8192 -timeout=20 -rss_limit_mb=2048 \
         -artifact_prefix="$root/regressions/TARGET-" -print_final_stats=1 >"$logs/TARGET" 2>&1
     echo $? >"$logs/TARGET.status"'

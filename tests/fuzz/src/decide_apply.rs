@@ -15,8 +15,8 @@ use raft_store::record::{
     encode_trust_row, encode_verdict_row, join_parts, split_change,
 };
 
+use crate::files::hosts_file::check_rendering;
 use crate::generators;
-use crate::hosts_file::check_rendering;
 use crate::round_trip::check_error;
 
 /// Maximum number of steps in one input: enough for conflicts, and few enough for many executions.

@@ -10,26 +10,16 @@
 )]
 
 pub mod backup;
-pub mod block;
 pub mod certificate;
 pub mod checks;
-pub mod client_config;
-pub mod containers;
-pub mod csv;
 pub mod decide_apply;
 pub mod dns_answer;
 pub mod dns_update;
-pub mod edited_text;
-pub mod exports;
+pub mod files;
 mod generators;
-pub mod hosts_file;
 pub mod join_token;
-pub mod json;
-pub mod lease_files;
 pub mod log_segments;
-pub mod migrate;
 pub mod names;
-pub mod node_config;
 pub mod peer_messages;
 pub mod query;
 pub mod record_data;
@@ -54,25 +44,25 @@ pub struct Target {
 /// All targets.
 pub const TARGETS: &[Target] = &[
     target("backup", backup::run),
-    target("block", block::run),
+    target("block", files::block::run),
     target("certificate", certificate::run),
     target("checks", checks::run),
-    target("client_config", client_config::run),
-    target("containers", containers::run),
-    target("csv", csv::run),
+    target("client_config", files::client_config::run),
+    target("containers", files::containers::run),
+    target("csv", files::csv::run),
     target("decide_apply", decide_apply::run),
     target("dns_answer", dns_answer::run),
     target("dns_update", dns_update::run),
-    target("edited_text", edited_text::run),
-    target("exports", exports::run),
-    target("hosts_file", hosts_file::run),
+    target("edited_text", files::edited_text::run),
+    target("exports", files::exports::run),
+    target("hosts_file", files::hosts_file::run),
     target("join_token", join_token::run),
-    target("json", json::run),
-    target("lease_files", lease_files::run),
+    target("json", files::json::run),
+    target("lease_files", files::lease_files::run),
     target("log_segments", log_segments::run),
-    target("migrate", migrate::run),
+    target("migrate", files::migrate::run),
     target("names", names::run),
-    target("node_config", node_config::run),
+    target("node_config", files::node_config::run),
     target("peer_messages", peer_messages::run),
     target("query", query::run),
     target("record_data", record_data::run),

@@ -47,12 +47,6 @@ fn every_target_has_a_corpus_and_every_corpus_a_target() {
             .collect();
         assert!(unknown.is_empty(), "{unknown:?}");
     }
-    let engine = files(&root().join("engine/src/bin"));
-    let engine: BTreeSet<_> = engine
-        .iter()
-        .map(|path| path.file_stem().unwrap().to_str().unwrap().to_owned())
-        .collect();
-    assert_eq!(engine, names, "each target has a binary of the same name");
 }
 
 fn inputs(kind: &str, target: &str) -> Vec<PathBuf> {

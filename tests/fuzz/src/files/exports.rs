@@ -4,8 +4,8 @@ use arbitrary::Unstructured;
 use hosts::PolicyParts;
 use hosts::format::{FileFormat, Place, Row};
 
+use crate::files::hosts_file::check_rendering;
 use crate::generators;
-use crate::hosts_file::check_rendering;
 use crate::round_trip::{check_export, imported};
 
 /// Builds hosts from the input and checks their exports.

@@ -4,7 +4,7 @@ use std::net::Ipv4Addr;
 
 use leases::parse_containers;
 
-use crate::lease_files::{NOW, check_on_another_node, table};
+use crate::files::lease_files::{NOW, check_on_another_node, table};
 
 /// Reads the input as a whole answer, and as the rule in the label of one container.
 pub fn run(bytes: &[u8]) {

@@ -1,0 +1,13 @@
+//! Targets for the files that people and other programs write.
+
+pub mod block;
+pub mod client_config;
+pub mod containers;
+pub mod csv;
+pub mod edited_text;
+pub mod exports;
+pub mod hosts_file;
+pub mod json;
+pub mod lease_files;
+pub mod migrate;
+pub mod node_config;
