@@ -219,7 +219,7 @@ impl Campaign {
         gaps
     }
 
-    /// Prints the table of `docs/testing.md` and the totals.
+    /// Prints the write gaps for each fault, and the totals.
     pub(crate) fn show(&self) {
         eprintln!("| Fault | Trials | Inconclusive | Violations | Write gap p50, s | longest, s |");
         eprintln!("|---|---|---|---|---|---|");

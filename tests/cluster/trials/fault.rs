@@ -70,7 +70,7 @@ pub(crate) enum Evidence {
     Wrong(String),
 }
 
-/// All faults, in the order of the table in `docs/testing.md`.
+/// All faults, in the order of the printed table.
 pub(crate) fn all() -> Vec<&'static Fault> {
     let kinds = [
         process::FAULTS,
