@@ -99,10 +99,9 @@ fn until_votes(cluster: &Cluster, name: &str, address: &str) {
         .until_status(&format!("{name} votes at {address}"), |status| {
             let votes = |role: &str| ["leader", "voter"].contains(&role);
             let mut nodes = status.nodes.iter();
-            let found = nodes.any(|node| {
+            nodes.any(|node| {
                 node.name == name && node.address == address && node.reachable && votes(&node.role)
-            });
-            found
+            })
         });
 }
 
