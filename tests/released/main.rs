@@ -80,7 +80,8 @@ fn the_first_change_after_an_upgrade_can_be_a_new_authority() {
     for release in releases_with("pair") {
         let copy = pair_of(&release);
         let nodes = started(&release, "pair", &copy, &["attic", "cellar"]);
-        let rotate = ["cluster", "rotate-ca"];
+        // `--yes`: DNS keys get new secrets.
+        let rotate = ["cluster", "rotate-ca", "--yes"];
         let rotated = nodes.first().unwrap().ask(&rotate).unwrap();
         assert_eq!(rotated.get("pending"), Some(&Value::Array(Vec::new())));
         for node in &nodes {
