@@ -18,7 +18,7 @@
 //!
 //! | Beside `node.toml` | Content | Writer |
 //! |---|---|---|
-//! | `node.members` | the nodes that have joined, if the configuration names no other one | `config::formed_cluster` |
+//! | `node.members` | the nodes that have joined, if the configuration names no other one | `config::joined_members` |
 //! | `node.ticket/` | the credentials with which a node joins again that has its data in memory | `setup::ticket` |
 
 use crate::config::{Config, InitialMember};
