@@ -9,6 +9,7 @@
 //! | no such name; no such type, or only names below it | NXDOMAIN; NOERROR; both with the SOA |
 //! | ANY | one set (RFC 8482) |
 //! | AXFR, IXFR | see [`Transfer`] |
+//! | `port.router-hosts-check.` and any domain, from loopback | [`PORT_SAMPLE_ADDRESS`], or no data |
 //!
 //! The name of a lease comes after hosts and CNAME records, and before wildcards. It makes no name above it exist.
 
@@ -20,7 +21,7 @@ use crate::transfer::{self, Transfer};
 use crate::zone::{View, Zone};
 use hosts::{Address, Host, Hostname, Lookup};
 use leases::Names;
-use std::net::IpAddr;
+use std::net::{IpAddr, Ipv4Addr};
 use std::sync::Arc;
 
 /// How a request has arrived.
@@ -59,6 +60,13 @@ pub enum Outcome<'a> {
     /// Verify the signature, or apply the update: the request is well formed, and the buffer is empty.
     Deferred,
 }
+
+/// The address of the name with which the resolver check samples the DNS port. The address is private, so that a resolver
+/// that filters such addresses fails the check.
+pub const PORT_SAMPLE_ADDRESS: Ipv4Addr = Ipv4Addr::new(192, 168, 255, 254);
+
+/// The first labels of the name with [`PORT_SAMPLE_ADDRESS`].
+const PORT_SAMPLE_LABELS: &str = "port.router-hosts-check.";
 
 /// The most CNAME records in one answer.
 const CNAMES_MAX: usize = 8;
@@ -127,7 +135,10 @@ fn query<'a>(
         }
     }
     let zone = view.zones().answering(name, asker.is_loopback);
-    let zone = zone.ok_or(rcode::REFUSED)?;
+    let is_sample = asker.is_loopback && name.starts_with(PORT_SAMPLE_LABELS);
+    if zone.is_none() && !is_sample {
+        return Err(rcode::REFUSED);
+    }
     let bytes_max = match (asker.transport, request.edns) {
         (Transport::Tcp, _) => u16::MAX,
         (Transport::Udp, None) => PLAIN_UDP_BYTES_MAX,
@@ -142,7 +153,13 @@ fn query<'a>(
         is_loopback: asker.is_loopback,
         response: Response::to(&request, bytes_max, out),
     };
-    let code = search.follow(name, zone);
+    let code = match is_sample {
+        true => search.sample(name, zone),
+        false => search.follow(name, zone),
+    };
+    if asker.is_loopback {
+        search.response.offer_recursion();
+    }
     search.response.authoritative(code);
     Ok(Outcome::Answered(code))
 }
@@ -175,11 +192,23 @@ enum Step {
 }
 
 impl<'a> Search<'a> {
+    /// Adds the address of the port's sample. Its TTL is 0, so that every check reaches the port.
+    fn sample(&mut self, name: &str, zone: Option<&Zone>) -> u16 {
+        if matches!(self.wanted, kind::A | kind::ANY) {
+            let owner = Owner::within(name, name, HEADER_BYTES);
+            self.response
+                .answer(owner, 0, Rdata::A(PORT_SAMPLE_ADDRESS));
+        } else {
+            self.step(name, HEADER_BYTES, zone, Some(Node::default()));
+        }
+        rcode::NOERROR
+    }
+
     /// Adds the records of `name`, and of the names that CNAME records lead to. Returns the response code, which is that
     /// of the last name (RFC 6604).
-    fn follow(&mut self, name: &str, zone: &Zone) -> u16 {
+    fn follow(&mut self, name: &str, zone: Option<&Zone>) -> u16 {
         let view = self.view;
-        let mut step = self.step(name, HEADER_BYTES, Some(zone), self.node(name));
+        let mut step = self.step(name, HEADER_BYTES, zone, self.node(name));
         let mut seen = Vec::new();
         loop {
             let (target, at) = match step {
@@ -251,7 +280,7 @@ impl<'a> Search<'a> {
         };
         match address.map(Address::ip) {
             None if !has(&[kind::A, kind::AAAA, kind::CNAME]) => {
-                self.leases?.address(name).map(Rdata::Leased)
+                self.leases?.address(name).map(Rdata::A)
             }
             Some(IpAddr::V4(ip)) if !has(&[kind::PTR, kind::CNAME]) => {
                 self.leases?.name(ip).map(Rdata::Reverse)

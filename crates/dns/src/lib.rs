@@ -27,7 +27,7 @@ pub mod tsig;
 pub mod update;
 mod zone;
 
-pub use answer::{Asker, Outcome, Transport, answer, error_reply};
+pub use answer::{Asker, Outcome, PORT_SAMPLE_ADDRESS, Transport, answer, error_reply};
 pub use codes::rcode;
 pub use response::UDP_BYTES_MAX;
 pub use transfer::{Transfer, is_transfer, notified, notify};

@@ -19,6 +19,8 @@ pub(crate) struct Response<'a> {
     limit: usize,
     answers: u16,
     authorities: u16,
+    /// RA, or 0.
+    recursion: u16,
 }
 
 /// The owner of a record: `labels`, and then the name at an offset of the message.
@@ -34,8 +36,8 @@ pub(crate) struct Owner<'a> {
 #[derive(Copy, Clone, Debug)]
 pub(crate) enum Rdata<'a> {
     Stored(&'a Data),
-    /// The A record of a lease.
-    Leased(Ipv4Addr),
+    /// An A record that is not stored, such as that of a lease.
+    A(Ipv4Addr),
     /// A PTR record that is derived from a host or a lease.
     Reverse(&'a Hostname),
     /// With its serial.
@@ -64,6 +66,8 @@ const MAILBOX: &[u8] = b"\x0ahostmaster\x09localhost\0";
 const OPT_BYTES: usize = 11;
 const AUTHORITATIVE: u16 = 0x0400;
 const TRUNCATED: u16 = 0x0200;
+const RECURSION_DESIRED: u16 = 0x0100;
+const RECURSION_AVAILABLE: u16 = 0x0080;
 /// The opcode and RD. An authoritative server clears CD (RFC 4035, section 3.1.6).
 const COPIED: u16 = 0x7900;
 
@@ -90,6 +94,7 @@ impl<'a> Response<'a> {
             limit: HEADER_BYTES,
             answers: 0,
             authorities: 0,
+            recursion: 0,
         }
     }
 
@@ -113,9 +118,16 @@ impl<'a> Response<'a> {
         record(self.out, zone, NEGATIVE_TTL, Rdata::Soa(serial));
     }
 
+    /// Copies RD to RA. dnsmasq logs a warning about an upstream server without RA, and Pi-hole shows the warning.
+    pub(crate) const fn offer_recursion(&mut self) {
+        if self.header.flags & RECURSION_DESIRED != 0 {
+            self.recursion = RECURSION_AVAILABLE;
+        }
+    }
+
     /// Completes an authoritative response. If it is too long, it has no records and the flag TC.
     pub(crate) fn authoritative(mut self, rcode: u16) {
-        let mut flags = AUTHORITATIVE;
+        let mut flags = AUTHORITATIVE | self.recursion;
         if self.is_too_long() {
             self.out.truncate(self.records_at);
             (self.answers, self.authorities) = (0, 0);
@@ -171,7 +183,7 @@ impl Rdata<'_> {
     pub(crate) fn kind(self) -> u16 {
         match self {
             Self::Stored(data) => data.kind().number(),
-            Self::Leased(_) => kind::A,
+            Self::A(_) => kind::A,
             Self::Reverse(_) => kind::PTR,
             Self::Soa(_) => kind::SOA,
             Self::Ns => kind::NS,
@@ -203,7 +215,7 @@ pub(crate) fn record(out: &mut Vec<u8>, owner: Owner<'_>, ttl: u32, data: Rdata<
             IpAddr::V6(ip) => out.extend(ip.octets()),
         },
         Rdata::Stored(Data::Record(record)) => out.extend_from_slice(record.rdata()),
-        Rdata::Leased(ip) => out.extend(ip.octets()),
+        Rdata::A(ip) => out.extend(ip.octets()),
         Rdata::Reverse(name) => {
             labels(out, name.as_str());
             out.push(0);

@@ -79,7 +79,9 @@ fn generated_queries_get_the_responses_of_knot() {
     let mut counts = BTreeMap::<String, usize>::new();
     for _ in 0..queries {
         let (query, is_tcp) = (query(&mut rng, &origins, &rows), rng.below(20) == 0);
-        let [ours, knots] = [node, knot.address].map(|server| Response::of(server, &query, is_tcp));
+        let [ours, mut knots] = [node, knot.address].map(|it| Response::of(it, &query, is_tcp));
+        // In an authoritative response to loopback, a node copies RD to RA.
+        knots.flags[3] = knots.flags[0] && knots.flags[2];
         let outcome = match Difference::between(&query, &ours, &knots) {
             _ if ours == knots => format!(
                 "equal, {:?}, {} answers",

@@ -226,6 +226,39 @@ fn only_loopback_gets_names_outside_the_zones() {
 }
 
 #[test]
+fn only_loopback_gets_the_sample_of_the_port_in_any_domain() {
+    let view = view("*.lan A 10.0.0.9");
+    let (a, aaaa) = (
+        "port.router-hosts-check.lan. A",
+        "port.router-hosts-check.lan. AAAA",
+    );
+    let sample = "0, port.router-hosts-check.lan. 0 192.168.255.254";
+    assert_answers(&view, LOOPBACK, &[(a, sample), (aaaa, "0 / lan. 5 SOA")]);
+    assert_answers(
+        &view,
+        LAN,
+        &[(a, "0, port.router-hosts-check.lan. 60 10.0.0.9")],
+    );
+    let without = View::new(&Projection::new(), None, Zones::default());
+    assert_answers(&without, LOOPBACK, &[(a, sample), (aaaa, "0")]);
+    assert_answers(&without, LAN, &[(a, "5")]);
+}
+
+#[test]
+fn only_loopback_gets_ra_and_only_with_rd() {
+    let view = view("nas.lan A 10.0.0.7");
+    for (asker, rd, ra) in [
+        (LOOPBACK, true, true),
+        (LOOPBACK, false, false),
+        (LAN, true, false),
+    ] {
+        let mut message = query("nas.lan. A");
+        message.metadata.recursion_desired = rd;
+        assert_eq!(one(&view, asker, &message).metadata.recursion_available, ra);
+    }
+}
+
+#[test]
 fn a_cname_is_followed_as_far_as_the_node_has_authority() {
     let view = view(
         "files.lan CNAME nas.lan; nas.lan A 10.0.0.7; *.w.lan CNAME files.lan; gone.lan CNAME x.a.b.lan; \
