@@ -4,6 +4,7 @@
 //! stream of changes cannot keep a round from ending. If they change a name of the present round, the resolver may
 //! answer any of its states since the round began: hooks run at most once a second.
 
+use crate::zone::Zones;
 use hosts::{Data, Hostname, Names, RecordType, Revision};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -11,6 +12,47 @@ use std::mem;
 
 /// The addresses and other data of one name.
 pub type Answers = BTreeSet<Data>;
+
+/// A way on which names reach the devices.
+#[derive(Copy, Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum Path {
+    /// The resolver runs and replies.
+    Resolver,
+    /// The resolver reads the hosts file.
+    HostsFile,
+    /// The resolver reads the file with the names of leases.
+    SecondFile,
+    /// The resolver answers the names of its own leases.
+    DhcpServer,
+    /// The resolver asks the node's DNS port.
+    Port,
+    /// A secondary on the node's machine has the serial of the zones.
+    Secondary,
+}
+
+impl fmt::Display for Path {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Resolver => "resolver",
+            Self::HostsFile => "hosts file",
+            Self::SecondFile => "second file",
+            Self::DhcpServer => "DHCP server",
+            Self::Port => "port",
+            Self::Secondary => "secondary",
+        })
+    }
+}
+
+/// A name that only the DNS port answers: in the first zone that is no reverse zone, or else in `internal`.
+pub fn port_sample(zones: &Zones) -> Hostname {
+    let is_reverse = |zone: &str| zone.ends_with("in-addr.arpa") || zone.ends_with("ip6.arpa");
+    let zones = zones.iter().map(|zone| zone.as_str());
+    let forward = zones.filter(|zone| !zone.is_empty() && !is_reverse(zone));
+    let mut names = forward.chain(["internal"]);
+    let name =
+        names.find_map(|zone| Hostname::stored(&format!("port.router-hosts-check.{zone}")).ok());
+    name.expect("the name in `internal` is valid")
+}
 
 /// The state of the check, from the first write of the hosts file on.
 #[derive(Debug)]

@@ -71,8 +71,8 @@ pub struct StatusCollector {
     pub alarm_hooks: watch::Receiver<Vec<HookReport>>,
     /// The present problems, as the peer monitor finds them; `None` before its first poll.
     pub alarms: watch::Receiver<Option<Vec<Alarm>>>,
-    /// The result of the resolver check; `None` without `[resolver]`.
-    pub resolver: Option<watch::Receiver<ResolverState>>,
+    /// The result of the resolver check; `None` without `[resolver]` and without a secondary on this machine.
+    pub resolver: Option<watch::Sender<ResolverState>>,
     /// Clients that watch this node.
     pub sinks: Watchers,
     /// Sizes on this node's disk.
@@ -451,9 +451,11 @@ impl StatusCollector {
             publish::Waited::Pending => (publish_outcome::Result::Pending, String::new()),
         };
         let is_published = result == publish_outcome::Result::Published;
-        let (resolver, problem) = match self.resolver.clone().filter(|_| answering && is_published)
+        let (resolver, problem) = match self.resolver.as_ref().filter(|_| answering && is_published)
         {
-            Some(state) => wait_answering(state, Revision::new(revision), deadline).await,
+            Some(state) => {
+                wait_answering(state.subscribe(), Revision::new(revision), deadline).await
+            }
             None => (publish_outcome::Resolver::Unspecified, problem),
         };
         PublishOutcome {

@@ -1,15 +1,18 @@
 //! The result of the resolver check of this node, for the status and for `--wait=answering`.
 
 use hosts::Revision;
-use proto::cluster::{ResolverCheck, publish_outcome, resolver_check};
+use proto::cluster::{ComparedName, ResolverCheck, publish_outcome, resolver_check};
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::{Instant, timeout_at};
 
+pub use dns::check::Path;
+
 /// What the check has found.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Debug)]
 pub struct ResolverState {
     /// The address of the resolver.
     pub address: SocketAddr,
@@ -17,10 +20,14 @@ pub struct ResolverState {
     pub answered: Option<Revision>,
     /// Whether the check waits for right answers to a change.
     pub is_checking: bool,
-    /// The answer that has been wrong for 5 s or longer.
-    pub wrong: Option<Wrong>,
-    /// The last revisions whose check has ended although a deleted name still resolved, with that answer.
-    pub lingering: Option<(RangeInclusive<Revision>, String)>,
+    /// The paths that have failed for 5 s or longer.
+    pub wrong: BTreeMap<Path, Wrong>,
+    /// The last revisions whose check has ended although one of their names was not answered, with that answer.
+    pub unanswered: Option<(RangeInclusive<Revision>, String)>,
+    /// The names that the resolver answers otherwise than the cluster.
+    pub differences: Vec<ComparedName>,
+    /// Why the settings of the resolver cannot be read completely.
+    pub settings_problem: Option<String>,
 }
 
 /// A wrong or missing answer.
@@ -41,32 +48,32 @@ impl ResolverState {
             address,
             answered: None,
             is_checking: true,
-            wrong: None,
-            lingering: None,
+            wrong: BTreeMap::new(),
+            unanswered: None,
+            differences: Vec::new(),
+            settings_problem: None,
         }
     }
 
-    /// How long the answers have been wrong; zero during the first 5 s.
+    /// How long a path has failed; zero during the first 5 s.
     pub fn wrong_for(&self) -> Duration {
-        self.wrong
-            .as_ref()
-            .map_or(Duration::ZERO, |wrong| wrong.since.elapsed())
+        let times = self.wrong.values().map(|wrong| wrong.since.elapsed());
+        times.max().unwrap_or_default()
     }
 
-    /// The wrong answer as a sentence.
+    /// The first path that fails, as a sentence.
     pub fn problem(&self) -> Option<String> {
-        self.wrong
-            .as_ref()
-            .map(|wrong| format!("{} {}", self.address, wrong.answer))
+        let (path, wrong) = self.wrong.first_key_value()?;
+        Some(format!("{} {} (path: {path})", self.address, wrong.answer))
     }
 
     pub(crate) fn to_wire(&self) -> ResolverCheck {
-        let state = match (&self.wrong, self.is_checking) {
+        let (path, wrong) = self.wrong.first_key_value().unzip();
+        let state = match (wrong, self.is_checking) {
             (Some(_), _) => resolver_check::State::Wrong,
             (None, true) => resolver_check::State::Checking,
             (None, false) => resolver_check::State::Right,
         };
-        let wrong = self.wrong.as_ref();
         ResolverCheck {
             address: self.address.to_string(),
             state: state.into(),
@@ -74,12 +81,17 @@ impl ResolverState {
             problem: wrong.map(|wrong| wrong.answer.clone()).unwrap_or_default(),
             wrong_revision: wrong.map_or(0, |wrong| wrong.revision.get()),
             wrong_seconds: self.wrong_for().as_secs(),
+            path: path.map(Path::to_string).unwrap_or_default(),
+            differences: self.differences.clone(),
+            settings_problem: self.settings_problem.clone().unwrap_or_default(),
         }
     }
 
-    /// Whether the check of this revision has ended, and no later one has found a wrong answer.
+    /// Whether the check of this revision has ended, and the resolver still follows changes. A path that fails beside
+    /// them concerns other names.
     fn has_ended(&self, revision: Revision) -> bool {
-        self.answered >= Some(revision) && self.wrong.is_none()
+        let mut paths = [Path::Resolver, Path::HostsFile, Path::Secondary].into_iter();
+        self.answered >= Some(revision) && !paths.any(|path| self.wrong.contains_key(&path))
     }
 }
 
@@ -93,12 +105,17 @@ pub(crate) async fn wait_answering(
     // The state tells the result, also after the deadline or the end of the check.
     drop(timeout_at(deadline, state.wait_for(|now| now.has_ended(revision))).await);
     let now = state.borrow();
-    let lingering = now.lingering.as_ref();
-    let lingering = lingering.filter(|(revisions, _)| revisions.contains(&revision));
-    let lingering = lingering.map(|(_, answer)| format!("{} {answer}", now.address));
-    match now.problem().or(lingering) {
-        Some(problem) => (publish_outcome::Resolver::Wrong, problem),
-        None if now.has_ended(revision) => (publish_outcome::Resolver::Right, String::new()),
-        None => (publish_outcome::Resolver::Pending, String::new()),
+    if !now.has_ended(revision) {
+        return match now.problem() {
+            Some(problem) => (publish_outcome::Resolver::Wrong, problem),
+            None => (publish_outcome::Resolver::Pending, String::new()),
+        };
+    }
+    match &now.unanswered {
+        Some((revisions, answer)) if revisions.contains(&revision) => {
+            let problem = format!("{} {answer}", now.address);
+            (publish_outcome::Resolver::Wrong, problem)
+        }
+        _ => (publish_outcome::Resolver::Right, String::new()),
     }
 }

@@ -14,7 +14,7 @@ use cluster::backoff::Backoff;
 use cluster::network::Network;
 use dns::check::Check;
 use hosts::Revision;
-use monitoring::resolver::{ResolverState, Wrong};
+use monitoring::resolver::{Path, ResolverState, Wrong};
 use publish::limits::{HOOK_REPEAT, HOOK_REPEAT_MAX};
 use publish::{Work, Written};
 use raft_store::blocking::run_blocking;
@@ -86,7 +86,7 @@ impl ResolverCheck {
                     };
                     due = Instant::now() + check.round().map_or(IDLE, |_| pause);
                     let end = trouble.as_ref().map(|trouble| trouble.since + GRACE);
-                    due = end.filter(|_| self.state.borrow().wrong.is_none()).map_or(due, |end| end.min(due));
+                    due = end.filter(|_| self.state.borrow().wrong.is_empty()).map_or(due, |end| end.min(due));
                 }
                 Written { revision, names } = self.next_written() => {
                     if check.has(&names) {
@@ -156,14 +156,15 @@ impl ResolverCheck {
             trouble.hooks_pause = HOOK_PAUSES.after(trouble.hooks_pause);
         }
         self.state.send_modify(|state| {
-            if state.wrong.is_none() {
+            if state.wrong.is_empty() {
                 tracing::warn!(%address, %revision, "the resolver {answer}");
             }
-            state.wrong = Some(Wrong {
+            let wrong = Wrong {
                 since,
                 revision,
                 answer,
-            });
+            };
+            state.wrong.insert(Path::HostsFile, wrong);
         });
         Some(trouble)
     }
@@ -173,12 +174,12 @@ impl ResolverCheck {
         let first = Revision::new(check.answered().unwrap_or_default().get() + 1);
         check.end();
         self.state.send_modify(|state| {
-            if state.wrong.take().is_some() {
+            if state.wrong.remove(&Path::HostsFile).is_some() {
                 tracing::info!(address = %state.address, %revision, "the resolver answers the hosts file again");
             }
             state.answered = check.answered();
             if let Some(answer) = lingering {
-                state.lingering = Some((first..=revision, answer));
+                state.unanswered = Some((first..=revision, answer));
             }
         });
     }

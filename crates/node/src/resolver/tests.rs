@@ -133,8 +133,9 @@ impl Lab {
 async fn a_wrong_answer_is_reported_after_five_seconds_and_repeats_the_hooks() {
     Lab::run(async |lab| {
         lab.write(2, "10.0.0.8 db.lan");
-        let (seconds, state) = lab.until(|state| state.wrong.is_some()).await;
-        let problem = "127.0.0.1:53 answers db.lan with 10.0.0.7 instead of 10.0.0.8";
+        let (seconds, state) = lab.until(|state| !state.wrong.is_empty()).await;
+        let problem =
+            "127.0.0.1:53 answers db.lan with 10.0.0.7 instead of 10.0.0.8 (path: hosts file)";
         assert_eq!((seconds, state.problem().as_deref()), (5, Some(problem)));
         assert_eq!(state.answered, Some(Revision::new(1)));
         for pause in [0, 10, 20, 40] {
@@ -143,7 +144,7 @@ async fn a_wrong_answer_is_reported_after_five_seconds_and_repeats_the_hooks() {
             assert_eq!(began.elapsed().as_secs(), pause);
         }
         lab.set(Behaviour::Answers(8));
-        let (seconds, state) = lab.until(|state| state.wrong.is_none()).await;
+        let (seconds, state) = lab.until(|state| state.wrong.is_empty()).await;
         assert_eq!((seconds, state.answered), (5, Some(Revision::new(2))));
     })
     .await;
@@ -166,9 +167,9 @@ async fn an_idle_check_asks_once_a_minute_and_finds_a_broken_resolver() {
             sleep(Duration::from_secs(601)).await;
             assert_eq!(lab.resolver.connections.lock().unwrap().len(), 11);
             lab.set(behaviour);
-            let (seconds, state) = lab.until(|state| state.wrong.is_some()).await;
+            let (seconds, state) = lab.until(|state| !state.wrong.is_empty()).await;
             assert!((64..=67).contains(&seconds), "{seconds}");
-            assert_eq!(state.wrong.unwrap().answer, problem);
+            assert_eq!(state.wrong[&Path::HostsFile].answer, problem);
         })
         .await;
     }
@@ -182,9 +183,9 @@ async fn a_deleted_name_that_still_resolves_ends_its_round_without_a_problem() {
             .until(|state| state.answered > Some(Revision::new(1)))
             .await;
         let answer = "still answers the deleted name db.lan with 10.0.0.7".to_owned();
-        assert_eq!((seconds, state.wrong), (5, None));
+        assert_eq!((seconds, state.problem()), (5, None));
         assert_eq!(
-            state.lingering,
+            state.unanswered,
             Some((Revision::new(2)..=Revision::new(4), answer))
         );
     })
@@ -199,7 +200,10 @@ async fn a_deleted_name_needs_no_answer_of_the_upstream_server() {
         let (seconds, state) = lab
             .until(|state| state.answered > Some(Revision::new(1)))
             .await;
-        assert_eq!((seconds, state.wrong, state.lingering), (2, None, None));
+        assert_eq!(
+            (seconds, state.problem(), state.unanswered),
+            (2, None, None)
+        );
     })
     .await;
 }
@@ -213,7 +217,7 @@ async fn a_resolver_that_is_a_second_behind_a_stream_of_changes_is_not_wrong() {
                 lab.set(Behaviour::Answers(last - 1));
             }
             sleep(Duration::from_millis(100)).await;
-            assert_eq!(lab.state.borrow().wrong, None);
+            assert_eq!(lab.state.borrow().problem(), None);
         }
         assert!(lab.state.borrow().answered > Some(Revision::new(180)));
     })

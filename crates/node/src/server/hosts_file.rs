@@ -47,7 +47,7 @@ pub(super) struct HostsFile {
     /// Set by the writer of the file with the names of leases, if the node has one.
     pub(super) lease_file: watch::Sender<LeaseFileState>,
     /// The result of the resolver check, if the node has one.
-    pub(super) resolver: Option<watch::Receiver<ResolverState>>,
+    pub(super) resolver: Option<watch::Sender<ResolverState>>,
 }
 
 impl HostsFile {

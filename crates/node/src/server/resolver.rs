@@ -16,7 +16,7 @@ pub(super) fn build(config: &Config, seams: &Seams, file: &mut HostsFile) -> Opt
     let state = watch::Sender::new(ResolverState::new(address));
     let (sender, written) = watch::channel(None);
     file.options.written = Some(sender);
-    file.resolver = Some(state.subscribe());
+    file.resolver = Some(state.clone());
     Some(ResolverCheck {
         network: Arc::clone(&seams.network),
         written,
