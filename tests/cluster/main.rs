@@ -58,6 +58,7 @@ mod stop;
 mod support;
 mod two_boxes;
 mod undo;
+mod unit_filters;
 mod updates;
 mod web;
 mod write;
