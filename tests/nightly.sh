@@ -41,6 +41,9 @@ export CARGO_INCREMENTAL=0
 CARGO_TARGET_DIR="$(pwd)/target/nightly"
 export CARGO_TARGET_DIR
 
+run "the newest dnsmasq" tests/newest-dnsmasq.sh "$CARGO_TARGET_DIR/dnsmasq"
+PATH=$CARGO_TARGET_DIR/dnsmasq:$PATH
+
 run "planted bugs" tests/sim/planted.sh --rotate 3 120
 run seeds cargo run --profile campaign -p sim -- --seeds 1000000 --from "$(date +%s)" --minutes $((minutes / 5))
 run "seeds with failover" cargo run --profile campaign -p sim -- --failover --seeds 1000000 --from "$(date +%s)" --minutes $((minutes / 20))

@@ -32,6 +32,7 @@ jobs:
           apt-get update -q
           apt-get install -qy --no-install-recommends bindfs busybox-static chromium debootstrap dnsmasq-base dnsutils e2fsprogs \
             gcc-aarch64-linux-gnu gcc-arm-linux-gnueabihf libc6-dev-arm64-cross libc6-dev-armhf-cross iproute2 \
+            dpkg-dev nettle-dev pkgconf python3-seccomp systemd \
             isc-dhcp-server kea-dhcp-ddns-server kea-dhcp4-server knot musl-tools openssh-sftp-server pipx \
             python3-dnspython python3-pytest python3-venv qemu-system-x86 qemu-user-static sshfs unbound
           PIPX_BIN_DIR=/usr/local/bin pipx install schemathesis
