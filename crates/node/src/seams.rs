@@ -29,8 +29,8 @@ pub struct Seams {
     pub vote_folders: Arc<dyn FolderAccess>,
     /// Log, snapshots and state.
     pub store: raft_store::Seams,
-    /// The directory with the kernel's `proc` and `sys`, which tell the memory limit of the process. `None`: only the
-    /// configuration limits the memory.
+    /// The directory with the kernel's `proc` and `sys`, which tell the memory limit of the process, and with the
+    /// settings of dnsmasq in `etc` and `var`. `None`: only the configuration limits the memory, and no settings are read.
     pub kernel_files: Option<PathBuf>,
     /// The newest record format that this node reads. In a test, a lower one makes it a node of an earlier version.
     pub newest_format: u32,

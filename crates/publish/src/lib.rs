@@ -41,6 +41,7 @@ pub mod lease_file;
 pub mod limits;
 pub mod memory;
 mod output;
+pub mod resolver_settings;
 pub mod servers_file;
 mod target_path;
 mod wait;

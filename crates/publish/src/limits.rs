@@ -74,3 +74,15 @@ pub(crate) const OUTPUT_BYTES_MAX: u64 = 512 * 1024 * 1024;
 
 /// Names outside the block that a warning lists; it counts the rest.
 pub(crate) const SHADOWS_SHOWN: usize = 5;
+
+/// How often the metadata of the settings of dnsmasq are checked.
+pub(crate) const SETTINGS_CHECK: Duration = Duration::from_secs(2);
+
+/// Files and directories with such settings that are looked at.
+pub(crate) const SETTINGS_FILES_MAX: usize = 256;
+
+/// Largest such file that is read, 256 KiB. Only block lists are longer.
+pub(crate) const SETTINGS_FILE_BYTES_MAX: usize = 256 * 1024;
+
+/// The bytes of all files of one dnsmasq, 512 KiB: the options stay in memory.
+pub(crate) const SETTINGS_BYTES_MAX: usize = 512 * 1024;

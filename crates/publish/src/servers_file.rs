@@ -21,7 +21,7 @@ pub struct ServersFile {
     pub server: SocketAddr,
 }
 
-const HEADER: &str =
+pub(super) const HEADER: &str =
     "# Written by router-hosts: the names that have DNS records. Changes are overwritten.\n";
 
 impl ServersFile {

@@ -21,6 +21,8 @@ pub(super) struct DnsTable {
     #[serde(default)]
     transfer: Vec<String>,
     servers_file: Option<PathBuf>,
+    #[serde(default)]
+    local_hosts: bool,
     permitted: Option<Vec<String>>,
 }
 
@@ -37,6 +39,8 @@ pub struct DnsConfig {
     pub transfer: Vec<SocketAddr>,
     /// The file that tells dnsmasq which names to ask the node for, and the loopback address in it.
     pub servers_file: Option<(PathBuf, SocketAddr)>,
+    /// Whether the servers file keeps dnsmasq from forwarding queries for the names of hosts. It needs dnsmasq 2.86.
+    pub local_hosts: bool,
     /// The domains that the rebind protection of the resolver lets pass; `None` if it has no such protection.
     pub permitted: Option<Vec<Zone>>,
 }
@@ -62,6 +66,7 @@ impl Check<'_> {
             allow,
             transfer,
             servers_file,
+            local_hosts,
             permitted,
         } = table;
         let listen = listen.unwrap_or_else(|| vec![DNS_LISTEN.into()]);
@@ -92,6 +97,7 @@ impl Check<'_> {
             allow,
             transfer: self.list("dns.transfer", &transfer, TRANSFER_MAX, secondary)?,
             servers_file,
+            local_hosts,
             permitted: permitted.transpose()?,
         })
     }

@@ -19,6 +19,7 @@ use openraft::StorageHelper;
 use publish::hooks::alarms::{Alarm, AlarmFile, AlarmOptions};
 use publish::hooks::{self, Event, HookOptions, HookReport, LastNotified};
 use publish::lease_file::LeaseFileState;
+use publish::resolver_settings::{ResolverSettings, Search};
 use publish::servers_file::ServersFile;
 use publish::{PublishOptions, Published};
 use raft_store::blocking::run_blocking;
@@ -46,6 +47,8 @@ pub(super) struct HostsFile {
     pub(super) run_hooks: Arc<Notify>,
     /// Set by the writer of the file with the names of leases, if the node has one.
     pub(super) lease_file: watch::Sender<LeaseFileState>,
+    /// The settings of the dnsmasq that reads the files of this node; `None` if there is none.
+    pub(super) settings: watch::Sender<Option<Arc<ResolverSettings>>>,
     /// The result of the resolver check, if the node has one.
     pub(super) resolver: Option<watch::Sender<ResolverState>>,
 }
@@ -61,6 +64,7 @@ impl HostsFile {
             saved_hosts: watch::Sender::default(),
             run_hooks: Arc::default(),
             lease_file: watch::Sender::default(),
+            settings: watch::Sender::default(),
             resolver: None,
         }
     }
@@ -75,6 +79,7 @@ impl HostsFile {
             saved_hosts,
             run_hooks,
             lease_file,
+            settings,
             resolver: _,
         } = self;
         let (present, written) = (published.subscribe(), published.subscribe());
@@ -111,7 +116,24 @@ impl HostsFile {
         tasks.spawn("saved-hosts", |stop| {
             saved.watch(saved_hosts, core.work, stop)
         });
+        if let Some(search) = settings_search(config, seams) {
+            let followed = search.follow(settings, core.work);
+            tasks.spawn("resolver-settings", |stop| async move {
+                Ok(stop.run_until_cancelled(followed).await.unwrap_or(Ok(()))?)
+            });
+        }
     }
+}
+
+/// The search for the settings of dnsmasq, on a node with a servers file or a resolver check.
+fn settings_search(config: &Config, seams: &Seams) -> Option<Search> {
+    let servers_file = config.dns.as_ref().and_then(|dns| dns.servers_file.clone());
+    let is_needed = servers_file.is_some() || config.resolver.is_some();
+    Some(Search {
+        root: seams.kernel_files.clone().filter(|_| is_needed)?,
+        hosts_file: config.hosts_path.clone(),
+        servers_file: servers_file.map(|(path, _)| path),
+    })
 }
 
 /// The options of the publisher.

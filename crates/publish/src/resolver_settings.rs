@@ -1,0 +1,334 @@
+//! Reads the settings of a dnsmasq, with the files that they include.
+//!
+//! `dns connect` reads those of the running process. A node may not see that process, so it looks for the set of files
+//! that names the node's own files, and reads it again when metadata change. All reading blocks, and is bounded.
+
+use std::fs::{self, File};
+use std::io::{self, ErrorKind, Read as _};
+use std::mem;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use dns::dnsmasq::{Settings, is_included};
+use raft_store::blocking::run_blocking;
+use tokio::sync::watch;
+use tokio::task::JoinError;
+use tokio::time::sleep;
+
+use crate::limits::{
+    SETTINGS_BYTES_MAX, SETTINGS_CHECK, SETTINGS_FILE_BYTES_MAX, SETTINGS_FILES_MAX,
+};
+use crate::servers_file::HEADER;
+use crate::{FileMark, Files as _, RealFiles, Work};
+
+/// The settings of the dnsmasq beside a node.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ResolverSettings {
+    /// The options of all files that could be read, without block lists and the node's servers file.
+    pub settings: Settings,
+    /// Whether Pi-hole has generated them.
+    pub is_pihole: bool,
+    /// The first file that is unreadable, too large or includes itself, and what to do, in one line.
+    pub problem: Option<String>,
+}
+
+/// The search for the settings that name the files of a node.
+#[derive(Clone, Debug)]
+pub struct Search {
+    /// The directory with `etc` and `var`.
+    pub root: PathBuf,
+    /// The node's hosts file.
+    pub hosts_file: PathBuf,
+    /// The node's servers file.
+    pub servers_file: Option<PathBuf>,
+}
+
+/// The file that Pi-hole 6 generates its other settings from.
+pub const PIHOLE_TOML: &str = "/etc/pihole/pihole.toml";
+
+const PIHOLE: &str = "/etc/pihole/dnsmasq.conf";
+const USUAL: &str = "/etc/dnsmasq.conf";
+
+/// The option that the service of Debian passes as an argument.
+const DEBIAN: &str = "conf-dir=/etc/dnsmasq.d,.dpkg-dist,.dpkg-old,.dpkg-new";
+
+/// The directory in which OpenWrt generates a file `dnsmasq.conf.NAME` for each instance.
+const OPENWRT: &str = "/var/etc";
+
+impl Search {
+    /// Keeps `found` equal to the settings. The first result is always sent, later ones only if they differ.
+    ///
+    /// # Errors
+    /// Returns only if the thread that reads has panicked.
+    pub async fn follow(
+        self,
+        found: watch::Sender<Option<Arc<ResolverSettings>>>,
+        work: Work,
+    ) -> Result<(), JoinError> {
+        let mut marks = Marks::new();
+        loop {
+            let (search, found) = (self.clone(), found.clone());
+            marks = run_blocking(work, move || search.update(marks, &found)).await?;
+            sleep(SETTINGS_CHECK).await;
+        }
+    }
+
+    fn update(&self, marks: Marks, found: &watch::Sender<Option<Arc<ResolverSettings>>>) -> Marks {
+        let is_first = marks.is_empty();
+        if !is_first && marks.iter().all(|(path, last)| mark(path) == *last) {
+            return marks;
+        }
+        let mut reader = Reader::below(&self.root);
+        let newest = self.find(&mut reader);
+        if is_first || found.borrow().as_deref() != newest.as_ref() {
+            found.send_replace(newest.map(Arc::new));
+        }
+        reader.marks
+    }
+
+    /// The set that names the servers file, or else reads the hosts file, or else could not be read completely.
+    fn find(&self, reader: &mut Reader<'_>) -> Option<ResolverSettings> {
+        let mut candidates = vec![PathBuf::from(PIHOLE)];
+        candidates.extend(reader.openwrt_files());
+        candidates.push(USUAL.into());
+        let (mut best, mut best_rank) = (None, 0);
+        for main in candidates {
+            let more = if main == Path::new(USUAL) { DEBIAN } else { "" };
+            let mut set = reader.set(&format!("conf-file={}\n{more}", main.display()));
+            set.is_pihole = main == Path::new(PIHOLE);
+            let rank = match &self.servers_file {
+                Some(path) if set.has_servers_file(path) => 3,
+                _ if reader.read.is_empty() || set.settings.address().is_none() => 0,
+                _ if set.settings.reads(&self.hosts_file) => 2,
+                _ => u8::from(set.problem.is_some()),
+            };
+            if rank > best_rank {
+                (best, best_rank) = (Some(set), rank);
+            }
+        }
+        best
+    }
+}
+
+impl ResolverSettings {
+    /// Whether dnsmasq reads this servers file.
+    pub fn has_servers_file(&self, path: &Path) -> bool {
+        let mut named = self.settings.values("servers-file");
+        named.any(|named| Path::new(named) == path)
+    }
+}
+
+/// The settings of the dnsmasq with this directory in /proc.
+pub fn of_process(process: &Path) -> Settings {
+    let mut settings = Settings::of_arguments(text(&process.join("cmdline")).split('\0'));
+    if !settings.has("conf-file") {
+        settings.extend(Settings::of_file(&format!("conf-file={USUAL}")));
+    }
+    let mut reader = Reader::below(Path::new("/"));
+    reader.include(settings);
+    reader.found.settings
+}
+
+/// The settings that Pi-hole has generated for its dnsmasq.
+pub fn of_pihole() -> Settings {
+    of_file(Path::new(PIHOLE))
+}
+
+/// The settings that OpenWrt has generated for its first dnsmasq; `None` if it has started none since the boot.
+pub fn of_openwrt() -> Option<Settings> {
+    let files = Reader::below(Path::new("/")).openwrt_files();
+    files.first().map(|main| of_file(main))
+}
+
+fn of_file(main: &Path) -> Settings {
+    let options = format!("conf-file={}", main.display());
+    Reader::below(Path::new("/")).set(&options).settings
+}
+
+/// Whether a dnsmasq with these settings would read a file at this path.
+pub fn would_read(settings: &Settings, file: &Path) -> bool {
+    let name = file.file_name().unwrap_or_default().to_string_lossy();
+    settings
+        .values("conf-file")
+        .any(|path| Path::new(path) == file)
+        || directories(settings).any(|(directory, filters)| {
+            file.parent() == Some(directory) && is_included(&name, &filters)
+        })
+}
+
+/// The beginning of a regular file; empty if there is none, as dnsmasq has no settings from it then.
+pub fn text(path: &Path) -> String {
+    let read = beginning(path).inspect_err(|cause| {
+        tracing::info!(path = %path.display(), %cause, "cannot read settings of the resolver");
+    });
+    read.ok().flatten().unwrap_or_default()
+}
+
+/// The paths that were looked at, with their metadata before the reading.
+type Marks = Vec<(PathBuf, Option<FileMark>)>;
+
+/// Reads one set of files after the other.
+struct Reader<'a> {
+    root: &'a Path,
+    marks: Marks,
+    /// The set so far.
+    found: ResolverSettings,
+    /// The files of the set, each with whether its includes are still being read.
+    read: Vec<(PathBuf, bool)>,
+    bytes: usize,
+}
+
+impl<'a> Reader<'a> {
+    fn below(root: &'a Path) -> Self {
+        Self {
+            root,
+            marks: Marks::new(),
+            found: ResolverSettings::default(),
+            read: Vec::new(),
+            bytes: 0,
+        }
+    }
+
+    /// The set that begins with these options.
+    fn set(&mut self, options: &str) -> ResolverSettings {
+        (self.read, self.bytes) = (Vec::new(), 0);
+        self.include(Settings::of_file(options));
+        mem::take(&mut self.found)
+    }
+
+    fn openwrt_files(&mut self) -> Vec<PathBuf> {
+        // The service writes `dnsmasq.conf.NAME.tmp`, and renames it.
+        let is_wanted = |name: &str| name.starts_with("dnsmasq.conf.") && !name.ends_with(".tmp");
+        self.list(Path::new(OPENWRT), &is_wanted)
+            .unwrap_or_default()
+    }
+
+    /// Adds the options, and those of the files that they include.
+    fn include(&mut self, settings: Settings) {
+        self.found.settings.extend(settings.clone());
+        for key in ["conf-file", "servers-file"] {
+            for path in settings.values(key) {
+                self.file(Path::new(path));
+            }
+        }
+        for (directory, filters) in directories(&settings) {
+            match self.list(directory, &|name| is_included(name, &filters)) {
+                Ok(files) => files.iter().for_each(|path| self.file(path)),
+                Err(cause) if cause.kind() == ErrorKind::NotFound => {}
+                Err(cause) => self.unreadable(directory, &cause),
+            }
+        }
+    }
+
+    fn file(&mut self, path: &Path) {
+        // dnsmasq, too, reads each file once.
+        match self.read.iter().find(|(other, _)| other == path) {
+            Some((_, true)) => return self.report(path, "includes itself: remove that line"),
+            Some((_, false)) => return,
+            None if self.marks.len() >= SETTINGS_FILES_MAX => return self.report(path, TOO_MUCH),
+            None => {}
+        }
+        let text = match beginning(&self.look_at(path)) {
+            Ok(None) => return,
+            Ok(Some(text)) => text,
+            Err(cause) => {
+                self.unreadable(path, &cause);
+                String::new()
+            }
+        };
+        let index = self.read.len();
+        self.read.push((path.to_owned(), true));
+        let is_cut = text.len() > SETTINGS_FILE_BYTES_MAX;
+        if text.starts_with(HEADER) {
+            // The rules of the node say nothing about other servers.
+            self.marks.pop();
+        } else if !is_cut && self.bytes + text.len() <= SETTINGS_BYTES_MAX {
+            self.bytes += text.len();
+            self.include(Settings::of_file(&text));
+        } else if !is_block_list(&text) {
+            self.report(path, TOO_MUCH);
+        }
+        if let Some((_, is_open)) = self.read.get_mut(index) {
+            *is_open = false;
+        }
+    }
+
+    /// The wanted files of a directory, in the order in which dnsmasq reads them.
+    fn list(&mut self, path: &Path, is_wanted: &dyn Fn(&str) -> bool) -> io::Result<Vec<PathBuf>> {
+        let mut files = Vec::new();
+        if self.marks.len() >= SETTINGS_FILES_MAX {
+            self.report(path, TOO_MUCH);
+            return Ok(files);
+        }
+        for entry in fs::read_dir(self.look_at(path))? {
+            let name = entry?.file_name();
+            if files.len() < SETTINGS_FILES_MAX && is_wanted(&name.to_string_lossy()) {
+                let file = path.join(name);
+                files.insert(files.partition_point(|other| *other < file), file);
+            }
+        }
+        Ok(files)
+    }
+
+    /// Notes the metadata of a path of the settings, and returns the path below the root.
+    fn look_at(&mut self, path: &Path) -> PathBuf {
+        let path = self.root.join(path.strip_prefix("/").unwrap_or(path));
+        self.marks.push((path.clone(), mark(&path)));
+        path
+    }
+
+    fn unreadable(&mut self, path: &Path, cause: &io::Error) {
+        let what = format!("cannot be read: {cause}; let the node's user read it");
+        self.report(path, &what);
+    }
+
+    fn report(&mut self, path: &Path, what: &str) {
+        let problem = || format!("the settings of dnsmasq: {} {what}", path.display());
+        self.found.problem.get_or_insert_with(problem);
+    }
+}
+
+const TOO_MUCH: &str = "is not read: the limits are 256 files, 256 KiB in one and 512 KiB in all; give each block \
+                        list a file of its own";
+
+/// The beginning of a file, one byte beyond the limit; `None` unless it is a regular file.
+fn beginning(path: &Path) -> io::Result<Option<String>> {
+    match fs::metadata(path) {
+        Ok(metadata) if metadata.is_file() => {}
+        Err(cause) if cause.kind() != ErrorKind::NotFound => return Err(cause),
+        _ => return Ok(None),
+    }
+    let (file, mut bytes) = (File::open(path)?, Vec::new());
+    file.take(SETTINGS_FILE_BYTES_MAX as u64 + 1)
+        .read_to_end(&mut bytes)?;
+    Ok(Some(String::from_utf8_lossy(&bytes).into_owned()))
+}
+
+/// Whether all lines are rules that forward nothing. The last line may be cut.
+fn is_block_list(text: &str) -> bool {
+    let blocks = |line: &str| match line.split_once("=/") {
+        Some(("address", _)) => true,
+        Some(("local" | "server", rule)) => rule.ends_with(['/', '#']),
+        _ => line.is_empty() || line.starts_with('#'),
+    };
+    let whole = text.rsplit_once('\n');
+    whole.is_some_and(|(lines, _)| lines.lines().all(blocks))
+}
+
+fn mark(path: &Path) -> Option<FileMark> {
+    RealFiles::new().mark(path).ok().flatten()
+}
+
+/// The directories of `conf-dir`, each with its filters.
+fn directories(settings: &Settings) -> impl Iterator<Item = (&Path, Vec<&str>)> {
+    settings.values("conf-dir").filter_map(|value| {
+        let mut parts = value
+            .split(',')
+            .map(str::trim)
+            .filter(|part| !part.is_empty());
+        Some((Path::new(parts.next()?), parts.collect()))
+    })
+}
+
+#[cfg(test)]
+mod tests;

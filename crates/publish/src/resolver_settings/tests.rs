@@ -1,0 +1,122 @@
+use super::*;
+use tempfile::TempDir;
+
+/// A root directory, and the search in it.
+struct Machine {
+    root: TempDir,
+    marks: Marks,
+    found: watch::Sender<Option<Arc<ResolverSettings>>>,
+}
+
+impl Machine {
+    fn with(files: &[(&str, &str)]) -> Self {
+        let machine = Self {
+            root: tempfile::tempdir().unwrap(),
+            marks: Marks::new(),
+            found: watch::Sender::default(),
+        };
+        for (path, text) in files {
+            machine.put(path, text);
+        }
+        machine
+    }
+
+    fn put(&self, path: &str, text: &str) {
+        let path = self.root.path().join(&path[1..]);
+        fs::create_dir_all(path.parent().unwrap()).unwrap();
+        fs::write(path, text).unwrap();
+    }
+
+    fn look(&mut self) -> Option<Arc<ResolverSettings>> {
+        let search = Search {
+            root: self.root.path().to_owned(),
+            hosts_file: "/tmp/hosts/own".into(),
+            servers_file: Some("/own".into()),
+        };
+        self.marks = search.update(mem::take(&mut self.marks), &self.found);
+        self.found.borrow().clone()
+    }
+
+    fn domains(&mut self) -> Vec<String> {
+        let found = self.look().unwrap();
+        found.settings.domains().map(str::to_owned).collect()
+    }
+}
+
+#[test]
+fn the_set_that_names_the_servers_file_wins_over_one_that_reads_the_hosts_file() {
+    let mut machine = Machine::with(&[(USUAL, "domain=usual\n")]);
+    assert_eq!(machine.look(), None);
+    machine.put(PIHOLE, "domain=pihole\naddn-hosts=/tmp/hosts\n");
+    assert_eq!(machine.domains(), ["pihole"]);
+    assert!(machine.look().unwrap().is_pihole);
+    machine.put("/etc/dnsmasq.d/a.dpkg-old", "domain=old\n");
+    machine.put("/etc/dnsmasq.d/b", "servers-file=/own\n");
+    assert_eq!(machine.domains(), ["usual"]);
+    machine.put("/var/etc/dnsmasq.conf.cfg0", "domain=guests\n");
+    let generated = "conf-file=/etc/dnsmasq.conf\ndomain=openwrt\nservers-file=/own\n";
+    machine.put("/var/etc/dnsmasq.conf.cfg1", generated);
+    assert_eq!(machine.domains(), ["openwrt", "usual"]);
+    assert!(!machine.look().unwrap().is_pihole);
+}
+
+#[test]
+fn only_other_options_are_sent_and_the_lines_of_the_node_are_none() {
+    let mut machine = Machine::with(&[(USUAL, "servers-file=/own\nlocal=/lan/\n")]);
+    machine.look();
+    let found = machine.found.subscribe();
+    machine.put("/own", &format!("{HEADER}server=/a.lan/127.0.0.1#5300\n"));
+    machine.put(USUAL, "# A comment.\nservers-file=/own\nlocal=/lan/\n");
+    assert_eq!(machine.look().unwrap().settings.rules().len(), 1);
+    assert!(!found.has_changed().unwrap());
+    machine.put(USUAL, "servers-file=/own\n");
+    assert_eq!(machine.look().unwrap().settings.rules(), []);
+    assert!(found.has_changed().unwrap());
+}
+
+#[test]
+fn unreadable_huge_and_circular_settings_are_named_and_a_block_list_is_not() {
+    let main =
+        "servers-file=/own\nconf-file=/dev/null\nconf-dir=/more\nconf-file=/more/a\ndomain=lan\n";
+    let mut machine = Machine::with(&[(USUAL, main)]);
+    let blocked = "local=/ads.example/\naddress=/ads.example/0.0.0.0\n".repeat(10_000);
+    for (text, problem) in [
+        ("", None),
+        (&blocked, None),
+        (&"x".repeat(300_000), Some("/more/a is not read")),
+        ("conf-dir=/more\n", Some("/more/a includes itself")),
+        ("conf-file=/more/a/b\n", Some("/more/a/b cannot be read")),
+    ] {
+        machine.put("/more/a", text);
+        match (&machine.look().unwrap().problem, problem) {
+            (Some(found), Some(words)) => assert!(found.contains(words), "{found}"),
+            (found, problem) => assert_eq!(found.as_deref(), problem),
+        }
+        assert_eq!(machine.domains(), ["lan"]);
+    }
+    machine.put("/more/a", "");
+    (0..300).for_each(|number| machine.put(&format!("/more/{number}"), ""));
+    let found = machine.look().unwrap();
+    assert!(found.problem.as_ref().unwrap().contains("256 files"));
+}
+
+#[test]
+fn the_files_of_a_process_are_read_once() {
+    let dir = tempfile::tempdir().unwrap();
+    let top = dir.path().display();
+    for (name, text) in [
+        ("cmdline", format!("dnsmasq\0-C\0{top}/main\0")),
+        (
+            "main",
+            format!("conf-dir={top}/,*.conf\nconf-file=/dev/zero\n"),
+        ),
+        ("a.conf", format!("domain=a\nconf-file={top}/main\n")),
+        ("b.old", "domain=b\n".to_owned()),
+    ] {
+        fs::write(dir.path().join(name), text).unwrap();
+    }
+    let settings = of_process(dir.path());
+    assert!(settings.domains().eq(["a"]));
+    assert!(would_read(&settings, &dir.path().join("new.conf")));
+    assert!(!would_read(&settings, Path::new("/etc/dnsmasq.d/new.conf")));
+}
