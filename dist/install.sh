@@ -84,6 +84,7 @@ install_files() {
         mv "/$file.new" "/$file"
     done
     [ "$system" != systemd ] || ./own-unit.sh
+    [ "$system" != systemd ] || ./signal-hook.sh
     if [ "$system" = openwrt ]; then
         # shellcheck source=/dev/null
         . ./old-hook.sh

@@ -108,6 +108,7 @@ pack_tar_gz() {
     mkdir -p "$work/tar"
     install -m 755 dist/install.sh "$work/tar/install.sh"
     install -m 755 dist/own-unit.sh "$work/tar/own-unit.sh"
+    install -m 755 dist/signal-hook.sh "$work/tar/signal-hook.sh"
     install -m 755 dist/purge.sh "$work/tar/purge.sh"
     install -m 644 dist/openwrt/old-hook.sh "$work/tar/old-hook.sh"
     cp -a "$tree" "$work/tar/files"
@@ -152,7 +153,7 @@ Description: $short_summary
 END
     for script in postinst prerm postrm; do install -m 755 "dist/debian/$script" "$deb/DEBIAN/$script"; done
     # The unit has to be gone before the service starts again.
-    { cat dist/own-unit.sh && sed 1d dist/debian/postinst; } >"$deb/DEBIAN/postinst"
+    { cat dist/own-unit.sh && sed 1d dist/signal-hook.sh && sed 1d dist/debian/postinst; } >"$deb/DEBIAN/postinst"
     # dpkg runs it when the files of the package are gone, so it has to contain this.
     sed 1d dist/purge.sh >>"$deb/DEBIAN/postrm"
     (cd "$deb" && find usr -type f -exec md5sum {} + | LC_ALL=C sort -k 2) >"$deb/DEBIAN/md5sums"

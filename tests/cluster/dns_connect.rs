@@ -448,10 +448,7 @@ fn openwrt_gets_options_and_the_safe_hook() {
 
     has(
         &machine.run(APPLY),
-        &[
-            "ubus instead of `killall",
-            "Restarted dnsmasq and router-hosts.",
-        ],
+        &["instead of `killall", "Restarted dnsmasq and router-hosts."],
     );
     has(&machine.run(APPLY), &["No step is missing."]);
     assert_eq!(

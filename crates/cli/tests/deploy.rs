@@ -67,10 +67,14 @@ fn the_examples_of_dnsmasq_and_its_node_agree() {
         line.unwrap().to_owned()
     };
     assert_eq!(Path::new(&value("addn-hosts=")), config.hosts_path);
-    let reload = format!("kill -HUP $(cat {})", value("pid-file="));
-    let commands: Vec<_> = config.hooks.iter().map(|hook| &hook.command).collect();
-    assert_eq!(commands, [&reload]);
-    for text in ["deploy/node.toml", "docs/resolvers.md"] {
+    assert_eq!(value("pid-file="), publish::hooks::reload::DNSMASQ.pid_file);
+    assert_eq!(config.hooks.len(), 1);
+    let reload = publish::hooks::reload::DNSMASQ.command();
+    for text in [
+        "deploy/node.toml",
+        "deploy/dnsmasq/node.toml",
+        "docs/resolvers.md",
+    ] {
         let text = fs::read_to_string(deploy().join("..").join(text)).unwrap();
         assert!(text.contains(&reload), "{text}");
     }
@@ -452,6 +456,7 @@ fn the_packages_are_complete_and_the_same_input_gives_the_same_bytes() {
         "old-hook.sh",
         "own-unit.sh",
         "purge.sh",
+        "signal-hook.sh",
         "files/usr/bin/router-hosts",
         "files/usr/lib/systemd/system/router-hosts.service",
         "files/usr/share/bash-completion/completions/router-hosts",

@@ -81,6 +81,8 @@ pub(crate) enum Problem<'a> {
     },
     /// These nodes write a hosts file and check no resolver, although another node does.
     ResolverUnchecked { nodes: Vec<&'a str> },
+    /// These nodes have a hook of an earlier version that can stop the resolver.
+    HookOutdated { nodes: Vec<&'a str> },
     /// A certificate has expired, or expires soon.
     CertificateEnds {
         node: &'a str,
@@ -362,6 +364,10 @@ impl<'a> Problem<'a> {
             // A hook that the user has written may reload it.
             Self::ResolverUnchecked { ref nodes } => Remark.says(format!(
                 "no resolver is checked on {}: run `router-hosts dns connect --apply` there",
+                nodes.join(", ")
+            )),
+            Self::HookOutdated { ref nodes } => Remark.says(format!(
+                "a hook of an earlier version can stop the resolver on {}: run `router-hosts dns connect --apply` there",
                 nodes.join(", ")
             )),
             Self::CertificateEnds {

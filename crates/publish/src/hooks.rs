@@ -34,6 +34,7 @@ pub mod alarms;
 pub mod by_hand;
 mod last_notified;
 mod pending;
+pub mod reload;
 mod report;
 mod run_once;
 mod shell;

@@ -12,6 +12,7 @@ pub fn to_wire(report: &HookReport) -> Hook {
         event,
         last,
         has_succeeded_before,
+        is_outdated,
         runs,
         failures,
     } = report;
@@ -35,6 +36,7 @@ pub fn to_wire(report: &HookReport) -> Hook {
         result: result.into(),
         runs: *runs,
         failures: *failures,
+        is_outdated: *is_outdated,
         ..Hook::default()
     };
     if let Some(run) = last {
@@ -75,6 +77,7 @@ mod tests {
     fn report(result: Option<HookResult>) -> HookReport {
         HookReport {
             has_succeeded_before: false,
+            is_outdated: false,
             name: "reload".into(),
             event: Event::Success,
             last: result.map(|result| HookRun {

@@ -62,6 +62,7 @@ impl Survey {
         all.extend(each().flat_map(failed_hooks));
         all.extend(each().filter_map(wrong_resolver));
         all.extend(self.unchecked_resolvers());
+        all.extend(self.outdated_hooks());
         all.extend(each().filter_map(|node| self.ending_certificate(node)));
         all.extend(each().filter_map(fault));
         all.extend(each().filter_map(wrong_clock));
@@ -184,6 +185,13 @@ impl Survey {
         let nodes: Vec<_> = unchecked.map(|node| node.name.as_str()).collect();
         let is_used = self.nodes.iter().any(|node| node.resolver.is_some());
         (is_used && !nodes.is_empty()).then_some(Problem::ResolverUnchecked { nodes })
+    }
+
+    fn outdated_hooks(&self) -> Option<Problem<'_>> {
+        let has_one = |node: &&NodeStatus| node.hooks.iter().any(|hook| hook.is_outdated);
+        let nodes = self.nodes.iter().filter(has_one);
+        let nodes: Vec<_> = nodes.map(|node| node.name.as_str()).collect();
+        (!nodes.is_empty()).then_some(Problem::HookOutdated { nodes })
     }
 
     fn ending_certificate<'a>(&self, node: &'a NodeStatus) -> Option<Problem<'a>> {

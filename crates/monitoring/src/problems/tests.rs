@@ -203,6 +203,19 @@ const ROWS: &[Row] = &[
         alarms: &[],
     },
     Row {
+        problem: "HookOutdated",
+        cause: |s| {
+            node(s, 2).hooks.push(Hook {
+                is_outdated: true,
+                ..Hook::default()
+            });
+        },
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; a hook of an earlier version can stop the resolver on n2: run `router-hosts dns \
+                      connect --apply` there",
+        alarms: &[],
+    },
+    Row {
         problem: "CertificateEnds",
         cause: |s| node(s, 2).certificate_expires_at = Some(timestamp_to_wire(after(-1))),
         verdict: "degraded",

@@ -10,7 +10,6 @@ mod table;
 
 use super::resolver::Kind;
 use super::unbound;
-use crate::commands::machine::new_node::dnsmasq::RELOAD;
 use crate::output::ConnectionStep;
 use publish::{Files as _, Overwrite, RealFiles};
 use reports::failure::{Failure, reasons};
@@ -40,9 +39,6 @@ const RECORDED: [(Kind, &str); 2] = [
     (Kind::PiHole, "# Added to misc.dnsmasq_lines of Pi-hole: "),
 ];
 
-/// The hook that version 0.1 wrote on OpenWrt. It also ends a running service script, and dnsmasq can stay stopped.
-const OLD_HOOK: &str = "killall -HUP dnsmasq";
-
 /// One addition. `what` and `why` are for the report.
 pub(super) enum Step {
     /// A table for the block.
@@ -61,8 +57,9 @@ pub(super) enum Step {
     Unit { lines: Vec<String>, what: String },
     /// A line for dnsmasq.
     Line { line: String, why: &'static str },
-    /// Replaces the command [`OLD_HOOK`], wherever it is. This one is not undone.
-    ReplaceOldHook,
+    /// Replaces the command of a hook that can stop the resolver, wherever it is. `new` is a TOML value. This step is
+    /// not undone.
+    ReplaceHook { old: String, new: String },
 }
 
 /// The texts of the places; `None`: there is no such file.
@@ -98,9 +95,9 @@ impl Step {
             Self::Unbound { what, .. } => (unbound::FILE.into(), what.clone()),
             Self::Unit { what, .. } => (DROP_IN.into(), what.clone()),
             Self::Line { line, why } => (place_of_lines(kind).into(), format!("{line}, {why}")),
-            Self::ReplaceOldHook => (
+            Self::ReplaceHook { old, .. } => (
                 config,
-                format!("ubus instead of `{OLD_HOOK}`, which can stop dnsmasq"),
+                format!("a safe command instead of `{old}`, which can stop a resolver"),
             ),
         };
         ConnectionStep { place, change }
@@ -169,12 +166,14 @@ impl Additions {
                         new.add_to_block(&format!("{comment}{line}\n"));
                     }
                 }
-                (Step::ReplaceOldHook, _) => {
-                    new.config = new
-                        .config
-                        .split_inclusive('\n')
-                        .map(replace_old_hook)
-                        .collect();
+                (Step::ReplaceHook { old, new: value }, _) => {
+                    let replaced = |line: &str| match line.trim_start().starts_with('#') {
+                        true => line.to_owned(),
+                        false => line
+                            .replace(&format!("\"{old}\""), value)
+                            .replace(&format!("'{old}'"), value),
+                    };
+                    new.config = new.config.split_inclusive('\n').map(replaced).collect();
                 }
             }
         }
@@ -291,21 +290,6 @@ pub(super) fn in_block(table: &str) -> String {
 
 fn new_block(text: &str) -> String {
     format!("\n{BEGIN}\n{HEAD}\n{text}{END}\n")
-}
-
-/// Whether this is the command of the hook that version 0.1 wrote on OpenWrt.
-pub(super) fn is_old_hook(command: &str) -> bool {
-    command == OLD_HOOK
-}
-
-/// The line of a configuration, with the present command for OpenWrt if it has the old one.
-fn replace_old_hook(line: &str) -> String {
-    let new = RELOAD
-        .lines()
-        .find_map(|line| line.strip_prefix("command = "));
-    let new = new.unwrap_or_default();
-    line.replace(&format!("\"{OLD_HOOK}\""), new)
-        .replace(&format!("'{OLD_HOOK}'"), new)
 }
 
 fn place_of_lines(kind: Kind) -> &'static str {

@@ -4,8 +4,8 @@ mod cluster;
 mod leases;
 mod port;
 
-use super::additions::{DNSMASQ_FILE, DROP_IN, Step, is_old_hook};
-use super::resolver::{DNSMASQ_PID, Kind, PIHOLE_PID, Resolver};
+use super::additions::{DNSMASQ_FILE, DROP_IN, Step};
+use super::resolver::{Kind, Resolver};
 use super::{OwnNode, settings, unbound, upstream};
 use crate::args::dns::Connect;
 use crate::commands::machine::new_node::dnsmasq::RELOAD;
@@ -16,10 +16,12 @@ use dns::dnsmasq::{OPENWRT_HOSTS, SYSTEM_HOSTS, Settings};
 use dns::local_domain::{self, Safety};
 use hosts::format::{block, hosts_file, render};
 use hosts::{HostFields, Hostname};
-use publish::hooks::{Event, Hook};
+use publish::hooks::Event;
+use publish::hooks::reload::{self, Signalled};
 use reports::failure::{Failure, reasons};
 use std::fs;
 use std::io::ErrorKind;
+use std::mem;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::Path;
 
@@ -79,7 +81,7 @@ impl Plan {
         let names: Vec<_> = hosts
             .flat_map(|host| host.names().cloned().collect::<Vec<_>>())
             .collect();
-        let is_dnsmasq = matches!(kind, Kind::Dnsmasq | Kind::OpenWrt | Kind::PiHole);
+        let is_dnsmasq = kind.is_dnsmasq();
         if !is_dnsmasq && !arguments.local.is_empty() {
             return Err(Failure::usage(format!(
                 "--local is a setting of dnsmasq, and none of {kind}: omit it"
@@ -92,8 +94,8 @@ impl Plan {
         if kind == Kind::AdGuard {
             plan.notes.push(ADGUARD.to_owned());
         }
+        plan.reload(node);
         if is_dnsmasq {
-            plan.reload(node);
             plan.hosts_file(&node.config.hosts_path);
         }
         plan.dns_port(node, arguments, &names).await?;
@@ -134,32 +136,43 @@ impl Plan {
         }
     }
 
-    /// The hook that makes dnsmasq read its files, and the permission for its signal.
+    /// The hook that makes dnsmasq read its files, and the permission for its signal. Replaces outdated hooks.
     fn reload(&mut self, node: &OwnNode) {
         let kind = self.resolver.kind;
-        let (name, sign) = match kind {
-            Kind::OpenWrt => ("reload-dnsmasq", "ubus call service signal"),
-            Kind::PiHole => ("reload-pihole", PIHOLE_PID),
-            _ => ("reload-dnsmasq", DNSMASQ_PID),
+        let (name, signalled) = match kind {
+            Kind::PiHole => ("reload-pihole", reload::PIHOLE),
+            _ => ("reload-dnsmasq", reload::DNSMASQ),
         };
-        let hooks = || {
-            node.config
-                .hooks
-                .iter()
-                .filter(|hook| hook.event == Event::Success)
+        let (sign, command) = match (
+            kind,
+            RELOAD
+                .lines()
+                .find_map(|line| line.strip_prefix("command = ")),
+        ) {
+            (Kind::OpenWrt, Some(command)) => ("ubus call service signal", command.to_owned()),
+            _ => (signalled.pid_file, signalled.command()),
         };
-        let reloads = |hook: &Hook| hook.name == name || hook.command.contains(sign);
-        if kind == Kind::OpenWrt && hooks().any(|hook| is_old_hook(&hook.command)) {
-            self.steps.push(Step::ReplaceOldHook);
-        } else if !hooks().any(reloads) {
-            let text = match kind {
-                Kind::OpenWrt => RELOAD.trim_start().to_owned(),
-                _ => format!(
-                    "[[hooks.on_success]]\nname = \"{name}\"\ncommand = \"kill -HUP $(cat {sign})\"\ntimeout = \"10s\"\n"
-                ),
-            };
-            let what = format!("the hook {name}, which runs after each change");
-            self.steps.push(Step::Table { text, what });
+        let mut reloads = !kind.is_dnsmasq();
+        let first = self.steps.len();
+        for hook in &node.config.hooks {
+            let mut present = hook.command.clone();
+            if reload::is_outdated(&present) {
+                let new =
+                    reload::signalled_blindly(&present).map_or(command.clone(), Signalled::command);
+                let old = mem::replace(&mut present, new.clone());
+                self.steps.push(Step::ReplaceHook { old, new });
+            }
+            reloads |=
+                hook.event == Event::Success && (hook.name == name || present.contains(sign));
+        }
+        if !kind.is_dnsmasq() && self.steps.len() == first {
+            return;
+        }
+        if !reloads {
+            self.steps.push(Step::Table {
+                text: format!("[[hooks.on_success]]\nname = \"{name}\"\ncommand = {command}\ntimeout = \"10s\"\n"),
+                what: format!("the hook {name}, which runs after each change"),
+            });
         }
         // An earlier manual has users install the example.
         let by_hand = Path::new(DROP_IN).with_file_name("signal-resolver.conf");

@@ -4,6 +4,7 @@ use super::settings;
 use crate::args::dns::ResolverName;
 use crate::commands::machine::new_node::dnsmasq::Dnsmasq;
 use dns::dnsmasq::Settings;
+use publish::hooks::reload::{DNSMASQ, PIHOLE};
 use std::fmt;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -28,10 +29,6 @@ pub(super) enum Kind {
     /// One that the command neither finds nor changes.
     Other,
 }
-
-/// The process ids that the services of Debian and Pi-hole write.
-pub(super) const DNSMASQ_PID: &str = "/run/dnsmasq/dnsmasq.pid";
-pub(super) const PIHOLE_PID: &str = "/run/pihole-FTL.pid";
 
 impl Resolver {
     /// The resolver with this name, or else the first one that runs, one in a container last. Unbound is often the
@@ -72,6 +69,11 @@ impl Resolver {
 }
 
 impl Kind {
+    /// Whether it is dnsmasq, or contains one.
+    pub(super) const fn is_dnsmasq(self) -> bool {
+        matches!(self, Self::Dnsmasq | Self::OpenWrt | Self::PiHole)
+    }
+
     /// Whether it runs outside of a container.
     pub(super) fn runs(self) -> bool {
         self.settings().is_some()
@@ -86,8 +88,10 @@ impl Kind {
                 Dnsmasq::Disabled => None,
             },
             // Those of libvirt and NetworkManager have other files, and do not serve the network.
-            Self::Dnsmasq => Some(settings::of_process(&self.process_in(DNSMASQ_PID)?)),
-            Self::PiHole => self.process_in(PIHOLE_PID).map(|_| settings::of_pihole()),
+            Self::Dnsmasq => Some(settings::of_process(&self.process_in(DNSMASQ.pid_file)?)),
+            Self::PiHole => self
+                .process_in(PIHOLE.pid_file)
+                .map(|_| settings::of_pihole()),
             Self::Other => Some(Settings::default()),
             Self::AdGuard | Self::Unbound => {
                 let runs = self.processes().any(|one| !is_contained(&one));
@@ -113,8 +117,8 @@ impl Kind {
         let program = match self {
             // procd gives it its own process ids, and `settings` finds it.
             Self::OpenWrt | Self::Other => return false,
-            Self::PiHole => "pihole-FTL",
-            Self::Dnsmasq => "dnsmasq",
+            Self::PiHole => PIHOLE.program,
+            Self::Dnsmasq => DNSMASQ.program,
             Self::AdGuard => "AdGuardHome",
             Self::Unbound => "unbound",
         };

@@ -58,7 +58,7 @@ impl Plan {
             )));
         }
         let is_wanted = !typed.is_empty() || !arguments.listen.is_empty();
-        let is_dnsmasq = matches!(kind, Kind::Dnsmasq | Kind::OpenWrt | Kind::PiHole);
+        let is_dnsmasq = kind.is_dnsmasq();
         let Some(server) = new.loopback() else {
             let why = format!(
                 "Wildcards and other records do not reach {kind}, because the node cannot open {DNS_PORT} for them: \

@@ -1,0 +1,51 @@
+//! The commands that make a resolver read its files again, and the commands of earlier versions, which can stop it.
+
+/// A resolver that gets SIGHUP by the process id in a file.
+#[derive(Clone, Copy, Debug)]
+pub struct Signalled {
+    /// The name of the process.
+    pub program: &'static str,
+    /// The file in which the service writes the process id.
+    pub pid_file: &'static str,
+}
+
+/// The service of Debian.
+pub const DNSMASQ: Signalled = Signalled {
+    program: "dnsmasq",
+    pid_file: "/run/dnsmasq/dnsmasq.pid",
+};
+
+/// The service of Pi-hole.
+pub const PIHOLE: Signalled = Signalled {
+    program: "pihole-FTL",
+    pid_file: "/run/pihole-FTL.pid",
+};
+
+impl Signalled {
+    /// The command, as a TOML value. `dist/signal-hook.sh` writes the same text.
+    ///
+    /// Pi-hole writes its process id long before it handles SIGHUP, which would end it. The last digit of `SigCgt` is
+    /// odd once a process has that handler (proc(5)). A resolver without the handler has yet to read its files.
+    pub fn command(self) -> String {
+        let Self { program, pid_file } = self;
+        format!(
+            r#"'''
+pid=$(grep -s . {pid_file}) || {{ echo "{program} is stopped"; exit 1; }}
+grep -qsx "Name:.{program}" "/proc/$pid/status" || {{ echo "{program} is stopped, or hidden by ProtectProc"; exit 1; }}
+if grep -q "^SigCgt:.*[13579bdf]$" "/proc/$pid/status"; then kill -HUP "$pid"; fi
+'''"#
+        )
+    }
+}
+
+/// Whether an earlier version has written or recommended exactly this command, which can stop a resolver.
+pub fn is_outdated(command: &str) -> bool {
+    // `killall` also ends a running `/etc/init.d/dnsmasq` of OpenWrt, which has the same name.
+    command == "killall -HUP dnsmasq" || signalled_blindly(command).is_some()
+}
+
+/// The resolver for which this is the command of earlier versions, which signals any process with that id.
+pub fn signalled_blindly(command: &str) -> Option<Signalled> {
+    let is_for = |one: &Signalled| command == format!("kill -HUP $(cat {})", one.pid_file);
+    [DNSMASQ, PIHOLE].into_iter().find(is_for)
+}
