@@ -55,7 +55,8 @@ pub(super) fn different_zones(nodes: &[NodeStatus]) -> Option<String> {
     let groups: Vec<_> = groups.collect();
     (groups.len() > 1).then(|| {
         format!(
-            "the DNS zones differ ({}): set the same `zones` in [dns] on these nodes",
+            "the DNS zones differ ({}): run `router-hosts dns connect --apply` on these nodes, with `--zone` for \
+             each zone that they still lack",
             groups.join("; ")
         )
     })
