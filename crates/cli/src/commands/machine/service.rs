@@ -220,7 +220,9 @@ pub(in crate::commands) fn run(words: &[&str]) -> Result<(), Failure> {
     let why = match ended {
         Ok(ended) if ended.status.success() => return Ok(()),
         Ok(ended) => {
-            let printed = String::from_utf8_lossy(&ended.stderr).trim().to_owned();
+            // Pi-hole prints its reason on standard output.
+            let printed = [ended.stderr, ended.stdout].concat();
+            let printed = String::from_utf8_lossy(&printed).trim().to_owned();
             match printed.is_empty() {
                 true => ended.status.to_string(),
                 false => printed,
