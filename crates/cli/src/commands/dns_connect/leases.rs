@@ -72,6 +72,7 @@ pub(super) fn groups(config: &Config) -> Option<Step> {
     let configured = config.leases.as_ref().map(|own| own.lease_files(false));
     let files = configured.unwrap_or_else(|| usual_lease_files(false));
     let paths = files.iter().flat_map(|file| file.ancestors().take(2));
+    let paths = paths.chain([Path::new(PIHOLE)]);
     let ids: BTreeSet<_> = paths.filter_map(needed_group).collect();
     let (all, present) = (
         settings::text(Path::new("/etc/group")),
@@ -91,11 +92,15 @@ pub(super) fn groups(config: &Config) -> Option<Step> {
     })
 }
 
+/// Each start of Pi-hole closes the files in this directory to other users: the leases, and the settings of its dnsmasq.
+const PIHOLE: &str = "/etc/pihole";
+
 /// The group of a file or directory that only its owner and this group may read, unless one of them is root.
 fn needed_group(path: &Path) -> Option<u32> {
     let found = fs::metadata(path).ok()?;
     let access = if found.is_dir() { 0o1 } else { 0o4 };
     let is_for_group = found.mode() & access == 0 && found.mode() & (access << 3) != 0;
+    let is_for_group = is_for_group || path == Path::new(PIHOLE);
     (is_for_group && found.uid() != 0 && found.gid() != 0).then(|| found.gid())
 }
 
