@@ -2,6 +2,7 @@
 //!
 //! Scripts take the place of systemd, procd, `uci` and Pi-hole's own commands.
 
+mod pihole;
 mod records;
 
 use crate::support::namespaces::Machine;
@@ -92,7 +93,11 @@ fn dnsmasq_is_connected_once_and_disconnected_completely() {
     let answer = "127.0.0.1:53 answers tv.lan with 192.168.1.7.";
     has(
         &machine.run(APPLY),
-        &["Restarted dnsmasq and router-hosts.", answer],
+        &[
+            "Restarted dnsmasq and router-hosts.",
+            answer,
+            "127.0.0.1:53 asks the node for records.",
+        ],
     );
     assert_eq!(machine.restarts(), "dnsmasq router-hosts");
     has(
@@ -118,11 +123,13 @@ fn dnsmasq_is_connected_once_and_disconnected_completely() {
 
     machine.run("sed -i s/10s/20s/ /etc/router-hosts/node.toml");
     let edited = machine.run(FILES);
-    // dnsmasq now serves DHCP, without a domain.
-    machine.run("mkdir -p /var/lib/misc; touch /var/lib/misc/dnsmasq.leases");
+    machine.run("sed -i '1i 127.0.1.1 attic' /etc/hosts");
     has(
         &machine.run(APPLY),
-        &["No step is missing.", "add `domain=lan`"],
+        &[
+            "No step is missing.",
+            "gives devices the address 127.0.1.1 for attic",
+        ],
     );
     assert_eq!(
         (machine.run(FILES), machine.restarts()),
@@ -231,6 +238,46 @@ fn the_names_of_an_upstream_server_are_hidden_only_on_request() {
 }
 
 #[test]
+fn the_steps_depend_on_the_version_and_the_settings_of_dnsmasq() {
+    let settings = "leasefile-ro\ndnssec\ntrust-anchor=.,20326,8,2,E06D\ndhcp-range=192.168.1.50,192.168.1.99";
+    let Some(machine) = with_dnsmasq(settings, "") else {
+        return;
+    };
+    let steps = |version: &str| {
+        machine.run(&format!(
+            "printf '#!/bin/sh\necho Dnsmasq version {version}\n' >/run/version; chmod +x /run/version
+            mount --bind /run/version /usr/sbin/dnsmasq
+            router-hosts dns connect -f table --zone example.com
+            umount /usr/sbin/dnsmasq"
+        ))
+    };
+    for (version, has_local_hosts, has_anchor) in [
+        ("UNKNOWN", false, false),
+        ("2.85", false, false),
+        ("2.86", true, false),
+        ("2.90", true, false),
+        ("2.92", true, true),
+    ] {
+        let steps = steps(version);
+        let has = |words| steps.contains(words);
+        assert_eq!(
+            (has("local_hosts"), has("trust-anchor=lan,")),
+            (has_local_hosts, has_anchor),
+            "{steps}"
+        );
+        assert!(
+            has("domain=lan,") && !has("trust-anchor=example.com"),
+            "{steps}"
+        );
+    }
+    // The installed dnsmasq starts with its steps.
+    machine.run(APPLY);
+    has(&machine.run(FILES), &["domain=lan", "local_hosts = true"]);
+    machine.run("sed -i 's/^local_hosts = true/local_hosts = false/' /etc/router-hosts/node.toml");
+    has(&machine.run(APPLY), &["No step is missing."]);
+}
+
+#[test]
 fn the_setup_asks_in_a_terminal_and_flags_answer_for_scripts() {
     let Some(machine) = Machine::boot() else {
         return;
@@ -287,47 +334,6 @@ fn the_setup_asks_in_a_terminal_and_flags_answer_for_scripts() {
 }
 
 #[test]
-fn pi_hole_keeps_the_lines_of_its_user() {
-    let Some(machine) = Machine::boot() else {
-        return;
-    };
-    machine.run(&format!(
-        r#"mkdir -p /etc/pihole /run/pihole
-        cp "$(command -v dnsmasq)" /run/pihole/pihole-FTL
-        cat >/run/tools/pihole-FTL <<'END'
-#!/bin/sh
-[ "$1 $2" = "--config misc.dnsmasq_lines" ] && printf '[misc]\ndnsmasq_lines = %s\n' "$3" >/etc/pihole/pihole.toml
-END
-        chmod +x /run/tools/pihole-FTL
-        pihole-FTL --config misc.dnsmasq_lines '["no-resolv"]'
-        systemctl restart pihole-FTL
-        echo pihole:x:4321: >>/etc/group
-        install -m 640 -o 4321 -g 4321 /dev/null /etc/pihole/dhcp.leases
-        {LEASE}
-        {INIT}; {ADD}"#
-    ));
-    let group = "grep -rx SupplementaryGroups=pihole /etc/systemd/system/router-hosts.service.d";
-    machine.run(&format!("{group}; {UNDO}; ! {group}"));
-    let lines = "tail -n 1 /etc/pihole/pihole.toml";
-    has(
-        &machine.run(APPLY),
-        &["Restarted Pi-hole and router-hosts."],
-    );
-    has(&machine.run(APPLY), &["No step is missing."]);
-    assert_eq!(
-        machine.run(lines),
-        "dnsmasq_lines = [\"no-resolv\",\"servers-file=/etc/dnsmasq.router-hosts\",\"local=/lan/\",\
-         \"addn-hosts=/run/router-hosts-leases/hosts\"]\n"
-    );
-    machine.run(group);
-    serves_leases(&machine, "lan");
-    serves_wildcards(&machine);
-    follows_changes(&machine);
-    machine.run(UNDO);
-    assert_eq!(machine.run(lines), "dnsmasq_lines = [\"no-resolv\"]\n");
-}
-
-#[test]
 fn other_resolvers_are_found_by_their_processes() {
     let Some(machine) = Machine::boot() else {
         return;
@@ -358,6 +364,8 @@ fn other_resolvers_are_found_by_their_processes() {
             "filtering",
             "`[/lan/]127.0.0.1:5300`",
             "Restarted router-hosts.",
+            "records do not resolve yet, because 127.0.0.1:54 ",
+            "`local_domain_name`",
         ],
     );
     let after = machine.run(FILES);
@@ -368,6 +376,22 @@ fn other_resolvers_are_found_by_their_processes() {
     machine.fails(
         &format!("{APPLY} --address 127.0.0.1"),
         &["correct it there"],
+    );
+    machine.run(
+        "kill $(cat /run/a.pid); while grep -qs AdGuardHome /proc/$(cat /run/a.pid)/cmdline; do sleep 0.05; done
+        /run/AdGuardHome -C /dev/null -x /run/a.pid -u nobody -p 54 --server=/lan/127.0.0.1#5300"
+    );
+    for resolver in ["adguard", "other --address 127.0.0.1:54"] {
+        has(
+            &machine.run(&format!("{APPLY} {resolver}")),
+            &["127.0.0.1:54 asks the node for records."],
+        );
+    }
+
+    machine.run("touch /etc/openwrt_release; mkdir -p /etc/init.d; echo procd_add_jail >/etc/init.d/adguardhome");
+    machine.fails(
+        &format!("{APPLY} adguard"),
+        &["cannot follow the hosts file", "dns connect other"],
     );
 }
 
@@ -380,6 +404,13 @@ mount -t overlay overlay -o "lowerdir=/run/layer:$sbin" "$sbin"
 rmdir /run/systemd/system
 mkdir -p /etc/init.d /tmp/hosts /run/upgrade
 touch /run/upgrade/router-hosts.sh /run/server /run/rebind_domain /run/serversfile /run/options
+mkdir /run/var-layer /run/var-layer/etc /run/lib
+mount --bind /var/lib /run/lib
+mount -t overlay overlay -o lowerdir=/run/var-layer:/var /var
+mount --bind /run/lib /var/lib
+mount -t tmpfs tmpfs /var/etc
+# Another instance, whose name comes first.
+echo port=54 >/var/etc/dnsmasq.conf.a
 lib=$(readlink -f /lib)
 mkdir /run/lib-layer
 mv /run/upgrade /run/lib-layer
@@ -391,15 +422,17 @@ exec systemctl "$1" router-hosts
 END
 cat >/etc/init.d/dnsmasq <<'END'
 #!/bin/sh
+[ "$1" = restart ] || exit 0
 {
-    printf '%s\n' addn-hosts=/tmp/hosts local=/lan/ stop-dns-rebind
+    printf '%s\n' conf-file=/etc/dnsmasq.conf domain=home local=/lan/ stop-dns-rebind
+    grep -q ignore_hosts_dir /run/options || echo addn-hosts=/tmp/hosts
     sed s/^/server=/ /run/server
     sed s/^/rebind-domain-ok=/ /run/rebind_domain
     sed s/^/servers-file=/ /run/serversfile
-} >/etc/dnsmasq.conf
+} >/var/etc/dnsmasq.conf.cfg01411c
 # Its jail has the file that exists at the start.
 [ ! -s /run/serversfile ] || ln -f "$(cat /run/serversfile)" /etc/jailed || exit
-sed -i 's,^servers-file=.*,servers-file=/etc/jailed,' /etc/dnsmasq.conf
+sed 's,^servers-file=.*,servers-file=/etc/jailed,; /^conf-file=/d' /var/etc/dnsmasq.conf.cfg01411c >/etc/dnsmasq.d/generated
 exec systemctl "$1" dnsmasq
 END
 cat >/run/tools/ubus <<'END'
@@ -411,12 +444,7 @@ cat >/run/tools/uci <<'END'
 section='dhcp.@dnsmasq[0]'
 setting=${2#"$section".}
 case $* in
-"show dhcp")
-    printf '%s\n' "$section=dnsmasq" "$section.local='/lan/'" "$section.domain='home'"
-    for name in server rebind_domain serversfile; do
-        echo "$section.$name=$(sed "s/.*/'&'/" "/run/$name" | tr '\n' ' ')"
-    done
-    cat /run/options ;;
+"-X show dhcp") printf '%s\n' dhcp.cfg01411c=dnsmasq dhcp.a=dnsmasq; cat /run/options ;;
 "-q get $section."*) tr '\n' ' ' <"/run/${3##*.}" ;;
 "add_list $section."*) echo "${2#*=}" >>"/run/${setting%%=*}" ;;
 "del_list $section."*) sed -i "\,^${2#*=}$,d" "/run/${setting%%=*}" ;;
@@ -442,18 +470,33 @@ fn openwrt_gets_options_and_the_safe_hook() {
     serves_leases(&machine, "home");
     let config = "cat /etc/router-hosts/node.toml";
     let before = machine.run(&format!("{AS_UPGRADED}; {config}"));
-    machine.run("echo \"dhcp.@dnsmasq[0].ignore_hosts_dir='1'\" >/run/options");
+    machine.run(
+        "echo \"dhcp.cfg01411c.ignore_hosts_dir='1'\" >/run/options; /etc/init.d/dnsmasq restart",
+    );
     machine.fails(APPLY, &["because it has ignore_hosts_dir"]);
-    machine.run(": >/run/options; sed -i 's/^command = .*/command = \"killall -HUP dnsmasq\"/' /etc/router-hosts/node.toml");
+    machine.run(": >/run/options; echo servers-file=/etc/adblock >/etc/dnsmasq.conf; /etc/init.d/dnsmasq restart");
+    has(
+        &machine.run("router-hosts dns connect"),
+        &["another program has its one servers-file, /etc/adblock"],
+    );
+    // The rule in the included file keeps `local=` from this domain.
+    machine.run("echo server=/internal/127.0.0.9 >/etc/dnsmasq.conf; router-hosts host add tv.internal 192.168.1.7 --wait");
+    machine.run(
+        "sed -i 's/^command = .*/command = \"killall -HUP dnsmasq\"/' /etc/router-hosts/node.toml",
+    );
 
     has(
         &machine.run(APPLY),
-        &["instead of `killall", "Restarted dnsmasq and router-hosts."],
+        &[
+            "instead of `killall",
+            "internal gets no local=, because a rule forwards it to 127.0.0.9",
+            "Restarted dnsmasq and router-hosts.",
+        ],
     );
     has(&machine.run(APPLY), &["No step is missing."]);
     assert_eq!(
         machine.run("cat /run/committed"),
-        "/corp/127.0.0.9\n/home/\n/home.arpa/\n/lan/\n/home/\n/home.arpa/\n/etc/dnsmasq.router-hosts\n"
+        "/corp/127.0.0.9\n/home/\n/home.arpa/\n/lan/\n/home/\n/internal/\n/home.arpa/\n/etc/dnsmasq.router-hosts\n"
     );
     serves_wildcards(&machine);
     has(

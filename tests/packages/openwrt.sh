@@ -46,7 +46,7 @@ cat >"$root/etc/init.d/dnsmasq" <<'END'
 END
 cat >"$root/bin/uci" <<'END'
 #!/bin/sh
-[ "$*" = "show dhcp" ] && echo "dhcp.guest.ignore_hosts_dir='1'"
+[ "$*" = "-X show dhcp" ] && echo "dhcp.guest.ignore_hosts_dir='1'"
 END
 cat >"$root/etc/init.d/cron" <<'END'
 #!/bin/sh

@@ -1,7 +1,8 @@
-//! The settings of a dnsmasq, from its command line, its files, or the `uci` options of OpenWrt (dnsmasq(8)).
+//! The settings of a dnsmasq, from its command line or its files (dnsmasq(8)).
 //!
 //! The parsers accept any text, and keep what they recognise.
 
+use hosts::Hostname;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::Path;
 
@@ -60,46 +61,6 @@ impl Settings {
             options.push((key.to_owned(), value.to_owned()));
         }
         Self(options)
-    }
-
-    /// Parses the first instance in the output of `uci show dhcp`, with the defaults of the service script.
-    pub fn of_uci(text: &str) -> Self {
-        let section = text.lines().find_map(|line| line.strip_suffix("=dnsmasq"));
-        let (mut settings, mut is_protected) = (Self::default(), true);
-        for line in text.lines() {
-            let option = section.and_then(|section| line.strip_prefix(section)?.strip_prefix('.'));
-            let Some((key, values)) = option.and_then(|option| option.split_once('=')) else {
-                continue;
-            };
-            let mut values = values.split_whitespace().map(|one| one.trim_matches('\''));
-            let long = |names: &[(&str, &'static str)]| {
-                let found = names.iter().find(|(name, _)| *name == key);
-                found.map(|(_, long)| *long)
-            };
-            if key == "rebind_protection" {
-                is_protected = values.any(|value| UCI_TRUE.contains(&value));
-            } else if let Some(long) = long(&UCI_VALUES) {
-                values.for_each(|value| settings.push(long, value));
-            } else if let Some(long) = long(&UCI_SWITCHES)
-                && values.any(|value| UCI_TRUE.contains(&value))
-            {
-                settings.push(long, "");
-            }
-        }
-        if is_protected {
-            settings.push("stop-dns-rebind", "");
-        }
-        if !settings.has("ignore_hosts_dir") {
-            settings.push("addn-hosts", OPENWRT_HOSTS);
-        }
-        if !settings.has("resolv-file") {
-            settings.push("resolv-file", "/tmp/resolv.conf.d/resolv.conf.auto");
-        }
-        settings
-    }
-
-    fn push(&mut self, key: &str, value: &str) {
-        self.0.push((key.to_owned(), value.to_owned()));
     }
 
     /// Adds the options of another source.
@@ -169,11 +130,29 @@ impl Settings {
         })
     }
 
+    /// The domains that its rebind protection lets pass.
+    pub fn rebind_domains(&self) -> impl Iterator<Item = Hostname> {
+        let domains = self
+            .values("rebind-domain-ok")
+            .flat_map(|value| value.split('/'));
+        domains.filter_map(|domain| Hostname::parse(domain).ok())
+    }
+
     /// The domains of its DHCP names.
     pub fn domains(&self) -> impl Iterator<Item = &str> {
         self.values("domain")
             .filter_map(|value| value.split(',').next())
     }
+}
+
+/// The first two numbers of the version in the output of `dnsmasq --version` or `pihole-FTL -vv`.
+pub fn version(printed: &str) -> Option<(u32, u32)> {
+    let (_, rest) = printed
+        .split_once("pi-hole-")
+        .or(printed.split_once("Dnsmasq version "))?;
+    let (major, rest) = rest.trim_start_matches('v').split_once('.')?;
+    let minor = rest.split(|c: char| !c.is_ascii_digit()).next()?;
+    Some((major.parse().ok()?, minor.parse().ok()?))
 }
 
 /// Whether `conf-dir=DIRECTORY,FILTER,…` with these filters includes the file `name`.
@@ -198,10 +177,11 @@ pub fn resolv_conf<'a>(text: &'a str, key: &'a str) -> impl Iterator<Item = &'a 
 }
 
 /// The short and long names of the options that this module uses, with a value.
-const VALUES: [(&str, &str); 11] = [
+const VALUES: [(&str, &str); 12] = [
     ("-7", "conf-dir"),
     ("-A", "address"),
     ("-C", "conf-file"),
+    ("-F", "dhcp-range"),
     ("-H", "addn-hosts"),
     ("-S", "server"),
     ("-a", "listen-address"),
@@ -215,48 +195,18 @@ const VALUES: [(&str, &str); 11] = [
 /// Those without a value.
 const SWITCHES: [(&str, &str); 2] = [("-R", "no-resolv"), ("-h", "no-hosts")];
 
-/// Options of `uci` with values, and their long names.
-const UCI_VALUES: [(&str, &str); 12] = [
-    ("addnhosts", "addn-hosts"),
-    ("address", "address"),
-    ("domain", "domain"),
-    ("interface", "interface"),
-    ("leasefile", "dhcp-leasefile"),
-    ("listen_address", "listen-address"),
-    ("local", "local"),
-    ("port", "port"),
-    ("rebind_domain", "rebind-domain-ok"),
-    ("resolvfile", "resolv-file"),
-    ("server", "server"),
-    ("serversfile", "servers-file"),
-];
-
-/// Those that are true or false. The first one is only known to the service script.
-const UCI_SWITCHES: [(&str, &str); 3] = [
-    ("ignore_hosts_dir", "ignore_hosts_dir"),
-    ("nohosts", "no-hosts"),
-    ("noresolv", "no-resolv"),
-];
-
-/// The words for true in the settings of OpenWrt.
-pub const UCI_TRUE: [&str; 5] = ["1", "on", "true", "yes", "enabled"];
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
-    fn a_file_the_arguments_and_uci_give_the_same_settings() {
+    fn a_file_and_the_arguments_give_the_same_settings() {
         let file = "# no-resolv\r\nport = 54 # not 53\nno-hosts\nserver=10.0.0.1#5353\nserver=/A.lan/b.lan/\n\
                     addn-hosts=\"/tmp/hosts\"\nresolv-file=/r\n";
         let arguments = "dnsmasq -x /run/pid -p54 -h --server 10.0.0.1#5353 -S /A.lan/b.lan/ --addn-hosts=/tmp/hosts -r /r";
-        let uci = "dhcp.@dnsmasq[0]=dnsmasq\ndhcp.@dnsmasq[0].port='54'\ndhcp.@dnsmasq[0].nohosts='1'\n\
-                   dhcp.@dnsmasq[0].noresolv='0'\ndhcp.@dnsmasq[0].server='10.0.0.1#5353' '/A.lan/b.lan/'\n\
-                   dhcp.@dnsmasq[0].resolvfile='/r'\ndhcp.guest=dnsmasq\ndhcp.guest.port='55'\n";
         for settings in [
             Settings::of_file(file),
             Settings::of_arguments(arguments.split(' ')),
-            Settings::of_uci(uci),
         ] {
             assert_eq!(settings.address(), "127.0.0.1:54".parse().ok());
             assert!(settings.reads(Path::new("/tmp/hosts/router-hosts")));
@@ -283,6 +233,26 @@ mod tests {
         ] {
             let found = Settings::of_file(text).address();
             assert_eq!(found, address.parse().ok(), "{text}");
+        }
+    }
+
+    #[test]
+    fn the_version_is_that_of_dnsmasq_also_in_pi_hole() {
+        for (printed, expected) in [
+            (
+                "Dnsmasq version 2.85  Copyright (c) 2000-2021",
+                Some((2, 85)),
+            ),
+            ("Dnsmasq version 2.100rc1", Some((2, 100))),
+            (
+                "Version: v6.4.1\nVersion: pi-hole-v2.92test21\n",
+                Some((2, 92)),
+            ),
+            ("Dnsmasq version pi-hole-2.81", Some((2, 81))),
+            ("Dnsmasq version UNKNOWN  Copyright. 5", None),
+            ("", None),
+        ] {
+            assert_eq!(version(printed), expected, "{printed}");
         }
     }
 

@@ -124,7 +124,8 @@ fn rule_for<'a>(rules: &'a [Rule], domain: &str) -> Option<&'a Rule> {
     matching.max_by_key(|rule| (rule.domain.len(), rule.server.is_none()))
 }
 
-fn is_private(domain: &str) -> bool {
+/// Whether this domain never exists on the Internet.
+pub fn is_private(domain: &str) -> bool {
     PRIVATE.iter().any(|private| is_within(domain, private))
 }
 

@@ -134,10 +134,10 @@ pub fn of_pihole() -> Settings {
     of_file(Path::new(PIHOLE))
 }
 
-/// The settings that OpenWrt has generated for its first dnsmasq; `None` if it has started none since the boot.
-pub fn of_openwrt() -> Option<Settings> {
-    let files = Reader::below(Path::new("/")).openwrt_files();
-    files.first().map(|main| of_file(main))
+/// The settings that OpenWrt has generated for the instance with this name; `None` if it has not started since the boot.
+pub fn of_openwrt(instance: &str) -> Option<Settings> {
+    let main = Path::new(OPENWRT).join(format!("dnsmasq.conf.{instance}"));
+    main.exists().then(|| of_file(&main))
 }
 
 fn of_file(main: &Path) -> Settings {

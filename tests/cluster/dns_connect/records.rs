@@ -14,9 +14,10 @@ fn records_pass_the_rebind_protection_in_the_permitted_domains() {
     };
     let before = machine.run(FILES);
     machine.run(&format!(
-        "router-hosts record add '*.old.example.com' A 10.0.0.1; umask 077; {APPLY}"
+        "router-hosts record add '*.old.example.com' A 10.0.0.1; router-hosts record add '*.films.example.org' CNAME tv.lan; umask 077; {APPLY}"
     ));
     machine.until("dig @127.0.0.1 +short a.old.example.com | grep -x 10.0.0.1");
+    machine.until("dig @127.0.0.1 +short a.films.example.org | grep -x 192.168.1.7");
     assert_eq!(machine.run(&format!("stat -c %a {SERVERS}")), "644\n");
     has(
         &machine.run(FILES),
@@ -65,7 +66,7 @@ fn the_servers_file_of_another_program_stays() {
     assert!(!machine.run(FILES).contains("[dns]"));
     machine.run(&format!("{APPLY} --zone lan --zone home.arpa"));
     serves_wildcards(&machine);
-    let lines = "local=/lan/\naddn-hosts=/run/router-hosts-leases/hosts\nserver=/lan/127.0.0.1#5300\nserver=/home.arpa/127.0.0.1#5300\n";
+    let lines = "local=/lan/\naddn-hosts=/run/router-hosts-leases/hosts\nserver=/*.lan/127.0.0.1#5300\nserver=/home.arpa/127.0.0.1#5300\nserver=/*.home.arpa/127.0.0.1#5300\n";
     assert_eq!(
         machine.run(&format!("grep -v '^#' {LINES}; test ! -e {SERVERS}")),
         lines

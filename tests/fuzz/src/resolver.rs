@@ -1,6 +1,6 @@
 //! Replies of a resolver and settings of dnsmasq: nothing panics, and no line is proposed twice.
 
-use dns::dnsmasq::{Settings, resolv_conf};
+use dns::dnsmasq::{Settings, resolv_conf, version};
 use dns::local_domain::{Safety, examine, is_local};
 use dns::query::{Family, Question};
 use hosts::Hostname;
@@ -16,8 +16,9 @@ pub fn run(bytes: &[u8]) {
     }
     let text = String::from_utf8_lossy(bytes);
     assert!(resolv_conf(&text, "search").all(|word| !word.is_empty()));
+    assert!(version(&text).is_none() || text.contains('.'));
     let arguments = Settings::of_arguments(text.split('\0'));
-    for mut settings in [Settings::of_file(&text), Settings::of_uci(&text), arguments] {
+    for mut settings in [Settings::of_file(&text), arguments] {
         assert!(settings.address().is_none_or(|address| address.port() != 0));
         assert!(settings.servers().count() <= bytes.len());
         for (domain, safety) in examine(&settings, &[], [&name].into_iter()) {

@@ -123,7 +123,7 @@ async fn apply(node: &OwnNode, plan: &Plan) -> Result<Connection, Failure> {
     let before = Additions::read(&node.path)?;
     let after = before.with(&plan.steps, plan.resolver.kind);
     let switch = Switch::new(node, &before, &after);
-    let (restarted, answer) = switch.connect(plan.address, plan.zones.as_deref()).await?;
+    let (restarted, answer) = switch.connect(plan).await?;
     Ok(Connection {
         state: ConnectionState::Connected,
         restarted,

@@ -8,6 +8,8 @@
 mod lists;
 mod table;
 
+pub(super) use lists::is_in_uci;
+
 use super::resolver::Kind;
 use super::unbound;
 use crate::output::ConnectionStep;

@@ -4,8 +4,8 @@ mod cluster;
 mod leases;
 mod port;
 
-use super::additions::{DNSMASQ_FILE, DROP_IN, Step};
-use super::resolver::{Kind, Resolver};
+use super::additions::{DNSMASQ_FILE, DROP_IN, Step, is_in_uci};
+use super::resolver::{Kind, Resolver, is_openwrt};
 use super::{OwnNode, settings, unbound, upstream};
 use crate::args::dns::Connect;
 use crate::commands::machine::new_node::dnsmasq::RELOAD;
@@ -32,6 +32,8 @@ pub(super) struct Plan {
     pub(super) address: SocketAddr,
     /// The only zones that it answers; `None` if it reads the hosts file.
     pub(super) zones: Option<Vec<Zone>>,
+    /// The query that shows whether it asks the DNS port.
+    pub(super) sample: Option<Sample>,
     pub(super) steps: Vec<Step>,
     /// Why the command cannot connect it, with the next step. There are no steps then.
     pub(super) obstacle: Option<String>,
@@ -40,8 +42,19 @@ pub(super) struct Plan {
     server: Option<SocketAddr>,
 }
 
+/// A name that only the DNS port has.
+pub(super) struct Sample {
+    pub(super) name: Hostname,
+    /// The resolver that is asked.
+    pub(super) address: SocketAddr,
+    /// What to do if the resolver lacks the name.
+    pub(super) remedy: &'static str,
+}
+
 /// The lines of a unit that let its hooks send signals.
 const SIGNALS: &str = include_str!("../../../../../deploy/systemd/signal-resolver.conf");
+
+const ADGUARD_SERVICE: &str = "/etc/init.d/adguardhome";
 
 const ADGUARD: &str = "AdGuard Home watches /etc/hosts and needs no hook. Devices keep its answers for 10 s, and get these \
     names only while filtering is enabled for them.";
@@ -62,6 +75,7 @@ impl Plan {
         let mut plan = Self {
             address: address(node, &resolver, arguments.address)?,
             zones: None,
+            sample: None,
             obstacle: obstacle(node, &resolver),
             resolver,
             steps: Vec::new(),
@@ -94,6 +108,7 @@ impl Plan {
         if kind == Kind::AdGuard {
             plan.notes.push(ADGUARD.to_owned());
         }
+        plan.own_name();
         plan.reload(node);
         if is_dnsmasq {
             plan.hosts_file(&node.config.hosts_path);
@@ -192,6 +207,28 @@ impl Plan {
         }
     }
 
+    /// Debian gives the machine's name a loopback address in the hosts file. Pi-hole ignores that line.
+    fn own_name(&mut self) {
+        let Resolver { kind, settings, .. } = &self.resolver;
+        let file = Path::new(SYSTEM_HOSTS);
+        let text = settings::text(file);
+        let name = text.lines().find_map(|line| {
+            let mut words = line.split_whitespace();
+            words
+                .next()
+                .filter(|ip| *ip == "127.0.1.1")
+                .and(words.next())
+        });
+        if let (Some(name), Kind::Dnsmasq | Kind::AdGuard, true) =
+            (name, kind, settings.reads(file))
+        {
+            self.notes.push(format!(
+                "{kind} gives devices the address 127.0.1.1 for {name}, also beside the address of a host with that name: in \
+                 {SYSTEM_HOSTS}, replace 127.0.1.1 with the address of this machine, and restart {kind}."
+            ));
+        }
+    }
+
     /// The line for a hosts file that dnsmasq does not read yet.
     fn hosts_file(&mut self, hosts: &Path) {
         if !self.resolver.settings.reads(hosts) {
@@ -231,6 +268,9 @@ impl Plan {
     /// A line for dnsmasq; only a note if it reads no lines of this command.
     fn line(&mut self, line: String, why: &'static str) {
         match takes_lines(&self.resolver) {
+            true if self.resolver.kind == Kind::OpenWrt && !is_in_uci(&line) => self.notes.push(
+                format!("Add `{line}` to /etc/dnsmasq.conf yourself, and restart dnsmasq, {why}."),
+            ),
             true => self.steps.push(Step::Line { line, why }),
             false => self.notes.push(format!(
                 "Add `{line}` to the settings of {} yourself, {why}.",
@@ -319,9 +359,15 @@ fn obstacle(node: &OwnNode, resolver: &Resolver) -> Option<String> {
              dns connect other --apply`, and add the auth-zone of docs/resolvers.md",
             unbound::CONFIG
         ),
+        // It reads only the /etc/hosts of its container.
+        Kind::AdGuard if resolver.is_in_container => format!(
+            "{kind} runs in a container, where it cannot follow the hosts file: run `router-hosts dns connect other \
+             --apply`, and add the rule that this command prints (docs/resolvers.md)"
+        ),
         _ if resolver.is_in_container => format!(
             "{kind} runs in a container, which this command does not change: mount the directory of {path} there, let \
-             {kind} read the file, and add [resolver] and a hook that reloads it to {config} (docs/resolvers.md)"
+             {kind} read the file, and add [resolver] and the hook of docs/resolvers.md to {config}; `docker kill` \
+             can stop {kind}"
         ),
         _ if node.service.is_none() => {
             format!(
@@ -329,6 +375,12 @@ fn obstacle(node: &OwnNode, resolver: &Resolver) -> Option<String> {
             )
         }
         Kind::Unbound | Kind::Other => return None,
+        // Its jail would keep the file that the node replaces.
+        Kind::AdGuard if is_openwrt() && (!is_read || settings::text(Path::new(ADGUARD_SERVICE)).contains("procd_add_jail")) => {
+            "On OpenWrt, AdGuard Home cannot follow the hosts file: run `router-hosts dns connect other --apply`, and add \
+             the rule that this command prints"
+                .to_owned()
+        }
         _ if is_read => return None,
         Kind::AdGuard => {
             format!("AdGuard Home reads only {SYSTEM_HOSTS}: write that as `path` into {config}")

@@ -8,6 +8,7 @@ use publish::hooks::reload::{DNSMASQ, PIHOLE};
 use std::fmt;
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::process::Command;
 
 /// A resolver that runs.
 pub(super) struct Resolver {
@@ -81,12 +82,8 @@ impl Kind {
 
     /// The settings of its dnsmasq; `None` unless it runs outside of a container.
     fn settings(self) -> Option<Settings> {
-        let is_openwrt = Path::new("/etc/openwrt_release").exists();
         match self {
-            Self::OpenWrt => match is_openwrt.then(Dnsmasq::find)? {
-                Dnsmasq::Enabled { settings } => Some(Settings::of_uci(&settings)),
-                Dnsmasq::Disabled => None,
-            },
+            Self::OpenWrt => is_openwrt().then(Dnsmasq::find)?.settings(),
             // Those of libvirt and NetworkManager have other files, and do not serve the network.
             Self::Dnsmasq => Some(settings::of_process(&self.process_in(DNSMASQ.pid_file)?)),
             Self::PiHole => self
@@ -98,6 +95,16 @@ impl Kind {
                 runs.then(Settings::default)
             }
         }
+    }
+
+    /// The version of its dnsmasq, as installed; `None` if that program prints none.
+    pub(super) fn version(self) -> Option<(u32, u32)> {
+        let (program, flag) = match self {
+            Self::PiHole => (PIHOLE.program, "-vv"),
+            _ => (dnsmasq_program(), "--version"),
+        };
+        let printed = Command::new(program).arg(flag).output().ok()?;
+        dns::dnsmasq::version(&String::from_utf8_lossy(&printed.stdout))
     }
 
     /// The directory in /proc of the process whose id is in this file, if that is this resolver.
@@ -124,6 +131,16 @@ impl Kind {
         };
         fs::read_to_string(process.join("comm")).is_ok_and(|name| name.trim_end() == program)
     }
+}
+
+pub(super) fn is_openwrt() -> bool {
+    Path::new("/etc/openwrt_release").exists()
+}
+
+/// Without a login shell, root has no `sbin` in its path.
+pub(super) fn dnsmasq_program() -> &'static str {
+    let program = Some("/usr/sbin/dnsmasq").filter(|path| Path::new(path).exists());
+    program.unwrap_or("dnsmasq")
 }
 
 /// Whether a process has other process ids than this one. The jails of OpenWrt's services have, too, and are no containers.

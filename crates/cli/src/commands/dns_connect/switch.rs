@@ -4,14 +4,15 @@
 //! restarted once more. Ctrl-C waits for the end.
 
 use super::additions::{Additions, Changed};
-use super::plan::published;
-use super::resolver::Kind;
-use super::{OwnNode, load, unbound};
+use super::plan::{Plan, Sample, published};
+use super::resolver::{Kind, dnsmasq_program};
+use super::{OwnNode, load, settings, unbound};
 use crate::commands::machine::new_node::readers;
 use crate::commands::machine::service::{Service, run};
 use client::signals::Interrupt;
-use dns::Zone;
+use dns::PORT_SAMPLE_ADDRESS;
 use dns::check::{Answers, Ask, Mismatch, listed};
+use hosts::{Address, Data, Hostname};
 use node::Seams;
 use reports::failure::{Failure, reasons};
 use std::net::SocketAddr;
@@ -29,6 +30,9 @@ const ANSWER_TIME: Duration = Duration::from_secs(10);
 /// Timeout of a connection to this machine, and pause between two attempts.
 const CONNECT_TIME: Duration = Duration::from_secs(1);
 const PAUSE: Duration = Duration::from_millis(100);
+
+/// Pause between two queries: Pi-hole limits their rate.
+const QUERY_PAUSE: Duration = Duration::from_millis(200);
 
 /// A change of the additions.
 pub(super) struct Switch<'a> {
@@ -51,21 +55,16 @@ impl<'a> Switch<'a> {
         }
     }
 
-    /// Returns the restarted services, and the answer of the resolver at `address` as a sentence. With `zones`, it
-    /// is asked only for a name in these.
-    pub(super) async fn connect(
-        mut self,
-        address: SocketAddr,
-        zones: Option<&[Zone]>,
-    ) -> Result<(Vec<String>, String), Failure> {
+    /// Returns the restarted services, and the answers of the resolver as sentences.
+    pub(super) async fn connect(mut self, plan: &Plan) -> Result<(Vec<String>, String), Failure> {
         let tried = async {
             let changed = self.to.replace(self.from)?;
             self.restart(changed).await?;
             until_port_is_open(&self.node.path).await?;
-            until_answered(self.node, address, zones).await
+            until_answered(self.node, plan).await
         };
         match tried.await {
-            Ok(answer) => Ok((self.names(), answer)),
+            Ok(answer) => Ok((self.names(), answer + &port_answer(plan).await)),
             Err(failure) => Err(self.restore(failure)),
         }
     }
@@ -149,7 +148,8 @@ impl<'a> Switch<'a> {
 fn restart(service: Service, unit: Option<Kind>) -> Result<(), Failure> {
     let name = match unit {
         None => "router-hosts",
-        Some(Kind::PiHole) => "pihole-FTL",
+        // It has restarted itself when its lines were written.
+        Some(Kind::PiHole) => return Ok(()),
         Some(Kind::Unbound) => "unbound",
         Some(_) => "dnsmasq",
     };
@@ -167,10 +167,8 @@ fn restart(service: Service, unit: Option<Kind>) -> Result<(), Failure> {
 /// Has dnsmasq check its files, with the filters of Debian's service. The arguments of the running process are not used:
 /// its user can write the file with the process id.
 fn test_dnsmasq() -> Result<(), Failure> {
-    // Without a login shell, root has no `sbin` in its path.
-    let program = Some("/usr/sbin/dnsmasq").filter(|path| Path::new(path).exists());
     let directory = "--conf-dir=/etc/dnsmasq.d,.dpkg-dist,.dpkg-old,.dpkg-new";
-    run(&[program.unwrap_or("dnsmasq"), "--test", directory])
+    run(&[dnsmasq_program(), "--test", directory])
 }
 
 /// Whether the node accepts connections at the address on which it listens. An unspecified one means this machine.
@@ -202,14 +200,11 @@ async fn until_port_is_open(config: &Path) -> Result<(), Failure> {
 }
 
 /// Asks the resolver until it answers a name of the hosts file, and returns that as a sentence.
-async fn until_answered(
-    node: &OwnNode,
-    address: SocketAddr,
-    zones: Option<&[Zone]>,
-) -> Result<String, Failure> {
+async fn until_answered(node: &OwnNode, plan: &Plan) -> Result<String, Failure> {
+    let address = plan.address;
     let (hosts, deadline) = (&node.config.hosts_path, Instant::now() + ANSWER_TIME);
     loop {
-        match ask(hosts, address, zones).await? {
+        match ask_for_host(hosts, plan).await? {
             Ok(answer) => return Ok(format!("{address} {answer}.")),
             Err(wrong) if Instant::now() >= deadline => {
                 let closed = readers::warning(hosts).map(|warning| format!(" ({warning})"));
@@ -219,50 +214,74 @@ async fn until_answered(
                 );
                 return Err(Failure::of(reasons::RESOLVER_SETUP, message));
             }
-            Err(_) => sleep(PAUSE).await,
+            Err(_) => sleep(QUERY_PAUSE).await,
         }
     }
 }
 
-/// Asks for one name of the file. The inner result says what the resolver does, if that is right or wrong.
-async fn ask(
-    hosts: &Path,
-    address: SocketAddr,
-    zones: Option<&[Zone]>,
-) -> Result<Result<String, String>, Failure> {
+/// Asks for the name that only the DNS port has, and returns the result as a further sentence. A wrong answer restores
+/// nothing: the hosts resolve, and the user may have yet to add a rule.
+async fn port_answer(plan: &Plan) -> String {
+    let Some(Sample {
+        name,
+        address,
+        remedy,
+    }) = &plan.sample
+    else {
+        return String::new();
+    };
+    // Only dnsmasq waits for a file of the node.
+    let time = ANSWER_TIME * u32::from(plan.resolver.kind.is_dnsmasq());
+    let deadline = Instant::now() + time;
+    let data = Data::Address(Address::new(PORT_SAMPLE_ADDRESS.into()));
+    loop {
+        match ask(*address, Some((name, &data))).await {
+            Ok(_) => return format!(" {address} asks the node for records."),
+            Err(wrong) if Instant::now() >= deadline => {
+                return format!(
+                    " Wildcards and other records do not resolve yet, because {address} {wrong}: {remedy}."
+                );
+            }
+            Err(_) => sleep(QUERY_PAUSE).await,
+        }
+    }
+}
+
+/// Asks for one name of the file.
+async fn ask_for_host(hosts: &Path, plan: &Plan) -> Result<Result<String, String>, Failure> {
+    let machine = settings::text(Path::new("/proc/sys/kernel/hostname")).to_ascii_lowercase();
     let mut all = published(hosts)?;
     all.retain(|host| {
-        zones.is_none_or(|zones| {
-            zones
-                .iter()
-                .any(|zone| zone.contains(host.hostname.as_str()))
-        })
+        let name = host.hostname.as_str();
+        // Pi-hole answers its own names with the address at which it is asked.
+        let is_own =
+            name == "pi.hole" || name.split('.').next() == machine.trim().split('.').next();
+        let mut zones = plan.zones.iter();
+        !(is_own && plan.resolver.kind == Kind::PiHole)
+            && zones.all(|zones| zones.iter().any(|zone| zone.contains(name)))
     });
     // A resolver may also answer 0.0.0.0 from a block list of its own.
     let host = all
         .iter()
         .min_by_key(|host| host.address().is_none_or(|it| it.ip().is_unspecified()));
-    let query = host.map(|host| Ask {
-        name: host.hostname.clone(),
-        kind: host.data.kind(),
+    Ok(ask(plan.address, host.map(|host| (&host.hostname, &host.data))).await)
+}
+
+/// Asks for a name that must have these data. The result says what the resolver does, if that is right or wrong.
+async fn ask(address: SocketAddr, expected: Option<(&Hostname, &Data)>) -> Result<String, String> {
+    let query = expected.map(|(name, data)| Ask {
+        name: name.clone(),
+        kind: data.kind(),
         is_in_file: true,
     });
     let network = Seams::real().network;
-    let mut answers = match node::resolver::ask(&*network, address, query.as_slice()).await {
-        Ok(answers) => answers,
-        Err(cause) => return Ok(Err(cause.to_string())),
+    let answers = node::resolver::ask(&*network, address, query.as_slice()).await;
+    let mut answers = answers.map_err(|cause| cause.to_string())?;
+    let Some((name, data)) = expected else {
+        return Ok("accepts connections; the hosts file has no names for it yet".to_owned());
     };
-    let Some(host) = host else {
-        return Ok(Ok(
-            "accepts connections; the hosts file has no names for it yet".to_owned(),
-        ));
-    };
-    let answer = answers.remove(&host.hostname).unwrap_or_default();
-    let right = format!(
-        "answers {} with {}",
-        host.hostname.as_str(),
-        listed(&answer)
-    );
-    let wrong = Mismatch::of(&host.hostname, answer, Answers::from([host.data.clone()]));
-    Ok(wrong.map_or(Ok(right), |wrong| Err(wrong.to_string())))
+    let answer = answers.remove(name).unwrap_or_default();
+    let right = format!("answers {} with {}", name.as_str(), listed(&answer));
+    let wrong = Mismatch::of(name, answer, Answers::from([data.clone()]));
+    wrong.map_or(Ok(right), |wrong| Err(wrong.to_string()))
 }

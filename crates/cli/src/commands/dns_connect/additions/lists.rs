@@ -2,12 +2,16 @@
 
 use super::{read, unusable};
 use crate::commands::dns_connect::resolver::Kind;
-use crate::commands::dns_connect::settings::PIHOLE_TOML;
+use crate::commands::dns_connect::settings::{PIHOLE_TOML, of_pihole};
 use crate::commands::machine::service::run;
+use publish::hooks::reload::PIHOLE;
 use reports::failure::Failure;
 use reports::json_line;
+use std::net::TcpStream;
 use std::path::Path;
 use std::process::Command;
+use std::time::{Duration, Instant, SystemTime};
+use std::{fs, thread};
 
 /// Makes these lines present or absent, and returns whether that has changed anything.
 pub(super) fn set(kind: Kind, lines: &[&str], is_present: bool) -> Result<bool, Failure> {
@@ -20,12 +24,20 @@ pub(super) fn set(kind: Kind, lines: &[&str], is_present: bool) -> Result<bool, 
 
 /// The options of `uci` for those of dnsmasq, and whether each is a list. `local` has one value there; the list `server`
 /// has many, and means the same to dnsmasq.
-const UCI_OPTIONS: [(&str, &str, bool); 4] = [
+const UCI_OPTIONS: [(&str, &str, bool); 5] = [
     ("local=", "server", true),
     ("server=", "server", true),
     ("rebind-domain-ok=", "rebind_domain", true),
     ("servers-file=", "serversfile", false),
+    ("domain=", "domain", false),
 ];
+
+/// Whether `uci` has an option for this line.
+pub(in crate::commands::dns_connect) fn is_in_uci(line: &str) -> bool {
+    UCI_OPTIONS
+        .iter()
+        .any(|(prefix, ..)| line.starts_with(prefix))
+}
 
 fn set_in_uci(lines: &[&str], is_present: bool) -> Result<bool, Failure> {
     let mut is_changed = false;
@@ -58,6 +70,7 @@ fn set_in_uci(lines: &[&str], is_present: bool) -> Result<bool, Failure> {
 }
 
 /// `pihole-FTL` tests the lines before it stores them. It prints a list without quotes, so its file is read instead.
+/// Returns when the lines are in effect.
 fn set_in_pihole(lines: &[&str], is_present: bool) -> Result<bool, Failure> {
     let path = Path::new(PIHOLE_TOML);
     // Without the file, Pi-hole was removed.
@@ -79,14 +92,39 @@ fn set_in_pihole(lines: &[&str], is_present: bool) -> Result<bool, Failure> {
     if new == old {
         return Ok(false);
     }
+    let started = pihole_start();
     run(&[
         "pihole-FTL",
         "--config",
         "misc.dnsmasq_lines",
         json_line(&new).trim_end(),
     ])?;
+    // Pi-hole now restarts itself. It would lose the SIGTERM of another restart, and systemd would wait for a minute.
+    let deadline = Instant::now() + RESTART_TIME;
+    let address = of_pihole().address();
+    let is_open = || address.is_none_or(|at| TcpStream::connect_timeout(&at, PAUSE).is_ok());
+    while started.is_some()
+        && !(pihole_start().is_some_and(|now| Some(now) != started) && is_open())
+    {
+        if Instant::now() >= deadline {
+            run(&["systemctl", "restart", "pihole-FTL"])?;
+            break;
+        }
+        thread::sleep(PAUSE);
+    }
     Ok(true)
 }
+
+/// When the running Pi-hole has written its process id, which it keeps at a restart.
+fn pihole_start() -> Option<SystemTime> {
+    let written = fs::metadata(PIHOLE.pid_file).and_then(|file| file.modified());
+    written.ok().filter(|_| Kind::PiHole.runs())
+}
+
+/// How long Pi-hole may take to restart itself; it usually takes 2 s.
+const RESTART_TIME: Duration = Duration::from_secs(30);
+
+const PAUSE: Duration = Duration::from_millis(100);
 
 #[derive(serde::Deserialize)]
 struct PiHole {

@@ -58,19 +58,13 @@ impl Plan {
         Ok(())
     }
 
-    /// The second file lacks the leases of this dnsmasq, which gives them full names only with `domain`. That line also
-    /// changes what DHCP clients are told, so it is left to the user.
+    /// The second file lacks the leases of this dnsmasq, which gives them full names only with `domain`.
     fn lease_domain(&mut self, domain: &str) {
         let settings = &self.resolver.settings;
-        let file = settings.values("dhcp-leasefile").last();
-        if self.resolver.kind == Kind::Dnsmasq
-            && settings.values("domain").next().is_none()
-            && Path::new(file.unwrap_or("/var/lib/misc/dnsmasq.leases")).exists()
-        {
-            self.notes.push(format!(
-                "dnsmasq has no domain, so it answers `phone` but not `phone.{domain}` for a device that it has given an \
-                 address: add `domain={domain}` to its configuration."
-            ));
+        if settings.has("dhcp-range") && !settings.has("domain") {
+            let why =
+                "so it answers its own DHCP devices in this domain, and tells them the domain";
+            self.line(format!("domain={domain}"), why);
         }
     }
 

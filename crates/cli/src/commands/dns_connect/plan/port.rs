@@ -5,11 +5,12 @@
 use super::super::additions::{Additions, DROP_IN, SERVERS_FILE, Step};
 use super::super::resolver::Kind;
 use super::super::{OwnNode, settings, unbound};
-use super::{Plan, cluster};
+use super::{Plan, Sample, cluster};
 use crate::args::dns::{Connect, DNS_PORT};
 use crate::commands::machine::service::Service;
+use dns::check::port_sample;
 use dns::dnsmasq::Settings;
-use dns::{Zone, local_domain};
+use dns::{Zone, Zones, local_domain};
 use hosts::Hostname;
 use node::config::{DNS_ZONES_MAX, DnsConfig};
 use reports::failure::Failure;
@@ -25,7 +26,7 @@ struct Table {
     listen: Vec<SocketAddr>,
     transfer: Vec<SocketAddr>,
     servers_file: Option<PathBuf>,
-    permitted: Option<Vec<Zone>>,
+    local_hosts: bool,
 }
 
 impl Plan {
@@ -72,12 +73,26 @@ impl Plan {
         };
         self.server = Some(server);
         let first = self.steps.len();
+        // The zones that dnsmasq forwards as a whole; `None` with a servers file.
+        let mut forwarded = None;
         if is_dnsmasq {
-            let is_reached = self.servers_file(node, &mut new) || self.forward(&typed, server);
-            if !is_reached && !is_wanted && old.is_none() {
-                return Ok(());
+            let version = kind.version();
+            if self.servers_file(node, &mut new) {
+                // An earlier version ignores `*.` in a rule, and would hide all names below a host.
+                let own = Additions::read(&node.path)?.table("dns");
+                let is_chosen = own.is_some_and(|table| table.contains_key("local_hosts"));
+                new.local_hosts |= !is_chosen && version >= Some((2, 86));
+            } else {
+                let zones = forwarded.insert(self.forward(&new.zones, &typed, server));
+                if zones.is_empty() && !is_wanted && old.is_none() {
+                    return Ok(());
+                }
             }
-            self.rebind_domains(&mut new).await;
+            self.rebind_domains(&new.zones).await;
+            // An earlier version does not validate the answers of the node, and does not start with these lines.
+            if version >= Some((2, 92)) {
+                self.trust_anchors(&new.zones);
+            }
         } else {
             match kind {
                 Kind::Unbound => self.secondary(&mut new, server),
@@ -85,17 +100,47 @@ impl Plan {
             }
             self.names_outside(&new.zones, names);
         }
+        let resolver = self.address;
         if kind == Kind::Other {
             self.address = server;
         }
         if matches!(kind, Kind::Unbound | Kind::Other) {
             self.zones = Some(new.zones.clone());
         }
-        let steps = self.table(node, old, &new)?;
+        let steps = self.table(node, old.clone(), &new)?;
+        // Without steps, the node keeps its zones.
+        let zones = old
+            .filter(|_| steps.is_empty())
+            .unwrap_or(new.clone())
+            .zones;
+        self.sample = match (kind, forwarded) {
+            // Unbound has all its names from the port, and another resolver has no known address.
+            (Kind::Unbound, _) => None,
+            (Kind::Other, _) if arguments.address.is_none() => None,
+            (_, Some(zones)) if zones.is_empty() => None,
+            (_, forwarded) => Some(self.sample_in(forwarded.unwrap_or(zones), resolver)),
+        };
         self.steps.splice(first..first, steps);
         self.notes
             .extend(cluster::primaries(&node.config, &new.listen).await);
         Ok(())
+    }
+
+    fn sample_in(&self, zones: Vec<Zone>, address: SocketAddr) -> Sample {
+        let remedy = match self.resolver.kind {
+            Kind::AdGuard => {
+                "add the rule for the node to its upstream DNS servers. While its DHCP server is on, it forwards no address \
+                 query in `local_domain_name`: set that to a domain that is no zone of the node"
+            }
+            Kind::Other => "add the rule that forwards the zones to the node",
+            _ => "follow the notes of `router-hosts dns connect`, and restart the resolver",
+        };
+        let name = port_sample(&Zones::new(zones, false));
+        Sample {
+            name,
+            address,
+            remedy,
+        }
     }
 
     /// The steps from `old` to `new`. A table that the user has written gets notes instead.
@@ -113,9 +158,14 @@ impl Plan {
             return Ok(vec![Step::Table {
                 text: format!("[dns]\n{lines}"),
                 what: format!(
-                    "[dns], so the node serves {} at {}",
+                    "[dns], so the node serves {} at {}{}",
                     listed(&new.zones),
-                    listed(&new.listen)
+                    listed(&new.listen),
+                    if new.local_hosts {
+                        "; with local_hosts, no query for a host goes upstream"
+                    } else {
+                        ""
+                    }
                 ),
             }]);
         };
@@ -185,33 +235,65 @@ impl Plan {
         true
     }
 
-    /// Forwards whole zones, which then get no `local=`. Returns whether there are any.
-    fn forward(&mut self, zones: &[Zone], server: SocketAddr) -> bool {
-        for zone in zones {
-            let value = format!("/{zone}/{}#{}", server.ip(), server.port());
-            if !self
-                .resolver
-                .settings
-                .values("server")
-                .any(|other| other == value)
-            {
-                let line = format!("server={value}");
+    /// Forwards the typed zones, and those that have a rule for the node. These get no `local=`, and are returned.
+    fn forward(&mut self, all: &[Zone], typed: &[Zone], server: SocketAddr) -> Vec<Zone> {
+        let mut zones = Vec::new();
+        for zone in all.iter().filter(|zone| !zone.is_root()) {
+            let settings = &self.resolver.settings;
+            let rule = |below| format!("/{below}{zone}/{}#{}", server.ip(), server.port());
+            let has = |rule: &String| settings.values("server").any(|other| other == rule);
+            let (top, below) = (rule(""), rule("*."));
+            if !(typed.contains(zone) || has(&top) || has(&below)) {
+                continue;
+            }
+            // Since dnsmasq 2.92, `local=` wins over a rule for the same domain. The rule with `*.` is longer.
+            let rules = settings.rules();
+            let is_local = rules
+                .iter()
+                .any(|one| one.domain == zone.as_str() && one.server.is_none());
+            let missing = [
+                (!has(&top) && !is_local).then_some(top),
+                (!has(&below)).then_some(below),
+            ];
+            for rule in missing.into_iter().flatten() {
+                let line = format!("server={rule}");
                 self.resolver.settings.extend(Settings::of_file(&line));
                 self.line(line, "so the node answers for this zone");
             }
+            zones.push(zone.clone());
         }
-        !zones.is_empty()
+        zones
+    }
+
+    /// A trust anchor without a key exempts a domain from validation, which would ask the Internet about private names.
+    fn trust_anchors(&mut self, zones: &[Zone]) {
+        for zone in zones.iter().map(Zone::as_str) {
+            let settings = &self.resolver.settings;
+            let is_for_zone = |anchor: &str| {
+                anchor
+                    .split(',')
+                    .next()
+                    .map(|name| name.trim_end_matches('.'))
+                    == Some(zone)
+            };
+            if settings.has("dnssec")
+                && local_domain::is_private(zone)
+                && !settings.values("trust-anchor").any(is_for_zone)
+            {
+                self.line(
+                    format!("trust-anchor={zone}"),
+                    "so its records pass the validation of DNSSEC",
+                );
+            }
+        }
     }
 
     /// With rebind protection, dnsmasq drops private addresses in the answers of other servers, the node included.
-    async fn rebind_domains(&mut self, table: &mut Table) {
+    async fn rebind_domains(&mut self, zones: &[Zone]) {
         if !self.resolver.settings.has("stop-dns-rebind") {
             return;
         }
-        let values = self.resolver.settings.values("rebind-domain-ok");
-        let present = values
-            .flat_map(|value| value.split('/'))
-            .filter_map(|domain| Hostname::parse(domain).ok());
+        let present = self.resolver.settings.rebind_domains();
         let mut permitted: Vec<_> = present.map(Zone::from).take(PERMITTED_MAX).collect();
         let of_records = cluster::record_domains().await.unwrap_or_else(|failure| {
             self.notes.push(format!(
@@ -220,7 +302,7 @@ impl Plan {
             ));
             Vec::new()
         });
-        for domain in table.zones.iter().cloned().chain(of_records) {
+        for domain in zones.iter().cloned().chain(of_records) {
             if domain.is_root() || covers(&permitted, domain.as_str()) {
                 continue;
             }
@@ -236,9 +318,6 @@ impl Plan {
             );
             permitted.push(domain);
         }
-        hosts::sort::ascending(&mut permitted);
-        permitted.dedup();
-        table.permitted = Some(permitted);
     }
 
     /// Unbound transfers each zone.
@@ -295,7 +374,7 @@ impl Table {
             listen: config.listen.clone(),
             transfer: config.transfer.clone(),
             servers_file: config.servers_file.as_ref().map(|(path, _)| path.clone()),
-            permitted: config.permitted.clone(),
+            local_hosts: config.local_hosts,
         }
     }
 
@@ -352,7 +431,7 @@ impl Table {
                 (!self.transfer.is_empty()).then(|| array(&self.transfer)),
             ),
             ("servers_file", self.servers_file.as_ref().map(path)),
-            ("permitted", self.permitted.as_deref().map(array)),
+            ("local_hosts", self.local_hosts.then(|| "true".to_owned())),
         ];
         keys.into_iter()
             .filter_map(|(key, value)| Some((key, value?)))

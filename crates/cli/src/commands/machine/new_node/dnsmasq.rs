@@ -1,7 +1,8 @@
 //! The dnsmasq of OpenWrt: the hook that reloads it, and settings with which it does not serve the hosts file.
 
 use client::output::shell_word;
-use dns::dnsmasq::{Settings, UCI_TRUE};
+use dns::dnsmasq::Settings;
+use publish::resolver_settings::of_openwrt;
 use std::path::Path;
 use std::process::Command;
 
@@ -14,7 +15,7 @@ pub(in crate::commands) enum Dnsmasq {
     Disabled,
     /// It starts with the machine.
     Enabled {
-        /// The output of `uci show dhcp`.
+        /// The output of `uci -X show dhcp`, which has the names of unnamed sections, too.
         settings: String,
     },
 }
@@ -27,19 +28,20 @@ impl Dnsmasq {
             return Self::Disabled;
         }
         // Without settings, the defaults apply.
-        let shown = Command::new("uci").args(["show", "dhcp"]).output();
+        let shown = Command::new("uci").args(["-X", "show", "dhcp"]).output();
         let shown = shown.map(|ended| ended.stdout).unwrap_or_default();
         Self::Enabled {
             settings: String::from_utf8_lossy(&shown).into_owned(),
         }
     }
 
-    /// The settings of its first instance.
-    pub(super) fn settings(&self) -> Settings {
-        match self {
-            Self::Disabled => Settings::default(),
-            Self::Enabled { settings } => Settings::of_uci(settings),
-        }
+    /// The settings of its first instance; `None` unless that has started.
+    pub(in crate::commands) fn settings(&self) -> Option<Settings> {
+        let Self::Enabled { settings } = self else {
+            return None;
+        };
+        let mut lines = settings.lines();
+        of_openwrt(lines.find_map(|line| line.strip_prefix("dhcp.")?.strip_suffix("=dnsmasq"))?)
     }
 
     /// The hook for a new configuration. It would always fail while dnsmasq is disabled.
@@ -84,6 +86,9 @@ fn ignoring_instances(settings: &str) -> impl Iterator<Item = &str> {
         .filter(|(_, value)| UCI_TRUE.contains(&value.trim_matches('\'')))
         .map(|(instance, _)| instance)
 }
+
+/// The words for true in the settings of OpenWrt.
+const UCI_TRUE: [&str; 5] = ["1", "on", "true", "yes", "enabled"];
 
 /// procd sends SIGHUP to each instance. `killall` would also end a running `/etc/init.d/dnsmasq`, which has the same name.
 pub(in crate::commands) const RELOAD: &str = r#"

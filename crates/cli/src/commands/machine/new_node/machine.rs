@@ -105,7 +105,7 @@ impl Machine {
         let vote = setup.vote.as_deref().map(absolute).transpose()?;
         let dnsmasq = self.dnsmasq.as_ref().filter(|_| !is_witness);
         let hosts = (!is_witness).then_some(self.hosts.as_path());
-        let settings = self.dnsmasq.as_ref().map(Dnsmasq::settings);
+        let settings = self.dnsmasq.as_ref().and_then(Dnsmasq::settings);
         let leases = match self.is_system {
             true => first_table(hosts, &settings.unwrap_or_default()),
             false => OWN_LEASES.to_owned(),
