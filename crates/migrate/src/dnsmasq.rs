@@ -119,6 +119,9 @@ where
         aliases: HashSet::new(),
         short: Vec::new(),
     };
+    if let Some(domain) = &reader.domains.default {
+        reader.records.domain = Some(domain.clone());
+    }
     reader.each(named("host-record"), Reader::host_record);
     reader.each(named("dhcp-host"), Reader::dhcp_host);
     reader.each(named("address"), Reader::address);
@@ -126,6 +129,7 @@ where
     reader.each(settings(), Reader::other);
     reader.complete_hosts();
     reader.each(named("cname"), Reader::complete_aliases);
+    reader.records.domain = None;
     reader.records
 }
 

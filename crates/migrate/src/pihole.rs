@@ -156,6 +156,7 @@ fn toml_records(text: &str, archive: Option<&[Member]>) -> Result<Records, (u32,
     let settings = settings.chain(files.iter().flat_map(|file| (1..).zip(file.text.lines())));
     // Only the names of devices are always completed with the domain.
     let is_of_devices = |(_, text): &(u32, &str)| text.trim_start().starts_with("dhcp-");
+    records.domain = domain.map(str::to_owned);
     let records = dnsmasq::add(records, settings.clone().filter(|one| !is_of_devices(one)));
     let domain = domain.map(|domain| format!("domain={domain}"));
     let domain = domain.iter().map(|domain| (1, domain.as_str()));

@@ -71,6 +71,12 @@ pub(crate) fn completed(name: &str, domain: Option<&str>) -> String {
     }
 }
 
+/// A name without a dot, completed with `domain`.
+fn device(name: &Hostname, domain: Option<&str>) -> Option<Hostname> {
+    let domain = domain.filter(|_| !name.as_str().contains('.'))?;
+    Hostname::parse(&completed(name.as_str(), Some(domain))).ok()
+}
+
 /// The records of a file so far.
 ///
 /// A file that exceeds a limit is rejected as a whole: a part of its hosts could be taken for all of them. Readers stop
@@ -96,6 +102,8 @@ pub(crate) struct Records {
     redirects: BTreeMap<Hostname, Entry>,
     /// For the DNS records and aliases that are added next.
     pub(crate) attributes: Attributes,
+    /// The domain of DHCP devices, for the aliases that are added next.
+    pub(crate) domain: Option<String>,
     kinds: Kinds,
     /// The number of invalid records among those left out.
     invalid: usize,
@@ -116,6 +124,8 @@ pub(crate) struct Alias {
     pub(crate) line: u32,
     pub(crate) name: Hostname,
     pub(crate) target: Hostname,
+    /// The full name of a DHCP device that is called `target`, if that has no dot.
+    device: Option<Hostname>,
     /// For the CNAME that it becomes if no host has its target.
     attributes: Attributes,
 }
@@ -210,6 +220,7 @@ impl Records {
             (Ok(name), Ok(target)) => self.aliases.push(Alias {
                 line,
                 name,
+                device: device(&target, self.domain.as_deref()),
                 target,
                 attributes: self.attributes.clone(),
             }),
@@ -324,7 +335,7 @@ impl Records {
         for alias in existing.take_cnames(&mut self.aliases) {
             self.cname(alias, WhyLeftOut::Exists);
         }
-        let (unknown, changed) = if take == Take::Records {
+        let (mut unknown, changed) = if take == Take::Records {
             for alias in existing.take_aliases(&mut self.aliases) {
                 let record = format!("{} {}", alias.name, alias.target);
                 self.leave_out(alias.line, &record, WhyLeftOut::Exists);
@@ -335,6 +346,7 @@ impl Records {
             let changed = existing.resolve(&mut unknown, &mut self);
             (unknown.into_values().flatten().collect(), changed)
         };
+        self.complete_targets(&mut unknown, existing);
         for alias in unknown {
             let why = WhyLeftOut::UnknownTarget(alias.target.to_string());
             self.cname(alias, why);
@@ -383,6 +395,23 @@ impl Records {
         };
         dns::sort_by_line(&mut migrated);
         Ok(migrated)
+    }
+
+    /// Takes each short target that is no host and no alias for a DHCP device. Nodes know a device only by its full name.
+    fn complete_targets(&self, aliases: &mut [Alias], existing: Existing<'_>) {
+        let hosts = self.owners.keys().map(|(_, name)| name);
+        let names = hosts.chain(existing.hosts.iter().flat_map(|host| host.names()));
+        let names = names.chain(aliases.iter().map(|alias| &alias.name));
+        let short = names.filter(|name| !name.as_str().contains('.'));
+        let known: BTreeSet<_> = short.cloned().collect();
+        for alias in aliases {
+            // `cname=laptop.lan,laptop` must not become a loop.
+            if let Some(device) = alias.device.take().filter(|it| *it != alias.name)
+                && !known.contains(&alias.target)
+            {
+                alias.target = device;
+            }
+        }
     }
 
     /// Leaves an alias out of the hosts, and adds its record.

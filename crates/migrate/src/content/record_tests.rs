@@ -101,6 +101,25 @@ server=/corp/10.1.1.1
 }
 
 #[test]
+fn a_short_target_that_the_file_does_not_define_is_a_device_in_the_domain() {
+    let to_device = ["work.lan CNAME laptop.lan."];
+    for text in [
+        "domain=lan\ncname=work.lan,laptop\n",
+        "config dnsmasq\n\toption domain 'lan'\nconfig cname\n\toption cname 'work.lan'\n\toption target 'laptop'\n",
+        "[dns]\ndomain = \"lan\"\ncnameRecords = [\"work.lan,laptop\"]\n",
+    ] {
+        check(text, &to_device, &[]);
+    }
+    check("cname=work.lan,laptop\n", &["work.lan CNAME laptop."], &[]);
+    let text =
+        b"domain=lan\nhost-record=nas,10.0.0.7\ncname=files.lan,nas\ncname=work.lan,laptop\n";
+    assert_eq!(
+        lines(&read(text, Take::Records).unwrap()),
+        ["files.lan CNAME nas.", to_device[0]]
+    );
+}
+
+#[test]
 fn openwrt() {
     let text = "config dnsmasq\n\tlist address '/apps.lan/10.0.0.9'\n\
         config srvhost\n\toption srv '_smb._tcp.lan'\n\toption target 'nas.lan'\n\toption port '445'\n\toption weight '5'\n\
