@@ -161,12 +161,41 @@ fn an_alias_keeps_its_form_and_new_records_get_their_warnings() {
         let report = done.json();
         let warnings = report["warnings"].as_array().unwrap();
         let reasons: Vec<_> = warnings.iter().map(|it| &it["reason"]).collect();
-        assert_eq!(
-            reasons,
-            ["HIDES_DOMAIN", "UNKNOWN_TARGET", "HIDES_WILDCARD"]
-        );
+        assert_eq!(reasons, ["UNKNOWN_TARGET", "HIDES_WILDCARD", "HIDES_NAME"]);
     }
     assert!(!cli.run(&["import", file]).stderr.contains("warnings"));
+
+    // A host, an alias and a record hide a wildcard that exists, and an exact import removes a target.
+    for (import, text, expected) in [
+        (
+            "import",
+            "10.0.0.10 db.one.apps.lan\n",
+            "one.apps.lan exists now",
+        ),
+        (
+            "host import",
+            "10.0.0.11 db.lan db.two.apps.lan\n",
+            "two.apps.lan exists now",
+        ),
+        (
+            "record import",
+            "txt-record=a.three.apps.lan,a\n",
+            "three.apps.lan exists now",
+        ),
+        ("import", "cname=*.web.lan,proxy.web.lan\n", "form a loop"),
+        (
+            "host import --exact",
+            "10.0.0.10 db.one.apps.lan\n",
+            "record of files.lan points to nas.lan",
+        ),
+    ] {
+        fs::write(file, text).unwrap();
+        for more in ["--dry-run", ""] {
+            let done = cli.line(format!("{import} {file} {more}").trim());
+            assert!(done.stderr.contains(expected), "{done:?}");
+            assert_eq!(done.json()["warnings_total"], 1, "{done:?}");
+        }
+    }
 
     let many = (0..150).map(|n| format!("txt-record=example{n}.com,a\n"));
     fs::write(file, many.collect::<Vec<_>>().concat()).unwrap();

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use crate::support::{Cli, Cluster};
+use crate::support::{Cli, Cluster, wait_for};
 
 #[track_caller]
 fn assert_shows(client: &Cli, line: &str, expected: &str) {
@@ -70,11 +70,11 @@ fn records_are_added_explained_rolled_back_and_survive_a_restart() {
     let snapshot = client.line("snapshot create").json();
     let snapshot = snapshot["snapshot_id"].as_str().unwrap();
     shows(
-        "record add _acme.web.apps.lan TXT token",
+        "record add a.web.apps.lan TXT token",
         "warning: web.apps.lan exists now",
     );
-    shows("explain web.apps.lan", "because _acme.web.apps.lan exists");
-    shows("log", "+ _acme.web.apps.lan TXT \"token\"");
+    shows("explain web.apps.lan", "because a.web.apps.lan exists");
+    shows("log", "+ a.web.apps.lan TXT \"token\"");
     assert_eq!(
         client.line("record list apps.lan --type txt").json()[0]["data"],
         "\"token\""
@@ -119,4 +119,47 @@ fn records_are_added_explained_rolled_back_and_survive_a_restart() {
     cluster.restart([&follower]);
     assert_eq!(client.line("record list").json(), all);
     assert!(!cluster.file(&follower).contains("apps.lan"));
+}
+
+#[test]
+fn changes_that_leave_a_record_without_an_address_get_a_warning() {
+    let cluster = Cluster::of(1);
+    let lease = "0 02:00:00:00:00:01 10.0.0.120 laptop *\n";
+    std::fs::write(cluster.node_dir("n1").join("dhcp.leases"), lease).unwrap();
+    let client = cluster.via("n1");
+    let warnings = |line: &str| {
+        let done = client.line(line);
+        let all = done.json()["warnings"]
+            .as_array()
+            .cloned()
+            .unwrap_or_default();
+        let all: Vec<_> = all.iter().map(|it| it.as_str().unwrap()).collect();
+        assert!(all.iter().all(|it| done.stderr.contains(it)), "{done:?}");
+        all.join("\n")
+    };
+    wait_for("the node has the lease", || {
+        let list = client.line("lease list").stdout;
+        list.contains("laptop.lan").then_some(()).ok_or(list)
+    });
+    assert!(!warnings("record add work.lan CNAME laptop.lan").contains("without an address"));
+    assert!(warnings("record add home.lan CNAME tablet.lan").contains("without an address"));
+    assert!(warnings("record add *.web.lan CNAME proxy.web.lan").contains("form a loop"));
+
+    client.add("nas.lan", "10.0.0.5");
+    warnings("record add backup.lan CNAME nas.lan");
+    warnings("record add _smb._tcp.lan SRV 0 0 445 nas.lan");
+    for (change, undo) in [
+        (
+            "update nas.lan --hostname storage.lan",
+            "update storage.lan --hostname nas.lan",
+        ),
+        ("update nas.lan --disable", "update nas.lan --enable"),
+        ("delete nas.lan", "add nas.lan 10.0.0.5"),
+    ] {
+        let text = warnings(&format!("host {change}"));
+        let names_both = text.contains("CNAME record of backup.lan")
+            && text.contains("SRV record of _smb._tcp.lan");
+        assert!(names_both, "{change}: {text}");
+        assert_eq!(warnings(&format!("host {undo}")), "");
+    }
 }

@@ -62,7 +62,7 @@ pub use projection::row::{OldRow, PastRow, Row, RowKey};
 pub use projection::{AppliedChange, Lookup, Names, Position, Projection};
 pub use query::{InvalidQuery, Query};
 pub use record::{
-    Data, InvalidRecord, InvalidTtl, Record, RecordAnswer, RecordCommand, RecordCounts,
+    Data, Effects, InvalidRecord, InvalidTtl, Record, RecordAnswer, RecordCommand, RecordCounts,
     RecordImport, RecordName, RecordRejection, RecordType, RecordWarning, Ttl,
 };
 pub use retention::Retention;

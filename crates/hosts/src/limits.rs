@@ -9,6 +9,9 @@ pub const HOSTS_MAX: usize = 1_000_000;
 /// Records in one projection, disabled ones included. The servers file of dnsmasq is rendered whole after each change.
 pub const RECORDS_MAX: usize = 10_000;
 
+/// The most CNAME records in one answer.
+pub const CNAMES_MAX: usize = 8;
+
 /// Bytes of the data of one record: a DKIM key of 4,096 bits fits twice.
 pub const RECORD_BYTES_MAX: usize = 2048;
 

@@ -12,6 +12,7 @@ mod names;
 mod records_touched;
 pub(crate) mod requests;
 pub(crate) mod row;
+mod targets;
 
 pub use dns::Lookup;
 pub use names::Names;
@@ -25,6 +26,7 @@ use self::format_level::FormatLevel;
 use self::name_index::NameIndex;
 use self::requests::{RequestRow, Requests};
 use self::row::{Changed, RowKey};
+use self::targets::Targets;
 use crate::change::expiry::Ends;
 use crate::change::plan::{Plan, Touched, plan};
 use crate::change::recovery::LastRecovery;
@@ -48,8 +50,10 @@ pub struct Projection {
     by_address: OrdMap<(Address, Hostname), Arc<Host>>,
     /// The same hosts, indexed by name.
     by_name: NameIndex,
-    /// The records, which are in no other index: lists and files of hosts do not have them.
+    /// The records, which are in no index of hosts: lists and files of hosts do not have them.
     records: NameIndex,
+    /// The CNAME, MX and SRV records, by their target.
+    targets: Targets,
     ends: Ends,
     requests: Requests,
     snapshots: Snapshots,
@@ -510,6 +514,7 @@ impl Projection {
         self.long_bytes += Texts::of(&host).long_host_bytes();
         let Some(address) = host.address() else {
             let owner = self.records.insert(&host.hostname, &host);
+            self.targets.insert(&host);
             self.hosts.insert(host.id, host);
             return owner.map(|owner| (owner.hostname.clone(), owner.id));
         };
@@ -545,7 +550,10 @@ impl Projection {
                     self.by_name.remove(name, &host.data);
                 }
             }
-            None => self.records.remove(&host.hostname, &host.data),
+            None => {
+                self.records.remove(&host.hostname, &host.data);
+                self.targets.remove(host);
+            }
         }
         self.hosts.remove(&host.id);
     }

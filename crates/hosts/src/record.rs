@@ -26,7 +26,7 @@ pub use self::kind::RecordType;
 pub(crate) use self::plan::check;
 pub use self::rejection::{InvalidRecord, RecordRejection};
 pub use self::ttl::{InvalidTtl, Ttl};
-pub use self::warning::RecordWarning;
+pub use self::warning::{Effects, RecordWarning};
 use crate::host::HostFields;
 use crate::limits::{HOSTNAME_BYTES_MAX, RECORD_BYTES_MAX};
 use crate::value::{Address, Hostname};

@@ -165,6 +165,9 @@ pub struct Deleted {
     #[serde(flatten)]
     #[schema(value_type = CommitInfo)]
     pub done: Option<CommitInfo>,
+    /// The records that have lost their target.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
 }
 
 impl Report for Deleted {

@@ -344,6 +344,7 @@ fn reports_are_valid_json_and_csv_rows_have_equal_lengths() {
             named: "nas.lan".into(),
             deleted: done.is_some(),
             done,
+            warnings: Vec::new(),
         });
     }
     for at in [Imports::Done(done()), Imports::DryRun { revision: 41 }] {

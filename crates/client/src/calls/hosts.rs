@@ -115,13 +115,13 @@ impl Client {
         answer.try_map(|updated| changed(updated.entry, updated.warnings))
     }
 
-    /// Deletes a host and returns its id. With `expected`, only if the host has this version.
+    /// Deletes a host, and returns its id and the warnings. With `expected`, only if the host has this version.
     pub async fn delete_host(
         &mut self,
         host: &HostRef,
         expected: Option<Revision>,
         key: &RequestKey,
-    ) -> Result<Answer<HostId>, Failure> {
+    ) -> Result<Answer<(HostId, Vec<String>)>, Failure> {
         let what = format!("delete {host}");
         let message = v1::DeleteHostRequest {
             expected_version: expected.map(|version| version.to_string()),
@@ -130,11 +130,13 @@ impl Client {
         };
         let answer = self.change(&what, key, CHANGE, message, Hosts::delete_host);
         let answer = answer.await?;
-        answer.try_map(|v1::DeleteHostResponse { success, id }| match success {
-            true => id
-                .parse()
-                .map_err(|_| malformed("the id of the host is not valid")),
-            false => Err(malformed("the node did not delete the host")),
+        answer.try_map(|deleted| {
+            let warnings = deleted.warnings.into_iter().map(|warning| warning.message);
+            match (deleted.success, deleted.id.parse()) {
+                (true, Ok(id)) => Ok((id, warnings.collect())),
+                (true, Err(_)) => Err(malformed("the id of the host is not valid")),
+                (false, _) => Err(malformed("the node did not delete the host")),
+            }
         })
     }
 

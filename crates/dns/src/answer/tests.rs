@@ -177,7 +177,7 @@ fn a_name_that_exists_without_the_type_gets_an_empty_answer_and_never_nxdomain()
 #[test]
 fn a_wildcard_covers_only_names_that_do_not_exist() {
     let view =
-        view("*.apps.lan A 10.0.0.9; _acme-challenge.web.apps.lan TXT t; db.apps.lan AAAA fd00::1");
+        view("*.apps.lan A 10.0.0.9; a.web.apps.lan TXT t; db.apps.lan AAAA fd00::1");
     assert_answers(
         &view,
         LAN,

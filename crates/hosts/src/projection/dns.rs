@@ -8,6 +8,7 @@ use std::sync::Arc;
 use super::Projection;
 use crate::change::reverse_name::first_line;
 use crate::host::{Host, HostId};
+use crate::limits::CNAMES_MAX;
 use crate::record::{Data, Record, RecordName, RecordType, Ttl};
 use crate::value::{Address, Hostname};
 
@@ -23,9 +24,6 @@ pub enum Lookup<'a> {
     /// It does not exist.
     Absent,
 }
-
-/// The longest chain of CNAMEs in which the default TTL of the last name counts.
-const CNAME_STEPS: usize = 8;
 
 impl Projection {
     /// All records, disabled ones included. Those of a name follow each other, before those of the names below it.
@@ -63,37 +61,49 @@ impl Projection {
     }
 
     /// Looks a name up. A wildcard covers the names below its domain, except existing ones and the names below those.
+    /// Unlike in RFC 4592, it also covers a name that exists only because of underscore labels below that name: an ACME
+    /// order or a service record takes no address away.
     pub fn lookup(&self, name: &str) -> Lookup<'_> {
         let (rows, has_below) = self.node(name);
         if !rows.is_empty() {
             return Lookup::Rows(rows);
         }
-        if has_below {
-            return Lookup::Empty;
-        }
         let mut rest = name;
         while self.records_len() > 0
+            && self.hiding_row(rest).is_none()
             && let Some((label, parent)) = rest.split_once('.')
         {
-            let hostname = Hostname::bound(parent);
-            let wildcard = true;
-            let mut covering = self.stored_at(&RecordName { hostname, wildcard });
-            covering.retain(|row| row.enabled);
-            if !covering.is_empty() {
-                // A wildcard is a name that exists, so it does not cover those below it.
-                let is_below = label == "*" && rest != name;
-                return if is_below {
-                    Lookup::Absent
-                } else {
-                    Lookup::Wildcard(covering)
-                };
-            }
-            if self.zone_rows(parent).next().is_some() {
+            // A wildcard is a name that exists, so it does not cover those below it. Its copies in a transfer do not either.
+            if label == "*" && rest != name && self.zone_rows(parent).next().is_some() {
                 break;
+            }
+            let covering = self.wildcard_of(parent);
+            if !covering.is_empty() {
+                return Lookup::Wildcard(covering);
             }
             rest = parent;
         }
-        Lookup::Absent
+        if has_below {
+            Lookup::Empty
+        } else {
+            Lookup::Absent
+        }
+    }
+
+    /// The enabled records of the wildcard of a domain.
+    pub(crate) fn wildcard_of(&self, domain: &str) -> Vec<&Arc<Host>> {
+        let rows = self.records.at(&Hostname::bound(domain));
+        rows.filter(|row| row.enabled && row.data.is_wildcard())
+            .collect()
+    }
+
+    /// The first row that keeps the wildcards above `name` from covering it: an enabled row at `name`, or below `name`
+    /// without an underscore label on the way.
+    pub(crate) fn hiding_row(&self, name: &str) -> Option<(&Hostname, &Arc<Host>)> {
+        self.zone_rows(name).find(|(other, _)| {
+            let below = other.as_str().strip_suffix(name).unwrap_or_default();
+            !below.split('.').any(|label| label.starts_with('_'))
+        })
     }
 
     /// The enabled rows of a name, and whether there are some below it.
@@ -110,11 +120,6 @@ impl Projection {
             }
         }
         (rows, has_below)
-    }
-
-    /// Whether an enabled host, record or wildcard is below this name.
-    pub fn has_below(&self, name: &str) -> bool {
-        self.node(name).1
     }
 
     /// The enabled rows at and below a name: the hosts, once for each of their names, then the records. The name of a
@@ -156,7 +161,7 @@ impl Projection {
     /// leads to one. [`Projection::visible`] may lack the host with the check.
     pub fn ttl(&self, row: &Host) -> Ttl {
         row.ttl.unwrap_or_else(
-            || match self.has_policies() && self.is_checked(row, CNAME_STEPS) {
+            || match self.has_policies() && self.is_checked(row, CNAMES_MAX) {
                 true => Ttl::CHECKED,
                 false => Ttl::DEFAULT,
             },

@@ -48,20 +48,19 @@ impl Projection {
 
     /// Names the nearest wildcard above a name that it does not cover, and the row that is the cause.
     fn hidden_wildcard(&self, mut name: &str) -> Option<String> {
+        let mut hiding = None;
         loop {
             let (_, parent) = name.split_once('.')?;
-            let wildcard = RecordName {
-                hostname: Hostname::bound(parent),
-                wildcard: true,
-            };
-            if self.records_at(&wildcard).any(|row| row.enabled) {
-                let (hostname, row) = self.zone_rows(name).next()?;
+            hiding = self.hiding_row(name).or(hiding);
+            if let Some(wildcard) = self.wildcard_of(parent).first() {
+                let (hostname, row) = hiding?;
                 let cause = RecordName {
                     hostname: hostname.clone(),
                     wildcard: row.data.is_wildcard(),
                 };
                 return Some(format!(
-                    "{wildcard} does not cover it, because {cause} exists"
+                    "{} does not cover it, because {cause} exists",
+                    wildcard.name()
                 ));
             }
             name = parent;

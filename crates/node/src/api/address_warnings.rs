@@ -11,9 +11,10 @@ use cluster::limits::CATCH_UP_TIME_MAX;
 use hosts::failover::HiddenAlias;
 use hosts::limits::LISTED_MAX;
 use hosts::{
-    Command, Host, Projection, RecordWarning, ReverseName, ReverseNames, Revision, SecondAddress,
-    SecondAddresses,
+    Command, Effects, Host, HostId, Projection, RecordWarning, ReverseName, ReverseNames, Revision,
+    SecondAddress, SecondAddresses,
 };
+use leases::Names;
 use proto::convert::Consistency;
 use proto::metadata::REQUEST_ID;
 use proto::v1;
@@ -37,7 +38,7 @@ impl ImportWarnings {
         self.second_addresses.total + self.reverse_names.total + self.records.len()
     }
 
-    /// The first ones about records. These are sent without lines, so each message names its record.
+    /// The first ones about DNS answers. These are sent without lines, so each message names its host or record.
     pub(super) fn of_records(&self) -> impl Iterator<Item = v1::ImportLine> {
         let shown = self.records.iter().take(LISTED_MAX);
         shown.map(|(row, warning)| v1::ImportLine {
@@ -125,15 +126,70 @@ impl HostsApi {
             return Vec::new();
         };
         let mut found = SecondAddress::of_host(&Projection::new(), &after, host);
-        if let Some(seen) = seen.filter(|_| !found.is_empty()) {
-            let before = self.hosts_before(call, revision, seen, &after).await;
-            found = SecondAddress::of_host(&before, &after, host);
+        let mut before = None;
+        if let Some(seen) = seen.filter(|_| !found.is_empty() || after.records_len() > 0) {
+            let before = before.insert(self.hosts_before(call, revision, seen, &after).await);
+            found = SecondAddress::of_host(before, &after, host);
         }
         let second = found.iter().map(|it| warning(SecondAddress::REASON, it));
         let hidden = HiddenAlias::of_host(&after, host).map(|it| warning(HiddenAlias::REASON, &it));
-        let of_dns = RecordWarning::of(&after, host).into_iter();
-        let of_dns = of_dns.map(|it| warning(it.reason(), &it));
-        second.chain(hidden).chain(of_dns).collect()
+        let mut warnings: Vec<_> = second.chain(hidden).collect();
+        warnings.extend(self.dns_warnings(before, after, host.id).await);
+        warnings
+    }
+
+    /// The warnings about the host `id`, which was deleted at `revision`. `seen` are the hosts at the beginning of the call.
+    pub(super) async fn deletion_warnings(
+        &self,
+        call: &Call,
+        revision: Revision,
+        seen: Arc<Projection>,
+        id: HostId,
+        deadline: Instant,
+    ) -> Vec<v1::Warning> {
+        match self.hosts_after(call, revision, deadline).await {
+            Some(after) if after.records_len() > 0 => {
+                let before = self.hosts_before(call, revision, seen, &after).await;
+                self.dns_warnings(Some(before), after, id).await
+            }
+            _ => Vec::new(),
+        }
+    }
+
+    /// The first warnings about the effect of one row on DNS answers, and the number of the others.
+    async fn dns_warnings(
+        &self,
+        before: Option<Arc<Projection>>,
+        after: Arc<Projection>,
+        id: HostId,
+    ) -> Vec<v1::Warning> {
+        if after.records_len() == 0 {
+            return Vec::new();
+        }
+        let leases = self.lease_names();
+        // All records may point to one host.
+        let found = run_blocking(self.work, move || {
+            let found = effects(before.as_deref(), &after, &leases, &[id]);
+            let shown = found.iter().take(LISTED_MAX);
+            let shown = shown.map(|(_, it)| warning(it.reason(), it));
+            let rest = found
+                .last()
+                .filter(|_| found.len() > LISTED_MAX)
+                .map(|(_, last)| {
+                    let message = format!(
+                        "{} more records have lost their target",
+                        found.len() - LISTED_MAX
+                    );
+                    warning(last.reason(), &message)
+                });
+            shown.chain(rest).collect()
+        });
+        found.await.unwrap_or_default()
+    }
+
+    fn lease_names(&self) -> Arc<Names> {
+        let shown = self.leases.as_ref();
+        shown.map_or_else(Arc::default, |shown| Arc::clone(&shown.borrow().names))
     }
 
     /// The warnings about the rows of an import, which has turned `before` into `after`. `is_list` is
@@ -147,22 +203,50 @@ impl HostsApi {
         is_list: bool,
         permit: Arc<OwnedSemaphorePermit>,
     ) -> ImportWarnings {
+        let leases = self.lease_names();
         let found = run_blocking(self.work, move || {
             let _permit = permit;
-            match &*command {
-                Command::ImportHosts { rows, records, .. } => ImportWarnings {
-                    records: records
-                        .as_ref()
-                        .map(|records| RecordWarning::of_import(&before, &after, &records.rows))
-                        .unwrap_or_default(),
-                    second_addresses: SecondAddresses::of_rows(&before, &after, rows),
-                    reverse_names: ReverseNames::of_rows(&before, &after, rows, is_list),
-                },
-                _ => ImportWarnings::default(),
+            let Command::ImportHosts {
+                rows,
+                records,
+                mode,
+                ..
+            } = &*command
+            else {
+                return ImportWarnings::default();
+            };
+            let records = records.iter().flat_map(|records| &records.rows);
+            let listed = rows.iter().map(|row| &row.host).chain(records);
+            let listed = listed.take_while(|_| after.records_len() > 0);
+            let mut ids: Vec<_> = listed
+                .filter_map(|row| after.owner_of(&row.data, &row.hostname))
+                .collect();
+            if mode.is_exact() {
+                ids.extend(before.hosts().chain(before.records()).map(|row| row.id));
+            }
+            ImportWarnings {
+                records: effects(Some(&before), &after, &leases, &ids),
+                second_addresses: SecondAddresses::of_rows(&before, &after, rows),
+                reverse_names: ReverseNames::of_rows(&before, &after, rows, is_list),
             }
         });
         found.await.unwrap_or_default()
     }
+}
+
+fn effects(
+    before: Option<&Projection>,
+    after: &Projection,
+    leases: &Names,
+    rows: &[HostId],
+) -> Vec<(Arc<Host>, RecordWarning)> {
+    let is_leased = &|name: &str| leases.address(name).is_some();
+    Effects {
+        before,
+        after,
+        is_leased,
+    }
+    .warnings(rows)
 }
 
 fn warning(reason: &str, message: &dyn Display) -> v1::Warning {

@@ -10,6 +10,7 @@ use super::grpc_status;
 use super::metadata::ResponseMetadata;
 use super::stream_limits::StreamLimits;
 use super::streaming::ResponseStreams;
+use crate::leases::Shown;
 use crate::limits;
 use cluster::forward::Router;
 use cluster::leader::EditSessions;
@@ -49,6 +50,8 @@ pub struct HostsApi {
     pub(super) streams: ResponseStreams,
     stream_limits: StreamLimits,
     pub(super) work: Work,
+    /// The leases that this node knows, if it has the table `[leases]`.
+    pub(crate) leases: Option<Receiver<Shown>>,
 }
 
 /// The parts that the service uses.
@@ -116,6 +119,7 @@ impl HostsApi {
             sinks,
             streams: ResponseStreams::new(work),
             stream_limits: StreamLimits::default(),
+            leases: None,
             work,
         }
     }

@@ -146,6 +146,7 @@ impl Apis {
 
     /// Lets the services answer with `leases`.
     pub(super) fn with_leases(mut self, leases: Option<Arc<Leases>>) -> Self {
+        self.hosts.leases = leases.as_deref().map(Leases::shown);
         self.peer.leases = leases;
         self
     }

@@ -290,6 +290,7 @@ pub(crate) async fn delete_host(
         id: Some(deleted.id),
         named,
         deleted: true,
+        warnings: deleted.warnings.into_iter().map(|it| it.message).collect(),
         done: Some(call.commit(&answer, wait).await?),
     };
     Ok(Reply::json(&report).at(&answer))

@@ -181,6 +181,7 @@ pub(crate) async fn delete_record(
         id: Some(id.clone()),
         named: id,
         deleted: true,
+        warnings: Vec::new(),
         done: Some(call.commit(&answer, wait).await?),
     };
     Ok(Reply::json(&report).at(&answer))

@@ -199,13 +199,18 @@ pub(super) async fn delete(
         resolve::change(client, &host, &request.key, send).await
     };
     match deleted {
-        Ok(Answer { value, revision }) => {
+        Ok(Answer {
+            value: (id, warnings),
+            revision,
+        }) => {
+            note_warnings(&warnings, output);
             let (done, waited) = request.finish(client, revision).await?;
             output.report(&Deleted {
-                id: Some(value.to_string()),
+                id: Some(id.to_string()),
                 named,
                 deleted: true,
                 done: Some(done),
+                warnings,
             })?;
             waited
         }
@@ -214,8 +219,15 @@ pub(super) async fn delete(
             named,
             deleted: false,
             done: None,
+            warnings: Vec::new(),
         }),
         Err(failure) => Err(failure),
+    }
+}
+
+fn note_warnings(warnings: &[String], output: &Output) {
+    for warning in warnings {
+        output.note(&harmless(&format!("warning: {warning}")));
     }
 }
 
@@ -227,9 +239,7 @@ async fn report(
     output: &Output,
 ) -> Result<(), Failure> {
     let ChangedHost { host, warnings } = value;
-    for warning in &warnings {
-        output.note(&harmless(&format!("warning: {warning}")));
-    }
+    note_warnings(&warnings, output);
     let (done, waited) = request.finish(client, revision).await?;
     output.report(&Changed {
         warnings,

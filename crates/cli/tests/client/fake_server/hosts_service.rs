@@ -81,6 +81,7 @@ impl HostsService for Service {
         let message = v1::DeleteHostResponse {
             success: true,
             id: id.to_string(),
+            warnings: Vec::new(),
         };
         Ok(self.answer(message, answer.revision))
     }

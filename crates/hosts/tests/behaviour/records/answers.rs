@@ -1,10 +1,10 @@
 //! What the DNS port looks up, and the warnings about it.
 
 use hosts::failover::{Check, FailoverCommand, Mode, SetFailover, Timing};
-use hosts::{Command, Decision, Lookup, RecordWarning, decide};
+use hosts::{Command, Decision, Effects, HostId, HostPatch, Lookup, Projection, decide};
 
 use super::of;
-use crate::world::{World, address, name};
+use crate::world::{World, address, aliases, delete, name};
 
 fn found(world: &World, name: &str) -> String {
     let (word, rows) = match world.hosts.lookup(name) {
@@ -23,7 +23,7 @@ fn a_wildcard_covers_only_names_that_do_not_exist() {
         "*.apps.lan A 10.0.0.9",
         "db.apps.lan A 10.0.0.7",
         "db.apps.lan TXT a",
-        "_acme-challenge.web.apps.lan TXT token",
+        "a.web.apps.lan TXT token",
         "!x.off.apps.lan TXT a",
         "!*.old.lan A 10.0.0.9",
         "my-apps.lan A 10.0.0.8",
@@ -55,20 +55,57 @@ fn a_wildcard_covers_only_names_that_do_not_exist() {
     };
     assert_eq!(
         why("x.web.apps.lan").unwrap(),
-        "*.apps.lan does not cover it, because _acme-challenge.web.apps.lan exists"
+        "*.apps.lan does not cover it, because a.web.apps.lan exists"
     );
     assert_eq!((why("my-apps.lan"), why("x.old.lan")), (None, None));
     let zone = world.hosts.zone_rows("apps.lan");
     let zone: Vec<_> = zone.map(|(_, row)| row.name().to_string()).collect();
     assert_eq!(
         zone,
-        [
-            "db.apps.lan",
-            "*.apps.lan",
-            "db.apps.lan",
-            "_acme-challenge.web.apps.lan"
-        ]
+        ["db.apps.lan", "*.apps.lan", "db.apps.lan", "a.web.apps.lan"]
     );
+}
+
+#[test]
+fn underscore_labels_below_a_name_do_not_hide_the_wildcard() {
+    let world = of(&[
+        "*.apps.lan A 10.0.0.9",
+        "_acme-challenge.wiki.apps.lan TXT token",
+        "_acme-challenge.a.b.apps.lan TXT token",
+        "printer._ipp._tcp.office.apps.lan TXT a",
+        "_acme-challenge.db.apps.lan TXT token",
+        "x.db.apps.lan TXT a",
+        "_acme-challenge.tv.lan TXT token",
+    ]);
+    let covered = "wildcard 10.0.0.9";
+    for (name, expected) in [
+        ("wiki.apps.lan", covered),
+        ("x.wiki.apps.lan", covered),
+        ("_other.wiki.apps.lan", covered),
+        ("a.b.apps.lan", covered),
+        ("b.apps.lan", covered),
+        ("office.apps.lan", covered),
+        ("_acme-challenge.wiki.apps.lan", "rows \"token\""),
+        ("x._acme-challenge.wiki.apps.lan", "absent"),
+        ("_ipp._tcp.office.apps.lan", "empty"),
+        ("db.apps.lan", "empty"),
+        ("tv.lan", "empty"),
+    ] {
+        assert_eq!(found(&world, name), expected, "{name}");
+    }
+    for (text, cause) in [
+        ("db.apps.lan", "x.db.apps.lan"),
+        (
+            "x._acme-challenge.wiki.apps.lan",
+            "_acme-challenge.wiki.apps.lan",
+        ),
+    ] {
+        let why = world.hosts.explain_records(&name(text)).unwrap();
+        assert!(
+            why.explanation.contains(&format!("because {cause} exists")),
+            "{why:?}"
+        );
+    }
 }
 
 #[test]
@@ -135,40 +172,71 @@ fn the_default_ttl_is_short_for_a_name_with_a_check_and_a_cname_to_it() {
     }
 }
 
+/// The reason and the message of each warning. A lease has the names `laptop.lan` and `phone.web.lan`.
+fn warnings(before: Option<&Projection>, after: &Projection, rows: &[HostId]) -> Vec<String> {
+    let effects = Effects {
+        before,
+        after,
+        is_leased: &|name| ["laptop.lan", "phone.web.lan"].contains(&name),
+    };
+    let found = effects.warnings(rows).into_iter();
+    found
+        .map(|(_, it)| format!("{} {it}", it.reason()))
+        .collect()
+}
+
+#[track_caller]
+fn assert_begin(found: &[String], expected: &[&str]) {
+    let mut found = found.to_vec();
+    found.sort();
+    let begins = found
+        .iter()
+        .zip(expected)
+        .all(|(text, start)| text.starts_with(start));
+    assert!(
+        begins && found.len() == expected.len(),
+        "{found:#?}, not {expected:#?}"
+    );
+}
+
 #[test]
-fn unexpected_effects_of_a_record_get_a_warning() {
+fn unexpected_effects_of_a_new_row_get_a_warning() {
+    let hides = "HIDES_WILDCARD web.apps.lan exists now, so *.apps.lan no longer";
     for (line, expected) in [
         ("files.lan CNAME nas.lan", ""),
         ("files.lan CNAME x.apps.lan", ""),
+        ("work.lan CNAME laptop.lan", ""),
         (
             "files.lan CNAME example.net",
-            "example.net is no host or record",
+            "UNKNOWN_TARGET example.net is no host",
         ),
         (
-            "_acme-challenge.web.apps.lan TXT token",
-            "web.apps.lan exists now, so *.apps.lan no longer",
+            "*.web.lan CNAME proxy.web.lan",
+            "CNAME_LOOP *.web.lan has no address",
         ),
-        ("web.apps.lan TXT token", "web.apps.lan exists now"),
-        ("a.web.apps.lan A 10.0.0.8", "web.apps.lan exists now"),
+        ("*.web.lan CNAME phone.web.lan", ""),
+        ("b.lan CNAME a.lan", "CNAME_LOOP b.lan"),
+        ("!b.lan CNAME a.lan", ""),
+        ("_acme-challenge.web.apps.lan TXT token", ""),
+        ("web.apps.lan TXT token", hides),
+        ("a.web.apps.lan A 10.0.0.8", hides),
+        ("*.web.apps.lan A 10.0.0.8", hides),
         ("web.apps.lan A 10.0.0.8", ""),
         ("_acme-challenge.db.apps.lan TXT token", ""),
+        ("_acme-challenge.apps.lan TXT token", ""),
         ("*.apps.lan AAAA fd00::9", ""),
         (
             "example.com MX 10 nas.lan",
-            "dnsmasq now asks the node for all names below example.com",
+            "HIDES_NAME dnsmasq now asks the node for example.com,",
         ),
-        ("example.co.uk TXT a", "dnsmasq now asks"),
-        (
-            "www.example.org TXT a",
-            "dnsmasq now asks the node for www.example.org and",
-        ),
+        ("www.example.org TXT a", "HIDES_NAME"),
         (
             "*.example.org TXT a",
-            "dnsmasq now asks the node for all names below",
+            "HIDES_DOMAIN dnsmasq now asks the node for *.example.org,",
         ),
         ("own.example.org TXT a", ""),
         ("www.example.org CNAME nas.lan", ""),
-        ("www.example.org PTR nas.lan", ""),
+        ("www.example.org PTR nas.lan", "HIDES_NAME"),
         ("_dmarc.example.org TXT a", ""),
         ("*.example.com A 10.0.0.9", ""),
         ("example.com A 10.0.0.9", ""),
@@ -179,21 +247,103 @@ fn unexpected_effects_of_a_record_get_a_warning() {
             "*.apps.lan A 10.0.0.9",
             "db.apps.lan A 10.0.0.7",
             "own.example.org A 10.0.0.7",
+            "a.lan CNAME b.lan",
         ]);
         let before = world.hosts.clone();
-        let row = world.record(line).unwrap();
-        let warnings = RecordWarning::of(&world.hosts, &row);
-        assert_eq!(warnings, RecordWarning::of(&before, &row), "{line}");
-        assert_eq!(
-            warnings.len(),
-            usize::from(!expected.is_empty()),
-            "{line}: {warnings:?}"
+        let row = [world.record(line).unwrap().id];
+        let found = warnings(None, &world.hosts, &row);
+        assert_eq!(found, warnings(Some(&before), &world.hosts, &row), "{line}");
+        assert_begin(
+            &found,
+            Some(expected).filter(|it| !it.is_empty()).as_slice(),
         );
-        assert!(
-            warnings
-                .iter()
-                .all(|it| it.to_string().starts_with(expected)),
-            "{line}: {warnings:?}"
+    }
+}
+
+#[test]
+fn a_chain_gets_a_warning_if_it_is_longer_than_an_answer() {
+    let mut world = of(&["c0.lan A 10.0.0.7"]);
+    for n in 1..=9 {
+        let row = world.record(&format!("c{n}.lan CNAME c{}.lan", n - 1));
+        let found = warnings(None, &world.hosts, &[row.unwrap().id]);
+        assert_eq!(found.len(), usize::from(n == 9), "{n}: {found:?}");
+    }
+}
+
+#[test]
+fn a_host_that_loses_a_name_gets_a_warning_for_each_record_that_leads_to_it() {
+    let lines = [
+        "nas.lan A 10.0.0.5",
+        "backup.lan CNAME nas.lan",
+        "copy.lan CNAME backup.lan",
+        "*.files.lan CNAME nas.lan",
+        "_ftp._tcp.lan SRV 0 0 21 ftp.files.lan",
+        "_smb._tcp.lan SRV 0 0 445 nas.lan",
+        "lan MX 10 nas.lan",
+        "!off.lan CNAME nas.lan",
+        "9.0.0.10.in-addr.arpa PTR nas.lan",
+        "deleted.lan CNAME nas.lan",
+        "other.lan CNAME x.nas.lan",
+        "proxy.web.lan A 10.0.0.6",
+        "*.web.lan CNAME proxy.web.lan",
+        "two.lan A 10.0.0.7",
+        "two.lan AAAA fd00::7",
+        "laptop.lan A 10.0.0.8",
+        "*.apps.lan A 10.0.0.9",
+        "db.apps.lan A 10.0.0.10",
+        "a.lan CNAME two.lan",
+        "b.lan CNAME laptop.lan",
+        "c.lan CNAME db.apps.lan",
+    ];
+    let after = |host: &str, patch: Option<HostPatch>| {
+        let mut world = of(&lines);
+        let id_of = |world: &World, text: &str| world.hosts.stored_at(&text.parse().unwrap())[0].id;
+        let (id, expected) = (id_of(&world, "deleted.lan"), None);
+        let deletion = hosts::RecordCommand::Delete { id, expected };
+        world.run(&Command::Record(deletion)).unwrap();
+        let (before, id) = (world.hosts.clone(), id_of(&world, host));
+        let update = |patch| Command::UpdateHost {
+            id,
+            patch,
+            expected,
+        };
+        world
+            .run(&patch.map_or_else(|| delete(id), update))
+            .unwrap();
+        warnings(Some(&before), &world.hosts, &[id])
+    };
+    let renamed = HostPatch {
+        hostname: Some(name("storage.lan")),
+        ..HostPatch::default()
+    };
+    let disabled = HostPatch {
+        enabled: Some(false),
+        ..HostPatch::default()
+    };
+    for patch in [None, Some(renamed.clone()), Some(disabled)] {
+        assert_begin(
+            &after("nas.lan", patch),
+            &[
+                "LOST_TARGET the CNAME record of *.files.lan points to nas.lan, which has no address",
+                "LOST_TARGET the CNAME record of backup.lan points to nas.lan",
+                "LOST_TARGET the CNAME record of copy.lan points to backup.lan",
+                "LOST_TARGET the MX record of lan points to nas.lan",
+                "LOST_TARGET the SRV record of _ftp._tcp.lan points to ftp.files.lan",
+                "LOST_TARGET the SRV record of _smb._tcp.lan points to nas.lan",
+            ],
         );
+    }
+    // The wildcard now covers its own target.
+    assert_begin(
+        &after("proxy.web.lan", None),
+        &["LOST_TARGET the CNAME record of *.web.lan"],
+    );
+    let with_alias = HostPatch {
+        aliases: Some(aliases("nas.lan")),
+        ..renamed
+    };
+    assert_begin(&after("nas.lan", Some(with_alias)), &[]);
+    for still_answered in ["two.lan", "laptop.lan", "db.apps.lan"] {
+        assert_begin(&after(still_answered, None), &[]);
     }
 }

@@ -109,13 +109,16 @@ impl HostsService for HostsApi {
         let version = message.expected_version.clone();
         let (host, expected) = parsed(message.try_into())?;
         let command = |id| Command::DeleteHost { id, expected };
+        let (deadline, seen) = (call.deadline(), self.hosts_here(&call).await);
         let answer = self.write_to(&call, host, version, &command).await?;
         let Outcome::Deleted(id) = &answer.outcome else {
             return Err(unexpected_outcome("a delete"));
         };
+        let warnings = self.deletion_warnings(&call, answer.revision, seen, *id, deadline);
         let message = v1::DeleteHostResponse {
             success: true,
             id: id.to_string(),
+            warnings: warnings.await,
         };
         Ok(self.respond_at(message, answer.revision))
     }
