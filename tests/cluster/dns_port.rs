@@ -3,6 +3,7 @@
 mod bad_input;
 mod knot;
 mod resolvers;
+pub(crate) mod unbound;
 
 use std::io::{Read as _, Write as _};
 use std::net::{SocketAddr, UdpSocket};
@@ -153,7 +154,7 @@ fn config_check_warns_of_a_port_that_cannot_serve() {
 }
 
 #[test]
-fn notify_is_repeated_until_it_is_answered_and_only_secondaries_transfer() {
+fn notify_is_repeated_until_the_secondary_has_the_serial_and_only_secondaries_transfer() {
     let secondary = UdpSocket::bind("127.0.0.2:0").unwrap();
     secondary
         .set_read_timeout(Some(crate::support::LIMIT))
@@ -163,27 +164,27 @@ fn notify_is_repeated_until_it_is_answered_and_only_secondaries_transfer() {
         &format!("{LAN}transfer = ['{}']\n", secondary.local_addr().unwrap()),
     );
     let server = address(&cluster, "n1");
-    let notified = || {
+    // The queries for the serial get no response.
+    let notified = || loop {
         let mut bytes = [0; 512];
         let (length, from) = secondary.recv_from(&mut bytes).unwrap();
         let message = Message::from_vec(&bytes[..length]).unwrap();
-        assert_eq!(
-            (message.metadata.op_code, from.ip()),
-            (OpCode::Notify, server.ip())
-        );
-        (serial(&message), bytes[..length].to_vec(), from)
+        assert_eq!(from.ip(), server.ip());
+        if message.metadata.op_code == OpCode::Notify {
+            break (serial(&message), bytes[..length].to_vec(), from);
+        }
     };
     notified();
     for ip in ["10.0.0.7", "10.0.0.8"] {
         cluster.via("n1").add("nas.lan", ip);
         let newest = serial(&wire::ask(server, "lan", RecordType::SOA));
         while notified().0 != newest {}
-        let (repeated, mut response, from) = notified();
-        assert_eq!(repeated, newest);
-        response[2] |= 0x80;
-        response[3] = 5;
-        secondary.send_to(&response, from).unwrap();
         wait_for("the log has the refusal", || {
+            let (repeated, mut response, from) = notified();
+            assert_eq!(repeated, newest);
+            response[2] |= 0x80;
+            response[3] = 5;
+            secondary.send_to(&response, from).unwrap();
             let log = cluster.log("n1");
             log.contains("response code 5 for the zone lan")
                 .then_some(())

@@ -19,6 +19,7 @@ use crate::response::{GENERATED_TTL, LEASE_TTL, Owner, Rdata, Response, UDP_BYTE
 use crate::reverse;
 use crate::transfer::{self, Transfer};
 use crate::zone::{View, Zone};
+use hosts::limits::CNAMES_MAX;
 use hosts::{Address, Host, Hostname, Lookup};
 use leases::Names;
 use std::net::{IpAddr, Ipv4Addr};
@@ -67,9 +68,6 @@ pub const PORT_SAMPLE_ADDRESS: Ipv4Addr = Ipv4Addr::new(192, 168, 255, 254);
 
 /// The first labels of the name with [`PORT_SAMPLE_ADDRESS`].
 const PORT_SAMPLE_LABELS: &str = "port.router-hosts-check.";
-
-/// The most CNAME records in one answer.
-const CNAMES_MAX: usize = 8;
 
 /// The largest response over UDP without EDNS.
 const PLAIN_UDP_BYTES_MAX: u16 = 512;
@@ -240,8 +238,6 @@ impl<'a> Search<'a> {
             Lookup::Absent => (Vec::new(), false),
         };
         let addresses = reverse::addresses(name);
-        let has_address =
-            addresses.is_some_and(|(first, last)| visible.has_address_in(first, last));
         let address = addresses.and_then(|(first, last)| (first == last).then_some(first));
         let own_rows = if exists { rows.as_slice() } else { &[] };
         let leased = self.leased(name, address, own_rows);
@@ -250,7 +246,7 @@ impl<'a> Search<'a> {
             reverse: None,
             leased,
         };
-        if !exists && (has_address || leased.is_some() || self.view.zones().has_within(name)) {
+        if !exists && (leased.is_some() || self.view.generates(name)) {
             // The name exists without stored rows, so no wildcard covers it.
             node.rows.clear();
         } else if !exists && node.rows.is_empty() {

@@ -30,5 +30,5 @@ mod zone;
 pub use answer::{Asker, Outcome, PORT_SAMPLE_ADDRESS, Transport, answer, error_reply};
 pub use codes::rcode;
 pub use response::UDP_BYTES_MAX;
-pub use transfer::{Transfer, is_transfer, notified, notify};
+pub use transfer::{SecondaryResponse, Transfer, is_transfer, notify, serial_query};
 pub use zone::{View, Zone, Zones};

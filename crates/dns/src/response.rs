@@ -26,7 +26,6 @@ pub(crate) struct Response<'a> {
 /// The owner of a record: `labels`, and then the name at an offset of the message.
 #[derive(Copy, Clone, Debug)]
 pub(crate) struct Owner<'a> {
-    pub(crate) is_wildcard: bool,
     pub(crate) labels: &'a str,
     /// `None`: the root.
     pub(crate) rest: Option<usize>,
@@ -172,7 +171,6 @@ impl Owner<'_> {
     /// `domain`, which is `name` or above it. The message has `name` at the offset `at`, without compression.
     pub(crate) fn within(domain: &str, name: &str, at: usize) -> Self {
         Self {
-            is_wildcard: false,
             labels: "",
             rest: (!domain.is_empty()).then(|| at + name.len() - domain.len()),
         }
@@ -193,9 +191,6 @@ impl Rdata<'_> {
 
 /// Appends a record, and returns the offset of its data.
 pub(crate) fn record(out: &mut Vec<u8>, owner: Owner<'_>, ttl: u32, data: Rdata<'_>) -> usize {
-    if owner.is_wildcard {
-        labels(out, "*");
-    }
     labels(out, owner.labels);
     match owner.rest {
         Some(at) => {

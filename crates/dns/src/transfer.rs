@@ -1,16 +1,22 @@
-//! Zone transfers (RFC 5936), and NOTIFY (RFC 1996).
+//! Zone transfers (RFC 5936), NOTIFY (RFC 1996), and the query for the serial of a secondary.
 //!
 //! IXFR gets the whole zone, as RFC 1995 permits, or only the SOA record: over UDP, and if the secondary is current. There
 //! are no delegations, so a zone also contains the names of the zones below it.
+//!
+//! A wildcard also covers the names that exist only because of underscore labels below them. A secondary follows RFC 4592,
+//! so each such name gets two copies of the wildcard: at the name, and as the wildcard of the name.
 
 use crate::answer::{Asker, Transport};
 use crate::codes::{class, kind, opcode, rcode};
-use crate::request::{HEADER_BYTES, Header, RESPONSE, Request};
+use crate::request::{HEADER_BYTES, Header, Request};
 use crate::response::{self, GENERATED_TTL, Owner, Rdata, Response};
 use crate::reverse;
 use crate::zone::{View, Zone};
+use hickory_proto::op::{Message, MessageType};
+use hickory_proto::rr::RData;
 use hosts::{Host, Lookup};
 use std::borrow::Cow;
+use std::collections::BTreeSet;
 use std::{fmt, iter};
 
 /// The messages of a transfer, all from one revision. Each is made when it is needed.
@@ -62,7 +68,8 @@ pub(crate) fn begin<'a>(
     };
     let soa = Rdata::Soa(view.serial());
     let entries = [apex(soa), apex(Rdata::Ns)].into_iter();
-    let entries = entries.chain(stored(view, zone)).chain(reverse(view, zone));
+    let entries = entries.chain(stored(view, zone)).chain(copies(view, zone));
+    let entries = entries.chain(reverse(view, zone));
     Ok(Some(Transfer {
         request,
         zone,
@@ -90,7 +97,6 @@ impl Transfer<'_> {
         for Entry { name, ttl, data } in &mut self.entries {
             let labels = name.strip_suffix(zone).unwrap_or(&name);
             let owner = Owner {
-                is_wildcard: matches!(data, Rdata::Stored(data) if data.is_wildcard()),
                 labels,
                 ..Owner::within(zone, zone, HEADER_BYTES)
             };
@@ -111,7 +117,7 @@ impl fmt::Debug for Transfer<'_> {
     }
 }
 
-/// The hosts and records of a zone, each with the TTL of its set.
+/// The hosts and records of a zone.
 fn stored<'a>(view: &'a View, zone: &'a Zone) -> impl Iterator<Item = Entry<'a>> + Send {
     let mut rows = view.visible().zone_rows(zone.as_str()).peekable();
     let names = iter::from_fn(move || {
@@ -121,21 +127,60 @@ fn stored<'a>(view: &'a View, zone: &'a Zone) -> impl Iterator<Item = Entry<'a>>
         Some((name.as_str(), all.map(|row| &**row).collect::<Vec<&Host>>()))
     });
     names.flat_map(move |(name, mut rows)| {
-        let set_of = |row: &&Host| (row.data.is_wildcard(), row.data.kind().number());
         // A secondary rejects a zone with a CNAME beside its SOA record.
-        rows.retain(|row| name != zone.as_str() || set_of(row) != (false, kind::CNAME));
-        rows.sort_by_key(set_of);
-        let mut entries = Vec::with_capacity(rows.len());
-        for set in rows.chunk_by(|one, other| set_of(one) == set_of(other)) {
-            let ttl = view.ttl(set.iter().copied());
-            entries.extend(set.iter().map(|&row| Entry {
-                name: name.into(),
-                ttl,
-                data: Rdata::Stored(&row.data),
-            }));
+        let is_alias =
+            |row: &Host| !row.data.is_wildcard() && row.data.kind().number() == kind::CNAME;
+        rows.retain(|row| name != zone.as_str() || !is_alias(row));
+        sets(view, rows, &|row| match row.data.is_wildcard() {
+            true => format!("*.{name}").into(),
+            false => name.into(),
+        })
+    })
+}
+
+/// The copies of wildcards for the covered names above underscore labels.
+fn copies<'a>(view: &'a View, zone: &'a Zone) -> impl Iterator<Item = Entry<'a>> + Send {
+    let visible = view.visible();
+    let mut names = BTreeSet::new();
+    let rows = visible.zone_rows(zone.as_str());
+    for (name, _) in rows.take_while(|_| visible.records_len() > 0) {
+        let (mut rest, mut is_above) = (name.as_str(), false);
+        while let Some((label, parent)) = rest.split_once('.').filter(|it| zone.contains(it.1)) {
+            (rest, is_above) = (parent, is_above || label.starts_with('_'));
+            names.extend(is_above.then_some(parent));
+        }
+    }
+    names.into_iter().flat_map(move |name| {
+        let Lookup::Wildcard(rows) = visible.lookup(name) else {
+            return Vec::new();
+        };
+        let rows: Vec<&Host> = rows.into_iter().map(|row| &**row).collect();
+        let mut entries = sets(view, rows.clone(), &|_| format!("*.{name}").into());
+        if !view.generates(name) {
+            entries.extend(sets(view, rows, &|_| name.into()));
         }
         entries
     })
+}
+
+/// The rows of one name and of its wildcard, each with the TTL of its set.
+fn sets<'a>(
+    view: &View,
+    mut rows: Vec<&'a Host>,
+    owner: &dyn Fn(&Host) -> Cow<'a, str>,
+) -> Vec<Entry<'a>> {
+    let set_of = |row: &&Host| (row.data.is_wildcard(), row.data.kind().number());
+    rows.sort_by_key(set_of);
+    let mut entries = Vec::with_capacity(rows.len());
+    for set in rows.chunk_by(|one, other| set_of(one) == set_of(other)) {
+        let ttl = view.ttl(set.iter().copied());
+        entries.extend(set.iter().map(|&row| Entry {
+            name: owner(row),
+            ttl,
+            data: Rdata::Stored(&row.data),
+        }));
+    }
+    entries
 }
 
 /// The PTR records of a zone that are derived from hosts.
@@ -167,20 +212,50 @@ const NOTIFY: u16 = (opcode::NOTIFY << 11) | 0x0400;
 
 /// The NOTIFY request for a zone, with its SOA record.
 pub fn notify(id: u16, zone: &Zone, serial: u32) -> Vec<u8> {
-    let header = [id, NOTIFY, 1, 1, 0, 0].map(u16::to_be_bytes);
-    let mut out = header.as_flattened().to_vec();
-    response::labels(&mut out, zone.as_str());
-    out.push(0);
-    out.extend([kind::SOA, class::IN].map(u16::to_be_bytes).as_flattened());
+    let mut out = about_soa([id, NOTIFY, 1, 1, 0, 0], zone);
     let owner = Owner::within(zone.as_str(), zone.as_str(), HEADER_BYTES);
     response::record(&mut out, owner, GENERATED_TTL, Rdata::Soa(serial));
     out
 }
 
-/// The id and the code of a response to NOTIFY; `None` if the bytes are something else.
-pub fn notified(bytes: &[u8]) -> Option<(u16, u16)> {
-    let &[id_high, id_low, high, low, ..] = bytes.first_chunk::<HEADER_BYTES>()?;
-    let flags = u16::from_be_bytes([high, low]);
-    let is_response = (flags & 0xf800) == RESPONSE | (opcode::NOTIFY << 11);
-    is_response.then_some((u16::from_be_bytes([id_high, id_low]), flags & 0xf))
+/// The query for the SOA record of a zone. It has no RD: a resolver must not ask other servers.
+pub fn serial_query(id: u16, zone: &Zone) -> Vec<u8> {
+    about_soa([id, 0, 1, 0, 0, 0], zone)
+}
+
+/// A header, and the question for the SOA record of a zone.
+fn about_soa(header: [u16; 6], zone: &Zone) -> Vec<u8> {
+    let mut out = header.map(u16::to_be_bytes).as_flattened().to_vec();
+    response::labels(&mut out, zone.as_str());
+    out.push(0);
+    out.extend([kind::SOA, class::IN].map(u16::to_be_bytes).as_flattened());
+    out
+}
+
+/// The response of a secondary to [`notify`] or [`serial_query`].
+#[derive(Copy, Clone, PartialEq, Eq, Debug)]
+pub struct SecondaryResponse {
+    /// The id of the request.
+    pub id: u16,
+    /// The response code.
+    pub code: u16,
+    /// The serial in an authoritative answer.
+    pub serial: Option<u32>,
+}
+
+impl SecondaryResponse {
+    /// `None` if the bytes are no response.
+    pub fn read(bytes: &[u8]) -> Option<Self> {
+        let message = Message::from_vec(bytes).ok()?;
+        let head = &message.metadata;
+        let serial = match message.answers.first().map(|record| &record.data) {
+            Some(RData::SOA(soa)) if head.authoritative => Some(soa.serial),
+            _ => None,
+        };
+        (head.message_type == MessageType::Response).then_some(Self {
+            id: head.id,
+            code: head.response_code.into(),
+            serial,
+        })
+    }
 }

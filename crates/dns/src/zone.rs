@@ -2,6 +2,7 @@
 //!
 //! Names are text here: lower case, labels joined by dots, no final dot. The root is the empty text.
 
+use crate::reverse;
 use hosts::failover::Site;
 use hosts::{Host, Hostname, InvalidHostname, Projection, Revision};
 use leases::Names;
@@ -29,6 +30,7 @@ pub struct View {
     /// All rows: the TTL of a name depends on the checks of its hidden hosts, too.
     all: Projection,
     leases: Arc<Names>,
+    serial: u32,
 }
 
 impl Zone {
@@ -117,7 +119,7 @@ impl Zones {
     }
 
     /// Whether a zone begins at or below `name`, which exists then.
-    pub(crate) fn has_within(&self, name: &str) -> bool {
+    fn has_within(&self, name: &str) -> bool {
         name.is_empty() || self.iter().any(|zone| is_within(zone.as_str(), name))
     }
 }
@@ -130,6 +132,7 @@ impl View {
             visible: projection.visible(site),
             all: projection.clone(),
             leases: Arc::default(),
+            serial: projection.serial(),
         }
     }
 
@@ -139,14 +142,20 @@ impl View {
         Self { leases, ..self }
     }
 
+    /// The same view with another serial, for a secondary that would not accept the true one.
+    #[must_use]
+    pub fn with_serial(self, serial: u32) -> Self {
+        Self { serial, ..self }
+    }
+
     /// The zones.
     pub const fn zones(&self) -> &Zones {
         &self.zones
     }
 
     /// The serial of all zones. It is the same at all sites.
-    pub fn serial(&self) -> u32 {
-        self.all.serial()
+    pub const fn serial(&self) -> u32 {
+        self.serial
     }
 
     /// The last change that it contains.
@@ -160,6 +169,12 @@ impl View {
 
     pub(crate) const fn visible(&self) -> &Projection {
         &self.visible
+    }
+
+    /// Whether generated records make `name` exist: a zone, or the reverse name of a host, is at or below it.
+    pub(crate) fn generates(&self, name: &str) -> bool {
+        let has_host = |(first, last)| self.visible.has_address_in(first, last);
+        reverse::addresses(name).is_some_and(has_host) || self.zones.has_within(name)
     }
 
     /// The TTL of a set, in seconds: the lowest of its rows (RFC 2181, section 5.2).

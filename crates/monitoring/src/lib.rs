@@ -14,4 +14,5 @@ pub mod limits;
 pub mod peer_monitor;
 mod problems;
 pub mod resolver;
+pub mod secondaries;
 pub mod watchers;

@@ -83,6 +83,8 @@ pub(crate) enum Problem<'a> {
     ResolverUnchecked { nodes: Vec<&'a str> },
     /// These nodes have a hook of an earlier version that can stop the resolver.
     HookOutdated { nodes: Vec<&'a str> },
+    /// A secondary on another machine does not have the zones of a node.
+    SecondaryWrong { node: &'a str, problem: &'a str },
     /// A certificate has expired, or expires soon.
     CertificateEnds {
         node: &'a str,
@@ -370,6 +372,9 @@ impl<'a> Problem<'a> {
                 "a hook of an earlier version can stop the resolver on {}: run `router-hosts dns connect --apply` there",
                 nodes.join(", ")
             )),
+            Self::SecondaryWrong { node, problem } => {
+                Remark.says(format!("a secondary of {node}: {problem}"))
+            }
             Self::CertificateEnds {
                 node,
                 ref certificate,

@@ -7,7 +7,7 @@
 //! ```text
 //! port ──► udp, tcp ──► dns::answer
 //!   │         └───────► signed ──► exchange    updates and signed messages
-//!   └────► notify                              tells secondaries about a new serial
+//!   └────► notify                              tells secondaries about a new serial, and checks theirs
 //! ```
 
 mod exchange;
@@ -18,5 +18,6 @@ mod signed;
 mod tcp;
 mod udp;
 
+pub(crate) use notify::secondaries;
 pub(crate) use port::Port;
 pub(crate) use signed::Signed;

@@ -1,9 +1,9 @@
 //! Generated zones and queries get the same responses from a node and from Knot, except for a [`Difference`].
 //!
 //! The zone files for Knot come from the generator, not from the node. Names have few different labels, so that wildcards,
-//! empty names and chains of CNAME records meet often.
+//! empty names, underscore labels and chains of CNAME records meet often.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 
 use hickory_proto::op::{Edns, Message, OpCode, ResponseCode};
@@ -64,9 +64,10 @@ fn generated_queries_get_the_responses_of_knot() {
             .run(&[&add[..], &["--ttl", &ttl]].concat())
             .json();
     }
+    let copies = copies(&rows);
     let files: Vec<_> = origins
         .iter()
-        .map(|origin| (&**origin, file(origin, &rows)))
+        .map(|origin| (&**origin, file(origin, &rows, &copies)))
         .collect();
     let knot = Knot::start(&cluster.scratch("knot"), &files, None);
     let node = address(&cluster, "n1");
@@ -200,6 +201,7 @@ impl Response {
     }
 }
 
+#[derive(Clone)]
 struct Row {
     name: String,
     kind: RecordType,
@@ -223,10 +225,17 @@ fn rows(rng: &mut SeededRng, origin: &str, number: usize) -> Vec<Row> {
         data: format!("c{}.chain.{origin}.", n + 1),
         ttl: 60,
     });
-    let mut rows: Vec<_> = chain.collect();
+    let order = ["*.acme", "_u.a.b.acme"].map(|name| Row {
+        name: format!("{name}.{origin}"),
+        kind: TXT,
+        data: "t".into(),
+        ttl: 60,
+    });
+    let mut rows: Vec<_> = chain.chain(order).collect();
     let count = rows.len() + 25;
     while rows.len() < count {
-        let owner = rng.pick(&["", "", "*."]).to_owned() + &name(rng, &["a", "b", "c"], 3, origin);
+        let owner =
+            rng.pick(&["", "", "*."]).to_owned() + &name(rng, &["a", "b", "c", "_u"], 3, origin);
         let domain = rng.pick(&[origin, origin, origin, origin, "z0.lan", "example.com"]);
         let target = name(rng, &["a", "b", "c", "x"], 2, domain);
         let kind = rng.pick(&[A, A, A, AAAA, CNAME, CNAME, CNAME, MX, SRV, TXT]);
@@ -257,15 +266,45 @@ fn rows(rng: &mut SeededRng, origin: &str, number: usize) -> Vec<Row> {
     rows
 }
 
+/// The records with which Knot covers the names that exist only because of underscore labels below them.
+fn copies(rows: &[Row]) -> Vec<Row> {
+    let ancestors = |name: &str| -> Vec<String> {
+        let dots = name.match_indices('.');
+        dots.map(|(at, _)| name[at + 1..].to_owned()).collect()
+    };
+    let hides = |name: &str| {
+        let below = rows.iter().filter_map(|row| row.name.strip_suffix(name));
+        below
+            .into_iter()
+            .any(|it| (it.is_empty() || it.ends_with('.')) && !it.contains('_'))
+    };
+    let names: BTreeSet<_> = rows.iter().flat_map(|row| ancestors(&row.name)).collect();
+    let mut copies = Vec::new();
+    for name in names.iter().filter(|name| !hides(name)) {
+        let encloser = ancestors(name).into_iter().find(|it| hides(it));
+        let wildcard = format!("*.{}", encloser.unwrap_or_default());
+        for row in rows.iter().filter(|row| row.name == wildcard) {
+            copies.extend([name.clone(), format!("*.{name}")].map(|name| Row {
+                name,
+                ..row.clone()
+            }));
+        }
+    }
+    assert!(copies.len() >= 4);
+    copies
+}
+
 /// The zone file: each set has its lowest TTL, and an address has the reverse name of its first host.
-fn file(origin: &str, rows: &[Row]) -> String {
+fn file(origin: &str, stored: &[Row], copies: &[Row]) -> String {
+    let rows = &[stored, copies].concat();
     let mut text = Knot::APEX.to_owned();
     let mut reverse = BTreeMap::new();
     for Row {
         name, kind, data, ..
     } in rows
     {
-        if *kind == RecordType::A && !name.starts_with('*') {
+        let is_copy = copies.iter().any(|copy| copy.name == *name);
+        if *kind == RecordType::A && !name.starts_with('*') && !is_copy {
             reverse.entry(reverse_name(data)).or_insert(name);
         }
         let set = rows
@@ -318,12 +357,16 @@ fn query(rng: &mut SeededRng, origins: &[String], rows: &[Row]) -> Message {
             name(rng, &["0", "0", "1", "2", "01"], 4, REVERSE),
             rng.pick(&[PTR, PTR, kind]),
         ),
-        3..9 => (
+        3 | 4 => {
+            let above = row.name.split_once("_u.").map_or(&*origin, |(_, it)| it);
+            (name(rng, &["x", "a", "*"], 2, above), rng.pick(&[A, kind]))
+        }
+        5..10 => (
             row.name.replace('*', rng.pick(&["*", "x", "x.x"])),
             rng.pick(&[row.kind, kind]),
         ),
         _ => (
-            name(rng, &["a", "b", "c", "x", "*", "A", "é"], 4, &origin),
+            name(rng, &["a", "b", "c", "x", "_u", "*", "A", "é"], 4, &origin),
             kind,
         ),
     };

@@ -1,20 +1,16 @@
 //! Real resolvers in front of the port. None of them has an upstream server.
 
-use std::fs;
 use std::process::Command;
 
-use hickory_proto::rr::RecordType;
-use test_support::needs;
-
 use super::{address, run};
-use crate::support::{Cluster, Daemon, Dnsmasq, LIMIT, output_within, wait_for, wire};
+use crate::support::{Cluster, Dnsmasq, LIMIT, output_within, wait_for, wire};
 
 /// A node with a servers file, and a dnsmasq with `lines` that it checks.
 fn beside_dnsmasq(lines: &str) -> (Cluster, Dnsmasq) {
+    // The port is its own secondary, which permits transfers to loopback.
+    let port = wire::free_port();
     let table = format!(
-        "[dns]\nzones = ['lan']\nlisten = ['{}']\nservers_file = 'servers'\ntransfer = ['127.0.0.1:{}']\n",
-        wire::free_port(),
-        wire::free_port().port()
+        "[dns]\nzones = ['lan']\nlisten = ['{port}']\nservers_file = 'servers'\ntransfer = ['{port}']\n"
     );
     let cluster = Cluster::with(1, &(Dnsmasq::hook() + &table));
     let file = cluster.node_dir("n1").join("servers");
@@ -83,56 +79,4 @@ fn the_check_finds_a_record_that_rebind_protection_removes() {
         let is_reported = status.verdict == "degraded" && status.explanation.contains(words);
         is_reported.then_some(()).ok_or(status.explanation)
     });
-}
-
-#[test]
-fn unbound_follows_by_transfer_and_notify() {
-    if !needs::programs(&["unbound"]) {
-        return;
-    }
-    let (primary, unbound) = (wire::free_port(), wire::free_port());
-    let zones = ["lan", "home.example.com", "10.in-addr.arpa"];
-    let table =
-        format!("[dns]\nzones = {zones:?}\nlisten = ['{primary}']\ntransfer = ['{unbound}']\n");
-    let cluster = Cluster::with(1, &table);
-    run(&cluster, "host add nas.lan 10.0.0.7");
-    address(&cluster, "n1");
-    let dir = cluster.node_dir("n1");
-    // The local zone `.` keeps it from asking other servers.
-    let mut config = format!(
-        "server:\n interface: 127.0.0.1\n port: {}\n do-ip6: no\n outgoing-interface: 127.0.0.1\n username: \"\"\n \
-         chroot: \"\"\n pidfile: \"\"\n directory: {dir:?}\n use-syslog: no\n module-config: iterator\n \
-         do-not-query-localhost: no\n local-zone: . refuse\n",
-        unbound.port()
-    );
-    for zone in zones {
-        config += &format!(
-            "server:\n local-zone: {zone} transparent\nauth-zone:\n name: {zone}\n primary: 127.0.0.1@{}\n \
-             for-downstream: yes\n for-upstream: yes\n fallback-enabled: no\n",
-            primary.port()
-        );
-    }
-    let file = dir.join("unbound.conf");
-    fs::write(&file, config).unwrap();
-    let mut daemon = Daemon::start("unbound", &["-d", "-c", file.to_str().unwrap()]);
-    daemon.log();
-    wire::until_answers(
-        unbound,
-        "nas.lan",
-        RecordType::A,
-        &["nas.lan. 60 A 10.0.0.7"],
-    );
-
-    let began = std::time::Instant::now();
-    run(&cluster, "record add *.home.example.com A 10.0.0.9");
-    run(&cluster, "host update nas.lan --ip 10.0.0.8");
-    for (name, kind, data) in [
-        ("nas.lan", RecordType::A, "10.0.0.8"),
-        ("tv.home.example.com", RecordType::A, "10.0.0.9"),
-        ("8.0.0.10.in-addr.arpa", RecordType::PTR, "nas.lan."),
-    ] {
-        wire::until_answers(unbound, name, kind, &[&format!("{name}. 60 {kind} {data}")]);
-    }
-    // Without NOTIFY it would ask after the refresh time, 60 s.
-    assert!(began.elapsed().as_secs() < 30, "{}", daemon.log());
 }

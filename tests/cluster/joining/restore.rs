@@ -11,6 +11,7 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use super::{LIMIT, Machine, directory, join, until_in_all_files, until_voters};
+use crate::dns_port::unbound::Unbound;
 use crate::support::{
     Cli, ClusterPermit, CommandOutput, binary, output_within, replace_in, wait_for, wire,
 };
@@ -373,4 +374,53 @@ fn two_nodes_that_have_both_recovered_keep_running_and_report_each_other() {
     }
     cellar.kill();
     until_voters(&[&attic]);
+}
+
+#[test]
+fn a_secondary_follows_a_restore_that_lowers_the_serial() {
+    let Some(unbound) = Unbound::new() else {
+        return;
+    };
+    let _permit = ClusterPermit::take();
+    let home = directory();
+    let backup = |machine: &mut Machine, name: &str| {
+        let file = home.path().join(name).to_str().unwrap().to_owned();
+        run(&machine.client(), &format!("backup create {file}"));
+        machine.kill();
+        file
+    };
+    let restore = |name: &str, file: &str, tables: &str| {
+        let mut machine = Machine::new(&home, name);
+        machine.set_up(&["init", "--restore", file]).json();
+        let settings = machine.dir.join("node.toml");
+        let text = fs::read_to_string(&settings).unwrap();
+        fs::write(settings, text.replace(":8053\"", ":0\"") + tables).unwrap();
+        machine.serve();
+        until_voters(&[&machine]);
+        machine
+    };
+    let serial = || match &wire::ask(unbound.address, "lan", RecordType::SOA).answers[0].data {
+        RData::SOA(soa) => soa.serial,
+        other => panic!("{other:?}"),
+    };
+    // Each restore raises the serial of its backup by the same step.
+    let first = backup(&mut first_node(&home), "first.backup");
+    let second = backup(&mut restore("shed", &first, ""), "second.backup");
+    let mut barn = restore("barn", &second, &unbound.table());
+    let _daemon = unbound.start(home.path());
+    run(
+        &barn.client(),
+        "host update nas.lan --ip 10.0.0.8 --wait=answering",
+    );
+    let high = serial();
+    barn.kill();
+
+    let cellar = restore("cellar", &first, &unbound.table());
+    run(
+        &cellar.client(),
+        "host add tv.lan 10.0.0.9 --wait=answering",
+    );
+    assert!(serial() < high);
+    let answers = wire::ask(unbound.address, "nas.lan", RecordType::A).answers;
+    assert_eq!(wire::lines(&answers), ["nas.lan. 60 A 10.0.0.7"]);
 }

@@ -8,6 +8,9 @@ use hosts::{Command, Decision, HostFields, Projection, Revision, Stamp, Timestam
 
 /// Answers the bytes for several senders.
 pub fn run(bytes: &[u8]) {
+    if dns::SecondaryResponse::read(bytes).is_some() {
+        assert!(bytes.get(2).is_some_and(|flags| flags & 0x80 != 0));
+    }
     for (transport, is_allowed, verified) in [
         (Transport::Udp, false, None),
         (Transport::Udp, true, None),

@@ -1,7 +1,7 @@
 mod leases;
 
 use super::*;
-use crate::Zones;
+use crate::{SecondaryResponse, Zones};
 use hickory_proto::op::{Edns, Message, MessageType, OpCode, Query};
 use hickory_proto::rr::{Name, RData, Record, RecordType, rdata::SOA};
 use hosts::failover::{Policy, Site};
@@ -176,8 +176,7 @@ fn a_name_that_exists_without_the_type_gets_an_empty_answer_and_never_nxdomain()
 
 #[test]
 fn a_wildcard_covers_only_names_that_do_not_exist() {
-    let view =
-        view("*.apps.lan A 10.0.0.9; a.web.apps.lan TXT t; db.apps.lan AAAA fd00::1");
+    let view = view("*.apps.lan A 10.0.0.9; a.web.apps.lan TXT t; db.apps.lan AAAA fd00::1");
     assert_answers(
         &view,
         LAN,
@@ -555,6 +554,34 @@ fn a_transfer_has_the_whole_zone_between_two_soa_records() {
 }
 
 #[test]
+fn a_name_above_underscore_labels_keeps_the_wildcard_and_a_transfer_has_copies_for_it() {
+    let view = view(
+        "20 *.lan A 10.0.0.9; _acme-challenge.wiki.lan TXT t; _x.a.b.lan TXT t; nas.lan A 10.0.0.7; _x.nas.lan TXT t",
+    );
+    assert_answers(
+        &view,
+        LAN,
+        &[
+            ("wiki.lan. A", "0, wiki.lan. 20 10.0.0.9"),
+            ("x.wiki.lan. A", "0, x.wiki.lan. 20 10.0.0.9"),
+            ("wiki.lan. TXT", "0 / lan. 5 SOA"),
+            ("_acme-challenge.wiki.lan. A", "0 / lan. 5 SOA"),
+            ("x.nas.lan. A", "3 / lan. 5 SOA"),
+            ("a.b.lan. A", "0 / a.b.lan. 5 SOA"),
+        ],
+    );
+    let zone = transferred(&view, &query("lan. AXFR"));
+    let owners = zone
+        .iter()
+        .filter_map(|it| it.strip_suffix(". 20 10.0.0.9"));
+    // The zone `a.b.lan` makes its own name and `b.lan` exist.
+    assert_eq!(
+        owners.collect::<Vec<_>>(),
+        ["*.lan", "*.a.b.lan", "*.b.lan", "*.wiki.lan", "wiki.lan"]
+    );
+}
+
+#[test]
 fn ixfr_gets_only_the_soa_record_over_udp_or_if_the_secondary_is_current() {
     let view = view("nas.lan A 10.0.0.7");
     let since = |serial| {
@@ -621,7 +648,31 @@ fn notify_names_the_zone_and_its_serial() {
         (OpCode::Notify, &query("lan. SOA").queries)
     );
     assert!(matches!(&message.answers[0].data, RData::SOA(soa) if soa.serial == 70));
-    assert_eq!(crate::notified(&bytes), None);
+    assert_eq!(SecondaryResponse::read(&bytes), None);
     (bytes[2], bytes[3]) = (bytes[2] | 0x80, 5);
-    assert_eq!(crate::notified(&bytes), Some((9, 5)));
+    let response = SecondaryResponse::read(&bytes).unwrap();
+    assert_eq!((response.id, response.code), (9, 5));
+}
+
+#[test]
+fn only_an_authoritative_soa_record_gives_the_serial_of_a_secondary() {
+    let view = view("nas.lan A 10.0.0.7").with_serial(70);
+    let respond = |zone: &str| {
+        let mut out = Vec::new();
+        answer(
+            &crate::serial_query(9, &zone.parse().unwrap()),
+            &view,
+            LAN,
+            &mut out,
+        );
+        out
+    };
+    let read = |bytes: &[u8]| SecondaryResponse::read(bytes).map(|it| (it.id, it.code, it.serial));
+    let mut bytes = respond("lan");
+    assert_eq!(read(&bytes), Some((9, 0, Some(70))));
+    assert_eq!(read(&bytes[..bytes.len() - 1]), None);
+    bytes[2] &= !0x04;
+    assert_eq!(read(&bytes), Some((9, 0, None)));
+    assert_eq!(read(&respond("nas.lan")), Some((9, 0, None)));
+    assert_eq!(read(&respond("example.com")), Some((9, 5, None)));
 }

@@ -63,6 +63,7 @@ impl Survey {
         all.extend(each().filter_map(wrong_resolver));
         all.extend(self.unchecked_resolvers());
         all.extend(self.outdated_hooks());
+        all.extend(each().filter_map(wrong_secondary));
         all.extend(each().filter_map(|node| self.ending_certificate(node)));
         all.extend(each().filter_map(fault));
         all.extend(each().filter_map(wrong_clock));
@@ -240,6 +241,13 @@ fn failed_hooks(node: &NodeStatus) -> impl Iterator<Item = Problem<'_>> {
     hooks::failed(node).map(|hook| Problem::HookFails {
         node: &node.name,
         hook,
+    })
+}
+
+fn wrong_secondary(node: &NodeStatus) -> Option<Problem<'_>> {
+    Some(Problem::SecondaryWrong {
+        node: &node.name,
+        problem: node.dns.as_ref()?.secondary_problems.first()?,
     })
 }
 

@@ -216,6 +216,16 @@ const ROWS: &[Row] = &[
         alarms: &[],
     },
     Row {
+        problem: "SecondaryWrong",
+        cause: |s| {
+            let port = node(s, 2).dns.get_or_insert_default();
+            port.secondary_problems = vec!["10.0.0.2:53 does not respond".into()];
+        },
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; a secondary of n2: 10.0.0.2:53 does not respond",
+        alarms: &[],
+    },
+    Row {
         problem: "CertificateEnds",
         cause: |s| node(s, 2).certificate_expires_at = Some(timestamp_to_wire(after(-1))),
         verdict: "degraded",

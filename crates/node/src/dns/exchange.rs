@@ -49,7 +49,7 @@ impl Exchange {
 
     /// The view of the newest state that this node has applied.
     pub(super) fn view(&self) -> Arc<View> {
-        self.port.view()
+        self.port.view_for(self.source)
     }
 
     pub(super) fn counts(&self) -> &DnsCounts {

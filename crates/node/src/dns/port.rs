@@ -5,11 +5,12 @@ use crate::config::{Config, DnsConfig};
 use cluster::tasks::PartResult;
 use dns::{Asker, Transport, View};
 use futures::future::{join, join_all, join3};
-use hosts::Address;
 use hosts::failover::Site;
+use hosts::{Address, Revision};
 use leases::Names;
 use monitoring::cluster_status::StatusCollector;
 use monitoring::http::DnsCounts;
+use monitoring::secondaries::Secondaries;
 use parking_lot::Mutex;
 use proto::cluster::DnsPort;
 use raft_store::Applied;
@@ -34,6 +35,9 @@ pub(crate) struct Port {
     /// The places of the transfers that run at once.
     pub(super) transfers: Semaphore,
     pub(super) connections: Mutex<tcp::Connections>,
+    pub(super) secondaries: Mutex<Secondaries>,
+    /// The secondaries that are ahead of the cluster, each with the serial that it gets meanwhile.
+    pub(super) interim_serials: Mutex<Vec<(SocketAddr, u32)>>,
     id: u64,
     site: Option<Site>,
     applied: watch::Receiver<Arc<Applied>>,
@@ -88,6 +92,7 @@ impl Port {
             has_servers_file: config.servers_file.is_some(),
             has_rebind_protection: config.permitted.is_some(),
             permitted_domains: permitted.map(ToString::to_string).collect(),
+            secondary_problems: Vec::new(),
         }));
         let applied = Arc::<Applied>::default();
         let mut changes = collector.applied.clone();
@@ -99,6 +104,13 @@ impl Port {
             signed,
             transfers: Semaphore::new(TRANSFERS_MAX),
             connections: Mutex::default(),
+            secondaries: Mutex::new(Secondaries {
+                all: notify::secondaries(&config).collect(),
+                resolver: collector.resolver.clone(),
+                are_the_resolver: node.resolver.is_none(),
+                dns_port: collector.dns_port.clone(),
+            }),
+            interim_serials: Mutex::default(),
             id: node.id,
             site: node.site.clone(),
             applied: collector.applied.clone(),
@@ -187,23 +199,28 @@ impl Port {
         }
         let listen = self.config.listen.iter().enumerate();
         let addresses = listen.map(|(index, address)| self.listen(index, *address));
-        let serial = watch::Sender::new(self.view().serial());
+        let serial = watch::Sender::new(self.position());
         let secondaries = async {
             // A secondary asks for the zone as soon as it is notified.
             let mut addresses = self.addresses.subscribe();
             let is_open = |one: &Option<Result<_, _>>| matches!(one, Some(Ok(_)));
             drop(addresses.wait_for(|all| all.iter().any(is_open)).await);
-            let all = self.config.transfer.iter();
-            join_all(all.map(|to| notify::follow(&self.config, *to, serial.subscribe()))).await;
+            let all = self.secondaries.lock().all.clone().into_iter();
+            join_all(all.map(|one| self.follow_secondary(one, serial.subscribe()))).await;
         };
         join3(join_all(addresses), secondaries, self.follow(&serial)).await;
     }
 
-    /// Reports each new serial, at most every 100 ms. This also frees the state that an idle port has answered from.
-    async fn follow(&self, serial: &watch::Sender<u32>) {
+    fn position(&self) -> (u32, Revision) {
+        let view = self.view();
+        (view.serial(), view.revision())
+    }
+
+    /// Reports each new serial and revision, at most every 100 ms. This also frees the state that an idle port has answered from.
+    async fn follow(&self, serial: &watch::Sender<(u32, Revision)>) {
         let mut applied = self.applied.clone();
         while applied.changed().await.is_ok() {
-            let newest = self.view().serial();
+            let newest = self.position();
             serial.send_if_modified(|last| std::mem::replace(last, newest) != newest);
             sleep(notify::INTERVAL).await;
         }

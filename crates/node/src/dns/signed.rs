@@ -29,7 +29,7 @@ use tokio::time::{Instant, timeout_at};
 /// The handler of the requests that `dns::answer` defers.
 pub(crate) struct Signed {
     router: Arc<Router>,
-    reads: Reads,
+    pub(super) reads: Reads,
     keys: Keys,
     clock: Arc<dyn Clock>,
     runtime: Handle,

@@ -81,7 +81,10 @@ struct Server<'a> {
 impl Server<'_> {
     /// Returns whether `out` has a response.
     fn answer(&mut self, bytes: &[u8], source: SocketAddr, out: &mut Vec<u8>) -> bool {
-        let (view, asker) = (self.port.view(), self.port.asker(source, Transport::Udp));
+        let (view, asker) = (
+            self.port.view_for(source),
+            self.port.asker(source, Transport::Udp),
+        );
         let code = match dns::answer(bytes, &view, asker, out) {
             Outcome::Answered(code) => code,
             Outcome::Ignored | Outcome::Transfer(_) => return false,

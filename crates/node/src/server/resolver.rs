@@ -12,6 +12,9 @@ use tokio::sync::watch;
 
 /// Builds the check, and has the publisher report the content of the file to it.
 pub(super) fn build(config: &Config, seams: &Seams, file: &mut HostsFile) -> Option<ResolverCheck> {
+    let mut secondaries = config.dns.iter().flat_map(crate::dns::secondaries);
+    let local = secondaries.find(|one| one.is_local);
+    file.resolver = local.map(|one| watch::Sender::new(ResolverState::new(one.address)));
     let address = config.resolver?;
     let state = watch::Sender::new(ResolverState::new(address));
     let (sender, written) = watch::channel(None);
