@@ -8,6 +8,7 @@
 //! | [`query`] | encodes a question, and decodes the reply |
 //! | [`check`] | selects the names to ask after a write of the hosts file, and judges the answers |
 //! | [`dnsmasq`] | parses the settings of dnsmasq |
+//! | [`routes`] | makes the servers file of dnsmasq, and the aliases of the second hosts file |
 //! | [`local_domain`] | decides which domains dnsmasq may answer without its upstream servers |
 
 #![forbid(unsafe_code)]
@@ -21,6 +22,7 @@ pub mod query;
 mod request;
 mod response;
 mod reverse;
+pub mod routes;
 mod sections;
 mod transfer;
 pub mod tsig;

@@ -25,7 +25,7 @@ const SECONDARY: Asker = Asker {
     ..LAN
 };
 
-fn apply(projection: &mut Projection, command: &Command) {
+pub(crate) fn apply(projection: &mut Projection, command: &Command) {
     let revision = projection.revision().get() + 1;
     let stamp = Stamp {
         at: Timestamp::from_millis(revision),

@@ -1,0 +1,305 @@
+//! The servers file of dnsmasq, and the aliases in the second hosts file.
+//!
+//! A name with an address is answered from a hosts file. The node gets exactly the names that have records.
+//!
+//! | Name | Lines |
+//! |---|---|
+//! | with an enabled record | `server=/NAME/PORT` |
+//! | of a host, if dnsmasq would forward its other types | `server=/NAME/` |
+//! | below one of these, without a wildcard | `server=/*.NAME/BEFORE`: what applies without the line above |
+//! | with a `server=` rule of its own that leads elsewhere | none |
+//! | of a CNAME that leads to a host | also `ADDRESS FIRST-NAME ALIAS` in the second hosts file |
+//!
+//! The files have only validated names, addresses, and servers from the settings of dnsmasq: no text of an editor.
+
+use crate::dnsmasq::Settings;
+use crate::local_domain::is_private;
+use hosts::limits::CNAMES_MAX;
+use hosts::{Address, Host, Hostname, Lookup, Projection, RecordType};
+use std::net::SocketAddr;
+
+/// The input of a servers file.
+#[derive(Copy, Clone, Debug)]
+pub struct Routes<'a> {
+    /// The rows that the site of the node publishes.
+    pub hosts: &'a Projection,
+    /// The node's DNS port.
+    pub port: SocketAddr,
+    /// The name with which the resolver check samples the port.
+    pub sample: &'a Hostname,
+    /// The complete settings of the dnsmasq that reads the file. Without them, only names with records get lines.
+    pub settings: Option<&'a Settings>,
+    /// Whether hosts outside wildcards get lines. dnsmasq before 2.86 would hide all names below these.
+    pub local_hosts: bool,
+    /// Whether dnsmasq reads the [`aliases`].
+    pub has_aliases: bool,
+}
+
+/// A line of the second hosts file for a CNAME.
+#[derive(Copy, Clone, PartialEq, Eq, Debug)]
+pub struct Alias<'a> {
+    /// An address of the host at which the chain ends.
+    pub address: Address,
+    /// The first name of this address in the hosts file, which must stay the answer for PTR.
+    pub first: &'a Hostname,
+    /// The name of the CNAME record.
+    pub name: &'a Hostname,
+}
+
+/// The first line of a servers file.
+pub const HEADER: &str =
+    "# Written by router-hosts: the names that have DNS records. Changes are overwritten.\n";
+
+impl Routes<'_> {
+    /// The servers file while the port is open.
+    pub fn servers_file(&self) -> String {
+        let port = server(self.port);
+        let mut file = File {
+            text: HEADER.to_owned(),
+            rules: self.settings.map(rules).unwrap_or_default(),
+            has_settings: self.settings.is_some(),
+            port: &port,
+        };
+        let (_, domain) = self.sample.as_str().split_once('.').unwrap_or_default();
+        file.line("*.", domain, &port, "");
+        let mut records: Vec<_> = enabled_records(self.hosts).collect();
+        records.dedup_by_key(|row| (&row.hostname, row.data.is_wildcard()));
+        let mut wildcards = Vec::new();
+        for row in records.iter().filter(|row| row.data.is_wildcard()) {
+            let domain = row.hostname.as_str();
+            if !file.leads_elsewhere(domain, true) {
+                file.line("*.", domain, &port, "");
+                wildcards.push(Rule::new(domain, true, Some(&port)));
+            }
+        }
+        let has_wildcards = !wildcards.is_empty();
+        file.rules.append(&mut wildcards);
+        hosts::sort::by(&mut file.rules, |a, b| a.key().cmp(&b.key()));
+        let aliases = self.has_aliases.then(|| aliases(self.hosts));
+        let mut aliases = aliases.as_deref().unwrap_or_default();
+        for row in records.iter().filter(|row| !row.data.is_wildcard()) {
+            let name = &row.hostname;
+            let own = aliases.iter().take_while(|it| it.name == name).count();
+            aliases = aliases.get(own..).unwrap_or_default();
+            let has_address = own > 0 || rows(self.hosts, name).any(|row| !row.is_record());
+            file.name(name.as_str(), &port, if has_address { MARK } else { "" });
+        }
+        if file.has_settings && (self.local_hosts || has_wildcards) {
+            self.add_hosts(&mut file);
+        }
+        file.text
+    }
+
+    /// Adds the hosts whose other types dnsmasq would forward. Most hosts cost only a comparison of their domain.
+    fn add_hosts(&self, file: &mut File<'_>) {
+        let (mut last_name, mut last_domain, mut is_forwarded, mut count) = ("", "", false, 0);
+        for (name, row) in self.hosts.zone_rows("") {
+            let text = name.as_str();
+            let is_host = row.address().is_some_and(|it| !it.ip().is_unspecified());
+            let Some((_, domain)) = text.split_once('.').filter(|_| is_host) else {
+                continue;
+            };
+            if domain != last_domain {
+                (last_domain, is_forwarded) = (domain, self.forwards(file.below(domain), file));
+            }
+            if is_forwarded
+                && std::mem::replace(&mut last_name, text) != text
+                && !is_top_of_public_domain(text)
+                && file.at(text, false).is_empty()
+                && rows(self.hosts, name).all(|row| !row.is_record())
+            {
+                file.name(text, "", "");
+                count += 1;
+                if count == NAMES_MAX {
+                    return;
+                }
+            }
+        }
+    }
+
+    /// Whether these rules forward queries, and a line for a host may prevent that.
+    fn forwards(&self, rules: &[Rule<'_>], file: &File<'_>) -> bool {
+        let is_wildcard = |rule: &Rule<'_>| rule.is_below && rule.server == Some(file.port);
+        let is_local = !rules.is_empty() && rules.iter().all(|rule| rule.server == Some(""));
+        (self.local_hosts || rules.iter().any(is_wildcard)) && !is_local && can_repeat(rules)
+    }
+}
+
+/// The plain CNAME records whose chain ends at a host, once for each address, in the order of the records.
+pub fn aliases(hosts: &Projection) -> Vec<Alias<'_>> {
+    let mut aliases = Vec::new();
+    for row in enabled_records(hosts).filter(|row| !row.data.is_wildcard()) {
+        let chain = std::iter::successors(cname_target(row), |name| {
+            cname_target(rows(hosts, name).next()?)
+        });
+        let Some(end) = chain.take(CNAMES_MAX).last() else {
+            continue;
+        };
+        aliases.extend(rows(hosts, &end).filter_map(|host| {
+            let address = host.address()?;
+            Some(Alias {
+                address,
+                first: hosts.reverse(address)?,
+                name: &row.hostname,
+            })
+        }));
+        if aliases.len() >= NAMES_MAX {
+            break;
+        }
+    }
+    aliases
+}
+
+/// The servers file while `port` is not open. Lines to the port get port 0, for which dnsmasq answers REFUSED at once,
+/// and names with addresses in a hosts file are local. Without the lines, a device would get NXDOMAIN, which is final.
+pub fn parked(text: &str, port: SocketAddr) -> String {
+    let (open, closed) = (server(port), server(SocketAddr::new(port.ip(), 0)));
+    let park = |line: &str| match line.rsplit_once('/') {
+        Some((rule, server)) if server == open => format!("{rule}/{closed}\n"),
+        Some((rule, server)) if server.ends_with(MARK) => format!("{rule}/\n"),
+        _ => format!("{line}\n"),
+    };
+    text.lines().map(park).collect()
+}
+
+/// A rule of dnsmasq for one domain.
+struct Rule<'a> {
+    domain: String,
+    /// Whether it is `*.DOMAIN`, which does not cover the domain's own name.
+    is_below: bool,
+    /// The text after the last `/`, empty for a local domain; `None` for an address, which no servers file can have.
+    server: Option<&'a str>,
+}
+
+impl<'a> Rule<'a> {
+    fn new(domain: &str, is_below: bool, server: Option<&'a str>) -> Self {
+        Self {
+            domain: domain.trim_matches(['.', '*']).to_ascii_lowercase(),
+            is_below,
+            server,
+        }
+    }
+
+    fn key(&self) -> (&str, bool) {
+        (&self.domain, self.is_below)
+    }
+}
+
+/// The rules of `server`, `local` and `address`, sorted.
+fn rules(settings: &Settings) -> Vec<Rule<'_>> {
+    let mut rules = Vec::new();
+    for key in ["server", "local", "address"] {
+        let values = settings.values(key);
+        for (domains, server) in values.filter_map(|it| it.strip_prefix('/')?.rsplit_once('/')) {
+            let server = (key != "address" || server.is_empty()).then_some(server);
+            let rule = |domain: &str| Rule::new(domain, domain.starts_with("*."), server);
+            rules.extend(domains.split('/').map(rule));
+        }
+    }
+    hosts::sort::by(&mut rules, |a, b| a.key().cmp(&b.key()));
+    rules
+}
+
+/// A servers file, with the rules that apply without its lines for plain names.
+struct File<'a> {
+    text: String,
+    rules: Vec<Rule<'a>>,
+    has_settings: bool,
+    port: &'a str,
+}
+
+impl<'a> File<'a> {
+    /// Adds the line of a plain name, and those that leave the names below it as they are.
+    fn name(&mut self, name: &str, server: &str, mark: &str) {
+        if self.leads_elsewhere(name, false) {
+            return;
+        }
+        self.line("", name, server, mark);
+        let before = self.below(name);
+        if self.has_settings && self.at(name, true).is_empty() && can_repeat(before) {
+            let mut servers: Vec<_> = before.iter().filter_map(|rule| rule.server).collect();
+            servers.extend(before.is_empty().then_some("#"));
+            servers.dedup();
+            for server in servers {
+                self.line("*.", name, server, "");
+            }
+        }
+    }
+
+    fn line(&mut self, prefix: &str, name: &str, server: &str, mark: &str) {
+        self.text
+            .extend(["server=/", prefix, name, "/", server, mark, "\n"]);
+    }
+
+    fn leads_elsewhere(&self, domain: &str, is_below: bool) -> bool {
+        let mut servers = self.at(domain, is_below).iter().filter_map(|it| it.server);
+        servers.any(|server| !server.is_empty() && server != self.port)
+    }
+
+    /// The rules that apply to the names directly below `domain`: those of the longest match. `#` matches all names.
+    fn below(&self, domain: &str) -> &[Rule<'a>] {
+        let domains = std::iter::successors(Some(domain), |it| Some(it.split_once('.')?.1));
+        let all = domains.chain(["#"]);
+        let mut all = all.flat_map(|domain| [self.at(domain, true), self.at(domain, false)]);
+        all.find(|rules| !rules.is_empty()).unwrap_or_default()
+    }
+
+    fn at(&self, domain: &str, is_below: bool) -> &[Rule<'a>] {
+        let key = (domain, is_below);
+        let begin = self.rules.partition_point(|rule| rule.key() < key);
+        let end = self.rules.partition_point(|rule| rule.key() <= key);
+        self.rules.get(begin..end).unwrap_or_default()
+    }
+}
+
+/// Whether lines of a servers file can have the effect of these rules.
+fn can_repeat(rules: &[Rule<'_>]) -> bool {
+    rules.iter().all(|rule| rule.server.is_some())
+}
+
+fn enabled_records(hosts: &Projection) -> impl Iterator<Item = &Host> {
+    hosts.records().map(|row| &**row).filter(|row| row.enabled)
+}
+
+/// The enabled hosts and records of a name, without those of a wildcard.
+fn rows<'a>(hosts: &'a Projection, name: &Hostname) -> impl Iterator<Item = &'a Host> + use<'a> {
+    let rows = match hosts.lookup(name.as_str()) {
+        Lookup::Rows(rows) => rows,
+        _ => Vec::new(),
+    };
+    rows.into_iter().map(|row| &**row)
+}
+
+fn cname_target(row: &Host) -> Option<Hostname> {
+    let record = row.record().filter(|it| it.kind() == RecordType::CNAME);
+    record?.target()
+}
+
+/// Whether a name seems to be a registered domain, whose MX and SOA must stay visible.
+fn is_top_of_public_domain(name: &str) -> bool {
+    let (_, suffix) = name.split_once('.').unwrap_or_default();
+    let is_suffix = suffix
+        .split_once('.')
+        .is_none_or(|(second, country)| country.len() == 2 && SECOND_LEVELS.contains(&second));
+    is_suffix && !is_private(name)
+}
+
+/// An address as dnsmasq writes it.
+fn server(address: SocketAddr) -> String {
+    format!("{}#{}", address.ip(), address.port())
+}
+
+/// The comment on a line to the port whose name has addresses in a hosts file.
+const MARK: &str = " # in a hosts file";
+
+/// The most hosts with lines, and the number of aliases after which no further name gets one. dnsmasq reads the lines of
+/// so many hosts in 40 ms.
+const NAMES_MAX: usize = 10_000;
+
+/// The usual labels below the domain of a country at which others register, as in `example.co.uk`.
+const SECOND_LEVELS: [&str; 10] = [
+    "ac", "co", "com", "edu", "gov", "me", "ne", "net", "or", "org",
+];
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,199 @@
+use super::*;
+use crate::answer::tests::{apply, projection};
+use hosts::{Command, HostFields};
+
+const PORT: &str = "127.0.0.1:5300";
+
+fn file(hosts: &Projection, settings: Option<&str>, local_hosts: bool) -> String {
+    let routes = Routes {
+        hosts,
+        port: PORT.parse().unwrap(),
+        sample: &"port.router-hosts-check.lan".parse().unwrap(),
+        settings: settings.map(Settings::of_file).as_ref(),
+        local_hosts,
+        has_aliases: true,
+    }
+    .servers_file();
+    let sample = "server=/*.router-hosts-check.lan/127.0.0.1#5300\n";
+    assert!(routes.starts_with(&format!("{HEADER}{sample}")), "{routes}");
+    routes
+}
+
+/// The lines after the sample without `server=`, with `P` for the port and `!` for the mark.
+fn short(text: &str) -> String {
+    let lines: Vec<_> = text.lines().skip(2).collect();
+    let text = lines.join(" ").replace("server=", "").replace(MARK, "!");
+    text.replace("127.0.0.1#5300", "P")
+}
+
+fn lines(rows: &str, settings: &str) -> String {
+    short(&file(&projection(rows), Some(settings), true))
+}
+
+fn alias_lines(rows: &str) -> Vec<String> {
+    let line = |it: &Alias<'_>| format!("{} {} {}", it.address, it.first, it.name);
+    aliases(&projection(rows)).iter().map(line).collect()
+}
+
+#[test]
+fn without_settings_only_the_names_with_enabled_records_get_lines() {
+    let rows = "a.example.com A 10.0.0.1; *.apps.lan A 10.0.0.9; *.apps.lan TXT a; apps.lan TXT a; apps.lan MX 1 a.lan;\
+                t.apps.lan A 10.0.0.2; 9.0.0.10.in-addr.arpa PTR a.lan; off b.lan TXT a";
+    assert_eq!(
+        short(&file(&projection(rows), None, true)),
+        "/*.apps.lan/P /9.0.0.10.in-addr.arpa/P /apps.lan/P"
+    );
+}
+
+#[test]
+fn the_names_below_a_line_keep_their_way() {
+    for (settings, below) in [
+        ("", "/*.a.corp.net/#"),
+        ("local=/net/", "/*.a.corp.net/"),
+        ("address=/corp.net/", "/*.a.corp.net/"),
+        ("local=/#/", "/*.a.corp.net/"),
+        ("local=/net/\nserver=/x/.CORP.net./X", "/*.a.corp.net/X"),
+        (
+            "server=/corp.net/X\nserver=/*.corp.net/Y",
+            "/*.a.corp.net/Y",
+        ),
+        (
+            "server=/corp.net/X\nserver=/corp.net/Y@eth0",
+            "/*.a.corp.net/X /*.a.corp.net/Y@eth0",
+        ),
+        ("server=/orp.net/X\nserver=//Y", "/*.a.corp.net/#"),
+        ("local=/a.corp.net/", "/*.a.corp.net/"),
+        ("server=/*.a.corp.net/X", ""),
+        ("address=/corp.net/10.0.0.1", ""),
+    ] {
+        let expected = format!("/a.corp.net/P {below}");
+        let found = lines("a.corp.net TXT a", settings);
+        assert_eq!(found, expected.trim(), "{settings}");
+    }
+    let rows = "lan TXT a; *.b.lan TXT a; b.lan TXT a; c.b.lan TXT a";
+    assert_eq!(
+        lines(rows, "local=/lan/"),
+        "/*.b.lan/P /lan/P /*.lan/ /b.lan/P /c.b.lan/P /*.c.b.lan/P"
+    );
+}
+
+#[test]
+fn a_name_with_a_rule_of_its_own_gets_no_line() {
+    let rows = "a.corp.net TXT a; b.corp.net A 10.0.0.1; *.c.corp.net TXT a";
+    let settings = "server=/a.corp.net/b.corp.net/*.c.corp.net/X";
+    assert_eq!(lines(rows, settings), "");
+}
+
+#[test]
+fn a_host_is_local_if_its_other_types_would_be_forwarded() {
+    let settings = "local=/lan/\nserver=/corp.net/X\naddress=/all.net/10.0.0.1";
+    for (name, address, expected) in [
+        ("a.example.com", "::1", "/a.example.com/ /*.a.example.com/#"),
+        ("a.corp.net", "10.0.0.1", "/a.corp.net/ /*.a.corp.net/X"),
+        ("a.internal", "10.0.0.1", "/a.internal/ /*.a.internal/#"),
+        ("a.b.de", "10.0.0.1", "/a.b.de/ /*.a.b.de/#"),
+        ("a.lan", "10.0.0.1", ""),
+        ("a", "10.0.0.1", ""),
+        ("example.com", "10.0.0.1", ""),
+        ("example.co.uk", "10.0.0.1", ""),
+        ("a.all.net", "10.0.0.1", ""),
+        ("ads.example.com", "0.0.0.0", ""),
+        ("ads.example.com", "::", ""),
+    ] {
+        let kind = if address.contains(':') { "AAAA" } else { "A" };
+        let row = format!("{name} {kind} {address}");
+        assert_eq!(lines(&row, settings), expected, "{row}");
+    }
+    let rows =
+        "a.b.net A 0.0.0.0; a.b.net A 10.0.0.1; a.b.net AAAA fd00::1; off c.b.net A 10.0.0.1";
+    assert_eq!(lines(rows, ""), "/a.b.net/ /*.a.b.net/#");
+}
+
+#[test]
+fn without_local_hosts_only_the_hosts_below_a_wildcard_are_local() {
+    let hosts = projection("a.example.com A 10.0.0.1; *.lan A 10.0.0.9; nas.lan A 10.0.0.5");
+    assert_eq!(
+        short(&file(&hosts, Some("local=/lan/"), false)),
+        "/*.lan/P /nas.lan/ /*.nas.lan/P"
+    );
+}
+
+#[test]
+fn the_numbers_of_local_hosts_and_aliases_are_limited() {
+    let mut hosts = Projection::new();
+    let mut add = |name: &str, kind, data: &str| {
+        let row = HostFields::parse_record(name, kind, data).unwrap();
+        apply(&mut hosts, &Command::AddHost(row));
+    };
+    for number in 0..=NAMES_MAX {
+        add(
+            &format!("h{number}.example.com"),
+            "AAAA",
+            &format!("fd00::{number:x}"),
+        );
+    }
+    for number in 0..=100 {
+        add("many.lan", "A", &format!("10.0.0.{number}"));
+        add(&format!("c{number}.lan"), "CNAME", "many.lan");
+    }
+    let text = file(&hosts, Some("local=/lan/"), true);
+    assert_eq!(text.matches(".example.com/\n").count(), NAMES_MAX);
+    // A name has all its addresses or none, and then no mark.
+    assert_eq!(aliases(&hosts).len(), 100 * 101);
+    assert_eq!(text.matches(MARK).count(), 100);
+}
+
+#[test]
+fn an_alias_follows_the_first_name_of_each_address_of_its_host() {
+    let rows = "first.lan A 10.0.0.5; nas.lan A 10.0.0.5; nas.lan AAAA fd00::5; nas.lan TXT a; files CNAME b.lan;\
+                b.lan CNAME nas.lan";
+    let expected = [
+        "10.0.0.5 first.lan b.lan",
+        "fd00::5 nas.lan b.lan",
+        "10.0.0.5 first.lan files",
+        "fd00::5 nas.lan files",
+    ];
+    assert_eq!(alias_lines(rows), expected);
+}
+
+#[test]
+fn a_cname_that_does_not_end_at_a_host_is_no_alias() {
+    for rows in [
+        "work.lan CNAME laptop.lan",
+        "a.lan CNAME b.lan; b.lan CNAME a.lan",
+        "a.lan CNAME x.apps.lan; *.apps.lan A 10.0.0.9",
+        "*.web.lan CNAME nas.lan; nas.lan A 10.0.0.5",
+        "a.lan CNAME nas.lan; off nas.lan A 10.0.0.5",
+        "off a.lan CNAME nas.lan; nas.lan A 10.0.0.5",
+        "a.lan MX 1 nas.lan; nas.lan A 10.0.0.5",
+        "a.lan CNAME ads.lan; ads.lan A 0.0.0.0",
+    ] {
+        assert_eq!(alias_lines(rows), [""; 0], "{rows}");
+    }
+}
+
+#[test]
+fn parking_closes_only_the_lines_to_the_port_and_is_final() {
+    let rows = "*.apps.lan A 10.0.0.9; a.apps.lan A 10.0.0.1; a.lan A 10.0.0.2; a.lan TXT a; b.lan CNAME a.lan;\
+                c.lan CNAME laptop.lan";
+    let open = file(&projection(rows), Some("server=/lan/127.0.0.1#53"), false);
+    let closed = parked(&open, PORT.parse().unwrap());
+    assert_eq!(
+        short(&closed).replace("127.0.0.1", ""),
+        "/*.apps.lan/#0 /a.lan/ /*.a.lan/#53 /b.lan/ /*.b.lan/#53 /c.lan/#0 /*.c.lan/#53 /a.apps.lan/ /*.a.apps.lan/#0"
+    );
+    assert!(closed.starts_with(HEADER) && !closed.contains("5300"));
+    assert_eq!(parked(&closed, PORT.parse().unwrap()), closed);
+}
+
+#[test]
+fn the_text_of_a_record_is_in_no_file() {
+    let rows = r#"a.lan TXT "\010conf-file=/x\010server=/#/10.6.6.6""#;
+    assert_eq!(lines(rows, ""), "/a.lan/P /*.a.lan/#");
+    for name in ["a/b.lan", "a.lan/10.6.6.6", "a#b.lan", "a\nb.lan", "#", "*"] {
+        assert!(
+            HostFields::parse_record(name, "TXT", "a").is_err(),
+            "{name}"
+        );
+    }
+}
