@@ -239,7 +239,8 @@ fn the_names_of_an_upstream_server_are_hidden_only_on_request() {
 
 #[test]
 fn the_steps_depend_on_the_version_and_the_settings_of_dnsmasq() {
-    let settings = "leasefile-ro\ndnssec\ntrust-anchor=.,20326,8,2,E06D\ndhcp-range=192.168.1.50,192.168.1.99";
+    let settings =
+        "leasefile-ro\ndnssec\ntrust-anchor=.,20326,8,2,E06D\ndhcp-range=192.168.1.50,192.168.1.99";
     let Some(machine) = with_dnsmasq(settings, "") else {
         return;
     };

@@ -50,6 +50,7 @@ mod records;
 mod recovery_manual;
 mod resolver;
 mod restored_folder;
+mod routes;
 mod session;
 mod small_node;
 mod snapshot;

@@ -194,6 +194,10 @@ pub(crate) enum Dns {
     #[cfg(feature = "node")]
     #[command(after_help = dns::CONNECT_HELP)]
     Connect(dns::Connect),
+    /// Keep dnsmasq from waiting for a node that was killed
+    #[cfg(feature = "node")]
+    #[command(after_help = dns::PARK_HELP)]
+    Park(dns::Park),
     /// Keys with which other programs update names (role admin)
     #[command(subcommand, after_help = "Example:\n  router-hosts dns key list")]
     Key(dns_key::Key),

@@ -10,6 +10,8 @@ mod config;
 #[cfg(feature = "node")]
 mod dns_connect;
 mod dns_key;
+#[cfg(feature = "node")]
+mod dns_park;
 mod edit;
 mod failover;
 mod health;
@@ -163,6 +165,12 @@ pub(crate) fn run(Cli { global, command }: Cli) -> ExitCode {
                 &output,
                 in_one_thread(dns_connect::connect(&arguments, &output)),
             )
+        }
+        #[cfg(feature = "node")]
+        Command::Dns(Dns::Park(arguments)) => {
+            log(&global);
+            let output = Output::new(global.format, global.notes());
+            ended(&output, in_one_thread(dns_park::run(&arguments, &output)))
         }
         Command::Dns(Dns::Key(command)) => with_client(&global, is_read, async |client, output| {
             dns_key::run(command, client, output).await

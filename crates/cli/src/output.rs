@@ -14,6 +14,8 @@ mod health;
 #[cfg(feature = "node")]
 mod left;
 #[cfg(feature = "node")]
+mod parked;
+#[cfg(feature = "node")]
 mod recovered;
 mod updated_fields;
 mod vote;
@@ -37,6 +39,8 @@ pub(crate) use follower::Follower;
 pub(crate) use health::{Check, Checks};
 #[cfg(feature = "node")]
 pub(crate) use left::Left;
+#[cfg(feature = "node")]
+pub(crate) use parked::Parked;
 #[cfg(feature = "node")]
 pub(crate) use recovered::Recovered;
 pub(crate) use updated_fields::UpdatedFields;

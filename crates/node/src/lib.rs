@@ -31,4 +31,4 @@ pub use raft_store::failpoint;
 
 pub use recovery::{backup, recover, sole_member};
 pub use seams::Seams;
-pub use server::{NodeError, NodeInternals, Serving, serve};
+pub use server::{NodeError, NodeInternals, ParkError, Parking, Serving, serve};

@@ -1,8 +1,9 @@
 //! Runs a node: starts it, and stops it in order.
 //!
 //! Start, in [`start`]: certificates, store, Raft, port, parts. Stop, in [`shutdown`]: leadership is transferred while
-//! calls still finish, the port closes, the parts stop (the hosts file in progress is finished), then Raft, and the
-//! store is flushed. If a part ends early, the node stops in the same way, and the error names the part.
+//! calls still finish, the port closes, the parts stop (the hosts file in progress is finished, and the servers file
+//! is parked before the DNS port closes), then Raft, and the store is flushed.
+//! If a part ends early, the node stops in the same way, and the error names the part.
 //!
 //! If the hosts do not fit into the node's memory, or its last start has run out of memory ([`start_mark`]), it is
 //! suspended instead of ended: see [`suspended`]. If they contradict the leader's log, it stops, takes the leader's
@@ -18,6 +19,7 @@ mod hosts_file;
 mod leases;
 mod members;
 mod monitoring;
+mod parking;
 mod port;
 mod repair;
 mod replication;
@@ -48,6 +50,7 @@ pub use error::NodeError;
 use futures::FutureExt as _;
 use futures::future::{BoxFuture, Shared};
 use hosts::error_chain::chain;
+pub use parking::{ParkError, Parking};
 use publish::Published;
 use raft_store::blocking::run_blocking;
 use raft_store::disk::{Disk, Work};
@@ -125,7 +128,7 @@ fn run<'a>(
     serving: OnServing<'a>,
 ) -> BoxFuture<'a, Result<(), NodeError>> {
     let keys = AuthorityKeys::new(&config.data_dir, config.cluster);
-    let work = seams.store.work;
+    let (work, parking) = (seams.store.work, Parking::of(&config, &seams));
     let running = async move {
         let (stop, mut serving) = (stop.shared(), Some(serving));
         let failed = StartMark::failed_starts(&config, &seams);
@@ -189,6 +192,8 @@ fn run<'a>(
         if let Err(NodeError::Formation(Removed { .. } | Revoked)) = &ended {
             delete_authority_keys(keys, work).await;
         }
+        // After a power cut, a node that does not start has the lines of its last run.
+        parking::park(parking.filter(|_| ended.is_err()), None).await;
         ended
     });
     running.boxed()

@@ -1,4 +1,7 @@
-//! Writes the second hosts file, which has the names of DHCP devices.
+//! Writes the second hosts file, which has the names of DHCP devices, and after these the aliases of hosts.
+//!
+//! The task of this module writes the first part. The publisher writes the aliases, before the hosts file: both must
+//! change with one run of the hooks. After a start, each part stays as it is until its writer has a text.
 //!
 //! The latest text wins, and equal bytes are no write. A failed write keeps the last good file, is reported in
 //! [`LeaseFileState`] and is retried. The file differs between nodes, and is part of no digest.
@@ -7,7 +10,9 @@ use std::io::Read as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use hosts::Revision;
+use dns::routes::{Alias, aliases};
+use hosts::{Projection, Revision};
+use parking_lot::Mutex;
 use raft_store::blocking::run_blocking;
 use tokio::sync::watch;
 use tokio::time::Instant;
@@ -15,17 +20,34 @@ use tokio_util::sync::CancellationToken;
 use tracing::{debug, error, info, warn};
 
 use super::backoff::WriteSchedule;
-use super::{FileMark, Files, Overwrite, PublishError, ReplaceError, Work, reached};
+use super::{FileMark, Files, Overwrite, PublishError, ReplaceError, Work, current_file, reached};
 use crate::limits::{LEASE_FILE_CHECK, LEASE_FILE_DEBOUNCE};
 
-/// Where the file is written.
+/// The file. Its clones write one after the other.
 #[derive(Clone, Debug)]
 pub struct LeaseFile {
-    /// The file, or a symbolic link to it.
-    pub path: PathBuf,
-    /// Where reading and writing run.
-    pub work: Work,
+    path: PathBuf,
+    work: Work,
+    content: Arc<Mutex<Content>>,
 }
+
+/// What the file must have.
+#[derive(Debug, Default)]
+struct Content {
+    leases: Option<String>,
+    aliases: Option<String>,
+    /// The metadata of the file, if it has these parts.
+    mark: Option<FileMark>,
+}
+
+/// Selects a part of the content.
+type Part = fn(&mut Content) -> &mut Option<String>;
+
+const LEASES: Part = |content| &mut content.leases;
+const ALIASES: Part = |content| &mut content.aliases;
+
+/// The line before the aliases, if there are some.
+const ALIASES_HEADER: &str = "# CNAME records that lead to a host.\n";
 
 /// The state of the file.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -50,21 +72,21 @@ pub async fn run(
     files: Arc<dyn Files>,
     file: LeaseFile,
 ) -> Result<(), PublishError> {
-    let (cleaning, path) = (Arc::clone(&files), file.path.clone());
-    let cleaned = run_blocking(file.work, move || cleaning.clean(&path)).await;
+    let (cleaning, shared) = (Arc::clone(&files), file.clone());
+    let cleaned = run_blocking(file.work, move || shared.clean(&*cleaning)).await;
     if let Err(cause) = cleaned.map_err(PublishError::Panicked)? {
         warn!(path = %file.path.display(), %cause, "cannot remove temporary files");
     }
     let mut schedule = WriteSchedule::new(LEASE_FILE_DEBOUNCE);
     // The texts are not numbered: after a failure, a new one waits for the retry, too.
     let unnumbered = Revision::default();
-    let (mut due, mut mark, mut fed) = (Some(Instant::now()), None, true);
+    let (mut due, mut fed) = (Some(Instant::now()), true);
     loop {
         tokio::select! {
             biased;
             () = stop.cancelled() => return Ok(()),
             changed = text.changed(), if fed => {
-                (fed, mark) = (changed.is_ok(), None);
+                fed = changed.is_ok();
                 due = schedule.next(unnumbered).or_else(|| Some(Instant::now()));
             }
             () = reached(due) => {
@@ -72,14 +94,14 @@ pub async fn run(
                 let Some(newest) = text.borrow().clone() else {
                     continue;
                 };
-                let (files, path, began) = (Arc::clone(&files), file.path.clone(), Instant::now());
-                let job = move || update(&*files, &path, newest.as_bytes(), mark);
+                let (files, shared, began) = (Arc::clone(&files), file.clone(), Instant::now());
+                let job = move || shared.update(&*files, LEASES, newest);
                 let result = run_blocking(file.work, job).await.map_err(PublishError::Panicked)?;
                 schedule.costly(result.as_ref().is_err_and(ReplaceError::is_costly));
                 schedule.ended(unnumbered, began, result.is_ok());
-                (mark, due) = match &result {
-                    Ok(updated) => (Some(updated.mark), Some(Instant::now() + LEASE_FILE_CHECK)),
-                    Err(_) => (None, schedule.next(unnumbered)),
+                due = match &result {
+                    Ok(_) => Some(Instant::now() + LEASE_FILE_CHECK),
+                    Err(_) => schedule.next(unnumbered),
                 };
                 report(&state, &file.path, &result);
             }
@@ -87,30 +109,72 @@ pub async fn run(
     }
 }
 
-/// A file that has the wanted bytes.
-struct Updated {
-    mark: FileMark,
-    is_written: bool,
-}
-
-/// Writes the file unless it has `bytes`. With the metadata `known`, it is not even read.
-fn update(
-    files: &dyn Files,
-    path: &Path,
-    bytes: &[u8],
-    known: Option<FileMark>,
-) -> Result<Updated, ReplaceError> {
-    // If the file cannot be read, the write reports the cause.
-    if let Ok(Some(mark)) = files.mark(path)
-        && (known == Some(mark) || has_bytes(files, path, bytes))
-    {
-        let is_written = false;
-        return Ok(Updated { mark, is_written });
+impl LeaseFile {
+    /// The file at `path`, which may be a symbolic link. Reading and writing run on `work`.
+    pub fn new(path: PathBuf, work: Work) -> Self {
+        let content = Arc::default();
+        Self {
+            path,
+            work,
+            content,
+        }
     }
-    // A write that a power cut undoes is repeated at the next start, so a failed flush of the directory is no problem.
-    let mark = files.replace(path, &[bytes], Overwrite::Anything)?.mark;
-    let is_written = true;
-    Ok(Updated { mark, is_written })
+
+    /// Gives the file the aliases of `hosts`, and returns whether it was written. The error is a line for the status.
+    pub(super) fn set_aliases(
+        &self,
+        files: &dyn Files,
+        hosts: &Projection,
+    ) -> Result<bool, String> {
+        let line = |it: &Alias<'_>| format!("{} {} {}\n", it.address, it.first, it.name);
+        let mut text: String = aliases(hosts).iter().map(line).collect();
+        if !text.is_empty() {
+            text.insert_str(0, ALIASES_HEADER);
+        }
+        let written = self.update(files, ALIASES, text);
+        written.map_err(|cause| failure("aliases of hosts", &cause))
+    }
+
+    /// Removes the temporary files of a killed process, while no clone has one.
+    fn clean(&self, files: &dyn Files) -> std::io::Result<usize> {
+        let _content = self.content.lock();
+        files.clean(&self.path)
+    }
+
+    /// Sets a part, writes the file unless it has the bytes, and returns whether it did. With the same parts and metadata,
+    /// the file is not even read.
+    fn update(&self, files: &dyn Files, part: Part, text: String) -> Result<bool, ReplaceError> {
+        let (mut content, path) = (self.content.lock(), &self.path);
+        // If the file cannot be read, the write reports the cause.
+        let (known, mark) = (content.mark.take(), files.mark(path).ok().flatten());
+        let is_same = part(&mut content).as_ref() == Some(&text);
+        *part(&mut content) = Some(text);
+        if is_same && mark.is_some() && mark == known {
+            content.mark = mark;
+            return Ok(false);
+        }
+        let is_partial = content.leases.is_none() || content.aliases.is_none();
+        let present = is_partial.then(|| current_file::read(files, path).ok().flatten());
+        let (_, old) = present.flatten().unzip();
+        let old = String::from_utf8_lossy(old.as_deref().unwrap_or_default());
+        let (leases, aliases) = old.split_at(old.find(ALIASES_HEADER).unwrap_or(old.len()));
+        let leases = content.leases.as_deref().unwrap_or(leases);
+        let text = [leases, content.aliases.as_deref().unwrap_or(aliases)].concat();
+        let is_written = match is_partial {
+            true => text != old,
+            false => !has_bytes(files, path, text.as_bytes()),
+        };
+        content.mark = match is_written {
+            // A write that a power cut undoes is repeated at the next start, so a failed flush of the directory is no problem.
+            true => Some(
+                files
+                    .replace(path, &[text.as_bytes()], Overwrite::Anything)?
+                    .mark,
+            ),
+            false => mark,
+        };
+        Ok(is_written)
+    }
 }
 
 /// Whether the file can be read, and consists of `bytes`.
@@ -123,14 +187,10 @@ pub(super) fn has_bytes(files: &dyn Files, path: &Path, bytes: &[u8]) -> bool {
     read.is_ok() && present == bytes
 }
 
-fn report(
-    state: &watch::Sender<LeaseFileState>,
-    path: &Path,
-    result: &Result<Updated, ReplaceError>,
-) {
+fn report(state: &watch::Sender<LeaseFileState>, path: &Path, result: &Result<bool, ReplaceError>) {
     let (path, mut now) = (path.display(), state.borrow().clone());
     match result {
-        Ok(Updated { is_written, .. }) => {
+        Ok(is_written) => {
             if *is_written {
                 debug!(%path, "the file with the names of leases is written");
             }
@@ -141,9 +201,7 @@ fn report(
             }
         }
         Err(cause) => {
-            // The advice is written for the hosts file.
-            let cause = cause.report().replace("[hosts] path", "[leases] path");
-            let text = format!("the names of leases do not reach the resolver: {cause}");
+            let text = failure("names of leases", cause);
             // An error is logged once, not at every attempt.
             if now.error.as_ref() != Some(&text) {
                 error!(%path, "{text}");
@@ -152,6 +210,12 @@ fn report(
         }
     }
     state.send_if_modified(|state| std::mem::replace(state, now.clone()) != now);
+}
+
+fn failure(what: &str, cause: &ReplaceError) -> String {
+    // The advice is written for the hosts file.
+    let cause = cause.report().replace("[hosts] path", "[leases] path");
+    format!("the {what} do not reach the resolver: {cause}")
 }
 
 #[cfg(test)]

@@ -7,6 +7,9 @@
 //! stops the node. In a file that others write, too, only the block between two marker lines is the rendering
 //! ([`Mode::Block`]), and all this holds for the block.
 //!
+//! The servers file of dnsmasq and the aliases in the second hosts file are written first, so that one run of the hooks
+//! covers all three files.
+//!
 //! ```text
 //! projection ── render ──► bytes ── same as the file? ── replace ──► Published
 //! ```
@@ -157,6 +160,8 @@ pub struct PublishOptions {
     pub written: Option<watch::Sender<Option<Written>>>,
     /// The servers file of dnsmasq, if the node writes one.
     pub servers_file: Option<servers_file::ServersFile>,
+    /// The second hosts file, which gets the aliases of hosts, if the node has one.
+    pub alias_file: Option<lease_file::LeaseFile>,
 }
 
 impl PublishOptions {
@@ -176,6 +181,7 @@ impl PublishOptions {
             durations: Arc::default(),
             written: None,
             servers_file: None,
+            alias_file: None,
         }
     }
 }
@@ -201,7 +207,7 @@ pub async fn run(
     options: PublishOptions,
 ) -> Result<(), PublishError> {
     let outdated = Arc::clone(&options.outdated);
-    let mut output = Output::new(files, options, published);
+    let mut output = Output::new(files, options, published).await;
     output.clean().await?;
     let mut fed = true;
     loop {
@@ -210,6 +216,7 @@ pub async fn run(
             let newest = source.borrow_and_update().projection.clone();
             output.due(&newest)
         };
+        let next_check = output.next_check();
         tokio::select! {
             biased;
             () = stop.cancelled() => return Ok(()),
@@ -218,7 +225,11 @@ pub async fn run(
                 let newest = source.borrow_and_update().projection.clone();
                 output.step(newest).await?;
             }
-            () = sleep_until(output.next_check()) => output.check().await?,
+            () = sleep_until(next_check) => output.check().await?,
+            cause = output.servers_cause() => {
+                let newest = source.borrow().projection.clone();
+                output.update_servers(newest, cause).await?;
+            }
             changed = source.changed(), if fed => fed = changed.is_ok(),
         }
     }

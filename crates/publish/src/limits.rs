@@ -75,8 +75,14 @@ pub(crate) const OUTPUT_BYTES_MAX: u64 = 512 * 1024 * 1024;
 /// Names outside the block that a warning lists; it counts the rest.
 pub(crate) const SHADOWS_SHOWN: usize = 5;
 
-/// How often the metadata of the settings of dnsmasq are checked.
+/// How often the metadata of the settings of dnsmasq and of the servers file are checked.
 pub(crate) const SETTINGS_CHECK: Duration = Duration::from_secs(2);
+
+/// How long the first write of a node waits for these settings. They take milliseconds, unless a disk hangs.
+pub(crate) const SETTINGS_WAIT: Duration = Duration::from_secs(1);
+
+/// How long all hooks together may take after the servers file was parked: half of the time that a node has for its stop.
+pub const PARK_HOOKS_TIME: Duration = Duration::from_secs(10);
 
 /// Files and directories with such settings that are looked at.
 pub(crate) const SETTINGS_FILES_MAX: usize = 256;

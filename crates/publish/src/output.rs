@@ -23,6 +23,7 @@ use raft_store::blocking::run_blocking;
 use super::attempt::{Attempt, AttemptResult, WriteFailure, Written};
 use super::backoff::WriteSchedule;
 use super::current_file::{self, CurrentFile, Inside};
+use super::servers_file::{Cause, Writer};
 use super::{
     AHEAD, FileHash, FileMark, Files, Mode, PublishError, PublishOptions, Published, Work,
 };
@@ -46,8 +47,9 @@ pub(super) struct Output {
     in_place: Option<String>,
     /// The warning about the last write, if its directory could not be flushed.
     not_flushed: Option<String>,
-    /// The warning about the last attempt, if it could not write the servers file.
-    servers_failure: Option<String>,
+    /// The warning about the last attempt, if it could not write the aliases.
+    aliases_failure: Option<String>,
+    servers: Option<Writer>,
 }
 
 /// What is known of the file.
@@ -68,14 +70,18 @@ struct FileState {
 }
 
 impl Output {
-    pub(super) fn new(
+    pub(super) async fn new(
         files: Arc<dyn Files>,
-        options: PublishOptions,
+        mut options: PublishOptions,
         published: watch::Sender<Published>,
     ) -> Self {
         let render_options = RenderOptions {
             comments: options.comments,
             cluster: Some(options.cluster.as_u128()),
+        };
+        let servers = match options.servers_file.take() {
+            Some(file) => Some(Writer::new(file).await),
+            None => None,
         };
         Self {
             files,
@@ -88,7 +94,8 @@ impl Output {
             had_block: false,
             in_place: None,
             not_flushed: None,
-            servers_failure: None,
+            aliases_failure: None,
+            servers,
             options,
         }
     }
@@ -234,7 +241,7 @@ impl Output {
         .await?;
         let path = self.options.path.display();
         self.state = Some(match found {
-            Found::Untouched if self.servers_failure.is_none() => state,
+            Found::Untouched if self.other_failures().next().is_none() => state,
             Found::Untouched | Found::Touched => FileState {
                 rendering: None,
                 ..state
@@ -260,6 +267,49 @@ impl Output {
             }
         });
         Ok(())
+    }
+
+    /// Waits until the servers file may need an update without a change of hosts.
+    pub(super) async fn servers_cause(&mut self) -> Cause {
+        match &mut self.servers {
+            Some(servers) => servers.next().await,
+            None => std::future::pending().await,
+        }
+    }
+
+    /// Updates only the servers file, whatever the state of the hosts file is.
+    pub(super) async fn update_servers(
+        &mut self,
+        projection: Arc<Projection>,
+        cause: Cause,
+    ) -> Result<(), PublishError> {
+        let Some(mut servers) = self.servers.take() else {
+            return Ok(());
+        };
+        let (files, site) = (self.files.clone(), self.options.site.clone());
+        let (is_published, before) = (self.rendering.is_some(), servers.failure.clone());
+        let job = move || {
+            let is_written = servers.is_due(&*files, cause)
+                && servers.update(&*files, &projection.visible(site.as_ref()), is_published);
+            (servers, is_written)
+        };
+        let (servers, is_written) = blocking(self.options.work, job).await?;
+        if is_written || servers.failure != before {
+            self.published.send_modify(|now| {
+                now.writes += u64::from(is_written);
+                now.warnings.retain(|text| Some(text) != before.as_ref());
+                let failure = servers.failure.clone();
+                now.warnings.extend(failure.inspect(|text| warn!("{text}")));
+            });
+        }
+        self.servers = Some(servers);
+        Ok(())
+    }
+
+    /// The warnings about the servers file and the aliases.
+    fn other_failures(&self) -> impl Iterator<Item = &String> {
+        let servers = self.servers.iter().flat_map(|servers| &servers.failure);
+        servers.chain(&self.aliases_failure)
     }
 
     /// Reads the file. The revision of a rendering of this cluster is the minimum: nothing older will be written.
@@ -337,25 +387,38 @@ impl Output {
         let site = self.options.site.clone();
         // Without a reader, names that a large change has replaced would be freed on this thread.
         let has_reader = self.options.written.is_some();
-        let servers_file = self.options.servers_file.clone();
+        let (mut servers, alias_file) = (self.servers.take(), self.options.alias_file.clone());
         let job = move || {
-            let servers = servers_file.map(|it| it.update(&*attempt.files, &attempt.projection));
             if attempt.projection.has_policies() {
                 attempt.projection = Arc::new(attempt.projection.visible(site.as_ref()));
             }
+            // The hosts file is the main output, so a failure of these does not hold it back.
+            let (files, hosts) = (&*attempt.files, &*attempt.projection);
+            let has_routes = servers
+                .as_mut()
+                .is_some_and(|it| it.update(files, hosts, true));
+            let aliases = alias_file.map_or(Ok(false), |it| it.set_aliases(files, hosts));
             let result = attempt.run(&mut last);
             let names = has_reader.then(|| attempt.names());
-            (attempt.entries(), names, last, result, servers)
+            (
+                attempt.entries(),
+                names,
+                last,
+                result,
+                servers,
+                has_routes,
+                aliases,
+            )
         };
-        let (entries, names, last, result, servers) = blocking(self.options.work, job).await?;
-        self.rendering = last;
-        // The hosts file is the main output, so this failure does not hold it back.
-        let servers = servers.unwrap_or(Ok(false));
-        if servers == Ok(true) && result.as_ref().is_ok_and(|it| it.written.is_none()) {
-            // Hooks run for writes: dnsmasq must read the servers file, also if the hosts file is the same.
+        let (entries, names, last, result, servers, has_routes, aliases) =
+            blocking(self.options.work, job).await?;
+        (self.rendering, self.servers) = (last, servers);
+        let is_written = result.as_ref().is_ok_and(|it| it.written.is_some());
+        if !is_written && (has_routes || aliases == Ok(true)) {
+            // Hooks run for writes: dnsmasq must read the other files, also if the hosts file is the same.
             self.published.send_modify(|now| now.writes += 1);
         }
-        self.servers_failure = servers.err();
+        self.aliases_failure = aliases.err();
         // Without a notification: the result of the attempt follows at once.
         self.published.send_if_modified(|now| {
             now.entries = Some(entries);
@@ -438,7 +501,7 @@ impl Output {
         }
         let warnings = self.in_place.clone().into_iter();
         let warnings = warnings.chain(self.not_flushed.clone());
-        let warnings = warnings.chain(self.servers_failure.clone());
+        let warnings = warnings.chain(self.other_failures().cloned());
         let warnings: Vec<_> = warnings.chain(shadowed(&shadows)).collect();
         self.published.send_modify(|now| {
             now.revision = now.revision.max(revision);

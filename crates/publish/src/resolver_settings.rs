@@ -10,6 +10,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use dns::dnsmasq::{Settings, is_included};
+use dns::routes::HEADER;
 use raft_store::blocking::run_blocking;
 use tokio::sync::watch;
 use tokio::task::JoinError;
@@ -18,7 +19,6 @@ use tokio::time::sleep;
 use crate::limits::{
     SETTINGS_BYTES_MAX, SETTINGS_CHECK, SETTINGS_FILE_BYTES_MAX, SETTINGS_FILES_MAX,
 };
-use crate::servers_file::HEADER;
 use crate::{FileMark, Files as _, RealFiles, Work};
 
 /// The settings of the dnsmasq beside a node.

@@ -1,60 +1,170 @@
-//! The servers file of dnsmasq, which forwards the names that have DNS records to the node's port.
+//! Writes the servers file of dnsmasq ([`dns::routes`]), and parks it while the node's port is not open.
 //!
-//! It is written before the hosts file, whose header changes with every record, so the hooks make dnsmasq read both.
+//! The file is written before the hosts file, whose header changes with every record, so the hooks make dnsmasq read
+//! both. It is also written when the settings of dnsmasq or the state of the port change, and after another program has
+//! changed it. It keeps its inode: OpenWrt mounts it into the jail of dnsmasq.
 
-use std::fmt::Write as _;
 use std::net::SocketAddr;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
-use hosts::Projection;
+use dns::routes::{self, Routes};
 use hosts::error_chain::chain;
+use hosts::{Hostname, Projection};
+use tokio::sync::watch;
+use tokio::time::{Instant, sleep_until, timeout};
 
-use super::Files;
 use super::lease_file::has_bytes;
+use super::resolver_settings::ResolverSettings;
+use super::{FileMark, Files, current_file};
+use crate::limits::{SETTINGS_CHECK, SETTINGS_WAIT};
 
-/// Where the file is, and where it forwards to.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// Where the file is, and what its lines depend on besides the hosts.
+#[derive(Clone, Debug)]
 pub struct ServersFile {
     /// The file that dnsmasq's `servers-file` names.
     pub path: PathBuf,
     /// The node's DNS port.
     pub server: SocketAddr,
+    /// As [`Routes::sample`].
+    pub sample: Hostname,
+    /// As [`Routes::local_hosts`].
+    pub local_hosts: bool,
+    /// As [`Routes::has_aliases`].
+    pub has_aliases: bool,
+    /// The settings of dnsmasq.
+    pub settings: watch::Receiver<Option<Arc<ResolverSettings>>>,
+    /// Whether `server` is open.
+    pub is_open: watch::Receiver<bool>,
 }
 
-pub(super) const HEADER: &str =
-    "# Written by router-hosts: the names that have DNS records. Changes are overwritten.\n";
+/// The file, and what is known of it. All methods with `files` block.
+#[derive(Clone, Debug)]
+pub(super) struct Writer {
+    file: ServersFile,
+    /// The metadata after the last update.
+    mark: Option<FileMark>,
+    next_check: Instant,
+    /// Why the last update failed, as a line for the status.
+    pub(super) failure: Option<String>,
+}
 
-impl ServersFile {
-    /// One line for each name with an enabled record, except for PTR and DHCID.
-    pub fn render(&self, hosts: &Projection) -> String {
-        let records = hosts
-            .records()
-            .filter(|row| row.enabled && row.data.kind().is_in_servers_file());
-        let mut names: Vec<_> = records.map(|row| row.name()).collect();
-        names.dedup();
-        let (ip, port) = (self.server.ip(), self.server.port());
-        let mut text = HEADER.to_owned();
-        for name in names {
-            writeln!(text, "server=/{name}/{ip}#{port}")
-                .expect("writing to a String does not fail");
+/// Why the file may need other lines, although the hosts are the same.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Cause {
+    /// The settings or the state of the port have changed.
+    Input,
+    /// Another program may have changed the file.
+    Check,
+}
+
+impl Writer {
+    /// Waits for the first reading of the settings: the lines of the last process must not go for a moment.
+    pub(super) async fn new(mut file: ServersFile) -> Self {
+        // Without them, the file gets the missing lines later.
+        let _unread = timeout(SETTINGS_WAIT, file.settings.changed()).await;
+        Self {
+            file,
+            mark: None,
+            next_check: Instant::now() + SETTINGS_CHECK,
+            failure: None,
         }
-        text
     }
 
-    /// Writes the file unless it has these bytes, and returns whether it did. The file keeps its inode: OpenWrt mounts
-    /// it into the jail of dnsmasq. The error is a line for the status.
-    pub(super) fn update(&self, files: &dyn Files, hosts: &Projection) -> Result<bool, String> {
-        let text = self.render(hosts);
-        // If it cannot be read, the write reports the cause.
-        if has_bytes(files, &self.path, text.as_bytes()) {
-            return Ok(false);
+    /// Waits until [`Writer::is_due`] must be asked.
+    pub(super) async fn next(&mut self) -> Cause {
+        tokio::select! {
+            biased;
+            Ok(()) = self.file.is_open.changed() => Cause::Input,
+            Ok(()) = self.file.settings.changed() => Cause::Input,
+            () = sleep_until(self.next_check) => {
+                self.next_check = Instant::now() + SETTINGS_CHECK;
+                Cause::Check
+            }
         }
-        let written = files.rewrite(&self.path, text.as_bytes());
-        written.map(|()| true).map_err(|cause| {
+    }
+
+    /// Whether an update is needed. A deleted file waits for the next change of hosts: `dns connect --undo` deletes the
+    /// file before the node restarts.
+    pub(super) fn is_due(&self, files: &dyn Files, cause: Cause) -> bool {
+        let mark = files.mark(&self.file.path).ok().flatten();
+        let is_deleted = mark.is_none() && self.mark.is_some();
+        !is_deleted && (cause == Cause::Input || mark != self.mark)
+    }
+
+    /// Gives the file the lines for `hosts`, and returns whether it was written. While the port is closed, hosts that
+    /// were not published may be incomplete, so the present lines are only parked.
+    pub(super) fn update(
+        &mut self,
+        files: &dyn Files,
+        hosts: &Projection,
+        is_published: bool,
+    ) -> bool {
+        let ServersFile { path, server, .. } = &self.file;
+        let is_open = *self.file.is_open.borrow();
+        let written = match (is_open, is_published) {
+            (true, _) => write(files, path, &self.render(hosts)),
+            (false, true) => write(files, path, &routes::parked(&self.render(hosts), *server)),
+            (false, false) => park(files, path, *server),
+        };
+        self.mark = files.mark(path).ok().flatten();
+        self.failure = written.as_ref().err().map(|cause| {
             format!(
-                "DNS records do not reach dnsmasq: {}; run `router-hosts dns connect --apply`",
-                chain(&cause)
+                "DNS records do not reach dnsmasq: {cause}; run `router-hosts dns connect --apply`"
             )
-        })
+        });
+        written == Ok(true)
     }
+
+    fn render(&self, hosts: &Projection) -> String {
+        let file = &self.file;
+        let found = file.settings.borrow().clone();
+        // A rule that was not read would be passed over.
+        let found = found.filter(|it| it.problem.is_none() && it.has_servers_file(&file.path));
+        let routes = Routes {
+            hosts,
+            port: file.server,
+            sample: &file.sample,
+            settings: found.as_ref().map(|found| &found.settings),
+            local_hosts: file.local_hosts,
+            has_aliases: file.has_aliases,
+        };
+        routes.servers_file()
+    }
+}
+
+/// Parks the lines to `server` in the file at `path`, and returns whether the file has changed. Blocks.
+///
+/// # Errors
+/// Why the file cannot be read or written, with its path.
+pub fn park(files: &dyn Files, path: &Path, server: SocketAddr) -> Result<bool, String> {
+    match current_file::read(files, path).map_err(|cause| chain(&cause))? {
+        Some((_, bytes)) => write(
+            files,
+            path,
+            &routes::parked(&String::from_utf8_lossy(&bytes), server),
+        ),
+        None => Ok(false),
+    }
+}
+
+/// Removes all lines from the file at `path`, if there is one, and returns whether the file has changed. Blocks.
+///
+/// # Errors
+/// As [`park`].
+pub fn withdraw(files: &dyn Files, path: &Path) -> Result<bool, String> {
+    match files.mark(path) {
+        Ok(None) => Ok(false),
+        _ => write(files, path, ""),
+    }
+}
+
+/// Writes the file unless it has this text, and returns whether it did.
+fn write(files: &dyn Files, path: &Path, text: &str) -> Result<bool, String> {
+    // If it cannot be read, the write reports the cause.
+    if has_bytes(files, path, text.as_bytes()) {
+        return Ok(false);
+    }
+    let written = files.rewrite(path, text.as_bytes());
+    written.map(|()| true).map_err(|cause| chain(&cause))
 }

@@ -1,8 +1,9 @@
-//! Arguments of `router-hosts dns connect`.
+//! Arguments of `router-hosts dns connect` and `dns park`.
 
 use clap::{Args, ValueEnum};
 use hosts::Hostname;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::path::PathBuf;
 
 /// Arguments of `dns connect`.
 #[derive(Args, Default, Debug)]
@@ -32,6 +33,31 @@ pub(crate) struct Connect {
     #[arg(long, value_name = "IP[:PORT]", value_parser = listen_address)]
     pub(crate) listen: Vec<SocketAddr>,
 }
+
+/// Arguments of `dns park`.
+#[derive(Args, Debug)]
+pub(crate) struct Park {
+    /// The node's configuration
+    #[arg(
+        id = "config",
+        long,
+        short,
+        value_name = "FILE",
+        default_value = "/etc/router-hosts/node.toml"
+    )]
+    pub(crate) config: PathBuf,
+}
+
+pub(super) const PARK_HELP: &str = "\
+dnsmasq asks the node for wildcards and other records. A node that stops parks these
+lines of its servers file: dnsmasq then refuses such queries at once, and a device asks
+its other resolver. Hosts keep their answers. The next start restores the lines.
+
+This command parks the lines of a node that was killed, and runs its hooks. The systemd
+service runs it after each stop. It needs the rights of the node.
+
+Example:
+  router-hosts dns park";
 
 /// The default address of the node's DNS port.
 pub(crate) const DNS_PORT: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), 5300);

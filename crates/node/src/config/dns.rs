@@ -42,6 +42,7 @@ pub struct DnsConfig {
     /// Whether the servers file keeps dnsmasq from forwarding queries for the names of hosts. It needs dnsmasq 2.86.
     pub local_hosts: bool,
     /// The domains that the rebind protection of the resolver lets pass; `None` if it has no such protection.
+    /// The status shows them only if the node cannot read the settings of the resolver.
     pub permitted: Option<Vec<Zone>>,
 }
 

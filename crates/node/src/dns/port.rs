@@ -4,7 +4,7 @@ use super::{Signed, notify, tcp, udp};
 use crate::config::{Config, DnsConfig};
 use cluster::tasks::PartResult;
 use dns::{Asker, Transport, View};
-use futures::future::{join, join_all, join3};
+use futures::future::{join, join_all, join4};
 use hosts::failover::Site;
 use hosts::{Address, Revision};
 use leases::Names;
@@ -13,6 +13,7 @@ use monitoring::http::DnsCounts;
 use monitoring::secondaries::Secondaries;
 use parking_lot::Mutex;
 use proto::cluster::DnsPort;
+use publish::resolver_settings::ResolverSettings;
 use raft_store::Applied;
 use raft_store::blocking::run_on_thread;
 use raft_store::disk::Work;
@@ -44,9 +45,17 @@ pub(crate) struct Port {
     status: watch::Sender<Option<DnsPort>>,
     /// The state of each address of `config.listen`: where it is open, or why not. `None` before the first attempt.
     addresses: watch::Sender<Vec<Option<Result<SocketAddr, String>>>>,
+    dnsmasq: Dnsmasq,
     newest: Mutex<Newest>,
     /// When the next refusal may be logged.
     quiet_until: Mutex<Instant>,
+}
+
+/// The channels between the port and the parts for the dnsmasq of this machine.
+pub(crate) struct Dnsmasq {
+    /// Whether the address in the servers file is open.
+    pub(crate) is_port_open: watch::Sender<bool>,
+    pub(crate) settings: watch::Receiver<Option<Arc<ResolverSettings>>>,
 }
 
 /// The view of the last state that was asked for.
@@ -82,6 +91,7 @@ impl Port {
         counts: Arc<DnsCounts>,
         signed: Signed,
         mut leases: watch::Receiver<Arc<Names>>,
+        dnsmasq: Dnsmasq,
     ) -> Self {
         let permitted = config.permitted.iter().flatten();
         collector.dns_port.send_replace(Some(DnsPort {
@@ -116,6 +126,7 @@ impl Port {
             applied: collector.applied.clone(),
             status: collector.dns_port.clone(),
             addresses: watch::Sender::new(vec![None; config.listen.len()]),
+            dnsmasq,
             newest: Mutex::new(Newest {
                 view,
                 applied,
@@ -208,7 +219,13 @@ impl Port {
             let all = self.secondaries.lock().all.clone().into_iter();
             join_all(all.map(|one| self.follow_secondary(one, serial.subscribe()))).await;
         };
-        join3(join_all(addresses), secondaries, self.follow(&serial)).await;
+        join4(
+            join_all(addresses),
+            secondaries,
+            self.follow(&serial),
+            self.report_rebind_protection(),
+        )
+        .await;
     }
 
     fn position(&self) -> (u32, Revision) {
@@ -226,12 +243,38 @@ impl Port {
         }
     }
 
+    /// Keeps the rebind protection in the status equal to the settings of dnsmasq. Without these, `dns.permitted` counts.
+    async fn report_rebind_protection(&self) {
+        let mut settings = self.dnsmasq.settings.clone();
+        while settings.changed().await.is_ok() {
+            let found = settings.borrow().clone();
+            let Some(found) = found.filter(|found| found.problem.is_none()) else {
+                continue;
+            };
+            let domains = found.settings.rebind_domains().map(|it| it.to_string());
+            self.status.send_modify(|status| {
+                if let Some(status) = status {
+                    status.has_rebind_protection = found.settings.has("stop-dns-rebind");
+                    status.permitted_domains = domains.collect();
+                }
+            });
+        }
+    }
+
     /// Opens an address as soon as that is possible, and answers there. Never returns.
     async fn listen(self: &Arc<Self>, index: usize, address: SocketAddr) {
         loop {
             match open(address).await {
                 Ok((socket, listener, address)) => {
                     tracing::info!(%address, "the DNS port is open");
+                    let is_named = |(_, server): &(_, SocketAddr)| {
+                        let is_any =
+                            address.ip().is_unspecified() && address.is_ipv4() == server.is_ipv4();
+                        *server == address || (is_any && server.port() == address.port())
+                    };
+                    if self.config.servers_file.as_ref().is_some_and(is_named) {
+                        self.dnsmasq.is_port_open.send_replace(true);
+                    }
                     self.report(index, Ok(address));
                     join(udp::serve(self, socket), tcp::serve(self, listener)).await;
                 }

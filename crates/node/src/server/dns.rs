@@ -1,8 +1,9 @@
 //! The task of the DNS port, on nodes with the table `[dns]`.
 
 use super::core::Core;
+use super::hosts_file::HostsFile;
 use crate::config::Config;
-use crate::dns::{Port, Signed};
+use crate::dns::{Dnsmasq, Port, Signed};
 use crate::join::Enrolment;
 use crate::seams::Seams;
 use cluster::tasks::Tasks;
@@ -10,8 +11,9 @@ use leases::Names;
 use monitoring::http::Sources;
 use std::sync::Arc;
 use tokio::sync::watch;
+use tokio_util::sync::CancellationToken;
 
-/// Builds the port, which reports to the status and the metrics of `sources`.
+/// Builds the port, which reports to the status and the metrics of `sources`, and the token that closes it.
 pub(super) fn build(
     core: &Core,
     config: &Config,
@@ -19,7 +21,8 @@ pub(super) fn build(
     sources: &Sources,
     enrolment: &Enrolment,
     leases: watch::Receiver<Arc<Names>>,
-) -> Option<Port> {
+    file: &HostsFile,
+) -> Option<(Port, CancellationToken)> {
     let (table, counts) = (config.dns.clone()?, Arc::clone(&sources.dns));
     let signed = Signed::new(
         Arc::clone(&core.router),
@@ -27,18 +30,28 @@ pub(super) fn build(
         Arc::clone(&enrolment.authorities),
         Arc::clone(&seams.clock),
     );
-    Some(Port::new(
+    let port = Port::new(
         config,
         table,
         &sources.cluster,
         counts,
         signed,
         leases,
-    ))
+        Dnsmasq {
+            is_port_open: file.is_port_open.clone(),
+            settings: file.settings.subscribe(),
+        },
+    );
+    Some((port, file.port_stop.clone()))
 }
 
-pub(super) fn spawn(tasks: &mut Tasks, port: Option<Port>) {
-    if let Some(port) = port {
-        tasks.spawn("dns", |stop| port.run(stop));
+pub(super) fn spawn(tasks: &mut Tasks, port: Option<(Port, CancellationToken)>) {
+    if let Some((port, parked)) = port {
+        tasks.spawn("dns", |stop| async move {
+            port.run(parked).await?;
+            // If the publisher has failed, the node must name that part.
+            stop.cancelled().await;
+            Ok(())
+        });
     }
 }

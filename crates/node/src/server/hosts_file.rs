@@ -5,6 +5,7 @@
 //! all the same. It is written once, from the data directory, and the hooks run.
 
 use super::core::Core;
+use super::parking::{Parking, park};
 use super::saved_hosts::SavedHosts;
 use crate::config::Config;
 use crate::limits;
@@ -18,7 +19,7 @@ use monitoring::resolver::ResolverState;
 use openraft::StorageHelper;
 use publish::hooks::alarms::{Alarm, AlarmFile, AlarmOptions};
 use publish::hooks::{self, Event, HookOptions, HookReport, LastNotified};
-use publish::lease_file::LeaseFileState;
+use publish::lease_file::{LeaseFile, LeaseFileState};
 use publish::resolver_settings::{ResolverSettings, Search};
 use publish::servers_file::ServersFile;
 use publish::{PublishOptions, Published};
@@ -49,14 +50,43 @@ pub(super) struct HostsFile {
     pub(super) lease_file: watch::Sender<LeaseFileState>,
     /// The settings of the dnsmasq that reads the files of this node; `None` if there is none.
     pub(super) settings: watch::Sender<Option<Arc<ResolverSettings>>>,
+    /// The second hosts file, if the node has one.
+    pub(super) second_file: Option<LeaseFile>,
+    /// Set by the DNS port: whether the address in the servers file is open.
+    pub(super) is_port_open: watch::Sender<bool>,
+    /// Cancelled when the DNS port may close: the publisher has ended, and the servers file is parked.
+    pub(super) port_stop: CancellationToken,
     /// The result of the resolver check, if the node has one.
     pub(super) resolver: Option<watch::Sender<ResolverState>>,
 }
 
 impl HostsFile {
     pub(super) fn new(config: &Config, seams: &Seams) -> Self {
+        let (settings, is_port_open) = (watch::Sender::default(), watch::Sender::default());
+        let second_file = config.leases.as_ref().and_then(|own| own.path.clone());
+        let second_file = second_file.map(|path| LeaseFile::new(path, seams.store.work));
+        let servers_file = config.dns.as_ref().and_then(|dns| {
+            let (path, server) = dns.servers_file.clone()?;
+            Some(ServersFile {
+                path,
+                server,
+                sample: dns::check::port_sample(&dns.zones),
+                local_hosts: dns.local_hosts,
+                has_aliases: second_file.is_some(),
+                settings: settings.subscribe(),
+                is_open: is_port_open.subscribe(),
+            })
+        });
         Self {
-            options: publish_options(config, seams),
+            options: PublishOptions {
+                servers_file,
+                alias_file: second_file.clone(),
+                mode: config.hosts_mode,
+                comments: config.comments,
+                site: config.site.clone(),
+                work: seams.store.work,
+                ..PublishOptions::new(config.hosts_path.clone(), config.cluster)
+            },
             published: watch::Sender::new(Published::nothing(config.hosts_path.clone())),
             hook_reports: watch::Sender::default(),
             alarms: watch::Sender::default(),
@@ -64,7 +94,10 @@ impl HostsFile {
             saved_hosts: watch::Sender::default(),
             run_hooks: Arc::default(),
             lease_file: watch::Sender::default(),
-            settings: watch::Sender::default(),
+            settings,
+            second_file,
+            is_port_open,
+            port_stop: CancellationToken::new(),
             resolver: None,
         }
     }
@@ -80,23 +113,30 @@ impl HostsFile {
             run_hooks,
             lease_file,
             settings,
+            second_file: _,
+            is_port_open: _,
+            port_stop,
             resolver: _,
         } = self;
         let (present, written) = (published.subscribe(), published.subscribe());
         let (applied, reads) = (core.applied.clone(), core.reads.clone());
         let (is_witness, files) = (config.is_witness, Arc::clone(&seams.files));
+        let (parking, last) = (Parking::of(config, seams), published.subscribe());
         tasks.spawn("publish", |stop| async move {
-            match is_witness {
-                true => publish::without_file(stop, applied, published).await?,
+            let _port_stop = port_stop.drop_guard();
+            let ended = match is_witness {
+                true => publish::without_file(stop, applied, published).await,
                 false => {
                     let outdated = Arc::clone(&options.outdated);
                     tokio::select! {
-                        ended = publish::run(stop, applied, published, files, options) => ended?,
-                        () = find_outdated(present, reads, outdated) => {}
+                        ended = publish::run(stop, applied, published, files, options) => ended,
+                        () = find_outdated(present, reads, outdated) => Ok(()),
                     }
                 }
-            }
-            Ok(())
+            };
+            let last = last.borrow().clone();
+            park(parking, Some(last)).await;
+            Ok(ended?)
         });
         let (shell, options) = (Arc::clone(&seams.shell), alarm_options(config, seams));
         tasks.spawn("alarm-hooks", |stop| {
@@ -134,19 +174,6 @@ fn settings_search(config: &Config, seams: &Seams) -> Option<Search> {
         hosts_file: config.hosts_path.clone(),
         servers_file: servers_file.map(|(path, _)| path),
     })
-}
-
-/// The options of the publisher.
-fn publish_options(config: &Config, seams: &Seams) -> PublishOptions {
-    let servers_file = config.dns.as_ref().and_then(|dns| dns.servers_file.clone());
-    PublishOptions {
-        servers_file: servers_file.map(|(path, server)| ServersFile { path, server }),
-        mode: config.hosts_mode,
-        comments: config.comments,
-        site: config.site.clone(),
-        work: seams.store.work,
-        ..PublishOptions::new(config.hosts_path.clone(), config.cluster)
-    }
 }
 
 /// The options of the hook runner.
@@ -263,13 +290,20 @@ async fn write_missing_file(
     let stop = CancellationToken::new();
     let (publishing, mut published) = watch::channel(Published::nothing(config.hosts_path.clone()));
     let (reporting, mut reports) = watch::channel(Vec::new());
+    let file = HostsFile::new(config, seams);
     let written = publish::run(
         stop.clone(),
         applied,
         publishing,
         Arc::clone(&seams.files),
-        publish_options(config, seams),
+        file.options,
     );
+    let settings = async {
+        match settings_search(config, seams) {
+            Some(search) => search.follow(file.settings, work).await,
+            None => pending().await,
+        }
+    };
     let hooks = hooks::run(
         stop.clone(),
         published.clone(),
@@ -298,6 +332,7 @@ async fn write_missing_file(
     let mut hooks = pin!(hooks.fuse());
     let done: Result<(), Box<dyn Error + Send + Sync>> = tokio::select! {
         ended = written => ended.map_err(Into::into),
+        Err(panicked) = settings => Err(panicked.into()),
         () = &mut hooks => Ok(()),
         done = done => done,
     };

@@ -16,6 +16,7 @@ pub(super) struct LeaseParts {
     /// `None` without `[leases]`.
     pub(super) leases: Option<Arc<Leases>>,
     pub(super) outputs: Outputs,
+    file: Option<LeaseFile>,
 }
 
 impl LeaseParts {
@@ -31,6 +32,7 @@ impl LeaseParts {
         status.send_replace(config.leases.as_ref().map(|_| Default::default()));
         Self {
             leases: config.leases.clone().map(new),
+            file: file.second_file.clone(),
             outputs: Outputs {
                 applied: core.applied.clone(),
                 published: file.published.subscribe(),
@@ -42,8 +44,12 @@ impl LeaseParts {
         }
     }
 
-    pub(super) fn spawn(self, tasks: &mut Tasks, config: &Config, seams: &Seams) {
-        let Self { leases, outputs } = self;
+    pub(super) fn spawn(self, tasks: &mut Tasks, seams: &Seams) {
+        let Self {
+            leases,
+            outputs,
+            file,
+        } = self;
         let (text, state) = (outputs.text.subscribe(), outputs.file.clone());
         if let Some(leases) = leases {
             tasks.spawn(
@@ -51,11 +57,10 @@ impl LeaseParts {
                 |stop| async move { leases.run(outputs, stop).await },
             );
         }
-        let path = config.leases.as_ref().and_then(|own| own.path.clone());
-        if let Some(path) = path.filter(|_| !config.is_witness) {
-            let (files, work) = (Arc::clone(&seams.files), seams.store.work);
+        if let Some(file) = file {
+            let files = Arc::clone(&seams.files);
             tasks.spawn("lease-file", |stop| async move {
-                Ok(lease_file::run(stop, text, state, files, LeaseFile { path, work }).await?)
+                Ok(lease_file::run(stop, text, state, files, file).await?)
             });
         }
     }

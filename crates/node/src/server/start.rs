@@ -61,7 +61,7 @@ impl Node {
         let checks = Checks::new(&core, &config, &seams, &sources);
         let leases = LeaseParts::new(&core, &config, &seams, &file, &sources);
         let names = leases.outputs.names.subscribe();
-        let dns_port = dns::build(&core, &config, &seams, &sources, &enrolment, names);
+        let dns_port = dns::build(&core, &config, &seams, &sources, &enrolment, names, &file);
         let former = former_nodes::build(&config, &seams, &sources)?;
         let apis = Apis::new(&core, &config, &seams, &file, &sources, &enrolment, &checks)
             .with_leases(leases.leases.clone());
@@ -103,7 +103,7 @@ impl Node {
         }
         dns::spawn(&mut tasks, dns_port);
         schedule::spawn(&mut tasks, &core, &config, &seams);
-        leases.spawn(&mut tasks, &config, &seams);
+        leases.spawn(&mut tasks, &seams);
         former_nodes::spawn(&mut tasks, former);
 
         let serving = Serving {

@@ -1,7 +1,8 @@
 //! Runs a node whose hosts do not fit into its memory.
 //!
 //! The node takes no part in Raft, so it can neither vote with a shortened log nor acknowledge an entry that it would
-//! lose. Its hosts file stays as it is. The suspension is over when the memory limit was raised, or when a peer has
+//! lose. Its hosts file stays as it is, and its servers file is parked.
+//! The suspension is over when the memory limit was raised, or when a peer has
 //! hosts that fit. In the second case the node gets a snapshot from that peer, and continues from it
 //! ([`SuspendedStore`]).
 //!
@@ -9,6 +10,7 @@
 //! waits for a larger limit or fewer hosts, and otherwise tries again at growing intervals.
 
 use super::fetch::fetch_snapshot;
+use super::parking::{Parking, park};
 use super::port::limited_server;
 use super::{NodeError, OnServing, Seams, Serving, StopSignal, hosts_file};
 use crate::api::auth;
@@ -94,6 +96,7 @@ pub(super) async fn run(
     serving: &mut Option<OnServing<'_>>,
     stop: StopSignal<'_>,
 ) -> Result<Suspension, NodeError> {
+    park(Parking::of(config, seams), None).await;
     let over = match why {
         Shortage::Estimated(over) => {
             // Before the store is locked: this opens it, too.

@@ -103,10 +103,7 @@ impl Lab {
         }
         let (text, texts) = watch::channel(None);
         let (sender, state) = watch::channel(LeaseFileState::default());
-        let file = LeaseFile {
-            path: PATH.into(),
-            work: Work::Inline,
-        };
+        let file = LeaseFile::new(PATH.into(), Work::Inline);
         let (mut running, stop) = (JoinSet::new(), CancellationToken::new());
         running.spawn(run(stop, texts, sender, files.clone(), file));
         Self {

@@ -19,7 +19,7 @@ use node::config::Config;
 use node::join::is_administrator;
 use node::setup::LeavingNode;
 use publish::hooks::{Event, by_hand};
-use publish::{Mode, RealFiles};
+use publish::{Mode, RealFiles, servers_file};
 use reports::failure::{Failure, reasons};
 use reports::harmless;
 use reports::members::ClusterNode;
@@ -213,7 +213,7 @@ async fn wait_for_end(node: &LeavingNode, limit: Duration) -> Result<(), Failure
     Ok(())
 }
 
-/// Removes the names from the hosts file and the second file, and lets the hooks tell the resolver. Returns the hosts
+/// Removes the names from the hosts file, the second file and the servers file, and lets the hooks tell the resolver. Returns the hosts
 /// file if it had any.
 async fn withdraw_names(
     node: &LeavingNode,
@@ -228,7 +228,16 @@ async fn withdraw_names(
     let file = path::absolute(file).map_err(|cause| unusable(file, &cause))?;
     let withdrawn = publish::withdraw(&RealFiles::new(), &file);
     let had_hosts = withdrawn.map_err(|error| Failure::of(reasons::SETUP, error))?;
-    if withdraw_leases(config)? || had_hosts {
+    let had_routes = match config
+        .dns
+        .as_ref()
+        .and_then(|dns| dns.servers_file.as_ref())
+    {
+        Some((path, _)) => servers_file::withdraw(&RealFiles::new(), path),
+        None => Ok(false),
+    };
+    let had_routes = had_routes.map_err(|error| Failure::of(reasons::SETUP, error))?;
+    if withdraw_leases(config)? || had_hosts || had_routes {
         reload_resolver(config, name, output).await?;
     }
     if !had_hosts {
