@@ -51,6 +51,10 @@ const NOT_RUN: &[(&str, &str)] = &[
     ("router-hosts alarm", "it needs a node with an alarm hook"),
     ("router-hosts dns connect", CONNECTS),
     (
+        "router-hosts dns park",
+        "it needs a killed node; tests/cluster/routes.rs runs it",
+    ),
+    (
         "router-hosts alarm test",
         "it needs a node with an alarm hook",
     ),
