@@ -114,6 +114,19 @@ fn a_port_that_is_taken_is_reported_and_opened_later() {
         let table = cluster.via("n1").run(&["status", "-f", "table"]).stdout;
         table.contains(&problem).then_some(()).ok_or(table)
     });
+    let degraded = cluster.status();
+    assert_eq!(degraded.verdict, "degraded", "{degraded:?}");
+    assert!(
+        degraded.explanation.contains("(path: port)"),
+        "{degraded:?}"
+    );
+    let health = cluster
+        .via("n1")
+        .run(&["health", "--address", &cluster.health("n1")]);
+    assert!(
+        health.status == 1 && health.stderr.contains("port failed"),
+        "{health:?}"
+    );
     drop(taken);
     assert_eq!(address(&cluster, "n1"), server);
     let expected = json!({

@@ -42,6 +42,7 @@ mod leases;
 mod membership;
 mod monitoring;
 mod overload;
+mod paths;
 mod pause;
 mod power_cut;
 mod python;

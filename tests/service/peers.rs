@@ -10,7 +10,7 @@ use hosts::{Address, Command, ConflictMode, HostFields, Hostname, Role};
 use proto::cluster::{RemoveNodeRequest, StatusRequest};
 use proto::peer::peer_service_client::PeerServiceClient;
 use proto::peer::{
-    AuthorityKey, Envelope, FetchAuthorityRequest, FetchSnapshotRequest, ForwardHead,
+    AuthorityKey, ComparePeer, Envelope, FetchAuthorityRequest, FetchSnapshotRequest, ForwardHead,
     ForwardRequest, Reply, Route, ShareLeasesRequest, StatusPeer, UseVoteFolderRequest,
     WaitPublishedPeer, WatchChecksRequest,
 };
@@ -494,6 +494,10 @@ async fn call_all(
         route: route.clone(),
         ..Default::default()
     };
+    let compare = ComparePeer {
+        route: route.clone(),
+        request: None,
+    };
     let status = StatusPeer {
         route: route.clone(),
         ..Default::default()
@@ -540,6 +544,7 @@ async fn call_all(
         ("read_index", done(client.read_index(envelope()).await)),
         ("status", done(client.status(status).await)),
         ("wait_published", done(client.wait_published(wait).await)),
+        ("compare", done(client.compare(compare).await)),
         ("fetch_snapshot", done(client.fetch_snapshot(fetch).await)),
         ("keep_authority", done(client.keep_authority(key).await)),
         (

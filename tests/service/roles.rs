@@ -11,8 +11,8 @@ use proto::certificates::{
 };
 use proto::cluster::cluster_service_client::ClusterServiceClient;
 use proto::cluster::{
-    BackupRequest, ChangeThirdVoteRequest, GetRecoveryKeyRequest, InviteRequest, RemoveNodeRequest,
-    StatusRequest, TransferLeaderRequest, WaitPublishedRequest,
+    BackupRequest, ChangeThirdVoteRequest, CompareRequest, GetRecoveryKeyRequest, InviteRequest,
+    RemoveNodeRequest, StatusRequest, TransferLeaderRequest, WaitPublishedRequest,
 };
 use proto::history::history_service_client::HistoryServiceClient;
 use proto::history::{
@@ -25,8 +25,9 @@ use proto::leases::ListLeasesRequest;
 use proto::leases::lease_service_client::LeaseServiceClient;
 use proto::peer::peer_service_client::PeerServiceClient;
 use proto::peer::{
-    AuthorityKey, Envelope, FetchAuthorityRequest, FetchSnapshotRequest, ForwardRequest,
-    ShareLeasesRequest, StatusPeer, UseVoteFolderRequest, WaitPublishedPeer, WatchChecksRequest,
+    AuthorityKey, ComparePeer, Envelope, FetchAuthorityRequest, FetchSnapshotRequest,
+    ForwardRequest, ShareLeasesRequest, StatusPeer, UseVoteFolderRequest, WaitPublishedPeer,
+    WatchChecksRequest,
 };
 use proto::session::session_service_client::SessionServiceClient;
 use proto::session::{
@@ -43,7 +44,7 @@ use tonic_reflection::pb::v1::server_reflection_client::ServerReflectionClient;
 use tonic_reflection::pb::v1alpha::server_reflection_client as v1alpha;
 
 /// Methods for reading.
-const READS: [&str; 19] = [
+const READS: [&str; 20] = [
     "get",
     "list",
     "search",
@@ -58,6 +59,7 @@ const READS: [&str; 19] = [
     "health",
     "status",
     "wait_published",
+    "compare",
     "list_sessions",
     "renew",
     "discover",
@@ -100,7 +102,7 @@ const MANAGES: [&str; 15] = [
     "change_login",
     "cancel_invitation",
 ];
-const PEERS: [&str; 21] = [
+const PEERS: [&str; 22] = [
     "peer append",
     "peer vote",
     "peer pre_vote",
@@ -111,6 +113,7 @@ const PEERS: [&str; 21] = [
     "peer status",
     "peer prepare",
     "peer wait_published",
+    "peer compare",
     "peer fetch_snapshot",
     "peer keep_authority",
     "peer fetch_authority",
@@ -334,6 +337,10 @@ pub(crate) async fn call_all(channel: Channel) -> BTreeMap<&'static str, Result<
         ("health", done(hosts.health(v1::HealthRequest {}).await)),
         ("status", done(ops.status(StatusRequest::default()).await)),
         ("wait_published", done(ops.wait_published(now).await)),
+        (
+            "compare",
+            done(ops.compare(CompareRequest::default()).await),
+        ),
         ("transfer_leader", done(ops.transfer_leader(transfer).await)),
         (
             "remove_node",
@@ -463,6 +470,10 @@ pub(crate) async fn call_all(channel: Channel) -> BTreeMap<&'static str, Result<
         (
             "peer wait_published",
             done(peer.wait_published(WaitPublishedPeer::default()).await),
+        ),
+        (
+            "peer compare",
+            done(peer.compare(ComparePeer::default()).await),
         ),
         (
             "peer fetch_snapshot",

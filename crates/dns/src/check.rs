@@ -4,14 +4,16 @@
 //! stream of changes cannot keep a round from ending. If they change a name of the present round, the resolver may
 //! answer any of its states since the round began: hooks run at most once a second.
 
+use crate::compare::{is_blocked, is_loopback};
+use crate::query::{Answer, listed};
 use crate::zone::Zones;
-use hosts::{Data, Hostname, Names, RecordType, Revision};
-use std::collections::{BTreeMap, BTreeSet};
+use hosts::{Data, Hostname, Names, RecordName, RecordType, Revision};
+use std::collections::BTreeSet;
 use std::fmt;
 use std::mem;
 
 /// The addresses and other data of one name.
-pub type Answers = BTreeSet<Data>;
+type Answers = BTreeSet<Data>;
 
 /// A way on which names reach the devices.
 #[derive(Copy, Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -54,14 +56,22 @@ pub fn port_sample(zones: &Zones) -> Hostname {
     name.expect("the name in `internal` is valid")
 }
 
+/// The name that a query for `name` has: for a wildcard, one that it covers. `None` if that would be too long.
+pub fn asked(name: &RecordName) -> Option<Hostname> {
+    match name.wildcard {
+        true => Hostname::stored(&format!("router-hosts-check.{}", name.hostname.as_str())).ok(),
+        false => Some(name.hostname.clone()),
+    }
+}
+
 /// The state of the check, from the first write of the hosts file on.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct Check {
-    /// The content of the hosts file.
+    /// The content of the hosts file, and the records at that revision.
     names: Names,
     revision: Revision,
-    /// A name in the file, the one that was changed last.
-    sample: Option<Hostname>,
+    /// A host that stands for the file: the one that was changed last, if no other path answers it.
+    sample: Option<RecordName>,
     round: Option<Round>,
     /// Names that have changed since the round began.
     next: Vec<Expected>,
@@ -78,7 +88,9 @@ struct Round {
 /// The right answers for one name.
 #[derive(Debug)]
 struct Expected {
-    name: Hostname,
+    name: RecordName,
+    /// Whether it has not changed, and only stands for the file.
+    is_sample: bool,
     /// Its addresses before the round.
     before: Answers,
     /// Its addresses in earlier files of the round, oldest first.
@@ -91,19 +103,19 @@ struct Expected {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Ask {
     /// The name.
-    pub name: Hostname,
+    pub name: RecordName,
     /// The type of the records.
     pub kind: RecordType,
-    /// Whether the name has such data. If not, the resolver may forward the query, and never reply.
+    /// Whether the hosts file has such data. If not, the resolver may forward the query, and never reply.
     pub is_in_file: bool,
 }
 
-/// An answer that differs from the hosts file.
+/// An answer that differs from the cluster's. Displayed as the end of a sentence whose subject is the resolver.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Mismatch {
-    name: Hostname,
-    answer: Answers,
-    expected: Answers,
+    text: String,
+    /// Whether the resolver has not read the hosts file. Other mismatches concern only their name.
+    pub is_of_file: bool,
 }
 
 /// The changed names of a round.
@@ -115,23 +127,16 @@ const STATES_MAX: usize = 50;
 /// The removed addresses of a name that a waiting round collects.
 const REMOVED_MAX: usize = 256;
 
-/// The addresses that a message lists.
-const SHOWN_MAX: usize = 3;
-
-/// The characters of a record that a message shows.
-const SHOWN_CHARS_MAX: usize = 60;
-
 impl Check {
-    /// Begins with a round for the name that was changed last: a resolver that has missed a change lacks it.
-    pub fn new(revision: Revision, names: Names) -> Self {
+    /// Begins with a round for the host that was changed last: a resolver that has missed a change lacks it. `avoided`
+    /// are names that are bad samples, because the resolver has them from elsewhere.
+    pub fn new(revision: Revision, names: Names, avoided: &BTreeSet<Hostname>) -> Self {
         let mut check = Self {
-            sample: names.newest(),
             names,
             revision,
-            round: None,
-            next: Vec::new(),
-            answered: None,
+            ..Self::default()
         };
+        check.choose_sample(Vec::new(), avoided);
         check.begin();
         check
     }
@@ -141,8 +146,8 @@ impl Check {
         self.names.is_clone_of(names)
     }
 
-    /// Takes note of the hosts file at a later revision.
-    pub fn written(&mut self, revision: Revision, names: Names) {
+    /// Takes note of the hosts file at a later revision, and returns some names that have changed.
+    pub fn written(&mut self, revision: Revision, names: Names) -> Vec<RecordName> {
         let before = mem::replace(&mut self.names, names);
         self.revision = revision;
         let mut changed = Vec::new();
@@ -180,29 +185,42 @@ impl Check {
                 self.next.push(self.expected(name, before.data(name)));
             }
         }
-        let mut known = changed.iter().chain(&self.sample);
-        let known = known.find(|name| !self.names.data(name).is_empty());
-        self.sample = known.cloned().or_else(|| self.names.newest());
         if self.round.is_none() {
             self.advance();
         }
+        changed
     }
 
-    /// Begins a round for the waiting names, or else for the one that was changed last, unless a round is open.
-    /// Returns the revision of the round.
+    /// Takes the first good sample among `changed` and the present one, or else reads all names for the best one.
+    pub fn choose_sample(&mut self, changed: Vec<RecordName>, avoided: &BTreeSet<Hostname>) {
+        let names = &self.names;
+        let is_alone = |name: &Hostname| !avoided.contains(name) && !names.has_record(name);
+        let mut known = changed.into_iter().chain(self.sample.take());
+        let known = known.find(|name| names.is_host(name) && is_alone(&name.hostname));
+        self.sample = known.or_else(|| {
+            let hosts = names.rows().filter(|row| !row.is_record());
+            let best = hosts.max_by_key(|row| (is_alone(&row.hostname), row.version));
+            best.map(|row| row.name())
+        });
+    }
+
+    /// Begins a round for the waiting names, or else for the sample, unless a round is open. Returns its revision.
     pub fn begin(&mut self) -> Revision {
-        if let Some(round) = &self.round {
-            return round.revision;
+        if self.round.is_none() {
+            let (revision, names) = (self.revision, mem::take(&mut self.next));
+            self.round = Some(Round { revision, names });
         }
-        let mut names = mem::take(&mut self.next);
+        let sample = self.sample.as_ref().map(|name| Expected {
+            is_sample: true,
+            ..self.expected(name, Answers::new())
+        });
+        let round = self.round.as_mut().expect("a round is open");
         // A resolver that answers nothing at all would pass for deleted names.
-        if names.iter().all(|one| one.now.is_empty()) {
-            let sample = self.sample.iter();
-            names.extend(sample.map(|name| self.expected(name, Answers::new())));
+        if !round.names.iter().any(|one| self.names.is_host(&one.name)) {
+            round.names.retain(|one| !one.is_sample);
+            round.names.extend(sample);
         }
-        let revision = self.revision;
-        self.round = Some(Round { revision, names });
-        revision
+        round.revision
     }
 
     /// The revision of the open round.
@@ -219,32 +237,42 @@ impl Check {
     pub fn queries(&self) -> Vec<Ask> {
         let mut queries = Vec::new();
         for one in self.round.iter().flat_map(|round| &round.names) {
-            let kinds: BTreeSet<_> = one.seen().map(Data::kind).collect();
+            let mut kinds: BTreeSet<_> = one.seen().map(Data::kind).collect();
+            kinds.retain(|kind| !one.is_sample || one.name.is_host(*kind));
             queries.extend(kinds.into_iter().map(|kind| Ask {
                 name: one.name.clone(),
                 kind,
-                is_in_file: one.now.iter().any(|data| data.kind() == kind),
+                is_in_file: self.is_in_file(one, kind),
             }));
         }
         queries
     }
 
-    /// Compares the answers to [`Self::queries`] with the file. Of several mismatches, a deleted name is the last
-    /// choice.
-    ///
-    /// # Errors
-    /// An answer lacks an address, or has one that was removed. Further addresses may come from DHCP.
-    pub fn judge(&self, answers: &BTreeMap<Hostname, Answers>) -> Result<(), Mismatch> {
-        let names = self.round.iter().flat_map(|round| &round.names);
-        let wrong = names.filter_map(|one| {
-            let answer = answers.get(&one.name).cloned().unwrap_or_default();
-            (!one.accepts(&answer)).then(|| Mismatch {
-                name: one.name.clone(),
-                answer,
-                expected: one.now.clone(),
-            })
-        });
-        wrong.min_by_key(Mismatch::is_deleted).map_or(Ok(()), Err)
+    /// Compares the answer to one of [`Self::queries`] with the cluster's. An answer is wrong if it lacks data, or has
+    /// some that were removed, or a loopback address of another line. Further addresses may come from DHCP.
+    pub fn judge(&self, query: &Ask, answer: &Answer) -> Option<Mismatch> {
+        let mut names = self.round.iter().flat_map(|round| &round.names);
+        let one = names.find(|one| one.name == query.name)?;
+        let of_kind = |all: &Answers| -> Answers {
+            let all = all.iter().filter(|data| data.kind() == query.kind);
+            all.cloned().collect()
+        };
+        let all = answer.data.iter().cloned();
+        let (ours, foreign): (Answers, Answers) =
+            all.partition(|data| one.seen().any(|seen| seen == data));
+        let is_overridden = foreign.iter().any(|it| is_blocked(it) || is_loopback(it));
+        let is_right = match is_overridden {
+            // The change was about another name, or has deleted this one.
+            true => one.is_sample || one.now.is_empty(),
+            false => one.states().any(|state| of_kind(state) == ours),
+        };
+        (!is_right).then(|| Mismatch {
+            text: match one.now.is_empty() {
+                true => format!("still answers the deleted name {} with {answer}", one.name),
+                false => mismatch(&one.name, answer, &of_kind(&one.now)),
+            },
+            is_of_file: !is_overridden && self.is_in_file(one, query.kind),
+        })
     }
 
     /// Ends the open round, and begins the next one if names have changed meanwhile.
@@ -262,9 +290,15 @@ impl Check {
         }
     }
 
-    fn expected(&self, name: &Hostname, before: Answers) -> Expected {
+    fn is_in_file(&self, one: &Expected, kind: RecordType) -> bool {
+        let has_kind = one.now.iter().any(|data| data.kind() == kind);
+        has_kind && one.name.is_host(kind) && self.names.is_host(&one.name)
+    }
+
+    fn expected(&self, name: &RecordName, before: Answers) -> Expected {
         Expected {
             name: name.clone(),
+            is_sample: false,
             before,
             earlier: Vec::new(),
             now: self.names.data(name),
@@ -281,72 +315,20 @@ impl Expected {
     fn seen(&self) -> impl Iterator<Item = &Data> {
         self.states().flatten().chain(&self.before)
     }
-
-    fn accepts(&self, answer: &Answers) -> bool {
-        let ours: Answers = self
-            .seen()
-            .filter(|data| answer.contains(data))
-            .cloned()
-            .collect();
-        self.states().any(|state| *state == ours)
-    }
 }
 
-impl Mismatch {
-    /// Compares the answer for a name with addresses that it must have.
-    pub fn of(name: &Hostname, answer: Answers, expected: Answers) -> Option<Self> {
-        (!expected.is_subset(&answer)).then(|| Self {
-            name: name.clone(),
-            answer,
-            expected,
-        })
-    }
-
-    /// Whether the name is no longer in the file. The resolver may then have it from DHCP.
-    pub fn is_deleted(&self) -> bool {
-        self.expected.is_empty()
-    }
-}
-
-/// The end of a sentence whose subject is the resolver.
 impl fmt::Display for Mismatch {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (name, answer, expected) = (self.name.as_str(), &self.answer, &self.expected);
-        match self.is_deleted() {
-            true => write!(
-                f,
-                "still answers the deleted name {name} with {}",
-                listed(answer)
-            ),
-            false => write!(
-                f,
-                "answers {name} with {} instead of {}",
-                listed(answer),
-                listed(expected)
-            ),
-        }
+        f.write_str(&self.text)
     }
 }
 
-/// Addresses for a message.
-pub fn listed(addresses: &Answers) -> String {
-    let shown = addresses.iter().take(SHOWN_MAX);
-    let shown = shown.map(text).collect::<Vec<_>>().join(", ");
-    match addresses.len() {
-        0 => "no address".to_owned(),
-        1..=SHOWN_MAX => shown,
-        all => format!("{shown} and {} more", all - SHOWN_MAX),
-    }
-}
-
-/// An address, or a record with its type and the start of its data.
-fn text(data: &Data) -> String {
-    match data {
-        Data::Address(address) => address.to_string(),
-        Data::Record(record) => {
-            format!("{} {:.SHOWN_CHARS_MAX$}", record.kind(), record.to_string())
-        }
-    }
+/// A wrong answer, as the end of a sentence whose subject is the resolver.
+pub fn mismatch(name: &RecordName, answer: &Answer, expected: &Answers) -> String {
+    format!(
+        "answers {name} with {answer} instead of {}",
+        listed(expected)
+    )
 }
 
 #[cfg(test)]

@@ -7,6 +7,8 @@
 //! | [`tsig`], [`update`] | verifies and signs messages; parses dynamic updates |
 //! | [`query`] | encodes a question, and decodes the reply |
 //! | [`check`] | selects the names to ask after a write of the hosts file, and judges the answers |
+//! | [`samples`] | selects the names that stand for the leases and for the DNS port |
+//! | [`compare`] | compares the answers of a resolver with the cluster's, and finds the cause of a difference |
 //! | [`dnsmasq`] | parses the settings of dnsmasq |
 //! | [`routes`] | makes the servers file of dnsmasq, and the aliases of the second hosts file |
 //! | [`local_domain`] | decides which domains dnsmasq may answer without its upstream servers |
@@ -16,6 +18,7 @@
 mod answer;
 pub mod check;
 mod codes;
+pub mod compare;
 pub mod dnsmasq;
 pub mod local_domain;
 pub mod query;
@@ -23,6 +26,7 @@ mod request;
 mod response;
 mod reverse;
 pub mod routes;
+pub mod samples;
 mod sections;
 mod transfer;
 pub mod tsig;

@@ -1,10 +1,12 @@
 //! A DNS query with one question, and its reply (RFC 1035).
 
+use crate::codes::rcode;
 use hickory_proto::op::{Message, MessageType, OpCode, Query};
 use hickory_proto::rr::{Name, RData, RecordType};
 use hickory_proto::serialize::binary::BinEncodable as _;
 use hosts::{Data, Hostname};
 use std::collections::BTreeSet;
+use std::fmt;
 use std::net::IpAddr;
 
 /// A query, with its encoding.
@@ -32,6 +34,23 @@ pub struct Reply {
     /// The targets of PTR records.
     pub names: Vec<Hostname>,
 }
+
+/// What a server has answered for one type. Displayed with at most three values.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct Answer {
+    /// The response code; `None` if there was no usable reply.
+    pub code: Option<u16>,
+    /// The data of the asked type, also behind CNAME records.
+    pub data: BTreeSet<Data>,
+    /// The target of the last CNAME record.
+    pub alias: Option<Hostname>,
+}
+
+/// The values that a message lists.
+const SHOWN_MAX: usize = 3;
+
+/// The characters of a record that a message shows.
+const SHOWN_CHARS_MAX: usize = 60;
 
 /// A query cannot be encoded, or bytes are not its reply.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
@@ -111,14 +130,26 @@ impl Question {
         Ok(reply)
     }
 
-    /// The data of the asked type in the reply to this query, for addresses, CNAME, MX, SRV and TXT.
+    /// Decodes the reply to this query. It leaves out data that no row can have.
     ///
     /// # Errors
     /// The bytes are not its reply.
-    pub fn data(&self, bytes: &[u8]) -> Result<BTreeSet<Data>, QueryError> {
-        let answers = self.message(bytes)?.answers.into_iter();
-        let asked = answers.filter(|record| record.record_type() == self.query.query_type());
-        Ok(asked.filter_map(|record| data(&record.data)).collect())
+    pub fn answer(&self, bytes: &[u8]) -> Result<Answer, QueryError> {
+        let message = self.message(bytes)?;
+        let mut answer = Answer {
+            code: Some(message.metadata.response_code.into()),
+            ..Answer::default()
+        };
+        for record in &message.answers {
+            if let RData::CNAME(target) = &record.data {
+                answer.alias =
+                    Hostname::stored(target.0.to_lowercase().to_ascii().trim_end_matches('.')).ok();
+            }
+            if record.record_type() == self.query.query_type() {
+                answer.data.extend(data(&record.data));
+            }
+        }
+        Ok(answer)
     }
 
     fn message(&self, bytes: &[u8]) -> Result<Message, QueryError> {
@@ -138,6 +169,43 @@ fn data(rdata: &RData) -> Option<Data> {
     let kind = hosts::RecordType::from_number(rdata.record_type().into())?;
     // These types have at most one name, which nothing before it can compress.
     Data::from_wire(kind, false, &rdata.to_bytes().ok()?).ok()
+}
+
+impl Answer {
+    /// Whether it has data or a CNAME record.
+    pub fn has_records(&self) -> bool {
+        !self.data.is_empty() || self.alias.is_some()
+    }
+}
+
+impl fmt::Display for Answer {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match (self.code, &self.alias) {
+            _ if !self.data.is_empty() => f.write_str(&listed(&self.data)),
+            (Some(rcode::NOERROR), Some(target)) => write!(f, "only CNAME {}", target.as_str()),
+            (Some(rcode::NOERROR), None) => f.write_str("no data"),
+            (Some(rcode::NXDOMAIN), _) => f.write_str("NXDOMAIN"),
+            (Some(rcode::SERVFAIL), _) => f.write_str("SERVFAIL"),
+            (Some(rcode::REFUSED), _) => f.write_str("REFUSED"),
+            (Some(code), _) => write!(f, "response code {code}"),
+            (None, _) => f.write_str("no answer"),
+        }
+    }
+}
+
+/// Addresses and the start of other data, for a message.
+pub fn listed(all: &BTreeSet<Data>) -> String {
+    let text = |data: &Data| match data {
+        Data::Address(address) => address.to_string(),
+        Data::Record(record) => format!("{:.SHOWN_CHARS_MAX$}", record.to_string()),
+    };
+    let shown = all.iter().take(SHOWN_MAX).map(text);
+    let shown = shown.collect::<Vec<_>>().join(", ");
+    match all.len() {
+        0 => "no data".to_owned(),
+        1..=SHOWN_MAX => shown,
+        all => format!("{shown} and {} more", all - SHOWN_MAX),
+    }
 }
 
 impl Family {

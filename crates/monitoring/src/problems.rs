@@ -10,6 +10,7 @@
 mod certificates;
 mod failover;
 mod leader;
+mod resolver;
 mod survey;
 #[cfg(test)]
 pub(crate) mod tests;
@@ -27,6 +28,7 @@ use hosts::Timestamp;
 use leader::WAY_OUT;
 use proto::cluster::{Hook, ResolverCheck, Verdict};
 use publish::hooks::alarms::AlarmKind;
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 /// Something that an operator should know. `node` is the name of the node that has it.
@@ -74,11 +76,21 @@ pub(crate) enum Problem<'a> {
     },
     /// The last run of a hook has failed.
     HookFails { node: &'a str, hook: &'a Hook },
-    /// A resolver has answered differently from its hosts file for 5 s or longer.
+    /// A path from a node to its resolver has failed for 5 s or longer.
     ResolverWrong {
         node: &'a str,
         check: &'a ResolverCheck,
     },
+    /// A node cannot open an address of its DNS port.
+    PortClosed { node: &'a str, cause: &'a str },
+    /// The resolvers of these nodes answer these names otherwise than the cluster, for one cause.
+    NamesDiffer {
+        nodes: BTreeSet<&'a str>,
+        names: BTreeSet<&'a str>,
+        cause: &'a str,
+    },
+    /// A node cannot read all settings of its dnsmasq.
+    SettingsUnreadable { node: &'a str, cause: &'a str },
     /// These nodes write a hosts file and check no resolver, although another node does.
     ResolverUnchecked { nodes: Vec<&'a str> },
     /// These nodes have a hook of an earlier version that can stop the resolver.
@@ -357,12 +369,32 @@ impl<'a> Problem<'a> {
             }
             Self::ResolverWrong { node, check } => {
                 let wrong = format!("resolver of {node}, {}, {}", check.address, check.problem);
-                Degrades.says(format!("the {wrong} (revision {})", check.wrong_revision)).raises(
+                let path = match &*check.path {
+                    "" => String::new(),
+                    path => format!("path: {path}, "),
+                };
+                let place = format!("({path}revision {})", check.wrong_revision);
+                Degrades.says(format!("the {wrong} {place}")).raises(
                     (AlarmKind::ResolverWrong, node, Reporter::Node),
-                    format!("The {wrong}: check that it runs, and run `router-hosts dns connect --apply` there."),
-                    format!("The resolver of {node} answers from its hosts file again."),
+                    format!("The {wrong} {place}: {}.", resolver::remedy(&check.path)),
+                    format!("The resolver of {node} answers like the cluster again."),
                 )
             }
+            Self::PortClosed { node, cause } => {
+                let sentence = format!("{node} answers no DNS records (path: port): {cause}");
+                let described = Degrades.says(sentence.clone()).raises(
+                    (AlarmKind::ResolverWrong, node, Reporter::Node),
+                    sentence + ".",
+                    format!("The DNS port of {node} is open again."),
+                );
+                described.about("port")
+            }
+            Self::NamesDiffer { ref nodes, ref names, cause } => {
+                let list = |all: &BTreeSet<&str>| Vec::from_iter(all.iter().copied()).join(", ");
+                let (names, nodes) = (list(names), list(nodes));
+                Remark.says(format!("the answer for {names} differs on {nodes}: {cause}"))
+            }
+            Self::SettingsUnreadable { node, cause } => Remark.says(format!("{node}: {cause}")),
             // A hook that the user has written may reload it.
             Self::ResolverUnchecked { ref nodes } => Remark.says(format!(
                 "no resolver is checked on {}: run `router-hosts dns connect --apply` there",

@@ -1,7 +1,7 @@
 //! The result of the resolver check of this node, for the status and for `--wait=answering`.
 
 use hosts::Revision;
-use proto::cluster::{ComparedName, ResolverCheck, publish_outcome, resolver_check};
+use proto::cluster::{ComparedName, DnsPort, ResolverCheck, publish_outcome, resolver_check};
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::ops::RangeInclusive;
@@ -93,6 +93,15 @@ impl ResolverState {
         let mut paths = [Path::Resolver, Path::HostsFile, Path::Secondary].into_iter();
         self.answered >= Some(revision) && !paths.any(|path| self.wrong.contains_key(&path))
     }
+}
+
+/// The problem of a DNS port before the node has tried to open it.
+pub const PORT_WAITING: &str =
+    "the DNS port is not open: this node has not received the state of its cluster yet";
+
+/// Why the node cannot open an address of its DNS port.
+pub(crate) fn closed_port(port: &DnsPort) -> Option<&str> {
+    Some(&*port.problem).filter(|problem| !["", PORT_WAITING].contains(problem))
 }
 
 /// Waits until the resolver answers `revision`, or until `deadline`: a repeated hook may still correct a wrong answer.

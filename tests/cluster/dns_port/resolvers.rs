@@ -72,11 +72,20 @@ fn the_check_finds_a_record_that_rebind_protection_removes() {
     let (cluster, dnsmasq) = beside_dnsmasq("stop-dns-rebind\nrebind-domain-ok=/lan/\n");
     run(&cluster, "record add *.apps.lan A 10.0.0.9");
     dnsmasq.until_answers("git.apps.lan", &["10.0.0.9"]);
-    run(&cluster, "record add *.home.example.com A 10.0.0.9");
-    let words = "answers router-hosts-check.home.example.com with no address instead of 10.0.0.9";
-    wait_for("the status has the wrong answer", || {
+    let line = "record add *.home.example.com A 10.0.0.9 --wait=answering";
+    let added = cluster.via("n1").line(line);
+    let words = "answers *.home.example.com with no data instead of 10.0.0.9";
+    assert!(
+        added.status == 1 && added.stderr.contains(words),
+        "{added:?}"
+    );
+    run(&cluster, "host add nas.lan 10.0.0.7 --wait=answering");
+    wait_for("the status has the name", || {
         let status = cluster.status();
-        let is_reported = status.verdict == "degraded" && status.explanation.contains(words);
+        let is_reported = status
+            .explanation
+            .contains("the answer for *.home.example.com differs on n1");
+        assert_eq!(status.verdict, "healthy", "{status:?}");
         is_reported.then_some(()).ok_or(status.explanation)
     });
 }

@@ -3,7 +3,7 @@
 use dns::dnsmasq::{Settings, resolv_conf, version};
 use dns::local_domain::{Safety, examine, is_local};
 use dns::query::{Family, Question};
-use hosts::Hostname;
+use hosts::{Hostname, RecordType};
 
 /// Reads the bytes as a reply, and as each source of settings.
 pub fn run(bytes: &[u8]) {
@@ -13,6 +13,11 @@ pub fn run(bytes: &[u8]) {
         .reply(bytes)
     {
         assert!(reply.addresses.iter().all(|address| address.is_ipv4()));
+    }
+    let question = Question::records(1, &name, RecordType::TXT).unwrap();
+    if let Ok(answer) = question.answer(bytes) {
+        assert!(answer.data.iter().all(|it| it.kind() == RecordType::TXT));
+        assert!(!answer.to_string().contains('\n'));
     }
     let text = String::from_utf8_lossy(bytes);
     assert!(resolv_conf(&text, "search").all(|word| !word.is_empty()));

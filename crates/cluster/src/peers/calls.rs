@@ -12,8 +12,8 @@ use identity::issue::Authority;
 use proto::cluster;
 use proto::peer::peer_service_client::PeerServiceClient;
 use proto::peer::{
-    AuthorityKey, CheckReport, Envelope, FetchAuthorityRequest, FetchSnapshotRequest, ForwardHead,
-    ForwardRequest, LeaseHoldings, LeaseList, PeerStatus, Reply, ShareLeasesRequest,
+    AuthorityKey, CheckReport, ComparePeer, Envelope, FetchAuthorityRequest, FetchSnapshotRequest,
+    ForwardHead, ForwardRequest, LeaseHoldings, LeaseList, PeerStatus, Reply, ShareLeasesRequest,
     ShareLeasesResponse, StatusPeer, UseVoteFolderRequest, UseVoteFolderResponse,
     WaitPublishedPeer, WatchChecksRequest, use_vote_folder_request,
 };
@@ -236,6 +236,31 @@ impl Peers {
             },
         )
         .await
+    }
+
+    /// Has node `id` compare the answers of its resolver. `None`: it has an earlier version.
+    ///
+    /// # Errors
+    /// The node does not answer.
+    pub async fn compare(
+        &self,
+        id: u64,
+        request: cluster::CompareRequest,
+        deadline: Instant,
+    ) -> Result<Option<cluster::Comparison>, CallError> {
+        let request = ComparePeer {
+            route: Some(self.route(id)),
+            request: Some(request),
+        };
+        let call = |mut client: PeerServiceClient<Channel>, timeout| async move {
+            match client.compare(with_timeout(request, timeout)).await {
+                Err(status) if status.code() == Code::Unimplemented => {
+                    Ok(tonic::Response::new(None))
+                }
+                answer => Ok(answer?.map(Some)),
+            }
+        };
+        self.call(id, Purpose::Waits, deadline, call).await
     }
 
     /// Requests a snapshot of node `id` that includes the log entry at `index`. The first reply is its header, the others

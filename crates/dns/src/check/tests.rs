@@ -30,28 +30,36 @@ fn names(file: &str) -> Names {
 
 /// A check whose first round has ended, after further files at the revisions from 2 on.
 fn after(first: &str, files: &[&str]) -> Check {
-    let mut check = Check::new(Revision::new(1), names(first));
+    let mut check = Check::new(Revision::new(1), names(first), &BTreeSet::new());
     check.end();
     for (revision, file) in (2..).zip(files) {
-        check.written(Revision::new(revision), names(file));
+        let changed = check.written(Revision::new(revision), names(file));
+        check.choose_sample(changed, &BTreeSet::new());
     }
     check
 }
 
-/// The mismatch of a resolver that has this file; empty if it is right.
+/// The mismatches of a resolver that has this file, the one that concerns the file first.
+fn mismatches(check: &Check, file: &str) -> Vec<Mismatch> {
+    let judge = |query: &Ask| {
+        let mut data = names(file).data(&query.name);
+        data.retain(|it| it.kind() == query.kind);
+        let (code, alias) = (Some(0), None);
+        check.judge(query, &Answer { code, data, alias })
+    };
+    let mut all: Vec<_> = check.queries().iter().filter_map(judge).collect();
+    all.sort_by_key(|one| !one.is_of_file);
+    all
+}
+
+/// The first mismatch; empty if the resolver is right.
 fn judged(check: &Check, file: &str) -> String {
-    let has = names(file);
-    let queries = check.queries().into_iter();
-    let answers = queries.map(|query| (query.name.clone(), has.data(&query.name)));
-    check
-        .judge(&answers.collect())
-        .err()
-        .map(|wrong| wrong.to_string())
-        .unwrap_or_default()
+    let all = mismatches(check, file);
+    all.first().map(Mismatch::to_string).unwrap_or_default()
 }
 
 fn asked(check: &Check) -> Vec<String> {
-    let text = |query: Ask| format!("{} {}", query.name.as_str(), query.kind);
+    let text = |query: Ask| format!("{} {}", query.name, query.kind);
     check.queries().into_iter().map(text).collect()
 }
 
@@ -71,7 +79,7 @@ fn an_answer_has_the_new_addresses_and_no_removed_one() {
         ),
         (
             "10.0.0.8 other.lan",
-            "answers db.lan with no address instead of 10.0.0.8",
+            "answers db.lan with no data instead of 10.0.0.8",
         ),
     ] {
         assert_eq!(judged(&check, resolver), mismatch);
@@ -102,13 +110,14 @@ fn a_change_of_no_name_needs_no_round() {
 #[test]
 fn a_disabled_name_is_asked_beside_one_that_must_resolve() {
     let before = "10.0.0.1 a.lan;10.0.0.2 b.lan";
-    let check = after(before, &["10.0.0.1 a.lan;10.0.0.2 b.lan # off"]);
+    let mut check = after(before, &["10.0.0.1 a.lan;10.0.0.2 b.lan # off"]);
+    check.begin();
     assert_eq!(judged(&check, "10.0.0.1 a.lan"), "");
     assert_eq!(
         judged(&check, before),
         "still answers the deleted name b.lan with 10.0.0.2"
     );
-    assert!(judged(&check, "10.0.0.2 b.lan").starts_with("answers a.lan with no address"));
+    assert!(judged(&check, "10.0.0.2 b.lan").starts_with("answers a.lan with no data"));
 }
 
 #[test]
@@ -150,32 +159,69 @@ fn a_round_has_the_name_of_its_revision_however_many_have_waited() {
 }
 
 #[test]
-fn changed_records_are_asked_if_they_reach_the_resolver() {
-    let state = |rows: &str, domain: &str| {
-        let projection = crate::answer::tests::projection(&format!("nas.lan A 10.0.0.7;{rows}"));
-        Names::of(&projection).with_records_in([domain.to_owned()].into())
+fn a_name_that_the_resolver_overrides_is_no_fault_of_the_file() {
+    let mut check = after("10.0.0.1 a.lan", &["10.0.0.1 a.lan;10.0.0.2 b.lan"]);
+    let of_file = |check: &Check, file| -> Vec<_> {
+        let all = mismatches(check, file).into_iter();
+        all.map(|one| one.is_of_file).collect()
     };
-    let check_of = |rows, domain| {
-        let mut check = Check::new(Revision::new(1), state("", domain));
+    assert_eq!(of_file(&check, "10.0.0.1 a.lan"), [true]);
+    assert_eq!(of_file(&check, "0.0.0.0 b.lan"), [false]);
+    let own_line =
+        ["10.0.0.2", "127.0.1.1"].map(|it| Data::parse(RecordType::A, false, it).unwrap());
+    let answer = Answer {
+        data: own_line.into(),
+        ..Answer::default()
+    };
+    assert!(
+        check
+            .judge(&check.queries()[0], &answer)
+            .is_some_and(|it| !it.is_of_file)
+    );
+    // As a sample, the name fails no later change.
+    check.end();
+    check.begin();
+    assert_eq!(
+        (asked(&check), judged(&check, "0.0.0.0 b.lan")),
+        (vec!["b.lan A".into()], "".into())
+    );
+    check.end();
+    check.choose_sample(Vec::new(), &[Hostname::parse("b.lan").unwrap()].into());
+    check.begin();
+    assert_eq!(asked(&check), ["a.lan A"]);
+}
+
+#[test]
+fn changed_records_are_asked_beside_a_host_that_only_the_file_has() {
+    let check_of = |rows: &str| {
+        let state = |rows| {
+            let all = format!("nas.lan A 10.0.0.7; tv.lan A 10.0.0.8; tv.lan TXT x;{rows}");
+            Names::of(&crate::answer::tests::projection(&all))
+        };
+        let mut check = Check::new(Revision::new(1), state(""), &BTreeSet::new());
         check.end();
-        check.written(Revision::new(2), state(rows, domain));
+        check.written(Revision::new(2), state(rows));
         check
     };
-    let rows = "*.apps.lan CNAME nas.lan; t.example TXT hello; 7.0.0.10.in-addr.arpa PTR nas.lan";
-    let wildcard = [
-        "router-hosts-check.apps.lan A",
-        "router-hosts-check.apps.lan CNAME",
-    ];
-    assert_eq!(asked(&check_of(rows, "lan")), wildcard);
     assert_eq!(
-        asked(&check_of(rows, ""))[..],
-        [&["t.example TXT"], &wildcard[..]].concat()
+        asked(&check_of(
+            "*.apps.lan CNAME nas.lan; 7.0.0.10.in-addr.arpa PTR nas.lan"
+        )),
+        [
+            "7.0.0.10.in-addr.arpa PTR",
+            "*.apps.lan A",
+            "*.apps.lan CNAME",
+            "nas.lan A"
+        ]
     );
-    assert_eq!(check_of(rows, "home").round(), None);
     // Rebind protection removes the address.
+    let filtered = mismatches(&check_of("*.apps.lan A 10.0.0.9"), "10.0.0.7 nas.lan");
+    let text = "answers *.apps.lan with no data instead of 10.0.0.9".to_owned();
     assert_eq!(
-        judged(&check_of("*.apps.lan A 10.0.0.9", ""), "10.0.0.7 nas.lan"),
-        "answers router-hosts-check.apps.lan with no address instead of 10.0.0.9"
+        filtered,
+        [Mismatch {
+            text,
+            is_of_file: false
+        }]
     );
-    assert!(judged(&check_of("t.lan TXT hello", ""), "").ends_with("instead of TXT \"hello\""));
 }

@@ -2,6 +2,7 @@
 
 use crate::http::Node;
 use crate::http::query::Query;
+use crate::resolver::closed_port;
 use publish::Published;
 use publish::hooks::Event;
 use std::fmt;
@@ -92,6 +93,9 @@ pub(super) fn names(node: &Node, query: &Query) -> Vec<Check> {
     ];
     if let Some(resolver) = &cluster.resolver {
         checks.push(Check::new("resolver", resolver.borrow().problem()));
+    }
+    if let Some(port) = &*cluster.dns_port.borrow() {
+        checks.push(Check::new("port", closed_port(port).map(str::to_owned)));
     }
     if let Some(limit) = query.contact {
         let silence = node.contact.silence(cluster);

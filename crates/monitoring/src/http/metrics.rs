@@ -176,7 +176,7 @@ fn write_names(page: &mut Page, node: &Node, own: &NodeStatus) {
     let wrong = resolver.map(|state| state.borrow().wrong_for());
     page.gauge(
         "resolver_wrong_seconds",
-        "How long the resolver has answered a name differently from the hosts file.",
+        "How long a path from this node to its resolver has failed.",
     )
     .value(wrong.unwrap_or_default().as_secs_f64());
 }

@@ -20,7 +20,7 @@ impl UnreachablePeers {
     }
 
     /// Returns since when each of them has not answered, by id.
-    pub(crate) fn since(&self) -> BTreeMap<u64, Timestamp> {
+    pub fn since(&self) -> BTreeMap<u64, Timestamp> {
         self.0.lock().clone()
     }
 }

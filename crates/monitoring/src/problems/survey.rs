@@ -1,13 +1,13 @@
 //! The conditions of all problems: a pure function of what one node knows at one moment.
 
-use super::{Outages, Problem, certificates, leader, third_vote};
+use super::{Outages, Problem, certificates, leader, resolver, third_vote};
 use crate::cluster_status::hooks;
 use crate::peer_monitor::diverging;
 use ::third_vote::is_third_vote;
 use cluster::clock_skew::TOLERANCE_MS;
 use cluster::members::{is_due, is_suspended};
 use hosts::Timestamp;
-use proto::cluster::{NodeStatus, Role, ThirdVote, resolver_check};
+use proto::cluster::{NodeStatus, Role, ThirdVote};
 use std::collections::BTreeMap;
 
 /// What one node knows of the cluster at one moment.
@@ -60,7 +60,7 @@ impl Survey {
         all.extend(self.slow_links());
         all.extend(each().filter_map(|node| self.late_file(node)));
         all.extend(each().flat_map(failed_hooks));
-        all.extend(each().filter_map(wrong_resolver));
+        all.extend(resolver::problems(&self.nodes));
         all.extend(self.unchecked_resolvers());
         all.extend(self.outdated_hooks());
         all.extend(each().filter_map(wrong_secondary));
@@ -248,14 +248,6 @@ fn wrong_secondary(node: &NodeStatus) -> Option<Problem<'_>> {
     Some(Problem::SecondaryWrong {
         node: &node.name,
         problem: node.dns.as_ref()?.secondary_problems.first()?,
-    })
-}
-
-fn wrong_resolver(node: &NodeStatus) -> Option<Problem<'_>> {
-    let check = node.resolver.as_ref()?;
-    (check.state() == resolver_check::State::Wrong).then(|| Problem::ResolverWrong {
-        node: &node.name,
-        check,
     })
 }
 

@@ -182,12 +182,51 @@ const ROWS: &[Row] = &[
                 state: resolver_check::State::Wrong.into(),
                 problem: "answers db.lan with 10.0.0.7 instead of 10.0.0.8".into(),
                 wrong_revision: 5,
+                path: "hosts file".into(),
                 ..ResolverCheck::default()
             });
         },
         verdict: "degraded",
-        explanation: "the resolver of n2, 127.0.0.1:53, answers db.lan with 10.0.0.7 instead of 10.0.0.8 (revision 5)",
+        explanation: "the resolver of n2, 127.0.0.1:53, answers db.lan with 10.0.0.7 instead of 10.0.0.8 (path: hosts file, revision 5)",
         alarms: &["RESOLVER_WRONG n2 by Node"],
+    },
+    Row {
+        problem: "PortClosed",
+        cause: |s| {
+            node(s, 1).dns.get_or_insert_default().problem = crate::resolver::PORT_WAITING.into();
+            node(s, 2).dns.get_or_insert_default().problem = "the address is in use".into();
+            let check = node(s, 2).resolver.get_or_insert_default();
+            (check.state, check.path) = (resolver_check::State::Wrong.into(), "port".into());
+        },
+        verdict: "degraded",
+        explanation: "n2 answers no DNS records (path: port): the address is in use",
+        alarms: &["RESOLVER_WRONG n2 by Node"],
+    },
+    Row {
+        problem: "NamesDiffer",
+        cause: |s| {
+            for (id, name) in [(1, "b.lan"), (2, "a.lan"), (2, "b.lan")] {
+                let check = node(s, id).resolver.get_or_insert_default();
+                check.differences.push(proto::cluster::ComparedName {
+                    name: name.into(),
+                    problem: "a block list has the name".into(),
+                    ..Default::default()
+                });
+            }
+        },
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; the answer for a.lan, b.lan differs on n1, n2: a block list has the name",
+        alarms: &[],
+    },
+    Row {
+        problem: "SettingsUnreadable",
+        cause: |s| {
+            node(s, 2).resolver.get_or_insert_default().settings_problem =
+                "the settings of dnsmasq: a file includes itself".into()
+        },
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; n2: the settings of dnsmasq: a file includes itself",
+        alarms: &[],
     },
     Row {
         problem: "ResolverUnchecked",

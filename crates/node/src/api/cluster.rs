@@ -1,6 +1,7 @@
 //! `router_hosts.cluster.v1.ClusterService`: the state of the cluster, its leader and its members.
 
 mod backup;
+pub(super) mod compare;
 pub(super) mod leader_calls;
 mod rotation;
 pub mod sign_in_links;
@@ -15,6 +16,7 @@ use super::{auth, grpc_status, metadata};
 use crate::join::Enrolment;
 use crate::limits;
 use crate::membership::{FolderTest, Membership, MembershipError};
+use crate::resolver::compare::Comparer;
 use cluster::peers::ANSWER_GRACE;
 use futures::FutureExt as _;
 use hosts::limits::INVITATION_TIME;
@@ -26,8 +28,8 @@ use identity::x509::Certificate;
 use monitoring::cluster_status::{StatusCollector, WebState};
 use proto::cluster::cluster_service_server::ClusterService;
 use proto::cluster::{
-    BackupRequest, BackupResponse, ChangeThirdVoteRequest, ChangeThirdVoteResponse,
-    CreateSignInLinkRequest, CreateSignInLinkResponse, GetRecoveryKeyRequest,
+    BackupRequest, BackupResponse, ChangeThirdVoteRequest, ChangeThirdVoteResponse, CompareRequest,
+    CompareResponse, CreateSignInLinkRequest, CreateSignInLinkResponse, GetRecoveryKeyRequest,
     GetRecoveryKeyResponse, InviteRequest, InviteResponse, RemoveNodeRequest, RemoveNodeResponse,
     RotateAuthorityRequest, RotateAuthorityResponse, StatusRequest, StatusResponse,
     TransferLeaderRequest, TransferLeaderResponse, VoteFolder, WaitPublishedRequest,
@@ -54,6 +56,8 @@ pub struct ClusterApi {
     pub membership: Arc<Membership>,
     /// Invites new members, and removes nodes.
     pub enrolment: Arc<Enrolment>,
+    /// Asks the resolver of this node.
+    pub comparer: Arc<Comparer>,
     /// The open links to the page of this node.
     pub links: Arc<SignInLinks>,
     /// A permit for each backup that may be sent at once.
@@ -107,6 +111,10 @@ impl ClusterService for ClusterApi {
             .wait_published(revision, answering, deadline)
             .await;
         Ok(Response::new(WaitPublishedResponse { nodes }))
+    }
+
+    async fn compare(&self, request: Request<CompareRequest>) -> CallResult<CompareResponse> {
+        self.compare_everywhere(request).await
     }
 
     async fn transfer_leader(

@@ -8,6 +8,7 @@ mod sender;
 mod snapshots;
 
 use super::call::CallResult;
+use super::cluster::compare::compare_here;
 use super::{auth, grpc_status, metadata};
 use crate::certificates::{
     AuthorityKeys, authorities_after_rotation, open_certificates, passes_to_wire,
@@ -17,6 +18,7 @@ use crate::leases::Leases;
 use crate::limits;
 use crate::membership::Membership;
 use crate::probes::Observers;
+use crate::resolver::compare::Comparer;
 use bytes::{Bytes, BytesMut};
 use cluster::divergence::{Diverged, Divergence};
 use cluster::forward::Router;
@@ -30,13 +32,13 @@ use identity::clock::Clock;
 use identity::issue::Authority;
 use monitoring::cluster_status::StatusCollector;
 use openraft::errors::RaftError;
-use proto::cluster::{NodeStatus, PublishOutcome};
+use proto::cluster::{Comparison, NodeStatus, PublishOutcome};
 use proto::metadata::ACCEPTS_REPEATS;
 use proto::peer::peer_service_server::PeerService;
 use proto::peer::{
-    AuthorityKey, CheckReport, Envelope, FetchAuthorityRequest, FetchSnapshotRequest, ForwardHead,
-    ForwardRequest, KeepAuthorityResponse, PeerStatus, ReadIndexReply, Reply, RoundTrip,
-    ShareLeasesRequest, ShareLeasesResponse, StatusPeer, UseVoteFolderRequest,
+    AuthorityKey, CheckReport, ComparePeer, Envelope, FetchAuthorityRequest, FetchSnapshotRequest,
+    ForwardHead, ForwardRequest, KeepAuthorityResponse, PeerStatus, ReadIndexReply, Reply,
+    RoundTrip, ShareLeasesRequest, ShareLeasesResponse, StatusPeer, UseVoteFolderRequest,
     UseVoteFolderResponse, WaitPublishedPeer, WatchChecksRequest,
 };
 use raft_store::blocking::{drop_on_thread, run_blocking};
@@ -72,6 +74,8 @@ pub struct PeerApi {
     pub router: Arc<Router>,
     /// Provides the status of this node.
     pub cluster: Arc<StatusCollector>,
+    /// Asks the resolver of this node.
+    pub comparer: Arc<Comparer>,
     /// Knows which nodes were removed.
     pub membership: Arc<Membership>,
     /// The third vote, as this node uses it.
@@ -314,6 +318,16 @@ impl PeerService for PeerApi {
             .wait_published_here(revision, answering, Instant::now() + time)
             .await;
         Ok(Response::new(outcome))
+    }
+
+    async fn compare(&self, request: Request<ComparePeer>) -> CallResult<Comparison> {
+        let from = auth::peer(&request)?;
+        let deadline = metadata::deadline(request.metadata(), limits::CALL_TIME_MAX);
+        let ComparePeer { route, request } = request.into_inner();
+        self.check(from, route.as_ref())?;
+        let request = request.unwrap_or_default();
+        let compared = compare_here(&self.comparer, &self.cluster, &request, deadline);
+        compared.await.map(Response::new)
     }
 
     type FetchSnapshotStream = BoxStream<'static, Result<Reply, Status>>;

@@ -10,6 +10,7 @@ use hosts::{Address, Revision};
 use leases::Names;
 use monitoring::cluster_status::StatusCollector;
 use monitoring::http::DnsCounts;
+use monitoring::resolver::PORT_WAITING;
 use monitoring::secondaries::Secondaries;
 use parking_lot::Mutex;
 use proto::cluster::DnsPort;
@@ -79,9 +80,6 @@ const FREE_PORT_ATTEMPTS: usize = 16;
 /// The least time between two log lines about refused requests.
 const LOG_INTERVAL: Duration = Duration::from_secs(10);
 
-const WAITING: &str =
-    "the DNS port is not open: this node has not received the state of its cluster yet";
-
 impl Port {
     /// A port that is not open yet. It reports its settings in the status at once.
     pub(crate) fn new(
@@ -98,7 +96,7 @@ impl Port {
             zones: config.zones.iter().map(ToString::to_string).collect(),
             addresses: config.listen.iter().map(ToString::to_string).collect(),
             listening: Vec::new(),
-            problem: WAITING.into(),
+            problem: PORT_WAITING.into(),
             has_servers_file: config.servers_file.is_some(),
             has_rebind_protection: config.permitted.is_some(),
             permitted_domains: permitted.map(ToString::to_string).collect(),

@@ -4,11 +4,8 @@
 //! at its start.
 
 use cluster::network::{Io, Network};
-use dns::check::{Answers, Ask};
-use dns::query::{QueryError, Question};
-use futures::future::join_all;
-use hosts::Hostname;
-use std::collections::BTreeMap;
+use dns::query::{Answer, QueryError, Question};
+use hosts::{Hostname, RecordType};
 use std::io;
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -38,50 +35,31 @@ const ANSWER_TIME: Duration = Duration::from_secs(2);
 /// The id of every query. It is the only one on its connection.
 const ID: u16 = 1;
 
-/// Sends all queries at once, and returns the data of each name. Without queries, it only connects.
+/// Asks for one type of a name.
 ///
 /// # Errors
-/// One of the queries has no answer.
+/// There is no usable reply.
 pub async fn ask(
     network: &dyn Network,
     resolver: SocketAddr,
-    queries: &[Ask],
-) -> Result<BTreeMap<Hostname, Answers>, NoAnswer> {
-    if queries.is_empty() {
-        connect(network, resolver).await?;
-    }
-    let replies = queries
-        .iter()
-        .map(|query| ask_one(network, resolver, query));
-    let mut answers = BTreeMap::<_, Answers>::new();
-    for (query, reply) in queries.iter().zip(join_all(replies).await) {
-        answers
-            .entry(query.name.clone())
-            .or_default()
-            .extend(reply?);
-    }
-    Ok(answers)
-}
-
-async fn ask_one(
-    network: &dyn Network,
-    resolver: SocketAddr,
-    query: &Ask,
-) -> Result<Answers, NoAnswer> {
-    let name = || query.name.clone();
-    let unusable = |cause| NoAnswer::Unusable(name(), cause);
-    let question = Question::records(ID, &query.name, query.kind).map_err(unusable)?;
+    name: &Hostname,
+    kind: RecordType,
+) -> Result<Answer, NoAnswer> {
+    let unusable = |cause| NoAnswer::Unusable(name.clone(), cause);
+    let question = Question::records(ID, name, kind).map_err(unusable)?;
     let connection = connect(network, resolver).await?;
     match timeout(ANSWER_TIME, exchange(connection, question.bytes())).await {
-        Ok(Ok(reply)) => question.data(&reply).map_err(unusable),
-        Ok(Err(_)) => Err(NoAnswer::Closed(name())),
-        Err(_) if query.is_in_file => Err(NoAnswer::Silent(name())),
-        // The resolver waits for its upstream server, so it no longer has the address itself.
-        Err(_) => Ok(Answers::new()),
+        Ok(Ok(reply)) => question.answer(&reply).map_err(unusable),
+        Ok(Err(_)) => Err(NoAnswer::Closed(name.clone())),
+        Err(_) => Err(NoAnswer::Silent(name.clone())),
     }
 }
 
-async fn connect(network: &dyn Network, resolver: SocketAddr) -> Result<Io, NoAnswer> {
+/// Opens a connection, which shows that the resolver runs.
+///
+/// # Errors
+/// [`NoAnswer::Connect`].
+pub async fn connect(network: &dyn Network, resolver: SocketAddr) -> Result<Io, NoAnswer> {
     match timeout(ANSWER_TIME, network.connect(&resolver.to_string())).await {
         Ok(connected) => connected.map_err(|cause| NoAnswer::Connect(cause.kind())),
         Err(_) => Err(NoAnswer::Connect(io::ErrorKind::TimedOut)),

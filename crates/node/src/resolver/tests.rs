@@ -1,50 +1,102 @@
 //! The timing of the check, in paused time, with a resolver in memory.
 
 use super::*;
-use cluster::network::{Io, Listener};
+use cluster::network::{Io, Listener, Network};
+use dns::samples::{Paths, Records};
+use dns::{Asker, Transport, View, Zones};
 use futures::future::BoxFuture;
-use hosts::format::hosts_file;
-use hosts::{Command, ConflictMode, Decision, Names, Projection, Stamp, Timestamp, decide};
+use hosts::{Command, Decision, HostFields, Names, Projection, Stamp, Timestamp, decide};
+use publish::Work;
+use publish::resolver_settings::ResolverSettings;
+use raft_store::Applied;
 use std::io;
 use std::sync::Mutex;
-use tokio::io::{AsyncWriteExt as _, DuplexStream, duplex};
-use tokio::time::sleep;
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, duplex};
 
-/// A resolver with the name `db.lan`.
 #[derive(Debug, Default)]
 struct Resolver {
     behaviour: Mutex<Behaviour>,
-    /// Its ends of all connections.
-    connections: Mutex<Vec<DuplexStream>>,
+    /// The names that it was asked for.
+    asked: Arc<Mutex<Vec<String>>>,
 }
 
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Debug, Default)]
 enum Behaviour {
     #[default]
     Stopped,
     Silent,
     Garbage,
-    /// With 10.0.0.N.
-    Answers(u8),
+    /// With these rows, and with the sample of the port.
+    Answers(String),
+    /// With these rows, without asking the port.
+    Unconnected(String),
+}
+
+/// The state with rows as `NAME TYPE DATA`, separated by `;`, the last one added at `revision`.
+fn projection(revision: u64, rows: &str) -> Projection {
+    let rows: Vec<_> = rows.split_terminator(';').collect();
+    let mut projection = Projection::new();
+    for (revision, row) in (revision + 1 - rows.len() as u64..).zip(rows) {
+        let [name, kind, data] = row.split_whitespace().collect::<Vec<_>>()[..] else {
+            panic!("{row}");
+        };
+        let command = Command::AddHost(HostFields::parse_record(name, kind, data).unwrap());
+        let stamp = Stamp {
+            at: Timestamp::from_millis(revision),
+            by: "editor:alice".parse().unwrap(),
+            from: None,
+            request: format!("r{revision}").parse().unwrap(),
+            since: None,
+            fingerprint: command.fingerprint(),
+            seed: u128::from(revision) << 64,
+        };
+        if let Decision::Commit(change) = decide(&projection, &command, stamp).unwrap() {
+            projection.apply(Revision::new(revision), &change).unwrap();
+        }
+    }
+    projection
+}
+
+fn zones() -> Zones {
+    Zones::new(vec!["lan".parse().unwrap()], true)
 }
 
 impl Network for Resolver {
     fn connect<'a>(&'a self, address: &'a str) -> BoxFuture<'a, io::Result<Io>> {
         assert_eq!(address, "127.0.0.1:53");
-        let behaviour = *self.behaviour.lock().unwrap();
-        Box::pin(async move {
-            let (theirs, mut own) = duplex(1024);
-            let head = b"\0\x22\0\x01\x85\x80\0\0\0\x01\0\0\0\0\x02db\x03lan\0\0\x01\0\x01\0\0\0\0\0\x04\x0a\0\0";
-            let reply = match behaviour {
-                Behaviour::Stopped => return Err(io::ErrorKind::ConnectionRefused.into()),
-                Behaviour::Silent => Vec::new(),
-                Behaviour::Garbage => b"\0\x03abc".to_vec(),
-                Behaviour::Answers(last) => [&head[..], &[last]].concat(),
-            };
-            own.write_all(&reply).await?;
-            self.connections.lock().unwrap().push(own);
-            Ok(Box::new(theirs) as Io)
-        })
+        let behaviour = self.behaviour.lock().unwrap().clone();
+        if matches!(behaviour, Behaviour::Stopped) {
+            return Box::pin(async { Err(io::ErrorKind::ConnectionRefused.into()) });
+        }
+        let ((theirs, mut own), asked) = (duplex(1024), Arc::clone(&self.asked));
+        #[expect(
+            clippy::disallowed_methods,
+            reason = "the task ends with its connection"
+        )]
+        tokio::spawn(async move {
+            let mut query = vec![0; own.read_u16().await?.into()];
+            own.read_exact(&mut query).await?;
+            let labels = query[13..query.len() - 5].iter();
+            let name = labels.map(|byte| if *byte < b' ' { '.' } else { char::from(*byte) });
+            asked.lock().unwrap().push(name.collect());
+            let mut reply = b"abc".to_vec();
+            if let Behaviour::Answers(rows) | Behaviour::Unconnected(rows) = &behaviour {
+                let asker = Asker {
+                    transport: Transport::Tcp,
+                    is_allowed: true,
+                    is_loopback: matches!(behaviour, Behaviour::Answers(_)),
+                    may_transfer: false,
+                    verified: None,
+                };
+                let view = View::new(&projection(99, rows), None, zones());
+                dns::answer(&query, &view, asker, &mut reply);
+            } else if matches!(behaviour, Behaviour::Silent) {
+                return own.read_u8().await.map(drop);
+            }
+            own.write_u16(reply.len().try_into().unwrap()).await?;
+            own.write_all(&reply).await
+        });
+        Box::pin(async { Ok(Box::new(theirs) as Io) })
     }
 
     fn listen<'a>(&'a self, _: &'a str) -> BoxFuture<'a, io::Result<Box<dyn Listener>>> {
@@ -55,35 +107,51 @@ impl Network for Resolver {
 struct Lab {
     resolver: Arc<Resolver>,
     written: watch::Sender<Option<Written>>,
+    applied: watch::Sender<Arc<Applied>>,
+    settings: watch::Sender<Option<Arc<ResolverSettings>>>,
     state: watch::Receiver<ResolverState>,
     run_hooks: Arc<Notify>,
 }
 
+const DB: &str = "db.lan A 10.0.0.7";
+
 impl Lab {
-    /// Runs `test` beside a check that has found `10.0.0.7 db.lan` right, at revision 1.
+    /// Runs `test` beside a check on the machine `attic` that has found [`DB`] right, at revision 1.
     async fn run(test: impl AsyncFnOnce(&mut Self)) {
-        let (state, written) = (
-            ResolverState::new("127.0.0.1:53".parse().unwrap()),
-            watch::channel(None),
-        );
-        let state = watch::channel(state);
+        let state = watch::Sender::new(ResolverState::new("127.0.0.1:53".parse().unwrap()));
         let mut lab = Self {
             resolver: Arc::default(),
-            written: written.0,
-            state: state.1,
+            written: watch::Sender::default(),
+            applied: watch::Sender::default(),
+            settings: watch::Sender::default(),
+            state: state.subscribe(),
             run_hooks: Arc::default(),
         };
-        let check = ResolverCheck {
+        let comparer = Comparer {
             network: lab.resolver.clone(),
-            written: written.1,
-            domains: Arc::default(),
-            state: state.0,
-            run_hooks: Arc::clone(&lab.run_hooks),
+            state: Some(state.clone()),
+            settings: lab.settings.subscribe(),
+            machine: "attic".into(),
+            applied: lab.applied.subscribe(),
+            leases: watch::channel(Arc::default()).1,
+            site: None,
+            zones: zones(),
+            paths: Paths {
+                records: Records::ByName,
+                has_second_file: false,
+            },
             work: Work::Inline,
+            queries: compare::Queries::default(),
+        };
+        let check = ResolverCheck {
+            comparer: Arc::new(comparer),
+            written: lab.written.subscribe(),
+            state,
+            run_hooks: Arc::clone(&lab.run_hooks),
         };
         let test = async {
-            lab.set(Behaviour::Answers(7));
-            lab.write(1, "10.0.0.7 db.lan");
+            lab.answer(DB);
+            lab.write(1, DB);
             lab.until(|state| state.answered.is_some()).await;
             test(&mut lab).await;
         };
@@ -98,27 +166,21 @@ impl Lab {
         *self.resolver.behaviour.lock().unwrap() = behaviour;
     }
 
-    fn write(&self, revision: u64, file: &str) {
-        let rows = hosts_file::parse(file.as_bytes()).unwrap().rows;
-        let command = Command::import(
-            rows.into_iter().map(|row| row.host).collect(),
-            ConflictMode::Skip,
-        );
-        let stamp = Stamp {
-            at: Timestamp::from_millis(1),
-            by: "editor:alice".parse().unwrap(),
-            from: None,
-            request: "r1".parse().unwrap(),
-            since: None,
-            fingerprint: command.fingerprint(),
-            seed: 1 << 64,
-        };
-        let (revision, mut imported) = (Revision::new(revision), Projection::new());
-        if let Decision::Commit(change) = decide(&imported, &command, stamp).unwrap() {
-            imported.apply(revision, &change).unwrap();
-        }
-        let names = Names::of(&imported);
+    fn answer(&self, rows: &str) {
+        self.set(Behaviour::Answers(rows.to_owned()));
+    }
+
+    fn write(&self, revision: u64, rows: &str) {
+        let projection = projection(revision, rows);
+        let (revision, names) = (Revision::new(revision), Names::of(&projection));
+        let applied = Applied::default().with_projection(projection);
+        self.applied.send_replace(applied);
         self.written.send_replace(Some(Written { revision, names }));
+    }
+
+    /// The names that were asked since the last call.
+    fn asked(&self) -> Vec<String> {
+        mem::take(&mut self.resolver.asked.lock().unwrap())
     }
 
     /// The whole seconds until the state is reached, and that state.
@@ -129,10 +191,14 @@ impl Lab {
     }
 }
 
+fn has_answered(revision: u64) -> impl Fn(&ResolverState) -> bool {
+    move |state| state.answered >= Some(Revision::new(revision))
+}
+
 #[tokio::test(start_paused = true)]
 async fn a_wrong_answer_is_reported_after_five_seconds_and_repeats_the_hooks() {
     Lab::run(async |lab| {
-        lab.write(2, "10.0.0.8 db.lan");
+        lab.write(2, "db.lan A 10.0.0.8");
         let (seconds, state) = lab.until(|state| !state.wrong.is_empty()).await;
         let problem =
             "127.0.0.1:53 answers db.lan with 10.0.0.7 instead of 10.0.0.8 (path: hosts file)";
@@ -143,7 +209,8 @@ async fn a_wrong_answer_is_reported_after_five_seconds_and_repeats_the_hooks() {
             lab.run_hooks.notified().await;
             assert_eq!(began.elapsed().as_secs(), pause);
         }
-        lab.set(Behaviour::Answers(8));
+        assert_eq!(lab.state.borrow().differences, []);
+        lab.answer("db.lan A 10.0.0.8");
         let (seconds, state) = lab.until(|state| state.wrong.is_empty()).await;
         assert_eq!((seconds, state.answered), (5, Some(Revision::new(2))));
     })
@@ -151,43 +218,124 @@ async fn a_wrong_answer_is_reported_after_five_seconds_and_repeats_the_hooks() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_idle_check_asks_once_a_minute_and_finds_a_broken_resolver() {
-    for (behaviour, problem) in [
+async fn an_idle_check_asks_twice_a_minute_and_finds_a_broken_resolver() {
+    let stopped = "accepts no TCP connection (connection refused)";
+    let garbage = "does not answer db.lan: the reply is no DNS message";
+    for (behaviour, problem, time) in [
+        (Behaviour::Stopped, stopped, 5..=7),
         (
-            Behaviour::Stopped,
-            "accepts no TCP connection (connection refused)",
+            Behaviour::Silent,
+            "does not answer db.lan within 2 s",
+            30..=39,
         ),
-        (Behaviour::Silent, "does not answer db.lan within 2 s"),
-        (
-            Behaviour::Garbage,
-            "does not answer db.lan: the reply is no DNS message",
-        ),
+        (Behaviour::Garbage, garbage, 30..=35),
     ] {
         Lab::run(async |lab| {
-            sleep(Duration::from_secs(601)).await;
-            assert_eq!(lab.resolver.connections.lock().unwrap().len(), 11);
+            sleep(Duration::from_secs(3)).await;
+            lab.asked();
+            sleep(Duration::from_secs(600)).await;
+            assert_eq!(lab.asked(), ["db.lan"; 20]);
             lab.set(behaviour);
             let (seconds, state) = lab.until(|state| !state.wrong.is_empty()).await;
-            assert!((64..=67).contains(&seconds), "{seconds}");
-            assert_eq!(state.wrong[&Path::HostsFile].answer, problem);
+            assert!(time.contains(&seconds), "{seconds}");
+            assert_eq!(state.wrong[&Path::Resolver].answer, problem);
         })
         .await;
     }
 }
 
 #[tokio::test(start_paused = true)]
+async fn the_port_is_sampled_when_idle_once_a_record_needs_it() {
+    Lab::run(async |lab| {
+        lab.set(Behaviour::Unconnected(DB.into()));
+        sleep(Duration::from_secs(100)).await;
+        assert_eq!(lab.state.borrow().problem(), None);
+        let rows = format!("*.apps.lan A 10.0.0.9;{DB}");
+        lab.answer(&rows);
+        lab.write(3, &rows);
+        lab.until(has_answered(3)).await;
+
+        lab.set(Behaviour::Unconnected(DB.into()));
+        let (seconds, state) = lab.until(|state| !state.wrong.is_empty()).await;
+        let problem = "127.0.0.1:53 answers port.router-hosts-check.lan with NXDOMAIN instead of 192.168.255.254 (path: port)";
+        assert_eq!((seconds, state.problem().as_deref()), (35, Some(problem)));
+        // Hosts do not need the port.
+        lab.set(Behaviour::Unconnected(format!("{DB};tv.lan A 10.0.0.8")));
+        lab.write(4, &format!("{rows};tv.lan A 10.0.0.8"));
+        assert_eq!(lab.until(has_answered(4)).await.0, 0);
+    })
+    .await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_single_name_fails_only_its_own_change_and_stays_a_warning() {
+    for (row, resolver, cause) in [
+        ("ads.lan A 10.0.0.8", "ads.lan A 0.0.0.0", "BLOCK_LIST"),
+        ("*.apps.lan A 10.0.0.9", "", "OWN_DATA"),
+    ] {
+        Lab::run(async |lab| {
+            lab.answer(&format!("{DB};{resolver}"));
+            lab.write(2, &format!("{DB};{row}"));
+            let (seconds, state) = lab.until(has_answered(2)).await;
+            let own = Revision::new(2)..=Revision::new(2);
+            assert_eq!((seconds, state.problem()), (5, None));
+            assert_eq!(state.unanswered.unwrap().0, own);
+
+            lab.answer(&format!("{DB};t.lan TXT x;{resolver}"));
+            lab.write(3, &format!("{DB};{row};t.lan TXT x"));
+            let (seconds, state) = lab.until(has_answered(3)).await;
+            assert_eq!((seconds, state.unanswered.unwrap().0), (0, own));
+            sleep(Duration::from_secs(100)).await;
+            let state = lab.state.borrow().clone();
+            let causes: Vec<_> = state.differences.iter().map(|it| &it.cause).collect();
+            assert_eq!((state.problem(), causes), (None, vec![&cause.to_owned()]));
+
+            lab.answer(&format!("{DB};{row};t.lan TXT x"));
+            assert!(lab.until(|state| state.differences.is_empty()).await.0 <= 31);
+        })
+        .await;
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn pihole_is_not_asked_for_its_own_name_nor_more_than_five_times_a_second() {
+    Lab::run(async |lab| {
+        lab.settings.send_replace(Some(Arc::new(ResolverSettings {
+            settings: dns::dnsmasq::Settings::of_file("domain=lan"),
+            is_pihole: true,
+            problem: Some("a file includes itself".into()),
+        })));
+        let mut rows = format!("{DB};attic.lan A 10.0.0.1");
+        lab.write(2, &rows);
+        let (seconds, state) = lab.until(has_answered(2)).await;
+        assert_eq!((seconds, state.unanswered), (0, None));
+        assert_eq!(state.settings_problem.unwrap(), "a file includes itself");
+        for step in 0..480 {
+            let new: String = (0..4)
+                .map(|n| format!(";h{step}-{n}.lan A 10.0.1.{n}"))
+                .collect();
+            rows = format!("{DB};attic.lan A 10.0.0.1{new}");
+            lab.answer(&rows);
+            lab.write(10 + step, &rows);
+            sleep(Duration::from_millis(125)).await;
+            assert_eq!(lab.state.borrow().problem(), None);
+        }
+        let asked = lab.asked();
+        assert!((100..=370).contains(&asked.len()), "{}", asked.len());
+        assert!(!asked.contains(&"attic.lan".to_owned()));
+    })
+    .await;
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_deleted_name_that_still_resolves_ends_its_round_without_a_problem() {
     Lab::run(async |lab| {
         lab.write(4, "");
-        let (seconds, state) = lab
-            .until(|state| state.answered > Some(Revision::new(1)))
-            .await;
+        let (seconds, state) = lab.until(has_answered(2)).await;
         let answer = "still answers the deleted name db.lan with 10.0.0.7".to_owned();
         assert_eq!((seconds, state.problem()), (5, None));
-        assert_eq!(
-            state.unanswered,
-            Some((Revision::new(2)..=Revision::new(4), answer))
-        );
+        let revisions = Revision::new(2)..=Revision::new(4);
+        assert_eq!(state.unanswered, Some((revisions, answer)));
     })
     .await;
 }
@@ -197,9 +345,7 @@ async fn a_deleted_name_needs_no_answer_of_the_upstream_server() {
     Lab::run(async |lab| {
         lab.set(Behaviour::Silent);
         lab.write(2, "");
-        let (seconds, state) = lab
-            .until(|state| state.answered > Some(Revision::new(1)))
-            .await;
+        let (seconds, state) = lab.until(has_answered(2)).await;
         assert_eq!(
             (seconds, state.problem(), state.unanswered),
             (2, None, None)
@@ -212,14 +358,15 @@ async fn a_deleted_name_needs_no_answer_of_the_upstream_server() {
 async fn a_resolver_that_is_a_second_behind_a_stream_of_changes_is_not_wrong() {
     Lab::run(async |lab| {
         for last in 8..=207 {
-            lab.write(last.into(), &format!("10.0.0.{last} db.lan"));
+            lab.write(last, &format!("db.lan A 10.0.0.{last}"));
             if last % 10 == 0 {
-                lab.set(Behaviour::Answers(last - 1));
+                lab.answer(&format!("db.lan A 10.0.0.{}", last - 1));
             }
             sleep(Duration::from_millis(100)).await;
-            assert_eq!(lab.state.borrow().problem(), None);
+            let state = lab.state.borrow();
+            assert_eq!((state.problem(), state.differences.len()), (None, 0));
         }
-        assert!(lab.state.borrow().answered > Some(Revision::new(180)));
+        assert!(lab.state.borrow().answered > Some(Revision::new(150)));
     })
     .await;
 }

@@ -22,6 +22,7 @@ use crate::config::Config;
 use crate::join::{Enrolment, has_invitation};
 use crate::leases::Leases;
 use crate::limits;
+use crate::resolver::compare::Comparer;
 use crate::seams::Seams;
 use cluster::accept::{self, JoinEndpoint};
 use cluster::connect::Timing;
@@ -69,7 +70,7 @@ impl Apis {
         core: &Core,
         config: &Config,
         seams: &Seams,
-        file: &HostsFile,
+        (file, comparer): (&HostsFile, &Arc<Comparer>),
         sources: &Sources,
         enrolment: &Arc<Enrolment>,
         checks: &Checks,
@@ -115,6 +116,7 @@ impl Apis {
                 hosts,
                 membership: Arc::clone(membership),
                 enrolment: Arc::clone(enrolment),
+                comparer: Arc::clone(comparer),
                 links: Arc::default(),
                 backups: Arc::new(Semaphore::new(limits::BACKUPS_AT_ONCE)),
             },
@@ -126,6 +128,7 @@ impl Apis {
                 router: Arc::clone(&core.router),
                 cluster: Arc::clone(cluster),
                 membership: Arc::clone(membership),
+                comparer: Arc::clone(comparer),
                 formation: Arc::clone(&core.formation),
                 log: core.log.clone(),
                 divergence: Arc::clone(&core.divergence),

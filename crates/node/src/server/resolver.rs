@@ -1,49 +1,70 @@
-//! The task of the resolver check, on nodes with the table `[resolver]`.
+//! The comparison with the resolver, and the task of the resolver check on nodes with the table `[resolver]`.
 
+use super::core::Core;
 use super::hosts_file::HostsFile;
-use crate::config::{Config, DnsConfig};
+use crate::config::Config;
 use crate::resolver::ResolverCheck;
+use crate::resolver::compare::{Comparer, Queries};
 use crate::seams::Seams;
 use cluster::tasks::Tasks;
+use dns::Zones;
+use dns::samples::{Paths, Records};
 use monitoring::resolver::ResolverState;
-use std::net::SocketAddr;
 use std::sync::Arc;
 use tokio::sync::watch;
 
-/// Builds the check, and has the publisher report the content of the file to it.
-pub(super) fn build(config: &Config, seams: &Seams, file: &mut HostsFile) -> Option<ResolverCheck> {
+/// Gives `file` the state of the check, which the status reads. Without `[resolver]`, it is that of a local secondary.
+pub(super) fn add_state(config: &Config, file: &mut HostsFile) {
     let mut secondaries = config.dns.iter().flat_map(crate::dns::secondaries);
-    let local = secondaries.find(|one| one.is_local);
-    file.resolver = local.map(|one| watch::Sender::new(ResolverState::new(one.address)));
-    let address = config.resolver?;
-    let state = watch::Sender::new(ResolverState::new(address));
-    let (sender, written) = watch::channel(None);
-    file.options.written = Some(sender);
-    file.resolver = Some(state.clone());
-    Some(ResolverCheck {
-        network: Arc::clone(&seams.network),
-        written,
-        domains: config
-            .dns
-            .iter()
-            .flat_map(|dns| domains(dns, address))
-            .collect(),
-        state,
-        run_hooks: Arc::clone(&file.run_hooks),
-        work: seams.store.work,
-    })
+    let local = secondaries.find(|one| one.is_local).map(|one| one.address);
+    let state = config.resolver.or(local).map(ResolverState::new);
+    file.resolver = state.map(watch::Sender::new);
 }
 
-/// The domains whose records reach `resolver`: all with a servers file, and the zones if it is a secondary.
-fn domains(dns: &DnsConfig, resolver: SocketAddr) -> Vec<String> {
-    if dns.servers_file.is_some() {
-        return vec![String::new()];
-    }
-    let zones = dns
-        .zones
-        .iter()
-        .filter(|_| dns.transfer.contains(&resolver));
-    zones.map(|zone| zone.as_str().to_owned()).collect()
+/// Builds the comparer and the check, and has the publisher report the content of the file to the check.
+pub(super) fn build(
+    core: &Core,
+    config: &Config,
+    seams: &Seams,
+    file: &mut HostsFile,
+    leases: watch::Receiver<Arc<leases::Names>>,
+) -> (Arc<Comparer>, Option<ResolverCheck>) {
+    let address = file.resolver.as_ref().map(|state| state.borrow().address);
+    let records = match &config.dns {
+        None => Records::None,
+        Some(dns) if dns.servers_file.is_some() => Records::ByName,
+        Some(dns) if address.is_some_and(|it| dns.transfer.contains(&it)) => Records::Transferred,
+        Some(_) => Records::ByZone,
+    };
+    let zones = config.dns.iter().flat_map(|dns| dns.zones.iter()).cloned();
+    let comparer = Arc::new(Comparer {
+        network: Arc::clone(&seams.network),
+        state: file.resolver.clone(),
+        settings: file.settings.subscribe(),
+        machine: rustix::system::uname().nodename().to_string_lossy().into(),
+        applied: core.applied.clone(),
+        leases,
+        site: config.site.clone(),
+        zones: Zones::new(zones.collect(), true),
+        paths: Paths {
+            records,
+            has_second_file: config.leases.as_ref().is_some_and(|own| own.path.is_some()),
+        },
+        work: core.work,
+        queries: Queries::default(),
+    });
+    let state = config.resolver.and(file.resolver.clone());
+    let check = state.map(|state| {
+        let (sender, written) = watch::channel(None);
+        file.options.written = Some(sender);
+        ResolverCheck {
+            comparer: Arc::clone(&comparer),
+            written,
+            state,
+            run_hooks: Arc::clone(&file.run_hooks),
+        }
+    });
+    (comparer, check)
 }
 
 pub(super) fn spawn(tasks: &mut Tasks, check: Option<ResolverCheck>) {

@@ -53,7 +53,7 @@ impl Node {
         let address = listener.local_addr().map_err(listen)?;
 
         let mut file = HostsFile::new(&config, &seams);
-        let resolver_check = resolver::build(&config, &seams, &mut file);
+        resolver::add_state(&config, &mut file);
         let sources = monitoring::build(&core, &owned, &config, &seams, &file);
         let monitor = monitoring::peer_monitor(&core, &sources, &file, owned.clocks);
         let enrolment = members::build(&core, &config, &seams);
@@ -61,10 +61,20 @@ impl Node {
         let checks = Checks::new(&core, &config, &seams, &sources);
         let leases = LeaseParts::new(&core, &config, &seams, &file, &sources);
         let names = leases.outputs.names.subscribe();
+        let (comparer, resolver_check) =
+            resolver::build(&core, &config, &seams, &mut file, names.clone());
         let dns_port = dns::build(&core, &config, &seams, &sources, &enrolment, names, &file);
         let former = former_nodes::build(&config, &seams, &sources)?;
-        let apis = Apis::new(&core, &config, &seams, &file, &sources, &enrolment, &checks)
-            .with_leases(leases.leases.clone());
+        let apis = Apis::new(
+            &core,
+            &config,
+            &seams,
+            (&file, &comparer),
+            &sources,
+            &enrolment,
+            &checks,
+        )
+        .with_leases(leases.leases.clone());
         #[cfg(feature = "web")]
         let web = super::web::Page::new(&core, &config, &seams, &apis);
         #[cfg(not(feature = "web"))]

@@ -11,7 +11,7 @@ use crate::commands::machine::new_node::readers;
 use crate::commands::machine::service::{Service, run};
 use client::signals::Interrupt;
 use dns::PORT_SAMPLE_ADDRESS;
-use dns::check::{Answers, Ask, Mismatch, listed};
+use dns::check::mismatch;
 use hosts::{Address, Data, Hostname};
 use node::Seams;
 use reports::failure::{Failure, reasons};
@@ -269,19 +269,20 @@ async fn ask_for_host(hosts: &Path, plan: &Plan) -> Result<Result<String, String
 
 /// Asks for a name that must have these data. The result says what the resolver does, if that is right or wrong.
 async fn ask(address: SocketAddr, expected: Option<(&Hostname, &Data)>) -> Result<String, String> {
-    let query = expected.map(|(name, data)| Ask {
-        name: name.clone(),
-        kind: data.kind(),
-        is_in_file: true,
-    });
     let network = Seams::real().network;
-    let answers = node::resolver::ask(&*network, address, query.as_slice()).await;
-    let mut answers = answers.map_err(|cause| cause.to_string())?;
     let Some((name, data)) = expected else {
+        let connected = node::resolver::connect(&*network, address).await;
+        connected.map_err(|cause| cause.to_string())?;
         return Ok("accepts connections; the hosts file has no names for it yet".to_owned());
     };
-    let answer = answers.remove(name).unwrap_or_default();
-    let right = format!("answers {} with {}", name.as_str(), listed(&answer));
-    let wrong = Mismatch::of(name, answer, Answers::from([data.clone()]));
-    wrong.map_or(Ok(right), |wrong| Err(wrong.to_string()))
+    let answer = node::resolver::ask(&*network, address, name, data.kind()).await;
+    let answer = answer.map_err(|cause| cause.to_string())?;
+    match answer.data.contains(data) {
+        true => Ok(format!("answers {} with {answer}", name.as_str())),
+        false => Err(mismatch(
+            &name.clone().into(),
+            &answer,
+            &[data.clone()].into(),
+        )),
+    }
 }

@@ -86,6 +86,13 @@ impl ClusterService for Service {
         Ok(Response::new(pb::WaitPublishedResponse { nodes }))
     }
 
+    async fn compare(
+        &self,
+        _: Request<pb::CompareRequest>,
+    ) -> Result<Response<pb::CompareResponse>, Status> {
+        Err(Status::unimplemented(""))
+    }
+
     async fn create_sign_in_link(
         &self,
         _: Request<pb::CreateSignInLinkRequest>,

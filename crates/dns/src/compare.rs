@@ -1,0 +1,436 @@
+//! Compares the answers of a resolver with those of the DNS port, and finds the cause of a difference.
+//!
+//! Two answers are equal if their codes and their final data are. A further address is accepted if a lease explains it.
+//! Outside the zones, only names that the cluster has are compared.
+
+use crate::answer::{Asker, Transport, answer};
+use crate::check::{Path, asked};
+use crate::codes::rcode;
+use crate::dnsmasq::Settings;
+use crate::local_domain::{domain_of, is_local};
+use crate::query::{Answer, Question};
+use crate::samples::{Paths, Records};
+use crate::zone::View;
+use hosts::{Data, Hostname, Lookup, Names, RecordName, RecordType, Revision};
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+use std::net::IpAddr;
+
+/// The answers for one name.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Compared {
+    /// The name, which may be a wildcard.
+    pub name: RecordName,
+    /// One for each type; none if the name is not the cluster's to answer.
+    pub rows: Vec<Row>,
+    /// Why devices do not get the cluster's answer.
+    pub cause: Option<Cause>,
+    /// Whether devices get the name's own data, although other types may differ.
+    pub is_answered: bool,
+}
+
+/// The answers for one type.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Row {
+    /// The type.
+    pub kind: RecordType,
+    /// The answer of the DNS port.
+    pub cluster: Answer,
+    /// `None` if no resolver was asked.
+    pub resolver: Option<Answer>,
+    /// Whether the resolver's answer is wrong.
+    pub differs: bool,
+}
+
+/// Why a resolver answers otherwise than the cluster. Displayed with the remedy.
+#[derive(Copy, Clone, PartialEq, Eq, Debug)]
+pub enum Cause {
+    /// There is no connection.
+    Stopped,
+    /// A record, on a node without `[dns]`.
+    NoPort,
+    /// A record outside the zones, on a node without a servers file.
+    NoZone,
+    /// The sample of this path fails, too.
+    PathMissing(Path),
+    /// `stop-dns-rebind` removes private addresses.
+    Rebind,
+    /// `dnssec` finds no signature.
+    Validation,
+    /// The resolver has a rule for the name, or forwards no name without a dot.
+    OwnRule,
+    /// The types that the name lacks are forwarded.
+    PublicAnswer,
+    /// Another line of a hosts file has the name.
+    LoopbackLine,
+    /// The resolver answers the unspecified address.
+    BlockList,
+    /// A CNAME leads to no address.
+    NoTarget,
+    /// A CNAME is at the top of a zone, where the port omits it.
+    AliasAtTop,
+    /// Anything else.
+    OwnData,
+}
+
+/// What a node knows about the ways to its resolver.
+#[derive(Clone, Debug)]
+pub struct Context<'a> {
+    /// Has the zone `.` for loopback, so that hosts outside the zones have answers.
+    pub view: &'a View,
+    /// The settings of dnsmasq, if they were found.
+    pub settings: Option<&'a Settings>,
+    /// The paths that the node has.
+    pub paths: Paths,
+    /// The paths whose last sample has failed.
+    pub failing: &'a BTreeSet<Path>,
+}
+
+/// The most names of one comparison.
+pub const NAMES_MAX: usize = 16;
+
+/// The types that a browser asks for.
+const USUAL: [RecordType; 3] = [RecordType::A, RecordType::AAAA, RecordType::HTTPS];
+
+const CONNECT: &str = "sudo router-hosts dns connect --apply";
+
+/// One name of each kind and domain, at most [`NAMES_MAX`], among the rows that `revision` has changed, or among all.
+/// Records come first, and of a kind and domain the newest row counts. Reads all names.
+pub fn select(names: &Names, revision: Option<Revision>) -> Vec<RecordName> {
+    let mut newest = BTreeMap::new();
+    for row in names.rows() {
+        if revision.is_some_and(|revision| row.version != revision) {
+            continue;
+        }
+        // Block lists and reverse names have thousands of domains, and all take one path.
+        let is_uniform = is_blocked(&row.data) || row.data.kind() == RecordType::PTR;
+        let domain = match row.data.is_wildcard() {
+            true => Some(row.hostname.clone()),
+            false => domain_of(&row.hostname).filter(|_| !is_uniform),
+        };
+        let key = (row.data.kind(), row.data.is_wildcard(), domain);
+        if newest.len() < NAMES_MAX || newest.contains_key(&key) {
+            let kept = newest.entry(key).or_insert(row);
+            if kept.version < row.version {
+                *kept = row;
+            }
+        }
+    }
+    let names: BTreeSet<_> = newest.into_values().map(|row| row.name()).collect();
+    names.into_iter().collect()
+}
+
+/// The names that Pi-hole answers with the address of the asked interface, whatever the files say.
+pub fn own_names(settings: &Settings, machine: &str) -> Vec<Hostname> {
+    let short = machine.split('.').next().unwrap_or_default();
+    let full = settings.domains().map(|domain| format!("{short}.{domain}"));
+    let all = full.chain(["pi.hole", short, machine].map(String::from));
+    all.filter_map(|name| Hostname::parse(&name).ok()).collect()
+}
+
+impl Compared {
+    /// The answers of the cluster, to which the caller adds those of the resolver.
+    pub fn new(view: &View, name: RecordName) -> Self {
+        let rows = asked(&name).map(|asked| expected(view, &asked));
+        Self {
+            name,
+            rows: rows.unwrap_or_default(),
+            cause: None,
+            is_answered: true,
+        }
+    }
+
+    /// Whether the cluster has data for the name.
+    pub fn exists(&self) -> bool {
+        self.rows.iter().any(|row| row.cluster.has_records())
+    }
+
+    /// Whether a reload of the resolver cannot change the result.
+    pub const fn is_final(&self) -> bool {
+        use Cause::{AliasAtTop, NoPort, NoTarget, NoZone, PublicAnswer};
+        matches!(
+            self.cause,
+            None | Some(AliasAtTop | NoPort | NoTarget | NoZone | PublicAnswer)
+        )
+    }
+
+    /// Marks the rows that differ, and finds the cause.
+    pub fn judge(&mut self, context: &Context<'_>) {
+        let (view, exists) = (context.view, self.exists());
+        let Some(name) = asked(&self.name) else {
+            return;
+        };
+        let alias = self.rows.iter().find_map(|row| row.cluster.alias.clone());
+        let leaves = alias
+            .as_ref()
+            .is_some_and(|target| expected(view, target).is_empty());
+        let (mut lacking, mut further) = (None, Vec::new());
+        for row in &mut self.rows {
+            let (ours, Some(theirs)) = (&row.cluster, &row.resolver) else {
+                continue;
+            };
+            if leaves && ours.alias.is_some() && row.kind != RecordType::CNAME {
+                // The data of a name on the Internet are not the cluster's.
+                continue;
+            }
+            let more = theirs.data.difference(&ours.data);
+            let more: Vec<_> = more.filter(|data| !is_leased(view, &name, data)).collect();
+            let is_negative = |code| matches!(code, Some(rcode::NOERROR | rcode::NXDOMAIN));
+            let is_same_code = ours.code == theirs.code || (!exists && is_negative(theirs.code));
+            let lacks = !ours.data.is_subset(&theirs.data);
+            row.differs = lacks || !more.is_empty() || !is_same_code;
+            self.is_answered &= !row.differs || (ours.data.is_empty() && exists);
+            lacking = lacking.or_else(|| lacks.then(|| row.clone()));
+            further.extend(more.into_iter().cloned());
+        }
+        let is_asked = self.rows.iter().all(|row| row.resolver.is_some());
+        let unserved = context.unserved(&self.name, &name);
+        let unserved =
+            unserved.filter(|cause| *cause == Cause::AliasAtTop || !is_asked || lacking.is_some());
+        if unserved.is_some() {
+            (self.cause, self.is_answered) = (unserved, false);
+        } else if self.rows.iter().any(|row| row.differs) {
+            self.cause = Some(self.cause(context, &name, lacking.as_ref(), &further));
+        } else if alias.is_some() && is_asked && self.lacks_address() {
+            let first = self.rows.iter_mut().find(|row| row.kind == RecordType::A);
+            first.into_iter().for_each(|row| row.differs = true);
+            self.cause = Some(Cause::NoTarget);
+        }
+    }
+
+    /// Whether the resolver was asked for addresses, and has given none.
+    fn lacks_address(&self) -> bool {
+        let is_address = |row: &&Row| [RecordType::A, RecordType::AAAA].contains(&row.kind);
+        let answers = self.rows.iter().filter(is_address);
+        let mut answers = answers.filter_map(|row| row.resolver.as_ref()).peekable();
+        answers.peek().is_some() && answers.all(|answer| answer.data.is_empty())
+    }
+
+    /// `lacking` is the first row in which data of the cluster are missing, and `further` what only the resolver has.
+    fn cause(
+        &self,
+        context: &Context<'_>,
+        name: &Hostname,
+        lacking: Option<&Row>,
+        further: &[Data],
+    ) -> Cause {
+        let is_set = |key| context.settings.is_some_and(|settings| settings.has(key));
+        let wrong = self.rows.iter().filter(|row| row.differs);
+        let mut codes = wrong.filter_map(|row| Some(row.resolver.as_ref()?.code));
+        if context.failing.contains(&Path::Resolver) && codes.clone().all(|code| code.is_none()) {
+            return Cause::Stopped;
+        }
+        if further.iter().any(is_blocked) {
+            return Cause::BlockList;
+        }
+        if further.iter().any(is_loopback) {
+            return Cause::LoopbackLine;
+        }
+        let is_invalid = |code| matches!(code, None | Some(rcode::SERVFAIL | rcode::NXDOMAIN));
+        let Some(row) = lacking else {
+            let is_forwarded = match context.settings {
+                Some(settings) => !is_local(settings, name),
+                None => context.view.zones().find(name.as_str()).is_none(),
+            };
+            return match self.is_answered {
+                true if is_set("dnssec") && codes.any(is_invalid) => Cause::Validation,
+                true if is_forwarded => Cause::PublicAnswer,
+                _ => Cause::OwnData,
+            };
+        };
+        if let Some(path) = context.failing_path(name, row.kind) {
+            return Cause::PathMissing(path);
+        }
+        let code = row.resolver.as_ref().and_then(|answer| answer.code);
+        let has_rule = |settings: &Settings| {
+            let mut rules = settings.rules().into_iter();
+            rules.any(|rule| rule.domain == name.as_str())
+        };
+        if !name.as_str().contains('.') || context.settings.is_some_and(has_rule) {
+            Cause::OwnRule
+        } else if is_set("stop-dns-rebind") && code == Some(rcode::NOERROR) && further.is_empty() {
+            Cause::Rebind
+        } else if is_set("dnssec") && is_invalid(code) {
+            Cause::Validation
+        } else {
+            Cause::OwnData
+        }
+    }
+}
+
+impl Context<'_> {
+    /// Why the rows of a name cannot reach the resolver, by the node's own settings.
+    fn unserved(&self, name: &RecordName, asked: &Hostname) -> Option<Cause> {
+        let (Lookup::Rows(rows) | Lookup::Wildcard(rows)) =
+            self.view.visible().lookup(asked.as_str())
+        else {
+            return None;
+        };
+        let (zones, records) = (self.view.zones(), self.paths.records);
+        // A secondary gets the hosts through the port, too.
+        let mut of_port = rows
+            .iter()
+            .filter(|row| row.is_record() || records == Records::Transferred);
+        let kind = of_port.next()?.data.kind();
+        if records == Records::None {
+            Some(Cause::NoPort)
+        } else if kind == RecordType::CNAME && zones.exactly(asked.as_str()).is_some() {
+            Some(Cause::AliasAtTop)
+        } else {
+            let is_outside = zones.find(name.hostname.as_str()).is_none();
+            (is_outside && records != Records::ByName).then_some(Cause::NoZone)
+        }
+    }
+
+    /// The path on which this type of a name reaches the resolver, if it fails.
+    fn failing_path(&self, name: &Hostname, kind: RecordType) -> Option<Path> {
+        let mut hosts = self.view.visible().named(name).into_iter();
+        let is_host = hosts.any(|host| host.enabled && host.data.kind() == kind);
+        let is_lease = self.view.leases().address(name.as_str()).is_some();
+        self.failing.iter().copied().find(|path| match path {
+            Path::Resolver => false,
+            Path::HostsFile => is_host,
+            Path::SecondFile | Path::DhcpServer => is_lease,
+            Path::Port => !is_host,
+            Path::Secondary => true,
+        })
+    }
+}
+
+/// What the DNS port answers for the types of a name; nothing if the name is outside the zones and has no records.
+fn expected(view: &View, name: &Hostname) -> Vec<Row> {
+    let (text, mut kinds) = (name.as_str(), BTreeSet::new());
+    let is_reverse = text.ends_with(".in-addr.arpa") || text.ends_with(".ip6.arpa");
+    kinds.extend(is_reverse.then_some(RecordType::PTR));
+    // No browser asks for the name of a service, and a block list is about its own addresses.
+    let mut is_special = is_reverse || text.split('.').any(|label| label.starts_with('_'));
+    if let Lookup::Rows(rows) | Lookup::Wildcard(rows) = view.visible().lookup(text) {
+        is_special |= rows.iter().all(|row| is_blocked(&row.data));
+        kinds.extend(rows.iter().map(|row| row.data.kind()));
+        kinds.remove(&RecordType::DHCID);
+    }
+    if !is_special || kinds.is_empty() {
+        kinds.extend(USUAL);
+    }
+    let asker = Asker {
+        transport: Transport::Tcp,
+        is_allowed: true,
+        is_loopback: true,
+        may_transfer: false,
+        verified: None,
+    };
+    let row = |kind| {
+        let (question, mut reply) = (Question::records(1, name, kind).ok()?, Vec::new());
+        answer(question.bytes(), view, asker, &mut reply);
+        Some(Row {
+            kind,
+            cluster: question.answer(&reply).ok()?,
+            resolver: None,
+            differs: false,
+        })
+    };
+    let mut rows: Vec<_> = kinds.into_iter().filter_map(row).collect();
+    if view.zones().find(text).is_none() && !rows.iter().any(|row| row.cluster.has_records()) {
+        rows.clear();
+    }
+    rows
+}
+
+/// Whether the DHCP server may have added this address. Nodes know no IPv6 leases, so the device's name stands for one.
+fn is_leased(view: &View, name: &Hostname, data: &Data) -> bool {
+    let mut leases = view.leases().rows().iter();
+    match ip(data) {
+        Some(IpAddr::V4(ip)) => leases.any(|lease| lease.address == ip),
+        Some(IpAddr::V6(ip)) => {
+            !ip.is_loopback() && !ip.is_unspecified() && leases.any(|lease| lease.name == *name)
+        }
+        None => false,
+    }
+}
+
+fn ip(data: &Data) -> Option<IpAddr> {
+    data.address().map(hosts::Address::ip)
+}
+
+pub(crate) fn is_blocked(data: &Data) -> bool {
+    ip(data).is_some_and(|ip| ip.is_unspecified())
+}
+
+pub(crate) fn is_loopback(data: &Data) -> bool {
+    ip(data).is_some_and(|ip| ip.is_loopback())
+}
+
+impl Cause {
+    /// The code for programs.
+    pub const fn code(self) -> &'static str {
+        match self {
+            Self::Stopped => "RESOLVER_STOPPED",
+            Self::NoPort => "NO_PORT",
+            Self::NoZone => "NO_ZONE",
+            Self::PathMissing(_) => "PATH_MISSING",
+            Self::Rebind => "REBIND_PROTECTION",
+            Self::Validation => "VALIDATION",
+            Self::OwnRule => "OWN_RULE",
+            Self::PublicAnswer => "PUBLIC_ANSWER",
+            Self::LoopbackLine => "LOOPBACK_LINE",
+            Self::BlockList => "BLOCK_LIST",
+            Self::NoTarget => "NO_TARGET",
+            Self::AliasAtTop => "ALIAS_AT_TOP",
+            Self::OwnData => "OWN_DATA",
+        }
+    }
+}
+
+impl fmt::Display for Cause {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Stopped => write!(f, "the resolver does not answer; start it"),
+            Self::NoPort => write!(f, "there is no DNS port; run `{CONNECT}` there"),
+            Self::NoZone => write!(f, "it is in no zone; run `{CONNECT} --zone DOMAIN` there"),
+            Self::PathMissing(path) => write!(
+                f,
+                "the path `{path}` to the resolver fails; see `router-hosts status`, and run `{CONNECT}` there"
+            ),
+            Self::Rebind => write!(
+                f,
+                "rebind protection removes private addresses in its domain; run `{CONNECT}` there"
+            ),
+            Self::Validation => write!(
+                f,
+                "DNSSEC validation rejects the unsigned answer; run `{CONNECT}` there, or use a private domain such as lan"
+            ),
+            Self::OwnRule => write!(
+                f,
+                "a rule of the resolver for this name wins, such as `local`, `server` or `domain-needed`; use a name below the domain"
+            ),
+            Self::PublicAnswer => write!(
+                f,
+                "the resolver forwards the other types, such as AAAA and HTTPS, so devices may get the public answer; run \
+                 `{CONNECT}` there, or add an IPv6 address if the name is the top of its domain"
+            ),
+            Self::LoopbackLine => write!(
+                f,
+                "the resolver adds a loopback address; remove the name from that line of /etc/hosts there"
+            ),
+            Self::BlockList => write!(
+                f,
+                "a block list of the resolver has the name; add it to the allowlist of Pi-hole or AdGuard Home"
+            ),
+            Self::NoTarget => write!(
+                f,
+                "the CNAME is returned without an address, because its target is not in the cluster; add the target as a host"
+            ),
+            Self::AliasAtTop => write!(
+                f,
+                "a CNAME cannot be at the top of a zone; make the name an alias of the host"
+            ),
+            Self::OwnData => write!(
+                f,
+                "the resolver answers from its own data or cache; look for the name in its settings, or empty its cache"
+            ),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests;

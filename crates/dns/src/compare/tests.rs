@@ -1,0 +1,159 @@
+use super::*;
+use crate::Zones;
+use crate::answer::tests::projection;
+
+const ROWS: &str = "nas.lan A 10.0.0.5; music.example.com A 10.0.0.7; *.apps.lan A 10.0.0.9; \
+    backup.lan CNAME nas.lan; docs.lan CNAME www.example.net; gone.lan CNAME none.lan; files CNAME nas.lan; \
+    lan TXT top; example.org TXT spf; _smb._tcp.lan SRV 0 0 445 nas.lan; ads.example.com A 0.0.0.0; home CNAME nas.lan";
+
+/// A node with a servers file, whose resolver answers like the cluster, except for `replies`: `TYPE ANSWER`, separated
+/// by `;`. `state` has the options of dnsmasq, the failing paths, and what the node lacks.
+fn compared(name: &str, replies: &str, state: &str) -> Compared {
+    let zones = Zones::new(["lan", "home"].map(|it| it.parse().unwrap()).into(), true);
+    let view = View::new(&projection(ROWS), None, zones);
+    let mut compared = Compared::new(&view, name.parse().unwrap());
+    for row in compared.rows.iter_mut().filter(|_| replies != "unasked") {
+        let kind = row.kind;
+        let mut given = replies.split(';').filter_map(|it| it.split_once(' '));
+        let given = given.find(|(of, _)| *of == "*" || *of == kind.to_string());
+        let code = |code| Answer {
+            code,
+            ..Answer::default()
+        };
+        row.resolver = Some(match given.map(|(_, reply)| reply) {
+            None => row.cluster.clone(),
+            Some("silent") => code(None),
+            Some("-") => code(Some(rcode::NOERROR)),
+            Some("NXDOMAIN") => code(Some(rcode::NXDOMAIN)),
+            Some("SERVFAIL") => code(Some(rcode::SERVFAIL)),
+            Some(all) => Answer {
+                data: all
+                    .split(',')
+                    .map(|it| Data::parse(kind, false, it).unwrap())
+                    .collect(),
+                ..code(Some(rcode::NOERROR))
+            },
+        });
+    }
+    let paths = [Path::Resolver, Path::HostsFile, Path::Port];
+    let fails = |path: &Path| state.contains(&format!("{path} fails"));
+    compared.judge(&Context {
+        view: &view,
+        settings: Some(&Settings::of_file(&format!("local=/lan/\n{state}"))),
+        paths: Paths {
+            records: match state {
+                "no port" => Records::None,
+                "no servers file" => Records::ByZone,
+                "secondary" => Records::Transferred,
+                _ => Records::ByName,
+            },
+            has_second_file: false,
+        },
+        failing: &paths.into_iter().filter(fails).collect(),
+    });
+    compared
+}
+
+#[test]
+fn a_difference_has_the_first_cause_that_fits() {
+    use Cause::*;
+    let (hosts_file, port) = (PathMissing(Path::HostsFile), PathMissing(Path::Port));
+    #[rustfmt::skip]
+    let cases = [
+        ("nas.lan", "* silent", "resolver fails", Stopped, false),
+        ("nas.lan", "* NXDOMAIN", "hosts file fails", hosts_file, false),
+        ("nas.lan", "A 0.0.0.0", "hosts file fails", BlockList, false),
+        ("nas.lan", "A 10.0.0.5,127.0.1.1", "", LoopbackLine, false),
+        ("nas.lan", "A 10.0.0.5,10.0.0.6", "port fails", OwnData, false),
+        ("nas.lan", "AAAA fd00::5", "", OwnData, true),
+        ("music.example.com", "AAAA 2001:2::1", "", PublicAnswer, true),
+        ("music.example.com", "HTTPS silent", "", PublicAnswer, true),
+        ("*.apps.lan", "* NXDOMAIN", "port fails", port, false),
+        ("x.apps.lan", "A -", "stop-dns-rebind", Rebind, false),
+        ("x.apps.lan", "A -", "hosts file fails", OwnData, false),
+        ("x.apps.lan", "unasked", "no port", NoPort, false),
+        ("backup.lan", "* SERVFAIL", "dnssec", Validation, false),
+        ("backup.lan", "AAAA NXDOMAIN", "dnssec", Validation, true),
+        ("files", "A NXDOMAIN", "", OwnRule, false),
+        ("lan", "TXT -", "", OwnRule, false),
+        ("example.org", "TXT public", "no servers file", NoZone, false),
+        ("music.example.com", "A 198.18.0.1", "secondary", NoZone, false),
+        ("docs.lan", "", "", NoTarget, true),
+        ("gone.lan", "", "", NoTarget, true),
+        ("home", "", "", AliasAtTop, false),
+        ("deleted.lan", "A 10.0.0.6", "", OwnData, false),
+    ];
+    for (name, replies, state, cause, is_answered) in cases {
+        let found = compared(name, replies, state);
+        let found = (found.cause, found.is_answered);
+        assert_eq!(
+            found,
+            (Some(cause), is_answered),
+            "{name}: {replies}, {state}"
+        );
+    }
+}
+
+#[test]
+fn answers_with_the_same_final_data_are_equal() {
+    for (name, replies, state) in [
+        ("nas.lan", "", "resolver fails"),
+        ("nas.lan", "unasked", "no port"),
+        // From the second hosts file, without the CNAME record.
+        ("backup.lan", "A 10.0.0.5;AAAA -", ""),
+        ("docs.lan", "A 198.18.0.1", ""),
+        ("apps.lan", "* NXDOMAIN", ""),
+        ("example.org", "", "no servers file"),
+    ] {
+        let found = compared(name, replies, state);
+        assert!(!found.rows.is_empty() && found.is_answered, "{found:?}");
+        assert!(
+            found.cause.is_none() && found.rows.iter().all(|row| !row.differs),
+            "{found:?}"
+        );
+    }
+}
+
+#[test]
+fn a_name_is_asked_for_the_types_that_devices_use() {
+    for (name, kinds) in [
+        ("nas.lan", "A AAAA HTTPS"),
+        ("backup.lan", "A CNAME AAAA HTTPS"),
+        ("_smb._tcp.lan", "SRV"),
+        ("5.0.0.10.in-addr.arpa", "PTR"),
+        ("ads.example.com", "A"),
+        ("www.example.org", ""),
+    ] {
+        let rows = compared(name, "", "").rows;
+        let asked: Vec<_> = rows.iter().map(|row| row.kind.to_string()).collect();
+        assert_eq!(asked.join(" "), kinds, "{name}");
+    }
+}
+
+#[test]
+fn one_name_of_each_kind_and_domain_is_selected() {
+    let selected = |rows: &str, revision: Option<u64>| {
+        let names = select(&Names::of(&projection(rows)), revision.map(Revision::new));
+        names.iter().map(ToString::to_string).collect::<Vec<_>>()
+    };
+    let rows = "a.lan A 10.0.0.1; b.lan A 10.0.0.2; a.home A 10.0.0.3; a.lan TXT x; *.a.lan A 10.0.0.4; \
+        a.ads.com A 0.0.0.0; a.ads.net A 0.0.0.0; off c.lan A 10.0.0.5";
+    assert_eq!(
+        selected(rows, None),
+        ["a.ads.net", "a.home", "a.lan", "*.a.lan", "b.lan"]
+    );
+    assert_eq!(selected(rows, Some(1)), ["a.lan"]);
+    let many: String = (0..99).map(|n| format!("h.d{n}.lan A 10.0.0.1;")).collect();
+    let names = selected(&(many + "z.lan TXT x"), None);
+    assert_eq!(
+        (names.len(), names.last().unwrap().as_str()),
+        (NAMES_MAX, "z.lan")
+    );
+}
+
+#[test]
+fn pihole_has_the_names_of_its_machine() {
+    let names = own_names(&Settings::of_file("domain=lan"), "Attic");
+    let names: BTreeSet<_> = names.iter().map(Hostname::as_str).collect();
+    assert_eq!(names, ["attic", "attic.lan", "pi.hole"].into());
+}

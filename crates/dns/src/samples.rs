@@ -1,0 +1,201 @@
+//! The names that stand for the paths beside the hosts file: for the leases, and for the DNS port.
+
+use crate::answer::PORT_SAMPLE_ADDRESS;
+use crate::check::{Path, mismatch, port_sample};
+use crate::codes::rcode;
+use crate::dnsmasq::Settings;
+use crate::query::Answer;
+use crate::zone::{View, Zone, Zones};
+use hosts::{Address, Data, Host, Hostname, Names};
+use std::cmp::Reverse;
+use std::net::Ipv4Addr;
+
+/// A name that only one path answers, with its address.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Sample {
+    /// The path.
+    pub path: Path,
+    /// The name.
+    pub name: Hostname,
+    address: Ipv4Addr,
+}
+
+/// The paths that a node has beside its hosts file.
+#[derive(Copy, Clone, Debug)]
+pub struct Paths {
+    /// How the resolver gets the answers of the DNS port.
+    pub records: Records,
+    /// The node writes the names of leases into a file.
+    pub has_second_file: bool,
+}
+
+/// How a resolver gets the answers of the DNS port.
+#[derive(Copy, Clone, PartialEq, Eq, Debug)]
+pub enum Records {
+    /// The node has no port.
+    None,
+    /// The resolver forwards the name of each record, because it reads the servers file.
+    ByName,
+    /// The resolver forwards zones.
+    ByZone,
+    /// The resolver is a secondary of the zones.
+    Transferred,
+}
+
+/// The samples of one path of leases. The path works if one is right, so a single name that the resolver has from
+/// elsewhere does not fail it.
+const LEASES_MAX: usize = 2;
+
+impl Paths {
+    /// The samples of all paths that carry names. Those in `failed` stay as long as they are valid: a file is written
+    /// some seconds after each lease, so it may always lack the newest one. Reads all leases, and may read all records.
+    pub fn samples(
+        self,
+        view: &View,
+        settings: Option<&Settings>,
+        failed: &[Sample],
+    ) -> Vec<Sample> {
+        let (leases, mut all) = (view.leases(), Vec::new());
+        let mut rows: Vec<_> = leases.rows().iter().filter(|row| row.is_used()).collect();
+        let has_failed = |address| failed.iter().any(|sample| sample.address == address);
+        hosts::sort::by_key(&mut rows, |row| {
+            Reverse((has_failed(row.address), row.ends))
+        });
+        let mut of_port = Vec::new();
+        for row in rows {
+            // The resolver has its own leases by their names, and the others by their names below the node.
+            let Some(name) = leases.name(row.address) else {
+                continue;
+            };
+            let path = match *name == row.name {
+                true => Path::DhcpServer,
+                false if self.has_second_file => Path::SecondFile,
+                false => {
+                    of_port.push(name);
+                    continue;
+                }
+            };
+            if all.iter().filter(|one: &&Sample| one.path == path).count() < LEASES_MAX {
+                let (name, address) = (name.clone(), row.address);
+                all.push(Sample {
+                    path,
+                    name,
+                    address,
+                });
+            }
+        }
+        let name = self.port_name(view, settings, &of_port);
+        all.extend(name.map(|name| Sample {
+            path: Path::Port,
+            name,
+            address: PORT_SAMPLE_ADDRESS,
+        }));
+        all
+    }
+
+    /// The sample of the port; `None` if neither a record nor one of these `leases` takes that path.
+    fn port_name(
+        self,
+        view: &View,
+        settings: Option<&Settings>,
+        leases: &[&Hostname],
+    ) -> Option<Hostname> {
+        let names = Names::of(view.visible());
+        let records = || names.rows().take_while(|row: &&Host| row.is_record());
+        match self.records {
+            Records::None | Records::Transferred => return None,
+            Records::ByName => return records().next().map(|_| port_sample(view.zones())),
+            Records::ByZone => {}
+        }
+        let carries = |zone: &&Zone| {
+            let mut names = records()
+                .map(|row| &row.hostname)
+                .chain(leases.iter().copied());
+            names.any(|name| zone.contains(name.as_str()))
+        };
+        let rules = settings.map(Settings::rules).unwrap_or_default();
+        let samples = view.zones().iter().filter(carries).filter_map(|zone| {
+            let name = port_sample(&Zones::new(vec![zone.clone()], false));
+            let mut own = rules.iter().filter(|rule| rule.domain == zone.as_str());
+            let is_forwarded = own.any(|rule| rule.server.is_some());
+            zone.contains(name.as_str())
+                .then_some((!is_forwarded, name))
+        });
+        // Without a servers file, dnsmasq may forward only some zones.
+        samples.min().map(|(_, name)| name)
+    }
+}
+
+impl Sample {
+    /// What is wrong with this answer, as the end of a sentence whose subject is the resolver.
+    pub fn judge(&self, answer: &Answer, settings: Option<&Settings>) -> Option<String> {
+        let expected = Data::from(Address::new(self.address.into()));
+        // The port has answered, and the resolver has removed the address. That concerns only names in this domain.
+        let is_filtered = self.path == Path::Port
+            && (answer.code, answer.data.len()) == (Some(rcode::NOERROR), 0)
+            && settings.is_some_and(|settings| settings.has("stop-dns-rebind"));
+        let is_right = is_filtered || answer.data.contains(&expected);
+        (!is_right).then(|| mismatch(&self.name.clone().into(), answer, &[expected].into()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::answer::tests::projection;
+
+    #[test]
+    fn the_port_is_sampled_in_a_zone_whose_records_the_resolver_forwards() {
+        let sample = |rows, records, settings| {
+            let zones = ["10.in-addr.arpa", "home", "lan"].map(|zone| zone.parse().unwrap());
+            let view = View::new(&projection(rows), None, Zones::new(zones.into(), true));
+            let paths = Paths {
+                records,
+                has_second_file: false,
+            };
+            let samples = paths.samples(&view, Some(&Settings::of_file(settings)), &[]);
+            let name = samples.first().map_or("", |sample| sample.name.as_str());
+            name.trim_start_matches("port.router-hosts-check.")
+                .to_owned()
+        };
+        assert_eq!(
+            sample("nas.lan A 10.0.0.5; off nas.lan TXT x", Records::ByName, ""),
+            ""
+        );
+        assert_eq!(sample("example.org TXT x", Records::ByName, ""), "home");
+        assert_eq!(
+            sample(
+                "example.org TXT x; 1.10.in-addr.arpa PTR a.lan",
+                Records::ByZone,
+                ""
+            ),
+            ""
+        );
+        assert_eq!(sample("a.lan TXT x", Records::ByZone, ""), "lan");
+        let forwarded = "server=/*.lan/127.0.0.1#5300";
+        assert_eq!(
+            sample("a.home TXT x; a.lan TXT x", Records::ByZone, forwarded),
+            "lan"
+        );
+    }
+
+    #[test]
+    fn rebind_protection_does_not_fail_the_port() {
+        let sample = Sample {
+            path: Path::Port,
+            name: port_sample(&Zones::default()),
+            address: PORT_SAMPLE_ADDRESS,
+        };
+        let is_right = |code, settings| {
+            let answer = Answer {
+                code: Some(code),
+                ..Answer::default()
+            };
+            sample
+                .judge(&answer, Some(&Settings::of_file(settings)))
+                .is_none()
+        };
+        assert!(is_right(rcode::NOERROR, "stop-dns-rebind"));
+        assert!(!is_right(rcode::NOERROR, "") && !is_right(rcode::NXDOMAIN, "stop-dns-rebind"));
+    }
+}

@@ -1,0 +1,125 @@
+//! `Compare`: each node compares the answers of its resolver with the cluster's.
+
+use super::{ClusterApi, invalid};
+use crate::api::auth::Permission;
+use crate::api::call::{Call, CallResult};
+use crate::api::{grpc_status, metadata};
+use crate::limits;
+use crate::resolver::compare::{Comparer, to_wire};
+use cluster::peers::ANSWER_GRACE;
+use dns::compare::NAMES_MAX;
+use dns::samples::Records;
+use futures::future::try_join_all;
+use hosts::{RecordName, Revision};
+use monitoring::cluster_status::StatusCollector;
+use proto::cluster::{CompareRequest, CompareResponse, Comparison};
+use std::time::Duration;
+use tokio::time::{Instant, timeout_at};
+use tonic::{Request, Response, Status};
+
+/// How long a node repeats the queries for a change: hooks rest for 1 s, and the resolver then reads the files.
+const REPEAT_TIME: Duration = Duration::from_secs(3);
+
+/// Timeout of a comparison, whose queries may wait for their turn and for an upstream server.
+const COMPARE_TIME: Duration = Duration::from_secs(15);
+
+impl ClusterApi {
+    pub(super) async fn compare_everywhere(
+        &self,
+        request: Request<CompareRequest>,
+    ) -> CallResult<CompareResponse> {
+        let (call, request) = Call::open(request, Permission::Read)?;
+        names(&request)?;
+        let caller = metadata::deadline(&call.metadata, limits::CALL_TIME_MAX);
+        let deadline = before(caller).min(Instant::now() + COMPARE_TIME);
+        let _permit = self.hosts.stream_permit(&call).await?;
+        let (cluster, request) = (&self.cluster, &request);
+        let (members, silent) = (cluster.members.nodes(), cluster.unreachable.since());
+        let silent = &silent;
+        let all = members.iter().map(|(&id, member)| async move {
+            let why = if id == cluster.id {
+                return compare_here(&self.comparer, cluster, request, deadline).await;
+            } else if silent.contains_key(&id) && !cluster.peers.answers(id) {
+                "it does not answer".to_owned()
+            } else {
+                match cluster.peers.compare(id, request.clone(), deadline).await {
+                    Ok(Some(comparison)) => return Ok(comparison),
+                    Ok(None) => "it has an earlier version".to_owned(),
+                    Err(error) => error.to_string(),
+                }
+            };
+            Ok(Comparison {
+                id,
+                name: member.name.clone(),
+                not_compared: why,
+                names: Vec::new(),
+            })
+        });
+        let nodes = try_join_all(all).await?;
+        Ok(Response::new(CompareResponse { nodes }))
+    }
+}
+
+/// The comparison of this node. It ends in time for an answer before `deadline`.
+pub(in crate::api) async fn compare_here(
+    comparer: &Comparer,
+    cluster: &StatusCollector,
+    request: &CompareRequest,
+    deadline: Instant,
+) -> Result<Comparison, Status> {
+    let (mut names, revision) = (names(request)?, Revision::new(request.revision));
+    let mut comparison = Comparison {
+        id: cluster.id,
+        name: cluster.members.own.name.clone(),
+        ..Comparison::default()
+    };
+    let is_witness = cluster.published.borrow().path.as_os_str().is_empty();
+    let compared = async {
+        if is_witness && comparer.paths.records == Records::None {
+            return Ok(Err("it serves no names"));
+        }
+        let mut applied = cluster.applied.clone();
+        let reached = applied.wait_for(|now| now.projection.revision() >= revision);
+        if !timeout_at(Instant::now() + REPEAT_TIME, reached)
+            .await
+            .is_ok_and(|now| now.is_ok())
+        {
+            return Ok(Err("it does not have the change yet"));
+        }
+        if names.is_empty() {
+            names = comparer.select(Some(revision)).await?;
+        }
+        let time = if request.revision == 0 {
+            Duration::ZERO
+        } else {
+            REPEAT_TIME
+        };
+        comparer.compare(names, time).await.map(Ok)
+    };
+    let late = Ok(Err("the comparison has not ended in time"));
+    let compared = timeout_at(before(deadline), compared).await.unwrap_or(late);
+    let why = match compared.map_err(grpc_status::internal)? {
+        Ok(compared) => {
+            comparison.names = compared.iter().map(to_wire).collect();
+            comparer.address().map_or("it checks no resolver", |_| "")
+        }
+        Err(why) => why,
+    };
+    why.clone_into(&mut comparison.not_compared);
+    Ok(comparison)
+}
+
+fn names(request: &CompareRequest) -> Result<Vec<RecordName>, Status> {
+    if request.names.len() > NAMES_MAX {
+        return Err(invalid(&format!(
+            "at most {NAMES_MAX} names can be compared at once"
+        )));
+    }
+    let parse = |name: &String| name.parse().map_err(|error| grpc_status::invalid(&error));
+    request.names.iter().map(parse).collect()
+}
+
+/// Leaves time for an answer to arrive before `deadline`.
+fn before(deadline: Instant) -> Instant {
+    deadline - ANSWER_GRACE.min(deadline.saturating_duration_since(Instant::now()) / 2)
+}
