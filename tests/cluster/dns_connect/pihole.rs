@@ -190,10 +190,10 @@ fn records_pass_the_local_domain_and_the_validation_of_pi_hole() {
     );
     has(&machine.run(APPLY), &["No step is missing."]);
     serves_wildcards(&machine);
-    machine.run("router-hosts record add film.lan CNAME tv.lan --wait; router-hosts record add note.lan TXT hello --wait");
+    machine.run("router-hosts record add '*.films.lan' CNAME tv.lan --wait; router-hosts record add note.lan TXT hello --wait");
     for _ in 0..2 {
         assert_eq!(
-            machine.run("dig @127.0.0.1 +short film.lan note.lan TXT"),
+            machine.run("dig @127.0.0.1 +short a.films.lan note.lan TXT"),
             "tv.lan.\n192.168.1.7\n\"hello\"\n"
         );
     }
