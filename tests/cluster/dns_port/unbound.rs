@@ -130,6 +130,7 @@ fn a_local_secondary_that_is_stopped_or_behind_degrades_the_cluster() {
             .via("n1")
             .until_status(words, |it| it.explanation.contains(words));
         assert_eq!(status.verdict, "degraded", "{status:?}");
+        assert!(status.explanation.contains("path: secondary"), "{status:?}");
         let health = format!("health names --address {}", cluster.health("n1"));
         let refusal = cluster.via("n1").line(&health).refused(1, "UNHEALTHY");
         assert!(refusal.message.contains("path: secondary"), "{refusal:?}");
