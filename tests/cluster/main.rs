@@ -62,5 +62,6 @@ mod two_boxes;
 mod undo;
 mod unit_filters;
 mod updates;
+mod vip;
 mod web;
 mod write;

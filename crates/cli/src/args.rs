@@ -24,6 +24,7 @@ pub(crate) mod session;
 pub(crate) mod short_form;
 pub(crate) mod snapshot;
 mod tips;
+pub(crate) mod vip;
 
 use clap::{Parser, Subcommand};
 use client::flags::{Consistency, Global};
@@ -146,6 +147,9 @@ pub(crate) enum Command {
     Dns(Dns),
     /// Check the node on this machine, by exit status
     Health(health::Health),
+    /// Checks for keepalived, which moves a virtual address
+    #[command(subcommand, hide = true)]
+    Vip(vip::Vip),
     /// Test the alarm hooks of the node on this machine
     #[cfg(feature = "node")]
     #[command(subcommand, after_help = "Example:\n  router-hosts alarm test")]

@@ -29,6 +29,7 @@ mod record;
 pub(crate) mod serve;
 mod session;
 mod snapshot;
+mod vip;
 mod wait;
 
 use crate::args::cert::Cert;
@@ -150,6 +151,10 @@ pub(crate) fn run(Cli { global, command }: Cli) -> ExitCode {
                 cert::revoke(who, client, output).await
             })
         }
+        Command::Vip(command) => ended(
+            &Output::new(global.format, global.notes()),
+            vip::run(&command),
+        ),
         Command::Health(args) => {
             log(&global);
             let output = Output::new(global.format, global.notes());

@@ -14,7 +14,7 @@ pub(crate) fn definition() -> Command {
 pub(crate) fn commands() -> Vec<(String, Command)> {
     fn collect(command: &Command, words: &str, into: &mut Vec<(String, Command)>) {
         into.push((words.to_owned(), command.clone()));
-        for sub in command.get_subcommands() {
+        for sub in command.get_subcommands().filter(|sub| !sub.is_hide_set()) {
             collect(sub, &format!("{words} {}", sub.get_name()), into);
         }
     }

@@ -239,7 +239,8 @@ mod tests {
         if cfg!(not(all(feature = "node", feature = "testbed"))) {
             listed.retain(|name| program.find_subcommand(name).is_some());
         }
-        let mut all: Vec<&str> = program.get_subcommands().map(Command::get_name).collect();
+        let shown = program.get_subcommands().filter(|it| !it.is_hide_set());
+        let mut all: Vec<&str> = shown.map(Command::get_name).collect();
         listed.sort_unstable();
         all.sort_unstable();
         assert_eq!(listed, all, "add new commands to GROUPS");

@@ -210,6 +210,8 @@ reasons! {
     /// The port of a node for health checks does not answer.
     NO_HEALTH_PORT = "UNAVAILABLE": Unavailable,
         "check that the node runs, and name `listen` in its table `[health]` with --address";
+    /// The resolver of this machine does not answer `vip check`.
+    RESOLVER_SILENT = "UNAVAILABLE": Unavailable, "check that the resolver runs, and that it listens at this address";
     /// Standard output cannot be written.
     OUTPUT: Failed, "check that the target of the output has free space";
     OUTPUT_FILE = "OUTPUT": Failed, "the previous file is unchanged";

@@ -215,6 +215,7 @@ const OWN: &[(FailureReason, &str, u8, &str)] = &[
     (r::UNKNOWN_SUFFIX, "INVALID_ARGUMENT", 2, "--to"),
     (r::UNHEALTHY, "UNHEALTHY", 1, "cluster status"),
     (r::NO_HEALTH_PORT, "UNAVAILABLE", 5, "--address"),
+    (r::RESOLVER_SILENT, "UNAVAILABLE", 5, "listens"),
     (r::OUTPUT, "OUTPUT", 1, "space"),
     (r::OUTPUT_FILE, "OUTPUT", 1, "unchanged"),
     (r::OUTPUT_DIRECTORY, "OUTPUT", 1, "directory"),

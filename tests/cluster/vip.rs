@@ -1,0 +1,66 @@
+//! `vip check`, the script of keepalived, without any node.
+
+use std::net::{SocketAddr, UdpSocket};
+use std::process::Command;
+use std::thread;
+
+use test_support::{Dnsmasq, needs};
+
+use crate::support::{LIMIT, binary, output_within};
+
+/// The exit status and the standard error of a check.
+fn check(address: SocketAddr, flags: &[&str]) -> (i32, String) {
+    let mut command = Command::new(binary());
+    command.args(["vip", "check", &address.to_string()]);
+    // keepalived's user may have no readable configuration.
+    command.args(flags).env("ROUTER_HOSTS_CONFIG", "/missing");
+    let output = output_within(&mut command, LIMIT);
+    let errors = String::from_utf8(output.stderr).unwrap();
+    (output.status.code().unwrap(), errors)
+}
+
+#[test]
+fn the_check_passes_while_dnsmasq_runs_and_asks_no_upstream_server() {
+    if !needs::programs(&["dnsmasq"]) {
+        return;
+    }
+    let upstream = UdpSocket::bind("127.0.0.1:0").unwrap();
+    let port = upstream.local_addr().unwrap().port();
+    let server = format!("--server=127.0.0.1#{port}");
+    let local = ["--local=/lan/", "--address=/pi.hole/127.0.0.1"];
+    let files = ["--conf-file=/dev/null", "--pid-file=", &server];
+    let resolver = Dnsmasq::start(&[&local[..], &files].concat());
+    let address = resolver.address;
+    assert_eq!(check(address, &[]), (0, String::new()));
+    assert_eq!(check(address, &["--pihole"]), (0, String::new()));
+    upstream.set_nonblocking(true).unwrap();
+    assert!(upstream.recv(&mut [0; 512]).is_err());
+
+    drop(resolver);
+    let (status, errors) = check(address, &[]);
+    let words = format!("the resolver at {address} does not answer");
+    assert!(status == 5 && errors.contains(&words), "{errors}");
+}
+
+#[test]
+fn only_a_response_from_the_asked_address_counts_and_a_miss_is_repeated() {
+    let [resolver, other] = [(); 2].map(|()| UdpSocket::bind("127.0.0.1:0").unwrap());
+    resolver.set_read_timeout(Some(LIMIT)).unwrap();
+    let address = resolver.local_addr().unwrap();
+    // Receives a query, and returns the same bytes with these further flags.
+    let reply = |from: &UdpSocket, flags: u8| {
+        let mut message = [0; 512];
+        let (length, client) = resolver.recv_from(&mut message).unwrap();
+        message[2] |= flags;
+        from.send_to(&message[..length], client).unwrap();
+    };
+    for (last, status) in [(&other, 5), (&resolver, 0)] {
+        thread::scope(|scope| {
+            let checked = scope.spawn(|| check(address, &[]));
+            reply(&other, 0x80);
+            reply(&resolver, 0);
+            reply(last, 0x80);
+            assert_eq!(checked.join().unwrap().0, status);
+        });
+    }
+}
