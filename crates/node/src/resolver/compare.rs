@@ -4,7 +4,7 @@ use super::ask::{NoAnswer, ask};
 use cluster::backoff::Backoff;
 use cluster::network::Network;
 use dns::check::{Path, asked};
-use dns::compare::{Compared, Context, own_names, select};
+use dns::compare::{Compared, Context, NAMES_MAX, own_names, select};
 use dns::dnsmasq::Settings;
 use dns::query::Answer;
 use dns::samples::Paths;
@@ -94,6 +94,37 @@ impl Comparer {
         let (applied, site) = (Arc::clone(&self.applied.borrow()), self.site.clone());
         let names = move || Names::of(&applied.projection.visible(site.as_ref()));
         run_blocking(self.work, move || select(&names(), revision)).await
+    }
+
+    /// As [`Self::select`], and then the names of the records that `revision` has deleted.
+    pub(crate) async fn select_changed(
+        &self,
+        revision: Revision,
+    ) -> Result<Vec<RecordName>, JoinError> {
+        let applied = Arc::clone(&self.applied.borrow());
+        // Without a resolver, only records can have a cause.
+        if self.state.is_none() && applied.projection.records_len() == 0 {
+            return Ok(Vec::new());
+        }
+        let mut names = self.select(Some(revision)).await?;
+        let completed = move || {
+            let change = applied
+                .projection
+                .history()
+                .rfind(|it| it.revision == revision);
+            let differences = change.and_then(|it| it.differences.as_deref());
+            let deleted = differences
+                .into_iter()
+                .flatten()
+                .filter(|it| it.after.is_none());
+            for row in deleted.filter_map(|it| it.before.as_ref()) {
+                if row.is_record() && names.len() < NAMES_MAX && !names.contains(&row.name()) {
+                    names.push(row.name());
+                }
+            }
+            names
+        };
+        run_blocking(self.work, completed).await
     }
 
     /// Compares the answers for `names`, and repeats that for up to `time` for those that a reload may correct.
@@ -212,6 +243,7 @@ pub(crate) fn to_wire(compared: &Compared) -> ComparedName {
         answers: answers.collect(),
         cause: compared.cause.map_or("", |cause| cause.code()).to_owned(),
         problem: compared.cause.iter().map(ToString::to_string).collect(),
-        is_answered: compared.is_answered,
+        // A deleted name has no data that could be missing, and may have a public answer.
+        is_answered: compared.is_answered || !compared.exists(),
     }
 }

@@ -87,7 +87,7 @@ pub(in crate::api) async fn compare_here(
             return Ok(Err("it does not have the change yet"));
         }
         if names.is_empty() {
-            names = comparer.select(Some(revision)).await?;
+            names = comparer.select_changed(revision).await?;
         }
         let time = if request.revision == 0 {
             Duration::ZERO
