@@ -61,6 +61,20 @@ fn a_lease_of_one_node_is_listed_and_kept_through_another() {
         cli.run(&["lease", "list"]).json()
     );
 
+    for name in ["phone.lan", "phone.n1.lan"] {
+        let explained = cli.run(&["explain", name]).json();
+        let n2 = &explained["nodes"][1];
+        assert_eq!(
+            [&n2["why"], &n2["explanation"], &n2["addresses"][0]],
+            ["lease", "a lease from n1", "10.0.0.21"]
+        );
+        assert_eq!(n2["comparison"]["answers"][0]["cluster"], "10.0.0.21");
+    }
+    assert_eq!(
+        cli.line("explain nas.lan").json()["nodes"][1]["why"],
+        "plain"
+    );
+
     let shown = ["lease list", "host list", "host get phone.lan", "status"]
         .map(|line| cli.on_terminal(line));
     has(&shown[0], &["tablet.lan", "forbidden name", "10.0.0.7"]);

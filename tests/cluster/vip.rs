@@ -1,7 +1,6 @@
 //! `vip check`, the script of keepalived, without any node.
 
 use std::net::{SocketAddr, UdpSocket};
-use std::process::Command;
 use std::thread;
 
 use test_support::{Dnsmasq, needs};
@@ -10,8 +9,7 @@ use crate::support::{LIMIT, binary, output_within};
 
 /// The exit status and the standard error of a check.
 fn check(address: SocketAddr, flags: &[&str]) -> (i32, String) {
-    let mut command = Command::new(binary());
-    command.args(["vip", "check", &address.to_string()]);
+    let mut command = binary(["vip", "check", &address.to_string()]);
     // keepalived's user may have no readable configuration.
     command.args(flags).env("ROUTER_HOSTS_CONFIG", "/missing");
     let output = output_within(&mut command, LIMIT);

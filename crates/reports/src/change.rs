@@ -1,14 +1,17 @@
 //! Reports of a committed change: the host, the revision, the request id, and with `--wait` the nodes.
 
+use crate::comparison::ResolverWarning;
+use crate::failure::{Failure, reasons};
 use crate::host::HostView;
 use crate::status::{Publication, PublicationState, ResolverState};
 use crate::table::records;
 use crate::{Csv, Page, Report};
+use proto::cluster::Comparison;
 use serde::Serialize;
 use serde_json::Value;
 
 /// The fields that all reports of a change share.
-#[derive(Serialize, Clone, PartialEq, Debug, utoipa::ToSchema)]
+#[derive(Serialize, Clone, PartialEq, Debug, Default, utoipa::ToSchema)]
 pub struct CommitInfo {
     /// The revision of the change; for a staged change, the revision on which its session is based.
     pub revision: u64,
@@ -23,9 +26,41 @@ pub struct CommitInfo {
     /// Whether the command has also waited for the resolvers.
     #[serde(skip)]
     pub asked_resolvers: bool,
+    /// Where resolvers answer the names of the change otherwise than the cluster, by cause.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub resolver_warnings: Vec<ResolverWarning>,
 }
 
 impl CommitInfo {
+    /// Adds the comparison of the names of the change. A resolver that does not give their data is not right.
+    pub fn add_comparison(&mut self, compared: Result<Vec<Comparison>, Failure>) {
+        let nodes = match compared {
+            Ok(nodes) => nodes,
+            // An earlier version compares nothing.
+            Err(failure) if failure.reason == reasons::UNIMPLEMENTED.reason() => return,
+            Err(failure) => {
+                self.resolver_warnings = vec![ResolverWarning::not_compared(&failure.message)];
+                return;
+            }
+        };
+        self.resolver_warnings = ResolverWarning::all(&nodes);
+        for node in self.published.iter_mut().flatten() {
+            let own = nodes.iter().filter(|it| it.id == node.id);
+            let mut names = own.flat_map(|it| &it.names);
+            if node.resolver == Some(ResolverState::Right)
+                && let Some(lost) = names.find(|it| !it.cause.is_empty() && !it.is_answered)
+            {
+                node.resolver = Some(ResolverState::Wrong);
+                node.problem = Some(format!("{}: {}", lost.name, lost.problem));
+            }
+        }
+    }
+
+    /// The texts of the warnings of the comparison.
+    pub fn warnings(&self) -> impl Iterator<Item = &str> {
+        self.resolver_warnings.iter().map(|it| it.message.as_str())
+    }
+
     /// The effect of the change, for the error message if the report cannot be written.
     pub fn fact(&self) -> String {
         fact(self.revision, self.staged_in.as_deref())
@@ -47,7 +82,11 @@ impl CommitInfo {
                 PublicationState::Unknown => "in a state unknown to this version".to_owned(),
             };
             text.push_str(&format!("  {}: {state}", node.name));
+            let mut differing = self.resolver_warnings.iter().flat_map(|it| &it.nodes);
             text.push_str(match node.resolver {
+                Some(ResolverState::Right) if differing.any(|name| *name == node.name) => {
+                    ", but its resolver differs from the cluster"
+                }
                 Some(ResolverState::Right) => ", and its resolver answers",
                 Some(ResolverState::Wrong) => ", but its resolver is wrong",
                 Some(_) => ", but its resolver does not answer it yet",

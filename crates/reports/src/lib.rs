@@ -5,6 +5,7 @@
 #![forbid(unsafe_code)]
 
 pub mod change;
+pub mod comparison;
 pub mod difference_lines;
 pub mod failover;
 pub mod failure;

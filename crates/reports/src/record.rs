@@ -1,9 +1,5 @@
 //! Reports of DNS records.
 
-mod unserved;
-
-pub use self::unserved::unserved;
-pub(crate) use self::unserved::why_not_served;
 use crate::change::CommitInfo;
 use crate::table::{Table, or};
 use crate::{Csv, Page, Report};
@@ -120,6 +116,18 @@ pub struct RecordAdded {
     /// Why the record may not have the effect that was meant.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
+}
+
+impl RecordAdded {
+    /// The report of this record. The warnings of the comparison follow those of the node.
+    pub fn new(record: &Host, done: CommitInfo, mut warnings: Vec<String>) -> Self {
+        warnings.extend(done.warnings().map(str::to_owned));
+        Self {
+            record: record.into(),
+            done,
+            warnings,
+        }
+    }
 }
 
 impl Report for RecordAdded {

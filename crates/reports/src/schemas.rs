@@ -1,5 +1,6 @@
 //! Descriptions for the OpenAPI document of those parts of reports whose types cannot derive one.
 
+use crate::comparison::ResolverWarning;
 use crate::status::Publication;
 use utoipa::ToSchema;
 
@@ -31,4 +32,6 @@ pub struct CommitOrDryRun {
     pub request_id: Option<String>,
     /// The state of every node, if the request has waited for them.
     pub published: Option<Vec<Publication>>,
+    /// Where resolvers answer the names of the change otherwise than the cluster, by cause.
+    pub resolver_warnings: Option<Vec<ResolverWarning>>,
 }

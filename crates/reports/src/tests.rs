@@ -58,6 +58,7 @@ fn done() -> CommitInfo {
         request_id: "r-1".into(),
         published: None,
         asked_resolvers: false,
+        resolver_warnings: Vec::new(),
     }
 }
 

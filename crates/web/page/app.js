@@ -15,6 +15,7 @@ const VIEWS = new Map(Object.entries({
   names: ['names', () => import('./views/names.js')],
   host: ['names', () => import('./views/name.js')],
   record: ['names', () => import('./views/name.js')],
+  explain: ['names', () => import('./views/answers.js')],
   import: ['names', () => import('./views/import.js')],
   failover: ['failover', () => import('./views/failover.js')],
   nodes: ['nodes', () => import('./views/nodes.js')],

@@ -31,9 +31,10 @@ function hasChanged(answer, { method, version }) {
 }
 
 /** @param {string} text @param {Commit} answer */
-function report(text, { revision, changed, warnings }, undo = true) {
-  const detail = warnings?.filter((warning) => typeof warning === 'string').join('; ');
-  update({ message: changed === false ? { text: 'Nothing has changed' } : { text, detail, revision, undo } });
+function report(text, { revision, changed, warnings: ofNode, resolver_warnings: compared = [] }, undo = true) {
+  const warnings = compared.map(({ message }) => message);
+  const detail = ofNode?.filter((warning) => typeof warning === 'string' && !warnings.includes(warning)).join('; ');
+  update({ message: changed === false ? { text: 'Nothing has changed' } : { text, detail, warnings, revision, undo } });
 }
 
 /** Does work that has no form: its progress and its error become the message. @param {() => Promise<unknown>} work */
@@ -69,7 +70,7 @@ export function Toast() {
     update({ message: undefined });
   };
   useEffect(() => {
-    if (!message || message.tone || isHeld) return undefined;
+    if (!message || message.tone || message.warnings?.length || isHeld) return undefined;
     const timer = setTimeout(close, SHOWN_MS);
     return () => clearTimeout(timer);
   }, [message, isHeld]);
@@ -85,6 +86,7 @@ export function Toast() {
         <div>
           <b class=${message.tone === 'bad' ? 'bad' : ''}>${message.tone === 'bad' ? html`<${Icon} name="warn" /> <${Prose} text=${message.text} />` : message.text}</b>
           ${message.detail && html`<p><${Prose} text=${message.detail} /></p>`}
+          ${message.warnings?.map((text) => html`<p><${State} tone="warn"><span><${Prose} text=${text} /></span><//></p>`)}
         </div>
         ${revision > 0 && html`<span>${writers.map((node) => html`<${Written} key=${node.name} node=${node} revision=${revision} />`)}</span>`}
         <div class="actions">

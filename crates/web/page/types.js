@@ -7,7 +7,7 @@
  * @typedef {{ line: number, record?: number, reason: string, message: string }} FileLine
  * @typedef {{ created: number, updated: number, deleted: number }} Counts
  * @typedef {Partial<Counts> & { revision?: number, changed?: boolean, version?: string, records?: Counts,
- *   warnings?: unknown[] }} Commit
+ *   warnings?: unknown[], resolver_warnings?: { message: string }[] }} Commit
  *
  * @typedef {{ id: string, tags: string[], comment: string | null, version: string, updated_at: string,
  *   ttl?: number | null, expires_at?: string | null }} Row
@@ -34,8 +34,10 @@
  * @typedef {{ snapshot_id: string, name: string | null, trigger: string, created_at: string, created_by: string,
  *   revision: number, entry_count: number }} Snapshot
  * @typedef {{ session_id: string, owner: string, began_at: string, staged: number }} EditSession
+ * @typedef {{ name: string, cause: string | null, problem: string | null,
+ *   answers: { type: string, cluster: string, resolver: string | null, differs: boolean }[] }} Comparison
  * @typedef {{ nodes: { node: string, site: string | null, addresses: string[], why: string, explanation: string,
- *   dns: string | null, problem: string | null }[] }} Explanation
+ *   dns: string | null, problem: string | null, comparison: Comparison | null, not_compared: string | null }[] }} Explanation
  *
  * @typedef {{ name: string, event: string, result: string, detail: string, runs: number, failures: number }} Hook
  * @typedef {{ client: string, instance: string, connected: boolean, current: boolean, consecutive_failures: number,
@@ -44,7 +46,9 @@
  *   applied: number, revision: number, version: string, hosts: number, certificate_expires_at: string | null,
  *   published: { revision: number, error: string | null } | null,
  *   memory: { limit_bytes: number | null, needed_bytes: number, suspended: boolean } | null,
- *   hooks: Hook[], sinks: { listed: Sink[] }, vote_folder?: string, resolver?: { state: string, problem: string | null },
+ *   hooks: Hook[], sinks: { listed: Sink[] }, vote_folder?: string,
+ *   resolver?: { state: string, problem: string | null, answered_revision: number, path?: string, differences?: Comparison[],
+ *   settings_problem?: string },
  *   leases?: { own: number, sources: string[], problem: string | null, warnings: string[] },
  *   web_url?: string, web_problem?: string, behind?: number, round_trip_ms?: number, flush_ms?: number }} Member
  * @typedef {{ state: string, held_by: string | null, seen_at: string | null, problem: string | null,

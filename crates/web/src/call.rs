@@ -12,8 +12,8 @@ use futures::future::BoxFuture;
 use hosts::{RequestId, Revision};
 use proto::access::access_service_client::AccessServiceClient;
 use proto::certificates::certificate_service_client::CertificateServiceClient;
-use proto::cluster::WaitPublishedRequest;
 use proto::cluster::cluster_service_client::ClusterServiceClient;
+use proto::cluster::{CompareRequest, Comparison, WaitPublishedRequest};
 use proto::failover::failover_service_client::FailoverServiceClient;
 use proto::history::history_service_client::HistoryServiceClient;
 use proto::leases::lease_service_client::LeaseServiceClient;
@@ -22,7 +22,7 @@ use proto::records::record_service_client::RecordServiceClient;
 use proto::session::session_service_client::SessionServiceClient;
 use proto::v1::hosts_service_client::HostsServiceClient;
 use reports::change::CommitInfo;
-use reports::failure::chain;
+use reports::failure::{Failure, chain};
 use reports::status::Publication;
 use std::convert::Infallible;
 use std::sync::Arc;
@@ -168,13 +168,22 @@ impl Call {
         answer: &MetadataMap,
         wait: Wait,
     ) -> Result<CommitInfo, ApiError> {
+        self.commit_comparing(answer, wait, false).await
+    }
+
+    /// As [`Self::commit`]. With `is_compared`, the names of the change are compared without `wait=answering`, too.
+    pub(crate) async fn commit_comparing(
+        &self,
+        answer: &MetadataMap,
+        wait: Wait,
+        is_compared: bool,
+    ) -> Result<CommitInfo, ApiError> {
         let revision = revision(answer)?;
         let mut done = CommitInfo {
             revision,
             request_id: self.request_id.to_string(),
-            staged_in: None,
-            published: None,
             asked_resolvers: wait == Wait::Answering,
+            ..CommitInfo::default()
         };
         if wait != Wait::Committed {
             let message = WaitPublishedRequest {
@@ -199,7 +208,26 @@ impl Call {
                 }
             }
         }
+        if is_compared || done.asked_resolvers {
+            done.add_comparison(self.compare(Vec::new(), revision).await);
+        }
         Ok(done)
+    }
+
+    /// Compares the answers of the cluster and of each node's resolver for `names`, else for the names of `revision`.
+    pub(crate) async fn compare(
+        &self,
+        names: Vec<String>,
+        revision: u64,
+    ) -> Result<Vec<Comparison>, Failure> {
+        match self
+            .cluster()
+            .compare(CompareRequest { names, revision })
+            .await
+        {
+            Ok(answer) => Ok(answer.into_inner().nodes),
+            Err(status) => Err(*ApiError::from(status).failure),
+        }
     }
 }
 

@@ -16,11 +16,14 @@ fn each_site_gets_its_own_address_and_explain_says_why() {
     assert_eq!(added.json()["policy_site"], "berlin");
     assert_eq!(answers(), ["10.2.0.7", "10.2.0.7", "10.1.0.7"]);
     assert_eq!(
-        table(&client, "explain files.lan"),
+        table(&client, "explain files.lan")
+            .split_once("\n\n")
+            .unwrap()
+            .0,
         "NODE  SITE    ANSWER    DNS  WHY\n\
          n1    berlin  10.2.0.7  -    address of this site\n\
          n2    berlin  10.2.0.7  -    address of this site\n\
-         n3    paris   10.1.0.7  -    address without a site\n"
+         n3    paris   10.1.0.7  -    address without a site"
     );
     let dir = cluster.dir();
     for assertion in ["equal", "converged"] {
@@ -48,6 +51,9 @@ fn each_site_gets_its_own_address_and_explain_says_why() {
         .line("explain files.lan --consistency local")
         .json();
     assert_eq!(explained["nodes"][2]["why"], "unreachable");
+    let cluster_of = |node: usize| &explained["nodes"][node]["comparison"]["answers"][0]["cluster"];
+    assert_eq!(cluster_of(0), "10.3.0.7");
+    assert!(cluster_of(2).is_null() && explained["nodes"][2]["not_compared"].is_string());
     client
         .line("explain nobody.lan --consistency local")
         .refused(4, "NOT_FOUND");

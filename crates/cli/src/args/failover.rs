@@ -4,7 +4,7 @@ use super::host::{Change, Read};
 use clap::{Args, Subcommand};
 use client::flags::parse_duration;
 use hosts::failover::{Check, InvalidPolicy, Mode, Probe, SetFailover, Site, Timing};
-use hosts::{Address, Hostname, InvalidAddress};
+use hosts::{Address, Hostname, InvalidAddress, RecordName};
 use std::str::FromStr;
 use std::time::Duration;
 
@@ -120,8 +120,8 @@ pub(crate) struct OfAddress {
 
 #[derive(Args, Debug)]
 pub(crate) struct Explain {
-    /// A host name, an alias, or a name that has records or is below a wildcard
-    pub(crate) name: Hostname,
+    /// The name of a host, record, lease or container; a wildcard, or a name below one
+    pub(crate) name: RecordName,
     #[command(flatten)]
     pub(crate) read: Read,
 }
@@ -193,7 +193,10 @@ Example:
 
 pub(crate) const EXPLAIN_HELP: &str = "\
 ANSWER follows from the hosts, the verdicts and the site of the node. DNS is the state of the node's
-resolver check, as in `cluster status`; the command itself sends no DNS query.
+resolver check, as in `cluster status`.
+
+Each node also asks its resolver for the name. CLUSTER is the answer that devices should get,
+RESOLVER is the answer that they get, and CAUSE is why the two differ. The remedy is below the table.
 
 Example:
   router-hosts explain nas.lan";

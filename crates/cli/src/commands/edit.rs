@@ -74,7 +74,7 @@ pub(super) async fn run(
     let Some(Committed { edits, revision }) = committed else {
         return output.report(&Edited::of(&[], None));
     };
-    let (done, waited) = request.finish(client, Some(revision)).await?;
+    let (done, waited) = request.finish(client, Some(revision), output).await?;
     output.report(&Edited::of(&edits, Some(done)))?;
     waited
 }

@@ -67,7 +67,7 @@ async fn change(
         value: mut effect,
         revision,
     } = client.change_failover(&command, &request.key).await?;
-    let (done, waited) = request.finish(client, revision).await?;
+    let (done, waited) = request.finish(client, revision, output).await?;
     if let FailoverCommand::Set(set) = &command
         && set.check().is_some()
     {

@@ -168,7 +168,9 @@ pub(super) async fn undo(undo: Undo, client: &mut Client, output: &Output) -> Re
     }
     let request = Request::of(&change, client)?;
     let Answer { value, revision } = client.undo(undone, partial, &request.key).await?;
-    let (done, waited) = request.finish(client, revision).await?;
+    // The answer does not tell records from hosts.
+    let request = request.comparing(true);
+    let (done, waited) = request.finish(client, revision, output).await?;
     output.report(&Undone::new(undone, &value, done))?;
     waited
 }

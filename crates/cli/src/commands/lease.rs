@@ -64,7 +64,7 @@ async fn keep(
     for warning in &warnings {
         output.note(&harmless(&format!("warning: {warning}")));
     }
-    let (done, waited) = request.finish(client, revision).await?;
+    let (done, waited) = request.finish(client, revision, output).await?;
     let added = Changed {
         warnings,
         ..Changed::new(outcome, HostView::from(&host), done)

@@ -12,7 +12,7 @@ use hosts::{Data, HostFields, Tags};
 use proto::convert::InvalidMessage;
 use reports::failure::{Exit, Failure};
 use reports::harmless;
-use reports::record::{RecordAdded, RecordList, RecordView, RecordsDeleted, unserved};
+use reports::record::{RecordAdded, RecordList, RecordsDeleted};
 
 pub(super) async fn run(
     command: Record,
@@ -66,16 +66,8 @@ async fn add(add: Add, client: &mut Client, output: &Output) -> Result<(), Failu
     };
     let request = Request::of(&change, client)?;
     let Answer { value, revision } = client.add_record(&record, &request.key).await?;
-    let ChangedHost { host, mut warnings } = value;
-    if host.is_record() {
-        warnings.extend(match client.status_without_hashes().await {
-            Ok(status) => unserved(&status.nodes, &name, kind),
-            Err(failure) => vec![format!(
-                "cannot tell whether the nodes serve {name}: {}",
-                failure.message
-            )],
-        });
-    } else {
+    let ChangedHost { host, warnings } = value;
+    if !host.is_record() {
         output.note(&format!(
             "note: {name} is a host: `router-hosts host list` shows it"
         ));
@@ -83,12 +75,9 @@ async fn add(add: Add, client: &mut Client, output: &Output) -> Result<(), Failu
     for warning in &warnings {
         output.note(&harmless(&format!("warning: {warning}")));
     }
-    let (done, waited) = request.finish(client, revision).await?;
-    output.report(&RecordAdded {
-        record: RecordView::from(&host),
-        done,
-        warnings,
-    })?;
+    let request = request.comparing(host.is_record());
+    let (done, waited) = request.finish(client, revision, output).await?;
+    output.report(&RecordAdded::new(&host, done, warnings))?;
     waited
 }
 
@@ -106,7 +95,7 @@ async fn delete(delete: Delete, client: &mut Client, output: &Output) -> Result<
     let data = (!data.is_empty()).then(|| Data::parse(kind, name.wildcard, &data.join(" ")));
     let data = data.transpose().map_err(Failure::usage)?;
     let data = data.map(|data| data.to_string());
-    let request = Request::of(&change, client)?;
+    let request = Request::of(&change, client)?.comparing(true);
     let report = |deleted, done| {
         let (name, kind) = (name.to_string(), kind.to_string());
         output.report(&RecordsDeleted {
@@ -118,7 +107,7 @@ async fn delete(delete: Delete, client: &mut Client, output: &Output) -> Result<
     };
     match client.delete_records(&name, kind, data, &request.key).await {
         Ok(Answer { value, revision }) => {
-            let (done, waited) = request.finish(client, revision).await?;
+            let (done, waited) = request.finish(client, revision, output).await?;
             report(value, Some(done))?;
             waited
         }

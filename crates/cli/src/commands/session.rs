@@ -105,7 +105,8 @@ async fn finish(
         finished => finished,
     };
     let Answer { value, revision } = finished?;
-    let (done, waited) = request.finish(client, revision).await?;
+    let request = request.comparing(value.records.total() > 0);
+    let (done, waited) = request.finish(client, revision, output).await?;
     output.report(&SessionFinished::new(value, done))?;
     waited
 }

@@ -132,7 +132,7 @@ async fn create(arguments: Create, client: &mut Client, output: &Output) -> Resu
     let request = Request::of(&change, client)?;
     let snapshot = CreateSnapshot { name, trigger };
     let Answer { value, revision } = client.create_snapshot(&snapshot, &request.key).await?;
-    let (done, waited) = request.finish(client, revision).await?;
+    let (done, waited) = request.finish(client, revision, output).await?;
     output.report(&SnapshotCreated::new(&value, done))?;
     waited
 }
@@ -145,7 +145,8 @@ async fn rollback(
 ) -> Result<(), Failure> {
     let request = Request::of(change, client)?;
     let Answer { value, revision } = client.roll_back(id, &request.key).await?;
-    let (done, waited) = request.finish(client, revision).await?;
+    let request = request.comparing(value.records.total() > 0);
+    let (done, waited) = request.finish(client, revision, output).await?;
     output.report(&RolledBack::new(&value, done))?;
     waited
 }
@@ -161,7 +162,7 @@ async fn delete(
         value: (),
         revision,
     } = client.delete_snapshot(id, &request.key).await?;
-    let (done, waited) = request.finish(client, revision).await?;
+    let (done, waited) = request.finish(client, revision, output).await?;
     output.report(&SnapshotDeleted::new(id, done))?;
     waited
 }

@@ -44,7 +44,9 @@ fn attempt(socket: &UdpSocket, query: &[u8]) -> io::Result<()> {
     let mut header = [0; HEADER.len()];
     match socket.recv(&mut header) {
         // The id of the query, and the bit QR.
-        Ok(length) if length == header.len() && header[..2] == HEADER[..2] && header[2] >= 0x80 => {
+        Ok(length)
+            if length == header.len() && HEADER.starts_with(&header[..2]) && header[2] >= 0x80 =>
+        {
             Ok(())
         }
         Ok(_) => Err(io::Error::other("the reply is no DNS response")),

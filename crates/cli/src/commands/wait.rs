@@ -1,17 +1,23 @@
 //! Requests of changes, and `--wait`: waits until a committed change is published, or answered by the resolvers.
+//!
+//! After a change of records, an import, or a wait for the resolvers, the nodes compare the names of the change.
 
 use super::request_id;
 use crate::args::host::{Change, Wait, Waits};
+use client::output::{Format, Output};
 use client::{Client, RequestKey, required};
 use hosts::Revision;
+use proto::cluster::CompareRequest;
 use reports::change::CommitInfo;
 use reports::failure::{Failure, reasons};
+use reports::harmless;
 use reports::status::{Publication, PublicationState, ResolverState};
 
 /// The request key of a change, and the state to wait for.
 pub(super) struct Request {
     pub(super) key: RequestKey,
     waits: Waits,
+    is_compared: bool,
 }
 
 impl Request {
@@ -33,6 +39,7 @@ impl Request {
         Ok(Self {
             key: RequestKey::new(request_id(id.as_ref())?, *since),
             waits: checked(*waits)?,
+            is_compared: false,
         })
     }
 
@@ -41,51 +48,69 @@ impl Request {
         Ok(Self {
             key: RequestKey::new(request_id(None)?, None),
             waits: checked(waits)?,
+            is_compared: false,
         })
     }
 
-    /// Waits for the publication, if requested. Returns the commit for the report, and the result of the wait, which
-    /// the command returns after the report.
+    /// Sets whether the names of the change are compared without `--wait=answering`, too.
+    pub(super) fn comparing(self, is_compared: bool) -> Self {
+        Self {
+            is_compared,
+            ..self
+        }
+    }
+
+    /// Waits for the publication, if requested, and prints the warnings of the comparison. Returns the commit for the
+    /// report, and the result of the wait, which the command returns after the report.
     pub(super) async fn finish(
         self,
         client: &mut Client,
         revision: Option<Revision>,
+        output: &Output,
     ) -> Result<(CommitInfo, Result<(), Failure>), Failure> {
         let revision = required(revision)?;
+        let is_answering = self.waits.wait == Some(Wait::Answering);
         let mut done = CommitInfo {
             revision: revision.get(),
             request_id: self.key.id.to_string(),
             staged_in: client.session().map(|token| token.session.to_string()),
-            published: None,
-            asked_resolvers: false,
+            asked_resolvers: is_answering,
+            ..CommitInfo::default()
         };
-        if !is_awaited(self.waits) {
-            return Ok((done, Ok(())));
-        }
-        let is_answering = self.waits.wait == Some(Wait::Answering);
-        let nodes = match is_answering {
-            true => client.wait_answering(revision).await,
-            false => client.wait_published(revision).await,
-        };
-        let waited = match nodes {
-            Ok(nodes) => {
-                let mut verdict = verdict(revision, &nodes, self.waits.require_all);
-                if is_answering {
-                    verdict = verdict.and_then(|()| answering(revision, &nodes));
+        if is_awaited(self.waits) {
+            let nodes = match is_answering {
+                true => client.wait_answering(revision).await,
+                false => client.wait_published(revision).await,
+            };
+            match nodes {
+                Ok(nodes) => done.published = Some(nodes),
+                // The change is committed, so the failure is only about its publication.
+                Err(Failure { message, .. }) => {
+                    let message = format!(
+                        "revision {revision} is committed, but it is unknown whether it is published: {message}"
+                    );
+                    return Ok((done, Err(Failure::of(reasons::NOT_PUBLISHED, message))));
                 }
-                done.asked_resolvers = is_answering;
-                done.published = Some(nodes);
-                verdict
             }
-            // The change is committed, so the failure is only about its publication.
-            Err(failure) => Err(Failure::of(
-                reasons::NOT_PUBLISHED,
-                format!(
-                    "revision {revision} is committed, but it is unknown whether it is published: {}",
-                    failure.message
-                ),
-            )),
-        };
+        }
+        if (self.is_compared || is_answering) && done.staged_in.is_none() {
+            let message = CompareRequest {
+                revision: done.revision,
+                ..Default::default()
+            };
+            done.add_comparison(client.compare(message).await);
+        }
+        let nodes = done.published.as_deref().unwrap_or_default();
+        let mut waited = verdict(revision, nodes, self.waits.require_all);
+        if is_answering {
+            waited = waited.and_then(|()| answering(revision, nodes));
+        }
+        // Programs read a failure from standard error; the report has the warnings, too.
+        if waited.is_ok() || output.format() != Format::Json {
+            for warning in done.warnings() {
+                output.note(&harmless(&format!("warning: {warning}")));
+            }
+        }
         Ok((done, waited))
     }
 }

@@ -1,4 +1,4 @@
-//! Calls of `ClusterService` for the status and for waiting.
+//! Calls of `ClusterService` for the status, for waiting and for the comparison.
 
 use super::Cluster;
 use crate::{Call, Client, READ};
@@ -63,6 +63,20 @@ impl Client {
         revision: Revision,
     ) -> Result<Vec<Publication>, Failure> {
         self.wait_for(revision, true).await
+    }
+
+    /// Compares the answers of the cluster and of each node's resolver.
+    pub async fn compare(
+        &mut self,
+        message: pb::CompareRequest,
+    ) -> Result<Vec<pb::Comparison>, Failure> {
+        // The nodes repeat their queries for 3 s.
+        let call = Call::read("ask the resolvers", self.limit(READ) + GRACE);
+        Ok(self
+            .answer(call, message, Cluster::compare)
+            .await?
+            .value
+            .nodes)
     }
 
     async fn wait_for(

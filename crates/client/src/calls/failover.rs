@@ -3,7 +3,8 @@
 use super::Failover;
 use crate::{Answer, CHANGE, Client, READ, RequestKey};
 use hosts::failover::{FailoverCommand, Site};
-use hosts::{FormatLevel, Hostname, Revision};
+use hosts::{FormatLevel, Hostname, RecordName, Revision};
+use proto::cluster::CompareRequest;
 use proto::convert::Consistency;
 use proto::failover as pb;
 use reports::failover::{Effect, Explanation, Names};
@@ -72,10 +73,10 @@ impl Client {
         Ok(self.naming_old_members(answer).await?.into())
     }
 
-    /// Reads the addresses that each node publishes for a name, and why.
+    /// Reads the addresses that each node publishes for a name, why, and what its resolver answers.
     pub async fn explain(
         &mut self,
-        name: &Hostname,
+        name: &RecordName,
         consistency: Consistency,
     ) -> Result<Explanation, Failure> {
         let message = pb::ExplainRequest {
@@ -87,7 +88,11 @@ impl Client {
         let answer = self.read(&what, READ, message, Failover::explain);
         let answer = answer.await;
         let answer = self.naming_old_members(answer).await?;
-        Ok(Explanation::new(name, answer))
+        let compared = self.compare(CompareRequest {
+            names: vec![name.to_string()],
+            ..Default::default()
+        });
+        Ok(Explanation::new(name, answer, compared.await))
     }
 
     /// Checks that a policy may be sent in a host or a file. An earlier node would ignore it, and report success.

@@ -70,12 +70,6 @@ impl RecordType {
         matches!(self, Self::A | Self::AAAA | Self::CNAME)
     }
 
-    /// Whether dnsmasq forwards the names that have it to the node. DHCP servers add PTR and DHCID for every lease, and
-    /// dnsmasq answers reverse lookups from the hosts file.
-    pub const fn is_in_servers_file(self) -> bool {
-        !matches!(self, Self::PTR | Self::DHCID)
-    }
-
     /// For data that ends with a name: how many numbers of 16 bits precede it.
     pub(super) const fn numbers_before_name(self) -> Option<usize> {
         match self {

@@ -7,12 +7,13 @@ use super::hosts::HostsApi;
 use crate::probes::Observers;
 use hosts::failover::{FailoverCommand, FailoverRejection, Site};
 use hosts::{Command, EditCounts, Hostname, Outcome, Projection};
+use leases::{Row, Source, Unused};
 use monitoring::cluster_status::StatusCollector;
 use proto::cluster::NodeStatus;
 use proto::convert::{Consistency, InvalidMessage, hostname, names_to_wire, optional_hostname};
 use proto::failover::failover_service_server::FailoverService;
 use proto::failover::{
-    ChangeFailoverResponse, DeleteFailoverRequest, DrainAddressRequest, ExplainRequest,
+    Answer, ChangeFailoverResponse, DeleteFailoverRequest, DrainAddressRequest, ExplainRequest,
     ExplainResponse, NodeAnswer, ResumeAddressRequest, ReturnFailoverRequest, SetFailoverRequest,
     ShowFailoverRequest, ShowFailoverResponse,
 };
@@ -30,6 +31,9 @@ pub struct FailoverApi {
     /// Collects the opinions of the nodes.
     pub observers: Observers,
 }
+
+/// The label that stands for all those that a wildcard covers.
+const BELOW_WILDCARD: &str = "any-name";
 
 type Changed = CallResult<ChangeFailoverResponse>;
 
@@ -88,24 +92,42 @@ impl FailoverService for FailoverApi {
             name,
             consistency,
         } = message;
-        let name = parsed(hostname(&name))?;
+        let name = parsed(hostname(&match name.strip_prefix("*.") {
+            Some(domain) => format!("{BELOW_WILDCARD}.{domain}"),
+            None => name,
+        }))?;
         let consistency = parsed(Consistency::from_wire(consistency))?;
         let view = self.hosts.view(&call.metadata, consistency).await?;
         let hosts = &view.projection;
         let of_records = records.then(|| hosts.explain_records(&name)).flatten();
-        if hosts.named(&name).is_empty() && of_records.is_none() {
+        let names = self
+            .hosts
+            .leases
+            .as_ref()
+            .map(|it| Arc::clone(&it.borrow().names));
+        let mut leases: Vec<_> = names.iter().flat_map(|names| names.rows()).collect();
+        leases.retain(|row| row.name == name || row.node_name.as_ref() == Some(&name));
+        if hosts.named(&name).is_empty() && of_records.is_none() && leases.is_empty() {
             let unknown = hosts::HostLookupError::Unknown { name };
             return Err(grpc_status::lookup_failed(&unknown));
         }
-        let nodes = self.cluster.status(false).await.nodes.into_iter();
-        let mut nodes: Vec<_> = nodes.map(|node| answer_of(node, hosts, &name)).collect();
-        if let Some(found) = &of_records
-            && !hosts.named(&name).iter().any(|host| host.enabled)
-        {
-            for answer in nodes.iter_mut().filter_map(|node| node.answer.as_mut()) {
-                *answer = found.into();
+        let members = self.cluster.status(false).await.nodes;
+        let has_host = hosts.named(&name).iter().any(|host| host.enabled);
+        let nodes = members.iter().map(|node| {
+            let mut answer = answer_of(node.clone(), hosts, &name);
+            if let Some(answer) = answer.answer.as_mut().filter(|_| !has_host) {
+                let of_lease = answer_of_lease(&leases, &name, node, &members);
+                let of_records = of_records.as_ref().map(Answer::from);
+                // A lease that gives the address wins over records, and one that does not loses.
+                let found = match of_lease {
+                    Some(lease) if !lease.addresses.is_empty() => Some(lease),
+                    unused => of_records.or(unused),
+                };
+                *answer = found.unwrap_or_else(|| answer.clone());
             }
-        }
+            answer
+        });
+        let nodes = nodes.collect();
         let records = of_records.iter().flat_map(|found| &found.records);
         let message = ExplainResponse {
             revision: hosts.revision().get(),
@@ -181,4 +203,35 @@ fn answer_of(node: NodeStatus, hosts: &Projection, name: &Hostname) -> NodeAnswe
         answer: site.map(|site| (&hosts.explain(name, site.as_ref())).into()),
         node: Some(node),
     }
+}
+
+/// The answer of `node` from the first of `leases` at its site. These have the name, and a used one is the first.
+fn answer_of_lease(
+    leases: &[&Row],
+    name: &Hostname,
+    node: &NodeStatus,
+    members: &[NodeStatus],
+) -> Option<Answer> {
+    let is_at_site = |row: &&&Row| {
+        let mut at_site = members.iter().filter(|it| it.site == node.site);
+        node.leases.is_some() && at_site.any(|it| *it.name == *row.node)
+    };
+    let row = leases.iter().find(is_at_site)?;
+    let (why, origin) = match row.source {
+        Source::Container => ("container", "a container on"),
+        _ => ("lease", "a lease from"),
+    };
+    let mut explanation = format!("{origin} {}", row.node);
+    let mut addresses = vec![row.address.to_string()];
+    // The name below the node resolves also if the lease has lost its own name.
+    let unused = row.unused.as_ref().filter(|_| row.name == *name);
+    if let Some(cause) = unused.filter(|cause| **cause != Unused::OtherSite) {
+        explanation += &format!(", not used: {cause}");
+        addresses.clear();
+    }
+    Some(Answer {
+        addresses,
+        why: why.to_owned(),
+        explanation,
+    })
 }

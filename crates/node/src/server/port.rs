@@ -150,6 +150,7 @@ impl Apis {
     /// Lets the services answer with `leases`.
     pub(super) fn with_leases(mut self, leases: Option<Arc<Leases>>) -> Self {
         self.hosts.leases = leases.as_deref().map(Leases::shown);
+        self.failover.hosts = self.hosts.clone();
         self.peer.leases = leases;
         self
     }

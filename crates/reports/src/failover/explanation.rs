@@ -1,18 +1,20 @@
-//! The report of `explain`: the answer of each node for a name, and why.
+//! The report of `explain`: the answer of each node for a name, why, and what its resolver answers.
 
 use super::{Answer, cell};
-use crate::record::why_not_served;
+use crate::comparison::{ComparedAnswer, ComparedName, ResolverWarning};
+use crate::failure::{Failure, reasons};
 use crate::status::{self, NodeStatus, ResolverState};
 use crate::table::{Table, records};
 use crate::{Page, Report, harmless};
-use hosts::{Hostname, RecordType};
+use hosts::RecordName;
+use proto::cluster::Comparison;
 use proto::failover as pb;
 use serde::Serialize;
 
 /// Report of `explain`.
 #[derive(Serialize, Clone, PartialEq, Eq, Debug, utoipa::ToSchema)]
 pub struct Explanation {
-    /// The hostname or alias.
+    /// The name.
     pub name: String,
     /// The revision that the answers are computed for.
     pub revision: u64,
@@ -21,6 +23,9 @@ pub struct Explanation {
     /// Its DNS records, or those of the wildcard that covers it, as lines of a zone file.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub records: Vec<String>,
+    /// The causes of differences, for the lines below the table.
+    #[serde(skip)]
+    warnings: Vec<ResolverWarning>,
 }
 
 /// What one node publishes for a name.
@@ -40,15 +45,28 @@ pub struct NodeAnswer {
     dns_cell: String,
     /// Why its hosts file or its resolver may have another answer.
     pub problem: Option<String>,
+    /// What the cluster and the resolver answer on this node now; `None` if the node does not tell.
+    pub comparison: Option<ComparedName>,
+    /// Why no resolver was asked. That is no difference.
+    pub not_compared: Option<String>,
 }
 
 impl Explanation {
-    /// The report of this answer about `name`.
-    pub fn new(name: &Hostname, message: pb::ExplainResponse) -> Self {
+    /// The report of this answer about `name`, and of the comparison of that name.
+    pub fn new(
+        name: &RecordName,
+        message: pb::ExplainResponse,
+        compared: Result<Vec<Comparison>, Failure>,
+    ) -> Self {
         let (revision, nodes, records) = (message.revision, message.nodes, message.records);
-        // The type of the first record stands for all.
-        let first = records.first().and_then(|entry| entry.record.as_ref());
-        let kind: Option<RecordType> = first.and_then(|record| record.r#type.parse().ok());
+        let (compared, absent) = match compared {
+            Ok(nodes) => (nodes, "it is no member".to_owned()),
+            Err(failure) if failure.reason == reasons::UNIMPLEMENTED.reason() => (
+                Vec::new(),
+                "the asked node runs an earlier version".to_owned(),
+            ),
+            Err(failure) => (Vec::new(), failure.message),
+        };
         let records = records.into_iter().filter_map(|entry| {
             let record = entry.record?;
             Some(format!(
@@ -59,12 +77,14 @@ impl Explanation {
         let records: Vec<_> = records.collect();
         let nodes = nodes.into_iter().map(|pb::NodeAnswer { node, answer }| {
             let node = status::node(node.unwrap_or_default());
-            let unserved = kind
-                .filter(|_| answer.is_some())
-                .and_then(|kind| why_not_served(node.dns.as_ref(), &name.clone().into(), kind));
+            let own = compared.iter().find(|it| it.id == node.id);
             let mut answer = NodeAnswer::new(node, answer.map(Answer::from), revision);
-            let unserved = unserved.map(|cause| format!("its records are not served: {cause}"));
-            answer.problem = answer.problem.or(unserved);
+            answer.not_compared = status::some(own.map_or(&absent, |it| &it.not_compared).clone());
+            answer.comparison = own.and_then(|it| Some(it.names.first()?.clone().into()));
+            answer.problem = answer
+                .problem
+                .clone()
+                .or_else(|| answer.difference().cloned());
             answer
         });
         Self {
@@ -72,6 +92,7 @@ impl Explanation {
             revision,
             nodes: nodes.collect(),
             records,
+            warnings: ResolverWarning::all(&compared),
         }
     }
 }
@@ -104,6 +125,23 @@ impl NodeAnswer {
             site: node.site,
             answer,
             problem,
+            comparison: None,
+            not_compared: None,
+        }
+    }
+
+    /// The cause of a difference in words.
+    fn difference(&self) -> Option<&String> {
+        self.comparison.as_ref()?.problem.as_ref()
+    }
+
+    /// The cell of the column CAUSE.
+    fn cause(&self, answer: &ComparedAnswer) -> String {
+        let cause = self.comparison.as_ref().and_then(|it| it.cause.as_ref());
+        match (cause, &self.not_compared) {
+            (Some(cause), _) if answer.differs || answer.resolver.is_none() => cause.clone(),
+            (_, Some(why)) => format!("not compared: {why}"),
+            _ => "-".to_owned(),
         }
     }
 }
@@ -116,11 +154,30 @@ impl Report for Explanation {
             .fixed("ANSWER", |node| cell(Some(node.answer.addresses.join(" "))))
             .fixed("DNS", |node| &node.dns_cell)
             .flowing("WHY", |node| match &node.problem {
-                Some(problem) => format!("{}; {problem}", node.answer.explanation),
-                None => node.answer.explanation.clone(),
+                Some(problem) if Some(problem) != node.difference() => {
+                    format!("{}; {problem}", node.answer.explanation)
+                }
+                _ => node.answer.explanation.clone(),
             });
-        let records = self.records.iter().map(|line| harmless(line) + "\n");
-        table.text(page) + &records.collect::<String>()
+        let unknown = [ComparedAnswer::default()];
+        let mut rows = Vec::new();
+        for node in &self.nodes {
+            let answers = node.comparison.as_ref().map(|it| it.answers.as_slice());
+            let answers = answers.filter(|it| !it.is_empty()).unwrap_or(&unknown);
+            rows.extend(answers.iter().map(|answer| (node, answer)));
+        }
+        let compared = Table::of(&rows)
+            .fixed("NODE", |(node, _)| &node.node)
+            .fixed("TYPE", |(_, answer)| cell(Some(&answer.kind)))
+            .flowing("CLUSTER", |(_, answer)| cell(Some(&answer.cluster)))
+            .flowing("RESOLVER", |(_, answer)| cell(answer.resolver.as_ref()))
+            .flowing("CAUSE", |(node, answer)| node.cause(answer));
+        let line = |text: &String| harmless(text) + "\n";
+        let mut text = table.text(page);
+        text.extend(self.records.iter().map(line));
+        text += &format!("\n{}", compared.text(page));
+        text.extend(self.warnings.iter().map(|it| line(&it.message)));
+        text
     }
 
     fn csv(&self) -> Vec<Vec<String>> {

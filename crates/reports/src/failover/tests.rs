@@ -1,5 +1,6 @@
 use super::*;
 use crate::change::CommitInfo;
+use crate::failure::{Failure, reasons};
 use crate::table::csv;
 use crate::{Page, Report};
 use hosts::Timestamp;
@@ -166,6 +167,7 @@ fn a_change_names_the_answer_and_the_other_addresses() {
             staged_in: None,
             published: None,
             asked_resolvers: false,
+            resolver_warnings: Vec::new(),
         },
     };
     let with = |standing| vec![candidate(1, "answer", &[]), candidate(2, standing, &[])];
@@ -186,8 +188,9 @@ fn a_change_names_the_answer_and_the_other_addresses() {
 
 #[test]
 fn explain_tells_which_nodes_may_answer_otherwise() {
-    let node = |name: &str, file: Option<u64>, answer| pb::NodeAnswer {
+    let node = |id, name: &str, file: Option<u64>, answer| pb::NodeAnswer {
         node: Some(cluster::NodeStatus {
+            id,
             name: name.to_owned(),
             reachable: name != "shed",
             site: if name == "attic" { "berlin" } else { "" }.to_owned(),
@@ -206,22 +209,60 @@ fn explain_tells_which_nodes_may_answer_otherwise() {
         answer,
     };
     let nodes = vec![
-        node("attic", Some(61), answer("10.2.0.7", "own_site")),
-        node("cellar", Some(60), answer("10.1.0.7", "no_site")),
-        node("nas", None, None),
-        node("shed", None, None),
+        node(1, "attic", Some(61), answer("10.2.0.7", "own_site")),
+        node(2, "cellar", Some(60), answer("10.1.0.7", "no_site")),
+        node(3, "nas", None, None),
+        node(4, "shed", None, None),
     ];
     let message = pb::ExplainResponse {
         records: Vec::new(),
         revision: 61,
         nodes,
     };
+    let compared = |id, not_compared, cause| {
+        let name = [("files.lan", cause, false)];
+        let mut node = crate::comparison::tests::node(id, not_compared, &name);
+        let answer = |kind: &str, cluster: &str, resolver: &str| cluster::ComparedAnswer {
+            r#type: kind.to_owned(),
+            cluster: cluster.to_owned(),
+            resolver: if id == 1 { resolver } else { "" }.to_owned(),
+            differs: id == 1 && cluster != resolver,
+        };
+        node.names[0].answers = vec![
+            answer("A", "10.2.0.7", "0.0.0.0"),
+            answer("AAAA", "no data", "no data"),
+        ];
+        node
+    };
+    let compared = vec![
+        compared(1, "", "BLOCK_LIST"),
+        compared(2, "it checks no resolver", ""),
+        crate::comparison::tests::node(3, "it is a witness", &[]),
+        crate::comparison::tests::node(4, "it does not answer", &[]),
+    ];
+    let name = "files.lan".parse().unwrap();
     assert_eq!(
-        Explanation::new(&"files.lan".parse().unwrap(), message).table(PIPE),
+        Explanation::new(&name, message.clone(), Ok(compared)).table(PIPE),
         "NODE    SITE    ANSWER    DNS            WHY\n\
          attic   berlin  10.2.0.7  wrong for 9 s  because of own_site; no answer\n\
          cellar  -       10.1.0.7  -              because of no_site; its file is still at revision 60\n\
          nas     -       -         -              writes no hosts file\n\
-         shed    -       -         -              does not answer\n"
+         shed    -       -         -              does not answer\n\
+         \n\
+         NODE    TYPE  CLUSTER   RESOLVER  CAUSE\n\
+         attic   A     10.2.0.7  0.0.0.0   BLOCK_LIST\n\
+         attic   AAAA  no data   no data   -\n\
+         cellar  A     10.2.0.7  -         not compared: it checks no resolver\n\
+         cellar  AAAA  no data   -         not compared: it checks no resolver\n\
+         nas     -     -         -         not compared: it is a witness\n\
+         shed    -     -         -         not compared: it does not answer\n\
+         files.lan is not served on n1: block_list\n"
+    );
+    let old = Failure::of(reasons::UNIMPLEMENTED, "unknown call");
+    let attic = &Explanation::new(&name, message, Err(old)).nodes[0];
+    let why = "the asked node runs an earlier version";
+    assert_eq!(
+        (&attic.comparison, attic.not_compared.as_deref()),
+        (&None, Some(why))
     );
 }

@@ -1,6 +1,7 @@
 //! The resolver check of a node.
 
 use super::{NodeStatus, some};
+use crate::comparison::ComparedName;
 use proto::cluster as pb;
 use serde::Serialize;
 
@@ -17,6 +18,15 @@ pub struct Resolver {
     pub problem: Option<String>,
     /// How long that has lasted.
     pub wrong_seconds: Option<u64>,
+    /// The first path that fails: `resolver`, `hosts file`, `second file`, `DHCP server`, `port` or `secondary`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub path: Option<String>,
+    /// At most 16 names that the resolver answers otherwise than the cluster. They do not change the state.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub differences: Vec<ComparedName>,
+    /// Why the settings of the resolver cannot be read completely.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub settings_problem: Option<String>,
 }
 
 /// The result of the check.
@@ -85,6 +95,9 @@ impl From<pb::ResolverCheck> for Resolver {
             answered_revision: message.answered_revision,
             problem: some(message.problem),
             wrong_seconds: (state == ResolverState::Wrong).then_some(message.wrong_seconds),
+            path: some(message.path),
+            differences: message.differences.into_iter().map(Into::into).collect(),
+            settings_problem: some(message.settings_problem),
         }
     }
 }

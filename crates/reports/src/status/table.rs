@@ -114,7 +114,7 @@ impl Status {
         let problems: String = self
             .nodes
             .iter()
-            .flat_map(problems)
+            .flat_map(|node| problems(node, &self.explanation))
             .map(|(name, problem)| format!("{name}: {problem}\n"))
             .chain(super::dns_port::different_zones(&self.nodes).map(|line| line + "\n"))
             .collect();
@@ -164,13 +164,18 @@ fn holder(third_vote: &ThirdVote) -> String {
 }
 
 /// The problems of a node, below the table, because they are too long for a cell.
-fn problems(node: &NodeStatus) -> impl Iterator<Item = (&str, String)> {
+fn problems<'a>(
+    node: &'a NodeStatus,
+    explanation: &'a str,
+) -> impl Iterator<Item = (&'a str, String)> {
     let file = node.published.iter();
     let file = file.flat_map(|file| file.error.iter().chain(&file.warnings));
     let what = node.problem.iter().chain(file);
     let what = what.chain(&node.health_port_problem);
     let what = what.chain(&node.web_problem);
     let dns_port = node.dns.iter().flat_map(|port| &port.problem);
+    // Only an earlier version leaves a closed port out of the explanation.
+    let dns_port = dns_port.filter(|problem| !explanation.contains(*problem));
     let leases = node.leases.iter();
     let leases = leases.flat_map(|leases| leases.problem.iter().chain(&leases.warnings));
     let what = what.chain(dns_port).chain(leases).cloned();

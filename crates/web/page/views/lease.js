@@ -23,7 +23,7 @@ export function LeaseRow({ lease, index }) {
   return html`
     <tr class="lease ${used ? '' : 'off'}" aria-rowindex=${index + 2}>
       <td class="pick" />
-      <th scope="row"><${Name} name=${name} /><span class="kind dhcp">${isContainer ? 'Container' : 'DHCP'}</span></th>
+      <th scope="row"><${Name} name=${name} href=${url`#/explain/${name}`} /><span class="kind dhcp">${isContainer ? 'Container' : 'DHCP'}</span></th>
       <td class="answer"><code>${ip_address}</code></td>
       <td class="note" title=${details}>${details}</td>
       <td class="end" colspan="2">${used && html`<${Action} class="small" aria-label="Keep ${name}" onClick=${() => attempt(() => keep(name))}>Keep<//>`}</td>

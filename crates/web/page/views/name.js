@@ -3,16 +3,17 @@
 import { useState } from 'preact/hooks';
 import { url } from '../api.js';
 import { ChangeList, differing, fields } from '../changes.js';
-import { ago, capital, remaining, words } from '../format.js';
+import { ago, remaining, words } from '../format.js';
 import { Check, Field, Outcome, useForm } from '../forms.js';
 import { local, useRead } from '../live.js';
 import { answer } from '../query.js';
-import { may, state } from '../state.js';
+import { may } from '../state.js';
 import { attempt, save } from '../toast.js';
-import { Action, Card, Empty, Head, html, Icon, Missing, Notice, State, Table } from '../ui.js';
+import { Action, Card, Empty, Head, html, Icon, Missing, Notice } from '../ui.js';
+import { Answers } from './answers.js';
 import { asHost, NoteFields, pathOf, PLACES, RareFields, SecondAddress, time, useRivals } from './name-form.js';
 
-/** @import { Change, DnsRecord, Explanation, Host } from '../types.js' */
+/** @import { Change, DnsRecord, Host } from '../types.js' */
 
 /** @param {{ view: string, path: string[] }} props */
 export default function OneName({ view, path: [id = ''] }) {
@@ -44,7 +45,7 @@ export default function OneName({ view, path: [id = ''] }) {
       ${isGone && html`<${Notice} role="alert" title="${host.hostname} was deleted"><p>Its history below can undo that.</p><//>`}
       <div class="split">
         <div class="card detail">${may('editor') ? html`<${HostForm} key=${id} host=${host} isGone=${isGone} />` : html`<${Facts} host=${host} />`}</div>
-        <div class="column">${!host.type && !isGone && html`<${Answers} name=${host.hostname} />`}<${Past} id=${host.id} /></div>
+        <div class="column">${!isGone && html`<${Answers} name=${host.hostname} />`}<${Past} id=${host.id} /></div>
       </div>
     </section>`;
 }
@@ -116,22 +117,6 @@ function HostForm({ host, isGone }) {
 /** The fields for a viewer. @param {{ host: Host }} props */
 const Facts = ({ host }) => html`
   <dl class="column">${Object.entries(fields(host)).map(([label, text]) => text && html`<div><dt>${label}</dt><dd>${text}</dd></div>`)}</dl>`;
-
-/** @param {{ name: string }} props */
-function Answers({ name }) {
-  const files = state.status?.nodes.map((node) => [node.reachable, node.published?.revision, node.resolver?.state]).join();
-  const { data, error } = useRead(local(url`/explain/${name}`), { keep: true, tick: files });
-  const rows = /** @type {Explanation | undefined} */ (data)?.nodes.map(({ node, site, addresses, why, explanation, dns, problem }) => {
-    const tone = why === 'unreachable' ? 'bad' : dns === 'wrong' || problem ? 'warn' : addresses.length ? 'ok' : 'wait';
-    const reason = why === 'plain' ? 'In its hosts file' : capital(explanation);
-    const text = problem ? `${why === 'plain' ? capital(problem) : `${reason}; ${problem}`}` : `${reason}${dns === 'right' ? '; the resolver agrees' : ''}`;
-    return { key: node, cells: [site ? `${node} (${site})` : node, addresses.length ? html`<code>${addresses.join(', ')}</code>` : 'None', html`<${State} tone=${tone}>${text}<//>`] };
-  });
-  return html`
-    <${Card} title="What each node answers">
-      ${rows ? html`<${Table} columns=${['Node', 'Answer', 'Why']} long="Why" rows=${rows} />` : html`<${Missing} what="the answers" error=${error} rows=${3} />`}
-    <//>`;
-}
 
 /** @param {{ id: string }} props */
 function Past({ id }) {

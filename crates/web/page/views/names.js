@@ -58,6 +58,7 @@ export default function Names() {
     return html`
       <${Empty} icon="search" title="No name matches" text="Search for a part of a name, an address, a network, tag:NAME or is:disabled.">
         <button onClick=${() => choose({ text: '', kind: 'all' })}>Show all</button>
+        ${/^[\w.-]+\.[a-z][\w-]*$/i.test(text.trim()) && html`<a class="button" href="#/explain/${text.trim()}">Explain this name</a>`}
       <//>`;
   }
 

@@ -33,6 +33,16 @@ export default function Nodes() {
         const remarks = reachable && leases ? [...(leases.problem ? [leases.problem] : []), ...leases.warnings] : [];
         return remarks.length > 0 && html`<${Notice} title="Leases on ${name}">${remarks.map((text) => html`<p><${Prose} text=${text} /></p>`)}<//>`;
       })}
+      ${verdict === 'healthy' && nodes.map(({ name, reachable, resolver }) => {
+        // With another verdict, the explanation above has these warnings.
+        const differences = resolver?.differences ?? [];
+        return reachable && (differences.length > 0 || resolver?.settings_problem) && html`
+          <${Notice} title="The resolver of ${name}">
+            ${resolver?.settings_problem && html`<p><${Prose} text=${resolver.settings_problem} /></p>`}
+            ${[...new Set(differences.map((it) => it.problem ?? ''))].map((problem) => html`
+              <p>${differences.filter((it) => it.problem === problem).map((it, index) => html`${index > 0 && ', '}<a href=${url`#/explain/${it.name}`}>${it.name}</a>`)}: <${Prose} text=${problem} /></p>`)}
+          <//>`;
+      })}
       <${Picture} status=${status} />
       <div class="card"><${Table} columns=${['Node', 'Version', 'Memory', 'Disk flush', 'Hosts', 'Leases', 'Hooks', 'Certificate', '']} rows=${nodes.map(facts)} /></div>
       ${may('admin') && html`<${Invitations} />`}
@@ -108,10 +118,11 @@ function MemberBox({ node }) {
   const newest = Math.max(...(state.status?.nodes ?? []).map((it) => it.revision));
   const at = (/** @type {number} */ own) => [own >= newest ? 'ok' : 'wait', own];
   const file = published?.error ? ['bad', 'Failed'] : published ? at(published.revision) : [undefined, 'None'];
+  const [tone, word] = RESOLVER[resolver?.state ?? ''] ?? [undefined, 'Not checked'];
   const trouble = problem ?? published?.error ?? resolver?.problem;
   return html`
     <${Box} icon="router" name=${name} place=${address.replace(/:50051$/, '') + (site ? `, ${site}` : '')} role=${reachable && (role === 'voter' ? 'Follower' : capital(role))}>
-      ${reachable && html`<${Values} values=${[['Log', ...at(revision)], ['Hosts file', ...file], ['Resolver', ...(RESOLVER[resolver?.state ?? ''] ?? [undefined, 'Not checked'])]]} />`}
+      ${reachable && html`<${Values} values=${[['Log', ...at(revision)], ['Hosts file', ...file], ['Resolver', tone, resolver?.path ? `${word}: ${resolver.path}` : word]]} />`}
       ${trouble && html`<p><span><${Prose} text=${trouble} /></span></p>`}
     <//>`;
 }

@@ -123,7 +123,8 @@ pub(crate) async fn edit(
     let report = match dry_run {
         false => Edited::Done(SessionFinished::new(
             counts,
-            call.commit(&answer, wait).await?,
+            call.commit_comparing(&answer, wait, counts.records.total() > 0)
+                .await?,
         )),
         true => Edited::Tried(TriedEdits {
             dry_run,

@@ -14,6 +14,8 @@ use tonic::Response;
 use utoipa::{IntoParams, ToSchema};
 
 /// Show the answer of each node for a name, and why
+///
+/// Each node also asks its resolver. The name is that of a host, record, lease or container, a wildcard, or a name below one.
 #[utoipa::path(get, path = "/explain/{name}", tag = "hosts", params(("name" = String, Path), ReadOptions),
     responses((status = 200, description = "As `explain`.", body = Explanation)))]
 pub(crate) async fn explain(
@@ -21,15 +23,16 @@ pub(crate) async fn explain(
     Path(name): Path,
     Query(options): Query<ReadOptions>,
 ) -> Result<Reply, ApiError> {
-    let hostname = parsed("name", &name)?;
+    let parsed_name = parsed("name", &name)?;
     let consistency = options.consistency.to_wire();
     let message = pb::ExplainRequest {
-        name,
+        name: name.clone(),
         consistency,
         records: true,
     };
     let (answer, explained, _) = call.failover().explain(message).await?.into_parts();
-    Ok(Reply::json(&Explanation::new(&hostname, explained)).at(&answer))
+    let compared = call.compare(vec![name], 0).await;
+    Ok(Reply::json(&Explanation::new(&parsed_name, explained, compared)).at(&answer))
 }
 
 /// List the failover names

@@ -135,7 +135,7 @@ pub(crate) async fn import(
         true => Imports::DryRun {
             revision: revision(&answer)?,
         },
-        false => Imports::Done(call.commit(&answer, options.wait).await?),
+        false => Imports::Done(call.commit_comparing(&answer, options.wait, true).await?),
     };
     let changes = options.dry_run.then_some(received.changes);
     let report = Imported::new(summary, changes, &content, at);

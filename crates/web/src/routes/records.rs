@@ -96,15 +96,10 @@ pub(crate) async fn add_record(
         edit_token: None,
     });
     let (answer, added, _) = call.records().add_record(request).await?.into_parts();
-    let report = RecordAdded {
-        record: RecordView::from(&host(added.entry)?),
-        done: call.commit(&answer, wait).await?,
-        warnings: added
-            .warnings
-            .into_iter()
-            .map(|warning| warning.message)
-            .collect(),
-    };
+    let record = host(added.entry)?;
+    let done = call.commit_comparing(&answer, wait, record.is_record());
+    let warnings = added.warnings.into_iter().map(|warning| warning.message);
+    let report = RecordAdded::new(&record, done.await?, warnings.collect());
     Ok(Reply::json(&report)
         .at(&answer)
         .version(&report.record.version)
@@ -151,11 +146,8 @@ pub(crate) async fn update_record(
         edit_token: None,
     });
     let (answer, updated, _) = call.records().update_record(request).await?.into_parts();
-    let report = RecordAdded {
-        record: RecordView::from(&host(updated.entry)?),
-        done: call.commit(&answer, wait).await?,
-        warnings: Vec::new(),
-    };
+    let done = call.commit_comparing(&answer, wait, true).await?;
+    let report = RecordAdded::new(&host(updated.entry)?, done, Vec::new());
     Ok(Reply::json(&report)
         .at(&answer)
         .version(&report.record.version))
@@ -182,7 +174,7 @@ pub(crate) async fn delete_record(
         named: id,
         deleted: true,
         warnings: Vec::new(),
-        done: Some(call.commit(&answer, wait).await?),
+        done: Some(call.commit_comparing(&answer, wait, true).await?),
     };
     Ok(Reply::json(&report).at(&answer))
 }

@@ -137,7 +137,10 @@ pub(crate) async fn roll_back(
         .into_parts();
     let counts = RollbackCounts::try_from(counts)?;
     let report = match dry_run {
-        false => Rollback::Done(RolledBack::new(&counts, call.commit(&answer, wait).await?)),
+        false => {
+            let done = call.commit_comparing(&answer, wait, counts.records.total() > 0);
+            Rollback::Done(RolledBack::new(&counts, done.await?))
+        }
         true => {
             let since = diff(&call, id, None, Consistency::Linearizable)
                 .await?

@@ -59,7 +59,8 @@ pub(crate) async fn undo_change(
         false => UndoReport::Done(Undone::new(
             revision,
             &result,
-            call.commit(&answer, wait).await?,
+            // The answer does not tell records from hosts.
+            call.commit_comparing(&answer, wait, true).await?,
         )),
     };
     Ok(Reply::json(&report).at(&answer))

@@ -204,7 +204,7 @@ pub(super) async fn delete(
             revision,
         }) => {
             note_warnings(&warnings, output);
-            let (done, waited) = request.finish(client, revision).await?;
+            let (done, waited) = request.finish(client, revision, output).await?;
             output.report(&Deleted {
                 id: Some(id.to_string()),
                 named,
@@ -240,7 +240,7 @@ async fn report(
 ) -> Result<(), Failure> {
     let ChangedHost { host, warnings } = value;
     note_warnings(&warnings, output);
-    let (done, waited) = request.finish(client, revision).await?;
+    let (done, waited) = request.finish(client, revision, output).await?;
     output.report(&Changed {
         warnings,
         ..Changed::new(outcome, HostView::from(&host), done)

@@ -116,7 +116,8 @@ pub(in crate::commands) async fn run(
         answer => answer,
     };
     let Answer { value, revision } = answer?;
-    let (done, waited) = request.finish(client, revision).await?;
+    let request = request.comparing(true);
+    let (done, waited) = request.finish(client, revision, output).await?;
     let report = import.report(value, Imports::Done(done));
     note_lines("warnings", &report.warnings(), output);
     output.report(&report.with_warnings(&warnings))?;
