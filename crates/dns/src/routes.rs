@@ -159,7 +159,7 @@ pub fn parked(text: &str, port: SocketAddr) -> String {
         Some((rule, server)) if server.ends_with(MARK) => format!("{rule}/\n"),
         _ => format!("{line}\n"),
     };
-    text.lines().map(park).collect()
+    text.split_terminator('\n').map(park).collect()
 }
 
 /// A rule of dnsmasq for one domain.

@@ -54,7 +54,7 @@ fn check(request: &[u8], asker: Asker, response: &[u8]) {
     ));
 }
 
-static VIEW: LazyLock<View> = LazyLock::new(|| {
+pub(crate) static HOSTS: LazyLock<Projection> = LazyLock::new(|| {
     let rows = [
         ("a.lan", "A", "10.0.0.7"),
         ("a.lan", "AAAA", "fd00::7"),
@@ -80,6 +80,10 @@ static VIEW: LazyLock<View> = LazyLock::new(|| {
             projection.apply(Revision::new(revision), &change).unwrap();
         }
     }
+    projection
+});
+
+static VIEW: LazyLock<View> = LazyLock::new(|| {
     let zones = ["lan", "arpa"].map(|name| name.parse().unwrap());
-    View::new(&projection, None, Zones::new(zones.into(), true))
+    View::new(&HOSTS, None, Zones::new(zones.into(), true))
 });

@@ -1,9 +1,12 @@
-//! Replies of a resolver and settings of dnsmasq: nothing panics, and no line is proposed twice.
+//! Replies of a resolver and settings of dnsmasq: nothing panics, no line is proposed twice, and parking is final.
 
 use dns::dnsmasq::{Settings, resolv_conf, version};
 use dns::local_domain::{Safety, examine, is_local};
 use dns::query::{Family, Question};
+use dns::routes::{Routes, parked};
 use hosts::{Hostname, RecordType};
+
+use crate::dns_answer::HOSTS;
 
 /// Reads the bytes as a reply, and as each source of settings.
 pub fn run(bytes: &[u8]) {
@@ -22,8 +25,23 @@ pub fn run(bytes: &[u8]) {
     let text = String::from_utf8_lossy(bytes);
     assert!(resolv_conf(&text, "search").all(|word| !word.is_empty()));
     assert!(version(&text).is_none() || text.contains('.'));
+    let port = "127.0.0.1:5300".parse().unwrap();
+    let once = parked(&text, port);
+    assert_eq!(parked(&once, port), once);
+    let of_file = Settings::of_file(&text);
+    let routes = Routes {
+        hosts: &HOSTS,
+        port,
+        sample: &name,
+        settings: Some(&of_file),
+        local_hosts: true,
+        has_aliases: true,
+    };
+    for line in parked(&routes.servers_file(), port).lines().skip(1) {
+        assert!(line.starts_with("server=/"), "{line}");
+    }
     let arguments = Settings::of_arguments(text.split('\0'));
-    for mut settings in [Settings::of_file(&text), arguments] {
+    for mut settings in [of_file, arguments] {
         assert!(settings.address().is_none_or(|address| address.port() != 0));
         assert!(settings.servers().count() <= bytes.len());
         for (domain, safety) in examine(&settings, &[], [&name].into_iter()) {
