@@ -12,6 +12,7 @@ use crate::commands::machine::service::{Service, run};
 use client::signals::Interrupt;
 use dns::PORT_SAMPLE_ADDRESS;
 use dns::check::mismatch;
+use dns::compare::own_names;
 use hosts::{Address, Data, Hostname};
 use node::Seams;
 use reports::failure::{Failure, reasons};
@@ -249,15 +250,17 @@ async fn port_answer(plan: &Plan) -> String {
 
 /// Asks for one name of the file.
 async fn ask_for_host(hosts: &Path, plan: &Plan) -> Result<Result<String, String>, Failure> {
-    let machine = settings::text(Path::new("/proc/sys/kernel/hostname")).to_ascii_lowercase();
+    let own = match plan.resolver.kind {
+        Kind::PiHole => {
+            let machine = settings::text(Path::new("/proc/sys/kernel/hostname"));
+            own_names(&plan.resolver.settings, machine.trim())
+        }
+        _ => Vec::new(),
+    };
     let mut all = published(hosts)?;
     all.retain(|host| {
-        let name = host.hostname.as_str();
-        // Pi-hole answers its own names with the address at which it is asked.
-        let is_own =
-            name == "pi.hole" || name.split('.').next() == machine.trim().split('.').next();
-        let mut zones = plan.zones.iter();
-        !(is_own && plan.resolver.kind == Kind::PiHole)
+        let (name, mut zones) = (host.hostname.as_str(), plan.zones.iter());
+        !own.contains(&host.hostname)
             && zones.all(|zones| zones.iter().any(|zone| zone.contains(name)))
     });
     // A resolver may also answer 0.0.0.0 from a block list of its own.
