@@ -203,7 +203,7 @@ fn a_resolver_that_does_not_answer_the_name_is_not_connected() {
     machine.fails(
         APPLY,
         &[
-            "answers tv.lan with no address instead of 192.168.1.7",
+            "answers tv.lan with NXDOMAIN instead of 192.168.1.7",
             "restored",
         ],
     );

@@ -1,5 +1,6 @@
 //! A node beside Pi-hole. The header of the stand-in `pihole-FTL` says what it copies.
 
+use std::time::Instant;
 use std::{env, fs};
 
 use test_support::needs;
@@ -13,6 +14,9 @@ const STATUS: &str = "router-hosts cluster status -f table";
 const PID: &str = "/run/pihole-FTL.pid";
 const ANSWERS: &str = "dig @127.0.0.1 +short +time=1 +tries=1 pi.hole | grep -x 127.0.0.1";
 const LINES: &str = "pihole-FTL --config misc.dnsmasq_lines";
+
+/// The queries that a node may send at once after a quiet time.
+const BURST: u64 = 60;
 
 /// The machine `attic`, on which Pi-hole has started once after these commands.
 fn with_pihole(commands: &str) -> Option<Machine> {
@@ -45,6 +49,8 @@ fn with_pihole(commands: &str) -> Option<Machine> {
 /// A Pi-hole with a connected node that has one host.
 fn connected() -> Option<Machine> {
     let machine = with_pihole("")?;
+    // With its data in memory, a node is never healthy.
+    machine.run("mkdir /var/lib/router-hosts; mount --bind /run/disk /var/lib/router-hosts");
     machine.run(&format!("{INIT}; {ADD}; {APPLY}"));
     Some(machine)
 }
@@ -206,5 +212,75 @@ fn records_pass_the_local_domain_and_the_validation_of_pi_hole() {
     machine.until("dig @127.0.0.1 +time=1 +tries=1 wiki.apps.lan | grep NXDOMAIN");
     machine.run(&format!(
         "{APPLY}; dig @127.0.0.1 +short wiki.apps.lan | grep -x 10.0.0.9"
+    ));
+}
+
+#[test]
+fn the_status_names_what_pi_hole_answers_otherwise() {
+    let Some(machine) = connected() else {
+        return;
+    };
+    let add = |host: &str| format!("router-hosts host add {host} --wait=answering");
+    let is_healthy = || {
+        assert_eq!(
+            machine.json("router-hosts cluster status")["verdict"],
+            "healthy"
+        )
+    };
+    // Its own names have the address of the interface.
+    machine.run(&format!(
+        "{}; {}",
+        add("attic.lan 192.168.1.2"),
+        add("nas.lan 192.168.1.8")
+    ));
+    is_healthy();
+    assert!(!machine.run("cat /var/lib/pihole/queries").contains("attic"));
+
+    // It warns of an answer without RA.
+    serves_wildcards(&machine);
+    let log = machine.run("cat /var/lib/pihole/log");
+    assert!(
+        log.contains("using nameserver 127.0.0.1#5300") && !log.contains("recursive"),
+        "{log}"
+    );
+
+    machine.run("echo ads.example.com >/etc/pihole/blocked; router-hosts host add ads.example.com 192.168.1.9");
+    machine.until(&format!(
+        "{STATUS} | tr -s '\n ' ' ' | grep 'ads.example.com.*allowlist'"
+    ));
+    machine.run(&add("printer.lan 192.168.1.10"));
+    is_healthy();
+
+    // As after an import of the settings of another Pi-hole.
+    machine.run(&format!("{LINES} '[]'"));
+    machine.until(&format!("{STATUS} | grep 'path: port'"));
+    has(&machine.run(APPLY), &["asks the node for records"]);
+    machine.until(&format!("{STATUS} | grep ^healthy"));
+}
+
+#[test]
+fn the_check_stays_below_the_rate_limit_of_pi_hole_and_names_a_refusal() {
+    let Some(machine) = connected() else {
+        return;
+    };
+    let began = Instant::now();
+    let asked = machine.run(
+        r"before=$(wc -l </var/lib/pihole/queries)
+        for change in $(seq 60); do
+            for host in 1 2 3 4; do echo 10.0.$change.$host h$change-$host.lan; done >/run/four.hosts
+            router-hosts host import /run/four.hosts >/dev/null 2>&1
+        done
+        echo $(($(wc -l </var/lib/pihole/queries) - before))",
+    );
+    // A slow machine only raises this bound.
+    let most = BURST + 5 * (began.elapsed().as_secs() + 1);
+    assert!(
+        (1..=most).contains(&asked.trim().parse().unwrap()),
+        "{asked} of {most}"
+    );
+
+    machine.until(&format!(
+        "seq 1001 | sed 's/.*/pi.hole/' | dig @127.0.0.1 -f - >/dev/null
+        router-hosts host add n$$.lan 192.168.1.8; {STATUS} | grep REFUSED"
     ));
 }
