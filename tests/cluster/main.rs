@@ -12,6 +12,7 @@
     reason = "tests"
 )]
 
+mod answers;
 mod assertion;
 mod backup;
 mod certificates;
