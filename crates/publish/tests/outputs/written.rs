@@ -46,7 +46,7 @@ async fn the_reported_names_follow_verdicts_and_the_site_of_the_node() {
             let now = written.borrow().clone().unwrap();
             assert_eq!(now.revision, history.projection.revision());
             assert_eq!(
-                now.names.data(&name),
+                now.names.data(&name.clone().into()),
                 [hosts::Address::parse(address).unwrap().into()].into(),
                 "{site}"
             );
