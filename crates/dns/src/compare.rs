@@ -51,6 +51,8 @@ pub enum Cause {
     NoPort,
     /// A record outside the zones, on a node without a servers file.
     NoZone,
+    /// The address is that of a lease, and the resolver is a secondary.
+    NoLeases,
     /// The sample of this path fails, too.
     PathMissing(Path),
     /// `stop-dns-rebind` removes private addresses.
@@ -147,10 +149,10 @@ impl Compared {
 
     /// Whether a reload of the resolver cannot change the result.
     pub const fn is_final(&self) -> bool {
-        use Cause::{AliasAtTop, NoPort, NoTarget, NoZone, PublicAnswer};
+        use Cause::{AliasAtTop, NoLeases, NoPort, NoTarget, NoZone, PublicAnswer};
         matches!(
             self.cause,
-            None | Some(AliasAtTop | NoPort | NoTarget | NoZone | PublicAnswer)
+            None | Some(AliasAtTop | NoLeases | NoPort | NoTarget | NoZone | PublicAnswer)
         )
     }
 
@@ -238,7 +240,12 @@ impl Compared {
                 _ => Cause::OwnData,
             };
         };
-        if let Some(path) = context.failing_path(name, row.kind) {
+        let end = row.cluster.alias.as_ref().unwrap_or(name);
+        let is_lease = context.view.leases().address(end.as_str()).is_some();
+        if is_lease && context.paths.records == Records::Transferred {
+            return Cause::NoLeases;
+        }
+        if let Some(path) = context.failing_path(name, row.kind, is_lease) {
             return Cause::PathMissing(path);
         }
         let code = row.resolver.as_ref().and_then(|answer| answer.code);
@@ -283,10 +290,9 @@ impl Context<'_> {
     }
 
     /// The path on which this type of a name reaches the resolver, if it fails.
-    fn failing_path(&self, name: &Hostname, kind: RecordType) -> Option<Path> {
+    fn failing_path(&self, name: &Hostname, kind: RecordType, is_lease: bool) -> Option<Path> {
         let mut hosts = self.view.visible().named(name).into_iter();
         let is_host = hosts.any(|host| host.enabled && host.data.kind() == kind);
-        let is_lease = self.view.leases().address(name.as_str()).is_some();
         self.failing.iter().copied().find(|path| match path {
             Path::Resolver => false,
             Path::HostsFile => is_host,
@@ -367,6 +373,7 @@ impl Cause {
             Self::Stopped => "RESOLVER_STOPPED",
             Self::NoPort => "NO_PORT",
             Self::NoZone => "NO_ZONE",
+            Self::NoLeases => "NO_LEASES",
             Self::PathMissing(_) => "PATH_MISSING",
             Self::Rebind => "REBIND_PROTECTION",
             Self::Validation => "VALIDATION",
@@ -387,6 +394,10 @@ impl fmt::Display for Cause {
             Self::Stopped => write!(f, "the resolver does not answer; start it"),
             Self::NoPort => write!(f, "there is no DNS port; run `{CONNECT}` there"),
             Self::NoZone => write!(f, "it is in no zone; run `{CONNECT} --zone DOMAIN` there"),
+            Self::NoLeases => write!(
+                f,
+                "a secondary gets no names of leases; make the device a host with `router-hosts lease keep`"
+            ),
             Self::PathMissing(path) => write!(
                 f,
                 "the path `{path}` to the resolver fails; see `router-hosts status`, and run `{CONNECT}` there"
