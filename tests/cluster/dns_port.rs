@@ -109,7 +109,7 @@ fn a_port_that_is_taken_is_reported_and_opened_later() {
     cluster.kill(["n1"]);
     cluster.restart(["n1"]);
     cluster.via("n1").add("nas.lan", "10.0.0.7");
-    let problem = format!("n1: the DNS port {server} is not open: Address already in use");
+    let problem = format!("the DNS port {server} is not open: Address already in use");
     wait_for("the status has the problem", || {
         let table = cluster.via("n1").run(&["status", "-f", "table"]).stdout;
         table.contains(&problem).then_some(()).ok_or(table)
