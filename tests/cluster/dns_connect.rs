@@ -378,9 +378,10 @@ fn other_resolvers_are_found_by_their_processes() {
         &format!("{APPLY} --address 127.0.0.1"),
         &["correct it there"],
     );
-    machine.run(
-        "kill $(cat /run/a.pid); while grep -qs AdGuardHome /proc/$(cat /run/a.pid)/cmdline; do sleep 0.05; done
-        /run/AdGuardHome -C /dev/null -x /run/a.pid -u nobody -p 54 --server=/lan/127.0.0.1#5300"
+    machine.run("kill $(cat /run/a.pid)");
+    // The port is free when the children that serve the node's connections have ended, too.
+    machine.until(
+        "/run/AdGuardHome -C /dev/null -x /run/a.pid -u nobody -p 54 --server=/lan/127.0.0.1#5300",
     );
     for resolver in ["adguard", "other --address 127.0.0.1:54"] {
         has(
