@@ -35,7 +35,7 @@ enum Behaviour {
 /// The state with rows as `NAME TYPE DATA`, separated by `;`, the last one added at `revision`.
 fn projection(revision: u64, rows: &str) -> Projection {
     let rows: Vec<_> = rows.split_terminator(';').collect();
-    let mut projection = Projection::new();
+    let mut filled = Projection::new();
     for (revision, row) in (revision + 1 - rows.len() as u64..).zip(rows) {
         let [name, kind, data] = row.split_whitespace().collect::<Vec<_>>()[..] else {
             panic!("{row}");
@@ -50,11 +50,11 @@ fn projection(revision: u64, rows: &str) -> Projection {
             fingerprint: command.fingerprint(),
             seed: u128::from(revision) << 64,
         };
-        if let Decision::Commit(change) = decide(&projection, &command, stamp).unwrap() {
-            projection.apply(Revision::new(revision), &change).unwrap();
+        if let Decision::Commit(change) = decide(&filled, &command, stamp).unwrap() {
+            filled.apply(Revision::new(revision), &change).unwrap();
         }
     }
-    projection
+    filled
 }
 
 fn zones() -> Zones {
