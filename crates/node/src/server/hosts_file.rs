@@ -64,6 +64,7 @@ impl HostsFile {
     pub(super) fn new(config: &Config, seams: &Seams) -> Self {
         let (settings, is_port_open) = (watch::Sender::default(), watch::Sender::default());
         let second_file = config.leases.as_ref().and_then(|own| own.path.clone());
+        let second_file = second_file.filter(|_| !config.is_witness);
         let second_file = second_file.map(|path| LeaseFile::new(path, seams.store.work));
         let servers_file = config.dns.as_ref().and_then(|dns| {
             let (path, server) = dns.servers_file.clone()?;
