@@ -124,7 +124,7 @@ fn a_port_that_is_taken_is_reported_and_opened_later() {
         .via("n1")
         .run(&["health", "--address", &cluster.health("n1")]);
     assert!(
-        health.status == 1 && health.stderr.contains("port failed"),
+        health.status == 1 && health.stderr.contains("port: the DNS port"),
         "{health:?}"
     );
     drop(taken);
