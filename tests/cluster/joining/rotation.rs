@@ -250,3 +250,22 @@ fn a_node_with_its_data_in_memory_returns_after_four_rotations() {
     first.client().add("tv.lan", "10.0.0.8");
     until_in_all_files(&[&router], "tv.lan");
 }
+
+#[test]
+fn root_on_a_running_node_keeps_its_access_after_any_number_of_replacements() {
+    let _permit = ClusterPermit::take();
+    let home = directory();
+    let [mut attic, laptop] = ["attic", "laptop"].map(|name| Machine::new(&home, name));
+    attic.start(&["init"]);
+    let token = attic.invitation(&["--role", "admin", "alice"]);
+    laptop.set_up(&["join", &token]).json();
+    for _ in 0..4 {
+        let rotated = laptop
+            .client()
+            .run(&["cluster", "rotate-ca", "--yes"])
+            .json();
+        until_followed(&attic, &rotated);
+    }
+    wait_for("root has access", || attic.client().status());
+    assert_eq!(trusted(&attic).len(), 1);
+}

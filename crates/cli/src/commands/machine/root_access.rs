@@ -1,5 +1,5 @@
 //! Keeps the access of root on a node with the files of that node: they have the other members, and can renew a
-//! certificate that no command has needed for years.
+//! certificate that no command has needed for years, or since the authority was replaced.
 //!
 //! The cluster renews the certificate of a client until 400 days after its end: later, it may have forgotten a
 //! revocation. If no admin has used the cluster for longer, none could invite another one. But root on a node that votes
@@ -10,7 +10,7 @@ use client::Client;
 use client::settings::Settings;
 use identity::clock::{Clock as _, SystemClock};
 use identity::issue::write_private;
-use identity::pem_files::read_certificates;
+use identity::pem_files::{read_certificates, to_pem};
 use identity::renewal::client_may_return;
 use identity::uri_name::{Caller, Principal};
 use identity::x509::Certificate;
@@ -50,7 +50,7 @@ pub(in crate::commands) fn renew(settings: &Settings) {
         return;
     };
     let path = certificate.display();
-    match renew_on(&node, certificate) {
+    match renew_on(&node, certificate, settings.ca.value.as_deref()) {
         Ok(true) => tracing::info!(%path, "the client certificate is renewed"),
         Ok(false) => {}
         Err(error) => {
@@ -61,17 +61,25 @@ pub(in crate::commands) fn renew(settings: &Settings) {
 }
 
 /// Renews a certificate on the node with this configuration, and returns whether it did.
-fn renew_on(node: &Path, certificate: &Path) -> Result<bool, Box<dyn Error>> {
+fn renew_on(node: &Path, certificate: &Path, ca: Option<&Path>) -> Result<bool, Box<dyn Error>> {
     let now = SystemClock.now();
     let certificates = read_certificates(certificate)?;
     let Some(old) = certificates.first() else {
         return Ok(false);
     };
     let parsed = Certificate::parse(old)?;
-    if client_may_return(parsed.not_after, now) {
+    let config = Config::load(node)?;
+    // Nodes prove their authority only to a client that has missed at most three replacements.
+    let current = read_certificates(&config.tls.ca)?;
+    let is_outdated = |ca: &&Path| {
+        read_certificates(ca).is_ok_and(|own| !own.iter().any(|one| current.contains(one)))
+    };
+    let outdated = ca
+        .filter(|_| config.set_up_at.is_some())
+        .filter(is_outdated);
+    if outdated.is_none() && client_may_return(parsed.not_after, now) {
         return Ok(false);
     }
-    let config = Config::load(node)?;
     let root = administrator(&config.name, config.id).map(Principal::Client);
     let is_root = Some(Caller::of(&parsed)?.principal) == root;
     // A node that was off for so long may have been removed.
@@ -90,5 +98,8 @@ fn renew_on(node: &Path, certificate: &Path) -> Result<bool, Box<dyn Error>> {
         return Ok(false);
     };
     write_private(certificate, &authority.adopt(old, &[], now)?)?;
+    if let Some(ca) = outdated {
+        write_private(ca, &to_pem(&current))?;
+    }
     Ok(true)
 }
