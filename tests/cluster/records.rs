@@ -163,3 +163,40 @@ fn changes_that_leave_a_record_without_an_address_get_a_warning() {
         assert_eq!(warnings(&format!("host {undo}")), "");
     }
 }
+
+#[test]
+fn an_export_has_hosts_and_records_and_a_check_notices_drift() {
+    let cluster = Cluster::of(1);
+    let client = cluster.via_any();
+    let file = cluster.scratch("all.json").display().to_string();
+    let status = |line: &str| {
+        client
+            .line(&format!("{line} {file} --exact --check"))
+            .status
+    };
+    client.line("host add nas.lan 10.0.0.7 --ttl 5m").json();
+    client.line(&format!("export -o {file}")).json();
+    assert_eq!(status("import"), 0);
+
+    client.line("record add *.apps.lan A 10.0.0.9").json();
+    assert_eq!(
+        ["import", "record import", "host import"].map(status),
+        [3, 3, 0]
+    );
+    assert_shows(&client, "host export --to csv", "left out: 1 DNS record;");
+    assert_shows(&client, "host export", "hosts with a TTL or an end: 1;");
+    assert_shows(&client, "record export", "left out: all hosts;");
+
+    client.line(&format!("export -o {file}")).json();
+    client.line("record delete *.apps.lan A").json();
+    client
+        .line("host update nas.lan --clear-ttl --tag new")
+        .json();
+    client.line(&format!("import {file} --exact")).json();
+    assert_eq!(
+        ["import", "record import", "host import"].map(status),
+        [0; 3]
+    );
+    assert_shows(&client, "record list", "*.apps.lan");
+    assert_eq!(client.get("nas.lan").json()["ttl"], 300);
+}

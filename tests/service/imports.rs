@@ -532,3 +532,21 @@ async fn a_dry_run_has_the_result_of_the_import_and_appends_nothing() {
     assert_eq!(last.as_deref(), Some("IMPORT_CONFLICTS"));
     cluster.end().await;
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn absent_columns_are_kept_while_a_member_is_of_an_earlier_version() {
+    let cluster = Cluster::with_earlier_version(12).await;
+    let client = &mut cluster.editor(cluster.followers().await[0]);
+    for file in [
+        &b"name,ip,aliases\ncamera.lan,10.0.0.4,cam.lan\n"[..],
+        b"name,ip,notes\ncamera.lan,10.0.0.4,door\n",
+    ] {
+        import(client, chunks_of("csv", file, "replace"))
+            .await
+            .unwrap();
+    }
+    let hosts = listed(client).await;
+    assert_eq!(hosts[0].aliases, ["cam.lan"]);
+    assert_eq!(hosts[0].comment.as_deref(), Some("door"));
+    cluster.end().await;
+}

@@ -100,6 +100,23 @@ scenario('an address is edited in place, and a selection is changed as one', asy
   await row(page, 'pc10.bulk.lan').waitFor();
 });
 
+scenario('deleting more than ten names asks first, with their number', async ({ page }) => {
+  await api('POST', '/import', Array.from({ length: 11 }, (_, n) => `10.2.11.${n + 1} h${n}.ask.lan\n`).join(''));
+  await signIn(page);
+  await search(page, '.ask.lan');
+  await row(page, 'h10.ask.lan').waitFor();
+  await field(page, 'Select all').check();
+  const remove = button(page.getByRole('group', { name: 'Selection' }), 'Delete');
+  await remove.click();
+  await sees(page, 'Delete 11 names?');
+  await button(page, 'Cancel').click();
+  assert.equal((await cli('host', 'search', '.ask.lan')).length, 11);
+  await remove.click();
+  await button(page, 'Delete 11 names').click();
+  await sees(page, '11 names deleted');
+  assert.equal((await cli('host', 'search', '.ask.lan')).length, 0);
+});
+
 scenario('records are added, edited and deleted', async ({ page, allow }) => {
   await addHost('nas.records.lan', '10.2.4.1');
   await signIn(page);
@@ -149,13 +166,15 @@ scenario('the search in the browser finds what the node finds', async ({ page })
 
 scenario('markup stays text, and an export is a download', async ({ page }) => {
   const comment = '<img src=x onerror=alert(1)><b>bold</b>';
+  await api('POST', '/records', { name: 'exported.lan', type: 'TXT', data: 'in the export' });
   const { id } = await addHost('markup.lan', '10.2.5.1', { comment });
   await signIn(page);
   await search(page, 'markup');
   await sees(row(page, 'markup.lan'), comment);
   await button(page, 'Export').click();
   const [download] = await Promise.all([page.waitForEvent('download'), link(page, 'Export as JSON').click()]);
-  assert(readFileSync(await download.path(), 'utf8').includes(id));
+  const exported = readFileSync(await download.path(), 'utf8');
+  assert(exported.includes(id) && exported.includes('in the export'));
   await link(page, 'History').click();
   await sees(page.locator('.diff'), comment);
   assert.equal(await page.locator('main img').count(), 0);

@@ -98,6 +98,9 @@ pub(crate) enum Command {
     /// Import the hosts and records of a file as one change
     #[command(after_help = record::IMPORT_ALL_HELP)]
     Import(Box<host::Import>),
+    /// Export all hosts and records as one JSON file
+    #[command(after_help = record::EXPORT_ALL_HELP)]
+    Export(host::Export),
     /// Edit all hosts in your editor as one change
     Edit(edit::Edit),
     /// Stage changes and commit them together
@@ -234,6 +237,7 @@ impl Command {
                 _ => return false,
             },
             Self::Backup(backup::Backup::Create(create)) => &create.read,
+            Self::Export(export) => &export.read,
             Self::Explain(explain) => &explain.read,
             Self::Log(log) => &log.read,
             Self::Watch(watch) => &watch.read,

@@ -101,6 +101,9 @@ pub(crate) fn run(Cli { global, command }: Cli) -> ExitCode {
         Command::Import(arguments) => with_client(&global, is_read, async |client, output| {
             host::import::run(*arguments, migrate::Take::All, client, output).await
         }),
+        Command::Export(arguments) => with_client(&global, is_read, async |client, output| {
+            host::export::all(arguments, client, output).await
+        }),
         Command::Edit(command) => with_client(&global, is_read, async |client, output| {
             edit::run(command, client, output).await
         }),

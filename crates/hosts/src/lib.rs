@@ -39,6 +39,7 @@ pub use change::batch::HostEdit;
 pub use change::decide::{decide, decide_within};
 pub use change::expiry::{ExpiryRejection, InvalidLifetime, Lifetime};
 pub use change::id_seeds::IdSeeds;
+pub use change::import::absent::Absent;
 pub use change::preview::{Preview, preview};
 pub use change::recovery::{LastRecovery, Recovery, RecoveryKind};
 pub use change::reverse_name::{ReverseName, ReverseNames};

@@ -8,6 +8,7 @@ mod format;
 mod json;
 mod notes;
 
+use std::collections::BTreeMap;
 use std::path::Path;
 
 use hosts::error_chain::chain;
@@ -16,7 +17,8 @@ use hosts::format::{
 };
 use hosts::limits::{LISTED_MAX, TEXT_BYTES_MAX};
 use hosts::{
-    Comment, ConflictMode, Host, HostFields, HostId, Hostname, RecordImport, Tag, Tags, editor_text,
+    Absent, Comment, ConflictMode, Host, HostFields, HostId, Hostname, RecordImport, Tag, Tags,
+    editor_text,
 };
 use thiserror::Error;
 
@@ -104,6 +106,12 @@ pub struct Content {
     /// The original file, if it has aliases: what they become depends on the existing hosts and records.
     unresolved: Option<(Program, Vec<u8>, Options)>,
     has_unknown_targets: bool,
+    /// The fields whose keys its records lack; `None` unless it is JSON that lists the records, possibly none.
+    absent_of_records: Option<Absent>,
+    /// The fields whose columns its hosts lack.
+    absent: Absent,
+    /// Whether a host has an id.
+    has_ids: bool,
     /// Whether a host has a site or failover.
     pub has_policies: bool,
     /// Whether a host has a TTL or an end.
@@ -123,22 +131,34 @@ impl Content {
         let may_be_json = options
             .from
             .is_none_or(|from| from == ImportFormat::File(FileFormat::Json));
-        let split = match options.take != Take::Hosts && may_be_json {
-            true => json::split(&file)?,
-            false => None,
+        let split = match (may_be_json, options.take) {
+            (false, _) => None,
+            // Hosts of other programs may have the keys of a record, too: the parser of hosts judges such a file.
+            (true, Take::Hosts) => json::split(&file)
+                .ok()
+                .flatten()
+                .filter(|it| it.invalid.total == 0),
+            (true, _) => json::split(&file)?,
         };
+        let absent_of_records = split.as_ref().map(json::Split::absent);
         let mut content = match split {
             None => Self::read_whole(name, file, options)?,
             Some(json::Split {
                 hosts,
                 records,
+                present: _,
                 invalid,
             }) => {
                 let Notes { shown, total } = skipped(invalid, options)?;
+                drop(file);
                 let from = Some(ImportFormat::File(FileFormat::Json));
                 let mut content =
                     Self::read_whole(name, hosts.into_bytes(), Options { from, ..options })?;
-                content.records = records;
+                match options.take {
+                    Take::Hosts => content.summary.leaves_records = !records.is_empty(),
+                    Take::Records | Take::All => content.records = records,
+                }
+                content.absent_of_records = absent_of_records;
                 content.summary.invalid.shown.extend(shown);
                 content.summary.invalid.total += total;
                 content
@@ -153,6 +173,7 @@ impl Content {
         if take == Take::Records {
             self.bytes.clear();
             self.warnings = Notes::default();
+            self.absent = Absent::default();
         }
         self
     }
@@ -161,11 +182,11 @@ impl Content {
     ///
     /// An exact import of both deletes records only if the file could have some: a hosts file says nothing about them.
     pub fn record_import(&self, mode: ConflictMode) -> Option<RecordImport> {
-        let is_converted = self.lines.is_some();
+        let lists_records = self.lines.is_some() || self.absent_of_records.is_some();
         let is_sent = match self.take {
             Take::Hosts => false,
             Take::Records => true,
-            Take::All => !self.records.is_empty() || (mode.is_exact() && is_converted),
+            Take::All => !self.records.is_empty() || (mode.is_exact() && lists_records),
         };
         is_sent.then(|| RecordImport {
             rows: self.records.clone(),
@@ -250,6 +271,13 @@ impl Content {
             lines: None,
             unresolved: None,
             has_unknown_targets: false,
+            absent_of_records: None,
+            absent: parsed
+                .rows
+                .first()
+                .map(|row| row.absent)
+                .unwrap_or_default(),
+            has_ids: parsed.rows.iter().any(|row| row.id.is_some()),
             has_policies: parsed.rows.iter().any(|row| row.host.policy.is_some()),
             has_lifetimes: parsed
                 .rows
@@ -278,11 +306,40 @@ impl Content {
         self.unresolved.is_some()
     }
 
-    /// The same file, with the aliases of existing hosts. An alias that exists as a CNAME record stays one.
+    /// The fields that existing hosts keep, and that an earlier version would clear.
+    pub const fn kept_fields(&self, mode: ConflictMode) -> Absent {
+        match mode {
+            ConflictMode::Exact | ConflictMode::ExactLine => self.absent,
+            ConflictMode::Skip if !self.has_ids => Absent(0),
+            ConflictMode::Strict => Absent(0),
+            _ => Absent(self.absent.0 & !(Absent::TTL | Absent::EXPIRES)),
+        }
+    }
+
+    /// Whether [`Self::beside`] needs the existing records.
+    pub fn needs_records(&self, mode: ConflictMode) -> bool {
+        let replaces = !matches!(mode, ConflictMode::Skip | ConflictMode::Strict);
+        let lacks_keys = self.absent_of_records.is_some_and(|absent| absent.0 != 0);
+        self.has_aliases() || (replaces && lacks_keys && !self.records.is_empty())
+    }
+
+    /// The same file, with the aliases of existing hosts, and with the fields of existing records whose keys it lacks.
+    /// An alias that exists as a CNAME record stays one.
     ///
     /// # Errors
     /// It has too many names with them.
     pub fn beside(mut self, existing: &[Host], mode: ConflictMode) -> Result<Self, ContentError> {
+        if let Some(absent) = self.absent_of_records {
+            let mut by_key = BTreeMap::new();
+            for old in existing {
+                by_key.insert((old.data.clone(), old.hostname.clone()), old);
+            }
+            for record in &mut self.records {
+                if let Some(old) = by_key.get(&(record.data.clone(), record.hostname.clone())) {
+                    absent.fill(record, old);
+                }
+            }
+        }
         let Some((program, file, options)) = self.unresolved.take() else {
             return Ok(self);
         };
@@ -365,7 +422,7 @@ impl Content {
                 .rows
                 .iter()
                 .chain(by_id)
-                .map(|row: &Row| json_record(row.id, &row.host) + "\n")
+                .map(|row: &Row| json_object(row.id, &row.host).to_string() + "\n")
                 .collect();
             (content.bytes, content.format) = (records.into_bytes(), FileFormat::Json);
             content.summary.hosts += by_id.len();
@@ -422,8 +479,8 @@ const fn invalid(why: String, lines: Notes) -> ContentError {
     }
 }
 
-/// A host as an object of JSON, without a line end.
-fn json_record(id: Option<HostId>, host: &HostFields) -> String {
+/// A host as an object of JSON.
+fn json_object(id: Option<HostId>, host: &HostFields) -> serde_json::Value {
     let mut object = serde_json::json!({
         "hostname": host.hostname.as_str(),
         "ip_address": host.data.to_string(),
@@ -436,7 +493,7 @@ fn json_record(id: Option<HostId>, host: &HostFields) -> String {
     if let (Some(ttl), Some(keys)) = (host.ttl, object.as_object_mut()) {
         keys.insert("ttl".to_owned(), ttl.seconds().into());
     }
-    object.to_string()
+    object
 }
 
 /// A record of another program that is not imported, or only in part.

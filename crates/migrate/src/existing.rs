@@ -3,9 +3,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use hosts::PolicyParts;
 use hosts::format::{Place, Row};
 use hosts::limits::ALIASES_MAX;
+use hosts::{Absent, PolicyParts};
 use hosts::{Aliases, Host, HostFields, Hostname, RecordType};
 
 use crate::limits::ALIAS_NAMES_MAX;
@@ -14,7 +14,7 @@ use crate::records::{Alias, AliasesOf, Records};
 /// The hosts that exist before an import.
 #[derive(Copy, Clone, Debug, Default)]
 pub struct Existing<'a> {
-    /// The hosts and the CNAME records. Disabled hosts are not targets of aliases, and the name of a
+    /// The hosts and the records. Disabled hosts are not targets of aliases, and the name of a
     /// CNAME does not become an alias.
     pub hosts: &'a [Host],
     /// Whether they may get further aliases. If not, the aliases become new hosts with the same address.
@@ -111,6 +111,7 @@ impl Existing<'_> {
                         ..host.fields.clone()
                     },
                     cleared: PolicyParts::default(),
+                    absent: Absent::default(),
                 });
             }
         }

@@ -9,9 +9,9 @@ use std::collections::{BTreeMap, BTreeSet, HashMap, btree_map, hash_map};
 use std::mem::{Discriminant, discriminant};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
-use hosts::PolicyParts;
 use hosts::format::{ParseFault, Place, Row};
 use hosts::limits::{ALIASES_MAX, COMMENT_BYTES_MAX, IMPORT_ROWS_MAX, RECORDS_MAX};
+use hosts::{Absent, PolicyParts};
 use hosts::{Address, Aliases, Comment, HostFields, Hostname};
 
 use self::dns::{Attributes, Candidate, Entry};
@@ -381,6 +381,7 @@ impl Records {
                         id,
                         host,
                         cleared: PolicyParts::default(),
+                        absent: Absent::default(),
                     });
                 }
             }

@@ -202,7 +202,8 @@ impl FileContent {
 /// Whether the aliases of `content` depend on the existing hosts, besides the existing CNAME records.
 pub fn needs_hosts(content: &Content, exact: bool) -> bool {
     // An exact import of hosts deletes those that are not in the file.
-    content.take == Take::Records || (content.has_unknown_targets() && !exact)
+    content.has_aliases()
+        && (content.take == Take::Records || (content.has_unknown_targets() && !exact))
 }
 
 impl Imported {

@@ -66,6 +66,7 @@ fn cors(origins: &[String]) -> CorsLayer {
         "etag",
         "link",
         "retry-after",
+        "router-hosts-left-out",
         REVISION,
         APPLIED,
         NODE,

@@ -158,7 +158,12 @@ fn bodies_equal_the_json_of_the_commands() {
         (&json!(0), &json!(0), &json!(0))
     );
     assert!(status["leader_since"].is_string(), "{status}");
+    assert_eq!(
+        web.get("/export?format=all").body,
+        cli.run(&["export"]).stdout
+    );
     let export = web.get("/export?format=csv");
+    assert_eq!(export.header("router-hosts-left-out"), "records");
     assert_eq!(
         export.body,
         cli.run(&["host", "export", "--to", "csv"]).stdout

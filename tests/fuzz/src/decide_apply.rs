@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use arbitrary::{Arbitrary as _, Result, Unstructured};
-use hosts::PolicyParts;
+use hosts::{Absent, PolicyParts};
 use hosts::{
     Actor, Answer, Change, Command, Decision, HostId, ImportRow, Label, Projection, Rejection,
     RequestId, Revision, Row, SnapshotId, Stamp, Timestamp, decide,
@@ -127,6 +127,7 @@ impl Cluster {
                 id,
                 host,
                 cleared: PolicyParts::default(),
+                absent: Absent::default(),
             })
         });
         Ok(Command::ImportHosts {

@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use arbitrary::{Arbitrary as _, Result, Unstructured};
 use bytes::Bytes;
-use hosts::PolicyParts;
 use hosts::format::{Place, Row};
+use hosts::{Absent, PolicyParts};
 use raft_store::disk::Work;
 use raft_store::disk::memory::MemoryDisk;
 use raft_store::raft::StoredMembership;
@@ -84,6 +84,7 @@ fn forge(input: &mut Unstructured<'_>) -> Result<Forged> {
             id: None,
             host,
             cleared: PolicyParts::default(),
+            absent: Absent::default(),
         });
     let hosts = imported(&rows.collect::<Vec<_>>());
     let mut kept: Vec<(u8, Bytes)> = hosts

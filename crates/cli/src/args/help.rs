@@ -11,7 +11,9 @@ pub(super) const GROUPS: &[Group] = &[
     Group::described("Setup", &["init", "join", "cluster"]),
     Group::named(
         "Names",
-        &["record", "lease", "failover", "explain", "undo", "import"],
+        &[
+            "record", "lease", "failover", "explain", "undo", "import", "export",
+        ],
     ),
     Group::named(
         "Operation",

@@ -221,11 +221,26 @@ pub(crate) struct Import {
     /// Show every change and the result without changing anything
     #[arg(long, conflicts_with_all = ["wait", "request_id"])]
     pub(crate) dry_run: bool,
+    /// As --dry-run, and exit with status 3 if anything would change
+    #[arg(long, conflicts_with_all = ["wait", "request_id"])]
+    pub(crate) check: bool,
     /// Reject a file that is a symbolic link
     #[arg(long)]
     pub(crate) no_follow_symlinks: bool,
     #[command(flatten)]
     pub(crate) change: Change,
+}
+
+/// Arguments of `router-hosts export`.
+#[derive(Args, Debug)]
+pub(crate) struct Export {
+    /// Replace this file atomically, instead of writing to standard output
+    #[arg(short, long, value_name = "FILE")]
+    pub(crate) output: Option<PathBuf>,
+    #[command(flatten)]
+    pub(crate) at: At,
+    #[command(flatten)]
+    pub(crate) read: Read,
 }
 
 /// The value of `--to`.
@@ -301,7 +316,8 @@ Examples:
 const IMPORT_HELP: &str = "\
 JSON and CSV have the keys ip_address and hostname, and may have aliases, tags,
 comment and disabled; lists in CSV are separated by `;`. A row with the id of an
-existing host changes that host. The cluster sets version and times.
+existing host changes that host. A host keeps the fields whose columns the file
+lacks. The cluster sets version and times.
 
 A file of another program becomes hosts; the report lists the records that a hosts
 file cannot represent. It also lists skipped lines that differ from the existing host.
@@ -320,11 +336,11 @@ const EXPORT_HELP: &str = "\
 A hosts file contains the hosts that the answering node publishes, with their comments.
 It has no disabled hosts, tags, sites, checks, ids, versions and times; a message on
 standard error counts what is omitted. JSON and CSV contain all fields.
-No format contains DNS records: see `record export`.
+No format contains DNS records: `router-hosts export` writes hosts and records.
 Other suffixes of FILE need --to.
 
 Examples:
-  router-hosts host export -o backup.json
+  router-hosts host export -o hosts.json
   router-hosts host export --to csv | sort";
 
 #[derive(Args, Debug)]

@@ -132,15 +132,24 @@ Examples:
   router-hosts record export
   router-hosts record export -o records.json";
 
+pub(crate) const EXPORT_ALL_HELP: &str = "\
+The file is JSON, with every field of the hosts, failover names and records.
+`router-hosts import --exact` reads it back. Access, history and snapshots are only in a backup.
+
+Examples:
+  router-hosts export -o names.json
+  router-hosts export --consistency local";
+
 pub(crate) const IMPORT_ALL_HELP: &str = "\
 The file is one that `host import` or `record import` reads. Of a file of another program, names
 with an address and their aliases become hosts; wildcards, other aliases, TXT, MX and SRV become
 records. The report lists the rest.
 
 --exact also deletes the records that the file does not contain, except with a hosts file, CSV,
-and JSON without records.
+and JSON without records that is not a file of `router-hosts export`.
 
 Examples:
+  router-hosts export | router-hosts import - --exact --check
   router-hosts import home.hosts --dry-run
   curl -s https://example.com/dnsmasq.conf | router-hosts import -";
 

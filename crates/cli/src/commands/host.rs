@@ -88,6 +88,34 @@ async fn show_list(list: List, client: &mut Client, output: &Output) -> Result<(
     Ok(())
 }
 
+/// All DNS records. Nodes of earlier versions have none.
+async fn all_records(view: View, client: &mut Client) -> Result<Vec<hosts::Host>, Failure> {
+    match client.list_records(None, None, view).await {
+        Err(failure) if is_of_earlier_version(&failure) => Ok(Vec::new()),
+        listed => Ok(listed?.value),
+    }
+}
+
+/// The first `limit` hosts, or all.
+pub(super) async fn all_hosts(
+    limit: Option<i32>,
+    view: View,
+    client: &mut Client,
+) -> Result<Vec<hosts::Host>, Failure> {
+    let listing = Listing {
+        filter: None,
+        limit,
+        offset: None,
+        view,
+    };
+    Ok(client.list_hosts(&listing).await?.value)
+}
+
+fn is_of_earlier_version(failure: &Failure) -> bool {
+    failure.reason == reasons::OLD_MEMBER.reason()
+        || failure.reason == reasons::UNIMPLEMENTED.reason()
+}
+
 /// The state to read. The cluster converts a time to a revision.
 pub(super) async fn view(
     At { at }: At,

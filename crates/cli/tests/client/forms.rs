@@ -118,7 +118,6 @@ fn a_command_in_the_wrong_place_gets_the_right_form() {
         ("list", "host list"),
         ("ls", "host list"),
         ("rm nas.lan", "host delete"),
-        ("export", "host export"),
         ("invite", "cluster invite"),
         ("rollback x", "snapshot rollback"),
         ("list snapshots", "snapshot list"),

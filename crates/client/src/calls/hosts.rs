@@ -2,11 +2,11 @@
 
 use super::{Hosts, each, malformed, parsed};
 use crate::{Answer, CHANGE, Call, Client, READ, RequestKey, STREAM};
-use hosts::format::FileFormat;
-use hosts::{Host, HostFields, HostId, HostPatch, HostRef, Lifetime, Revision};
+use hosts::format::{Export, FileFormat};
+use hosts::{Absent, Host, HostFields, HostId, HostPatch, HostRef, Lifetime, Revision};
 use proto::convert::Consistency;
 use proto::v1;
-use reports::failure::Failure;
+use reports::failure::{Exit, Failure};
 
 /// Selects a part of the list of hosts.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -179,8 +179,26 @@ impl Client {
         format: FileFormat,
         view: View,
     ) -> Result<Answer<Vec<u8>>, Failure> {
+        self.export(format.as_str(), view).await
+    }
+
+    /// Exports all hosts and records as one JSON file.
+    pub async fn export_all(&mut self, view: View) -> Result<Answer<Vec<u8>>, Failure> {
+        let answer = self.export(Export::ALL, view).await;
+        // An earlier version rejects the name of the format.
+        if matches!(&answer, Err(failure) if failure.exit == Exit::Usage) {
+            let required = self
+                .require_format(Absent::FORMAT, "complete exports")
+                .await;
+            required
+                .map_err(|old| old.hint("until then, use `host export` and `record export`"))?;
+        }
+        answer
+    }
+
+    async fn export(&mut self, format: &str, view: View) -> Result<Answer<Vec<u8>>, Failure> {
         let message = v1::ExportHostsRequest {
-            format: format.to_string(),
+            format: format.to_owned(),
             edit_token: self.edit_token(),
             consistency: view.consistency.to_wire(),
             at_revision: view.at_revision(),

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use crate::Absent;
 use crate::change::Change;
 use crate::change::batch::HostEdit;
 use crate::change::expiry::Lifetime;
@@ -516,6 +517,8 @@ pub struct ImportRow {
     pub host: HostFields,
     /// The parts of a policy that the row has as empty fields. An existing host keeps the other parts that `host` lacks.
     pub cleared: PolicyParts,
+    /// The fields for which its file has no column: the same in all rows of an import.
+    pub absent: Absent,
 }
 
 /// A set of the parts of a policy.
@@ -555,6 +558,7 @@ impl From<HostFields> for ImportRow {
             id: None,
             host,
             cleared: PolicyParts::default(),
+            absent: Absent::default(),
         }
     }
 }

@@ -3,6 +3,7 @@
 //! Rows with the id of an existing host come first, then the others. Both are processed in the order of the file, each
 //! row against the existing hosts and the rows before it. The number of lookups per name is constant: O(n log n).
 
+pub(crate) mod absent;
 mod conflicts;
 mod known_ids;
 
@@ -43,8 +44,9 @@ use known_ids::KnownIds;
 ///   no enabled host would remain; only a single host can be replaced by others. `ExactLine` also keeps the hosts of
 ///   names with a policy, because a hosts file has only the selected ones.
 ///
-/// In every mode, a host keeps the parts of its policy for which its row has no fields. It also keeps a TTL and an end
-/// that its row lacks, except in `Exact`. `records` are part of the same change.
+/// In every mode, a host keeps the fields that are absent from the file, and the parts of its policy for which its row
+/// has no fields. It also keeps a TTL and an end that are empty in its row, except in `Exact`. `records` are part of the
+/// same change.
 ///
 /// The caller ensures that no other change takes effect between the decision on an exact import and its commit: the
 /// import would not delete hosts that it does not know.
@@ -61,7 +63,7 @@ pub(crate) fn import(
         return Err(RecordRejection::HostField.into());
     }
     let mut conflicts = Conflicts::default();
-    let fields: Vec<HostFields> = rows.iter().map(|row| row.host.normalised()).collect();
+    let fields = absent::completed(hosts, rows);
     let mut known = KnownIds::find(hosts, rows, &fields, &mut conflicts);
     let mut import = Import {
         hosts,

@@ -6,6 +6,7 @@ use std::collections::btree_map::Entry;
 use super::host_fields::{ADDRESS, HOSTNAME, on_one_line};
 use super::policy_fields::PolicyColumn;
 use super::text;
+use crate::Absent;
 use crate::value::{composed, shorten};
 
 /// A column whose content is read.
@@ -102,6 +103,49 @@ impl Columns {
     pub(super) fn known(&self) -> usize {
         let names = self.columns.iter().flatten();
         names.filter(|column| **column != Column::Unnamed).count()
+    }
+}
+
+/// The optional fields that a file has columns for, as the bits of [`Absent`].
+#[derive(Copy, Clone, Default)]
+pub(super) struct Present(u16);
+
+impl Present {
+    const PRIORITY: u16 = 1 << 15;
+
+    pub(super) fn add(&mut self, columns: &Columns) {
+        for column in columns.columns.iter().flatten() {
+            self.0 |= match column {
+                Column::Aliases => Absent::ALIASES,
+                Column::Tags => Absent::TAGS,
+                Column::Comment | Column::OtherComment(_) => Absent::COMMENT,
+                Column::Disabled | Column::Enabled => Absent::STATE,
+                Column::Ttl => Absent::TTL,
+                Column::Expires => Absent::EXPIRES,
+                Column::Policy(PolicyColumn::Priority) => Self::PRIORITY,
+                Column::Policy(PolicyColumn::Check) => Absent::CHECK,
+                Column::Policy(PolicyColumn::Interval) => Absent::INTERVAL,
+                Column::Policy(PolicyColumn::Timeout) => Absent::TIMEOUT,
+                Column::Policy(PolicyColumn::Mode) => Absent::MODE,
+                Column::Policy(PolicyColumn::Drained) => Absent::DRAINED,
+                Column::Policy(PolicyColumn::Site)
+                | Column::Id
+                | Column::Address
+                | Column::Hostname
+                | Column::Ignored
+                | Column::Unnamed => 0,
+            };
+        }
+    }
+
+    /// The other fields. Without a priority, a row has no failover, and its host keeps all of its own.
+    pub(super) const fn absent(self) -> Absent {
+        let failover = if self.0 & Self::PRIORITY == 0 {
+            0
+        } else {
+            Absent::FAILOVER
+        };
+        Absent((Absent::HOST | failover) & !self.0)
     }
 }
 

@@ -47,6 +47,7 @@ pub(super) fn parse(bytes: &[u8], invalid: Invalid) -> Result<Parsed, ParseError
     if header.columns.are_of_list() {
         collector.found_list();
     }
+    collector.found_columns(&header.columns);
     let mut fields = Fields {
         columns: header.columns,
         found_unnamed: false,

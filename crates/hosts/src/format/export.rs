@@ -1,5 +1,8 @@
-//! Exports all hosts as a file, in pieces. The export is a consistent snapshot, and only about one piece of text is in
+//! Exports all hosts, or all rows, as a file, in pieces. The export is a consistent snapshot, and only about one piece of text is in
 //! memory.
+
+use std::sync::Arc;
+use std::vec;
 
 use super::file_format::FileFormat;
 use super::line_order::LineOrder;
@@ -24,6 +27,8 @@ pub struct Export {
     hosts: Projection,
     /// The hosts that are not written yet.
     rest: LineOrder,
+    /// The records that are not written yet; `None` if the file has only hosts.
+    records: Option<vec::IntoIter<Arc<Host>>>,
     format: FileFormat,
     state: State,
     columns: csv::OptionalColumns,
@@ -49,10 +54,47 @@ const OPTIONS: RenderOptions = RenderOptions {
 };
 
 impl Export {
+    /// The name of the format of [`Export::complete`] in requests.
+    pub const ALL: &str = "all";
+
+    /// The item that a complete export has in place of records, so that an exact import deletes those of the cluster.
+    pub const NO_RECORDS: &str = r#"{"records":[]}"#;
+
+    /// An export of every kind of row with every field, as one JSON array: the hosts, then the records.
+    pub fn complete(hosts: Projection) -> Self {
+        let records: Vec<_> = hosts.records().cloned().collect();
+        Self {
+            records: Some(records.into_iter()),
+            ..Self::new(hosts, FileFormat::Json)
+        }
+    }
+
+    /// Adds the next row of a complete export, or the end of the file.
+    fn write_next_row(&mut self) {
+        let row = self.rest.next().or_else(|| self.records.as_mut()?.next());
+        let (text, is_first) = (&mut self.text, self.state == State::Begin);
+        if row.is_some() || self.hosts.records_len() == 0 {
+            text.extend_from_slice(if is_first { json::HEAD } else { json::BETWEEN });
+        }
+        self.state = State::Inside;
+        match row {
+            Some(row) if row.is_record() => json::write_dns_record(text, &row),
+            Some(row) => json::write_complete(text, &row),
+            None => {
+                if self.hosts.records_len() == 0 {
+                    text.extend_from_slice(Self::NO_RECORDS.as_bytes());
+                }
+                text.extend_from_slice(json::TAIL);
+                self.state = State::End;
+            }
+        }
+    }
+
     /// An export of these hosts. Pass a clone of the projection, which costs a few pointers.
     pub fn new(hosts: Projection, format: FileFormat) -> Self {
         Self {
             rest: LineOrder::new(hosts.clone()),
+            records: None,
             hosts,
             format,
             state: State::Begin,
@@ -113,7 +155,10 @@ impl Iterator for Export {
 
     fn next(&mut self) -> Option<Vec<u8>> {
         while self.text.len() < EXPORT_PIECE_BYTES && self.state != State::End {
-            self.write_next();
+            match self.records {
+                Some(_) => self.write_next_row(),
+                None => self.write_next(),
+            }
         }
         if self.text.is_empty() && self.pieces > 0 {
             return None;

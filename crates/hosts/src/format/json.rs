@@ -12,7 +12,8 @@
 //! | `id` | the id of an exported host; those of other programs are ignored |
 //! | `version`, `created_at`, `updated_at` | ignored: the cluster assigns its own |
 //!
-//! Keys have the same spellings as the columns of CSV. Absent keys and `null` mean "empty". Unknown keys cause one
+//! Keys have the same spellings as the columns of CSV. `null` means "empty", as does a key that only other objects have.
+//! A host keeps the fields whose keys no object has. Unknown keys cause one
 //! warning. Each record is separated before it is parsed, so an invalid record does not hide errors in others. Parsing
 //! stops where the file is not JSON. Between values, any space is accepted: text that was copied from a web page may have
 //! no-break spaces.
@@ -22,6 +23,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::iter::repeat_n;
 
+use serde::Serialize;
 use serde::de::{Deserializer as _, Error as _, SeqAccess, Visitor};
 use serde_json::value::RawValue;
 
@@ -119,6 +121,44 @@ pub(super) const NOTHING: &[u8] = b"[]\n";
 pub(super) fn write(out: &mut Vec<u8>, host: &Host, with_policy: bool) {
     serde_json::to_writer(out, &Record::new(host, with_policy))
         .expect("a record has text keys, and writing to a vector does not fail");
+}
+
+/// Appends a host with every key, so that an exact import also clears the fields that the host lacks.
+pub(super) fn write_complete(out: &mut Vec<u8>, host: &Host) {
+    write(out, host, true);
+    out.pop();
+    if host.ttl.is_none() {
+        out.extend_from_slice(br#","ttl":null"#);
+    }
+    if host.expires.is_none() {
+        out.extend_from_slice(br#","expires_at":null"#);
+    }
+    out.push(b'}');
+}
+
+/// Appends a DNS record with all its fields.
+pub(super) fn write_dns_record(out: &mut Vec<u8>, record: &Host) {
+    #[derive(Serialize)]
+    struct DnsRecord<'a> {
+        name: String,
+        r#type: String,
+        data: String,
+        ttl: Option<u32>,
+        tags: Vec<&'a str>,
+        comment: Option<&'a str>,
+        disabled: bool,
+    }
+    let fields = Record::new(record, false);
+    let record = DnsRecord {
+        name: record.name().to_string(),
+        r#type: record.data.kind().to_string(),
+        data: record.data.to_string(),
+        ttl: fields.ttl,
+        tags: fields.tags,
+        comment: fields.comment,
+        disabled: fields.disabled,
+    };
+    serde_json::to_writer(out, &record).expect("writing texts to a vector does not fail");
 }
 
 /// State while the records of a file are parsed.
@@ -226,6 +266,7 @@ impl<'a> Records<'a> {
                 self.skipped_at.get_or_insert(place);
                 self.skipped.extend(columns.skipped.iter().cloned());
             }
+            self.collector.found_columns(&columns);
             self.has_name_key |= columns.columns.contains(&Some(Column::Hostname));
             let names = names().map(str::to_owned).collect();
             self.keys = Keys { names, columns };

@@ -108,6 +108,7 @@ impl Merger {
             id,
             host,
             cleared,
+            absent,
         } = row;
         let Some(address) = host.address() else {
             return;
@@ -152,6 +153,7 @@ impl Merger {
             id,
             host,
             cleared,
+            absent,
         });
     }
 

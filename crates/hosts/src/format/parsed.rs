@@ -8,13 +8,14 @@ use std::fmt;
 use thiserror::Error;
 
 pub use self::fault::ParseFault;
+use super::columns::{Columns, Present};
 use super::merge_lines::{MergedLines, NameHashes, merge_lines};
 use super::text::{LineCounter, decode};
 use crate::change::{ImportRow, PolicyParts};
-use crate::counted;
 use crate::host::{HostFields, HostId};
 use crate::limits::{FILE_ERRORS_MAX, IMPORT_ROWS_MAX, LISTED_MAX, SKIPPED_FIELDS_LISTED};
 use crate::value::{Address, Hostname, InvalidText};
+use crate::{Absent, counted};
 
 /// What happens to a file with invalid lines or records.
 #[derive(Copy, Clone, PartialEq, Eq, Debug, Default)]
@@ -57,6 +58,8 @@ pub struct Row {
     pub host: HostFields,
     /// The parts of a policy that it has as empty fields.
     pub cleared: PolicyParts,
+    /// The fields for which the file has no column.
+    pub absent: Absent,
 }
 
 impl From<Row> for ImportRow {
@@ -66,8 +69,14 @@ impl From<Row> for ImportRow {
             id,
             host,
             cleared,
+            absent,
         } = row;
-        Self { id, host, cleared }
+        Self {
+            id,
+            host,
+            cleared,
+            absent,
+        }
     }
 }
 
@@ -206,6 +215,8 @@ pub(super) struct Collector {
     /// The fields that are not imported, and the first position with one.
     skipped: Vec<String>,
     skipped_at: Option<Place>,
+    /// The columns of the file; `None` in a hosts file.
+    present: Option<Present>,
 }
 
 impl Collector {
@@ -271,6 +282,7 @@ impl Collector {
             id,
             host,
             cleared,
+            absent: Absent::default(),
         });
         for warning in warnings {
             self.warn(place, warning);
@@ -290,6 +302,7 @@ impl Collector {
             id,
             host,
             cleared,
+            absent: Absent::default(),
         });
         if let Some(warning) = comment {
             self.warn(place, warning);
@@ -309,6 +322,11 @@ impl Collector {
     /// Whether the rest of the file cannot be parsed, or is not, because there are too many errors.
     pub(super) const fn is_rejected(&self) -> bool {
         self.rejected
+    }
+
+    /// Notes columns of the file. A JSON file has the keys of all its objects.
+    pub(super) fn found_columns(&mut self, columns: &Columns) {
+        self.present.get_or_insert_default().add(columns);
     }
 
     /// Notes that the file is the output of `host list`.
@@ -414,11 +432,16 @@ impl Collector {
             first_local,
             skipped: _,
             skipped_at: _,
+            present,
         } = self;
         if rejected || (invalid == Invalid::Reject && errors.total > 0) {
             return Err(errors);
         }
         parsed.invalid = errors;
+        let absent = present.map(Present::absent).unwrap_or_default();
+        for row in &mut parsed.rows {
+            row.absent = absent;
+        }
         if let Some(place) = first_local {
             // First, because it stands for many lines.
             let lines = parsed.skipped_local;

@@ -1,7 +1,6 @@
 //! Exact imports: afterwards the hosts equal the file.
 
 use hosts::ConflictMode::{Exact, ExactLine};
-use hosts::PolicyParts;
 use hosts::{
     Command, ConflictMode, HostFields, HostId, ImportCounts, ImportRow, Outcome, Rejection, Tag,
     Tags, preview,
@@ -195,7 +194,7 @@ proptest! {
             if names.iter().all(|name| !taken.contains(name)) {
                 taken.extend(names);
                 let id = ids.get(id).copied().filter(|id| known.insert(*id));
-                file.push(ImportRow { id, host, cleared: PolicyParts::default() });
+                file.push(ImportRow { id, ..ImportRow::from(host) });
             }
         }
         let before = world.hosts.len();

@@ -1,7 +1,7 @@
 //! Imports of rows that have the id of an existing host.
 
 use hosts::ConflictMode::{Exact, Replace, Skip, Strict};
-use hosts::PolicyParts;
+use hosts::{Absent, PolicyParts};
 use hosts::{
     Command, ConflictMode, Holder, Host, HostId, ImportCounts, ImportRow, Outcome, Rejection,
 };
@@ -13,6 +13,7 @@ fn with_id(host: &Host, line: &str) -> ImportRow {
         id: Some(host.id),
         host: row(line),
         cleared: PolicyParts::default(),
+        absent: Absent::default(),
     }
 }
 
@@ -90,6 +91,7 @@ fn an_unknown_id_is_ignored() {
                 id,
                 host,
                 cleared: PolicyParts::default(),
+                absent: Absent::default(),
             }],
             mode,
         )

@@ -1,7 +1,7 @@
 //! Warnings about reverse names that are not those of an imported file.
 
-use hosts::PolicyParts;
 use hosts::format::{Export, FileFormat, Invalid, parse};
+use hosts::{Absent, PolicyParts};
 use hosts::{Command, ConflictMode, ImportRow, ReverseName, ReverseNames};
 
 use crate::line_order::upgraded;
@@ -141,6 +141,7 @@ fn a_list_that_changes_the_order_is_reported_and_an_export_keeps_it() {
             id: Some(host.id),
             host: host.fields.clone(),
             cleared: PolicyParts::default(),
+            absent: Absent::default(),
         })
         .collect();
     let other = || {
@@ -177,6 +178,7 @@ fn a_list_that_changes_the_order_is_reported_and_an_export_keeps_it() {
                 id: row.id,
                 host: row.host,
                 cleared: PolicyParts::default(),
+                absent: Absent::default(),
             })
             .collect();
         let mut restored = other();

@@ -1,15 +1,15 @@
 //! Takes the DNS records out of a JSON file: the objects with `name`, `type` and `data`, as `record export` writes them.
 
 use hosts::error_chain::chain;
-use hosts::format::{Place, plain_text};
+use hosts::format::{Export, Place, plain_text};
 use hosts::limits::{FILE_RECORD_BYTES_MAX, LISTED_MAX, RECORDS_MAX};
-use hosts::{Comment, HostFields, Tag, Tags, Ttl};
+use hosts::{Absent, Comment, HostFields, Tag, Tags, Ttl};
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 use serde_json::Value;
 use serde_json::value::RawValue;
 
-use super::{ContentError, Note, Notes, invalid, json_record};
+use super::{ContentError, Note, Notes, invalid};
 use crate::lines::Lines;
 
 /// A file with records.
@@ -18,7 +18,25 @@ pub(super) struct Split {
     /// Its other objects, each on its line of the file.
     pub(super) hosts: String,
     pub(super) records: Vec<HostFields>,
+    /// The keys that some record has, as the bits of [`Absent`].
+    pub(super) present: u16,
     pub(super) invalid: Notes,
+}
+
+/// The optional keys of a record, with their fields.
+const KEYS: [(&str, u16); 5] = [
+    ("ttl", Absent::TTL),
+    ("tags", Absent::TAGS),
+    ("comment", Absent::COMMENT),
+    ("enabled", Absent::STATE),
+    ("disabled", Absent::STATE),
+];
+
+impl Split {
+    /// The fields whose keys no record has.
+    pub(super) fn absent(&self) -> Absent {
+        Absent(KEYS.iter().fold(0, |all, (_, field)| all | field) & !self.present)
+    }
 }
 
 /// The keys that make an object a record.
@@ -45,20 +63,22 @@ struct Fields {
     disabled: Option<bool>,
 }
 
-/// Splits an array of objects, or objects one after the other; `None` if the file is no JSON with a record.
+/// Splits an array of objects, or objects one after the other; `None` if the file is no JSON with a record, or with
+/// [`Export::NO_RECORDS`].
 ///
 /// # Errors
 /// It has too many records, or stops being JSON after one.
 pub(super) fn split(file: &[u8]) -> Result<Option<Split>, ContentError> {
     let Some(text) = plain_text(file)
         .ok()
-        .filter(|text| text.contains("\"data\""))
+        .filter(|text| text.contains("\"data\"") || text.contains("\"records\""))
     else {
         return Ok(None);
     };
     let list = text.trim_start().strip_prefix('[');
     let (lines, mut split) = (Lines::of(&text), Split::default());
     let (mut rest, mut hosts_line, mut records) = (list.unwrap_or(&text), 1, 0);
+    let mut has_none = false;
     for number in 1.. {
         rest = rest.trim_start_matches(|c: char| c == ',' || c.is_whitespace());
         if rest.trim_end() == list.map_or("", |_| "]") {
@@ -87,6 +107,11 @@ pub(super) fn split(file: &[u8]) -> Result<Option<Split>, ContentError> {
             }
         };
         rest = rest.get(values.byte_offset()..).unwrap_or_default();
+        let letters = raw.chars().filter(|c| !c.is_whitespace());
+        if list.is_some() && letters.eq(Export::NO_RECORDS.chars()) {
+            has_none = true;
+            continue;
+        }
         let is_record =
             raw.len() <= FILE_RECORD_BYTES_MAX && serde_json::from_str::<Marks>(raw).is_ok();
         records += usize::from(is_record);
@@ -96,8 +121,11 @@ pub(super) fn split(file: &[u8]) -> Result<Option<Split>, ContentError> {
                 return Err(invalid(why.clone(), note(why).into()));
             }
             None => raw.to_owned(),
-            Some(Ok(host)) if !host.is_record() => json_record(None, &host),
+            Some(Ok(host)) if !host.is_record() => as_host(raw, &host),
             Some(Ok(record)) => {
+                let object = object(raw);
+                let keys = KEYS.iter().filter(|(key, _)| object.get(key).is_some());
+                split.present = keys.fold(split.present, |all, (_, field)| all | field);
                 split.records.push(record);
                 continue;
             }
@@ -117,7 +145,27 @@ pub(super) fn split(file: &[u8]) -> Result<Option<Split>, ContentError> {
     if split.hosts.is_empty() {
         split.hosts.push_str("[]");
     }
-    Ok((records > 0).then_some(split))
+    Ok((records > 0 || has_none).then_some(split))
+}
+
+/// Parses a valid record again. `null` stands for one that is nested too deeply in a key that is not read.
+fn object(raw: &str) -> Value {
+    serde_json::from_str(raw).unwrap_or_default()
+}
+
+/// An A or AAAA record as the object of a host, without the keys that the record lacks.
+fn as_host(raw: &str, host: &HostFields) -> String {
+    let (given, mut written) = (object(raw), super::json_object(None, host));
+    let has = |key: &str| given.get(key).is_some();
+    if let Some(keys) = written.as_object_mut() {
+        keys.retain(|key, _| match key.as_str() {
+            "hostname" | "ip_address" => true,
+            "disabled" => has("disabled") || has("enabled"),
+            "aliases" | "id" => false,
+            key => has(key),
+        });
+    }
+    written.to_string()
 }
 
 fn record(raw: &str) -> Result<HostFields, String> {

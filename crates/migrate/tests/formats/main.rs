@@ -9,6 +9,7 @@ mod archives;
 mod config_xml;
 mod dnsmasq;
 mod existing;
+mod exports;
 mod firewall_names;
 mod hostile_lines;
 mod hostile_structures;

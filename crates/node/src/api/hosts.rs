@@ -2,6 +2,7 @@
 
 mod bulk;
 mod import;
+mod older_leader;
 mod service;
 mod watch;
 

@@ -5,7 +5,9 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use hosts::trust::TrustCommand;
-use hosts::{Command, ConflictMode, HostEdit, ImportRow, PolicyParts, RecordImport, Revision};
+use hosts::{
+    Absent, Command, ConflictMode, HostEdit, ImportRow, PolicyParts, RecordImport, Revision,
+};
 
 use super::dns::RecordCommandShape;
 use super::failover::{FailoverCommandShape, JudgementShape};
@@ -164,6 +166,8 @@ message! {
         4 delete_all: bool,
         // One byte for each row, with the parts of a policy that it clears; empty if no row is about a policy.
         5 cleared: bytes,
+        // The columns that the file lacks, which are the same for all rows. Versions before format 13 ignore them.
+        6 absent: uint32,
         60 records: optional message(RecordsShape),
     }
 }
@@ -186,6 +190,7 @@ fn import_shape(
             true => rows.iter().map(|row| row.cleared.bits()).collect(),
             false => Bytes::new(),
         },
+        absent: rows.first().map_or(0, |row| row.absent.0.into()),
         records: records.store(),
     }
 }
@@ -197,8 +202,12 @@ fn import_from(wire: ImportShape) -> Result<Command, FieldError> {
         ids,
         delete_all,
         cleared,
+        absent,
         records,
     } = wire;
+    // Further bits are fields of later versions.
+    let [low, high, ..] = absent.to_le_bytes();
+    let absent = Absent(u16::from_le_bytes([low, high]));
     Ok(Command::ImportHosts {
         records: load("", records)?,
         rows: rows
@@ -206,7 +215,7 @@ fn import_from(wire: ImportShape) -> Result<Command, FieldError> {
             .zip(ids.into_iter().chain(repeat(Bytes::new())))
             .zip(cleared.into_iter().chain(repeat(0)))
             .enumerate()
-            .map(|(at, row)| import_row_from(row).map_err(|error| error.at("rows", at)))
+            .map(|(at, row)| import_row_from(row, absent).map_err(|error| error.at("rows", at)))
             .collect::<Result<_, _>>()?,
         delete_all,
         mode: load("mode", mode)?,
@@ -215,11 +224,13 @@ fn import_from(wire: ImportShape) -> Result<Command, FieldError> {
 
 fn import_row_from(
     ((host, id), cleared): ((FieldsShape, Bytes), u8),
+    absent: Absent,
 ) -> Result<ImportRow, FieldError> {
     Ok(ImportRow {
         id: load("id", id)?,
         host: load("", host)?,
         cleared: PolicyParts::from_bits(cleared),
+        absent,
     })
 }
 

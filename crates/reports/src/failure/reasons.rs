@@ -131,6 +131,8 @@ reasons! {
         "to delete all hosts, keep a line that begins with ## and use --delete-all";
     /// An edit or an exact import deletes all hosts, and there is neither `--delete-all` nor a terminal to ask on.
     DELETES_ALL: Usage, "nothing was changed; use --delete-all if you want to delete all hosts";
+    /// `--check` has found that an import would change something.
+    WOULD_CHANGE: Conflict, "import the file without --check, or correct the file";
     /// An edit has more changes than one commit can hold.
     TOO_MANY_EDITS = "CHANGE_TOO_LARGE": Usage,
         "edit in parts, or add many hosts with `router-hosts host import`";

@@ -177,6 +177,7 @@ const OWN: &[(FailureReason, &str, u8, &str)] = &[
     (r::EDITED_TEXT, "INVALID_FILE", 2, "nothing was changed"),
     (r::EMPTY_TEXT, "INVALID_FILE", 2, "##"),
     (r::DELETES_ALL, "DELETES_ALL", 2, "--delete-all"),
+    (r::WOULD_CHANGE, "WOULD_CHANGE", 3, "--check"),
     (r::TOO_MANY_EDITS, "CHANGE_TOO_LARGE", 2, "host import"),
     (r::NO_TERMINAL, "INVALID_ARGUMENT", 2, "--yes"),
     (r::EDITOR, "EDITOR", 1, "VISUAL"),

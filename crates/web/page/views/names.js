@@ -4,7 +4,7 @@ import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/ho
 import { API, ApiError, withQuery } from '../api.js';
 import { failoverLink, failoverNames, position } from '../cluster.js';
 import { ago, count, grouped, moment, remaining, words } from '../format.js';
-import { closeDialog, Dialog, Field, FieldError, invalid, openDialog, useForm, Waiting } from '../forms.js';
+import { closeDialog, Confirm, Dialog, Field, FieldError, invalid, openDialog, useForm, Waiting } from '../forms.js';
 import { local, useRead } from '../live.js';
 import { answer, bits, parseQuery } from '../query.js';
 import { may, obstacle, ownNode, state } from '../state.js';
@@ -276,11 +276,13 @@ function Changes({ rows }) {
   const what = rows.length === 1 ? rows[0].host.hostname : count(rows.length, 'name');
   const turn = (/** @type {boolean} */ disabled) => () =>
     attempt(() => edit(`${what} ${disabled ? 'disabled' : 'enabled'}`, hosts.filter((it) => it.disabled !== disabled).map(({ id }) => ({ update: { id, disabled } }))));
+  const remove = () => edit(`${what} deleted`, hosts.map(({ id, version }) => ({ delete: { id, version } })));
+  const ask = () => openDialog(html`<${Confirm} title="Delete ${what}?" action="Delete ${what}" run=${remove}>No node will answer them any more.<//>`);
   return html`
     <${Action} icon="tag" onClick=${() => openDialog(html`<${Tags} hosts=${hosts} what=${what} />`)}>Tag<//>
     ${hosts.some((it) => it.disabled) && html`<${Action} icon="ok" onClick=${turn(false)}>Enable<//>`}
     ${hosts.some((it) => !it.disabled) && html`<${Action} icon="pause" onClick=${turn(true)}>Disable<//>`}
-    <${Action} icon="trash" onClick=${() => attempt(() => edit(`${what} deleted`, hosts.map(({ id, version }) => ({ delete: { id, version } }))))}>Delete<//>`;
+    <${Action} icon="trash" onClick=${rows.length > UNASKED_MAX ? ask : () => attempt(remove)}>Delete<//>`;
 }
 
 /** @param {string} text @param {object[]} edits */
@@ -310,7 +312,9 @@ function Tags({ hosts, what }) {
 
 const LOADED_MAX = 2000;
 const EDITS_MAX = 1000;
+/** The most names that are deleted without a question. */
+const UNASKED_MAX = 10;
 const MARGIN_ROWS = 6;
 const FRESH_MS = 6000;
 const KINDS = [['all', 'All'], ['hosts', 'Hosts'], ['leases', 'DHCP'], ['failover', 'Failover'], ['records', 'Records']];
-const EXPORTS = [['hosts', 'Export as a hosts file'], ['csv', 'Export as CSV'], ['json', 'Export as JSON']];
+const EXPORTS = [['all', 'Export as JSON'], ['csv', 'CSV, without records'], ['hosts', 'Hosts file, only addresses']];

@@ -1,11 +1,12 @@
-//! Downloads: the hosts as a file, and a backup.
+//! Downloads: the hosts or all names as a file, and a backup.
 
 use crate::call::{Call, required, revision};
 use crate::error::ApiError;
 use crate::extract::{Consistency, Query};
 use crate::reply::Reply;
-use axum::http::header::CONTENT_DISPOSITION;
+use axum::http::header::{CONTENT_DISPOSITION, HeaderName};
 use futures::StreamExt as _;
+use hosts::format::Export;
 use proto::cluster::BackupRequest;
 use proto::v1;
 use serde::Deserialize;
@@ -25,7 +26,8 @@ pub(crate) struct ExportOptions {
     consistency: Consistency,
 }
 
-/// The format of the file. Only JSON and CSV have all fields.
+/// The format of the file. Only `all` has the records: it is the JSON file of `export`. `json` and `csv` have all fields
+/// of the hosts.
 #[derive(Deserialize, ToSchema, Copy, Clone, Default)]
 #[serde(rename_all = "lowercase")]
 enum ExportFormat {
@@ -33,20 +35,28 @@ enum ExportFormat {
     Hosts,
     Json,
     Csv,
+    All,
 }
 
-/// Export all hosts as a file
+/// Export all hosts, or hosts and records, as a file
 #[utoipa::path(get, path = "/export", tag = "hosts", params(ExportOptions),
-    responses((status = 200, description = "As `host export`, as an attachment.",
+    responses((status = 200, description = "As `host export` or `export`, as an attachment.",
+        headers(("router-hosts-left-out" = String, description = "What the format cannot contain; `nothing` for `all`.")),
         content((String = "text/plain"), (String = "text/csv"), (Vec<Object> = "application/json")))))]
 pub(crate) async fn export(
     call: Call,
     Query(options): Query<ExportOptions>,
 ) -> Result<Reply, ApiError> {
-    let (format, kind) = match options.format {
-        ExportFormat::Hosts => ("hosts", "text/plain; charset=utf-8"),
-        ExportFormat::Json => ("json", "application/json"),
-        ExportFormat::Csv => ("csv", "text/csv; charset=utf-8"),
+    let (format, suffix, kind, left_out) = match options.format {
+        ExportFormat::Hosts => (
+            "hosts",
+            "hosts",
+            "text/plain; charset=utf-8",
+            NOT_IN_HOSTS_FILE,
+        ),
+        ExportFormat::Json => ("json", "json", "application/json", "records"),
+        ExportFormat::Csv => ("csv", "csv", "text/csv; charset=utf-8", "records"),
+        ExportFormat::All => (Export::ALL, "json", "application/json", "nothing"),
     };
     let message = v1::ExportHostsRequest {
         format: format.into(),
@@ -56,14 +66,17 @@ pub(crate) async fn export(
     };
     let (answer, chunks, _) = call.hosts().export_hosts(message).await?.into_parts();
     let attachment = format!(
-        "attachment; filename=\"router-hosts-{}.{format}\"",
+        "attachment; filename=\"router-hosts-{}.{suffix}\"",
         revision(&answer)?
     );
     let chunks = chunks.map(|one| Ok(one?.chunk.into()));
     Ok(Reply::stream(kind, chunks.boxed())
         .at(&answer)
+        .header(HeaderName::from_static("router-hosts-left-out"), left_out)
         .header(CONTENT_DISPOSITION, &attachment))
 }
+
+const NOT_IN_HOSTS_FILE: &str = "records, disabled hosts, tags, sites, failover, TTLs, ends";
 
 #[derive(Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]

@@ -174,7 +174,7 @@ async fn read(
     let name = options.name.clone().unwrap_or_else(|| "the file".into());
     let shown = escaped(&name);
     let content = convert(&shown, turn, move || Content::read(&name, file, reading)).await?;
-    if !content.has_aliases() {
+    if !content.needs_records(mode) {
         return Ok(content);
     }
     let mut existing: Vec<Host> = Vec::new();
@@ -183,13 +183,10 @@ async fn read(
         let listed = call.hosts().list_hosts(all).await?.into_inner();
         existing = listed.map(|one| host(one?.entry)).try_collect().await?;
     }
-    let aliases = ListRecordsRequest {
-        r#type: "CNAME".into(),
-        ..Default::default()
-    };
-    let mut aliases = call.records().list_records(aliases).await?.into_inner();
-    while let Some(alias) = aliases.message().await? {
-        existing.push(host(alias.entry)?);
+    let all = ListRecordsRequest::default();
+    let mut records = call.records().list_records(all).await?.into_inner();
+    while let Some(record) = records.message().await? {
+        existing.push(host(record.entry)?);
     }
     convert(&shown, turn, move || content.beside(&existing, mode)).await
 }

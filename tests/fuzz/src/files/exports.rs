@@ -1,8 +1,8 @@
 //! Exports of arbitrary hosts in every format, read again, and hosts files rendered from them.
 
 use arbitrary::Unstructured;
-use hosts::PolicyParts;
 use hosts::format::{FileFormat, Place, Row};
+use hosts::{Absent, PolicyParts};
 
 use crate::files::hosts_file::check_rendering;
 use crate::generators;
@@ -20,6 +20,7 @@ pub fn run(bytes: &[u8]) {
             id: None,
             host,
             cleared: PolicyParts::default(),
+            absent: Absent::default(),
         })
         .collect();
     let hosts = imported(&rows);

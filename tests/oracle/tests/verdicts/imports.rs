@@ -5,7 +5,7 @@ use test_support::SeededRng;
 
 use crate::import;
 use crate::test_history::{TestHistory, acknowledged, host};
-use hosts::PolicyParts;
+use hosts::{Absent, PolicyParts};
 use hosts::{
     Aliases, Command, Comment, ConflictMode, Decision, HostFields, Hostname, ImportRow, Rejection,
     decide_within,
@@ -38,6 +38,7 @@ fn random_row(rng: &mut SeededRng, test: &TestHistory, mode: ConflictMode) -> Im
         id,
         host,
         cleared: PolicyParts::default(),
+        absent: Absent::default(),
     }
 }
 

@@ -1,14 +1,28 @@
-//! Runs `host export`: writes all hosts as a file, atomically.
+//! Runs `export` and `host export`: writes a file atomically, and reports what it leaves out.
 
+use super::{all_hosts, all_records};
+use crate::args::host::Export;
 use client::atomic_file::replace;
 use client::output::{Output, to_stderr};
-use client::{Answer, Client, Listing, View};
+use client::{Answer, Client, View};
 use hosts::format::{FileFormat, Invalid, ParseFault, parse};
 use hosts::limits::{CHANGE_BYTES_MAX, FILE_BYTES_MAX, IMPORT_ROWS_MAX};
-use hosts::{Host, HostFields};
+use hosts::{Host, HostFields, counted};
 use reports::failure::{Failure, reasons};
 use reports::import::Exported;
 use std::path::Path;
+
+/// Runs `export`.
+pub(in crate::commands) async fn all(
+    arguments: Export,
+    client: &mut Client,
+    output: &Output,
+) -> Result<(), Failure> {
+    let view = super::view(arguments.at, arguments.read, client).await?;
+    let Answer { value, revision } = client.export_all(view).await?;
+    warn_of_size(FileFormat::Json, &value);
+    write(arguments.output.as_deref(), &value, revision, output)
+}
 
 pub(super) async fn run(
     file: Option<&Path>,
@@ -21,15 +35,26 @@ pub(super) async fn run(
         value: bytes,
         revision,
     } = client.export_hosts(format, view).await?;
-    if let Some(why) = beyond_one_import(format, &bytes) {
+    warn_of_size(format, &bytes);
+    write(file, &bytes, revision, output)?;
+    // The export is already written, so an error is only a message.
+    if !output.is_quiet()
+        && let Err(failure) = left_out(format, view, client, output).await
+    {
+        let cause = failure.message;
+        output.note(&format!("cannot count what the export leaves out: {cause}"));
+    }
+    Ok(())
+}
+
+fn warn_of_size(format: FileFormat, bytes: &[u8]) {
+    if let Some(why) = beyond_one_import(format, bytes) {
         // Also with --quiet: a script that makes backups must not hide it.
         to_stderr(&format!(
             "warning: this export cannot be imported in one piece: {why}; to restore it, split a CSV export into \
              files that each begin with its first line, and import them one after the other\n"
         ));
     }
-    write(file, &bytes, revision, output)?;
-    left_out(format, view, client, output).await
 }
 
 /// Replaces a file atomically and reports that, or writes to standard output.
@@ -99,41 +124,44 @@ fn logged_bytes(host: &HostFields) -> usize {
     64 + texts.map(|text| text.len() + 3).sum::<usize>()
 }
 
-/// Reports what a hosts file cannot contain. The export is already written, so an error here is only a message.
+/// Reports the records, and what else a hosts file cannot contain.
 async fn left_out(
     format: FileFormat,
     view: View,
     client: &mut Client,
     output: &Output,
 ) -> Result<(), Failure> {
-    if format != FileFormat::Hosts || output.is_quiet() {
+    let records = all_records(view, client).await?.len();
+    if records > 0 {
+        let records = counted(records, "DNS record");
+        output.note(&format!(
+            "left out: {records}; `router-hosts export` writes hosts and records"
+        ));
+    }
+    if format != FileFormat::Hosts {
         return Ok(());
     }
-    let all = Listing {
-        filter: None,
-        limit: None,
-        offset: None,
-        view,
-    };
-    match client.list_hosts(&all).await {
-        Ok(Answer { value: hosts, .. }) => {
-            if let Some(lost) = lost(&hosts) {
-                output.note(&format!(
-                    "{lost}: a hosts file cannot contain them; use .json"
-                ));
-            }
-            let with_policy = hosts.iter().filter(|host| host.policy.is_some()).count();
-            if with_policy > 0 {
-                output.note(&format!(
-                    "hosts with a site or failover: {with_policy}; a hosts file has only the current answers of one \
-                     node; use .json"
-                ));
-            }
-        }
-        Err(failure) => output.note(&format!(
-            "cannot count what the hosts file leaves out: {}",
-            failure.message
-        )),
+    let hosts = all_hosts(None, view, client).await?;
+    if let Some(lost) = lost(&hosts) {
+        output.note(&format!(
+            "{lost}: a hosts file cannot contain them; use .json"
+        ));
+    }
+    let with_policy = hosts.iter().filter(|host| host.policy.is_some()).count();
+    if with_policy > 0 {
+        output.note(&format!(
+            "hosts with a site or failover: {with_policy}; a hosts file has only the current answers of one \
+             node; use .json"
+        ));
+    }
+    let timed = hosts
+        .iter()
+        .filter(|host| host.ttl.is_some() || host.expires.is_some())
+        .count();
+    if timed > 0 {
+        output.note(&format!(
+            "hosts with a TTL or an end: {timed}; a hosts file has neither; use .json"
+        ));
     }
     Ok(())
 }

@@ -7,15 +7,16 @@
 
 mod input;
 
+use super::{all_hosts, all_records, is_of_earlier_version};
 use crate::args::host::Import as Arguments;
 use crate::commands::prompt::{Confirmation, Decision};
 use crate::commands::request_id;
 use crate::commands::wait::Request;
 use client::output::{Format, Output, shell_word, to_stderr};
 use client::signals::Interrupt;
-use client::{Answer, Client, Import, ImportFile, ImportRun, Listing, RequestKey, View, required};
+use client::{Answer, Client, Import, ImportFile, ImportRun, RequestKey, View, required};
 use hosts::limits::IMPORT_ROWS_MAX;
-use hosts::{ConflictMode, Host, RecordType};
+use hosts::{Absent, ConflictMode, Host, counted};
 use migrate::{Content, Options, Take};
 use reports::difference_lines::SHOWN_MAX;
 use reports::failure::{Failure, FileLines, reasons};
@@ -36,6 +37,7 @@ pub(in crate::commands) async fn run(
         delete_all,
         invalid,
         dry_run,
+        check,
         no_follow_symlinks,
         change,
     } = arguments;
@@ -65,7 +67,7 @@ pub(in crate::commands) async fn run(
         true => ConflictMode::Exact,
         false => conflict.into(),
     };
-    let existing = existing_for(&content, exact, client).await?;
+    let existing = existing_for(&content, mode, client).await?;
     if !existing.is_empty() {
         content = content.beside(&existing, mode).map_err(refused)?;
     }
@@ -74,6 +76,7 @@ pub(in crate::commands) async fn run(
     } else if content.has_policies {
         client.require_policies().await?;
     }
+    require_kept_fields(content.kept_fields(mode), client).await?;
     let warnings = FileLines::from(&content.warnings);
     note_lines("warnings", &warnings, output);
     let skipped = FileLines::from(&content.summary.invalid);
@@ -98,8 +101,16 @@ pub(in crate::commands) async fn run(
         mode,
         content,
     };
-    if dry_run {
-        import.try_out(delete_all, client, output).await?;
+    if dry_run || check {
+        let changed = import.try_out(delete_all, client, output).await?;
+        if check && changed > 0 {
+            let message = format!(
+                "an import of {} would change {}",
+                import.name,
+                counted(changed, "name")
+            );
+            return Err(Failure::of(reasons::WOULD_CHANGE, message));
+        }
         note_other();
         return Ok(());
     }
@@ -131,32 +142,40 @@ pub(in crate::commands) async fn run(
     waited
 }
 
-/// The hosts and CNAME records that decide what the aliases of a file become.
+/// The hosts and records that decide what the aliases of a file become, and which fields its records keep.
 async fn existing_for(
     content: &Content,
-    exact: bool,
+    mode: ConflictMode,
     client: &mut Client,
 ) -> Result<Vec<Host>, Failure> {
-    if !content.has_aliases() {
+    if !content.needs_records(mode) {
         return Ok(Vec::new());
     }
-    let cnames = client.list_records(None, Some(RecordType::CNAME), View::default());
-    let mut existing = match cnames.await {
-        Ok(cnames) => cnames.value,
-        // Nodes of earlier versions have no records.
-        Err(failure) if failure.reason == reasons::OLD_MEMBER.reason() => Vec::new(),
-        Err(failure) => return Err(failure),
-    };
-    if needs_hosts(content, exact) {
-        let all = Listing {
-            filter: None,
-            limit: None,
-            offset: None,
-            view: View::default(),
-        };
-        existing.extend(client.list_hosts(&all).await?.value);
+    let mut existing = all_records(View::default(), client).await?;
+    if needs_hosts(content, mode.is_exact()) {
+        existing.extend(all_hosts(None, View::default(), client).await?);
     }
     Ok(existing)
+}
+
+/// Checks that no node of an earlier version can get the file and clear one of the `absent` fields.
+async fn require_kept_fields(absent: Absent, client: &mut Client) -> Result<(), Failure> {
+    if absent == Absent::default() {
+        return Ok(());
+    }
+    let subject = "imports that keep the fields whose columns the file lacks";
+    let old = match client.require_format(Absent::FORMAT, subject).await {
+        Err(old) if is_of_earlier_version(&old) => old,
+        required => return required,
+    };
+    let hosts = all_hosts(None, View::default(), client).await?;
+    match hosts.iter().find(|host| absent.concerns(host)) {
+        Some(host) => Err(old.hint(format!(
+            "{} has such a field; nothing was imported. Until then, change and import a file of `host export`",
+            host.hostname
+        ))),
+        None => Ok(()),
+    }
 }
 
 /// A checked file, and how to import it.
@@ -202,13 +221,13 @@ impl FileImport {
         })
     }
 
-    /// Reports the changes that the import would make.
+    /// Reports the changes that the import would make, and returns their number.
     async fn try_out(
         &self,
         delete_all: bool,
         client: &mut Client,
         output: &Output,
-    ) -> Result<(), Failure> {
+    ) -> Result<usize, Failure> {
         let changes_max = match output.format() {
             Format::Json => IMPORT_ROWS_MAX,
             Format::Table | Format::Csv => SHOWN_MAX,
@@ -237,7 +256,9 @@ impl FileImport {
         {
             to_stderr(&changes.lines(report.changed(), output.colors_errors()));
         }
-        output.report(&report.with_warnings(&FileLines::from(&self.content.warnings)))
+        let changed = report.changed();
+        output.report(&report.with_warnings(&FileLines::from(&self.content.warnings)))?;
+        Ok(changed)
     }
 
     /// Shows the hosts that the import would delete, which are all, and asks whether to delete them.

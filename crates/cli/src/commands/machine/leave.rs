@@ -148,7 +148,7 @@ impl Place {
     }
 
     fn question(&self, name: &str, node: &LeavingNode) -> String {
-        let export = "`router-hosts host export` saves them";
+        let export = "`router-hosts export` saves them";
         let cluster = match self {
             Self::None => format!("{name} belongs to no cluster"),
             Self::Alone(Some(0)) => format!("{name} is the only node of a cluster without hosts"),

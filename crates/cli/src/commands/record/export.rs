@@ -1,6 +1,7 @@
 //! Runs `record export`: writes all records as lines of a zone file, or as JSON.
 
 use crate::args::record::RecordFile;
+use crate::commands::host::all_hosts;
 use crate::commands::host::export::write;
 use client::output::Output;
 use client::{Answer, Client, View};
@@ -23,20 +24,25 @@ pub(super) async fn run(
     let is_json = file
         .and_then(Path::extension)
         .is_some_and(|suffix| suffix.eq_ignore_ascii_case("json"));
-    if to.map_or(is_json, |to| to == RecordFile::Json) {
-        return write(
-            file,
-            reports::json(&RecordList::of(&records)).as_bytes(),
-            revision,
-            output,
-        );
+    let is_json = to.map_or(is_json, |to| to == RecordFile::Json);
+    let text = match is_json {
+        true => reports::json(&RecordList::of(&records)),
+        false => zone_lines(&records),
+    };
+    write(file, text.as_bytes(), revision, output)?;
+    // The export is already written, so the note also stands for an error.
+    if !output.is_quiet()
+        && !all_hosts(Some(1), view, client)
+            .await
+            .is_ok_and(|hosts| hosts.is_empty())
+    {
+        output.note("left out: all hosts; `router-hosts export` writes hosts and records");
     }
-    write(file, zone_lines(&records).as_bytes(), revision, output)?;
     let lost = records
         .iter()
         .filter(|record| !record.enabled || !record.tags.is_empty())
         .count();
-    if lost > 0 {
+    if lost > 0 && !is_json {
         output.note(&format!(
             "records that are disabled or have tags: {lost}; a zone file has neither; use .json"
         ));

@@ -94,3 +94,50 @@ fn a_dry_run_is_retried_on_the_next_node() {
     assert_eq!(summary["dry_run"], true);
     assert_eq!(second.calls().len(), 1);
 }
+
+#[test]
+fn a_check_fails_if_anything_would_change() {
+    let place = ClientDir::new();
+    let node = place.node();
+    let run = |words: &[&str]| place.run_with(&[&node.address], words, b"10.0.0.7 nas.lan\n");
+    for command in [&["import"][..], &["host", "import"]] {
+        let checked = run(&[command, &["-", "--check"]].concat());
+        assert_eq!(checked.status, 3, "{}", checked.stderr);
+        assert!(
+            checked.stderr.contains("would change 1 name"),
+            "{}",
+            checked.stderr
+        );
+        assert!(checked.stdout.contains("nas.lan"), "{}", checked.stdout);
+    }
+    assert_eq!(node.hosts(), 0);
+    run(&["import", "-"]).json();
+    assert_eq!(
+        run(&["import", "-", "--exact", "--check"]).json()["dry_run"],
+        true
+    );
+}
+
+#[test]
+fn an_earlier_version_gets_no_file_with_which_it_would_clear_a_field() {
+    let place = ClientDir::new();
+    let node = place.node();
+    let import = |file: &str| {
+        let words = [
+            "import",
+            "-",
+            "--from",
+            "csv",
+            "--conflict",
+            "replace",
+            "-f",
+            "json",
+        ];
+        place.run_with(&[&node.address], &words, file.as_bytes())
+    };
+    import("name,ip,aliases\ncamera.lan,10.0.0.4,cam.lan\n").json();
+    import("name,ip,aliases,notes\ncamera.lan,10.0.0.4,cam.lan,door\n").json();
+    import("name,ip,notes\ncamera.lan,10.0.0.4,gate\n").refused(1, "OLD_MEMBER");
+    let export = place.run(&[&node.address], &["export", "-f", "json"]);
+    export.refused(1, "OLD_MEMBER");
+}

@@ -211,17 +211,21 @@ impl HostsService for HostsApi {
             at_revision,
         } = message;
         let call = call.in_session(edit_token.as_deref())?;
-        let format = parsed(file_format(&format))?;
+        let format = (format != Export::ALL).then(|| file_format(&format));
+        let format = parsed(format.transpose())?;
         let consistency = parsed(Consistency::from_wire(consistency))?;
         let at = at_revision.map(Revision::new);
         let (permit, view) = self.stream_view(&call, consistency, at).await?;
         let hosts = match format {
-            FileFormat::Hosts => view
+            Some(FileFormat::Hosts) => view
                 .projection
                 .visible(self.site_for(&call.metadata)?.as_ref()),
-            FileFormat::Json | FileFormat::Csv => Projection::clone(&view.projection),
+            _ => Projection::clone(&view.projection),
         };
-        let export = Export::new(hosts, format);
+        let export = match format {
+            Some(format) => Export::new(hosts, format),
+            None => Export::complete(hosts),
+        };
         let answers = with_permit(self.streams.pieces(export, Arc::clone(&view)), permit);
         Ok(self.respond(answers, &view))
     }

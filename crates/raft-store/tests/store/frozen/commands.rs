@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use hosts::PolicyParts;
+use hosts::{Absent, PolicyParts};
 use hosts::{
     Answer, Command, ConflictMode, Holder, HostFields, HostPatch, ImportConflict, ImportCounts,
     ImportRow, Outcome, Rejection, RequestId, Revision, RollbackCounts, SnapshotMade, Timestamp,
@@ -167,6 +167,7 @@ fn import_with_ids() -> Command {
         id,
         host,
         cleared: PolicyParts::default(),
+        absent: Absent::default(),
     };
     Command::ImportHosts {
         rows: vec![

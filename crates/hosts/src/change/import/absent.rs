@@ -1,0 +1,154 @@
+//! Columns that an imported file lacks. Existing hosts keep these fields (ADR 45).
+
+use std::collections::BTreeMap;
+
+use crate::change::{Command, ImportRow};
+use crate::failover::{Mode, Timing, with_failover};
+use crate::host::{HostFields, HostId};
+use crate::projection::Projection;
+use crate::value::Aliases;
+
+/// The fields for which a file has no column, as bits. Nodes exchange the bits.
+#[derive(Copy, Clone, PartialEq, Eq, Debug, Default)]
+pub struct Absent(pub u16);
+
+impl Absent {
+    /// The first record format whose nodes keep absent fields. Earlier versions clear them.
+    pub const FORMAT: u32 = 13;
+    /// The aliases.
+    pub const ALIASES: u16 = 1;
+    /// The tags.
+    pub const TAGS: u16 = 1 << 1;
+    /// The comment.
+    pub const COMMENT: u16 = 1 << 2;
+    /// Whether the row is enabled.
+    pub const STATE: u16 = 1 << 3;
+    /// The TTL.
+    pub const TTL: u16 = 1 << 4;
+    /// The end.
+    pub const EXPIRES: u16 = 1 << 5;
+    /// All of the above.
+    pub(crate) const HOST: u16 = 0b11_1111;
+    pub(crate) const CHECK: u16 = 1 << 6;
+    pub(crate) const INTERVAL: u16 = 1 << 7;
+    pub(crate) const TIMEOUT: u16 = 1 << 8;
+    pub(crate) const MODE: u16 = 1 << 9;
+    pub(crate) const DRAINED: u16 = 1 << 10;
+    /// The parts of a failover that a file can lack although it has the priority.
+    pub(crate) const FAILOVER: u16 = 0b11111 << 6;
+
+    const fn includes(self, fields: u16) -> bool {
+        self.0 & fields != 0
+    }
+
+    /// Whether `host` may have a value in one of these fields.
+    pub fn concerns(self, host: &HostFields) -> bool {
+        let empty = HostFields::new(host.data.clone(), host.hostname.clone());
+        let mut filled = empty.clone();
+        self.fill(&mut filled, host);
+        filled != empty || (self.includes(Self::FAILOVER) && host.failover().is_some())
+    }
+
+    /// Gives `row` these fields of `old`.
+    pub fn fill(self, row: &mut HostFields, old: &HostFields) {
+        if self.includes(Self::ALIASES) {
+            row.aliases = old.aliases.without(&row.hostname);
+        }
+        if self.includes(Self::TAGS) {
+            row.tags = old.tags.clone();
+        }
+        if self.includes(Self::COMMENT) {
+            row.comment.clone_from(&old.comment);
+        }
+        if self.includes(Self::STATE) {
+            row.enabled = old.enabled;
+        }
+        row.ttl = row.ttl.or(old.ttl.filter(|_| self.includes(Self::TTL)));
+        let expires = old.expires.filter(|_| self.includes(Self::EXPIRES));
+        row.expires = row.expires.or(expires);
+        let (Some(mut new), Some(old)) = (row.failover().cloned(), old.failover()) else {
+            return;
+        };
+        if self.includes(Self::CHECK) {
+            new.check.clone_from(&old.check);
+        } else if let (Some(new), Some(old)) = (&mut new.check, &old.check) {
+            let of = |field| if self.includes(field) { old } else { &*new }.timing;
+            let (interval, timeout) = (of(Self::INTERVAL), of(Self::TIMEOUT));
+            let timing =
+                Timing::from_millis(Some(interval.interval_ms()), Some(timeout.timeout_ms()));
+            new.timing = timing.expect("an interval and a timeout are valid independently");
+        }
+        // The mode `elected` ends with the check.
+        if self.includes(Self::MODE) && (new.check.is_some() || old.mode != Mode::Elected) {
+            new.mode = old.mode;
+        }
+        new.drained |= self.includes(Self::DRAINED) && old.drained;
+        row.policy = with_failover(row.policy.as_deref(), Some(new));
+    }
+}
+
+/// The normalised fields of `rows`, with the absent fields of the host that each row replaces. A host gives up an alias
+/// that the file has as a name of its own.
+pub(super) fn completed(hosts: &Projection, rows: &[ImportRow]) -> Vec<HostFields> {
+    let mut fields: Vec<HostFields> = rows.iter().map(|row| row.host.normalised()).collect();
+    let by_id = |row: &ImportRow| hosts.host(row.id?).filter(|host| !host.is_record());
+    let partial = || (rows.iter().enumerate()).filter(|(_, row)| row.absent != Absent::default());
+    // As in the import, rows with ids come first.
+    let mut first_rows: BTreeMap<HostId, &HostFields> = BTreeMap::new();
+    let mut listed = BTreeMap::new();
+    for (index, row) in partial() {
+        if let Some(host) = by_id(row) {
+            first_rows.entry(host.id).or_insert(&row.host);
+        }
+        if row.absent.includes(Absent::ALIASES) && hosts.names_len() > hosts.len() {
+            listed.insert((&row.host.data, &row.host.hostname), index);
+        }
+    }
+    for (index, row) in partial() {
+        let (data, hostname) = (&row.host.data, &row.host.hostname);
+        let mut owners = (row.host.names()).filter_map(|name| hosts.owner_of(data, name));
+        let is_replaced = |id: &HostId| {
+            let first = first_rows.entry(*id).or_insert(&row.host);
+            first.data == *data && first.hostname == *hostname
+        };
+        let old = by_id(row).or_else(|| hosts.host(owners.find(is_replaced)?));
+        let (Some(old), Some(new)) = (old, fields.get_mut(index)) else {
+            continue;
+        };
+        row.absent.fill(new, old);
+        if row.absent.includes(Absent::ALIASES) && !new.aliases.is_empty() {
+            let kept = (new.aliases.iter()).filter(|name| !listed.contains_key(&(data, *name)));
+            new.aliases = Aliases::new(kept.cloned().collect()).expect("no alias is added");
+        }
+    }
+    fields
+}
+
+impl Command {
+    /// Whether it is an import of a file that lacks a column.
+    pub fn has_absent_fields(&self) -> bool {
+        match self {
+            Self::IfUnchanged { import, .. } => import.has_absent_fields(),
+            Self::ImportHosts { rows, .. } => rows.first().is_some_and(|row| row.absent.0 != 0),
+            _ => false,
+        }
+    }
+
+    /// The same import with the absent fields as `hosts` has them, for a leader that would clear them. `None` if no
+    /// row needs one.
+    pub fn with_absent_fields(&self, hosts: &Projection) -> Option<Self> {
+        if let Self::IfUnchanged { since, import } = self {
+            let (since, import) = (*since, import.with_absent_fields(hosts)?.into());
+            return Some(Self::IfUnchanged { since, import });
+        }
+        let mut command = self.clone();
+        let mut is_changed = false;
+        if let Self::ImportHosts { rows, .. } = &mut command {
+            for (fields, row) in completed(hosts, rows).into_iter().zip(rows) {
+                is_changed |= row.host != fields;
+                (row.host, row.absent) = (fields, Absent::default());
+            }
+        }
+        is_changed.then_some(command)
+    }
+}
