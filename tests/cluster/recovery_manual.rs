@@ -79,8 +79,9 @@ fn one_of_three_nodes_continues_and_the_others_stop_when_they_return() {
     home.assert_continues(ATTIC, &before, lost, "recover");
 
     home.assert_stop_on_return(&[CELLAR, NAS]);
-    cellar.run("cp /etc/hosts /mnt/nas/backups/cellar.hosts");
-    let difference = attic.run("router-hosts host import --dry-run /mnt/nas/backups/cellar.hosts");
+    cellar.run("cp /var/lib/router-hosts/saved-hosts-*.json /mnt/nas/backups/cellar.json");
+    let difference = attic.run("router-hosts import --dry-run /mnt/nas/backups/cellar.json");
+    attic.run("rm /var/lib/router-hosts/saved-hosts-on-*");
     assert!(difference.contains("lost.lan"), "{difference}");
     let [join_again] = blocks(FORMER);
     home.follow(join_again);

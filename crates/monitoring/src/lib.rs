@@ -16,3 +16,5 @@ mod problems;
 pub mod resolver;
 pub mod secondaries;
 pub mod watchers;
+
+pub use problems::SAVED_ON;

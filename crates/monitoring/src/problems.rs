@@ -11,6 +11,7 @@ mod certificates;
 mod failover;
 mod leader;
 mod resolver;
+mod saved_hosts;
 mod survey;
 #[cfg(test)]
 pub(crate) mod tests;
@@ -18,6 +19,7 @@ mod third_vote;
 
 pub(crate) use failover::Outages;
 pub(crate) use leader::takes_part;
+pub use saved_hosts::SAVED_ON;
 pub(crate) use survey::Survey;
 
 use crate::cluster_status::hooks::is_for_alarms;
@@ -460,11 +462,7 @@ impl<'a> Problem<'a> {
                 "All nodes have the same data again.".to_owned(),
             ),
             Self::HostsSaved { node, files } => {
-                let sentence = format!(
-                    "{node} had changes that the cluster lacks, and has saved its hosts in {}: compare them with \
-                     `router-hosts host import --dry-run FILE`, repeat what is missing, and delete the file",
-                    files.join(" and ")
-                );
+                let sentence = saved_hosts::sentence(node, files);
                 Degrades.says(sentence.clone()).raises(
                     (AlarmKind::HostsSaved, node, Reporter::Node),
                     sentence + ".",

@@ -11,7 +11,7 @@
 //! | `VOTE_FOLDER` | the folder with the third vote | `config::vote_folder` |
 //! | `WEB_KEY` | signs the cookies of the page | `server::web` |
 //! | `pki/` | certificate, key, authorities; on voters also their keys, and the certificate of the page | `setup`, `certificates`, `join::own_files`, `server::web` |
-//! | `saved-hosts-*` | the hosts before the node took the leader's state | `server::saved_hosts` |
+//! | `saved-hosts-*` | hosts and records that the cluster lacks; `saved-hosts-on-*`: a former node has such a file | `server::saved_hosts`, `recovery::former_nodes` |
 //! | `TOLD` | hashes of the file that the hooks last ran for, and of the hooks | `publish::hooks` |
 //! | `ALARMS` | the alarms that hooks have reported as begun | `publish::hooks::alarms` |
 //! | `raft/` | identity, log, snapshots and state store | `raft_store` |
@@ -26,6 +26,7 @@ use crate::formation::{ANSWER_TIME, FormationError};
 use cluster::peers::{Exclusion, Peers};
 use futures::future::join_all;
 use identity::uri_name::ClusterId;
+use monitoring::SAVED_ON;
 use raft_store::disk::{Disk, RealDisk, read_to_end, replace};
 use raft_store::{Identity, IdentityError};
 use serde::{Deserialize, Serialize};
@@ -190,12 +191,28 @@ pub fn return_to_owner(directory: &Path) -> io::Result<()> {
 /// [`FormationError::Removed`], or [`FormationError::Marker`] if the directory cannot be read.
 pub fn refuse_removed(disk: &dyn Disk, directory: &Path) -> Result<(), FormationError> {
     let bytes = marker_bytes(disk, directory, REMOVED)?;
-    let directory = directory.to_owned();
     match bytes {
         None => Ok(()),
-        Some(0) => Err(FormationError::Removed { directory }),
-        Some(_) => Err(FormationError::Superseded { directory }),
+        Some(0) => Err(FormationError::Removed {
+            directory: directory.to_owned(),
+        }),
+        Some(_) => Err(superseded(disk, directory)),
     }
+}
+
+/// The error of a former node, which names its saved hosts.
+fn superseded(disk: &dyn Disk, directory: &Path) -> FormationError {
+    let is_saved = |name: &String| name.starts_with(SAVED_HOSTS) && !name.starts_with(SAVED_ON);
+    let saved = match disk.list(directory) {
+        Ok(names) => names.into_iter().filter(is_saved).map(|name| format!(
+            " It had changes that the cluster lacks, and has saved its hosts and records in {}: first copy this file to \
+             a present node, compare it with `router-hosts import --dry-run FILE`, and import it.",
+            directory.join(name).display()
+        )).collect(),
+        Err(cause) => format!(" Look for files {SAVED_HOSTS}* in its data directory, which cannot be listed: {cause}."),
+    };
+    let directory = directory.to_owned();
+    FormationError::Superseded { directory, saved }
 }
 
 /// Returns the error with which an excluded node ends. A removal is recorded durably.
@@ -212,8 +229,7 @@ pub(crate) fn leave(disk: &dyn Disk, directory: &Path, why: Exclusion) -> Format
                 // After the next start, the other node says it again.
                 tracing::warn!(%cause, directory = %directory.display(), "cannot save that this node was superseded");
             }
-            let directory = directory.to_owned();
-            return FormationError::Superseded { directory };
+            return superseded(disk, directory);
         }
         Exclusion::Removed => {}
     }

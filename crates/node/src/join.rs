@@ -85,6 +85,10 @@ pub struct Enrolment {
     pub founding: Mutex<Option<Arc<Authority>>>,
     /// Makes this node write its missing passes now.
     pub prepares_rotation: Notify,
+    /// The log, for the last change of a former node.
+    pub log: raft_store::log::Log,
+    /// Set when another node continues the cluster: the last change of this node that it has.
+    pub known_change: tokio::sync::watch::Sender<Option<u64>>,
 }
 
 /// The sender of a request to join or to renew a certificate.

@@ -35,7 +35,6 @@ mod web;
 
 use crate::certificates::AuthorityKeys;
 use crate::config::Config;
-use crate::data_dir;
 use crate::formation::FormationError;
 use crate::membership::Membership;
 use crate::seams::Seams;
@@ -233,6 +232,8 @@ struct Node {
     work: Work,
     disk: Arc<dyn Disk>,
     data_dir: PathBuf,
+    /// Set when another node continues the cluster.
+    known_change: watch::Receiver<Option<u64>>,
 }
 
 impl Node {
@@ -248,7 +249,7 @@ impl Node {
             self.divergence.next().await
         };
         tokio::select! {
-            () = stop => {
+            () = stop.clone() => {
                 tracing::info!("stopping");
                 self.stop().await.map(|()| None)
             }
@@ -264,18 +265,11 @@ impl Node {
             }
             why = self.peers.until_excluded() => {
                 tracing::error!(?why, "the cluster does not accept this node any more; stopping");
-                let excluded = data_dir::leave(&*self.disk, &self.data_dir, why);
-                if let Err(error) = self.stop().await {
-                    tracing::warn!(error = chain(&error), "a failure while stopping");
-                }
-                Err(excluded.into())
+                Err(self.stop_excluded(why, stop).await.into())
             }
             ended = self.tasks.ended_early() => {
                 tracing::error!(part = ended.part, "a part ended early; stopping");
-                // The caller gets the first failure; later ones are logged.
-                if let Err(error) = self.stop().await {
-                    tracing::warn!(error = chain(&error), "another failure while stopping");
-                }
+                self.stop_after_failure().await;
                 Err(ended.into())
             }
         }

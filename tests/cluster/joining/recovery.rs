@@ -46,6 +46,7 @@ fn one_of_three_continues_with_everything_and_the_others_stop() {
     assert!(refusal.message.contains("with n2 and n3"), "{refusal:?}");
     let others = cluster.via_any();
     add_soon(&others, "lost.lan");
+    others.line("record add *.lost.lan A 10.0.0.8").json();
     let lost = others.add("lost-too.lan", "10.0.0.8").to_string();
     cluster.kill(["n2", "n3"]);
 
@@ -102,6 +103,28 @@ fn one_of_three_continues_with_everything_and_the_others_stop() {
     assert!(cluster.file("n2").contains("first.lan"));
     cluster.forget("n2");
     cluster.forget("n3");
+
+    // The former node has saved what the cluster lacks, and both say so.
+    let saved = old.stderr.split_once("has saved its hosts and records in ");
+    let (saved, _) = saved.and_then(|(_, rest)| rest.split_once(':')).unwrap();
+    assert!(cluster.serve("n2").stderr.contains(saved));
+    let note = dir.join("data/saved-hosts-on-n2");
+    let until_named = || {
+        client.until_status("the status names the former node", |status| {
+            status.verdict == "degraded"
+                && status.explanation.contains("former node n2 had changes")
+        })
+    };
+    until_named();
+    cluster.kill(["n1"]);
+    cluster.restart(["n1"]);
+    until_named();
+    let imported = client.run(&["import", saved]).json();
+    assert_eq!(
+        (&imported["created"], &imported["records"]["created"]),
+        (&json!(2), &json!(1))
+    );
+    fs::remove_file(note).unwrap();
     cluster.until_healthy();
 }
 
@@ -128,6 +151,11 @@ fn one_of_two_continues_without_its_vote_file() {
     add_soon(&client, "after.lan");
     assert_eq!(client.list("linearizable").len(), 2);
     assert!(client.status().unwrap().third_vote.is_none());
+
+    // A former node without changes of its own saves nothing.
+    let old = cluster.serve("n2");
+    assert!(old.status == 64 && !old.stderr.contains("saved"), "{old:?}");
+    assert!(!dir.join("data/saved-hosts-on-n2").exists());
 }
 
 #[test]

@@ -202,6 +202,12 @@ fn with_the_key_clients_keep_their_access_and_without_it_the_cluster_is_separate
     // The way back after a mistake: the old node still has all data, and the key of the authority.
     shed.kill();
     fs::remove_file(attic.dir.join("data/REMOVED")).unwrap();
+    let files = fs::read_dir(attic.dir.join("data")).unwrap();
+    let mut files = files.map(|file| file.unwrap().path());
+    let copy = files.find(|path| path.to_string_lossy().contains("saved-hosts-"));
+    let copy = copy.unwrap();
+    assert!(fs::read_to_string(&copy).unwrap().contains("late.lan"));
+    fs::remove_file(copy).unwrap();
     attic.serve();
     until_voters(&[&attic]);
     root.get("late.lan").json();

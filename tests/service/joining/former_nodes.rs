@@ -25,7 +25,11 @@ async fn supersede(
     index: u64,
 ) -> Result<bool, Status> {
     let mut service = join_service(cluster, to, own);
-    let answer = service.supersede(SupersedeRequest { index }).await?;
+    let request = SupersedeRequest {
+        index,
+        ..Default::default()
+    };
+    let answer = service.supersede(request).await?;
     Ok(answer.into_inner().stops)
 }
 

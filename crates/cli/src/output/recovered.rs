@@ -48,8 +48,7 @@ impl Report for Recovered {
             self.revision,
             self.removed.join(", ")
         );
-        text +=
-            "A removed machine can join again after `router-hosts cluster leave --force` on it.\n";
+        text += "A removed machine can join again with an empty data directory (docs/recovery.md, Former nodes).\n";
         if !self.is_running {
             text += &format!(
                 "\nStart the node:\n  router-hosts serve --config {}\n",

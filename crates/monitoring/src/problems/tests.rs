@@ -321,7 +321,7 @@ const ROWS: &[Row] = &[
         cause: |s| node(s, 2).saved_hosts = vec!["/data/saved.json".into()],
         verdict: "degraded",
         explanation: "n2 had changes that the cluster lacks, and has saved its hosts in /data/saved.json: compare them \
-                      with `router-hosts host import --dry-run FILE`, repeat what is missing, and delete the file",
+                      with `router-hosts import --dry-run FILE`, repeat what is missing, and delete the file",
         alarms: &["HOSTS_SAVED n2 by Node"],
     },
     Row {

@@ -13,7 +13,7 @@ use crate::join::{
     open_certificates,
 };
 use crate::limits;
-use crate::recovery::former_nodes::supersede;
+use crate::recovery::former_nodes::{is_superseded, supersede};
 use cluster::accept::{Connection, JoinConnection};
 use cluster::forward::LeaderLocation;
 use futures::FutureExt as _;
@@ -92,16 +92,19 @@ impl JoinService for JoinApi {
     }
 
     async fn supersede(&self, request: Request<SupersedeRequest>) -> CallResult<SupersedeResponse> {
-        let SupersedeRequest { index } = *request.get_ref();
         let connection = request.extensions().get::<JoinConnection>();
         let connection = connection.ok_or_else(|| invalid("this call is never forwarded"))?;
         let member = connection.member.as_ref();
-        let stops = member.and_then(|member| supersede(&self.0, member, index));
+        let call = *request.get_ref();
+        let stops = member.and_then(|member| is_superseded(&self.0, member, call.index));
         let stops = stops.ok_or_else(|| {
             let message = "only a node that was not removed may stop another one";
             grpc_status::refused(Code::PermissionDenied, "PERMISSION_DENIED", message)
         })?;
-        Ok(Response::new(SupersedeResponse { stops }))
+        Ok(Response::new(match stops {
+            true => supersede(&self.0, call).await,
+            false => SupersedeResponse::default(),
+        }))
     }
 }
 

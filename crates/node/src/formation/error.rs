@@ -59,8 +59,8 @@ pub enum FormationError {
     /// The cluster has removed this node.
     #[error(
         "this node was removed from the cluster, or the cluster was recovered without it; its hosts file stays as it is. \
-         Run `router-hosts cluster leave --force`, or disable its service and delete {directory}, before this machine joins \
-         a cluster again"
+         Stop its service and delete {directory} before this machine joins a cluster again (docs/recovery.md, Former \
+         nodes)"
     )]
     Removed {
         /// The data directory.
@@ -68,18 +68,20 @@ pub enum FormationError {
     },
     /// Another node continues the cluster. This one keeps the key of the authority: the restore may be a mistake.
     #[error(
-        "this node was removed from the cluster by a restore or a recovery on another machine; its hosts file stays as \
-         it is. Delete {directory} before this machine joins again. If it was a restore by mistake, stop the restored node, and \
-         delete only the file REMOVED there (docs/recovery.md, Former nodes)"
+        "this node was removed from the cluster by a restore, or the cluster was recovered without it; its hosts file \
+         stays as it is.{saved} Delete {directory} before this machine joins again. If the restore or recovery was a mistake, \
+         stop the new cluster, and delete only REMOVED and saved-hosts-* here (docs/recovery.md, Former nodes)"
     )]
     Superseded {
         /// The data directory.
         directory: PathBuf,
+        /// Sentences about changes that the cluster lacks, each after a space.
+        saved: String,
     },
     /// The cluster has revoked the certificate of this node.
     #[error(
         "the other nodes refuse the certificate of this node as revoked; its hosts file stays as it is. If it was removed, or \
-         the cluster was recovered without it, run `router-hosts cluster leave --force` and join again with an invitation; \
+         the cluster was recovered without it, delete its data directory and join again with an invitation; \
          else use its newest certificate and key"
     )]
     Revoked,

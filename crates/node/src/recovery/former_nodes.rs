@@ -2,6 +2,9 @@
 //!
 //! The node that has the file `FORMER` calls their addresses for 90 days, with `JoinService.Supersede`. A node that
 //! answers and does not stop is a problem in the status. [`supersede`] is the side of the former node.
+//!
+//! The first call gets the last change of names of the former node, and the second tells it whether the cluster has
+//! that change. If not, the former node saves its rows, and this node keeps a note for the status (ADR 45).
 
 use crate::data_dir::Former;
 use crate::join::{Enrolment, open_certificates};
@@ -12,16 +15,23 @@ use cluster::tasks::PartResult;
 use futures::future::join_all;
 use hosts::error_chain::chain;
 use hosts::trust::node_identity;
+use hosts::{Outcome, Projection, RequestRow, Revision};
 use identity::clock::Clock;
 use identity::tls::{Tls, leads_to};
+use monitoring::SAVED_ON;
 use monitoring::cluster_status::StatusCollector;
-use proto::join::SupersedeRequest;
 use proto::join::join_service_client::JoinServiceClient;
-use raft_store::Applied;
+use proto::join::{SupersedeRequest, SupersedeResponse};
+use raft_store::blocking::run_blocking;
+use raft_store::disk::replace;
+use raft_store::{Applied, LogTail};
 use std::collections::BTreeMap;
 use std::error::Error;
+use std::io;
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
+use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
@@ -31,6 +41,10 @@ pub(crate) struct FormerNodes {
     pub(crate) network: Arc<dyn Network>,
     /// Provides members, certificates and time, and gets the nodes that do not stop.
     pub(crate) status: Arc<StatusCollector>,
+    pub(crate) store: raft_store::Seams,
+    pub(crate) data_dir: PathBuf,
+    /// The paths of saved hosts in the status, which include the notes.
+    pub(crate) saved: watch::Sender<Vec<String>>,
 }
 
 /// How long former nodes are called.
@@ -40,7 +54,10 @@ const CALLING_TIME: Duration = Duration::from_secs(90 * 24 * 60 * 60);
 const RESTORED_ID_MIN: u64 = 1_000_000_000;
 
 /// Pause between two calls of an address.
-const INTERVAL: Duration = Duration::from_secs(10);
+const INTERVAL: Duration = Duration::from_secs(2);
+
+/// How long a voter that the others refuse waits for a call: longer than a round of calls and its pause.
+pub(crate) const CALL_WAIT: Duration = Duration::from_secs(5);
 
 /// Timeout of a call on an open connection.
 const ANSWER_TIME: Duration = Duration::from_secs(3);
@@ -76,9 +93,9 @@ impl FormerNodes {
             // Several recoveries may have left nodes with one address. The newest one comes first.
             let names: BTreeMap<_, _> = nodes.rev().map(|n| (&n.address, &n.name)).collect();
             let calls = names.into_iter().map(|(address, name)| async move {
-                self.keeps_running(address).await?;
+                self.keeps_running(name, address).await?;
                 sleep(SECOND_CALL_AFTER).await;
-                let cause = self.keeps_running(address).await?;
+                let cause = self.keeps_running(name, address).await?;
                 Some((format!("{name} at {address}"), cause))
             });
             let running: Vec<_> = join_all(calls).await.into_iter().flatten().collect();
@@ -93,7 +110,7 @@ impl FormerNodes {
     }
 
     /// Tells the former node at `address` to stop. Returns why it does not; `None` if it does, or none is there.
-    async fn keeps_running(&self, address: &str) -> Option<String> {
+    async fn keeps_running(&self, name: &str, address: &str) -> Option<String> {
         let tls: Arc<Tls> = Arc::clone(&self.status.tls.borrow());
         let server = AnyNode::connect(&*self.network, address, tls.join_client()).await;
         let server = server.ok()?;
@@ -106,8 +123,24 @@ impl FormerNodes {
         let index = self.former.index;
         let call = async {
             let mut service = JoinServiceClient::new(server.channel().await?);
-            let answer = service.supersede(SupersedeRequest { index }).await?;
-            Ok::<_, Box<dyn Error + Send + Sync>>(answer.into_inner().stops)
+            let mut request = SupersedeRequest {
+                index,
+                asks_first: true,
+                known_change: None,
+            };
+            loop {
+                let answer = service.supersede(request).await?.into_inner();
+                if answer.last_change == 0 || !request.asks_first {
+                    return Ok::<_, Box<dyn Error + Send + Sync>>(answer.stops);
+                }
+                let hosts = Arc::clone(&self.status.applied.borrow().projection);
+                let is_known = has_change(&hosts, &answer);
+                if !is_known {
+                    self.note_saved(name).await;
+                }
+                request.asks_first = false;
+                request.known_change = Some(if is_known { answer.last_change } else { 0 });
+            }
         };
         match timeout(ANSWER_TIME, call).await {
             Ok(Ok(true)) => {
@@ -119,6 +152,96 @@ impl FormerNodes {
             Err(_) => Some("no answer in time".to_owned()),
         }
     }
+
+    /// Writes the note that the former node `name` has changes that this cluster lacks. The node must stop in any case.
+    async fn note_saved(&self, name: &str) {
+        tracing::error!(
+            node = name,
+            "a former node has changes that this cluster lacks, and saves them"
+        );
+        let path = self
+            .data_dir
+            .join(format!("{SAVED_ON}{}", name.replace('/', "_")));
+        let (disk, shown) = (Arc::clone(&self.store.disk), path.display().to_string());
+        let text = b"See docs/recovery.md, Former nodes. Delete this file afterwards.\n";
+        let written = run_blocking(self.store.work, move || {
+            replace(&*disk, &path, text).map(drop)
+        });
+        match written.await.map_err(io::Error::from).flatten() {
+            Ok(()) => self.saved.send_modify(|paths| {
+                paths.retain(|path| *path != shown);
+                paths.push(shown);
+            }),
+            Err(cause) => {
+                tracing::error!(%cause, path = shown, "cannot write the note for the status")
+            }
+        }
+    }
+}
+
+/// Whether `hosts` has the last change of a former node. A change that has left the request table counts unless a
+/// recovery may have lost it.
+fn has_change(hosts: &Projection, former: &SupersedeResponse) -> bool {
+    let revision = Revision::new(former.last_change);
+    if let Some(own) = hosts.request_at(revision) {
+        return own.request.as_str() == former.last_request;
+    }
+    let recovery = hosts.position().recovery;
+    recovery.is_some_and(|last| revision <= last.certain) && hosts.check_position(revision).is_ok()
+}
+
+/// The last request that has changed hosts or records. Without one, the oldest request stands for those that have left
+/// the table.
+pub(crate) fn last_change(hosts: &Projection) -> Option<&Arc<RequestRow>> {
+    use Outcome::{Added, Deleted, Edited, Imported, RolledBack, Undone, Updated};
+    let changes = hosts.requests().filter(|row| {
+        let outcome = &row.answer.outcome;
+        matches!(
+            outcome,
+            Added(_)
+                | Updated(_)
+                | Deleted(_)
+                | Imported(_)
+                | RolledBack(_)
+                | Edited(_)
+                | Undone(_)
+        )
+    });
+    changes.last().or_else(|| hosts.requests().next())
+}
+
+/// Stops this node, unless the caller asks for its last change first. That may be in the log, and not yet applied.
+pub(crate) async fn supersede(enrolment: &Enrolment, call: SupersedeRequest) -> SupersedeResponse {
+    if call.asks_first {
+        let (log, state) = (enrolment.log.clone(), enrolment.reads.local());
+        let read = run_blocking(enrolment.work, move || {
+            let hosts =
+                LogTail::read(&log, &state.projection)?.apply_to((*state.projection).clone())?;
+            Ok(last_change(&hosts)
+                .map(|row| (row.answer.revision.get(), row.request.as_str().to_owned())))
+        });
+        let last = read.await.map_err(io::Error::from).flatten().unwrap_or_else(|cause| {
+            tracing::warn!(%cause, "cannot read the last change; it counts as one that the cluster lacks");
+            Some((u64::MAX, String::new()))
+        });
+        if let Some((last_change, last_request)) = last {
+            return SupersedeResponse {
+                stops: false,
+                last_change,
+                last_request,
+            };
+        }
+    }
+    tracing::warn!(index = call.index, "another node continues this cluster");
+    // An earlier version does not compare the changes.
+    enrolment
+        .known_change
+        .send_replace(Some(call.known_change.unwrap_or(u64::MAX)));
+    enrolment.members.peers.note_superseded();
+    SupersedeResponse {
+        stops: true,
+        ..SupersedeResponse::default()
+    }
 }
 
 /// Whether the time for calls has passed. A recovery without a clock has no date: then each start begins that time.
@@ -127,9 +250,13 @@ fn is_over(former: &Former, clock: &dyn Clock) -> bool {
     former.time == former.index && age > CALLING_TIME
 }
 
-/// Stops this node if its log ends before `index`, at which `member` has continued the cluster. Returns whether it stops;
+/// Whether the log of this node ends before `index`, at which `member` has continued the cluster;
 /// `None` if `member` is no node, or does not count any more: its connection may be older than that.
-pub(crate) fn supersede(enrolment: &Enrolment, member: &KnownMember, index: u64) -> Option<bool> {
+pub(crate) fn is_superseded(
+    enrolment: &Enrolment,
+    member: &KnownMember,
+    index: u64,
+) -> Option<bool> {
     let caller = member.caller.peer()?.node;
     let state = enrolment.reads.local();
     let (hosts, applied) = (&state.projection, state.index().unwrap_or(0));
@@ -144,10 +271,5 @@ pub(crate) fn supersede(enrolment: &Enrolment, member: &KnownMember, index: u64)
         }
     };
     // A node that has joined after the recovery has a higher id, also while its log is empty.
-    let stops = counts && applied.max(enrolment.own.node) < index;
-    if stops {
-        tracing::warn!(caller, index, "another node continues this cluster");
-        enrolment.members.peers.note_superseded();
-    }
-    counts.then_some(stops)
+    counts.then_some(applied.max(enrolment.own.node) < index)
 }

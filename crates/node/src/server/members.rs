@@ -49,6 +49,8 @@ pub(super) fn build(core: &Core, config: &Config, seams: &Seams) -> Arc<Enrolmen
         work: core.work,
         founding: Mutex::new(None),
         prepares_rotation: Notify::new(),
+        log: core.log.clone(),
+        known_change: tokio::sync::watch::Sender::default(),
     })
 }
 

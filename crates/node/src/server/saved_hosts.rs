@@ -1,11 +1,13 @@
-//! The files in the data directory in which a node saves its hosts before it takes the leader's state.
+//! The files in the data directory in which a node saves its hosts and records: before it takes the leader's state, or
+//! when it stops as a former node with changes that the cluster lacks.
 //!
-//! Each is an export as JSON. The status names it until the operator deletes it.
+//! Each is a complete export. The status names it until the operator deletes it, as it does a note about the file of a
+//! former node.
 
 use crate::data_dir::SAVED_HOSTS;
 use cluster::tasks::PartResult;
 use hosts::Projection;
-use hosts::format::{Export, FileFormat};
+use hosts::format::Export;
 use raft_store::blocking::run_blocking;
 use raft_store::disk::{Disk, Work};
 use std::io;
@@ -48,7 +50,7 @@ impl SavedHosts {
         );
         self.discard()?;
         let mut file = self.disk.create(&self.directory.join(DRAFT))?;
-        Export::new(hosts, FileFormat::Json).try_for_each(|piece| file.append(&piece))?;
+        Export::complete(hosts).try_for_each(|piece| file.append(&piece))?;
         file.sync()?;
         Ok(self.directory.join(name))
     }
@@ -76,8 +78,8 @@ impl SavedHosts {
         Ok(paths.take(FILES_MAX).collect())
     }
 
-    /// Keeps `paths` equal to the files until `stop`. New ones appear only between two starts, so the disk is left alone
-    /// once there is none.
+    /// Keeps `paths` equal to the files until `stop`. The writer of a new file changes `paths`, so the disk is left alone
+    /// while there is none.
     pub(super) async fn watch(
         self,
         paths: watch::Sender<Vec<String>>,
@@ -85,13 +87,16 @@ impl SavedHosts {
         stop: CancellationToken,
     ) -> PartResult {
         let listing = async {
+            let mut written = paths.subscribe();
             loop {
                 let files = self.clone();
+                written.mark_unchanged();
                 let listed = run_blocking(work, move || files.list()).await;
                 match listed.map_err(io::Error::from).flatten() {
+                    Ok(_) if written.has_changed().unwrap_or(false) => continue,
                     Ok(found) => {
                         paths.send_replace(found);
-                        if paths.borrow().is_empty() {
+                        if written.wait_for(|paths| !paths.is_empty()).await.is_err() {
                             return;
                         }
                     }

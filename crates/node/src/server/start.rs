@@ -64,7 +64,7 @@ impl Node {
         let (comparer, resolver_check) =
             resolver::build(&core, &config, &seams, &mut file, names.clone());
         let dns_port = dns::build(&core, &config, &seams, &sources, &enrolment, names, &file);
-        let former = former_nodes::build(&config, &seams, &sources)?;
+        let former = former_nodes::build(&config, &seams, &sources, &file)?;
         let apis = Apis::new(
             &core,
             &config,
@@ -137,6 +137,7 @@ impl Node {
             work: core.work,
             disk: seams.store.disk,
             data_dir: config.data_dir,
+            known_change: enrolment.known_change.subscribe(),
         })
     }
 }

@@ -64,8 +64,8 @@ pub enum Refusal {
     },
     /// The cluster continues without it.
     #[error(
-        "another node refuses {name}, because the cluster has removed it or was recovered without it: run `router-hosts \
-         cluster leave --force`, and join again with an invitation"
+        "another node refuses {name}, because the cluster has removed it or was recovered without it: start its \
+         service once, and follow its last message (docs/recovery.md, Former nodes)"
     )]
     Excluded {
         /// This node.
