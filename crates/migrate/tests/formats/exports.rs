@@ -103,7 +103,7 @@ impl Cluster {
 
     fn random(rng: &mut SeededRng) -> Self {
         let mut cluster = Self::default();
-        let kinds = rng.within(1, 3);
+        let kinds = rng.pick(&[1, 2, 3, 3]);
         for n in 0..rng.below(12) {
             for row in random_rows(rng, n, kinds) {
                 cluster.run(&Command::AddHost(row));
@@ -132,7 +132,7 @@ const RECORDS: [(&str, &str, &str); 14] = [
     ("", "TLSA", r"\# 4 030100ab"),
     ("", "SVCB", r"\# 3 000100"),
     ("", "HTTPS", r"\# 3 000100"),
-    ("", "CAA", r#"0 issue "ca.example""#),
+    ("", "CAA", r"\# 9 000569737375656361"),
 ];
 
 /// A host, the hosts of a failover name, or a record; only the first `kinds` of these.
@@ -140,7 +140,7 @@ fn random_rows(rng: &mut SeededRng, n: usize, kinds: u64) -> Vec<HostFields> {
     let hostname = format!("n{n}.lan");
     let host = |ip: String| HostFields::new(Address::parse(&ip).unwrap(), name(&hostname));
     let site = rng.percent(30).then(|| Site::parse("berlin").unwrap());
-    let rows = match rng.within(1, kinds) {
+    let rows = match rng.within(1, kinds + 1) {
         1 => {
             let ip = rng.pick(&["10.0.0.7", "10.0.0.8", "fd00::7"]);
             let aliases = (0..rng.below(3)).map(|alias| name(&format!("a{alias}.{hostname}")));
