@@ -1,6 +1,8 @@
 //! Wrong and unset clocks, and expiring certificates: a node with a wrong clock stamps no change, nodes work before
 //! their clocks are set, and the status reports the expiry of a certificate before and after it.
 
+mod settling;
+
 use crate::support::{Cluster, EDITOR, added, refused, until};
 use crate::undo::expiring;
 use hosts::Timestamp;

@@ -1,11 +1,13 @@
 //! Undo, expiring hosts and scheduled snapshots, through the API.
 
 use crate::support::{Cluster, EDITOR, add, added, all, listed, refused, revision, until, with_id};
+use node::Seams;
 use proto::cluster::TransferLeaderRequest;
 use proto::history::history_service_client::HistoryServiceClient;
 use proto::history::{ListChangesRequest, UndoChangeRequest};
 use proto::v1;
 use raft_store::record::FAILOVER;
+use std::time::Duration;
 use tonic::Code;
 
 pub(crate) fn expiring(address: &str, hostname: &str, seconds: u64) -> v1::AddHostRequest {
@@ -61,7 +63,11 @@ async fn the_next_leader_deletes_a_host_at_its_end_and_continues_the_schedule() 
     let mut cluster = Cluster::planned(3);
     cluster.configure("[snapshots]\nevery = \"1h\"\n");
     for id in 1..=3 {
-        cluster.start(id);
+        let settled = Seams {
+            settling_time: Duration::ZERO,
+            ..cluster.seams(id)
+        };
+        cluster.start_on(id, settled);
     }
     for id in 1..=3 {
         cluster.until_ready(id).await;

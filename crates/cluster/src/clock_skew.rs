@@ -9,8 +9,14 @@
 //! A clock that was not set since the machine started, and shows 1970 for example, is never the right one. Where no
 //! clock is set, all nodes may stamp: times then continue from the last change.
 
+mod settling;
+
+pub use settling::{SETTLING_TIME, Standing};
+
 use hosts::Timestamp;
+use settling::Settling;
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 use tokio::time::Instant;
 
 /// The verdict about the clocks of this node and its peers.
@@ -29,6 +35,7 @@ pub struct Clocks {
     agreed: bool,
     /// This node's clock at the start of the last poll.
     last_reading: Option<ClockReading>,
+    settling: Settling,
 }
 
 /// A time of this node's clock, with the monotonic time of its reading.
@@ -47,10 +54,12 @@ pub const TOLERANCE_MS: i64 = 5 * 60 * 1000;
 const CLOCKS_MIN: usize = 3;
 
 impl Clocks {
-    /// No verdict yet. A clock that shows a time before `earliest` is not set.
-    pub fn new(earliest: Timestamp) -> Self {
+    /// No verdict yet. A clock that shows a time before `earliest` is not set. `settling_time` is
+    /// [`SETTLING_TIME`], except in tests.
+    pub fn new(earliest: Timestamp, settling_time: Duration) -> Self {
         Self {
             earliest,
+            settling: Settling::new(settling_time),
             ..Self::default()
         }
     }
@@ -97,6 +106,7 @@ impl Clocks {
             verdict.others_unset = unset.into_keys().collect();
             verdict.others_off.extend(&verdict.others_unset);
         }
+        verdict.note_poll(&set, members, reading);
         verdict
     }
 
@@ -120,7 +130,7 @@ impl Clocks {
         reading: ClockReading,
         is_alone: bool,
     ) -> Self {
-        let agree = |ms: &i64| ms.unsigned_abs() <= TOLERANCE_MS.unsigned_abs();
+        let agree = |ms: &i64| agree(*ms);
         let was_set = |before: &ClockReading| before.shown >= self.earliest;
         let before = self.last_reading.filter(was_set);
         let mut verdict = Self {
@@ -179,6 +189,11 @@ impl ClockReading {
     }
 }
 
+/// Whether two clocks that are so far apart count as equal.
+const fn agree(ms: i64) -> bool {
+    ms.unsigned_abs() <= TOLERANCE_MS.unsigned_abs()
+}
+
 /// How far the clock that shows `at` is from the median of `sorted`; `None` within the tolerance. If the number is
 /// even, any value between the two in the middle counts as the median: where half of the clocks disagree with the other
 /// half, none is wrong.
@@ -186,7 +201,7 @@ fn off(sorted: &[i64], at: i64) -> Option<i64> {
     let low = *sorted.get((sorted.len() - 1) / 2)?;
     let high = *sorted.get(sorted.len() / 2)?;
     let off = at.saturating_sub(at.clamp(low, high));
-    (off.unsigned_abs() > TOLERANCE_MS.unsigned_abs()).then_some(off)
+    (!agree(off)).then_some(off)
 }
 
 #[cfg(test)]
@@ -346,14 +361,14 @@ mod tests {
     fn nodes_stamp_if_no_clock_is_set() {
         let days_later = Timestamp::from_millis(3 * 86_400_000);
         let others = [(2, IN_1970), (3, days_later)];
-        let unset = polled(&Clocks::new(NOON), IN_1970, &others);
+        let unset = polled(&Clocks::new(NOON, SETTLING_TIME), IN_1970, &others);
         assert!(unset.may_stamp(IN_1970));
         assert!(unset.own_off_ms.is_none() && unset.others_off.is_empty());
     }
 
     #[test]
     fn of_two_clocks_the_one_that_is_set_first_is_right() {
-        let unset = polled(&Clocks::new(NOON), IN_1970, &[(2, IN_1970)]);
+        let unset = polled(&Clocks::new(NOON, SETTLING_TIME), IN_1970, &[(2, IN_1970)]);
         let set = polled(&unset, NOON, &[(2, IN_1970)]);
         assert!(set.may_stamp(NOON));
         assert_eq!(set.others_off, [2].into());
@@ -373,7 +388,7 @@ mod tests {
     #[test]
     fn two_unset_clocks_do_not_outvote_one_that_is_set() {
         let others = [(2, IN_1970), (3, IN_1970)];
-        let set = polled(&Clocks::new(NOON), NOON, &others);
+        let set = polled(&Clocks::new(NOON, SETTLING_TIME), NOON, &others);
         assert!(set.may_stamp(NOON));
         assert_eq!(set.others_off, [2, 3].into());
     }

@@ -18,7 +18,7 @@ pub use edit_sessions::EditSessions;
 pub use subject::is_long;
 pub use submission::{CommitOutcome, ProposeError, Proposer, Submission, WriteOperation};
 
-use crate::clock_skew::Clocks;
+use crate::clock_skew::{Clocks, Standing};
 use crate::peers::Peers;
 use crate::raft::{Raft, ReadIndexError, led_term, read_index, term_over};
 use crate::tasks::PartResult;
@@ -27,7 +27,9 @@ use futures::future::BoxFuture;
 use futures::stream::FuturesUnordered;
 use hosts::limits::CHANGE_EVENTS_MAX;
 use hosts::trust::MemberNames;
-use hosts::{Answer, Command, Decision, Event, IdSeeds, Projection, Retention, Sessions, Stamp};
+use hosts::{
+    Answer, Change, Command, Decision, Event, IdSeeds, Projection, Retention, Sessions, Stamp,
+};
 use identity::clock::Clock;
 use leadership::Leadership;
 use openraft::async_runtime::WatchReceiver as _;
@@ -221,16 +223,15 @@ impl Leader {
             // Its stamps could be wrong. If the clock is, the peer monitor transfers leadership.
             return reply(pending, Err(ProposeError::NotLeader));
         }
-        let earliest = self.clock.earliest();
-        let random = self.clock.seed();
+        let standing = self.clocks.borrow().standing(now);
+        let (earliest, random) = (self.clock.earliest(), self.clock.seed());
         let state = Arc::clone(&self.applied.borrow());
         let Some(leadership) = self.lead() else {
             return reply(pending, Err(ProposeError::NotLeader));
         };
-        let has_clock = now >= earliest;
-        let now = match has_clock {
-            true => now,
-            false => leadership.time_without_clock(earliest),
+        let now = match standing {
+            Standing::Unset => leadership.time_without_clock(earliest),
+            _ => now,
         };
         let term = leadership.term;
         let subject = leadership.subject(&pending.submission);
@@ -260,6 +261,7 @@ impl Leader {
         let prepare = move || {
             let stamp = Stamp {
                 at,
+                clock: standing.reading(at, now, usable >= record::CLOCKS),
                 by,
                 from,
                 request,
@@ -267,21 +269,14 @@ impl Leader {
                 fingerprint: fingerprint.unwrap_or_else(|| subject.fingerprint()),
                 seed,
             };
-            let mut decision =
-                subject.decide(&state.projection, &members, stamp, &retention, has_clock);
-            if let Ok(Decision::Commit(change)) = &decision {
-                let format = record::change_format(change);
-                if format > usable {
-                    return Prepared::NewerFormat(format);
-                }
-            }
-            if let (Ok(Decision::Commit(change)), Some(format)) = (&mut decision, level)
-                && change.events.len() < CHANGE_EVENTS_MAX
+            let hosts = &state.projection;
+            let mut decision = subject.decide(hosts, &members, stamp, &retention, standing, now);
+            if let Ok(Decision::Commit(change)) = &mut decision
+                && let Err(format) = fit_format(change, usable, level)
             {
-                change.events.push(Event::FormatRaised { format });
+                return Prepared::NewerFormat(format);
             }
-            let decision =
-                decision.and_then(|decision| within_memory(decision, &state.projection, &peers));
+            let decision = decision.and_then(|decision| within_memory(decision, hosts, &peers));
             prepare(decision, term, seed)
         };
         // Later commands wait for this one in either case, so the order of stamps stays that of the log. If leadership
@@ -543,6 +538,23 @@ enum Prepared {
 fn current_level(hosts: &Projection) -> u32 {
     let level = hosts.position().level;
     level.map_or(record::UNREPORTED, |level| level.format)
+}
+
+/// Fits a change to the `usable` record format, and lets it raise the level to `raised`. Returns the format that it needs
+/// if that is a newer one.
+fn fit_format(change: &mut Change, usable: u32, raised: Option<u32>) -> Result<(), u32> {
+    if usable < record::CLOCKS {
+        // The reading has only guided the decision.
+        change.stamp.clock = None;
+    }
+    let format = record::change_format(change);
+    if format > usable {
+        return Err(format);
+    }
+    if let Some(format) = raised.filter(|_| change.events.len() < CHANGE_EVENTS_MAX) {
+        change.events.push(Event::FormatRaised { format });
+    }
+    Ok(())
 }
 
 /// Rejects a change for which a member has too little memory: that node could not start any more.

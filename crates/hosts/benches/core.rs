@@ -27,6 +27,7 @@ fn file() -> String {
 fn stamp(n: u32, command: &Command) -> Stamp {
     Stamp {
         at: Timestamp::from_millis(1_700_000_000_000),
+        clock: None,
         by: Actor {
             role: Role::Admin,
             name: ActorName::parse("bench").unwrap(),

@@ -32,10 +32,12 @@ pub struct HistoryEntry {
     pub revision: Revision,
     /// The revision of the previous change.
     pub previous: Revision,
-    /// The time of the previous change; 0 if there is none.
+    /// The stamp of the previous change; 0 if there is none.
     pub previous_at: Timestamp,
-    /// The time of the change.
+    /// The stamp of the change.
     pub at: Timestamp,
+    /// The time of the change by the leader's clock; never after the stamp.
+    pub time: Timestamp,
     /// How many hosts and records it added, changed or deleted.
     pub hosts: u32,
     /// Each of these hosts before and after the change, by id; `None` if the change was too large to keep them.
@@ -189,6 +191,7 @@ impl HistoryEntry {
             previous: before.revision,
             previous_at: before.last_stamp,
             at,
+            time: at,
             hosts,
             differences: kept.then(|| differences.into()),
             verdicts: Vec::new(),
@@ -216,6 +219,7 @@ impl HistoryEntry {
             previous,
             previous_at,
             at,
+            time,
             hosts,
             differences,
             verdicts,
@@ -240,6 +244,9 @@ impl HistoryEntry {
             canon
                 .list(verdicts, Canon::judgement)
                 .list(moves, Canon::moved);
+        }
+        if time != at {
+            canon.text("time").number(time.as_millis());
         }
         canon.sum()
     }
@@ -291,6 +298,7 @@ impl HistoryEntry {
                 previous: self.previous,
                 previous_at: self.previous_at,
                 at: self.at,
+                time: Some(self.time).filter(|time| *time != self.at),
                 hosts: self.hosts,
                 differences: brief.collect(),
                 verdicts: verdicts.to_vec(),
@@ -417,9 +425,11 @@ impl Projection {
         if time >= self.last_stamp() {
             return Some(self.revision());
         }
-        let mut newest_first = self.history().rev();
-        let next = newest_first.find(|change| change.previous_at <= time);
-        next.map(|next| next.previous)
+        if let Some(last) = self.history().rfind(|change| change.time <= time) {
+            return Some(last.revision);
+        }
+        let oldest = self.history().next()?;
+        (oldest.previous_at <= time).then_some(oldest.previous)
     }
 
     /// A projection with the hosts as of `revision`, for lists, searches and exports. Time and work grow with the
@@ -461,7 +471,8 @@ impl Projection {
             let mut next = Some(first.clone());
             for piece in 0.. {
                 let Some(row) = next else { break };
-                let head = |row: &PastRow| (row.previous, row.previous_at, row.at, row.hosts);
+                let head =
+                    |row: &PastRow| (row.previous, row.previous_at, row.at, row.time, row.hosts);
                 if row.piece != piece || head(&row) != head(&first) {
                     return Err(wrong());
                 }
@@ -484,6 +495,7 @@ impl Projection {
                 previous: first.previous,
                 previous_at: first.previous_at,
                 at: first.at,
+                time: first.time.unwrap_or(first.at),
                 hosts: first.hosts,
                 differences: kept.then(|| differences.as_slice().into()),
                 verdicts,
@@ -512,6 +524,7 @@ impl Projection {
         next && ordered
             && change.previous < change.revision
             && change.previous_at <= change.at
+            && change.time <= change.at
             && change.at <= self.last_stamp()
             && differences.iter().all(|difference| {
                 let Difference { before, after } = difference;

@@ -37,7 +37,7 @@ mod value;
 pub use byte_reader::ByteReader;
 pub use change::batch::HostEdit;
 pub use change::decide::{decide, decide_within};
-pub use change::expiry::{ExpiryRejection, InvalidLifetime, Lifetime};
+pub use change::expiry::{ExpiryRejection, InvalidLifetime, Lifetime, decide_expiry};
 pub use change::id_seeds::IdSeeds;
 pub use change::import::absent::Absent;
 pub use change::preview::{Preview, preview};
@@ -75,6 +75,6 @@ pub use snapshot::{Difference, InvalidSnapshotId, Label, Point, Snapshot, Snapsh
 pub use value::{
     Actor, ActorName, Address, Aliases, Comment, Hostname, HostnameFault, InvalidActor,
     InvalidAddress, InvalidHostname, InvalidNetwork, InvalidRequestId, InvalidRevision,
-    InvalidRole, InvalidText, Network, RequestId, Revision, Role, Stamp, Tag, Tags, TextFault,
-    Timestamp, TooMany, unix_seconds,
+    InvalidRole, InvalidText, Network, Reading, RequestId, Revision, Role, Stamp, Tag, Tags,
+    TextFault, Timestamp, TooMany, unix_seconds,
 };

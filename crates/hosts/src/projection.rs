@@ -106,7 +106,8 @@ impl Projection {
         if let Some(trust) = &plan.trust {
             trust.check_node_id(&self.trust, at)?;
         }
-        let mut rows = self.execute(at, plan);
+        let time = plan.clock(&change.stamp).time;
+        let mut rows = self.execute(at, time, plan);
         let answer = Answer {
             revision: at,
             outcome: self.outcome(&change.reply),
@@ -137,7 +138,7 @@ impl Projection {
         }
     }
 
-    /// The time of the last accepted change; later changes have the same time or a later one.
+    /// The stamp of the last accepted change; later changes have the same one or a later one. It may be ahead of all clocks.
     pub const fn last_stamp(&self) -> Timestamp {
         self.position.last_stamp
     }
@@ -261,7 +262,7 @@ impl Projection {
         self.enabled_sum.digest()
     }
 
-    fn execute(&mut self, at: Revision, plan: Plan) -> Changed {
+    fn execute(&mut self, at: Revision, time: Timestamp, plan: Plan) -> Changed {
         let mut rows = Changed::new();
         // A history begins with a leader's event, so that nodes of all versions agree on it.
         let keeps = self.history.len() > 0 || plan.forgotten.is_some();
@@ -334,6 +335,7 @@ impl Projection {
             let names = &plan.failover.names;
             let moves = before_moves.map(|before| failover::moves(&before, self, names));
             let change = HistoryEntry {
+                time,
                 verdicts: plan.failover.judgements,
                 moves: moves.unwrap_or_default(),
                 ..HistoryEntry::new(at, previous, plan.now, differences)

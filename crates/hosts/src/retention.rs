@@ -1,4 +1,6 @@
 //! Retention of snapshots and of the change history. The leader decides; events tell the other nodes what to remove.
+//!
+//! `now` is `None` while the leader's clock is not settled: then only the limits of number and size apply.
 
 use std::time::Duration;
 
@@ -51,7 +53,7 @@ impl Retention {
     pub(crate) fn retire_snapshots(
         &self,
         hosts: &Projection,
-        now: Timestamp,
+        now: Option<Timestamp>,
         needed: Option<SnapshotId>,
     ) -> Vec<Event> {
         let spared = |snapshot: &Snapshot| Some(snapshot.id) == needed || snapshot.is_scheduled();
@@ -77,13 +79,13 @@ impl Retention {
 
     /// The event that removes the changes that exceed the limits when another one is made at `now`, or that begins the
     /// history.
-    pub(crate) fn keep_history(&self, hosts: &Projection, now: Timestamp) -> Option<Event> {
+    pub(crate) fn keep_history(&self, hosts: &Projection, now: Option<Timestamp>) -> Option<Event> {
         let history = hosts.kept_history();
         let (mut left, mut all) = (history.len(), history.bytes());
         let mut after = (left == 0).then(|| hosts.revision());
         for (change, bytes) in history.sizes() {
             let fits = left < self.changes_max.max(1) && all <= self.changes_bytes_max;
-            if fits && !is_older(change.at, now, self.change_age_max) {
+            if fits && !is_older(change.time, now, self.change_age_max) {
                 break;
             }
             after = Some(change.revision);
@@ -101,9 +103,8 @@ pub(crate) fn retire_scheduled(hosts: &Projection) -> Vec<Event> {
     old.map(|snapshot| retired(snapshot.id)).collect()
 }
 
-fn is_older(at: Timestamp, now: Timestamp, age_max: Duration) -> bool {
-    let age = Duration::from_millis(now.as_millis().saturating_sub(at.as_millis()));
-    age > age_max
+fn is_older(at: Timestamp, now: Option<Timestamp>, age_max: Duration) -> bool {
+    now.is_some_and(|now| at.plus(age_max) < now)
 }
 
 const fn retired(id: SnapshotId) -> Event {

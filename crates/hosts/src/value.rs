@@ -17,7 +17,7 @@ pub(crate) use composed::composed;
 pub(crate) use idna2008::{Described, corrected, first_disallowed, is_invisible, is_joiner};
 pub use name::{Aliases, Hostname, HostnameFault, InvalidHostname};
 pub use network::{InvalidNetwork, Network};
-pub use stamp::{InvalidRequestId, InvalidRevision, RequestId, Revision, Stamp};
+pub use stamp::{InvalidRequestId, InvalidRevision, Reading, RequestId, Revision, Stamp};
 pub use tags::{Comment, InvalidText, Tag, Tags, TextFault, TooMany};
 pub(crate) use tags::{breaks_a_line, shorten, shorten_to};
 pub use time::{Timestamp, unix_seconds};

@@ -19,8 +19,8 @@ use std::time::Duration;
 use hosts::limits::REPLACED_AUTHORITIES_KEPT;
 use hosts::{Role, Timestamp};
 use rcgen::{
-    BasicConstraints, DnType, IsCa, Issuer, KeyPair, KeyUsagePurpose, PKCS_ECDSA_P256_SHA256,
-    PublicKeyData, SubjectPublicKeyInfo,
+    BasicConstraints, CertificateParams, DnType, IsCa, Issuer, KeyPair, KeyUsagePurpose,
+    PKCS_ECDSA_P256_SHA256, PublicKeyData, SubjectPublicKeyInfo,
 };
 use rustls_pki_types::CertificateDer;
 use rustls_pki_types::pem::PemObject;
@@ -189,8 +189,7 @@ impl Authority {
         now: Timestamp,
     ) -> Result<String, PkiError> {
         let name = subject.identity.principal.to_string();
-        let mut params = params(&name, now, ISSUED_VALID)?;
-        params.not_before = date(self.parsed()?.not_before.as_millis())?;
+        let mut params = self.params_from_start(&name, now, ISSUED_VALID)?;
         params
             .distinguished_name
             .push(DnType::OrganizationalUnitName, RENEWABLE);
@@ -246,6 +245,20 @@ impl Authority {
             slice::from_ref(certificate),
             slice::from_ref(&self.certificate),
         )
+    }
+
+    /// The parameters of a certificate that begins with this CA. It is `valid` from `now`, or from that start if a clock
+    /// that was ahead has created the CA.
+    fn params_from_start(
+        &self,
+        name: &str,
+        now: Timestamp,
+        valid: Duration,
+    ) -> Result<CertificateParams, PkiError> {
+        let begins = self.parsed()?.not_before;
+        let mut params = params(name, now.max(begins), valid)?;
+        params.not_before = date(begins.as_millis())?;
+        Ok(params)
     }
 
     fn parsed(&self) -> Result<Certificate, PkiError> {
@@ -494,6 +507,23 @@ mod tests {
         assert_eq!(signed.uris, [subject.identity.to_string()]);
         assert_eq!((signed.addresses.len(), signed.public_key), (0, public_key));
         assert!(authority.sign(&subject, b"no key", NOW).is_err());
+    }
+
+    #[test]
+    fn a_certificate_counts_from_the_start_of_a_ca_that_begins_in_the_future() {
+        let ca = Authority::new(ClusterId::from_u128(7), NOW.plus(1000 * DAY)).unwrap();
+        let subject = Subject {
+            identity: Caller {
+                cluster: ca.cluster(),
+                principal: Principal::Client("admin:alice".parse().unwrap()),
+            },
+            addresses: Vec::new(),
+        };
+        let key = OwnKey::generate().unwrap().public_key();
+        let signed = read(&ca.sign(&subject, &key, NOW).unwrap());
+        assert_eq!(signed.not_after, signed.not_before.plus(ISSUED_VALID));
+        let next = read(ca.successor(NOW).unwrap().ca_pem());
+        assert_eq!(next.not_after, signed.not_before.plus(AUTHORITY_VALID));
     }
 
     #[test]

@@ -175,6 +175,11 @@ impl Tls {
         self.time.now()
     }
 
+    /// The time that the ends of tokens and invitations are checked against. Without a set clock it is not before `known`.
+    pub fn time_of_day(&self, known: Timestamp) -> Timestamp {
+        self.time.time_of_day(known)
+    }
+
     /// Tells which certificates are revoked.
     pub fn revocation(&self) -> &Arc<dyn Revocation> {
         &self.revocation

@@ -220,6 +220,7 @@ impl House {
         let (command, revision) = (Command::AddHost(new), self.records.revision().get() + 1);
         let stamp = Stamp {
             at: Timestamp::from_millis(revision),
+            clock: None,
             by: "editor:alice".parse().unwrap(),
             from: None,
             request: format!("r{revision}").parse().unwrap(),

@@ -39,6 +39,7 @@ use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::{Instant, timeout_at};
 
+mod held_work;
 pub mod hooks;
 pub(crate) mod overview;
 mod sinks;
@@ -89,6 +90,8 @@ pub struct StatusCollector {
     pub tls: watch::Receiver<Arc<Tls>>,
     /// The skew between this node's clock and its peers.
     pub clocks: watch::Receiver<Clocks>,
+    /// The interval of scheduled snapshots while this node leads.
+    pub snapshot_every: Option<Duration>,
     /// Peers that do not answer, each with the time since when.
     pub unreachable: UnreachablePeers,
     /// Nodes with an outdated hosts file.
@@ -258,6 +261,7 @@ impl StatusCollector {
             former_nodes: self.former_nodes.borrow().clone(),
             saved_hosts: self.saved_hosts.borrow().clone(),
             clock_problem: clock_problem.unwrap_or_default(),
+            held_work: self.held_work(leads, &applied.projection),
             loses_data: self.loses_data,
             slow_majority_ms: match metrics.state {
                 ServerState::Leader => self.slow_majority_ms().unwrap_or(0),
@@ -483,6 +487,7 @@ impl StatusCollector {
             silent_since: self.unreachable.since(),
             stale_since: self.stale_files.since(),
             now: self.clock.now(),
+            last_stamp: applied.projection.last_stamp(),
             tls_time,
             clock_ahead_ms: self.view.borrow().clocks_ahead_ms(),
             has_no_clock: !is_off && self.unset_clock().is_some(),
@@ -520,7 +525,7 @@ impl StatusCollector {
         let newest_first = applied.projection.history().rev();
         let alone = newest_first.take_while(|change| match confirmed {
             Some(last) => change.revision.get() > last.index,
-            None => change.at >= since,
+            None => change.time >= since,
         });
         alone.fold((0, 0), |(changes, _), change| {
             (changes + 1, change.revision.get())

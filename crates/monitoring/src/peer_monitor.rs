@@ -202,12 +202,14 @@ impl PeerMonitor {
 
     async fn judge_clocks(&self, ahead: &BTreeMap<u64, i64>, reading: ClockReading) {
         let before = self.clocks.borrow().clone();
+        let nodes = self.cluster.members.nodes();
         let members = match self.cluster.third_vote.is_held() && ahead.is_empty() {
             // This node continues alone: like that of a cluster of one, its clock needs no confirmation.
             true => 1,
-            false => self.cluster.members.nodes().len(),
+            false => nodes.len(),
         };
-        let now = before.judged(ahead, members, [reading, self.clock_reading()]);
+        let mut now = before.judged(ahead, members, [reading, self.clock_reading()]);
+        now.retain_members(&|id| nodes.contains_key(&id));
         match (before.own_off_ms, now.own_off_ms) {
             (None, Some(ms)) => {
                 tracing::error!(

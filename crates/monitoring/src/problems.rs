@@ -126,6 +126,10 @@ pub(crate) enum Problem<'a> {
     FormerNode { node: &'a str, former: &'a str },
     /// The clock of this node was not set since the machine started, nor was any other.
     NoClock { node: &'a str, shown: Timestamp },
+    /// A clock that was wrong has left the stamp of the last change so far ahead of all clocks.
+    StampAhead { stamp: Timestamp, by: Duration },
+    /// Expiries or a scheduled snapshot wait until the leader's clock is settled, in the leader's words.
+    WorkHeld { sentence: &'a str },
     /// The flushes of a disk take so long that a user notices it.
     SlowDisk { node: &'a str, flush_ms: u32 },
     /// A node gets all changes and does not vote.
@@ -485,6 +489,14 @@ impl<'a> Problem<'a> {
             Self::NoClock { node, shown } => Remark.says(format!(
                 "no clock is set ({node} shows {shown}), so changes get wrong times"
             )),
+            // Nothing repairs it, and new ends are right.
+            Self::StampAhead { stamp, by } => Remark.says(format!(
+                "the last change is {} ahead of the clocks: creation times of hosts are wrong until {:.10}, and \
+                 earlier ends may be late: check `token list` and `host list`",
+                certificates::rounded(by),
+                stamp.to_string()
+            )),
+            Self::WorkHeld { sentence } => Remark.says(sentence.to_owned()),
             // Changes succeed on slow disks, and some machines have no other.
             Self::SlowDisk { node, flush_ms } => {
                 let shown = match Duration::from_millis(flush_ms.into()) < STALLED_AFTER {

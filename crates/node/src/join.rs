@@ -24,6 +24,7 @@ pub(crate) use removed_nodes::identities;
 use crate::certificates::node_id;
 use crate::config::{FormedCluster, InitialMember};
 use crate::membership::{Membership, MembershipError};
+use crate::sole_member::time_if_set;
 use cluster::forward::{FirstAttempt, Router, WriteRequest};
 use cluster::members::Members;
 use cluster::network::Network;
@@ -461,18 +462,20 @@ impl Enrolment {
         all.map(|member| member.address).collect()
     }
 
-    /// The time for certificates. With that of a clock that is not set, they would end too early.
     pub(crate) fn now(&self, hosts: &Projection) -> Timestamp {
-        let known = self.clock.earliest().max(hosts.last_stamp());
-        self.clock.now().max(known)
+        time_of_day(&*self.clock, hosts)
     }
+}
+
+/// The time for certificates and invitations: the clock, or the last stamp if the clock is not set. By such a clock,
+/// certificates would end too early, and no invitation would end.
+pub(crate) fn time_of_day(clock: &dyn Clock, hosts: &Projection) -> Timestamp {
+    time_if_set(clock).unwrap_or(clock.earliest().max(hosts.last_stamp()))
 }
 
 /// Whether a machine without a certificate may have an invitation now. One that was used counts until its end, because
 /// another machine with it must learn who was faster, and for `REPETITION_TIME`.
 pub fn has_invitation(hosts: &Projection, now: Timestamp) -> bool {
-    // A clock that is not set would show a time before the end of all invitations.
-    let now = now.max(hosts.last_stamp());
     hosts.invitations().any(|invitation| {
         let is_repeated = invitation.used.as_ref().is_some_and(|used| {
             let since = now.as_millis().saturating_sub(used.at.as_millis());
@@ -546,7 +549,34 @@ mod tests {
         let at = Timestamp::from_millis;
         assert!(has_invitation(&state(at(0), None), at(999)));
         assert!(!has_invitation(&state(at(0), None), at(1000)));
-        assert!(!has_invitation(&state(at(1000), None), at(0)));
+        let ended = state(at(1000), None);
+        assert!(!has_invitation(&ended, time_of_day(&Shows(0), &ended)));
+    }
+
+    /// A clock that is set if it shows at least 100.
+    #[derive(Debug)]
+    struct Shows(u64);
+
+    impl Clock for Shows {
+        fn now(&self) -> Timestamp {
+            Timestamp::from_millis(self.0)
+        }
+
+        fn earliest(&self) -> Timestamp {
+            Timestamp::from_millis(100)
+        }
+
+        fn seed(&self) -> u128 {
+            0
+        }
+    }
+
+    #[test]
+    fn only_a_clock_that_is_not_set_falls_back_to_the_stamp() {
+        for (shown, stamp, expected) in [(100, 5000, 100), (99, 5000, 5000), (0, 50, 100)] {
+            let state = state(Timestamp::from_millis(stamp), None);
+            assert_eq!(time_of_day(&Shows(shown), &state).as_millis(), expected);
+        }
     }
 
     #[test]

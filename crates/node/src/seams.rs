@@ -2,6 +2,7 @@
 
 use crate::config::Config;
 use crate::memory_limit::memory_limit;
+use cluster::clock_skew::SETTLING_TIME;
 use cluster::network::{Network, Tcp};
 use identity::clock::{Clock, SystemClock};
 use publish::hooks::{RealShell, Shell};
@@ -9,6 +10,7 @@ use publish::{Files, RealFiles};
 use raft_store::{MemoryLimit, record};
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::time::Duration;
 use third_vote::{FolderAccess, SharedFolder};
 use tokio::sync::Notify;
 
@@ -19,6 +21,8 @@ pub struct Seams {
     pub network: Arc<dyn Network>,
     /// Time and randomness.
     pub clock: Arc<dyn Clock>,
+    /// How long the clock must run without a jump until things are deleted by age. Tests shorten it.
+    pub settling_time: Duration,
     /// The hosts file.
     pub files: Arc<dyn Files>,
     /// Runs the commands of hooks.
@@ -42,6 +46,7 @@ impl Seams {
         Self {
             network: Arc::new(Tcp::new()),
             clock: Arc::new(SystemClock),
+            settling_time: SETTLING_TIME,
             files: Arc::new(RealFiles::new()),
             shell: Arc::new(RealShell),
             reload: Arc::default(),

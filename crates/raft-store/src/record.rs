@@ -71,7 +71,7 @@ pub(crate) use self::wire::is_newer;
 /// The newest record format that this version reads; newer records are rejected. A record is
 /// written in the oldest format that supports its content, so that older versions can still read
 /// it.
-pub const FORMAT: u32 = 12;
+pub const FORMAT: u32 = 13;
 
 /// The first format.
 const FIRST: u32 = 1;
@@ -115,6 +115,9 @@ pub const RECORDS: u32 = FormatLevel::RECORDS;
 
 /// Adds recoveries, and authorities that replace others.
 pub const RECOVERY: u32 = FormatLevel::RECOVERY;
+
+/// Adds the reading of the leader's clock to stamps, and the time to the history.
+pub const CLOCKS: u32 = FormatLevel::CLOCKS;
 
 /// What a node reads that does not say it: versions before the level.
 pub const UNREPORTED: u32 = LINES;

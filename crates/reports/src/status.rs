@@ -38,6 +38,9 @@ pub struct Status {
     /// How many more voters may fail before changes stop.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub spare_voters: Option<u32>,
+    /// How far the last change is ahead of all clocks, if a wrong clock has stamped a change.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub stamp_ahead_seconds: Option<u64>,
     /// The log entries that the leader has proposed and not applied yet.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub queued: Option<u64>,
@@ -252,6 +255,7 @@ impl From<pb::StatusResponse> for Status {
         let leader = leader.as_ref();
         let since =
             leader.and_then(|leader| timestamp_from_wire("leader_since", leader.leader_since).ok());
+        let stamp_ahead = message.overview.as_ref().map(|all| all.stamp_ahead_seconds);
         let overview = message.overview.map(Overview::from);
         let complete = |node: NodeStatus| NodeStatus {
             behind: overview
@@ -262,6 +266,7 @@ impl From<pb::StatusResponse> for Status {
         };
         Self {
             spare_voters: overview.as_ref().map(|all| all.spare_voters),
+            stamp_ahead_seconds: stamp_ahead.filter(|seconds| *seconds > 0),
             queued: leader.map(|leader| leader.last_log_index.saturating_sub(leader.applied)),
             leader_since: since.map(|since| since.to_string()),
             cluster_id: message.cluster_id,

@@ -74,7 +74,7 @@ pub trait Node: Send + Sync + 'static {
     /// Identifies the signing authority of the cluster. A new one ends all sessions.
     fn authority(&self) -> Sha256;
 
-    /// The time that certificates are checked against, which is sensible also if the clock is not set.
+    /// The time that tokens and sessions are checked against, which is sensible also if the clock is not set.
     fn now(&self) -> Timestamp;
 
     /// 128 secret random bits.

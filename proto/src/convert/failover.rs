@@ -138,7 +138,7 @@ pub fn names_to_wire(hosts: &Projection, names: &[&Hostname]) -> Vec<wire::Name>
                 name: name.to_string(),
                 site: Site::text_of(site),
                 answer: Some((&selection).into()),
-                since: moved.map(|change| timestamp_to_wire(change.at)),
+                since: moved.map(|change| timestamp_to_wire(change.time)),
                 since_revision: moved.map_or(0, |change| change.revision.get()),
                 candidates: own.into_iter().map(Into::into).collect(),
             });

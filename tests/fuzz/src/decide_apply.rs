@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use arbitrary::{Arbitrary as _, Result, Unstructured};
 use hosts::{Absent, PolicyParts};
 use hosts::{
-    Actor, Answer, Change, Command, Decision, HostId, ImportRow, Label, Projection, Rejection,
-    RequestId, Revision, Row, SnapshotId, Stamp, Timestamp, decide,
+    Actor, Answer, Change, Command, Decision, HostId, ImportRow, Label, Projection, Reading,
+    Rejection, RequestId, Revision, Row, SnapshotId, Stamp, Timestamp, decide,
 };
 use raft_store::record::{
     Proposal, decode_host_row, decode_old_row, decode_past_row, decode_proposal,
@@ -173,6 +173,11 @@ impl Cluster {
             at: Timestamp::from_millis(match input.int_in_range(0..=7u8)? {
                 0 => u64::arbitrary(input)?,
                 n => 1_795_197_600_000 + u64::from(n),
+            }),
+            // From the number of the request, so that the inputs of the corpus keep their meaning.
+            clock: (number % 3 > 0).then(|| Reading {
+                time: Timestamp::from_millis(1_795_197_600_004),
+                settled: number % 3 == 1,
             }),
             by,
             from: None,

@@ -69,6 +69,7 @@ pub(crate) static HOSTS: LazyLock<Projection> = LazyLock::new(|| {
         let command = Command::AddHost(HostFields::parse_record(name, kind, data).unwrap());
         let stamp = Stamp {
             at: Timestamp::from_millis(revision),
+            clock: None,
             by: "editor:alice".parse().unwrap(),
             from: None,
             request: format!("r{revision}").parse().unwrap(),

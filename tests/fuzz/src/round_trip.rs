@@ -125,6 +125,7 @@ pub(crate) fn facts(hosts: &Projection) -> Vec<HostFields> {
 fn stamp(command: &Command) -> Stamp {
     Stamp {
         at: Timestamp::from_millis(1_795_197_600_000),
+        clock: None,
         by: "admin:alice".parse().unwrap(),
         from: None,
         request: "r1".parse().unwrap(),

@@ -175,6 +175,7 @@ impl Leader {
     fn stamp(&self, by: &Actor, fingerprint: Fingerprint) -> Stamp {
         Stamp {
             at: Timestamp::from_millis(1_795_197_600_000 + self.steps),
+            clock: None,
             by: by.clone(),
             from: None,
             request: RequestId::parse(&format!("r{}", self.steps)).unwrap(),

@@ -79,6 +79,9 @@ struct Process {
 /// Idle time after which an edit session expires.
 pub(crate) const SESSION_IDLE: Duration = Duration::from_secs(3);
 
+/// Time until a clock is settled, in place of an hour: more than twice as long as a fault leaves a clock wrong.
+pub(crate) const SETTLING_MILLIS: u64 = 20_000;
+
 /// How a node process is killed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Crash {
@@ -141,6 +144,12 @@ impl Machine {
     /// Gives the node a site, and makes it a witness or not.
     pub(crate) fn placed(mut self, site: Option<failover::Site>, is_witness: bool) -> Self {
         (self.config.site, self.config.is_witness) = (site, is_witness);
+        self
+    }
+
+    /// Gives the node limits of snapshots and history that a run exceeds only by age.
+    pub(crate) fn with_default_retention(mut self) -> Self {
+        self.config.retention = hosts::Retention::default();
         self
     }
 
@@ -240,6 +249,7 @@ impl Machine {
         let seams = Seams {
             network: Arc::new(self.net.interface(self.id)),
             clock: Arc::new(self.clock.clone()),
+            settling_time: Duration::from_millis(SETTLING_MILLIS),
             files: Arc::new(self.files.clone()),
             shell: Arc::new(NoShell),
             reload: Arc::default(),

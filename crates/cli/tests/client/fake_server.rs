@@ -397,6 +397,7 @@ impl Service {
         let next = Revision::new(projection.revision().get() + 1);
         let stamp = Stamp {
             at: Timestamp::from_millis(1_795_197_600_000 + next.get()),
+            clock: None,
             by: alice(),
             from: Some([10, 0, 0, 9].into()),
             request: RequestId::parse(&id.unwrap()).unwrap(),

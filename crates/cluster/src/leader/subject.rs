@@ -1,11 +1,12 @@
 //! What the leader decides on: a command, or the changes of an edit session.
 
 use super::{ProposeError, WriteOperation};
+use crate::clock_skew::Standing;
 use crate::limits;
 use hosts::trust::{self, MemberNames};
 use hosts::{
     Command, Decision, EditToken, ExpiryRejection, Fingerprint, Projection, Retention, Session,
-    SessionError, Stamp, decide_within, finish,
+    SessionError, Stamp, Timestamp, decide_expiry, decide_within, finish,
 };
 use std::sync::Arc;
 
@@ -39,14 +40,15 @@ impl Subject {
         }
     }
 
-    /// `has_clock`: the time of the stamp is that of a clock that is set.
+    /// The leader's clock has this `standing`, and shows `now`.
     pub(super) fn decide(
         &self,
         hosts: &Projection,
         members: &MemberNames,
         stamp: Stamp,
         retention: &Retention,
-        has_clock: bool,
+        standing: Standing,
+        now: Timestamp,
     ) -> Result<Decision, ProposeError> {
         match self {
             Self::Command(command) => {
@@ -54,12 +56,15 @@ impl Subject {
                     Command::Trust(command) => {
                         trust::decide(hosts, command, members, stamp, retention)
                     }
+                    Command::Expire => {
+                        decide_expiry(hosts, standing.due_ends(now), stamp, retention)
+                    }
                     command => decide_within(hosts, command, stamp, retention),
                 };
                 let sets_end = matches!(**command, Command::AddExpiring { .. });
                 let decided = match decided {
                     // A retry still gets its first answer.
-                    Ok(Decision::Commit(_)) if sets_end && !has_clock => {
+                    Ok(Decision::Commit(_)) if sets_end && standing == Standing::Unset => {
                         Err(ExpiryRejection::NoClock.into())
                     }
                     decided => decided,

@@ -29,6 +29,7 @@ pub(crate) fn apply(projection: &mut Projection, command: &Command) {
     let revision = projection.revision().get() + 1;
     let stamp = Stamp {
         at: Timestamp::from_millis(revision),
+        clock: None,
         by: "editor:alice".parse().unwrap(),
         from: None,
         request: format!("r{revision}").parse().unwrap(),

@@ -14,6 +14,7 @@ fn names(file: &str) -> Names {
     let command = Command::import(hosts, ConflictMode::Skip);
     let stamp = Stamp {
         at: Timestamp::from_millis(1),
+        clock: None,
         by: "editor:alice".parse().unwrap(),
         from: None,
         request: "r1".parse().unwrap(),

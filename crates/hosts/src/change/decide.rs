@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use crate::change::expiry::expire;
+use crate::change::expiry::{all_until, expire};
 use crate::change::import::import;
 use crate::change::plan::{check_version, plan};
 use crate::change::undo::undo;
@@ -82,7 +82,7 @@ pub(crate) fn decide_with<E: From<Rejection>>(
         }
     };
     retention.limit_snapshots(hosts, &mut events);
-    events.extend(retention.keep_history(hosts, stamp.at));
+    events.extend(retention.keep_history(hosts, stamp.settled_time()));
     let change = Change {
         events,
         reply,
@@ -109,9 +109,9 @@ fn draft(
     Ok(match command {
         Command::AddHost(host) => add(hosts, host, stamp),
         Command::AddExpiring { host, lifetime } => {
-            add(hosts, &lifetime.given_to(host, stamp.at), stamp)
+            add(hosts, &lifetime.given_to(host, stamp.time()), stamp)
         }
-        Command::Expire => expire(hosts, stamp.at),
+        Command::Expire => expire(hosts, stamp.settled_time().map(all_until)),
         Command::Undo { revision, partial } => undo(hosts, *revision, *partial)?,
         Command::UpdateHost {
             id,
@@ -135,7 +135,7 @@ fn draft(
             let trigger = trigger.clone().unwrap_or_else(|| Label::own(MANUAL));
             let mut events = match is_scheduled(&trigger, &stamp.by) {
                 true => retire_scheduled(hosts),
-                false => retention.retire_snapshots(hosts, stamp.at, None),
+                false => retention.retire_snapshots(hosts, stamp.settled_time(), None),
             };
             events.push(Event::SnapshotCreated {
                 id,

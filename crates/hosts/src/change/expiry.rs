@@ -1,20 +1,22 @@
-//! Hosts with an end: the leader deletes them when the stamp of a change has reached it.
+//! Hosts with an end: the leader deletes them when its clock has reached it.
 //!
 //! No node compares an end with its own clock when it reads or renders, so all nodes answer the name until that change.
 
+use std::ops::RangeInclusive;
 use std::sync::Arc;
 use std::time::Duration;
 
 use imbl::OrdSet;
 use thiserror::Error;
 
-use crate::change::decide::{Drafted, unconditional};
+use crate::change::decide::{Drafted, decide_with, unconditional};
 use crate::change::plan::count;
-use crate::change::{DeleteReason, Event, Outcome, Reply};
+use crate::change::{Decision, DeleteReason, Event, Outcome, Rejection, Reply};
 use crate::host::{Host, HostFields, HostId};
 use crate::limits::{EXPIRED_AT_ONCE_MAX, LIFETIME_MAX};
 use crate::projection::Projection;
-use crate::value::{Hostname, Timestamp};
+use crate::retention::Retention;
+use crate::value::{Hostname, Stamp, Timestamp};
 
 /// The time from the creation of a host to its end: whole seconds, from 1 s to 10 years.
 #[derive(Copy, Clone, PartialEq, Eq, Debug)]
@@ -103,12 +105,37 @@ impl Projection {
     pub fn next_expiry(&self) -> Option<Timestamp> {
         self.ends().0.get_min().map(|(end, _)| *end)
     }
+
+    /// The hosts whose ends are in `ends`, the earliest first.
+    pub fn ending_in(&self, ends: RangeInclusive<Timestamp>) -> impl Iterator<Item = &Arc<Host>> {
+        let from = self.ends().0.range((*ends.start(), HostId::from_u128(0))..);
+        let ended = from.take_while(move |(end, _)| end <= ends.end());
+        ended.filter_map(|(_, id)| self.host(*id))
+    }
 }
 
-/// Decides the deletion of the first 200 hosts whose end is not after `now`.
-pub(crate) fn expire(hosts: &Projection, now: Timestamp) -> Drafted {
-    let ended = hosts.ends().0.iter().take_while(|(end, _)| *end <= now);
-    let ended = ended.filter_map(|(_, id)| hosts.host(*id));
+/// Decides [`Command::Expire`](crate::Command::Expire) for the hosts whose ends are in `ends`. Only the leader knows which
+/// ends its clock vouches for.
+///
+/// # Errors
+/// As [`decide`](crate::decide).
+pub fn decide_expiry(
+    hosts: &Projection,
+    ends: Option<RangeInclusive<Timestamp>>,
+    stamp: Stamp,
+    retention: &Retention,
+) -> Result<Decision, Rejection> {
+    decide_with(hosts, stamp, retention, |_| Ok(expire(hosts, ends)))
+}
+
+/// All ends that are not after `now`.
+pub(crate) fn all_until(now: Timestamp) -> RangeInclusive<Timestamp> {
+    Timestamp::default()..=now
+}
+
+/// Decides the deletion of the first 200 hosts whose ends are in `ends`.
+pub(crate) fn expire(hosts: &Projection, ends: Option<RangeInclusive<Timestamp>>) -> Drafted {
+    let ended = ends.into_iter().flat_map(|ends| hosts.ending_in(ends));
     let deleted = |old: &Arc<Host>| Event::HostDeleted {
         id: old.id,
         reason: DeleteReason::Requested,

@@ -15,11 +15,11 @@ use crate::projection::Projection;
 use crate::record::{self, Data};
 use crate::snapshot::{Snapshot, SnapshotId};
 use crate::trust::TrustPlan;
-use crate::value::{Address, Hostname, Revision, Stamp, Timestamp};
+use crate::value::{Address, Hostname, Reading, Revision, Stamp, Timestamp};
 
 /// The effect of an accepted change.
 pub(crate) struct Plan {
-    /// The time of the change: its stamp, or the last stamp if that is later.
+    /// The stamp of the change, or the last stamp if that is later.
     pub(crate) now: Timestamp,
     /// The hosts it affects, before and after, by id.
     pub(crate) touched: BTreeMap<HostId, Touched>,
@@ -81,6 +81,7 @@ pub(crate) fn plan(hosts: &Projection, at: Revision, change: &Change) -> Result<
             None => plan.apply_other_event(hosts, at, event, &change.stamp)?,
         }
     }
+    plan.drop_distant_invitations(hosts, stamp);
     plan.check_count(hosts)?;
     plan.check_claims(hosts)?;
     let mut written = plan.touched.values().filter_map(|it| it.after.as_ref());
@@ -128,6 +129,30 @@ pub(crate) fn check_version(host: &Host, expected: Revision) -> Result<(), Rejec
 }
 
 impl Plan {
+    /// The leader's clock at the change. Without a reading it shows the stamp, as in earlier versions.
+    pub(crate) fn clock(&self, stamp: &Stamp) -> Reading {
+        Reading {
+            time: stamp.clock.map_or(self.now, |_| stamp.time()),
+            settled: stamp.settled_time().is_some(),
+        }
+    }
+
+    fn trust_plan(&mut self, hosts: &Projection) -> &mut TrustPlan {
+        let unchanged = || TrustPlan::new(hosts.trust());
+        self.trust.get_or_insert_with(unchanged)
+    }
+
+    /// Deletes the invitations of a clock that was far ahead. Any change does that: otherwise they would open again a
+    /// week before their end.
+    fn drop_distant_invitations(&mut self, hosts: &Projection, stamp: &Stamp) {
+        let Some(Reading { time, .. }) = stamp.clock else {
+            return;
+        };
+        for distant in hosts.invitations().filter(|one| one.is_distant(time)) {
+            self.trust_plan(hosts).drop_invitation(distant.id);
+        }
+    }
+
     /// Applies an event about a snapshot, the history, the record format or the trust table.
     fn apply_other_event(
         &mut self,
@@ -145,7 +170,7 @@ impl Plan {
                     id: *id,
                     name: name.clone(),
                     trigger: trigger.clone(),
-                    created: self.now,
+                    created: self.clock(stamp).time,
                     by: stamp.by.clone(),
                     revision: at,
                     hosts: count(hosts.len()),
@@ -178,10 +203,8 @@ impl Plan {
                 });
             }
             Event::Trust(event) => {
-                let trust = self
-                    .trust
-                    .get_or_insert_with(|| TrustPlan::new(hosts.trust()));
-                trust.apply(event, at, self.now, stamp.from)?;
+                let clock = self.clock(stamp);
+                self.trust_plan(hosts).apply(event, at, clock, stamp.from)?;
             }
             // The other events are about hosts, or part of the `FailoverPlan`.
             _ => {}

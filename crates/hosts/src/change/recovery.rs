@@ -12,7 +12,7 @@ use crate::history::HistoryUnavailable;
 use crate::projection::Projection;
 use crate::projection::format_level::FormatLevel;
 use crate::trust::{self, Trust, TrustEvent, node_identity};
-use crate::value::{Actor, RequestId, Revision, Role, Stamp, Timestamp};
+use crate::value::{Actor, Reading, RequestId, Revision, Role, Stamp, Timestamp};
 
 /// Where the state comes from that a node continues with.
 #[derive(Copy, Clone, PartialEq, Eq, Debug)]
@@ -80,14 +80,29 @@ impl Recovery {
     fn change(&self, state: &Projection) -> Change {
         let (by, at) = (node_identity(self.node), self.now.unwrap_or_default());
         let at = at.max(state.last_stamp());
+        let request = RequestId::parse(&format!("recovery-{}", self.revision));
+        let stamp = Stamp {
+            at,
+            // Nothing tells how long the clock has been running.
+            clock: Some(Reading {
+                time: self.now.unwrap_or(at),
+                settled: false,
+            }),
+            by: by.clone(),
+            from: None,
+            request: request.expect("a word and a number are a request id"),
+            since: None,
+            fingerprint: Canon::new(b"recovery").fingerprint(),
+            seed: 0,
+        };
         let passes = state.passes().map(|pass| &pass.identity);
         let nodes = passes.filter(|identity| identity.role == Role::Node && **identity != by);
         let revoked: BTreeSet<_> = nodes.chain(&self.revoked).collect();
-        let ended = trust::end_all(state, revoked, at).into_iter();
+        let ended = trust::end_all(state, revoked, &stamp).into_iter();
         let trust = ended.chain(self.trust_events.iter().cloned());
         let mut events = vec![
             Event::FormatRaised {
-                format: FormatLevel::RECOVERY,
+                format: FormatLevel::CLOCKS,
             },
             // Begins a history if there is none, and removes nothing.
             Event::HistoryKept {
@@ -99,20 +114,11 @@ impl Recovery {
             },
         ];
         events.extend(trust.map(Event::Trust));
-        let request = RequestId::parse(&format!("recovery-{}", self.revision));
         Change {
             events,
             reply: Reply::Recovered(self.kind),
             expected: Vec::new(),
-            stamp: Stamp {
-                at,
-                by,
-                from: None,
-                request: request.expect("a word and a number are a request id"),
-                since: None,
-                fingerprint: Canon::new(b"recovery").fingerprint(),
-                seed: 0,
-            },
+            stamp,
         }
     }
 

@@ -70,10 +70,12 @@ pub struct PastRow {
     pub piece: u32,
     /// The revision of the previous change.
     pub previous: Revision,
-    /// The time of the previous change.
+    /// The stamp of the previous change.
     pub previous_at: Timestamp,
-    /// The time of the change.
+    /// The stamp of the change.
     pub at: Timestamp,
+    /// The time of the change, if it is before the stamp.
+    pub time: Option<Timestamp>,
     /// How many hosts the whole change affected.
     pub hosts: u32,
     /// The differences in this piece. The record in the request's answer is omitted.

@@ -19,6 +19,7 @@ use crate::limits::SNAPSHOT_ROWS_MAX;
 use crate::projection::Projection;
 use crate::snapshot::schedule::SCHEDULED;
 use crate::snapshot::{BEFORE_ROLLBACK, Snapshot, SnapshotId, Snapshots, old_bytes};
+use crate::value::ulid;
 
 /// The snapshots to delete if all of them would have too many old records after a change with these events, or more
 /// than `bytes_max` bytes of them: first those that free a large part of the limit, then the oldest, and
@@ -114,8 +115,10 @@ fn partition<'a>(
         _ => false,
     };
     let unscheduled = unscheduled.filter(|_| !events.iter().any(replaces));
+    // The level has a stamp. So has the id, while `created` may be an earlier time of day.
+    let stamp = |one: &Snapshot| one.created.max(ulid::time(one.id.as_u128()));
     let is_earlier =
-        |one: &Snapshot| is_of_user(one) && level.is_none_or(|level| one.created < level.since);
+        |one: &Snapshot| is_of_user(one) && level.is_none_or(|level| stamp(one) < level.since);
     let must_stay =
         |one: &&Snapshot| [newest, unscheduled, target].contains(&Some(one.id)) || is_earlier(one);
     kept.into_iter().partition(must_stay)

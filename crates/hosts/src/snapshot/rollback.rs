@@ -36,7 +36,7 @@ pub(crate) fn roll_back(
     }
     let backup = new_snapshot_id(hosts, stamp);
     counts.backup = Some(backup);
-    let mut events = retention.retire_snapshots(hosts, stamp.at, Some(to));
+    let mut events = retention.retire_snapshots(hosts, stamp.settled_time(), Some(to));
     events.push(Event::SnapshotCreated {
         id: backup,
         name: None,

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use crate::change::Command;
 use crate::projection::Projection;
+use crate::projection::format_level::FormatLevel;
 use crate::snapshot::{Label, Snapshot};
 use crate::value::{Actor, Role, Timestamp};
 
@@ -38,7 +39,8 @@ impl Command {
 
 impl Projection {
     /// Whether a scheduled snapshot is due at `now`: the first one as soon as there are hosts or records, and each further
-    /// one `every` after the first change that the one before lacks.
+    /// one `every` after the first change that the one before lacks, or at once if a wrong clock has put that change
+    /// into the future.
     pub fn is_snapshot_due(&self, every: Duration, now: Timestamp) -> bool {
         let Some(last) = self.snapshots().rev().find(|one| one.is_scheduled()) else {
             return self.len() + self.records_len() > 0;
@@ -48,8 +50,17 @@ impl Projection {
         // If the history has lost the first change, it may be as old as the snapshot.
         let first_change = || {
             let mut later = self.changes_after(last.revision).ok()?;
-            Some(later.find(|change| change.hosts > 0)?.at)
+            Some(later.find(|change| change.hosts > 0)?.time)
         };
-        has_changed && first_change().unwrap_or(last.created).plus(every) <= now
+        // Below this format every further change would be in the future, too, and get a snapshot.
+        let level = self.position().level;
+        let has_times = level.is_some_and(|level| level.format >= FormatLevel::CLOCKS);
+        has_changed && {
+            let first = first_change().unwrap_or(last.created);
+            first.plus(every) <= now || (has_times && first > now.plus(AHEAD_MAX))
+        }
     }
 }
+
+/// How far a change may be in the future: the clocks of two leaders are each up to 5 minutes from the median.
+const AHEAD_MAX: Duration = Duration::from_secs(10 * 60);

@@ -61,14 +61,14 @@ pub(crate) fn draft(
         TrustCommand::Invite(new) => invite(hosts, new, stamp),
         TrustCommand::Admit(applicant) => admit(hosts, applicant, members, stamp),
         TrustCommand::RenewPass { identity, old, new } => renew(trust, identity, old, new),
-        TrustCommand::Revoke { identity } => Ok(revoke(hosts, identity, stamp.at)),
+        TrustCommand::Revoke { identity } => Ok(revoke(hosts, identity, stamp)),
         TrustCommand::CancelInvitation { id } => cancel(hosts, *id),
         TrustCommand::IssueKey { name, salt } => issue_key(hosts, name, salt),
     };
     Ok(match drafted? {
         TrustDraft::Nothing(outcome) => Drafted::Nothing(Outcome::Trust(outcome)),
         TrustDraft::Change(events, reply) => {
-            let ended = ended_invitations(hosts, &events, stamp.at);
+            let ended = ended_invitations(hosts, &events, stamp.time());
             let events = ended.chain(events).map(Event::Trust).collect();
             unconditional(events, Reply::Trust(reply))
         }
@@ -126,7 +126,7 @@ fn invite(
         return Err(TrustRejection::NoAuthority);
     }
     if let Some(same) = hosts.invitation_with(secret)
-        && !is_over(same, stamp.at)
+        && !is_over(same, stamp.time())
     {
         let outcome = TrustOutcome::Invited(Arc::clone(same));
         return Ok(TrustDraft::Nothing(outcome));
@@ -140,7 +140,9 @@ fn invite(
     let id = ids.find(|id| hosts.invitation(*id).is_none());
     let id = id.expect("of 2^32 ids, no more than 64 are taken");
     let mut events = Vec::new();
-    let kept = hosts.invitations().filter(|old| !is_over(old, stamp.at));
+    let kept = hosts
+        .invitations()
+        .filter(|old| !is_over(old, stamp.time()));
     let kept: Vec<_> = kept.collect();
     if kept.len() >= INVITATIONS_MAX {
         let used = kept.into_iter().find(|old| old.used.is_some());
@@ -151,7 +153,7 @@ fn invite(
         purpose: *purpose,
         name: name.clone(),
         secret: *secret,
-        end: stamp.at.plus((*valid_for).min(INVITATION_TIME_MAX)),
+        end: stamp.time().plus((*valid_for).min(INVITATION_TIME_MAX)),
         replaces: *replaces,
         by: stamp.by.clone(),
         used: None,
@@ -178,7 +180,7 @@ fn admit(
         let outcome = TrustOutcome::Admitted(Arc::clone(invitation));
         return Ok(TrustDraft::Nothing(outcome));
     }
-    invitation.check_open(stamp.at)?;
+    invitation.check_open(stamp.time())?;
     // The revocation has left it: an earlier version decided that, or both were decided at the same time.
     if hosts.is_revoked(&invitation.by) {
         return Err(TrustRejection::InvitationUnknown);
@@ -195,7 +197,7 @@ fn admit(
             free_name(wanted, |name| {
                 let mut others = others.clone();
                 others.any(|(_, other)| other.eq_ignore_ascii_case(name))
-                    || hosts.trust().has_node_named(name, stamp.at, replaced)
+                    || hosts.trust().has_node_named(name, stamp.time(), replaced)
             })
         }
         false => check_unreserved(wanted).map(|()| wanted.clone())?,
@@ -257,7 +259,8 @@ fn renew(
     Ok(TrustDraft::Change(vec![event], reply))
 }
 
-fn revoke(hosts: &Projection, identity: &Actor, now: Timestamp) -> TrustDraft {
+fn revoke(hosts: &Projection, identity: &Actor, stamp: &Stamp) -> TrustDraft {
+    let now = stamp.time();
     let open = hosts.invitations().filter(|one| one.is_open(now));
     let ending = open.filter(|one| one.ends_with(identity));
     let mut events: Vec<_> = ending.map(cancelled).collect();
@@ -270,8 +273,9 @@ fn revoke(hosts: &Projection, identity: &Actor, now: Timestamp) -> TrustDraft {
         }
         Some(_) => {}
         None => {
-            // Without a pass, the cluster may not have admitted it.
-            let ends = pass.and_then(|_| end_of_certificates(hosts, now));
+            // Without a pass, the cluster may not have admitted it. A clock that was ahead may have signed certificates,
+            // so the end counts from the stamp.
+            let ends = pass.and_then(|_| end_of_certificates(hosts, stamp.at));
             events.push(pass_changed(pass, identity, None, ends));
         }
     }
@@ -282,11 +286,11 @@ fn revoke(hosts: &Projection, identity: &Actor, now: Timestamp) -> TrustDraft {
 pub(crate) fn end_all<'a>(
     hosts: &Projection,
     identities: impl IntoIterator<Item = &'a Actor>,
-    now: Timestamp,
+    stamp: &Stamp,
 ) -> Vec<TrustEvent> {
     let mut events: Vec<_> = hosts.invitations().map(dropped).collect();
     for identity in identities {
-        if let TrustDraft::Change(own, _) = revoke(hosts, identity, now) {
+        if let TrustDraft::Change(own, _) = revoke(hosts, identity, stamp) {
             events.extend(own.into_iter().filter(|event| event.invitation().is_none()));
         }
     }
@@ -352,7 +356,7 @@ fn is_over(invitation: &Invitation, now: Timestamp) -> bool {
         None => invitation.end,
         Some(_) => invitation.end.plus(INVITATION_USE_KEPT),
     };
-    end <= now
+    end <= now || invitation.is_distant(now)
 }
 
 fn dropped(old: &Arc<Invitation>) -> TrustEvent {

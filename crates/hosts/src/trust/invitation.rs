@@ -2,8 +2,10 @@
 
 use std::fmt;
 use std::net::IpAddr;
+use std::time::Duration;
 
 use crate::digest::Sha256;
+use crate::limits::INVITATION_TIME_MAX;
 use crate::value::{Actor, ActorName, Revision, Role, Timestamp, ulid_type};
 
 /// An invitation: its secret admits one member, until its end.
@@ -64,6 +66,12 @@ impl Invitation {
     /// Whether it was not used and has not ended.
     pub fn is_open(&self, now: Timestamp) -> bool {
         self.used.is_none() && self.end > now
+    }
+
+    /// Whether it ends later than any invitation may, so that a wrong clock has set the end. The margin of a day is for
+    /// clocks that differ.
+    pub(crate) fn is_distant(&self, now: Timestamp) -> bool {
+        self.end > now.plus(INVITATION_TIME_MAX + Duration::from_secs(24 * 60 * 60))
     }
 
     /// Whether the revocation of `identity` cancels it: it is for that client, or that caller has created it.

@@ -111,8 +111,8 @@ pub struct NewToken {
     pub secret: Sha256,
     /// How long it is accepted; `None`: until it is revoked.
     pub valid_for: Option<Duration>,
-    /// The time that tokens are checked against (ADR 28). `valid_for` counts from it if the stamp is earlier, as in
-    /// 1970. It is not a part of the fingerprint: a retry has another one.
+    /// The time that a node without a set clock checks tokens against (ADR 28); 0 from other nodes. `valid_for` counts
+    /// from it if the time of the change is earlier. It is not a part of the fingerprint: a retry has another one.
     pub now: Timestamp,
     /// It changes only this name and those below it.
     pub domain: Option<Hostname>,

@@ -20,7 +20,7 @@ use crate::limits::{
     AUTHORITIES_MAX, INVITATION_TIME, INVITATIONS_MAX, PASSES_MAX, REPLACED_AUTHORITIES_KEPT,
 };
 use crate::projection::Projection;
-use crate::value::{Actor, Revision, Timestamp};
+use crate::value::{Actor, Reading, Revision, Timestamp};
 
 /// The trust table. Its sum is zero while it is empty, so that nodes of earlier versions have the same digest.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -332,12 +332,12 @@ impl TrustPlan {
         }
     }
 
-    /// Applies an event of the change at `at`, which has the time `now` and a caller at the address `from`.
+    /// Applies an event of the change at `at`, which has this reading of the clock and a caller at the address `from`.
     pub(crate) fn apply(
         &mut self,
         event: &TrustEvent,
         at: Revision,
-        now: Timestamp,
+        clock: Reading,
         from: Option<IpAddr>,
     ) -> Result<(), TrustRejection> {
         match event {
@@ -367,16 +367,16 @@ impl TrustPlan {
             }
             TrustEvent::InvitationDropped { old, reason } => {
                 match self.after.invitations.get(&old.id) == Some(old) {
-                    true => {
-                        self.rows.insert(TrustKey::Invitation(old.id));
-                        self.after.remove_invitation(old.id);
-                    }
+                    true => self.drop_invitation(old.id),
                     // A concurrent change has dropped or used it.
                     false if *reason == DropReason::Retired => {}
                     false => return Err(TrustRejection::Moved),
                 }
             }
-            TrustEvent::Admitted(admitted) => self.admit(admitted, at, now, from)?,
+            TrustEvent::Admitted(admitted) => {
+                self.admit(admitted, at, clock.time, from)?;
+                self.drop_ended_passes(clock);
+            }
             TrustEvent::PassChanged { old, new } => {
                 // A login that was added since the decision must end with the revocation, too.
                 let keeps_login = new.key.is_none() && self.after.login_of(&new.identity).is_some();
@@ -384,7 +384,7 @@ impl TrustPlan {
                     return Err(TrustRejection::Moved);
                 }
                 self.put(TrustRow::Pass(Arc::clone(new)));
-                self.drop_ended_passes(now);
+                self.drop_ended_passes(clock);
             }
         }
         Ok(())
@@ -431,14 +431,18 @@ impl TrustPlan {
             key: Some(*key),
             ends: None,
         })));
-        self.drop_ended_passes(now);
         Ok(())
     }
 
+    pub(crate) fn drop_invitation(&mut self, id: InvitationId) {
+        self.rows.insert(TrustKey::Invitation(id));
+        self.after.remove_invitation(id);
+    }
+
     /// Deletes the passes of revoked identities whose certificates have all ended.
-    fn drop_ended_passes(&mut self, now: Timestamp) {
+    fn drop_ended_passes(&mut self, Reading { time, settled }: Reading) {
         let passes = self.after.passes.values();
-        let ended = passes.filter(|pass| pass.ends.is_some_and(|end| end <= now));
+        let ended = passes.filter(|pass| pass.ends.is_some_and(|end| settled && end <= time));
         let ended: Vec<_> = ended.map(|pass| pass.id()).collect();
         for id in ended {
             self.rows.insert(TrustKey::Pass(id));
@@ -470,6 +474,7 @@ impl Invitation {
     pub(super) fn check_open(&self, now: Timestamp) -> Result<(), TrustRejection> {
         match &self.used {
             Some(used) => Err(TrustRejection::used(used)),
+            None if self.is_distant(now) => Err(TrustRejection::InvitationUnknown),
             None if self.end <= now => Err(TrustRejection::InvitationEnded { end: self.end }),
             None => Ok(()),
         }
@@ -498,8 +503,7 @@ impl TrustPlan {
         }
         let invitations: Vec<_> = self.after.invitations.keys().copied().collect();
         for id in invitations {
-            self.rows.insert(TrustKey::Invitation(id));
-            self.after.remove_invitation(id);
+            self.drop_invitation(id);
         }
         if let Some(root) = self.after.web_root.take() {
             self.note_deleted(&TrustRow::WebRoot(root));

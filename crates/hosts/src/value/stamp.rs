@@ -15,8 +15,11 @@ use crate::value::{Actor, Timestamp, shorten};
 /// nodes take them from the log.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Stamp {
-    /// The leader's clock. `decide` raises it to the last applied stamp, so that time never runs backwards.
+    /// The order of changes: the leader's clock, which `decide` raises to the last applied stamp. After a clock that was
+    /// ahead, it stays ahead. Ends and ages use [`Stamp::time`].
     pub at: Timestamp,
+    /// The leader's clock; `None` if the clock is settled and shows `at`, and in record formats before 13.
+    pub clock: Option<Reading>,
     /// The caller, from its certificate.
     pub by: Actor,
     /// The caller's address, as seen by the node that received the call; `None` for internal changes and in entries of
@@ -31,6 +34,28 @@ pub struct Stamp {
     pub fingerprint: Fingerprint,
     /// Random bits, drawn by the leader. The n-th new host has the id `HostId::nth(at, seed, n)`.
     pub seed: u128,
+}
+
+/// The leader's clock at a change (ADR 44).
+#[derive(Copy, Clone, PartialEq, Eq, Debug)]
+pub struct Reading {
+    /// The time of day. Unlike the stamp, it falls when the clock is corrected.
+    pub time: Timestamp,
+    /// Whether the clock has run undisturbed for long enough that things may be deleted by age.
+    pub settled: bool,
+}
+
+impl Stamp {
+    /// The time of day of the change; never after `at`.
+    pub fn time(&self) -> Timestamp {
+        self.clock.map_or(self.at, |clock| clock.time.min(self.at))
+    }
+
+    /// The time against which ages are compared; `None` while nothing may be deleted by age.
+    pub fn settled_time(&self) -> Option<Timestamp> {
+        let is_settled = self.clock.is_none_or(|clock| clock.settled);
+        is_settled.then(|| self.time())
+    }
 }
 
 /// The log index of an accepted change; 0 is before the first change.

@@ -22,7 +22,8 @@ impl Timestamp {
     }
 
     /// The time `later` after this one, or the last possible one.
-    pub(crate) fn plus(self, later: Duration) -> Self {
+    #[must_use]
+    pub fn plus(self, later: Duration) -> Self {
         let millis = u64::try_from(later.as_millis()).unwrap_or(u64::MAX);
         Self(self.0.saturating_add(millis))
     }

@@ -11,18 +11,18 @@ use hosts::{
 use crate::undo::{failover, undo};
 use crate::world::{World, address, name, reason, row};
 
-fn expiring(host: HostFields, seconds: u64) -> Command {
+pub(crate) fn expiring(host: HostFields, seconds: u64) -> Command {
     let lifetime = Lifetime::from_seconds(seconds).unwrap();
     Command::AddExpiring { host, lifetime }
 }
 
 impl World {
-    fn add_for(&mut self, line: &str, seconds: u64) -> Arc<Host> {
+    pub(crate) fn add_for(&mut self, line: &str, seconds: u64) -> Arc<Host> {
         let answer = self.run(&expiring(row(line), seconds)).unwrap();
         Arc::clone(answer.outcome.host().unwrap())
     }
 
-    fn expire(&mut self) -> Answer {
+    pub(crate) fn expire(&mut self) -> Answer {
         self.run_by("node:1", &Command::Expire).unwrap()
     }
 }

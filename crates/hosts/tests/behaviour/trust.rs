@@ -1,5 +1,6 @@
 //! Who belongs to the cluster: authorities, invitations and passes.
 
+mod clocks;
 mod dns_keys;
 mod logins;
 mod new_nodes;

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use hosts::{
     Address, Answer, AppliedChange, Change, Command, ConflictMode, Decision, Host, HostFields,
-    HostId, HostPatch, Hostname, ImportCounts, Outcome, Projection, Rejection, RequestId, Revision,
-    Stamp, Timestamp, decide,
+    HostId, HostPatch, Hostname, ImportCounts, Outcome, Projection, Reading, Rejection, RequestId,
+    Revision, Stamp, Timestamp, decide,
 };
 
 #[derive(Clone)]
@@ -13,6 +13,8 @@ pub(crate) struct World {
     pub(crate) hosts: Projection,
     /// The leader's clock, in milliseconds.
     pub(crate) clock: u64,
+    /// Whether that clock is settled; `None`: stamps have no reading, as before format 13.
+    pub(crate) settled: Option<bool>,
     /// The index of the last log entry. Rejected and blank entries count, too.
     pub(crate) index: u64,
     requests: u64,
@@ -23,6 +25,7 @@ impl World {
         Self {
             hosts: Projection::new(),
             clock: 1_795_197_600_000,
+            settled: None,
             index: 0,
             requests: 0,
         }
@@ -33,6 +36,10 @@ impl World {
         self.requests += 1;
         Stamp {
             at: Timestamp::from_millis(self.clock),
+            clock: self.settled.map(|settled| Reading {
+                time: Timestamp::from_millis(self.clock),
+                settled,
+            }),
             by: "editor:alice".parse().expect("an actor"),
             from: Some([10, 0, 0, 9].into()),
             request: RequestId::parse(&format!("r{}", self.requests)).expect("a request id"),

@@ -10,7 +10,6 @@ use rcgen::{
 };
 use rustls_pki_types::CertificateDer;
 
-use super::parameters::{date, params};
 use super::{AUTHORITY_VALID, Authority, PkiError};
 use crate::pem_files::to_pem;
 
@@ -23,8 +22,7 @@ impl Authority {
     pub fn successor(&self, now: Timestamp) -> Result<Self, PkiError> {
         // The first CA permits no CA below it. OpenSSL does not count one with the same name (RFC 5280, 4.2.1.9).
         let subject = format!("router-hosts {}", self.cluster);
-        let mut params = params(&subject, now, AUTHORITY_VALID)?;
-        params.not_before = date(self.parsed()?.not_before.as_millis())?;
+        let mut params = self.params_from_start(&subject, now, AUTHORITY_VALID)?;
         // rustls counts all CAs below a link.
         params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
         params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];

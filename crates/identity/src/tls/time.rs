@@ -36,6 +36,12 @@ impl TlsTime {
     pub fn now(&self) -> Timestamp {
         self.clock.now().max(self.floor)
     }
+
+    /// The clock if it is set, although the CA may begin later; else the floor or `known`, whichever is later.
+    pub fn time_of_day(&self, known: Timestamp) -> Timestamp {
+        let shown = Some(self.clock.now()).filter(|shown| *shown >= self.clock.earliest());
+        shown.unwrap_or(self.floor.max(known))
+    }
 }
 
 impl TimeProvider for TlsTime {
@@ -103,6 +109,19 @@ mod tests {
         assert_eq!(time(0, 20, 30), 30, "the CA is later than the release");
         assert_eq!(time(31, 20, 30), 31, "the clock is set");
         assert_eq!(time(1000, 20, 30), 1000);
+    }
+
+    #[test]
+    fn the_time_of_day_is_a_set_clock_although_the_ca_begins_later() {
+        let (chain, cas) = (
+            [certificate("node", "ours", 90)],
+            [certificate("ours", "ours", 90)],
+        );
+        for (now, known, expected) in [(20, 100, 20), (19, 100, 100), (19, 0, 90)] {
+            let time = TlsTime::new(Arc::new(Shows { now, earliest: 20 }), &chain, &cas);
+            let found = time.time_of_day(Timestamp::from_millis(known));
+            assert_eq!(found.as_millis(), expected);
+        }
     }
 
     #[test]

@@ -37,6 +37,7 @@ impl StatusCollector {
             },
             silent_since: silent.iter().filter_map(since).collect(),
             changes_behind: answering.iter().map(behind).collect(),
+            stamp_ahead_seconds: survey.stamp_ahead().unwrap_or_default().as_secs(),
         }
     }
 }

@@ -244,6 +244,7 @@ pub(super) mod tests {
         let index = hosts.revision().get() + 1;
         let stamp = Stamp {
             at: Timestamp::from_millis(index),
+            clock: None,
             by: match command {
                 Command::Judge(_) => node_identity(1),
                 _ => "admin:ann".parse().unwrap(),

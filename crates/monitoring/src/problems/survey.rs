@@ -9,6 +9,7 @@ use cluster::members::{is_due, is_suspended};
 use hosts::Timestamp;
 use proto::cluster::{NodeStatus, Role, ThirdVote};
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 /// What one node knows of the cluster at one moment.
 #[derive(Clone, Debug, Default)]
@@ -31,6 +32,8 @@ pub(crate) struct Survey {
     pub(crate) stale_since: BTreeMap<u64, Timestamp>,
     /// This node's wall clock.
     pub(crate) now: Timestamp,
+    /// The stamp of the last change that this node has applied.
+    pub(crate) last_stamp: Timestamp,
     /// The time that certificates are checked against.
     pub(crate) tls_time: Timestamp,
     /// How far the clocks of other nodes were ahead of it at the last poll, in milliseconds, by id.
@@ -73,6 +76,12 @@ impl Survey {
         all.extend(each().filter_map(saved_hosts));
         all.extend(each().flat_map(former_nodes));
         all.extend(self.no_clock());
+        let stamp = self.last_stamp;
+        all.extend(
+            self.stamp_ahead()
+                .map(|by| Problem::StampAhead { stamp, by }),
+        );
+        all.extend(each().filter_map(held_work));
         all.extend(each().filter_map(slow_disk));
         all.extend(self.learners());
         // Last, because there may be more of them than alarms are kept.
@@ -215,6 +224,14 @@ impl Survey {
         })
     }
 
+    /// How far the last stamp is ahead of all clocks, if a clock is set and that exceeds the tolerance.
+    pub(crate) fn stamp_ahead(&self) -> Option<Duration> {
+        let others = self.clock_ahead_ms.values().copied().fold(0, i64::max);
+        let latest = self.now.as_millis().saturating_add_signed(others);
+        let ms = self.last_stamp.as_millis().saturating_sub(latest);
+        (!self.has_no_clock && ms > TOLERANCE_MS.unsigned_abs()).then(|| Duration::from_millis(ms))
+    }
+
     /// The learners that answer. A node that has just joined does not know the voters, and names none.
     fn learners(&self) -> Vec<Problem<'_>> {
         let voting = self.voters.iter().filter(|id| !is_third_vote(**id)).count();
@@ -259,6 +276,11 @@ fn fault(status: &NodeStatus) -> Option<Problem<'_>> {
     }
     let is_new = !fault.is_empty() && fault != status.clock_problem;
     (status.reachable && is_new).then_some(Problem::NodeFault { node, fault })
+}
+
+fn held_work(node: &NodeStatus) -> Option<Problem<'_>> {
+    let sentence = &node.held_work;
+    (!sentence.is_empty()).then_some(Problem::WorkHeld { sentence })
 }
 
 fn wrong_clock(node: &NodeStatus) -> Option<Problem<'_>> {

@@ -309,6 +309,24 @@ const ROWS: &[Row] = &[
         alarms: &[],
     },
     Row {
+        problem: "StampAhead",
+        cause: |s| s.last_stamp = after(200 * 86_400),
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; the last change is 200 days ahead of the clocks: creation times of hosts are \
+                      wrong until 2027-06-08, and earlier ends may be late: check `token list` and `host list`",
+        alarms: &[],
+    },
+    Row {
+        problem: "WorkHeld",
+        cause: |s| {
+            node(s, 1).held_work =
+                "the clock of n1 is new: 2 hosts are deleted at 19:00 UTC".into();
+        },
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; the clock of n1 is new: 2 hosts are deleted at 19:00 UTC",
+        alarms: &[],
+    },
+    Row {
         problem: "StatesDiffer",
         cause: |s| (node(s, 1).digest, node(s, 2).digest) = ("a".into(), "b".into()),
         verdict: "degraded",
@@ -522,6 +540,19 @@ fn each_learner_is_named_with_the_reason() {
     assert_eq!(status(&survey), ("healthy", expected.to_owned()));
     survey.voters.clear();
     assert_eq!(survey.problems(), [], "a new node has no log yet");
+}
+
+#[test]
+fn a_stamp_is_ahead_only_of_all_set_clocks_and_by_more_than_five_minutes() {
+    let ahead = |seconds, cause: fn(&mut Survey)| {
+        let mut survey = survey(cause);
+        survey.last_stamp = after(seconds);
+        survey.stamp_ahead().map(|by| by.as_secs())
+    };
+    assert_eq!([300, 301].map(|it| ahead(it, |_| {})), [None, Some(301)]);
+    assert_eq!(ahead(900, |s| s.has_no_clock = true), None);
+    let own_is_behind = |s: &mut Survey| s.clock_ahead_ms = [(2, 900_000)].into();
+    assert_eq!(ahead(900, own_is_behind), None);
 }
 
 /// The time of all surveys: 2026-11-20, 18:00.

@@ -7,9 +7,10 @@ use super::cluster::sign_in_links::SignIn;
 use super::grpc_status;
 use super::hosts::HostsApi;
 use crate::join::open_certificates;
+use crate::sole_member::time_if_set;
 use hosts::error_chain::chain;
 use hosts::trust::{LoginKind, LoginName, LoginRejection, TrustCommand, TrustOutcome};
-use hosts::{Outcome, Projection, Rejection};
+use hosts::{Outcome, Projection, Rejection, Timestamp};
 use identity::issue::new_web_root;
 use identity::pem_files::{read_certificates, to_pem};
 use proto::access::access_service_server::AccessService;
@@ -42,7 +43,7 @@ impl AccessService for AccessApi {
         let (call, ListLoginsRequest { tokens }) = Call::open(request, Permission::Manage)?;
         let api = &self.trust.hosts;
         let view = api.view(&call.metadata, Consistency::Linearizable).await?;
-        let now = self.trust.tls.borrow().now();
+        let now = self.trust.tls.borrow().time_of_day(Timestamp::default());
         let all = view.projection.logins();
         let wanted = all.filter(|login| (login.kind() == LoginKind::Token) == tokens);
         let mut logins: Vec<_> = wanted.map(|login| login_to_wire(login, now)).collect();
@@ -54,8 +55,10 @@ impl AccessService for AccessApi {
         &self,
         request: Request<ChangeLoginRequest>,
     ) -> CallResult<ChangeLoginResponse> {
-        let now = self.trust.tls.borrow().now();
-        let command = login_command(request.get_ref(), now);
+        let now = self.trust.tls.borrow().time_of_day(Timestamp::default());
+        // The leader's clock sets the end: that of this node may be wrong.
+        let floor = time_if_set(&*self.trust.hosts.clock).map_or(now, |_| Timestamp::default());
+        let command = login_command(request.get_ref(), floor);
         let need = match &command {
             Ok(command) if command.is_own() => Permission::Read,
             _ => Permission::Manage,

@@ -117,6 +117,7 @@ impl HostsApi {
         let (at, seed) = IdSeeds::default().next(now, hosts.last_stamp(), random);
         Stamp {
             at,
+            clock: None,
             by,
             from: None,
             request: metadata::own_request_id(&*self.clock),

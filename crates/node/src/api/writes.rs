@@ -9,7 +9,7 @@ use super::{grpc_status, metadata};
 use cluster::forward::{FirstAttempt, WriteError, WriteRequest};
 use cluster::leader::is_long;
 use hosts::{
-    Answer, Command, EditToken, ExpiryRejection, HostId, HostRef, Revision, Stamp, Target,
+    Answer, Command, EditToken, ExpiryRejection, HostId, HostRef, Reading, Revision, Stamp, Target,
 };
 use proto::convert::Consistency;
 use raft_store::blocking::run_blocking;
@@ -90,6 +90,11 @@ impl HostsApi {
         }
         let stamp = Stamp {
             at,
+            // The session raises `at` to the last stamp. It deletes nothing by age.
+            clock: Some(Reading {
+                time: at,
+                settled: false,
+            }),
             by: by.clone(),
             from,
             request,

@@ -69,6 +69,7 @@ impl Names {
         let index = self.hosts.revision().get() + 1;
         let stamp = Stamp {
             at: Timestamp::from_millis(self.now.as_millis().try_into().unwrap()),
+            clock: None,
             by,
             from: None,
             request: RequestId::parse(&index.to_string()).unwrap(),

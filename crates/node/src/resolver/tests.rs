@@ -43,6 +43,7 @@ fn projection(revision: u64, rows: &str) -> Projection {
         let command = Command::AddHost(HostFields::parse_record(name, kind, data).unwrap());
         let stamp = Stamp {
             at: Timestamp::from_millis(revision),
+            clock: None,
             by: "editor:alice".parse().unwrap(),
             from: None,
             request: format!("r{revision}").parse().unwrap(),

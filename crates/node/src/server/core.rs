@@ -162,7 +162,8 @@ impl Core {
             _ => config.cluster,
         };
 
-        let (judging, clocks) = watch::channel(Clocks::new(seams.clock.earliest()));
+        let clocks = Clocks::new(seams.clock.earliest(), seams.settling_time);
+        let (judging, clocks) = watch::channel(clocks);
         let (leader, proposer, edits) = Leader::new(
             raft.clone(),
             Arc::clone(&peers),

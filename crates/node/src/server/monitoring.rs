@@ -45,6 +45,7 @@ pub(super) fn build(
         loses_data: is_data_in_memory && !config.expects_data_in_memory(),
         tls: core.tls.clone(),
         clocks: core.clocks.clone(),
+        snapshot_every: config.snapshot_every,
         unreachable: UnreachablePeers::default(),
         stale_files: StaleFiles::default(),
         view: watch::Sender::default(),

@@ -19,7 +19,7 @@ use crate::api::peer::PeerApi;
 use crate::api::records::RecordApi;
 use crate::api::sessions::SessionApi;
 use crate::config::Config;
-use crate::join::{Enrolment, has_invitation};
+use crate::join::{Enrolment, has_invitation, time_of_day};
 use crate::leases::Leases;
 use crate::limits;
 use crate::resolver::compare::Comparer;
@@ -260,7 +260,10 @@ impl Apis {
         let (invitations, clock) = (self.join.0.reads.follow(), Arc::clone(&self.join.0.clock));
         let (join_endpoint, joining) = JoinEndpoint::new(move || {
             let applied = Arc::clone(&invitations.borrow());
-            has_invitation(&applied.projection, clock.now())
+            has_invitation(
+                &applied.projection,
+                time_of_day(&*clock, &applied.projection),
+            )
         });
         let join = JoinServiceServer::new(self.join)
             .max_decoding_message_size(limits::SMALL_REQUEST_BYTES_MAX);

@@ -2,16 +2,18 @@
 //! scheduled snapshots.
 //!
 //! It keeps no state: what is due follows from the projection and the clock. Without an end and a schedule it has no
-//! timer. Nothing is due while the clock is not set.
+//! timer. A clock that is not settled makes no snapshot due, and only some ends (`cluster/clock_skew/settling.rs`).
 
 use super::core::Core;
 use crate::config::Config;
 use crate::own_changes::{OwnChanges, SUBMIT_TIME, while_leading};
 use crate::seams::Seams;
+use cluster::clock_skew::{Clocks, Standing};
 use cluster::reads::Reads;
 use cluster::tasks::Tasks;
 use hosts::{Command, Projection, Revision};
 use std::time::Duration;
+use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
 /// Starts the task.
@@ -19,6 +21,7 @@ pub(super) fn spawn(tasks: &mut Tasks, core: &Core, config: &Config, seams: &Sea
     let schedule = Schedule {
         changes: core.own_changes(seams),
         reads: core.reads.clone(),
+        clocks: core.clocks.clone(),
         snapshot_every: config.snapshot_every,
     };
     let raft = core.raft.clone();
@@ -31,6 +34,7 @@ pub(super) fn spawn(tasks: &mut Tasks, core: &Core, config: &Config, seams: &Sea
 struct Schedule {
     changes: OwnChanges,
     reads: Reads,
+    clocks: watch::Receiver<Clocks>,
     snapshot_every: Option<Duration>,
 }
 
@@ -57,12 +61,13 @@ impl Schedule {
 
     /// The next change that is due, and its kind.
     fn due(&self, hosts: &Projection) -> Option<(&'static str, Command)> {
-        let clock = &self.changes.clock;
-        let now = Some(clock.now()).filter(|now| *now >= clock.earliest())?;
-        if hosts.next_expiry().is_some_and(|end| end <= now) {
+        let now = self.changes.clock.now();
+        let standing = self.clocks.borrow().standing(now);
+        if hosts.ending_in(standing.due_ends(now)?).next().is_some() {
             return Some(("expire", Command::Expire));
         }
-        let is_due = hosts.is_snapshot_due(self.snapshot_every?, now);
+        let is_due =
+            standing == Standing::Settled && hosts.is_snapshot_due(self.snapshot_every?, now);
         is_due.then(|| ("snapshot", Command::scheduled_snapshot()))
     }
 

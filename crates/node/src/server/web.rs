@@ -267,7 +267,7 @@ impl web::Node for Page {
     }
 
     fn now(&self) -> Timestamp {
-        self.cluster.tls.borrow().now()
+        self.cluster.tls.borrow().time_of_day(Timestamp::default())
     }
 
     fn random(&self) -> u128 {

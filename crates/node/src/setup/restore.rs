@@ -8,7 +8,7 @@ use crate::backup::Backup;
 use crate::certificates::{AuthorityKeys, certified_names};
 use crate::config::{self, Config, InitialMember, MemberFile, Stage, member_tls};
 use crate::data_dir::{FORMED, FORMER, MEMBER, PKI, RESTORING, VOTE_FOLDER};
-use crate::join::{certificates, open_certificates};
+use crate::join::{certificates, open_certificates, time_of_day};
 use crate::sole_member::{Renewal, identities_of, nodes_of, time_if_set};
 use cluster::connect::AnyNode;
 use cluster::network::Network;
@@ -54,7 +54,7 @@ impl Restore {
         let (cluster, id, former, authority, now) = match backup.authority {
             Some(authority) => {
                 let former = nodes_of(state.membership.membership());
-                let now = now.max(state.projection.last_stamp());
+                let now = time_of_day(clock, &state.projection);
                 (backup.cluster, revision.get(), former, authority, now)
             }
             None => (lineage, FIRST, vec![], Authority::new(lineage, now)?, now),

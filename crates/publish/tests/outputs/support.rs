@@ -105,6 +105,7 @@ impl History {
         };
         let stamp = Stamp {
             at: Timestamp::from_millis(self.next),
+            clock: None,
             by: by.parse().unwrap(),
             from: None,
             request: format!("request-{}", self.next).parse().unwrap(),

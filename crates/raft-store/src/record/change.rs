@@ -1,7 +1,7 @@
 //! Changes: the events of one log entry, with their stamp and reply.
 
 use hosts::trust::{TrustEvent, TrustReply};
-use hosts::{Change, Event, Expected, Reply, Stamp, Tags};
+use hosts::{Change, Event, Expected, Reading, Reply, Stamp, Tags};
 
 use super::dns::counts_format;
 use super::event::EventShape;
@@ -11,8 +11,8 @@ use super::stored::{Stored, load};
 use super::trust::pass_format;
 use super::wire::FieldError;
 use super::{
-    EDITS, FAILOVER, FIRST, HISTORY, LEVEL, LINES, LOGINS, RECORDS, RECOVERY, SNAPSHOTS, TRUST,
-    WITHDRAWN,
+    CLOCKS, EDITS, FAILOVER, FIRST, HISTORY, LEVEL, LINES, LOGINS, RECORDS, RECOVERY, SNAPSHOTS,
+    TRUST, WITHDRAWN,
 };
 
 message! {
@@ -35,6 +35,14 @@ message! {
         6 since: optional uint64,
         // 4 or 16 bytes; empty if unknown.
         7 from: bytes,
+        8 clock: optional message(ReadingShape),
+    }
+}
+
+message! {
+    ReadingShape for Reading {
+        1 time: uint64,
+        2 settled: bool,
     }
 }
 
@@ -107,9 +115,10 @@ pub fn change_format(change: &Change) -> u32 {
         }
         _ => FIRST,
     };
-    let reply_format = match change.stamp.from {
-        None => reply_format,
-        Some(_) => reply_format.max(HISTORY),
+    let reply_format = match (change.stamp.clock, change.stamp.from) {
+        (Some(_), _) => reply_format.max(CLOCKS),
+        (None, Some(_)) => reply_format.max(HISTORY),
+        (None, None) => reply_format,
     };
     let events = change.events.iter();
     let formats = events.map(|event| of_event(event).max(of_tags(event)));

@@ -29,6 +29,7 @@ message! {
         7 previous_at: uint64,
         8 verdicts: repeated message(JudgementShape),
         9 moves: repeated message(MoveShape),
+        10 time: optional uint64,
     }
 }
 

@@ -13,6 +13,7 @@ pub(super) fn hosts(count: u32) -> Projection {
     let command = Command::import((0..count).map(host).collect(), ConflictMode::Strict);
     let stamp = Stamp {
         at: hosts::Timestamp::from_millis(1_700_000_000_000),
+        clock: None,
         by: "editor:test".parse().unwrap(),
         from: None,
         request: hosts::RequestId::parse("import").unwrap(),

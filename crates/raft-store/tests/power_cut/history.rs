@@ -102,6 +102,7 @@ fn bulk(bytes: usize) -> EncodedProposal {
 fn decided(model: &Projection, command: &Command, number: u64) -> Change {
     let stamp = Stamp {
         at: Timestamp::from_millis(1_700_000_000_000 + number),
+        clock: None,
         by: "editor:test".parse().unwrap(),
         from: None,
         request: RequestId::parse(&format!("request-{number}")).unwrap(),

@@ -2,6 +2,7 @@
 //!
 //! `RAFT_STORE_FREEZE=1` creates the files of new records; existing files are never changed.
 
+mod clocks;
 mod commands;
 mod dns;
 mod failover;

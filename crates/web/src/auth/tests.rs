@@ -69,6 +69,7 @@ fn follower() -> (Arc<Follower>, App) {
     }));
     let stamp = Stamp {
         at: Timestamp::default(),
+        clock: None,
         by: "admin:alice".parse().unwrap(),
         from: None,
         request: RequestId::parse("r").unwrap(),

@@ -42,6 +42,7 @@ fn apply_text(hosts: &mut Projection, text: &[u8]) {
         let next = Revision::new(hosts.revision().get() + 1);
         let stamp = Stamp {
             at: Timestamp::from_millis(1_795_197_600_000),
+            clock: None,
             by: "editor:alice".parse().unwrap(),
             from: None,
             request: format!("r{next}").parse().unwrap(),

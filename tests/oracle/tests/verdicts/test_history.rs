@@ -34,6 +34,7 @@ impl TestHistory {
     pub(crate) fn stamp(&self, request: &str, fingerprint: Fingerprint) -> Stamp {
         Stamp {
             at: Timestamp::from_millis(1),
+            clock: None,
             by: "editor:alice".parse().unwrap(),
             from: None,
             request: RequestId::parse(request).unwrap(),

@@ -236,6 +236,7 @@ pub fn decided(model: &Projection, command: &Command, number: u32) -> Change {
     };
     let stamp = Stamp {
         at: Timestamp::from_millis(1_700_000_000_000 + u64::from(number)),
+        clock: None,
         by: by.parse().unwrap(),
         from: None,
         request: RequestId::parse(&format!("request-{number}")).unwrap(),

@@ -143,6 +143,7 @@ impl Service {
 fn try_import(hosts: &Projection, command: &Command) -> Result<(ImportCounts, Preview), Rejection> {
     let stamp = Stamp {
         at: Timestamp::from_millis(1_795_197_600_000),
+        clock: None,
         by: alice(),
         from: None,
         request: RequestId::parse("dry-run").unwrap(),

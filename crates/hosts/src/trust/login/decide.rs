@@ -25,7 +25,7 @@ pub(in crate::trust) fn draft(
     });
     let old = hosts.trust().login_row(&login.key());
     let mut events = vec![match verb {
-        LoginVerb::Removed => end(&Arc::new(login.clone()), stamp.at),
+        LoginVerb::Removed => end(&Arc::new(login.clone()), stamp.time()),
         _ if old.is_some_and(|old| **old == login) => {
             return Ok(TrustDraft::Nothing(TrustOutcome::Login(answer)));
         }
@@ -36,11 +36,11 @@ pub(in crate::trust) fn draft(
     }];
     // An admin that loses its role must not come back with an invitation of its own.
     if let (LoginVerb::Removed | LoginVerb::Updated, Some(old)) = (verb, old) {
-        let open = hosts.invitations().filter(|one| one.is_open(stamp.at));
+        let open = hosts.invitations().filter(|one| one.is_open(stamp.time()));
         events.extend(open.filter(|one| one.by == old.identity).map(cancelled));
     }
     let others = hosts.trust().login_rows().filter(|row| Some(*row) != old);
-    let over = others.filter(|row| is_over(row, stamp.at));
+    let over = others.filter(|row| is_over(row, stamp));
     events.extend(over.map(|row| TrustEvent::LoginChanged {
         old: Some(Arc::clone(row)),
         new: None,
@@ -66,13 +66,14 @@ pub(in crate::trust) fn end(old: &Arc<Login>, now: Timestamp) -> TrustEvent {
 }
 
 /// Whether the row of a revoked token is of no more use.
-pub(super) fn is_over(row: &Login, now: Timestamp) -> bool {
+pub(super) fn is_over(row: &Login, stamp: &Stamp) -> bool {
+    let now = stamp.settled_time();
     match row.proof {
         Proof::Token {
             secret: None,
             ends: Some(revoked),
             ..
-        } => revoked.plus(REVOKED_TOKEN_KEPT) <= now,
+        } => now.is_some_and(|now| revoked.plus(REVOKED_TOKEN_KEPT) <= now),
         _ => false,
     }
 }
@@ -102,7 +103,9 @@ fn changed(
         LoginAction::AddToken(new) => {
             let proof = Proof::Token {
                 secret: Some(new.secret),
-                ends: new.valid_for.map(|time| new.now.max(stamp.at).plus(time)),
+                ends: new
+                    .valid_for
+                    .map(|time| new.now.max(stamp.time()).plus(time)),
                 domain: new.domain.clone(),
             };
             let new = added(hosts, name, new.role, proof, stamp)?;
@@ -155,7 +158,7 @@ fn added(
             role,
             name: name.0.clone(),
         },
-        created: stamp.at,
+        created: stamp.time(),
         by: stamp.by.clone(),
         proof,
     };

@@ -9,7 +9,7 @@ use hosts::{ConflictMode, HostPatch, Outcome, RequestId, Role, SessionError, Ses
 use super::*;
 use crate::world::{self, aliases, delete, row, update};
 
-fn login(name: &str, action: LoginAction) -> TrustCommand {
+pub(super) fn login(name: &str, action: LoginAction) -> TrustCommand {
     let name = name.parse().unwrap();
     TrustCommand::Login(LoginCommand { name, action })
 }
@@ -18,7 +18,7 @@ fn account(name: &str, role: Role) -> TrustCommand {
     login(name, LoginAction::AddAccount(role))
 }
 
-fn new_token(name: &str, domain: Option<&str>) -> NewToken {
+pub(super) fn new_token(name: &str, domain: Option<&str>) -> NewToken {
     NewToken {
         role: Role::Editor,
         secret: hash(name),
@@ -28,11 +28,11 @@ fn new_token(name: &str, domain: Option<&str>) -> NewToken {
     }
 }
 
-fn token(name: &str, domain: Option<&str>) -> TrustCommand {
+pub(super) fn token(name: &str, domain: Option<&str>) -> TrustCommand {
     login(name, LoginAction::AddToken(new_token(name, domain)))
 }
 
-fn revoke_token(name: &str) -> TrustCommand {
+pub(super) fn revoke_token(name: &str) -> TrustCommand {
     login(name, LoginAction::Remove(LoginKind::Token))
 }
 

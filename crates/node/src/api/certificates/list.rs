@@ -21,7 +21,7 @@ const ANSWER_TIME: Duration = Duration::from_secs(2);
 impl CertificateApi {
     pub(super) async fn list_of(&self, hosts: &Projection) -> ListResponse {
         let (status, mut ends) = join(self.cluster.status(false), self.seen_by_all()).await;
-        let now = self.tls.borrow().now().max(hosts.last_stamp());
+        let now = self.tls.borrow().time_of_day(hosts.last_stamp());
         // The table is empty until the first invitation.
         let issues_all = match hosts.authorities().next() {
             Some(_) => hosts.issues_all_certificates(),

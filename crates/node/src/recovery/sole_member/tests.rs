@@ -102,6 +102,7 @@ fn addition(number: u8) -> Change {
     let command = Command::AddHost(HostFields::new(address, name));
     let stamp = Stamp {
         at: Timestamp::from_millis(NOW.as_millis() - 60_000),
+        clock: None,
         by: "editor:alice".parse().unwrap(),
         from: None,
         request: RequestId::parse(&format!("r{number}")).unwrap(),

@@ -104,6 +104,7 @@ fn rows_with_policies_and_verdicts_keep_their_bytes() {
         piece: 1,
         previous: Revision::new(40),
         previous_at: TIME,
+        time: None,
         at: TIME,
         hosts: 0,
         differences: Vec::new(),

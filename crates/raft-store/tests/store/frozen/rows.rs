@@ -125,6 +125,7 @@ fn rows_keep_their_bytes() {
         previous: Revision::new(40),
         previous_at: Timestamp::from_millis(1_795_197_500_000),
         at: Timestamp::from_millis(1_795_197_600_000),
+        time: None,
         hosts: 5,
         differences: sides
             .map(|(before, after)| Difference {

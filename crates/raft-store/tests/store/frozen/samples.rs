@@ -108,6 +108,7 @@ pub(super) fn change() -> Change {
         }],
         stamp: Stamp {
             at: Timestamp::from_millis(1_795_197_600_456),
+            clock: None,
             by: "admin:alice".parse().unwrap(),
             from: None,
             request: RequestId::parse("01J0000000000000000000000A").unwrap(),
