@@ -48,6 +48,7 @@ run "planted bugs" tests/sim/planted.sh --rotate 3 120
 run seeds cargo run --profile campaign -p sim -- --seeds 1000000 --from "$(date +%s)" --minutes $((minutes / 5))
 run "seeds with failover" cargo run --profile campaign -p sim -- --failover --seeds 1000000 --from "$(date +%s)" --minutes $((minutes / 20))
 run "seeds with a recovery" cargo run --profile campaign -p sim -- --recovery --seeds 1000000 --from "$(date +%s)" --minutes $((minutes / 20))
+run "seeds with clocks that jump" cargo run --profile campaign -p sim -- --clocks --seeds 100 --from "$(date +%s)"
 run "seeds of two nodes" cargo run --profile campaign -p sim -- --two-boxes --seeds 1000000 --from "$(date +%s)" --minutes $((minutes / 5))
 
 end=$(($(date +%s) + trial_minutes * 60))

@@ -5,6 +5,8 @@
 
 #![expect(clippy::unwrap_used, clippy::panic, reason = "tests")]
 
+mod ahead;
+
 use std::{
     fs::{self, DirBuilder, Permissions},
     os::unix::fs::{DirBuilderExt as _, PermissionsExt as _},
@@ -283,7 +285,11 @@ fn program(words: &[&str]) -> Command {
 
 /// What a command answers, or why it does not.
 fn run(words: &[&str]) -> Result<Value, String> {
-    let output = program(words).args(["--format", "json"]).output().unwrap();
+    answer_of(program(words))
+}
+
+fn answer_of(mut command: Command) -> Result<Value, String> {
+    let output = command.args(["--format", "json"]).output().unwrap();
     match output.status.success() {
         true => Ok(serde_json::from_slice(&output.stdout).unwrap()),
         false => Err(String::from_utf8(output.stderr).unwrap()),

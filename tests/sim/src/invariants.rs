@@ -84,9 +84,9 @@ pub(crate) trait Invariant {
     }
 }
 
-/// Creates the invariants of a run with clients, or with `failover` names. `CommittedStays` is separate because it
+/// Creates the invariants of a run with clients, or of one `without_clients`. `CommittedStays` is separate because it
 /// collects the log that the others use at the end.
-pub(crate) fn all(failover: bool) -> (Vec<Box<dyn Invariant>>, CommittedStays) {
+pub(crate) fn all(without_clients: bool) -> (Vec<Box<dyn Invariant>>, CommittedStays) {
     let mut all: Vec<Box<dyn Invariant>> = vec![
         Box::new(one_leader_per_term::OneLeaderPerTerm::default()),
         Box::new(one_holder::OneHolder),
@@ -101,7 +101,7 @@ pub(crate) fn all(failover: bool) -> (Vec<Box<dyn Invariant>>, CommittedStays) {
         Box::new(file_never_goes_back::FileNeverGoesBack::default()),
         Box::new(snapshots_show_what_was::SnapshotsShowWhatWas::default()),
     ];
-    all.push(match failover {
+    all.push(match without_clients {
         true => Box::new(names_keep_an_answer::NamesKeepAnAnswer::default()),
         false => Box::new(history_can_have_happened::HistoryCanHaveHappened),
     });

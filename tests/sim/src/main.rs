@@ -56,6 +56,9 @@ struct Args {
     /// Replace the certificate authority, lose the majority, and recover a survivor
     #[arg(long, conflicts_with_all = ["two_boxes", "failover"])]
     recovery: bool,
+    /// Let all clocks jump and return, with hosts that expire instead of clients
+    #[arg(long, conflicts_with_all = ["failover", "recovery"])]
+    clocks: bool,
     /// Lowest level of the nodes' log lines in the trace
     #[arg(long, default_value = "info")]
     log: tracing::Level,
@@ -88,6 +91,7 @@ fn main() -> Result<ExitCode, Box<dyn Error>> {
             two_boxes: args.two_boxes,
             failover: args.failover,
             recovery: args.recovery,
+            clocks: args.clocks,
             time_limit: args
                 .minutes
                 .map(|minutes| Duration::from_secs(60 * minutes)),
@@ -115,6 +119,7 @@ fn run_seed(seed: u64, args: &Args) -> Result<ExitCode, Box<dyn Error>> {
     let mode = match (args.failover, args.recovery) {
         (true, _) => Mode::Failover,
         (_, true) => Mode::Recovery,
+        _ if args.clocks => Mode::Clocks,
         _ => Mode::Clients,
     };
     let report = run::run(seed, args.two_boxes, mode, directory)?;

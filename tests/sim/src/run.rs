@@ -1,5 +1,6 @@
 //! One run: a cluster, clients and faults until 48 s have passed, then recovery without faults, which must succeed.
 
+mod clocks;
 mod failover;
 mod leases;
 mod members;
@@ -84,6 +85,8 @@ pub(crate) enum Mode {
     Failover,
     /// It replaces its authority, and loses its majority.
     Recovery,
+    /// All its clocks jump and return.
+    Clocks,
 }
 
 /// Runs `seed` with its certificates in `directory`. With `two_boxes`, the cluster has two nodes and a third vote.
@@ -101,6 +104,7 @@ pub(crate) fn run(
         Mode::Clients => run.run(),
         Mode::Failover => run.run_failover(),
         Mode::Recovery => run.run_recovery(),
+        Mode::Clocks => run.run_clocks(),
     };
     let mut report = Report {
         nodes: run.machines.len() as u64,
@@ -179,6 +183,7 @@ impl Run {
             let machine = Machine::new(seed, id, nodes, &pki, net.clone(), snapshot_after)?;
             let machine = match failover {
                 true => failover::placed(machine, seed, &net).with_leases(leases::config()?),
+                false if mode == Mode::Clocks => machine.with_default_retention(),
                 false => machine,
             };
             Ok::<_, Box<dyn Error>>(with_folder(machine, nas.as_ref()))
@@ -190,7 +195,7 @@ impl Run {
             .enable_time()
             .start_paused(true)
             .build()?;
-        let (invariants, committed) = invariants::all(failover);
+        let (invariants, committed) = invariants::all(failover || mode == Mode::Clocks);
         let mut faults = Faults::new(seed, net.clone(), nodes, clients);
         if let Some(nas) = &mut nas {
             faults = faults.with_pauses(nas.pause_of_others());

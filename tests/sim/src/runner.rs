@@ -21,6 +21,8 @@ pub(crate) struct Options {
     pub(crate) failover: bool,
     /// Whether each cluster replaces its authority and loses its majority.
     pub(crate) recovery: bool,
+    /// Whether the clocks of each cluster jump and return.
+    pub(crate) clocks: bool,
     /// No further seed starts after this time.
     pub(crate) time_limit: Option<Duration>,
 }
@@ -37,6 +39,9 @@ const REGRESSIONS_OF_FAILOVER: &str = "seeds-failover.txt";
 /// Those that failed with a recovery.
 const REGRESSIONS_OF_RECOVERY: &str = "seeds-recovery.txt";
 
+/// Those that failed with clocks that jump.
+const REGRESSIONS_OF_CLOCKS: &str = "seeds-clocks.txt";
+
 /// Runs the seeds, those that failed before first. The exit code is 1 if a seed failed, or if fewer seeds ran than
 /// requested although there was time.
 ///
@@ -47,12 +52,14 @@ pub(crate) fn run_seeds(options: &Options) -> Result<ExitCode, Box<dyn Error>> {
         (options.two_boxes, "--two-boxes"),
         (options.failover, "--failover"),
         (options.recovery, "--recovery"),
+        (options.clocks, "--clocks"),
     ];
     let flags = flags.into_iter().filter(|(is_set, _)| *is_set);
     let flags: Vec<_> = flags.map(|(_, flag)| flag).collect();
     let file = match options.two_boxes {
         _ if options.failover => REGRESSIONS_OF_FAILOVER,
         _ if options.recovery => REGRESSIONS_OF_RECOVERY,
+        _ if options.clocks => REGRESSIONS_OF_CLOCKS,
         true => REGRESSIONS_OF_TWO,
         false => REGRESSIONS,
     };

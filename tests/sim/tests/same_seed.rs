@@ -12,7 +12,13 @@ use test_support::{is_full_size, seed};
 fn a_seed_gives_the_same_trace_in_every_process() {
     let directory = tempfile::tempdir().unwrap();
     let two = Some("--two-boxes");
-    let modes = [None, two, Some("--failover"), Some("--recovery")];
+    let modes = [
+        None,
+        two,
+        Some("--failover"),
+        Some("--recovery"),
+        Some("--clocks"),
+    ];
     let further = [(3, two)]
         .into_iter()
         .chain(modes.map(|mode| (seed(), mode)));
