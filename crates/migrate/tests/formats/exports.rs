@@ -29,6 +29,7 @@ impl Cluster {
         };
         let stamp = Stamp {
             at: NOW,
+            clock: None,
             by: by.parse().unwrap(),
             from: None,
             request: RequestId::parse(&format!("r{revision}")).unwrap(),
