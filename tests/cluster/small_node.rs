@@ -17,6 +17,7 @@ use test_support::size;
 use test_support::{Process, needs};
 
 use crate::support::{Cluster, Load, wait_for};
+use crate::web::curl::Web;
 
 const MIB: u64 = 1 << 20;
 const SMALL: &str = "n3";
@@ -53,18 +54,21 @@ fn survives_changes_and_starts(hosts: Option<u64>) {
     let imported = import_up_to(&cluster, hosts.map_or(u64::MAX, |hosts| hosts - EDITED));
     match hosts {
         Some(hosts) => assert_eq!(EDITED + imported, hosts),
-        None => assert!(imported > 5000, "{imported}"),
+        None => {
+            assert!(imported > 8000, "{imported}");
+            let explanation = cluster.status().explanation;
+            assert!(
+                explanation.contains("n3 has no memory for new hosts and records: delete"),
+                "{explanation}"
+            );
+        }
     }
 
     let (starts, changes) = size((4..=4, 1000), (1..=5, 6000));
     for start in starts {
         node.until_changes(changes);
         if start == 4 {
-            wait_for("the small node leads", || {
-                let admin = cluster.via_any();
-                let moved = admin.run(&["cluster", "transfer-leader", SMALL]);
-                (moved.status == 0).then_some(()).ok_or(moved.stderr)
-            });
+            node.lead();
             node.until_changes(changes);
         }
         node.kill();
@@ -84,7 +88,14 @@ fn survives_changes_and_starts(hosts: Option<u64>) {
     eprintln!("{} hosts: {} KiB", EDITED + imported, peak >> 10);
     assert!(peak < 28 * MIB, "{} KiB of anonymous memory", peak >> 10);
 
-    // The largest change that is always accepted.
+    // A full node deletes its hosts in two parts.
+    if hosts.is_none() {
+        let half = host_list(&cluster, 0, imported / 2);
+        cluster
+            .via_any()
+            .run(&["host", "import", "--exact", &half])
+            .json();
+    }
     let one = host_list(&cluster, 0, 1);
     let import = ["host", "import", "--exact", &one];
     cluster.via_any().run(&import).json();
@@ -123,6 +134,76 @@ fn a_node_that_the_kernel_ends_at_its_start_is_suspended_until_the_hosts_fit() {
     node.until_member();
     cluster.until_settled();
     cluster.assert_same_file_everywhere();
+}
+
+#[test]
+fn a_node_with_32_mib_refuses_block_lists() {
+    refuses_block_lists(32, 16_000);
+}
+
+#[test]
+fn a_node_with_64_mib_refuses_block_lists() {
+    refuses_block_lists(64, 45_000);
+}
+
+/// The node leads. `decided` is about the longest list that it decides, which needs most memory.
+fn refuses_block_lists(limit_mib: u64, decided: u64) {
+    let cluster = Cluster::of(3);
+    let Some(mut node) = SmallNode::new(&cluster, limit_mib * MIB) else {
+        return;
+    };
+    node.start();
+    node.until_member();
+    node.lead();
+    let web = Web::of(&cluster, SMALL);
+    for names in size(vec![150_000], vec![decided, 150_000, 1_500_000]) {
+        let list = host_list(&cluster, 0, names);
+        // The command itself refuses more hosts than any import may have.
+        let (status, reason) = match names {
+            ..=200_000 => (1, "NODE_TOO_SMALL"),
+            _ => (2, "INVALID_FILE"),
+        };
+        for (via, option) in [(SMALL, None), (SMALL, Some("--dry-run")), ("n1", None)] {
+            let import: Vec<_> = ["import", &list].into_iter().chain(option).collect();
+            cluster.via(via).run(&import).refused(status, reason);
+            node.assert_runs();
+        }
+        for path in ["/import", "/import?dry_run=true", "/import?from=pihole"] {
+            let answer = web.call("POST", path, &["--upload-file", &list]);
+            node.assert_runs();
+            answer.refused(422, "NODE_TOO_SMALL");
+        }
+    }
+    let fits = host_list(&cluster, 0, 2000);
+    web.call("POST", "/import", &["--upload-file", &fits])
+        .json(200);
+    node.until_member();
+}
+
+#[test]
+fn a_client_does_not_carry_a_request_that_has_ended_two_nodes_to_the_third() {
+    let cluster = Cluster::of(3);
+    let [Some(mut first), Some(mut second)] =
+        ["n2", "n3"].map(|name| SmallNode::named(&cluster, name, 28 * MIB))
+    else {
+        return;
+    };
+    for node in [&mut first, &mut second] {
+        // With this limit, the node does not refuse the list.
+        cluster.configure(node.name, "[node]", "[node]\nmax_memory_bytes = 134217728");
+        node.start();
+    }
+    first.until_member();
+    second.until_member();
+    let list = host_list(&cluster, 0, 120_000);
+    let client = cluster.via_all(&["n2", "n3", "n1"].map(str::to_owned));
+    let output = client.run(&["host", "import", "--dry-run", &list]);
+    let message = output.refused(5, "UNAVAILABLE").message;
+    assert!(
+        message.contains("may have ended these two nodes"),
+        "{message}"
+    );
+    assert!(!message.contains(&cluster.address("n1")), "{message}");
 }
 
 /// Waits until the leader has purged the entries that it has now. That takes many changes, each thousand with a timeout.
@@ -178,6 +259,7 @@ fn host_list(cluster: &Cluster, first: u64, count: u64) -> String {
 /// A node that the test runs in a control group, in place of `dev`.
 struct SmallNode<'a> {
     cluster: &'a Cluster,
+    name: &'static str,
     group: PathBuf,
     process: Option<Process>,
     /// The most anonymous memory that one of its processes had, in bytes.
@@ -185,11 +267,16 @@ struct SmallNode<'a> {
 }
 
 impl<'a> SmallNode<'a> {
-    /// Kills the node, and creates a group below that of the test. `None` if that is not possible here.
     fn new(cluster: &'a Cluster, limit: u64) -> Option<Self> {
+        Self::named(cluster, SMALL, limit)
+    }
+
+    /// Kills the node, and creates a group below that of the test. `None` if that is not possible here.
+    fn named(cluster: &'a Cluster, name: &'static str, limit: u64) -> Option<Self> {
         let groups = fs::read_to_string("/proc/self/cgroup").unwrap_or_default();
         let own = groups.lines().find_map(|line| line.split_once(":memory:"));
-        let group = own.map(|(_, own)| format!("/sys/fs/cgroup/memory{own}/{}", cluster.id()));
+        let group =
+            own.map(|(_, own)| format!("/sys/fs/cgroup/memory{own}/{}-{name}", cluster.id()));
         let group = group.filter(|group| fs::create_dir(group).is_ok());
         // Many kernels have only version 2, and no package changes that: the tests for root do not require version 1.
         let what = "a memory control group of version 1";
@@ -197,20 +284,21 @@ impl<'a> SmallNode<'a> {
         let group = group?;
         let node = Self {
             cluster,
+            name,
             group: group.into(),
             process: None,
             peak: Arc::default(),
         };
         fs::write(node.group.join("memory.limit_in_bytes"), limit.to_string()).unwrap();
         fs::write(node.group.join("memory.swappiness"), "0").unwrap();
-        cluster.kill([SMALL]);
+        cluster.kill([name]);
         Some(node)
     }
 
     fn start(&mut self) {
         let own = || env!("CARGO_BIN_EXE_router-hosts").into();
         let program = env::var_os("ROUTER_HOSTS_BINARY").unwrap_or_else(own);
-        let dir = self.cluster.node_dir(SMALL);
+        let dir = self.cluster.node_dir(self.name);
         let mut command = Command::new("/bin/sh");
         command
             .env_clear()
@@ -237,6 +325,14 @@ impl<'a> SmallNode<'a> {
         self.process = None;
     }
 
+    fn lead(&self) {
+        wait_for("the small node leads", || {
+            let admin = self.cluster.via_any();
+            let moved = admin.run(&["cluster", "transfer-leader", self.name]);
+            (moved.status == 0).then_some(()).ok_or(moved.stderr)
+        });
+    }
+
     /// Waits until the node has the changes that the cluster has now.
     #[track_caller]
     fn until_member(&mut self) {
@@ -259,8 +355,8 @@ impl<'a> SmallNode<'a> {
     fn until_revision(&mut self, revision: u64) -> u64 {
         wait_for(&format!("the small node is at revision {revision}"), || {
             self.assert_runs();
-            let status = self.cluster.via(SMALL).status()?;
-            let node = status.node(SMALL);
+            let status = self.cluster.via(self.name).status()?;
+            let node = status.node(self.name);
             match node.published().is_some() && node.revision >= revision {
                 true => Ok(node.revision),
                 false => Err(format!("{node:?}")),

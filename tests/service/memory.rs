@@ -10,7 +10,7 @@ use proto::cluster::cluster_service_client::ClusterServiceClient;
 use proto::cluster::{StatusRequest, Verdict, WaitPublishedRequest, publish_outcome};
 use proto::leases::ListLeasesRequest;
 use proto::leases::lease_service_client::LeaseServiceClient;
-use proto::v1::ListHostsRequest;
+use proto::v1::{ListHostsRequest, StartEditRequest};
 use std::fmt::Write as _;
 use std::fs;
 use tonic::Code;
@@ -86,6 +86,28 @@ async fn an_import_that_one_node_cannot_hold_is_rejected() {
     let answer = import(client, chunks(fits.as_bytes(), "strict")).await;
     assert_eq!(answer.unwrap().into_inner().created, 1000);
     until_member(&mut cluster, 3, "n999.lan").await;
+    cluster.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_edit_session_stages_no_import_that_its_leader_cannot_hold() {
+    let mut cluster = Cluster::planned(1);
+    cluster.limit_memory(1, Some(SMALL));
+    cluster.start(1);
+    cluster.until_ready(1).await;
+    let client = &mut cluster.editor(1);
+    let opened = client.start_edit(StartEditRequest {}).await.unwrap();
+    let token = opened.into_inner().edit_token;
+    let staged = |hosts| {
+        let mut chunks = chunks(block_list(hosts).as_bytes(), "skip");
+        chunks[0].edit_token = Some(token.clone());
+        chunks
+    };
+    let answer = import(client, staged(6000)).await;
+    refused(answer, Code::ResourceExhausted, "NODE_TOO_SMALL", &["n1"]);
+    import(client, staged(2000)).await.unwrap();
+    let answer = import(client, staged(4500)).await;
+    refused(answer, Code::ResourceExhausted, "NODE_TOO_SMALL", &["n1"]);
     cluster.end().await;
 }
 

@@ -262,7 +262,8 @@ impl Client {
 
     /// Tries every node once. A second round tries all nodes again if the outcome of a change is unknown, because a
     /// repeated request gets its first answer again. Otherwise it tries only nodes that were slow to connect, with more
-    /// time, and nodes whose connection broke, which may have been idle for long.
+    /// time, and nodes whose connection broke, which may have been idle for long. The call ends when it has broken the
+    /// connections to two nodes.
     async fn try_nodes(&mut self, call: Call<'_>, attempt: &Attempt<'_>) -> Result<(), Failure> {
         let Call { operation, key, .. } = call;
         let deadline = call.limit.map(|limit| Instant::now() + limit);
@@ -313,6 +314,7 @@ impl Client {
                 attempts.add_interrupted(&node);
                 break;
             };
+            let is_broken = matches!(&answer, Some(Err(status)) if retry::is_broken(status));
             match retry::classify(answer, &tls_outcome, key.is_some()) {
                 Verdict::Answered(()) => {
                     tracing::debug!(%node, operation, "answered");
@@ -329,6 +331,9 @@ impl Client {
                 Verdict::Elsewhere(failure) => {
                     self.connected = None;
                     attempts.add(&node, failure);
+                    if is_broken && attempts.add_broken(&node) {
+                        break;
+                    }
                 }
             }
         }

@@ -103,6 +103,12 @@ fn of_status<T>(status: &Status, change: bool) -> Verdict<T> {
     }
 }
 
+/// Whether the connection broke during a call, as when the process of the node ends. A status that a node has sent has
+/// no source.
+pub(super) fn is_broken(status: &Status) -> bool {
+    status.source().is_some() && !matches!(status.code(), Code::Cancelled | Code::DeadlineExceeded)
+}
+
 fn cause_of(status: &Status) -> String {
     match status.source() {
         Some(cause) => chain(cause),
@@ -120,6 +126,8 @@ pub(super) struct Attempts<'a> {
     /// A log index from before the first attempt, if known.
     since: Option<Revision>,
     failed: Vec<(Endpoint, NodeFailure)>,
+    /// The nodes whose connection broke during the call.
+    broken: Vec<Endpoint>,
 }
 
 impl<'a> Attempts<'a> {
@@ -130,6 +138,7 @@ impl<'a> Attempts<'a> {
             key,
             since: key.and_then(|key| key.since),
             failed: Vec::new(),
+            broken: Vec::new(),
         }
     }
 
@@ -144,6 +153,15 @@ impl<'a> Attempts<'a> {
         self.failed
             .retain(|failed| *failed != (node.clone(), NodeFailure::Slow));
         self.failed.push((node.clone(), failure));
+    }
+
+    /// Notes that the connection to a node broke during the call. Returns whether the call must end: a request that
+    /// has ended two nodes would also end the others.
+    pub(super) fn add_broken(&mut self, node: &Endpoint) -> bool {
+        if !self.broken.contains(node) {
+            self.broken.push(node.clone());
+        }
+        self.broken.len() > 1
     }
 
     /// Adds an attempt that the user interrupted after it was sent.
@@ -196,7 +214,14 @@ impl<'a> Attempts<'a> {
             .iter()
             .map(|(node, failure)| format!("{node}: {}", describe(failure)))
             .collect();
-        let list = list.join("; ");
+        let mut list = list.join("; ");
+        let is_fatal = self.broken.len() > 1;
+        if is_fatal {
+            list.push_str(
+                "; the request is not sent again, because it may have ended these two nodes: read their logs, \
+                 and check their memory before you repeat it",
+            );
+        }
         let operation = self.operation;
         if let (Some(RequestKey { command: id, .. }), true, Some(since)) =
             (self.key, self.may_be_applied(), self.since())
@@ -215,6 +240,9 @@ impl<'a> Attempts<'a> {
                 reasons::INTERRUPTED,
                 format!("interrupted: {operation} ({list})"),
             );
+        }
+        if is_fatal {
+            return Failure::of(reasons::UNREACHABLE, format!("cannot {operation}: {list}"));
         }
         let tls = self.failed.iter().find_map(|(_, failure)| match failure {
             NodeFailure::Tls(refusal) => Some(refusal),

@@ -7,10 +7,12 @@
 //! The constants are measurements with the allocator of glibc, as on small machines. They include the program file, most
 //! of which the system can drop from memory: this is the room for the excess that [`check`] tolerates.
 
+mod import;
 mod texts;
 
 use thiserror::Error;
 
+pub use self::import::{ImportRoom, check_import};
 pub(crate) use self::texts::{Texts, long_request_bytes};
 use crate::change::{Change, Event, Reply};
 use crate::host::HostId;
@@ -36,6 +38,11 @@ const REQUEST_BYTES: u64 = (TABLES_BYTES - HISTORY_BYTES_KEPT as u64) / REQUESTS
 /// What the application of a change needs for each new name or record in addition: its parts, the decoded events, and
 /// free memory that the allocator keeps. 57 MiB for 100,000 new hosts.
 const APPLYING_BYTES: u64 = 600;
+
+/// What a node can use beyond its limit, whatever the limit: less than half of the program file.
+const SPARE_BYTES: u64 = 4 * MIB;
+/// What the deletion of a host frees at least: a named snapshot may keep its record.
+const FREED_BYTES: u64 = HOST_BYTES / 2;
 
 /// Names and records that a small change writes at most.
 const SMALL_CHANGE: u64 = 100;
@@ -90,6 +97,8 @@ pub struct ChangeMemory {
     unused: u64,
     /// If it adds hosts: what a later change would need in addition to delete all of them.
     deleting: u64,
+    /// How many hosts fewer there are after it.
+    deleted: u64,
     /// How many names and records it writes. A deletion writes none.
     written: u64,
 }
@@ -118,6 +127,24 @@ pub fn hosts_within(limit: u64) -> u64 {
     let kept = room.saturating_sub(TABLES_BYTES) / HOST_BYTES;
     let deletable = tolerated(limit).saturating_sub(EMPTY_BYTES + TABLES_BYTES);
     kept.min(room.min(deletable) / (HOST_BYTES + APPLYING_BYTES))
+}
+
+/// How many hosts must be deleted until a member with this need and limit accepts every small addition again; `None` if
+/// the member prevents none.
+pub fn hosts_to_delete(needed: u64, limit: u64) -> Option<u64> {
+    check(needed, limit).ok()?;
+    let excess = (needed + SMALL_CHANGE * HOST_BYTES).saturating_sub(filled(limit));
+    (excess > 0).then(|| excess.div_ceil(FREED_BYTES))
+}
+
+/// The estimate up to which small changes add hosts.
+const fn filled(limit: u64) -> u64 {
+    let spare = if limit / 8 < SPARE_BYTES {
+        limit / 8
+    } else {
+        SPARE_BYTES
+    };
+    usable(limit).saturating_add(spare)
 }
 
 /// The estimate that a limit allows. Below [`LIMIT_WITH_TABLES`], the tables count only as far as there is room for them.
@@ -296,6 +323,7 @@ impl Projection {
                 true => after.hosts * APPLYING_BYTES,
                 false => 0,
             },
+            deleted: before.hosts.saturating_sub(after.hosts),
             written,
         }
     }
@@ -305,21 +333,32 @@ impl ChangeMemory {
     /// Checks whether the leader may accept the change, for a member with this limit.
     ///
     /// - A member that cannot even hold the present hosts does not take part, and prevents no change.
-    /// - A deletion is always accepted, and so is a small change, of up to 100 names and records, that needs no more memory.
-    /// - A change that adds hosts must therefore leave room for the deletion of all hosts in one change.
-    /// - Another small change is accepted as long as the member can hold the result.
+    /// - A small change, of up to 100 names and records, is accepted as long as the member can hold the result.
     /// - A large change must leave room for its new records, within the limit. With a new list in place of the present one,
-    ///   all records are new.
+    ///   all records are new. If it adds hosts, it must also leave room for the deletion of all hosts in one change.
+    /// - A deletion needs room for its records. There is always room for 6,000.
     ///
     /// # Errors
     /// [`OverMemory`] if the leader must reject it.
     pub const fn check_member(&self, limit: u64) -> Result<(), OverMemory> {
-        if check(self.before, limit).is_err() || self.written == 0 {
+        if check(self.before, limit).is_err() {
             return Ok(());
         }
-        if !self.is_small()
-            && let Err(over) = within(self.while_applied(), usable(limit), limit)
-        {
+        let deletion = (self.deleted * APPLYING_BYTES).saturating_sub(self.unused);
+        let most = tolerated(limit).saturating_add(SPARE_BYTES);
+        if let Err(over) = within(self.before + deletion, most, limit) {
+            return Err(over);
+        }
+        if self.written == 0 {
+            return Ok(());
+        }
+        if self.is_small() {
+            return match self.deleting {
+                0 => check(self.after, limit),
+                _ => within(self.after, filled(limit), limit),
+            };
+        }
+        if let Err(over) = within(self.while_applied(), usable(limit), limit) {
             return Err(over);
         }
         check(self.after + self.deleting, limit)
@@ -369,6 +408,7 @@ mod tests {
             applying: written * 1024,
             unused: unused * MIB,
             deleting: 0,
+            deleted: 0,
             written,
         }
     }
@@ -395,14 +435,54 @@ mod tests {
     }
 
     #[test]
-    fn new_hosts_leave_room_for_the_deletion_of_all() {
-        for (deleting, is_accepted) in [(3, true), (4, false)] {
+    fn many_new_hosts_leave_room_for_the_deletion_of_all() {
+        for (deleting, is_accepted) in [(5, true), (6, false)] {
             let added = ChangeMemory {
                 deleting: deleting * MIB,
-                ..change(33, 33, 0, 1)
+                ..change(30, 31, 4, 1000)
             };
             assert_eq!(added.check_member(32 * MIB).is_ok(), is_accepted);
         }
+    }
+
+    /// One more host, or the deletion of some, on a node with these hosts and full tables.
+    fn among(hosts: u64, deleted: u64) -> ChangeMemory {
+        let after = if deleted == 0 {
+            hosts + 1
+        } else {
+            hosts - deleted
+        };
+        ChangeMemory {
+            before: RowCounts::of_hosts(hosts).memory_bytes(),
+            after: RowCounts::of_hosts(after).memory_bytes(),
+            deleting: if deleted == 0 {
+                after * APPLYING_BYTES
+            } else {
+                0
+            },
+            deleted,
+            ..change(0, 0, 0, u64::from(deleted == 0))
+        }
+    }
+
+    #[test]
+    fn a_host_is_added_while_the_hosts_fit_and_a_refusal_has_a_remedy() {
+        for (limit, hosts, fits) in [(32, 8000, true), (64, 35_000, true), (64, 50_000, false)] {
+            let (added, limit) = (among(hosts, 0), limit * MIB);
+            assert_eq!(added.check_member(limit).is_ok(), fits, "{hosts}");
+            let excess = hosts_to_delete(added.before, limit);
+            assert_eq!(excess.is_none(), fits, "{hosts}");
+            let fewer = among(hosts - excess.unwrap_or(0), 0);
+            assert_eq!(fewer.check_member(limit), Ok(()));
+            assert_eq!(hosts_to_delete(fewer.before, limit), None);
+        }
+        assert_eq!(hosts_to_delete(80 * MIB, 64 * MIB), None, "suspended");
+    }
+
+    #[test]
+    fn a_full_node_deletes_its_hosts_in_parts() {
+        assert!(among(51_000, 51_000).check_member(64 * MIB).is_err());
+        assert_eq!(among(51_000, 6000).check_member(64 * MIB), Ok(()));
     }
 
     #[test]

@@ -29,11 +29,7 @@ pub(crate) fn members(
     file: &[u8],
     needed: fn(&str) -> bool,
 ) -> Result<Vec<Member>, (u32, ParseFault)> {
-    let unpacked = if is_zip(file) {
-        unzip(file, needed)
-    } else {
-        untar(file, needed)
-    };
+    let unpacked = unpack(file, needed, &mut { UNPACKED_BYTES_MAX });
     let unpacked =
         unpacked.map_err(|error| unreadable(1, &format!("the archive cannot be read: {error}")))?;
     let members = unpacked.into_iter().map(|(path, bytes)| {
@@ -45,10 +41,23 @@ pub(crate) fn members(
 
 type Files = Vec<(String, Vec<u8>)>;
 
-fn unzip(file: &[u8], needed: fn(&str) -> bool) -> io::Result<Files> {
+/// Whether `file` is an archive whose needed files have `bytes` or more. No more than these are unpacked.
+pub(crate) fn exceeds(file: &[u8], needed: fn(&str) -> bool, mut bytes: usize) -> bool {
+    let is_limited = is_archive(file) && bytes < UNPACKED_BYTES_MAX;
+    is_limited && unpack(file, needed, &mut bytes).is_err() && bytes == 0
+}
+
+fn unpack(file: &[u8], needed: fn(&str) -> bool, bytes_left: &mut usize) -> io::Result<Files> {
+    if is_zip(file) {
+        unzip(file, needed, bytes_left)
+    } else {
+        untar(file, needed, bytes_left)
+    }
+}
+
+fn unzip(file: &[u8], needed: fn(&str) -> bool, bytes_left: &mut usize) -> io::Result<Files> {
     let archive = ZipArchive::from_slice(file).map_err(io::Error::other)?;
     let mut files = Files::new();
-    let mut bytes_left = UNPACKED_BYTES_MAX;
     for (number, entry) in archive.entries().enumerate() {
         check_number(number)?;
         let entry = entry.map_err(io::Error::other)?;
@@ -60,12 +69,10 @@ fn unzip(file: &[u8], needed: fn(&str) -> bool) -> io::Result<Files> {
             .get_entry(entry.wayfinder())
             .map_err(io::Error::other)?;
         let bytes = match entry.compression_method() {
-            CompressionMethod::STORE => {
-                read(content.verifying_reader(content.data()), &mut bytes_left)
-            }
+            CompressionMethod::STORE => read(content.verifying_reader(content.data()), bytes_left),
             CompressionMethod::DEFLATE => {
                 let inflated = DeflateDecoder::new(content.data());
-                read(content.verifying_reader(inflated), &mut bytes_left)
+                read(content.verifying_reader(inflated), bytes_left)
             }
             _ => Err(io::Error::other("its compression is not supported")),
         };
@@ -74,11 +81,11 @@ fn unzip(file: &[u8], needed: fn(&str) -> bool) -> io::Result<Files> {
     Ok(files)
 }
 
-fn untar(file: &[u8], needed: fn(&str) -> bool) -> io::Result<Files> {
+fn untar(file: &[u8], needed: fn(&str) -> bool, bytes_left: &mut usize) -> io::Result<Files> {
     // Files that are not needed are unpacked, too.
     let limit = u64::try_from(UNPACKED_BYTES_MAX).unwrap_or(u64::MAX);
     let mut archive = tar::Archive::new(GzDecoder::new(file).take(limit));
-    let files = files_of_tar(&mut archive, needed);
+    let files = files_of_tar(&mut archive, needed, bytes_left);
     if archive.into_inner().limit() == 0 {
         return Err(too_large());
     }
@@ -88,15 +95,15 @@ fn untar(file: &[u8], needed: fn(&str) -> bool) -> io::Result<Files> {
 fn files_of_tar(
     archive: &mut tar::Archive<impl Read>,
     needed: fn(&str) -> bool,
+    bytes_left: &mut usize,
 ) -> io::Result<Files> {
     let mut files = Files::new();
-    let mut bytes_left = UNPACKED_BYTES_MAX;
     for (number, entry) in archive.entries()?.enumerate() {
         check_number(number)?;
         let entry = entry?;
         let path = path(&entry.path_bytes());
         if needed(&path) && entry.header().entry_type().is_file() {
-            files.push((path, read(entry, &mut bytes_left)?));
+            files.push((path, read(entry, bytes_left)?));
         }
     }
     Ok(files)
@@ -122,8 +129,8 @@ fn read(file: impl Read, bytes_left: &mut usize) -> io::Result<Vec<u8>> {
     let limit = u64::try_from(*bytes_left).unwrap_or(u64::MAX);
     file.take(limit.saturating_add(1)).read_to_end(&mut bytes)?;
     let left = bytes_left.checked_sub(bytes.len());
-    *bytes_left = left.ok_or_else(too_large)?;
-    Ok(bytes)
+    *bytes_left = left.unwrap_or(0);
+    left.map(|_| bytes).ok_or_else(too_large)
 }
 
 fn too_large() -> io::Error {

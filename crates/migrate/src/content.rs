@@ -13,16 +13,18 @@ use std::path::Path;
 
 use hosts::error_chain::chain;
 use hosts::format::{
-    FileFormat, Invalid, ParseError, ParseErrors, ParseFault, Parsed, Place, Row, parse,
+    FileFormat, Invalid, ParseError, ParseErrors, ParseFault, Parsed, Place, Row, parse_within,
 };
 use hosts::limits::{LISTED_MAX, TEXT_BYTES_MAX};
+use hosts::memory::ImportRoom;
 use hosts::{
     Absent, Comment, ConflictMode, Host, HostFields, HostId, Hostname, RecordImport, Tag, Tags,
     editor_text,
 };
 use thiserror::Error;
 
-use crate::{Existing, LeftOut, Migrated, Program, WhyLeftOut, text, zone_file};
+use crate::memory::FILE_COPIES;
+use crate::{Existing, LeftOut, Migrated, Program, WhyLeftOut, archive, pihole, text, zone_file};
 pub use format::ImportFormat;
 use format::{detect, json_or_csv};
 use notes::Origin;
@@ -67,6 +69,14 @@ pub enum ContentError {
         /// Whether it was read as a hosts file, and is JSON or CSV.
         is_other_format: bool,
     },
+}
+
+impl ContentError {
+    /// Whether the file needs more memory than [`Content::read_within`] was given.
+    pub fn is_no_room(&self) -> bool {
+        let is_cause = |note: &Note| note.reason == ParseFault::NoRoom.reason();
+        matches!(self, Self::Invalid { lines, .. } if lines.shown.iter().any(is_cause))
+    }
 }
 
 /// The format of a file, and its content that is not imported.
@@ -128,6 +138,31 @@ impl Content {
     /// # Errors
     /// It has invalid lines and they are not skipped, or it cannot be read at all.
     pub fn read(name: &str, file: Vec<u8>, options: Options) -> Result<Self, ContentError> {
+        Self::read_within(name, file, options, ImportRoom::UNLIMITED)
+    }
+
+    /// As [`Content::read`], with no more memory than `room`.
+    ///
+    /// # Errors
+    /// Also one for which [`ContentError::is_no_room`] holds.
+    pub fn read_within(
+        name: &str,
+        file: Vec<u8>,
+        options: Options,
+        room: ImportRoom,
+    ) -> Result<Self, ContentError> {
+        let unpacks =
+            |room: &ImportRoom| !archive::exceeds(&file, pihole::needs, room.file_bytes_max(8));
+        let Some(room) = room.after_file(&file, FILE_COPIES).filter(unpacks) else {
+            let note = Note::of_fault(
+                Place {
+                    line: 1,
+                    record: None,
+                },
+                &ParseFault::NoRoom,
+            );
+            return Err(invalid(ParseFault::NoRoom.to_string(), note.into()));
+        };
         let may_be_json = options
             .from
             .is_none_or(|from| from == ImportFormat::File(FileFormat::Json));
@@ -142,7 +177,7 @@ impl Content {
         };
         let absent_of_records = split.as_ref().map(json::Split::absent);
         let mut content = match split {
-            None => Self::read_whole(name, file, options)?,
+            None => Self::read_whole(name, file, options, room)?,
             Some(json::Split {
                 hosts,
                 records,
@@ -153,7 +188,7 @@ impl Content {
                 drop(file);
                 let from = Some(ImportFormat::File(FileFormat::Json));
                 let mut content =
-                    Self::read_whole(name, hosts.into_bytes(), Options { from, ..options })?;
+                    Self::read_whole(name, hosts.into_bytes(), Options { from, ..options }, room)?;
                 match options.take {
                     Take::Hosts => content.summary.leaves_records = !records.is_empty(),
                     Take::Records | Take::All => content.records = records,
@@ -194,7 +229,12 @@ impl Content {
         })
     }
 
-    fn read_whole(name: &str, file: Vec<u8>, options: Options) -> Result<Self, ContentError> {
+    fn read_whole(
+        name: &str,
+        file: Vec<u8>,
+        options: Options,
+        room: ImportRoom,
+    ) -> Result<Self, ContentError> {
         let Options {
             from,
             invalid,
@@ -207,7 +247,7 @@ impl Content {
         let (format, parsed) = match from {
             Some(format) => (format, None),
             // A file that fits its suffix is never taken for another.
-            None => match parse(by_suffix, &file, Invalid::Reject) {
+            None => match parse_within(by_suffix, &file, Invalid::Reject, room) {
                 // A file with only comments fits every format.
                 Ok(parsed) if parsed == Parsed::default() => {
                     let program = crate::detect(&file).map(ImportFormat::Program);
@@ -225,7 +265,9 @@ impl Content {
                                 .is_ok_and(|text| zone_file::begins_with_record(&text))
                     };
                     let zone = || is_zone().then_some(ImportFormat::Program(Program::Zone));
-                    let format = detect(&file, by_suffix).or_else(zone).unwrap_or(expected);
+                    let format = detect(&file, by_suffix, room)
+                        .or_else(zone)
+                        .unwrap_or(expected);
                     let is_final =
                         matches!(invalid, Invalid::Reject) || has_too_many_hosts(&errors);
                     if format == expected && is_final {
@@ -238,12 +280,12 @@ impl Content {
         };
         let mut content = match format {
             ImportFormat::Program(program) => {
-                Self::convert(file, program, &[], ConflictMode::Skip, options)?
+                Self::convert(file, program, &[], ConflictMode::Skip, options, room)?
             }
             ImportFormat::File(format) => {
                 let parsed = match parsed {
                     Some(parsed) => parsed,
-                    None => parse(format, &file, invalid)
+                    None => parse_within(format, &file, invalid, room)
                         .map_err(|errors| rejected(format, &file, &errors))?,
                 };
                 Self::new(file, format, &parsed)
@@ -343,7 +385,15 @@ impl Content {
         let Some((program, file, options)) = self.unresolved.take() else {
             return Ok(self);
         };
-        let mut content = Self::convert(file, program, existing, mode, options)?.only(self.take);
+        let mut content = Self::convert(
+            file,
+            program,
+            existing,
+            mode,
+            options,
+            ImportRoom::UNLIMITED,
+        )?
+        .only(self.take);
         content.summary.format = self.summary.format;
         content.summary.detected = self.summary.detected;
         Ok(content)
@@ -356,6 +406,7 @@ impl Content {
         existing: &[Host],
         mode: ConflictMode,
         options: Options,
+        room: ImportRoom,
     ) -> Result<Self, ContentError> {
         if file.len() > TEXT_BYTES_MAX {
             return Err(ContentError::TooLarge);
@@ -370,7 +421,7 @@ impl Content {
             invalid(format!("it cannot be read as {format}"), note.into())
         };
         let mut migrated =
-            crate::read_part(program, &file, existing, options.take).map_err(unreadable)?;
+            crate::read_part(program, &file, existing, options.take, room).map_err(unreadable)?;
         // Without its hosts, the aliases of a file do not become names of existing hosts either.
         let has_unknown_targets = migrated.has_unknown_targets() && options.take != Take::Records;
         let records = match options.take {
@@ -397,7 +448,7 @@ impl Content {
             text.push('\n');
             lines.push(row.place);
         }
-        let parsed = parse(FileFormat::Hosts, text.as_bytes(), Invalid::Reject);
+        let parsed = parse_within(FileFormat::Hosts, text.as_bytes(), Invalid::Reject, room);
         let origin = Origin(&lines);
         let parsed = parsed.map_err(|errors| {
             let lines = origin.translate(Notes::from(&errors));
@@ -445,7 +496,7 @@ impl Content {
 /// Whether parsing stopped at the maximum of hosts, which also applies if invalid lines are skipped.
 fn has_too_many_hosts(errors: &ParseErrors) -> bool {
     let last = errors.shown.last();
-    last.is_some_and(|last| matches!(last.fault, ParseFault::TooManyRows))
+    last.is_some_and(|last| matches!(last.fault, ParseFault::TooManyRows | ParseFault::NoRoom))
 }
 
 /// The error for a file with invalid lines.

@@ -17,6 +17,7 @@ mod leases;
 mod left_out;
 pub mod limits;
 mod lines;
+mod memory;
 mod mikrotik;
 mod openwrt;
 mod pihole;
@@ -30,8 +31,10 @@ pub use content::{Content, ContentError, ImportFormat, Note, Notes, Options, Sum
 pub use existing::Existing;
 use hosts::format::ParseFault;
 use hosts::limits::{FILE_LINE_BYTES_MAX, PARSER_WORDS_CHARS_MAX};
+use hosts::memory::ImportRoom;
 pub use left_out::{LeftOut, WhyLeftOut};
 use limits::DETECTED_BYTES_MAX;
+pub use memory::FILE_COPIES;
 pub use program::{Program, UnknownProgram};
 pub use records::Migrated;
 
@@ -77,7 +80,7 @@ pub fn read_beside(
     file: &[u8],
     existing: Existing<'_>,
 ) -> Result<Migrated, (u32, ParseFault)> {
-    read_part(program, file, existing, Take::All)
+    read_part(program, file, existing, Take::All, ImportRoom::UNLIMITED)
 }
 
 /// As [`read_beside`]. With [`Take::Records`], aliases and reverse names do not become a part of hosts.
@@ -86,12 +89,16 @@ fn read_part(
     file: &[u8],
     existing: Existing<'_>,
     take: Take,
+    mut room: ImportRoom,
 ) -> Result<Migrated, (u32, ParseFault)> {
-    let records = if program == Program::PiHole && archive::is_archive(file) {
+    let mut records = if program == Program::PiHole && archive::is_archive(file) {
         let members = archive::members(file, pihole::needs)?;
         if members.is_empty() {
             let why = "the archive has no file of Pi-hole that defines names";
             return Err(unreadable(1, why));
+        }
+        for member in &members {
+            room = memory::after_text(room, &member.text)?;
         }
         pihole::archive_records(&members)?
     } else {
@@ -100,8 +107,10 @@ fn read_part(
         if is_toml || program == Program::AdGuardHome {
             text::check_config_size(file.len())?;
         }
+        room = memory::after_text(room, &text)?;
         program.records(&text)?
     };
+    records.room = Some(room);
     records.finish(existing, take)
 }
 

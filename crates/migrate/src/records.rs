@@ -11,6 +11,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 use hosts::format::{ParseFault, Place, Row};
 use hosts::limits::{ALIASES_MAX, COMMENT_BYTES_MAX, IMPORT_ROWS_MAX, RECORDS_MAX};
+use hosts::memory::ImportRoom;
 use hosts::{Absent, PolicyParts};
 use hosts::{Address, Aliases, Comment, HostFields, Hostname};
 
@@ -18,6 +19,7 @@ use self::dns::{Attributes, Candidate, Entry};
 use crate::existing::Existing;
 pub(crate) use crate::left_out::{LeftOut, WhyLeftOut};
 use crate::limits::{ALIAS_NAMES_MAX, INVALID_MAX, LEFT_OUT_MAX, NAMES_MAX, RECORD_CHARS_MAX};
+use crate::memory::{ALIAS_NAME_BYTES, NO_ROOM};
 use crate::{Take, unreadable};
 
 /// The content of a file.
@@ -104,6 +106,8 @@ pub(crate) struct Records {
     pub(crate) attributes: Attributes,
     /// The domain of DHCP devices, for the aliases that are added next.
     pub(crate) domain: Option<String>,
+    /// The memory that is left for the names that aliases add; `None`: unlimited.
+    pub(crate) room: Option<ImportRoom>,
     kinds: Kinds,
     /// The number of invalid records among those left out.
     invalid: usize,
@@ -526,6 +530,11 @@ impl Records {
                     return AliasesOf::new();
                 };
                 steps_left = left;
+                let added = (ALIAS_NAMES_MAX - left) as u64 * ALIAS_NAME_BYTES;
+                if self.room.is_some_and(|room| room.after(added).is_none()) {
+                    self.rejected = Some(NO_ROOM);
+                    return AliasesOf::new();
+                }
                 let indexes = hosts_of.get(&target).cloned().unwrap_or_default();
                 for index in &indexes {
                     self.name(line, *index, name.clone());

@@ -106,6 +106,8 @@ pub(crate) enum Problem<'a> {
     },
     /// The hosts of a node do not fit into its memory, so it takes no part.
     Suspended { node: &'a str, cause: &'a str },
+    /// A node has no memory for new hosts, so the leader refuses them until this many are deleted.
+    MemoryFull { node: &'a str, hosts: u64 },
     /// The clock of a node is far from those of the others.
     ClockWrong { node: &'a str, cause: &'a str },
     /// The clocks of this node and `other` differ, and there is no third one that tells which is right.
@@ -434,6 +436,10 @@ impl<'a> Problem<'a> {
                 format!("{node} no longer writes its hosts file: {cause}."),
                 file_is_complete(node),
             ),
+            Self::MemoryFull { node, hosts } => Degrades.says(format!(
+                "{node} has no memory for new hosts and records: delete {}, or give it more memory",
+                hosts::counted(hosts, "host")
+            )),
             Self::ClockWrong { node, cause } => Degrades.says(format!("{node}: {cause}")).raises(
                 (AlarmKind::ClockWrong, node, Reporter::Node),
                 format!("{node}: {cause}."),

@@ -1,6 +1,5 @@
 //! The limits of the node, each with its reason. Those of the hosts file and of the cluster are in their crates.
 
-use hosts::limits::{FILE_BYTES_MAX, TEXT_BYTES_MAX};
 use std::time::Duration;
 
 /// Maximum number of members. More voters only make a Raft group slower.
@@ -13,20 +12,17 @@ pub const CLIENT_MESSAGE_BYTES_MAX: usize = 128 * 1024;
 /// Largest request of services that take only names, numbers and tokens.
 pub const SMALL_REQUEST_BYTES_MAX: usize = 16 * 1024;
 
-/// Largest imported file on a node with this memory limit: a quarter of it, between the limits of texts and of exports.
-/// The hosts in a larger export do not fit into that node.
-pub fn import_bytes_max(memory: Option<u64>) -> usize {
-    let share = memory.and_then(|limit| usize::try_from(limit / 4).ok());
-    share.map_or(FILE_BYTES_MAX, |share| {
-        share.clamp(TEXT_BYTES_MAX, FILE_BYTES_MAX)
-    })
-}
-
 /// Largest forwarded command: the limit of the store's encoding. An import takes up to twice the size of its text.
 pub const COMMAND_BYTES_MAX: usize = raft_store::limits::COMMAND_BYTES_MAX;
 
-/// Imports that a node processes at once; further ones wait before their files are read. Each is in memory as text, as
-/// rows and as records.
+/// Imports that a node with this memory limit processes at once: one for each 256 MiB, which the largest import needs,
+/// and up to four. Further ones wait before their files are read.
+pub fn imports_at_once(memory: Option<u64>) -> usize {
+    let shares = memory.and_then(|limit| usize::try_from(limit >> 28).ok());
+    shares.map_or(IMPORTS_AT_ONCE, |shares| shares.clamp(1, IMPORTS_AT_ONCE))
+}
+
+/// The most that [`imports_at_once`] returns.
 pub const IMPORTS_AT_ONCE: usize = 4;
 
 /// Backups that a node sends at once; further ones wait. Each has a thread, and keeps one state in memory.

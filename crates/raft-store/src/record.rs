@@ -35,7 +35,7 @@ use hosts::FormatLevel;
 
 pub use self::answer::{decode_answer, encode_answer};
 pub use self::change::change_format;
-pub use self::command::{command_format, decode_command, encode_command};
+pub use self::command::{command_format, decode_command, encode_command, import_rows};
 pub use self::entry::{decode_payload, encode_payload};
 pub use self::failover::{decode_verdict_row, encode_verdict_row};
 pub use self::forward::{

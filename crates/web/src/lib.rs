@@ -97,8 +97,10 @@ pub struct Settings {
     pub rate: Option<NonZeroU32>,
     /// The reverse proxies whose headers count.
     pub proxy: Proxy,
-    /// Maximum size of an imported file.
-    pub import_bytes_max: usize,
+    /// The memory limit of the node in bytes.
+    pub memory: Option<u64>,
+    /// The node's permits for imports: the conversion of a file needs one, too.
+    pub node_imports: Arc<Semaphore>,
 }
 
 /// What all requests share.
@@ -116,13 +118,14 @@ struct App {
 
 impl App {
     fn new(node: Arc<dyn Node>, settings: Settings, closing: CancellationToken) -> Self {
+        let uploads = settings.node_imports.available_permits();
         Self {
             node,
             requests: rate::Requests::new(settings.rate),
             passwords: password::Passwords::default(),
             settings,
             live: live::Live::default(),
-            imports: Arc::new(Semaphore::new(IMPORTS_AT_ONCE)),
+            imports: Arc::new(Semaphore::new(uploads.clamp(1, IMPORTS_AT_ONCE))),
             closing,
         }
     }
@@ -142,5 +145,5 @@ pub async fn serve(
     }
 }
 
-/// One file can be uploaded while another one is imported.
+/// One file can be uploaded while another one is imported, unless the node has memory for only one.
 const IMPORTS_AT_ONCE: usize = 2;

@@ -8,10 +8,10 @@ use std::fmt;
 use std::sync::Arc;
 
 use crate::change::ImportRow;
-use crate::host::Host;
+use crate::host::{Host, HostId};
 use crate::limits::LISTED_MAX;
 use crate::projection::Projection;
-use crate::value::{Address, Hostname};
+use crate::value::{Address, Hostname, Timestamp};
 
 /// An address whose reverse name may not be the intended one.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -116,17 +116,28 @@ const fn has_reverse_name(address: Address) -> bool {
     !ip.is_loopback() && !ip.is_unspecified()
 }
 
-/// The host on the first line of an address in the hosts file. Those that are older than the order of lines come first,
-/// sorted by name.
+/// The host on the first line of an address in the hosts file.
 pub(crate) fn first_line(hosts: &Projection, address: Address) -> Option<&Arc<Host>> {
-    let level = hosts.position().level;
-    let key = |host: &&Arc<Host>| {
-        let is_ordered = level.is_some_and(|level| host.created >= level.since);
-        is_ordered.then_some((host.created, host.id))
-    };
-    // Of equal ones, it returns the first.
+    lines_of(hosts, address).min_by_key(|host| place(hosts, host))
+}
+
+/// The enabled hosts of an address.
+pub(crate) fn lines_of(hosts: &Projection, address: Address) -> impl Iterator<Item = &Arc<Host>> {
     let of_address = hosts.hosts_between(address, address, None);
-    of_address.filter(|host| host.enabled).min_by_key(key)
+    of_address.filter(|host| host.enabled)
+}
+
+/// Sorts the lines of an address by age. Hosts that are older than the order of lines come first, sorted by name.
+pub(crate) fn place<'a>(
+    hosts: &Projection,
+    host: &'a Host,
+) -> (Option<(Timestamp, HostId)>, &'a Hostname) {
+    let level = hosts.position().level;
+    let is_ordered = level.is_some_and(|level| host.created >= level.since);
+    (
+        is_ordered.then_some((host.created, host.id)),
+        &host.hostname,
+    )
 }
 
 impl fmt::Display for ReverseName {

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use super::{NameSet, NameUpdate, Operation, Prerequisite, UpdateFault, UpdateRejection};
 use crate::change::decide::{Drafted, NewIds, unconditional, update_events};
+use crate::change::reverse_name::{lines_of, place};
 use crate::change::{DeleteReason, EditCounts, Event, Outcome, Rejection, Reply};
 use crate::host::{Host, HostFields};
 use crate::projection::Projection;
@@ -177,7 +178,7 @@ struct Edit<'a> {
 
 impl Edit<'_> {
     /// Turns the enabled rows of one type among `stored` into `set`. A host that loses its address gets a new one, if
-    /// there is one: it keeps its id, tags and comment.
+    /// there is one: it keeps its tags and comment, and mostly its id.
     fn change(&mut self, name: &RecordName, stored: &[&Arc<Host>], kind: RecordType, set: &Set) {
         let old = stored.iter().copied();
         let old = old.filter(|row| row.enabled && row.data.kind() == kind);
@@ -189,23 +190,46 @@ impl Edit<'_> {
                 kept => kept,
             };
             match data {
+                Some(data) if self.overtakes(row, data) => {
+                    self.delete(row);
+                    self.create(HostFields {
+                        data: data.clone(),
+                        ttl: set.ttl.or(row.ttl),
+                        ..row.fields.clone()
+                    });
+                }
                 Some(data) => self.update(row, data, set.ttl),
                 None => self.delete(row),
             }
         }
         for data in new {
-            let fields = HostFields {
+            self.create(HostFields {
                 tags: Tags::new(vec![self.tag.clone()]).expect("one tag is not too many"),
                 ttl: set.ttl,
                 ..HostFields::new(data.clone(), name.hostname.clone())
-            };
-            match fields.is_record() {
-                true => self.counts.records.created += 1,
-                false => self.counts.created += 1,
-            }
-            let id = self.ids.next_id();
-            self.events.push(Event::HostCreated { id, fields });
+            });
         }
+    }
+
+    /// Whether `row` would move to a line before a host that the key does not own, and so could take its reverse name. A
+    /// new host comes last.
+    fn overtakes(&self, row: &Host, data: &Data) -> bool {
+        let address = data.address().filter(|_| row.data != *data);
+        address.is_some_and(|address| {
+            lines_of(self.hosts, address).any(|other| {
+                !other.tags.as_slice().contains(&self.tag)
+                    && place(self.hosts, row) < place(self.hosts, other)
+            })
+        })
+    }
+
+    fn create(&mut self, fields: HostFields) {
+        match fields.is_record() {
+            true => self.counts.records.created += 1,
+            false => self.counts.created += 1,
+        }
+        let id = self.ids.next_id();
+        self.events.push(Event::HostCreated { id, fields });
     }
 
     fn update(&mut self, row: &Host, data: &Data, ttl: Option<Ttl>) {

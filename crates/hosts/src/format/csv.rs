@@ -15,6 +15,7 @@ use super::parsed::{
 };
 use super::policy_fields::PolicyColumn;
 use super::text::is_blank;
+use crate::memory::ImportRoom;
 
 mod first_column;
 mod formula;
@@ -26,8 +27,12 @@ pub use formula::escape_formula;
 pub(super) use write::{OptionalColumns, write, write_header};
 
 /// Parses a CSV file.
-pub(super) fn parse(bytes: &[u8], invalid: Invalid) -> Result<Parsed, ParseErrors> {
-    let (mut collector, text) = Collector::read(bytes, invalid)?;
+pub(super) fn parse(
+    bytes: &[u8],
+    invalid: Invalid,
+    room: ImportRoom,
+) -> Result<Parsed, ParseErrors> {
+    let (mut collector, text) = Collector::read(bytes, invalid, room)?;
     let restored = first_column::restored(&text);
     let text: &str = restored.as_deref().unwrap_or(&text);
     let header = match Header::find(text) {

@@ -19,6 +19,7 @@ use super::rendered_lines::RenderedLines;
 use super::text::{comment, is_blank, is_legacy, lines};
 use crate::host::HostFields;
 use crate::limits::{ALIASES_MAX, FILE_LINE_BYTES_MAX};
+use crate::memory::ImportRoom;
 use crate::value::{Address, Comment, Hostname, Tags, is_invisible};
 
 /// Parses a hosts file.
@@ -29,12 +30,16 @@ use crate::value::{Address, Comment, Hostname, Tags, is_invisible};
 /// # Errors
 /// [`ParseErrors`] with the invalid lines.
 pub fn parse(bytes: &[u8]) -> Result<Parsed, ParseErrors> {
-    parse_lines(bytes, Invalid::Reject)
+    parse_lines(bytes, Invalid::Reject, ImportRoom::UNLIMITED)
 }
 
 /// Parses a hosts file that may have invalid lines.
-pub(super) fn parse_lines(bytes: &[u8], invalid: Invalid) -> Result<Parsed, ParseErrors> {
-    let (collector, text) = Collector::read(bytes, invalid)?;
+pub(super) fn parse_lines(
+    bytes: &[u8],
+    invalid: Invalid,
+    room: ImportRoom,
+) -> Result<Parsed, ParseErrors> {
+    let (collector, text) = Collector::read(bytes, invalid, room)?;
     let mut parser = Parser {
         collector,
         rendered: RenderedLines::default(),

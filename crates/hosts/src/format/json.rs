@@ -36,13 +36,18 @@ use super::parsed::{
 use super::text::{LineCounter, is_blank, is_legacy};
 use crate::host::Host;
 use crate::limits::{FILE_RECORD_BYTES_MAX, LISTED_MAX, PARSER_WORDS_CHARS_MAX};
+use crate::memory::ImportRoom;
 use crate::value::shorten_to;
 
 mod object;
 
 /// Parses a JSON file.
-pub(super) fn parse(bytes: &[u8], invalid: Invalid) -> Result<Parsed, ParseErrors> {
-    let (collector, text) = Collector::read(bytes, invalid)?;
+pub(super) fn parse(
+    bytes: &[u8],
+    invalid: Invalid,
+    room: ImportRoom,
+) -> Result<Parsed, ParseErrors> {
+    let (collector, text) = Collector::read(bytes, invalid, room)?;
     let text = &*with_plain_spaces(&text);
     let mut records = Records {
         text,

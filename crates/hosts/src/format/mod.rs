@@ -21,6 +21,7 @@ mod rendering;
 pub(crate) mod text;
 mod toml_text;
 
+use crate::memory::ImportRoom;
 pub use csv::escape_formula;
 pub use export::Export;
 pub use file_format::{FileFormat, UnknownFormat};
@@ -39,10 +40,23 @@ pub use toml_text::{TomlCharacter, toml_text};
 /// [`ParseErrors`] with the errors of the file, which is rejected as a whole. With [`Invalid::Skip`], only an error that
 /// concerns the whole file: its size, encoding or header.
 pub fn parse(format: FileFormat, bytes: &[u8], invalid: Invalid) -> Result<Parsed, ParseErrors> {
+    parse_within(format, bytes, invalid, ImportRoom::UNLIMITED)
+}
+
+/// As [`parse`], and stops with [`ParseFault::NoRoom`] as the only error when the rows fill `room`.
+///
+/// # Errors
+/// As [`parse`].
+pub fn parse_within(
+    format: FileFormat,
+    bytes: &[u8],
+    invalid: Invalid,
+    room: ImportRoom,
+) -> Result<Parsed, ParseErrors> {
     match format {
-        FileFormat::Hosts => hosts_file::parse_lines(bytes, invalid),
-        FileFormat::Json => json::parse(bytes, invalid),
-        FileFormat::Csv => csv::parse(bytes, invalid),
+        FileFormat::Hosts => hosts_file::parse_lines(bytes, invalid, room),
+        FileFormat::Json => json::parse(bytes, invalid, room),
+        FileFormat::Csv => csv::parse(bytes, invalid, room),
     }
 }
 

@@ -14,6 +14,7 @@ use super::text::{LineCounter, decode};
 use crate::change::{ImportRow, PolicyParts};
 use crate::host::{HostFields, HostId};
 use crate::limits::{FILE_ERRORS_MAX, IMPORT_ROWS_MAX, LISTED_MAX, SKIPPED_FIELDS_LISTED};
+use crate::memory::ImportRoom;
 use crate::value::{Address, Hostname, InvalidText};
 use crate::{Absent, counted};
 
@@ -208,6 +209,8 @@ pub(super) struct Collector {
     parsed: Parsed,
     errors: ParseErrors,
     invalid: Invalid,
+    /// The memory that is left for rows; `None` when it is used up.
+    room: Option<ImportRoom>,
     /// The file is rejected even if invalid lines are skipped.
     rejected: bool,
     /// The first line with names that only concern one machine.
@@ -227,9 +230,11 @@ impl Collector {
     pub(super) fn read(
         bytes: &[u8],
         invalid: Invalid,
+        room: ImportRoom,
     ) -> Result<(Self, Cow<'_, str>), ParseErrors> {
         let mut collector = Self {
             invalid,
+            room: Some(room),
             ..Self::default()
         };
         let mut text = match decode(bytes) {
@@ -311,6 +316,11 @@ impl Collector {
 
     fn push(&mut self, row: Row) {
         self.check_names(row.place, &row.host);
+        self.room = self.room.and_then(|room| room.after_row(&row.host));
+        if self.room.is_none() && !self.rejected {
+            self.errors = ParseErrors::default();
+            self.refuse_file(row.place, ParseFault::NoRoom);
+        }
         self.parsed.rows.push(row);
     }
 
@@ -428,6 +438,7 @@ impl Collector {
             mut parsed,
             errors,
             invalid,
+            room: _,
             rejected,
             first_local,
             skipped: _,

@@ -1,6 +1,7 @@
 //! The estimated memory of hosts and changes.
 
-use hosts::memory::RowCounts;
+use hosts::format::{FileFormat, Invalid, ParseFault, parse_within};
+use hosts::memory::{ImportRoom, RowCounts, check_import};
 use hosts::{Address, Command, Comment, ConflictMode, HostFields, HostPatch, Projection, Row};
 
 use crate::world::{World, delete, name, row, update};
@@ -184,4 +185,43 @@ fn an_update_needs_memory_for_the_old_record_in_a_snapshot() {
     let limit = (12 * MIB..).step_by(64).find(holds).unwrap();
     let first = world.change(&update(nas.id, comment(10, 1)));
     assert!(world.hosts.memory_for(&first).check_member(limit).is_err());
+}
+
+#[test]
+fn a_parser_stops_at_the_rows_that_a_node_has_room_for() {
+    let room = ImportRoom::beside(&Projection::new(), Some(16 * MIB));
+    for (format, head, line) in [
+        (FileFormat::Hosts, "", "10.0.0.1 nNUMBER.lan\n"),
+        (FileFormat::Csv, "ip,name\n", "10.0.0.1,nNUMBER.lan\n"),
+        (
+            FileFormat::Json,
+            "",
+            r#"{"ip": "10.0.0.1", "name": "nNUMBER.lan"}"#,
+        ),
+    ] {
+        let parsed = |rows: u32| {
+            let lines = (0..rows).map(|n| line.replace("NUMBER", &n.to_string()));
+            let file = head.to_owned() + &lines.collect::<String>();
+            parse_within(format, file.as_bytes(), Invalid::Skip, room)
+        };
+        assert_eq!(parsed(3000).unwrap().rows.len(), 3000);
+        let errors = parsed(15_000).unwrap_err().shown;
+        assert_eq!((errors.len(), &errors[0].fault), (1, &ParseFault::NoRoom));
+    }
+}
+
+#[test]
+fn an_import_is_not_decided_without_room_for_its_new_rows() {
+    const LIMIT: u64 = 32 * MIB;
+    let mut world = World::new();
+    let fits = |world: &World, rows, staged| {
+        check_import(&world.hosts, &block_list(rows), staged, LIMIT).is_ok()
+    };
+    // Every import that the leader accepts.
+    let most = u32::try_from(hosts::memory::hosts_within(LIMIT)).unwrap();
+    assert!(fits(&world, most, Some(0)));
+    assert!(fits(&world, 15_000, None) && !fits(&world, 15_000, Some(0)));
+    assert!(!fits(&world, 30_000, None));
+    world.run(&block_list(9000)).unwrap();
+    assert!(fits(&world, 9000, None) && !fits(&world, 25_000, None));
 }

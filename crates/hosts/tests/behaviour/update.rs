@@ -241,3 +241,33 @@ fn only_a_key_that_is_not_revoked_sends_updates() {
     let rejection = decide(&world.hosts, &update, stamp).unwrap_err();
     assert_eq!(rejection.reason(), "REVOKED");
 }
+
+#[test]
+fn a_host_of_a_key_moves_behind_the_other_hosts_of_its_new_address() {
+    let mut world = World::new();
+    world.raise_level();
+    send(&mut world, "60 a.lan A 10.0.0.1").unwrap();
+    let router = world.add("10.0.0.254 router.lan");
+    assert_eq!(
+        send(&mut world, "clear a.lan A; 60 a.lan A 10.0.0.254"),
+        Ok(true)
+    );
+    assert_eq!(rows(&world, "a.lan"), ["60 A 10.0.0.254"]);
+    let reverse = world.hosts.reverse(router.address().unwrap());
+    assert_eq!(reverse, Some(&router.hostname));
+    assert_eq!(send(&mut world, "clear a.lan"), Ok(true), "the key owns it");
+}
+
+#[test]
+fn a_key_does_not_hide_a_wildcard_from_names_outside_its_domain() {
+    let mut world = World::new();
+    add(&mut world, row("*.lan A 10.0.0.9"));
+    let command = command("60 a.x.ci.lan A 10.0.0.1");
+    let stamp = Stamp {
+        by: "editor:tsig.k8s.x.ci.lan".parse().unwrap(),
+        ..world.stamp(&command)
+    };
+    let refusal = decide(&world.hosts, &command, stamp).unwrap_err();
+    assert_eq!(refusal.reason(), "PERMISSION_DENIED");
+    assert_eq!(send(&mut world, "60 a.x.ci.lan A 10.0.0.1"), Ok(true));
+}

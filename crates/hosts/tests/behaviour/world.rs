@@ -63,6 +63,13 @@ impl World {
         }
     }
 
+    /// Raises the format level: the lines of later hosts are in the order of their creation.
+    pub(crate) fn raise_level(&mut self) {
+        let mut change = self.change(&Command::Withdraw);
+        change.events.push(hosts::Event::FormatRaised { format: 7 });
+        self.apply(&change).unwrap();
+    }
+
     /// Applies a change as the next log entry, one second later. A rejected change must have no effect.
     pub(crate) fn apply(&mut self, change: &Change) -> Result<AppliedChange, Rejection> {
         self.index += 1;

@@ -2,7 +2,8 @@
 
 use std::str::FromStr;
 
-use hosts::format::{FileFormat, Invalid, parse, plain_text};
+use hosts::format::{FileFormat, Invalid, ParseFault, parse, parse_within, plain_text};
+use hosts::memory::ImportRoom;
 
 use crate::limits::DETECTED_BYTES_MAX;
 use crate::{Program, UnknownProgram};
@@ -61,7 +62,7 @@ impl FromStr for ImportFormat {
 }
 
 /// The format of a file that does not fit its suffix; `None` if the content does not tell.
-pub(super) fn detect(file: &[u8], by_suffix: FileFormat) -> Option<ImportFormat> {
+pub(super) fn detect(file: &[u8], by_suffix: FileFormat, room: ImportRoom) -> Option<ImportFormat> {
     // First, because some programs write JSON, too.
     if let Some(program) = crate::detect(file) {
         return Some(ImportFormat::Program(program));
@@ -69,9 +70,9 @@ pub(super) fn detect(file: &[u8], by_suffix: FileFormat) -> Option<ImportFormat>
     if let Some(format) = json_or_csv(file) {
         return Some(ImportFormat::File(format));
     }
-    let is_hosts_file = || {
-        let parsed = parse(FileFormat::Hosts, file, Invalid::Reject);
-        parsed.is_ok_and(|parsed| !parsed.rows.is_empty())
+    let is_hosts_file = || match parse_within(FileFormat::Hosts, file, Invalid::Reject, room) {
+        Ok(parsed) => !parsed.rows.is_empty(),
+        Err(errors) => errors.shown.iter().any(|it| it.fault == ParseFault::NoRoom),
     };
     (by_suffix != FileFormat::Hosts && is_hosts_file())
         .then_some(ImportFormat::File(FileFormat::Hosts))

@@ -147,3 +147,32 @@ fn version_5_reads_files_whose_numbers_pi_hole_uses_too() {
     let archive = tar_gz(&[("dnsmasq.d/06-lan.conf", b"host-record=git.lan,10.0.0.6\n")]);
     assert_eq!(read(Program::PiHole, archive).0, ["10.0.0.6 git.lan"]);
 }
+
+#[test]
+fn a_node_converts_only_the_files_that_it_has_room_for() {
+    use hosts::memory::ImportRoom;
+    use migrate::{Content, Options};
+
+    let room = ImportRoom::beside(&hosts::Projection::new(), Some(16 << 20));
+    let lines = |count: u32, line: &str| -> String {
+        let numbered = |n: u32| line.replace('N', &n.to_string()) + "\n";
+        (0..count).map(numbered).collect()
+    };
+    let list = |count| lines(count, "10.0.0.1 nN.lan");
+    let aliases =
+        |count| lines(count, "host-record=a.lan,fd00::N") + &lines(count, "cname=cN.lan,a.lan");
+    let packed = |text: String| zip(&[("custom.list", text.as_bytes())]);
+    let settings = |count| lines(count, "host-record=nN.lan,10.0.0.1");
+    for (name, small, large) in [
+        ("hosts", list(2000).into(), list(15_000).into()),
+        ("hosts.csv", list(2000).into(), list(15_000).into()),
+        ("dnsmasq.conf", settings(2000).into(), settings(6000).into()),
+        ("aliases.conf", aliases(20).into(), aliases(200).into()),
+        ("words.zip", packed(list(2000)), packed(list(15_000))),
+        ("bytes.zip", packed(list(1)), packed(" ".repeat(1 << 20))),
+    ] {
+        let read = |file: Vec<u8>| Content::read_within(name, file, Options::default(), room);
+        assert_eq!(read(small).map(drop), Ok(()), "{name}");
+        assert!(read(large).is_err_and(|error| error.is_no_room()), "{name}");
+    }
+}

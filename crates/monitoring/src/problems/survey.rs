@@ -69,6 +69,7 @@ impl Survey {
         all.extend(each().filter_map(wrong_secondary));
         all.extend(each().filter_map(|node| self.ending_certificate(node)));
         all.extend(each().filter_map(fault));
+        all.extend(each().filter_map(full_memory));
         all.extend(each().filter_map(wrong_clock));
         all.extend(self.different_clocks());
         all.extend(each().filter_map(data_in_memory));
@@ -288,6 +289,15 @@ fn wrong_clock(node: &NodeStatus) -> Option<Problem<'_>> {
         node: &node.name,
         cause: &node.clock_problem,
     })
+}
+
+fn full_memory(node: &NodeStatus) -> Option<Problem<'_>> {
+    let memory = node
+        .memory
+        .filter(|it| it.limit_bytes > 0 && !it.suspended)?;
+    let hosts = hosts::memory::hosts_to_delete(memory.needed_bytes, memory.limit_bytes)?;
+    let node = &node.name;
+    Some(Problem::MemoryFull { node, hosts })
 }
 
 fn data_in_memory(node: &NodeStatus) -> Option<Problem<'_>> {

@@ -375,6 +375,19 @@ const ROWS: &[Row] = &[
         alarms: &["SLOW_DISK n2 by Node"],
     },
     Row {
+        problem: "MemoryFull",
+        cause: |s| {
+            node(s, 2).memory = Some(NodeMemory {
+                limit_bytes: 64 << 20,
+                needed_bytes: 69 << 20,
+                suspended: false,
+            });
+        },
+        verdict: "degraded",
+        explanation: "n2 has no memory for new hosts and records: delete 2541 hosts, or give it more memory",
+        alarms: &[],
+    },
+    Row {
         problem: "DataInMemory",
         cause: |s| node(s, 2).loses_data = true,
         verdict: "degraded",

@@ -18,6 +18,7 @@ use cluster::leader::EditSessions;
 use cluster::reads::Reads;
 use hosts::Revision;
 use hosts::failover::Site;
+use hosts::memory::ImportRoom;
 use identity::clock::Clock;
 use monitoring::watchers::Watchers;
 use publish::Published;
@@ -44,8 +45,11 @@ pub struct HostsApi {
     pub(super) hooks: Receiver<Vec<HookReport>>,
     pub(super) started: Instant,
     pub(super) response_metadata: ResponseMetadata,
-    pub(super) imports: Arc<Semaphore>,
-    pub(super) import_bytes_max: usize,
+    pub(super) name: Arc<str>,
+    /// The permits to read and decide an import, by whichever way it arrives.
+    pub(crate) imports: Arc<Semaphore>,
+    /// The memory limit of the node in bytes.
+    pub(super) memory: Option<u64>,
     pub(super) closing: CancellationToken,
     pub(super) sinks: Watchers,
     pub(super) streams: ResponseStreams,
@@ -103,7 +107,7 @@ impl HostsApi {
         }: HostsParts<'_>,
     ) -> Self {
         let (started, response_metadata) = (Instant::now(), ResponseMetadata::of(name));
-        let imports = Arc::new(Semaphore::new(limits::IMPORTS_AT_ONCE));
+        let imports = Arc::new(Semaphore::new(limits::imports_at_once(memory)));
         Self {
             router,
             reads,
@@ -115,7 +119,8 @@ impl HostsApi {
             started,
             response_metadata,
             imports,
-            import_bytes_max: limits::import_bytes_max(memory),
+            name: name.into(),
+            memory,
             closing,
             sinks,
             streams: ResponseStreams::new(work),
@@ -123,6 +128,11 @@ impl HostsApi {
             leases: None,
             work,
         }
+    }
+
+    /// The memory that this node has for an import now.
+    pub(super) fn import_room(&self) -> ImportRoom {
+        ImportRoom::beside(&self.reads.local().projection, self.memory)
     }
 
     /// Waits for a permit to send a long response; the number is limited per client.

@@ -4,11 +4,13 @@
 //! messages are accepted only by a member of a formed cluster: a node that lost its data must not vote under its old
 //! id.
 
+mod command;
 mod sender;
 mod snapshots;
 
 use super::call::CallResult;
 use super::cluster::compare::compare_here;
+use super::hosts::HostsApi;
 use super::{auth, grpc_status, metadata};
 use crate::certificates::{
     AuthorityKeys, authorities_after_rotation, open_certificates, passes_to_wire,
@@ -19,7 +21,7 @@ use crate::limits;
 use crate::membership::Membership;
 use crate::probes::Observers;
 use crate::resolver::compare::Comparer;
-use bytes::{Bytes, BytesMut};
+use bytes::Bytes;
 use cluster::divergence::{Diverged, Divergence};
 use cluster::forward::Router;
 use cluster::leader::{Submission, WriteOperation, is_long};
@@ -72,6 +74,8 @@ pub struct PeerApi {
     pub raft: Raft,
     /// Executes forwarded commands.
     pub router: Arc<Router>,
+    /// Has the memory and the permits for imports.
+    pub hosts: HostsApi,
     /// Provides the status of this node.
     pub cluster: Arc<StatusCollector>,
     /// Asks the resolver of this node.
@@ -215,12 +219,11 @@ impl PeerService for PeerApi {
             ),
         };
         let request = RequestId::parse(&request).map_err(|error| grpc_status::invalid(&error))?;
-        let command = gather(command, command_bytes, &mut messages).await?;
-        let command = match command.len() > cluster::limits::CHUNK_BYTES {
-            true => run_blocking(self.work, move || record::decode_command(&command)).await,
-            false => Ok(record::decode_command(&command)),
+        let received = self.receive_command(command, command_bytes, &mut messages, deadline);
+        let (command, permit) = match received.await? {
+            Ok(received) => received,
+            Err(refusal) => return reply(record::encode_forward_outcome(&refusal)),
         };
-        let command = Arc::new(readable(command.map_err(grpc_status::internal)?)?);
         if !auth::may_send(by.role, &command) {
             return Err(grpc_status::forbidden(&by, auth::Permission::Write));
         }
@@ -235,7 +238,7 @@ impl PeerService for PeerApi {
         };
         let outcome = self.router.write_here(submission).await;
         if is_long(&command) {
-            drop_on_thread(self.work, command);
+            drop_on_thread(self.work, (command, permit));
         }
         reply(record::encode_forward_outcome(&outcome))
     }
@@ -531,37 +534,6 @@ fn fingerprint_from(bytes: &[u8]) -> Result<Fingerprint, Status> {
 fn key_from(bytes: &[u8]) -> Result<Sha256, Status> {
     let bytes = bytes.try_into().map_err(|_| truncated())?;
     Ok(Sha256::from_bytes(bytes))
-}
-
-/// Reads the rest of a command, up to the length in its head.
-async fn gather(
-    first: Bytes,
-    promised: u64,
-    messages: &mut Streaming<ForwardRequest>,
-) -> Result<Bytes, Status> {
-    let bound = limits::COMMAND_BYTES_MAX;
-    let Some(promised) = usize::try_from(promised)
-        .ok()
-        .filter(|&promised| promised <= bound)
-    else {
-        return Err(grpc_status::too_large(format!(
-            "a command may have at most {bound} bytes"
-        )));
-    };
-    if first.len() == promised {
-        return Ok(first);
-    }
-    let mut command = BytesMut::from(first);
-    while command.len() < promised {
-        let Some(ForwardRequest { command: more, .. }) = messages.message().await? else {
-            return Err(truncated());
-        };
-        command.extend_from_slice(&more);
-    }
-    if command.len() > promised {
-        return Err(truncated());
-    }
-    Ok(command.freeze())
 }
 
 async fn answered<T, E: Error>(

@@ -53,7 +53,7 @@ use tower::util::MapResponseLayer;
 
 /// The gRPC services of the port.
 pub(super) struct Apis {
-    hosts: HostsApi,
+    pub(super) hosts: HostsApi,
     certificates: CertificateApi,
     pub(super) cluster: ClusterApi,
     failover: FailoverApi,
@@ -113,7 +113,7 @@ impl Apis {
             },
             cluster: ClusterApi {
                 cluster: Arc::clone(cluster),
-                hosts,
+                hosts: hosts.clone(),
                 membership: Arc::clone(membership),
                 enrolment: Arc::clone(enrolment),
                 comparer: Arc::clone(comparer),
@@ -124,6 +124,7 @@ impl Apis {
             calls: Arc::clone(&sources.calls),
             peer: PeerApi {
                 own: core.own,
+                hosts,
                 raft: core.raft.clone(),
                 router: Arc::clone(&core.router),
                 cluster: Arc::clone(cluster),

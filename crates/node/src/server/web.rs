@@ -12,7 +12,6 @@ use super::port::Apis;
 use crate::api::cluster::sign_in_links::{SignIn, SignInLinks};
 use crate::api::grpc_status::with_bound;
 use crate::config::{Config, WebConfig};
-use crate::limits;
 use crate::seams::Seams;
 use allow::Allowed;
 use certificate::PageCertificate;
@@ -32,6 +31,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
+use tokio::sync::Semaphore;
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 use tonic::service::Routes;
@@ -43,7 +43,8 @@ pub(super) struct Page {
     data_dir: PathBuf,
     /// Whether the cluster has issued the certificate of this node.
     was_set_up: bool,
-    import_bytes_max: usize,
+    memory: Option<u64>,
+    imports: Arc<Semaphore>,
     network: Arc<dyn Network>,
     cluster: Arc<StatusCollector>,
     routes: CountedService<Routes>,
@@ -69,7 +70,8 @@ impl Page {
             config: web,
             data_dir: config.data_dir.clone(),
             was_set_up: config.stage.is_some(),
-            import_bytes_max: limits::import_bytes_max(core.memory.bytes()),
+            memory: core.memory.bytes(),
+            imports: Arc::clone(&apis.hosts.imports),
             network: Arc::clone(&seams.network),
             cluster: Arc::clone(&apis.cluster.cluster),
             routes: CountCalls(Arc::clone(&apis.calls)).layer(apis.client_routes()),
@@ -158,7 +160,8 @@ impl Page {
                 networks: self.config.proxy.clone(),
                 user_header: self.config.user_header.clone(),
             },
-            import_bytes_max: self.import_bytes_max,
+            memory: self.memory,
+            node_imports: Arc::clone(&self.imports),
         };
         Ok((settings, listener))
     }

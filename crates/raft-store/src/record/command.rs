@@ -15,7 +15,7 @@ use super::host::{FieldsShape, PatchShape, host_format};
 use super::stored::{Stored, load, load_required, within};
 use super::trust::TrustCommandShape;
 use super::update::NameUpdateShape;
-use super::wire::{DecodeError, FieldError, encoded, versioned};
+use super::wire::{DecodeError, FieldError, encoded, message, versioned};
 use super::{
     EXACT, FAILOVER, FIRST, LINES, LOGINS, RECORDS, RECOVERY, SNAPSHOTS, TRUST, WITHDRAWN,
 };
@@ -97,6 +97,25 @@ pub fn decode_command(bytes: &Bytes) -> Result<Command, DecodeError> {
             },
         )
         .map_err(|error| error.in_record(WHAT))
+}
+
+/// Counts the rows of an encoded import, which takes no memory; 0 for another command.
+pub fn import_rows(bytes: &Bytes) -> Result<usize, DecodeError> {
+    let CountedShape { import } = message("a command", bytes, COMMAND_BYTES_MAX)?;
+    Ok(import.map_or(0, |import| import.rows.len()))
+}
+
+message! {
+    /// The part of [`CommandShape`] that [`import_rows`] reads.
+    CountedShape {
+        5 import: optional message(CountedRowsShape),
+    }
+}
+
+message! {
+    CountedRowsShape {
+        2 rows: repeated message(()),
+    }
 }
 
 oneof! {

@@ -36,8 +36,8 @@ pub enum ForwardOutcome {
 /// A member of the cluster has too little memory for a change.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "node {node} is too small for this change: {over}; nothing was changed: use a smaller list, or \
-     give that node more memory"
+    "node {node} is too small for this change: {over}; nothing was changed: use a smaller list, \
+     delete hosts in smaller parts, or give that node more memory"
 )]
 pub struct MemberTooSmall {
     /// The name of the member.

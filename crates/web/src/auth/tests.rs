@@ -90,7 +90,8 @@ fn follower() -> (Arc<Follower>, App) {
         origins: Vec::new(),
         rate: None,
         proxy: Default::default(),
-        import_bytes_max: 0,
+        memory: None,
+        node_imports: Arc::new(tokio::sync::Semaphore::new(1)),
     };
     let node = Arc::new(node);
     (

@@ -8,8 +8,10 @@ use crate::reply::Reply;
 use axum::body::Body;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use hosts::format::Invalid;
+use hosts::limits::FILE_BYTES_MAX;
+use hosts::memory::ImportRoom;
 use hosts::{ConflictMode, Host};
-use migrate::{Content, ContentError, ImportFormat, Options, Take};
+use migrate::{Content, ContentError, FILE_COPIES, ImportFormat, Options, Take};
 use proto::convert::{self as wire, ImportScope};
 use proto::records::ListRecordsRequest;
 use proto::v1;
@@ -19,7 +21,7 @@ use serde::Deserialize;
 use std::mem;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::OwnedSemaphorePermit;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::task::spawn_blocking;
 use tokio::time::timeout;
 use tonic::Code;
@@ -100,12 +102,7 @@ pub(crate) async fn import(
         (_, Conflict::Replace) => ConflictMode::Replace,
         (_, Conflict::Strict) => ConflictMode::Strict,
     };
-    let Ok(Ok(turn)) = timeout(TURN_TIME, Arc::clone(&call.app.imports).acquire_owned()).await
-    else {
-        let message = "this node is busy with other imports; nothing was imported";
-        return Err(Failure::answered(Code::Unavailable, Some("BUSY"), message).into());
-    };
-    let turn = Arc::new(turn);
+    let turn = Arc::new(permit(&call.app.imports).await?);
     let mut content = read(&call, &options, mode, body, &turn).await?;
     let records = content.record_import(mode);
     let sent = wire::ImportOptions {
@@ -164,21 +161,25 @@ async fn read(
         },
         take: Take::All,
     };
-    let file = read_body(
-        &call.headers,
-        body,
-        call.app.settings.import_bytes_max,
-        UPLOAD_TIME,
-    )
-    .await?;
+    let room = ImportRoom::beside(&call.app.node.state(), call.app.settings.memory);
+    let bytes_max = room.file_bytes_max(FILE_COPIES).min(FILE_BYTES_MAX);
+    let file = match read_body(&call.headers, body, bytes_max, UPLOAD_TIME).await {
+        Err(error) if error.has_reason("TOO_LARGE") && bytes_max < FILE_BYTES_MAX => {
+            return Err(no_room(call));
+        }
+        file => file?,
+    };
     let name = options.name.clone().unwrap_or_else(|| "the file".into());
     let shown = escaped(&name);
-    let content = convert(&shown, turn, move || Content::read(&name, file, reading)).await?;
+    let job = move || Content::read_within(&name, file, reading, room);
+    let content = convert(call, &shown, turn, job).await?;
     if !content.needs_records(mode) {
         return Ok(content);
     }
     let mut existing: Vec<Host> = Vec::new();
     if needs_hosts(&content, options.exact) {
+        let rows = call.app.node.state().len() + content.summary.hosts;
+        room.after_rows(rows).ok_or_else(|| no_room(call))?;
         let all = v1::ListHostsRequest::default();
         let listed = call.hosts().list_hosts(all).await?.into_inner();
         existing = listed.map(|one| host(one?.entry)).try_collect().await?;
@@ -188,20 +189,47 @@ async fn read(
     while let Some(record) = records.message().await? {
         existing.push(host(record.entry)?);
     }
-    convert(&shown, turn, move || content.beside(&existing, mode)).await
+    convert(call, &shown, turn, move || content.beside(&existing, mode)).await
 }
 
 /// Runs `job` on another thread, which keeps the turn if the request is cancelled meanwhile.
 async fn convert(
+    call: &Call,
     name: &str,
     turn: &Arc<OwnedSemaphorePermit>,
     job: impl FnOnce() -> Result<Content, ContentError> + Send + 'static,
 ) -> Result<Content, ApiError> {
-    let turn = Arc::clone(turn);
+    let turn = (
+        Arc::clone(turn),
+        permit(&call.app.settings.node_imports).await?,
+    );
     let (converted, _) = spawn_blocking(move || (job(), turn))
         .await
         .map_err(ApiError::internal)?;
-    Ok(converted.map_err(|error| not_imported(name, &error))?)
+    converted.map_err(|error| match error.is_no_room() {
+        true => no_room(call),
+        false => not_imported(name, &error).into(),
+    })
+}
+
+/// Waits for one of `permits`.
+async fn permit(permits: &Arc<Semaphore>) -> Result<OwnedSemaphorePermit, ApiError> {
+    let Ok(Ok(permit)) = timeout(TURN_TIME, Arc::clone(permits).acquire_owned()).await else {
+        let message = "this node is busy with other imports; nothing was imported";
+        return Err(Failure::answered(Code::Unavailable, Some("BUSY"), message).into());
+    };
+    Ok(permit)
+}
+
+/// This node lacks the memory to convert the file.
+fn no_room(call: &Call) -> ApiError {
+    let settings = &call.app.settings;
+    let room = ImportRoom::beside(&call.app.node.state(), settings.memory);
+    let message = room.refusal(&settings.node_name);
+    let failure = Failure::answered(Code::ResourceExhausted, Some("NODE_TOO_SMALL"), &message);
+    let hint =
+        "`router-hosts import` needs less memory on the node: it converts the file on your machine";
+    failure.hint(hint).into()
 }
 
 /// Reads the summary and the first changes. An error gets the lines that the node has sent before it.

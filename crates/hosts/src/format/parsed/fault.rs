@@ -128,6 +128,9 @@ pub enum ParseFault {
     /// The file has too many hosts; the rest was not parsed.
     #[error("the file has more than {IMPORT_ROWS_MAX} hosts, the maximum of one import")]
     TooManyRows,
+    /// The node that reads the file has no memory for more; the rest was not parsed.
+    #[error("the node has too little memory for the file")]
+    NoRoom,
 }
 
 impl ParseFault {
@@ -136,6 +139,7 @@ impl ParseFault {
         match self {
             Self::FileTooLarge => "FILE_TOO_LARGE",
             Self::LineTooLong | Self::RecordTooLong => "TOO_LONG",
+            Self::NoRoom => "NODE_TOO_SMALL",
             Self::NotUtf8 => "NOT_UTF8",
             Self::MixedEncodings => "MIXED_ENCODINGS",
             Self::Nul => "NUL",

@@ -257,6 +257,109 @@ fn a_token_with_a_domain_changes_nothing_else() {
     cluster.world.run(&wildcard).unwrap();
 }
 
+/// Runs a command as an admin, who has no domain.
+fn as_admin(cluster: &mut Cluster, command: &Command) {
+    let stamp = Stamp {
+        by: actor("admin:bob"),
+        ..cluster.world.stamp(command)
+    };
+    let Ok(Decision::Commit(change)) = hosts::decide(&cluster.world.hosts, command, stamp) else {
+        panic!("{command:?}");
+    };
+    cluster.world.apply(&change).unwrap();
+}
+
+fn moved(address: &str) -> HostPatch {
+    HostPatch {
+        address: Some(world::address(address)),
+        ..HostPatch::default()
+    }
+}
+
+fn enabled(enabled: bool) -> HostPatch {
+    HostPatch {
+        enabled: Some(enabled),
+        ..HostPatch::default()
+    }
+}
+
+#[test]
+fn a_token_with_a_domain_does_not_take_a_reverse_name() {
+    let (mut cluster, [inside, _]) = limited();
+    let world = &mut cluster.world;
+    let reverse = |world: &World| {
+        let name = world.hosts.reverse(world::address("10.0.0.2"));
+        name.unwrap().to_string()
+    };
+    // Without a format level, the lines of an address are sorted by name.
+    let later = world.add("10.0.0.2 z.ci.lan").id;
+    assert_eq!(
+        reason(world.run(&Command::AddHost(row("10.0.0.2 c.ci.lan")))),
+        "OUTSIDE_DOMAIN"
+    );
+    assert_eq!(
+        reason(world.update(inside, moved("10.0.0.2"))),
+        "OUTSIDE_DOMAIN"
+    );
+    world.update(inside, enabled(false)).unwrap();
+    world.update(inside, moved("10.0.0.2")).unwrap();
+    assert_eq!(
+        reason(world.update(inside, enabled(true))),
+        "OUTSIDE_DOMAIN"
+    );
+    let renamed = HostPatch {
+        hostname: Some(world::name("b.ci.lan")),
+        ..HostPatch::default()
+    };
+    assert_eq!(reason(world.update(later, renamed)), "OUTSIDE_DOMAIN");
+    assert_eq!(reverse(world), "nas.lan");
+}
+
+#[test]
+fn a_token_with_a_domain_gets_no_place_that_a_deletion_would_make_the_first() {
+    let mut cluster = Cluster::new();
+    cluster.world.raise_level();
+    let lines = ["10.0.0.2 a.ci.lan", "10.0.0.1 b.ci.lan", "10.0.0.2 nas.lan"];
+    let [first, second, _] = lines.map(|line| cluster.world.add(line).id);
+    cluster.run(&token("alice", Some("ci.lan"))).unwrap();
+    let world = &mut cluster.world;
+    assert_eq!(
+        reason(world.update(second, moved("10.0.0.2"))),
+        "OUTSIDE_DOMAIN"
+    );
+    world.add("10.0.0.2 c.ci.lan");
+    world.run(&delete(first)).unwrap();
+    let reverse = world.hosts.reverse(world::address("10.0.0.2"));
+    assert_eq!(reverse.unwrap().as_str(), "nas.lan");
+}
+
+#[test]
+fn a_token_with_a_domain_hides_no_alias_and_no_wildcard_outside() {
+    let mut cluster = Cluster::new();
+    cluster.run(&token("alice", Some("x.ci.lan"))).unwrap();
+    let wildcard = hosts::HostFields::parse_record("*.lan", "A", "10.0.0.9").unwrap();
+    as_admin(&mut cluster, &Command::AddHost(wildcard));
+    let first = Command::AddHost(row("10.0.0.1 db.x.ci.lan"));
+    let refusal = cluster.world.run(&first).unwrap_err().to_string();
+    assert!(refusal.ends_with("would change ci.lan"), "{refusal}");
+
+    as_admin(
+        &mut cluster,
+        &Command::AddHost(row("10.0.0.2 db.x.ci.lan db.lan")),
+    );
+    let own = cluster.world.add("10.0.0.1 db.x.ci.lan").id;
+    let with_site = HostPatch {
+        site: Some(Some("berlin".parse().unwrap())),
+        ..HostPatch::default()
+    };
+    let refusal = cluster
+        .world
+        .update(own, with_site)
+        .unwrap_err()
+        .to_string();
+    assert!(refusal.ends_with("would change db.lan"), "{refusal}");
+}
+
 #[test]
 fn an_edit_session_does_not_leave_the_domain() {
     let (mut cluster, [_, outside]) = limited();

@@ -11,7 +11,8 @@ use cluster::forward::WriteError;
 use futures::{StreamExt as _, stream};
 use hosts::error_chain::chain;
 use hosts::format::{self, ParseError, ParseErrors, ParseFault, Parsed, Place};
-use hosts::limits::{LISTED_MAX, RECORDS_MAX};
+use hosts::limits::{FILE_BYTES_MAX, LISTED_MAX, RECORDS_MAX};
+use hosts::memory::check_import;
 use hosts::{
     Answer, Change, Command, Decision, Difference, EditToken, Holder, HostFields, ImportConflict,
     ImportCounts, ImportRow, Outcome, Preview, RecordImport, RecordRejection, Rejection, Reply,
@@ -25,10 +26,10 @@ use proto::convert::{
 use proto::v1;
 use raft_store::Applied;
 use raft_store::blocking::{drop_on_thread, run_blocking};
-use raft_store::disk::Work;
-use std::fmt::Write as _;
+use raft_store::record::MemberTooSmall;
+use std::fmt::{Display, Write as _};
 use std::sync::Arc;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::sync::OwnedSemaphorePermit;
 use tokio::task::yield_now;
 use tokio::time::{Instant, timeout, timeout_at};
 use tonic::{Code, Response, Status, Streaming};
@@ -90,15 +91,31 @@ impl HostsApi {
         chunks: Streaming<v1::ImportHostsRequest>,
     ) -> Result<Response<AnswerStream<v1::ImportHostsResponse>>, ImportFailure> {
         let deadline = metadata::deadline(&call.metadata, limits::IMPORT_TIME);
-        let bytes_max = self.import_bytes_max;
-        let import = receive(chunks, bytes_max, &self.imports, self.work, deadline).await?;
+        let import = receive(self, &call, chunks, deadline).await?;
         call.token = import.token;
-        let answered = match import.dry_run {
-            true => self.try_import(&call, &import).await,
-            false => self.run_import(&call, &import, deadline).await,
+        let answered = match self.check_room(&call, &import).await {
+            Err(status) => Err(status.into()),
+            Ok(()) if import.dry_run => self.try_import(&call, &import).await,
+            Ok(()) => self.run_import(&call, &import, deadline).await,
         };
         drop_on_thread(self.work, import);
         answered
+    }
+
+    /// Checks whether this node has the memory to decide the import, or to encode it for the leader.
+    async fn check_room(&self, call: &Call, import: &ReceivedImport) -> Result<(), Status> {
+        let Some(limit) = self.memory else {
+            return Ok(());
+        };
+        let (hosts, command) = (self.hosts_here(call).await, Arc::clone(&import.command));
+        let committed = self.reads.local().projection.len();
+        let staged = call.token.map(|_| hosts.len().saturating_sub(committed));
+        let check = move || check_import(&hosts, &command, staged, limit);
+        let checked = run_blocking(self.work, check).await;
+        checked.map_err(grpc_status::internal)?.map_err(|over| {
+            let node = self.name.to_string();
+            too_small(call, MemberTooSmall { node, over })
+        })
     }
 
     /// Has an import applied, and returns its summary.
@@ -213,21 +230,35 @@ impl HostsApi {
 /// There is no permit within half of the time until `deadline`; the stream ends early, is silent for too long or does
 /// not end by `deadline`; or the file is too large or has invalid lines. Nothing is changed then.
 async fn receive(
+    api: &HostsApi,
+    call: &Call,
     chunks: Streaming<v1::ImportHostsRequest>,
-    bytes_max: usize,
-    imports: &Arc<Semaphore>,
-    work: Work,
     deadline: Instant,
 ) -> Result<ReceivedImport, ImportFailure> {
     // The other half of the time is for receiving the file.
     let left = deadline.saturating_duration_since(Instant::now());
-    let permit = timeout_at(deadline - left / 2, Arc::clone(imports).acquire_owned());
+    let permit = timeout_at(
+        deadline - left / 2,
+        Arc::clone(&api.imports).acquire_owned(),
+    );
     let permit = match permit.await {
         Ok(permit) => permit.map_err(grpc_status::internal)?,
-        Err(_) => return Err(too_many_imports().into()),
+        Err(_) => return Err(too_many_imports(api.memory).into()),
     };
     let (mut file, mut records) = (Vec::new(), Vec::new());
-    let collected = collect_file(chunks, bytes_max, &mut file, &mut records);
+    let room = api.import_room();
+    let no_room = || too_small(call, room.refusal(&api.name));
+    // Half of the room is for the rows.
+    let bound = match room.file_bytes_max(2) {
+        bytes @ ..FILE_BYTES_MAX => (bytes, no_room()),
+        _ => (
+            FILE_BYTES_MAX,
+            grpc_status::too_large(format!(
+                "an import may have at most {FILE_BYTES_MAX} bytes; nothing was imported"
+            )),
+        ),
+    };
+    let collected = collect_file(chunks, bound, &mut file, &mut records);
     let (token, options) = match timeout_at(deadline, collected).await {
         Ok(gathered) => gathered?,
         Err(_) => return Err(truncated(file.len(), "was cut off by the deadline").into()),
@@ -242,6 +273,7 @@ async fn receive(
         unchanged_since,
         scope,
     } = options;
+    let left = room.after_rows(records.len());
     let records = match scope {
         ImportScope::Hosts if records.is_empty() => None,
         ImportScope::Records if file.is_empty() => Some(RecordImport {
@@ -255,12 +287,19 @@ async fn receive(
         _ => return Err(grpc_status::invalid(&InvalidMessage::Scope).into()),
     };
     // The job keeps the permit if the call is cancelled meanwhile.
-    let parsed = run_blocking(work, move || {
-        let parsed = format::parse(format, &file, invalid);
-        (permit, parsed.map(places_and_rows))
+    let parsed = run_blocking(api.work, move || {
+        let left = left.and_then(|left| left.after_file(&file, 1));
+        let parsed = left.map(|left| format::parse_within(format, &file, invalid, left));
+        (permit, parsed.map(|parsed| parsed.map(places_and_rows)))
     });
     let (permit, parsed) = parsed.await.map_err(grpc_status::internal)?;
-    let (places, rows, parsed) = parsed.map_err(|errors| unreadable(&errors))?;
+    let (places, rows, parsed) = match parsed.ok_or_else(no_room)? {
+        Ok(parsed) => parsed,
+        Err(errors) if errors.shown.iter().any(|it| it.fault == ParseFault::NoRoom) => {
+            return Err(no_room().into());
+        }
+        Err(errors) => return Err(unreadable(&errors)),
+    };
     let Parsed {
         invalid,
         repeated,
@@ -288,15 +327,16 @@ async fn receive(
 
 /// Splits a parsed file into the positions of its rows, the rows, and all else.
 fn places_and_rows(mut parsed: Parsed) -> (Vec<Place>, Vec<ImportRow>, Parsed) {
+    let places = parsed.rows.iter().map(|row| row.place).collect();
+    // `collect` reuses the memory of the parsed rows.
     let rows = std::mem::take(&mut parsed.rows).into_iter();
-    let rows = rows.map(|row| (row.place, ImportRow::from(row)));
-    let (places, rows) = rows.unzip();
+    let rows = rows.map(ImportRow::from).collect();
     (places, rows, parsed)
 }
 
 async fn collect_file(
     mut chunks: Streaming<v1::ImportHostsRequest>,
-    bytes_max: usize,
+    (bytes_max, too_large): (usize, Status),
     file: &mut Vec<u8>,
     records: &mut Vec<HostFields>,
 ) -> Result<(Option<EditToken>, ImportOptions), Status> {
@@ -329,9 +369,7 @@ async fn collect_file(
             .flat_map(|it| it.tags.iter().chain(&it.comment).chain([&it.data]));
         record_bytes += texts.map(String::len).sum::<usize>();
         if file.len() + message.chunk.len() + record_bytes > bytes_max {
-            return Err(grpc_status::too_large(format!(
-                "an import may have at most {bytes_max} bytes; nothing was imported"
-            )));
+            return Err(too_large);
         }
         if records.len() + message.records.len() > RECORDS_MAX {
             return Err(grpc_status::rejected(&RecordRejection::TooMany.into()));
@@ -470,11 +508,21 @@ fn left_out(host: &HostFields) -> String {
     )
 }
 
+/// This node lacks the memory for an import. `NODE_TOO_SMALL` would also tell a client that no earlier attempt was
+/// applied, which only the leader knows.
+fn too_small(call: &Call, why: impl Display) -> Status {
+    let reason = match metadata::request_since(&call.metadata) {
+        Ok(Some(_)) => "TOO_LARGE",
+        _ => "NODE_TOO_SMALL",
+    };
+    grpc_status::refused(Code::ResourceExhausted, reason, why)
+}
+
 /// The import can be sent to another node at once, because nothing was read.
-fn too_many_imports() -> Status {
+fn too_many_imports(memory: Option<u64>) -> Status {
     let message = format!(
-        "this node is busy with {} other imports; nothing was imported",
-        limits::IMPORTS_AT_ONCE
+        "this node is busy with {}; nothing was imported",
+        hosts::counted(limits::imports_at_once(memory), "other import")
     );
     grpc_status::refused(Code::Unavailable, "BUSY", message)
 }
