@@ -175,7 +175,7 @@ impl Cluster {
                 n => 1_795_197_600_000 + u64::from(n),
             }),
             // From the number of the request, so that the inputs of the corpus keep their meaning.
-            clock: (number % 3 > 0).then(|| Reading {
+            clock: (!number.is_multiple_of(3)).then(|| Reading {
                 time: Timestamp::from_millis(1_795_197_600_004),
                 settled: number % 3 == 1,
             }),
