@@ -153,6 +153,11 @@ fn a_client_made_by_hand_follows_its_cluster_to_an_invited_node() {
 
     let remove = ["cluster", "remove", "n1", "--yes"];
     shed.client().run(&remove).json();
+    // A voter whose log lacks its removal waits for the call that a recovery would bring.
+    wait_for("n1 ends", || match cluster.runs("n1") {
+        true => Err("it runs".to_owned()),
+        false => Ok(()),
+    });
     cluster.forget("n1");
     wait_for("the client uses the only node", || {
         let added = admin.try_add("tv.lan", "10.0.0.8", &[]);
