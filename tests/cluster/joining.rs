@@ -448,11 +448,16 @@ fn end_certificate(machine: &Machine, first: &Machine) {
     let mut files = files.map(|file| file.unwrap().path());
     let key = files.find(|path| path.extension().is_some_and(|extension| extension == "key"));
     let key = fs::read_to_string(key.unwrap()).unwrap();
+    // No lifetime counts from before the start of its authority, so this copy begins in 2020. The first UTCTime is that start.
+    let own_ca = CertificateDer::pem_slice_iter(key.as_bytes()).last();
+    let mut ca = own_ca.unwrap().unwrap().to_vec();
+    let is_time = |it: &[u8]| it.starts_with(&[0x17, 13]) && it.ends_with(b"Z");
+    let year = ca.windows(15).position(is_time).unwrap() + 2;
+    ca[year..year + 2].copy_from_slice(b"20");
     // The identity is that of the old certificate.
-    let authority = Authority::from_pem(ClusterId::from_u128(0), &key, &key).unwrap();
+    let authority = Authority::from_der(ClusterId::from_u128(0), &ca.into(), &key).unwrap();
     let certificate = machine.dir.join("data/pki/cert.pem");
     let own = read_certificates(&certificate).unwrap().remove(0);
-    // Its validity begins with that of the authority, an hour ago.
     let age = ISSUED_VALID + Duration::from_secs(30 * 60);
     let signed = SystemClock.now().as_millis() - u64::try_from(age.as_millis()).unwrap();
     let names = ["127.0.0.1".to_owned()];
