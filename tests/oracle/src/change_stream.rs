@@ -105,13 +105,14 @@ fn is_complete(
         Some((difference.id()?, records))
     });
     let differences: BTreeMap<HostId, _> = differences.collect();
+    let reading = change.stamp.clock.map(|reading| reading.time);
     let kept = differences == found || differences.is_empty() && found.len() >= TOO_MANY;
     kept && usize::try_from(received.hosts) == Ok(found.len())
         && received.previous == before.revision()
-        // The clock may have been set back between two decisions; the reported times never decrease. The first change
-        // with a record format is later than the one before it.
-        && received.at == after.last_stamp()
-        && received.at >= change.stamp.at.max(before.last_stamp())
+        // The clock may have been set back between two decisions; the stamps never decrease. The first change with a
+        // record format is later than the one before it. A reading of the clock takes the place of a later stamp.
+        && after.last_stamp() >= change.stamp.at.max(before.last_stamp())
+        && received.at == reading.map_or(after.last_stamp(), |time| time.min(after.last_stamp()))
         && received.by == change.stamp.by
         && received.request == change.stamp.request
         && received.action == answer.outcome.action()
