@@ -132,7 +132,7 @@ impl Effects<'_> {
         }
         for own in row.names() {
             match wildcard_above(self.after, own.as_str()) {
-                // Nobody asks for the address of a name such as `_acme-challenge.apps.lan`.
+                // Clients request no address for a name such as `_acme-challenge.apps.lan`.
                 Some((name, _)) if name.starts_with('_') || !judged.insert(name.to_owned()) => {}
                 Some((name, wildcard)) => {
                     let rows = self.rows(self.after, &Hostname::bound(name));
