@@ -23,6 +23,8 @@ pub const KEY: &str = "router-hosts-key";
 pub const SITE: &str = "router-hosts-site";
 /// The revision of an answer: the last accepted change that it includes.
 pub const REVISION: &str = "router-hosts-revision";
+/// In the answer to a change, once for each sentence: a warning about its effect on failover names.
+pub const WARNING: &str = "router-hosts-warning";
 /// The log index the answering node had applied.
 pub const APPLIED: &str = "router-hosts-applied";
 /// The name of the answering node.
@@ -42,6 +44,13 @@ pub fn identify(request: &mut MetadataMap, id: &RequestId, since: Option<Revisio
 /// The [`REVISION`] of an answer.
 pub fn revision(answer: &MetadataMap) -> Option<Revision> {
     log_index(answer, REVISION)
+}
+
+/// The [`WARNING`]s of an answer.
+pub fn warnings(answer: &MetadataMap) -> Vec<String> {
+    let all = answer.get_all(WARNING).into_iter();
+    all.map(|it| String::from_utf8_lossy(it.as_bytes()).into_owned())
+        .collect()
 }
 
 /// The [`REQUEST_SINCE`] of an error.

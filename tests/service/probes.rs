@@ -1,5 +1,6 @@
 //! Failover names move by themselves: real nodes probe services on the in-memory network.
 
+mod sites;
 pub(crate) mod support;
 
 use crate::alarms::until_noted;

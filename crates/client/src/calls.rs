@@ -127,15 +127,20 @@ impl Client {
     }
 
     /// Sends the same message in each attempt of `call`.
-    fn answer<S: Service, M: Clone, A>(
+    async fn answer<S: Service, M: Clone, A>(
         &mut self,
         call: Call<'_>,
         message: M,
         method: impl Method<S, M, A>,
-    ) -> impl Future<Output = Result<Answer<A>, Failure>> {
-        self.call(call, async move |channel, metadata| {
-            send(channel, metadata, message.clone(), &method).await
-        })
+    ) -> Result<Answer<A>, Failure> {
+        let attempt = async |channel, metadata| {
+            let request = Request::from_parts(metadata, Extensions::new(), message.clone());
+            method(&mut S::over(channel), request).await
+        };
+        let (metadata, value, _) = self.call(call, attempt).await?.into_parts();
+        self.warnings.extend(metadata::warnings(&metadata));
+        let revision = metadata::revision(&metadata);
+        Ok(Answer { value, revision })
     }
 }
 

@@ -70,6 +70,8 @@ pub struct Client {
     connected: Option<Connection>,
     /// The nodes in the last status, by id.
     nodes: BTreeMap<u64, Endpoint>,
+    /// The warnings of answers about failover names, until they are taken.
+    warnings: Vec<String>,
 }
 
 /// Identifies a change, so that the cluster applies it at most once, however often it is sent.
@@ -213,7 +215,13 @@ impl Client {
             lookups: Lookups::default(),
             connected: None,
             nodes: BTreeMap::new(),
+            warnings: Vec::new(),
         })
+    }
+
+    /// Takes the warnings of the answers so far about failover names.
+    pub fn take_warnings(&mut self) -> Vec<String> {
+        std::mem::take(&mut self.warnings)
     }
 
     /// The time for a call: `--timeout`, else `usual`.

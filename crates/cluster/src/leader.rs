@@ -269,6 +269,9 @@ impl Leader {
                 fingerprint: fingerprint.unwrap_or_else(|| subject.fingerprint()),
                 seed,
             };
+            if subject.format() > usable {
+                return Prepared::NewerFormat(subject.format());
+            }
             let hosts = &state.projection;
             let mut decision = subject.decide(hosts, &members, stamp, &retention, standing, now);
             if let Ok(Decision::Commit(change)) = &mut decision

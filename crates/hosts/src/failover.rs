@@ -2,15 +2,18 @@
 //!
 //! A failover name is several ordinary hosts with one hostname, each with a [`Policy`]. A policy with a [`Check`] gives
 //! its host a [`Target`], and the cluster keeps a [`Verdict`] for each target that has been down. The [`Selection`] is a
-//! pure function of hosts, verdicts and the site of a node, so all nodes of a site publish the same addresses.
+//! pure function of hosts, verdicts, [`Hold`]s and the site of a node, so all nodes of a site publish the same addresses.
+//! Only a node without a majority may use [`OwnVerdicts`] (ADR 46).
 //!
 //! The work for a change and for [`Projection::visible`](crate::Projection::visible) grows with the number of hosts that
 //! have a policy, and not with the number of other hosts.
 
+mod alone;
 mod check;
 mod command;
 mod decide;
 mod hidden_alias;
+mod hold;
 mod plan;
 mod policy;
 mod rejection;
@@ -18,13 +21,16 @@ mod selection;
 mod table;
 mod timeline;
 mod verdict;
+mod warnings;
 
+pub use alone::{Own, OwnVerdicts, Rejoin};
 pub use check::{Check, HttpPath, Probe, Timing};
 pub use command::{FailoverCommand, SetFailover};
-pub(crate) use decide::{draft, judge};
+pub(crate) use decide::{draft, in_one_list, judge, rejoin};
 pub use hidden_alias::HiddenAlias;
+pub use hold::Hold;
 pub(crate) use plan::FailoverPlan;
-pub use policy::{Failover, InvalidPolicy, Mode, Policy, Site};
+pub use policy::{Failover, InvalidPolicy, Mode, Place, Policy, Site};
 pub(crate) use policy::{policy_bytes, with_failover, with_site};
 pub use rejection::{FailoverLimit, FailoverRejection};
 pub use selection::{Candidate, Selection, Standing, Why};
@@ -32,4 +38,5 @@ pub(crate) use table::FailoverTable;
 pub use table::TargetState;
 pub use timeline::Move;
 pub(crate) use timeline::moves;
-pub use verdict::{Fault, Judgement, Observation, Opinion, Target, Verdict};
+pub use verdict::{Fault, Judgement, Observation, Opinion, Target, Verdict, hold_down};
+pub use warnings::warnings;

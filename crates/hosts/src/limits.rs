@@ -251,6 +251,9 @@ pub const POLICY_HOSTS_MAX: usize = 1000;
 /// Hosts that have one name with a policy, and so also the highest priority. Each selection reads all of them.
 pub const POLICY_NAME_HOSTS_MAX: usize = 64;
 
+/// The lists of one name that a host can be in.
+pub const HOST_LISTS_MAX: usize = 8;
+
 /// Targets of checks. Every node probes them, and has a connection to each while it does.
 pub const TARGETS_MAX: usize = 100;
 

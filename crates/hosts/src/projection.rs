@@ -230,7 +230,7 @@ impl Projection {
     /// The number of [`Projection::rows`], without iterating over them.
     pub fn rows_len(&self) -> usize {
         let snapshots = self.snapshots.len() + self.snapshots.rows();
-        let others = self.history.rows() + self.failover.verdicts_len();
+        let others = self.history.rows() + self.failover.rows();
         self.hosts.len() + self.requests.len() + snapshots + others
     }
 
@@ -307,8 +307,9 @@ impl Projection {
             let level = FormatLevel::raised(self.position.level, format, plan.now);
             self.position.level = Some(level);
         }
+        self.position.serial_raise = previous.serial_raise.wrapping_add(plan.serial_raise);
         if plan.recovery.is_some() {
-            self.position.recovery = plan.recovery;
+            (self.position.recovery, self.position.serial_raise) = (plan.recovery, 0);
             // Hosts files and zones may be newer than the state before.
             (self.position.rendered, self.position.rendered_with_comments) = (at, at);
         }
@@ -326,11 +327,11 @@ impl Projection {
                 }
             }
         }
-        for (target, verdict) in plan.failover.verdicts {
-            rows.insert(RowKey::Verdict(target.key()));
-            self.failover.set_verdict(target, verdict);
+        let selecting = self.execute_failover(&plan.failover);
+        if !selecting.is_empty() || (plan.failover.is_crossing && self.has_policies()) {
             (self.position.rendered, self.position.rendered_with_comments) = (at, at);
         }
+        rows.extend(selecting);
         if keeps {
             let names = &plan.failover.names;
             let moves = before_moves.map(|before| failover::moves(&before, self, names));
@@ -345,7 +346,7 @@ impl Projection {
         rows
     }
 
-    /// A copy in which these old records replace the live ones. It has no verdicts: they are about the present hosts.
+    /// A copy in which these old records replace the live ones. It has no verdicts or holds: they are about the present hosts.
     pub(crate) fn overlaid(&self, old: &OldHosts) -> Self {
         let mut projection = self.clone();
         projection.failover.clear_verdicts();
@@ -393,6 +394,7 @@ impl Projection {
             last_stamp: _,
             level: _,
             recovery: _,
+            serial_raise: _,
         } = &mut self.position;
         for shown in [newest, rendered, rendered_with_comments] {
             *shown = revision.min(*shown);
@@ -488,6 +490,7 @@ impl Projection {
             Reply::Withdrawn => Outcome::Withdrawn,
             Reply::Trust(reply) => Outcome::Trust(self.trust.outcome(reply)),
             Reply::Judged(verdicts) => Outcome::Judged(*verdicts),
+            Reply::Rejoined(rejoin) => Outcome::Rejoined(rejoin.clone()),
             Reply::Recovered(kind) => Outcome::Recovered {
                 kind: *kind,
                 certain: self
@@ -600,6 +603,8 @@ pub struct Position {
     pub level: Option<FormatLevel>,
     /// The newest recovery, if there was one.
     pub recovery: Option<LastRecovery>,
+    /// By how much rejoining nodes have raised the serial since then.
+    pub serial_raise: u32,
 }
 
 impl Position {
@@ -611,6 +616,7 @@ impl Position {
             last_stamp,
             level,
             recovery,
+            serial_raise,
         } = self;
         let mut canon = Canon::new(b"position");
         canon
@@ -632,6 +638,9 @@ impl Position {
                 .number(revision.get())
                 .number(certain.get())
                 .number(u64::from(*serial));
+        }
+        if *serial_raise > 0 {
+            canon.text("raise").number(u64::from(*serial_raise));
         }
         canon.sum()
     }

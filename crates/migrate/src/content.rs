@@ -124,6 +124,8 @@ pub struct Content {
     has_ids: bool,
     /// Whether a host has a site or failover.
     pub has_policies: bool,
+    /// Whether a host is autonomous or in several lists.
+    pub has_lists: bool,
     /// Whether a host has a TTL or an end.
     pub has_lifetimes: bool,
     /// Warnings about accepted lines.
@@ -320,6 +322,9 @@ impl Content {
                 .map(|row| row.absent)
                 .unwrap_or_default(),
             has_ids: parsed.rows.iter().any(|row| row.id.is_some()),
+            has_lists: parsed.rows.iter().any(|row| {
+                row.host.has_lists() || row.host.mode() == Some(hosts::failover::Mode::Autonomous)
+            }),
             has_policies: parsed.rows.iter().any(|row| row.host.policy.is_some()),
             has_lifetimes: parsed
                 .rows

@@ -15,7 +15,7 @@ use cluster::stalled_disk::stall;
 use cluster::third_vote::{CHECK_TIME, ThirdVote};
 use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
-use hosts::failover::Site;
+use hosts::failover::{Own, Site, Target};
 use hosts::{Revision, Timestamp, memory};
 use identity::clock::Clock;
 use identity::tls::Tls;
@@ -39,6 +39,7 @@ use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::{Instant, timeout_at};
 
+mod failover;
 mod held_work;
 pub mod hooks;
 pub(crate) mod overview;
@@ -64,6 +65,10 @@ pub struct StatusCollector {
     pub peers: Arc<Peers>,
     /// The newest applied projection.
     pub applied: watch::Receiver<Arc<Applied>>,
+    /// The verdicts of this node while it decides alone.
+    pub own_verdicts: watch::Receiver<Own>,
+    /// The targets whose probes by this node fail.
+    pub failing_targets: watch::Sender<Vec<Target>>,
     /// The state of this node's hosts file.
     pub published: watch::Receiver<Published>,
     /// Results of this node's hooks for the hosts file.
@@ -263,6 +268,8 @@ impl StatusCollector {
             clock_problem: clock_problem.unwrap_or_default(),
             held_work: self.held_work(leads, &applied.projection),
             loses_data: self.loses_data,
+            alone: self.alone(&applied.projection),
+            failing_answers: self.failing_answers(&applied.projection),
             slow_majority_ms: match metrics.state {
                 ServerState::Leader => self.slow_majority_ms().unwrap_or(0),
                 _ => 0,
@@ -479,7 +486,7 @@ impl StatusCollector {
         let tls_time = self.tls.borrow().now();
         let applied = Arc::clone(&self.applied.borrow());
         Survey {
-            outages: Outages::of(&applied.projection),
+            outages: Outages::of(&self.served(&applied.projection)),
             own: self.id,
             confirmed: Vec::new(),
             followed: known_leader(&self.raft),

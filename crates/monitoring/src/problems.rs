@@ -136,7 +136,15 @@ pub(crate) enum Problem<'a> {
     SlowDisk { node: &'a str, flush_ms: u32 },
     /// A node gets all changes and does not vote.
     Learner { node: &'a str, reason: &'a str },
-    /// A failover name has no healthy address, so it keeps its last answer.
+    /// A node without a majority follows its own verdicts, and answers so many names otherwise than the cluster.
+    DecidesAlone {
+        node: &'a str,
+        since: Timestamp,
+        names: usize,
+    },
+    /// All nodes of a site find an address down that they answer, and the majority finds it up.
+    AnswerFails { answer: &'a str },
+    /// A failover name has no address, no healthy one, or none of one family.
     NameDown { name: &'a Name, place: Place },
     /// A failover name is not on its first choice, for another reason than maintenance.
     NameMoved { name: &'a Name, place: Place },
@@ -201,7 +209,7 @@ pub(crate) fn verdict(problems: &[Problem<'_>], nodes: usize) -> (Verdict, Strin
         Some(Effect::Degrades) => Verdict::Degraded,
         Some(Effect::Remark) | None => Verdict::Healthy,
     };
-    let is_shown = |one: &&Problem<'_>| verdict != Verdict::NoQuorum || one.may_stop_changes();
+    let is_shown = |one: &&Problem<'_>| verdict != Verdict::NoQuorum || one.concerns_majority();
     let shown = problems.iter().filter(is_shown);
     let mut shown: Vec<_> = shown.map(Problem::describe).collect();
     hosts::sort::by_key(&mut shown, |one| one.effect);
@@ -221,11 +229,15 @@ fn all_answer(nodes: usize) -> String {
 }
 
 impl<'a> Problem<'a> {
-    /// Whether the problem can be why there is no majority. Nodes that have diverged may refuse each other as leader.
-    const fn may_stop_changes(&self) -> bool {
+    /// Whether the problem can be why there is no majority, or follows from that. Nodes that have diverged may refuse each
+    /// other as leader.
+    const fn concerns_majority(&self) -> bool {
         matches!(
             self,
-            Self::NoMajority { .. } | Self::Suspended { .. } | Self::StatesDiffer { .. }
+            Self::NoMajority { .. }
+                | Self::Suspended { .. }
+                | Self::StatesDiffer { .. }
+                | Self::DecidesAlone { .. }
         )
     }
 
@@ -523,6 +535,20 @@ impl<'a> Problem<'a> {
                     ),
                     format!("The disk of {node} is faster again."),
                 )
+            }
+            // The missing majority and each move have alarms.
+            Self::DecidesAlone { node, since, names } => Degrades.says(format!(
+                "{node} decides alone since {since}, and has moved {}",
+                hosts::counted(names, "name")
+            )),
+            Self::AnswerFails { answer } => {
+                let sentence = format!("{answer}, is down for all nodes of that site");
+                let described = Remark.says(sentence.clone()).raises(
+                    (AlarmKind::AddressDown, "", Reporter::Leader),
+                    format!("{sentence}: repair the link, or give the site its own list with `router-hosts failover set --site`."),
+                    format!("{answer}, is up for that site again, or is no longer answered."),
+                );
+                described.about(answer)
             }
             Self::NameDown { name, place } => name.describe_down(place),
             Self::NameMoved { name, place } => name.describe_moved(place),

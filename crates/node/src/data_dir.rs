@@ -14,6 +14,8 @@
 //! | `saved-hosts-*` | hosts and records that the cluster lacks; `saved-hosts-on-*`: a former node has such a file | `server::saved_hosts`, `recovery::former_nodes` |
 //! | `TOLD` | hashes of the file that the hooks last ran for, and of the hooks | `publish::hooks` |
 //! | `ALARMS` | the alarms that hooks have reported as begun | `publish::hooks::alarms` |
+//! | `ALONE` | the own verdicts, while the node decides alone | `probes::alone` |
+//! | `SITE` | the site whose answers the secondaries of the DNS port have | `probes::alone` |
 //! | `raft/` | identity, log, snapshots and state store | `raft_store` |
 //!
 //! | Beside `node.toml` | Content | Writer |
@@ -68,6 +70,12 @@ pub(crate) const VOTE_FOLDER: &str = "VOTE_FOLDER";
 /// Name of the file with the key that signs the cookies of the page.
 pub(crate) const WEB_KEY: &str = "WEB_KEY";
 
+/// Name of the file with the verdicts of a node that decides alone.
+pub(crate) const ALONE: &str = "ALONE";
+
+/// Name of the file with the site for which the serial was last raised.
+pub(crate) const SITE: &str = "SITE";
+
 /// Name of the directory with certificates and keys.
 pub const PKI: &str = "pki";
 
@@ -75,7 +83,7 @@ pub const PKI: &str = "pki";
 pub(crate) const SAVED_HOSTS: &str = "saved-hosts-";
 
 /// What a node deletes when it leaves its cluster. Saved hosts stay, and the directory may have files of others, too.
-pub(crate) const ENTRIES: [&str; 12] = [
+pub(crate) const ENTRIES: [&str; 14] = [
     MEMBER,
     "raft",
     PKI,
@@ -83,6 +91,8 @@ pub(crate) const ENTRIES: [&str; 12] = [
     WEB_KEY,
     "TOLD",
     "ALARMS",
+    ALONE,
+    SITE,
     STARTING,
     FORMER,
     FORMED,

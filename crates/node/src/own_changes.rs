@@ -1,8 +1,9 @@
 //! Changes that a leader makes itself, as `node:ID`: verdicts, expiries and scheduled snapshots.
 //!
-//! They are never forwarded, and no leader accepts them from a peer.
+//! They are never forwarded, and no leader accepts them from a peer. The one change of any node is its return after it has
+//! decided alone.
 
-use cluster::forward::Router;
+use cluster::forward::{FirstAttempt, Router, WriteError, WriteRequest};
 use cluster::leader::{Submission, WriteOperation};
 use cluster::raft::{Raft, term_begun, term_over};
 use hosts::trust::node_identity;
@@ -22,6 +23,36 @@ pub(crate) struct OwnChanges {
 }
 
 impl OwnChanges {
+    /// A new request id that begins with `kind`.
+    pub(crate) fn request_id(&self, kind: &'static str) -> RequestId {
+        let request = format!("{kind}-{:032x}", self.clock.seed());
+        RequestId::parse(&request).expect("visible characters, fewer than 128")
+    }
+
+    /// Sends `command` to the leader, as a request that is new after the revision `since`.
+    ///
+    /// # Errors
+    /// Why the change is not known to be committed.
+    pub(crate) async fn send(
+        &self,
+        request: RequestId,
+        command: Command,
+        since: Revision,
+    ) -> Result<Answer, WriteError> {
+        let request = WriteRequest {
+            command: Arc::new(command),
+            by: node_identity(self.id),
+            from: None,
+            key: None,
+            request,
+            since: FirstAttempt::New(since),
+            fingerprint: None,
+        };
+        self.router
+            .write(request, Instant::now() + SUBMIT_TIME)
+            .await
+    }
+
     /// Submits `command`, which was found due on the state at `applied`. Its request id begins with `kind`. Returns the
     /// answer, or `None` if nothing had to be changed any more.
     ///
@@ -33,12 +64,11 @@ impl OwnChanges {
         command: Command,
         applied: Revision,
     ) -> Result<Option<Answer>, String> {
-        let request = format!("{kind}-{:032x}", self.clock.seed());
         let submission = Submission {
             order: WriteOperation::Command(Arc::new(command)),
             by: node_identity(self.id),
             from: None,
-            request: RequestId::parse(&request).expect("visible characters, fewer than 128"),
+            request: self.request_id(kind),
             since: Some(applied),
             fingerprint: None,
             deadline: Instant::now() + SUBMIT_TIME,

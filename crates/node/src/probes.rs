@@ -5,8 +5,11 @@
 //!           (every member)                       (the leader)
 //! ```
 //!
+//! A node without a majority applies the rule to its own report, for autonomous names only (`alone`).
+//!
 //! Only changed verdicts enter the log. Without targets, no part has a timer or a stream. ADR 33 has the reasons.
 
+mod alone;
 mod any_certificate;
 mod judge;
 mod observers;
@@ -18,6 +21,7 @@ mod targets;
 #[cfg(test)]
 mod test_support;
 
+pub(crate) use alone::{Alone, read_own};
 pub(crate) use judge::Judge;
 pub use observers::Observers;
 pub(crate) use opinions::Observer;

@@ -94,6 +94,8 @@ pub struct NodeInternals {
     pub router: Arc<Router>,
     /// The state of the hosts file.
     pub published: watch::Receiver<Published>,
+    /// The verdicts of this node while it decides alone.
+    pub own: watch::Receiver<hosts::failover::Own>,
     /// Changes the members while this node leads.
     pub membership: Arc<Membership>,
     /// The third vote, as this node uses it.

@@ -21,8 +21,8 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use hosts::failover::Site;
-use hosts::{Names, Revision};
+use hosts::failover::{Own, Site};
+use hosts::{Names, Projection, Revision};
 use raft_store::Applied;
 use raft_store::histogram::Histogram;
 use tokio::sync::{Notify, watch};
@@ -140,6 +140,8 @@ pub struct PublishOptions {
     pub comments: bool,
     /// The site of the node, which selects among the hosts of names with a policy.
     pub site: Option<Site>,
+    /// The verdicts of this node while it decides alone.
+    pub own: watch::Receiver<Own>,
     /// Named in the file's header: the revision of another cluster's file does not count.
     pub cluster: ClusterId,
     /// The least time between two writes, 100 ms by default; the first change after a quiet time is written at once.
@@ -173,6 +175,7 @@ impl PublishOptions {
             mode: Mode::Whole,
             comments: false,
             site: None,
+            own: watch::channel(None).1,
             cluster,
             debounce: Duration::from_millis(100),
             check_every: Duration::from_secs(30),
@@ -207,32 +210,36 @@ pub async fn run(
     options: PublishOptions,
 ) -> Result<(), PublishError> {
     let outdated = Arc::clone(&options.outdated);
+    let mut own = options.own.clone();
     let mut output = Output::new(files, options, published).await;
     output.clean().await?;
     let mut fed = true;
     loop {
-        let due = {
-            // A reference would lock the applied state while `published` is locked, too.
-            let newest = source.borrow_and_update().projection.clone();
-            output.due(&newest)
-        };
+        let due = output.due(&served(&mut source, &mut own));
         let next_check = output.next_check();
         tokio::select! {
             biased;
             () = stop.cancelled() => return Ok(()),
             () = outdated.notified() => output.forget_revision(),
-            () = reached(due) => {
-                let newest = source.borrow_and_update().projection.clone();
-                output.step(newest).await?;
-            }
+            () = reached(due) => output.step(served(&mut source, &mut own)).await?,
             () = sleep_until(next_check) => output.check().await?,
             cause = output.servers_cause() => {
-                let newest = source.borrow().projection.clone();
-                output.update_servers(newest, cause).await?;
+                output.update_servers(served(&mut source, &mut own), cause).await?;
             }
             changed = source.changed(), if fed => fed = changed.is_ok(),
+            Ok(()) = own.changed() => {}
         }
     }
+}
+
+/// The newest state from which this node answers. It holds no lock of the channels.
+fn served(
+    source: &mut watch::Receiver<Arc<Applied>>,
+    own: &mut watch::Receiver<Own>,
+) -> Arc<Projection> {
+    let own = own.borrow_and_update().clone();
+    let shared = Arc::clone(&source.borrow_and_update().projection);
+    shared.served(&own)
 }
 
 /// Reports every applied change as published until `stop`, for a node that writes no hosts file: calls that wait for

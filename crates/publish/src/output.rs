@@ -39,6 +39,8 @@ pub(super) struct Output {
     state: Option<FileState>,
     /// The rendering of the last attempt, which the next one updates; `None` before the first.
     rendering: Option<Rendering>,
+    /// The offset of the serial in the last successful attempt: own verdicts move names without a new revision.
+    offset: u32,
     schedule: WriteSchedule,
     next_check: Instant,
     /// Whether this process has seen a block in the file.
@@ -83,12 +85,14 @@ impl Output {
             Some(file) => Some(Writer::new(file).await),
             None => None,
         };
+        let offset = options.own.borrow().as_ref().map_or(0, |own| own.offset);
         Self {
             files,
             render_options,
             published,
             state: None,
             rendering: None,
+            offset,
             schedule: WriteSchedule::new(options.debounce),
             next_check: Instant::now() + options.check_every,
             had_block: false,
@@ -124,7 +128,9 @@ impl Output {
         if revision < floor {
             return None;
         }
-        if state.rendering == Some(projection.rendered(&self.render_options)) {
+        if state.rendering == Some(projection.rendered(&self.render_options))
+            && self.offset == projection.serial_offset()
+        {
             // Equal renderings have equal bytes: the change is in the file without a write.
             self.published.send_if_modified(|now| {
                 let newer = revision > now.revision;
@@ -371,6 +377,7 @@ impl Output {
     ) -> Result<Option<bool>, PublishError> {
         let revision = projection.revision();
         let rendering = projection.rendered(&self.render_options);
+        let offset = projection.serial_offset();
         let mut attempt = Attempt {
             files: self.files.clone(),
             path: self.options.path.clone(),
@@ -426,7 +433,10 @@ impl Output {
         });
         match result {
             Ok(result) => {
-                self.attempt_succeeded(state, revision, rendering, result);
+                // Another content at the same revision is no damage then.
+                let has_moved = std::mem::replace(&mut self.offset, offset) != offset;
+                let header = state.header.filter(|_| !has_moved);
+                self.attempt_succeeded(FileState { header, ..state }, revision, rendering, result);
                 if let (Some(written), Some(names)) = (&self.options.written, names) {
                     written.send_replace(Some(crate::Written { revision, names }));
                 }

@@ -37,7 +37,10 @@ pub use self::answer::{decode_answer, encode_answer};
 pub use self::change::change_format;
 pub use self::command::{command_format, decode_command, encode_command, import_rows};
 pub use self::entry::{decode_payload, encode_payload};
-pub use self::failover::{decode_verdict_row, encode_verdict_row};
+pub use self::failover::{
+    decode_hold_row, decode_own_verdicts, decode_verdict_row, encode_hold_row, encode_own_verdicts,
+    encode_verdict_row,
+};
 pub use self::forward::{
     ForwardOutcome, MemberTooSmall, OutdatedMembers, decode_forward_outcome, encode_forward_outcome,
 };
@@ -118,6 +121,9 @@ pub const RECOVERY: u32 = FormatLevel::RECOVERY;
 
 /// Adds the reading of the leader's clock to stamps, and the time to the history.
 pub const CLOCKS: u32 = FormatLevel::CLOCKS;
+
+/// Adds lists of several sites, holds and autonomous names.
+pub const SITES: u32 = FormatLevel::SITES;
 
 /// What a node reads that does not say it: versions before the level.
 pub const UNREPORTED: u32 = LINES;

@@ -29,6 +29,9 @@ pub struct CommitInfo {
     /// Where resolvers answer the names of the change otherwise than the cluster, by cause.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub resolver_warnings: Vec<ResolverWarning>,
+    /// The drains that the change ends, and the failover names that it leaves without an address.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub failover_warnings: Vec<String>,
 }
 
 impl CommitInfo {
@@ -56,9 +59,13 @@ impl CommitInfo {
         }
     }
 
-    /// The texts of the warnings of the comparison.
+    /// The texts of all warnings.
     pub fn warnings(&self) -> impl Iterator<Item = &str> {
-        self.resolver_warnings.iter().map(|it| it.message.as_str())
+        let compared = self.resolver_warnings.iter().map(|it| &it.message);
+        self.failover_warnings
+            .iter()
+            .chain(compared)
+            .map(String::as_str)
     }
 
     /// The effect of the change, for the error message if the report cannot be written.

@@ -16,6 +16,7 @@ pub(crate) use policy::summary;
 pub use timeline::{MoveView, VerdictView};
 
 use crate::status::some;
+use hosts::failover::hold_down;
 use proto::convert::timestamp_from_wire;
 use proto::{failover as pb, v1};
 use serde::Serialize;
@@ -47,6 +48,9 @@ pub struct Answer {
     pub why: String,
     /// The reason as a phrase.
     pub explanation: String,
+    /// `IPv4` or `IPv6`, if the name should have such an address and has no healthy one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub lost_family: Option<String>,
 }
 
 /// A host of a name.
@@ -60,7 +64,7 @@ pub struct Candidate {
     pub standing: String,
     /// From 1, which is preferred; `None` if the host has no failover.
     pub priority: Option<u32>,
-    /// `failback`, `stay` or `elected`.
+    /// `failback`, `stay`, `elected` or `autonomous`.
     pub mode: Option<&'static str>,
     /// The check, such as `tcp:5432`.
     pub check: Option<String>,
@@ -76,6 +80,9 @@ pub struct Candidate {
     pub since: Option<String>,
     /// How often it went down without being up for an hour in between.
     pub falls: u32,
+    /// If it is down and most observers find it up again: how long they must find that in all.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub wait_seconds: Option<u64>,
     /// The current opinions; only `failover show` has them.
     pub observations: Vec<Observation>,
 }
@@ -89,6 +96,9 @@ pub struct Observation {
     pub opinion: String,
     /// Why the probes fail, such as `timeout`.
     pub reason: Option<String>,
+    /// With the reason `status`: the HTTP status code.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub status: Option<u32>,
 }
 
 impl From<pb::Name> for Name {
@@ -113,14 +123,24 @@ impl From<pb::Answer> for Answer {
             addresses: message.addresses,
             why: message.why,
             explanation: message.explanation,
+            lost_family: some(message.lost_family),
         }
     }
 }
 
 impl From<pb::Candidate> for Candidate {
     fn from(message: pb::Candidate) -> Self {
+        let count = |word| {
+            message
+                .observations
+                .iter()
+                .filter(|it| it.opinion == word)
+                .count()
+        };
+        let is_back = count("up") > count("down");
         let observations = message.observations.into_iter().map(Observation::from);
         let verdict = message.verdict;
+        let falls = verdict.as_ref().map_or(0, |verdict| verdict.falls);
         let failover = message.policy.and_then(|policy| policy.failover);
         let check = failover.as_ref().and_then(|it| it.check.as_ref());
         let is_up = verdict.as_ref().is_none_or(|verdict| verdict.up);
@@ -132,6 +152,8 @@ impl From<pb::Candidate> for Candidate {
             standing: message.standing,
             priority: failover.as_ref().map(|failover| failover.priority),
             mode: failover.as_ref().map(|failover| match failover.mode() {
+                _ if failover.autonomous => "autonomous",
+                v1::failover::Mode::Autonomous => "autonomous",
                 v1::failover::Mode::Unspecified | v1::failover::Mode::Failback => "failback",
                 v1::failover::Mode::Stay => "stay",
                 v1::failover::Mode::Elected => "elected",
@@ -141,7 +163,8 @@ impl From<pb::Candidate> for Candidate {
             timeout_ms: check.map(|check| check.timeout_ms),
             verdict: check.map(|_| up_or_down(is_up)),
             since: since.map(|time| time.to_string()),
-            falls: verdict.as_ref().map_or(0, |verdict| verdict.falls),
+            falls,
+            wait_seconds: (!is_up && is_back).then(|| hold_down(falls).as_secs()),
             reason: verdict.and_then(|verdict| some(verdict.reason)),
             observations: observations.collect(),
         }
@@ -154,6 +177,7 @@ impl From<pb::Observation> for Observation {
             observer: message.observer,
             opinion: message.opinion,
             reason: some(message.reason),
+            status: Some(message.status).filter(|code| *code > 0),
         }
     }
 }
@@ -188,7 +212,8 @@ fn opinions(observations: &[Observation]) -> String {
             (opinion, Some(reason)) => format!("{opinion}, {reason}"),
             (opinion, None) => opinion.to_owned(),
         };
-        let words = words.replace('_', " ");
+        let status = observation.status.map(|code| format!(" {code}"));
+        let words = words.replace('_', " ") + &status.unwrap_or_default();
         match groups.iter_mut().find(|(same, _)| *same == words) {
             Some((_, observers)) => observers.push(&observation.observer),
             None => groups.push((words, vec![&observation.observer])),

@@ -40,6 +40,9 @@ pub struct ChangeView {
     /// The answers of names with a policy that it changed.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub moves: Vec<MoveView>,
+    /// For the action `rejoin`: how long a node has decided alone, as a sentence.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub rejoined: Option<String>,
 }
 
 impl From<&ReceivedChange> for ChangeView {
@@ -57,6 +60,7 @@ impl From<&ReceivedChange> for ChangeView {
             differences: Differences::of(&change.differences),
             verdicts: change.verdicts.iter().map(VerdictView::from).collect(),
             moves: change.moves.iter().map(MoveView::from).collect(),
+            rejoined: crate::status::some(escaped(&change.rejoined)),
         }
     }
 }
@@ -111,6 +115,7 @@ impl ChangeView {
         let timeline = [
             first(&self.verdicts, "verdicts"),
             first(&self.moves, "moves"),
+            self.rejoined.iter().cloned().collect(),
         ];
         let named = self.differences.0.iter().take(NAMED_MAX);
         let mut parts: Vec<String> = named.map(describe).collect();

@@ -3,7 +3,7 @@
 
 use crate::table::{Table, or, pairs, records};
 use crate::{Page, Report, failover};
-use hosts::format::PolicyRecord;
+use hosts::format::{PolicyColumns, PolicyRecord};
 use hosts::{Host, Ttl};
 use serde::{Serialize, Serializer};
 
@@ -75,8 +75,14 @@ impl HostView {
     pub fn fields(hosts: &[&Self]) -> Vec<&'static str> {
         let any = |has: fn(&Self) -> bool| hosts.iter().any(|host| has(host));
         let mut fields = Self::FIELDS.to_vec();
-        if any(|host| host.policy.is_some()) {
-            fields.extend(PolicyRecord::names());
+        if any(|host| {
+            host.policy
+                .as_ref()
+                .is_some_and(|it| it.policy_lists.is_some())
+        }) {
+            fields.extend(PolicyColumns::All.names());
+        } else if any(|host| host.policy.is_some()) {
+            fields.extend(PolicyColumns::WithoutLists.names());
         }
         fields.extend(any(|host| host.ttl.is_some()).then_some("ttl"));
         fields.extend(any(|host| host.expires_at.is_some()).then_some("expires_at"));
@@ -216,7 +222,8 @@ impl Report for Hosts {
 
     fn csv(&self) -> Vec<Vec<String>> {
         // One host for each optional field.
-        let optional: [fn(&&Host) -> bool; 3] = [
+        let optional: [fn(&&Host) -> bool; 4] = [
+            |host| host.has_lists(),
             |host| host.policy.is_some(),
             |host| host.ttl.is_some(),
             |host| host.expires.is_some(),

@@ -132,6 +132,9 @@ pub enum Imports {
     DryRun {
         /// The revision that the file was compared with.
         revision: u64,
+        /// As in [`CommitInfo`].
+        #[serde(skip_serializing_if = "Vec::is_empty")]
+        failover_warnings: Vec<String>,
     },
 }
 
@@ -152,6 +155,10 @@ impl Changes {
         let line = |host: &Option<Arc<Host>>| {
             host.as_ref().map(|host| match host.record() {
                 Some(record) => format!("{} {} {record}", host.name(), record.kind()),
+                None if host.policy.is_some() => {
+                    let policy = crate::failover::summary(&host.as_ref().into());
+                    format!("{}  ({policy})", editor_text::line(&host.fields))
+                }
                 None => editor_text::line(&host.fields),
             })
         };
@@ -305,7 +312,7 @@ impl Report for Imported {
                 "imported {processed} {rows}: {created} created, {updated} updated{deleted}, {skipped} skipped{records}{}",
                 done.tail()
             ),
-            Imports::DryRun { revision } => format!(
+            Imports::DryRun { revision, .. } => format!(
                 "dry run at revision {revision}: of {processed} {rows}, {created} would be created, \
                  {updated} updated{deleted}, {skipped} skipped{records}\n"
             ),

@@ -17,10 +17,12 @@ pub struct Policy {
     pub policy_interval_ms: Option<u32>,
     /// The time for one probe.
     pub policy_timeout_ms: Option<u32>,
-    /// `failback`, `stay` or `elected`.
+    /// `failback`, `stay`, `elected` or `autonomous`.
     pub policy_mode: Option<String>,
     /// Whether the host is drained.
     pub policy_drained: Option<bool>,
+    /// Its priorities in the lists of further sites, as in `paris=1 rome=2`; only if it has some.
+    pub policy_lists: Option<String>,
 }
 
 /// The commit of a change, or the revision on which a dry run is based.
@@ -34,4 +36,6 @@ pub struct CommitOrDryRun {
     pub published: Option<Vec<Publication>>,
     /// Where resolvers answer the names of the change otherwise than the cluster, by cause.
     pub resolver_warnings: Option<Vec<ResolverWarning>>,
+    /// The drains that the change ends, and the failover names that it leaves without an address.
+    pub failover_warnings: Option<Vec<String>>,
 }

@@ -6,6 +6,7 @@ use hosts::Timestamp;
 use proto::cluster as pb;
 use proto::convert::timestamp_from_wire;
 use serde::{Serialize, Serializer};
+use std::collections::BTreeMap;
 
 mod brief;
 mod dns_port;
@@ -142,6 +143,18 @@ pub struct NodeStatus {
     /// The leases, if the node has the table `[leases]`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub leases: Option<NodeLeases>,
+    /// Only while the node decides alone on autonomous names.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub alone: Option<Alone>,
+}
+
+/// A node without a majority that moves autonomous names by its own probes.
+#[derive(Serialize, Clone, PartialEq, Eq, Debug, utoipa::ToSchema)]
+pub struct Alone {
+    /// The beginning, RFC 3339.
+    pub since: Option<String>,
+    /// The addresses of each name that it answers otherwise than the cluster.
+    pub moves: BTreeMap<String, Vec<String>>,
 }
 
 /// A problem for which nodes run their alarm hooks.
@@ -341,6 +354,16 @@ pub(crate) fn node(message: pb::NodeStatus) -> NodeStatus {
         },
         vote_folder: message.vote_folder.and_then(|folder| some(folder.path)),
         health_port_problem: some(message.health_port_problem),
+        alone: message.alone.map(|alone| Alone {
+            since: timestamp_from_wire("since", alone.since)
+                .ok()
+                .map(|it| it.to_string()),
+            moves: alone
+                .moves
+                .into_iter()
+                .map(|it| (it.name, it.addresses))
+                .collect(),
+        }),
         resolver: message.resolver.map(Resolver::from),
         dns: message.dns.map(DnsPort::from),
         leases: message.leases.map(NodeLeases::from),

@@ -58,7 +58,7 @@ fn done() -> CommitInfo {
         request_id: "r-1".into(),
         published: None,
         asked_resolvers: false,
-        resolver_warnings: Vec::new(),
+        ..CommitInfo::default()
     }
 }
 
@@ -348,7 +348,13 @@ fn reports_are_valid_json_and_csv_rows_have_equal_lengths() {
             warnings: Vec::new(),
         });
     }
-    for at in [Imports::Done(done()), Imports::DryRun { revision: 41 }] {
+    for at in [
+        Imports::Done(done()),
+        Imports::DryRun {
+            revision: 41,
+            failover_warnings: Vec::new(),
+        },
+    ] {
         check(&Imported {
             records: None,
             are_records: false,

@@ -19,7 +19,7 @@ export function fields(host) {
     Comment: host.comment ?? '',
     State: host.disabled ? 'disabled' : '',
     Site: host.policy_site ?? '',
-    Failover: host.policy_priority ? [`order ${host.policy_priority}`, host.policy_check, every, host.policy_mode, host.policy_drained && 'drained'].filter(Boolean).join(', ') : '',
+    Failover: host.policy_priority ? [`order ${host.policy_priority}`, host.policy_lists && `also ${host.policy_lists}`, host.policy_check, every, host.policy_mode, host.policy_drained && 'drained'].filter(Boolean).join(', ') : '',
     TTL: typeof host.ttl === 'number' ? `${host.ttl} s` : '',
     Expires: host.expires_at ? moment(host.expires_at) : '',
   };
@@ -65,12 +65,13 @@ function marked(text, other) {
 }
 
 /** @param {Change} change @returns {{ kind: string, icon: string, title: string, detail: string }} */
-export function summary({ action, hosts, differences, verdicts = [], moves = [] }) {
+export function summary({ action, hosts, differences, verdicts = [], moves = [], rejoined }) {
+  if (rejoined) return { kind: 'failover', icon: 'failover', title: rejoined, detail: 'It follows the cluster again' };
   const names = [...new Set(differences.slice(0, 50).map((difference) => subject(difference).hostname))];
   const judged = verdicts.map(({ address, verdict }) => `${address} is ${verdict}`);
   const [move] = moves;
   if (verdicts.length || (names.length === 1 && move && differences.some((it) => subject(it).policy_priority))) {
-    const moved = move && (move.before.length && move.after.length ? `${move.name} moved to ${move.after.join(', ')}` : `${move.after.length ? 'Added' : 'Deleted'} ${move.name}`);
+    const moved = move && (move.before.length && move.after.length ? `${move.name} moved to ${move.after.join(', ')}${move.site ? ` in ${move.site}` : ''}` : `${move.after.length ? 'Added' : 'Deleted'} ${move.name}`);
     return { kind: 'failover', icon: 'failover', title: moved ?? judged[0], detail: (move && judged.join(', ')) || verdicts[0]?.check || 'Failover name' };
   }
   if (action.endsWith('snapshot')) return { kind: 'snapshots', icon: 'snapshot', title: TITLES[action] ?? capital(action), detail: '' };

@@ -19,6 +19,7 @@ export function health() {
 export function standing(node) {
   if (!node.reachable) return ['bad', 'no answer'];
   if (node.memory?.suspended) return ['bad', 'suspended'];
+  if (node.alone) return ['warn', 'decides alone'];
   if (node.published?.error) return ['warn', 'cannot write'];
   if (node.resolver?.state === 'wrong') return ['warn', 'wrong answer'];
   if (node.hooks.some(hasFailed)) return ['warn', 'hook failed'];
@@ -42,6 +43,7 @@ export const failoverNames = () => state.failover?.names.filter((name) => name.c
 export function position(name) {
   if (name.why === 'all_down') return ['bad', 'All addresses down'];
   if (name.why === 'no_address') return ['bad', 'No address'];
+  if (name.lost_family) return ['bad', `No ${name.lost_family} address`];
   if (name.candidates.some((it) => it.mode === 'elected')) return ['ok', 'On the elected server'];
   return ['failover', 'stayed', 'drained'].includes(name.why) ? ['warn', 'On the standby'] : ['ok', 'On the primary'];
 }

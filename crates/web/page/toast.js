@@ -31,8 +31,8 @@ function hasChanged(answer, { method, version }) {
 }
 
 /** @param {string} text @param {Commit} answer */
-function report(text, { revision, changed, warnings: ofNode, resolver_warnings: compared = [] }, undo = true) {
-  const warnings = compared.map(({ message }) => message);
+function report(text, { revision, changed, warnings: ofNode, failover_warnings: ofNames = [], resolver_warnings: compared = [] }, undo = true) {
+  const warnings = [...ofNames, ...compared.map(({ message }) => message)];
   const detail = ofNode?.filter((warning) => typeof warning === 'string' && !warnings.includes(warning)).join('; ');
   update({ message: changed === false ? { text: 'Nothing has changed' } : { text, detail, warnings, revision, undo } });
 }

@@ -7,30 +7,30 @@
  * @typedef {{ line: number, record?: number, reason: string, message: string }} FileLine
  * @typedef {{ created: number, updated: number, deleted: number }} Counts
  * @typedef {Partial<Counts> & { revision?: number, changed?: boolean, version?: string, records?: Counts,
- *   warnings?: unknown[], resolver_warnings?: { message: string }[] }} Commit
+ *   warnings?: unknown[], failover_warnings?: string[], resolver_warnings?: { message: string }[] }} Commit
  *
  * @typedef {{ id: string, tags: string[], comment: string | null, version: string, updated_at: string,
  *   ttl?: number | null, expires_at?: string | null }} Row
  * @typedef {Row & { hostname: string, ip_address: string, aliases: string[], disabled: boolean,
  *   type?: string, data?: string, policy_site?: string | null, policy_priority?: number | null,
  *   policy_check?: string | null, policy_interval_ms?: number | null, policy_timeout_ms?: number | null,
- *   policy_mode?: string | null, policy_drained?: boolean | null }} Host
+ *   policy_mode?: string | null, policy_drained?: boolean | null, policy_lists?: string }} Host
  * @typedef {Row & { name: string, type: string, data: string, disabled: boolean }} DnsRecord
  * @typedef {{ name: string, ip_address: string, node: string, source: string, ends_at: string | null, used: boolean,
  *   note: string | null }} Lease
  * @typedef {{ change: 'added' | 'changed' | 'deleted', before: Host | null, after: Host | null }} Difference
  *
- * @typedef {{ observer: string, opinion: string, reason: string | null }} Observation
+ * @typedef {{ observer: string, opinion: string, reason: string | null, status?: number }} Observation
  * @typedef {{ id: string, address: string, standing: string, priority: number | null, mode: string | null,
  *   check: string | null, interval_ms: number | null, timeout_ms: number | null, verdict: string | null,
- *   since: string | null, observations: Observation[] }} Candidate
+ *   since: string | null, falls: number, wait_seconds?: number, observations: Observation[] }} Candidate
  * @typedef {{ name: string, site: string | null, addresses: string[], why: string, explanation: string,
- *   since: string | null, candidates: Candidate[] }} FailoverName
+ *   lost_family?: string, since: string | null, candidates: Candidate[] }} FailoverName
  * @typedef {{ names: FailoverName[], observers: { name: string, site: string | null, problem: string | null }[] }} Failover
  * @typedef {{ address: string, check: string, site: string | null, verdict: string, observations: Observation[] }} Verdict
  * @typedef {{ name: string, site: string | null, before: string[], after: string[] }} Move
  * @typedef {{ revision: number, previous: number, changed_at: string, changed_by: string, changed_from: string | null, action: string,
- *   hosts: number, differences: Difference[], verdicts?: Verdict[], moves?: Move[] }} Change
+ *   hosts: number, differences: Difference[], verdicts?: Verdict[], moves?: Move[], rejoined?: string }} Change
  * @typedef {{ snapshot_id: string, name: string | null, trigger: string, created_at: string, created_by: string,
  *   revision: number, entry_count: number }} Snapshot
  * @typedef {{ session_id: string, owner: string, began_at: string, staged: number }} EditSession
@@ -50,7 +50,7 @@
  *   resolver?: { state: string, problem: string | null, answered_revision: number, path?: string, differences?: Comparison[],
  *   settings_problem?: string },
  *   leases?: { own: number, sources: string[], problem: string | null, warnings: string[] },
- *   web_url?: string, web_problem?: string, behind?: number, round_trip_ms?: number, flush_ms?: number }} Member
+ *   alone?: { since: string | null }, web_url?: string, web_problem?: string, behind?: number, round_trip_ms?: number, flush_ms?: number }} Member
  * @typedef {{ state: string, held_by: string | null, seen_at: string | null, problem: string | null,
  *   changes_on_one_node: number }} ThirdVote
  * @typedef {{ verdict: string, explanation: string, nodes: Member[], third_vote?: ThirdVote, spare_voters?: number,

@@ -183,6 +183,7 @@ impl Call {
             revision,
             request_id: self.request_id.to_string(),
             asked_resolvers: wait == Wait::Answering,
+            failover_warnings: metadata::warnings(answer),
             ..CommitInfo::default()
         };
         if wait != Wait::Committed {

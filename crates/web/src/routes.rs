@@ -95,6 +95,8 @@ routes! {
     EDITOR failover::set_failover,
     EDITOR failover::delete_failover,
     EDITOR failover::return_failover,
+    EDITOR failover::drain_address,
+    EDITOR failover::resume_address,
     VIEWER changes::list_changes,
     EDITOR undo::undo_change,
     VIEWER changes::list_edit_sessions,

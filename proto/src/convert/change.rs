@@ -183,6 +183,10 @@ pub fn change_to_wire(
         more,
         verdicts: verdicts.iter().map(Into::into).collect(),
         moves: moves.iter().map(Into::into).collect(),
+        rejoined: match &request.answer.outcome {
+            hosts::Outcome::Rejoined(rejoin) => rejoin.to_string(),
+            _ => String::new(),
+        },
     }
 }
 
@@ -215,6 +219,8 @@ pub struct ReceivedChange {
     pub verdicts: Vec<Judgement>,
     /// The answers of names with a policy that it changed.
     pub moves: Vec<Move>,
+    /// A sentence about the node that has rejoined with it; otherwise empty.
+    pub rejoined: String,
 }
 
 impl TryFrom<history::Change> for ReceivedChange {
@@ -234,6 +240,7 @@ impl TryFrom<history::Change> for ReceivedChange {
             changed_from,
             verdicts,
             moves,
+            rejoined,
             records,
         }: history::Change,
     ) -> Result<Self, InvalidMessage> {
@@ -257,6 +264,7 @@ impl TryFrom<history::Change> for ReceivedChange {
             more,
             verdicts: verdicts.collect::<Result<_, _>>()?,
             moves: moves.collect::<Result<_, _>>()?,
+            rejoined,
         })
     }
 }
@@ -391,6 +399,7 @@ mod tests {
                     more: left > 0,
                     verdicts: Vec::new(),
                     moves: Vec::new(),
+                    rejoined: String::new(),
                 };
                 assert_eq!(received, expected);
                 differences.extend(received.differences);

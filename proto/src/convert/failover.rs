@@ -2,7 +2,7 @@
 
 use super::policy::{invalid, mode_from_wire, mode_to_wire, site_from_wire};
 use super::{InvalidMessage, timestamp_to_wire};
-use crate::failover as wire;
+use crate::{failover as wire, v1};
 use hosts::failover::{
     Candidate, Check, FailoverCommand, Fault, Judgement, Move, Observation, Opinion, Probe,
     Selection, SetFailover, Site, Target, Verdict,
@@ -129,11 +129,13 @@ pub fn names_to_wire(hosts: &Projection, names: &[&Hostname]) -> Vec<wire::Name>
             let site = site.as_ref();
             let selection = hosts.select(name, site);
             let candidates = selection.candidates.iter();
-            let mut own: Vec<_> = candidates.filter(|it| it.host.site() == site).collect();
-            hosts::sort::by_key(&mut own, |it| {
-                it.host.failover().map_or(u8::MAX, |place| place.priority)
-            });
-            let moved = last_moves.get(&(name, site));
+            let mut own: Vec<_> = candidates
+                .filter(|it| it.place.site.as_ref() == site)
+                .collect();
+            hosts::sort::by_key(&mut own, |it| it.place.priority.unwrap_or(u8::MAX));
+            let moved = last_moves
+                .get(&(name, site))
+                .filter(|_| selection.own.is_none());
             messages.push(wire::Name {
                 name: name.to_string(),
                 site: Site::text_of(site),
@@ -149,10 +151,23 @@ pub fn names_to_wire(hosts: &Projection, names: &[&Hostname]) -> Vec<wire::Name>
 
 impl From<&Selection> for wire::Answer {
     fn from(selection: &Selection) -> Self {
+        let decided = selection
+            .own
+            .as_ref()
+            .map(|own| format!("decided by {} alone: ", own.name));
+        let lost = selection
+            .lost_family
+            .map(|it| format!("; it has no healthy {it} address"));
         Self {
             addresses: texts(&selection.addresses()),
             why: selection.why.as_str().to_owned(),
-            explanation: selection.why.to_string(),
+            explanation: format!(
+                "{}{}{}",
+                decided.unwrap_or_default(),
+                selection.why,
+                lost.unwrap_or_default()
+            ),
+            lost_family: selection.lost_family.unwrap_or_default().to_owned(),
         }
     }
 }
@@ -161,15 +176,27 @@ impl From<&Candidate> for wire::Candidate {
     fn from(candidate: &Candidate) -> Self {
         let Candidate {
             host,
+            place,
             verdict,
             standing,
         } = candidate;
+        let policy = host.policy.as_ref().map(|_| v1::Policy {
+            site: Site::text_of(place.site.as_ref()),
+            failover: host
+                .failover()
+                .zip(place.priority)
+                .map(|(failover, priority)| v1::Failover {
+                    priority: priority.into(),
+                    lists: Vec::new(),
+                    ..failover.into()
+                }),
+        });
         Self {
             host_id: host.id.to_string(),
             address: host.data.to_string(),
-            policy: host.policy.as_deref().map(Into::into),
+            policy,
             standing: standing.as_str().to_owned(),
-            target: host.target().as_ref().map(Into::into),
+            target: candidate.target().as_ref().map(Into::into),
             verdict: verdict.as_deref().map(Into::into),
             observations: Vec::new(),
         }
@@ -237,6 +264,7 @@ impl From<&Observation> for wire::Observation {
             observer: observer.clone(),
             opinion: opinion.as_str().to_owned(),
             reason: Fault::name_of(opinion.fault()).to_owned(),
+            status: 0,
         }
     }
 }
@@ -275,6 +303,7 @@ impl TryFrom<wire::Judgement> for Judgement {
                 observer,
                 opinion,
                 reason,
+                status: _,
             } = observation;
             let opinion = Opinion::from_name(&opinion, Fault::from_name(&reason))?;
             Some(Observation { observer, opinion })

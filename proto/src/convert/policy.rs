@@ -32,12 +32,20 @@ impl From<&Failover> for v1::Failover {
             check,
             drained,
             mode,
+            lists,
         } = failover;
+        let autonomous = *mode == Mode::Autonomous;
+        let lists = lists.iter().map(|(site, priority)| v1::ListPlace {
+            site: site.to_string(),
+            priority: (*priority).into(),
+        });
         Self {
             priority: (*priority).into(),
             check: check.as_ref().map(Into::into),
             drained: *drained,
-            mode: mode_to_wire(*mode),
+            mode: mode_to_wire(if autonomous { Mode::Failback } else { *mode }),
+            autonomous,
+            lists: lists.collect(),
             stay_since: mode.stay_since().map(timestamp_to_wire),
         }
     }
@@ -53,13 +61,20 @@ impl TryFrom<v1::Failover> for Failover {
             drained,
             mode,
             stay_since,
+            autonomous,
+            lists,
         }: v1::Failover,
     ) -> Result<Self, InvalidMessage> {
+        let lists = lists.iter().map(|v1::ListPlace { site, priority }| {
+            Ok((Site::parse(site)?, Self::priority_from(*priority)?))
+        });
         Ok(Self {
+            lists: lists.collect::<Result<_, _>>().map_err(invalid("lists"))?,
             priority: Self::priority_from(priority).map_err(invalid("priority"))?,
             check: check.map(Check::try_from).transpose()?,
             drained,
             mode: match mode_from_wire(mode)? {
+                _ if autonomous => Mode::Autonomous,
                 Mode::Stay { .. } => Mode::Stay {
                     since: timestamp_from_wire("stay_since", stay_since)?,
                 },
@@ -103,6 +118,7 @@ pub(super) fn mode_to_wire(mode: Mode) -> i32 {
         Mode::Failback => WireMode::Failback,
         Mode::Stay { .. } => WireMode::Stay,
         Mode::Elected => WireMode::Elected,
+        Mode::Autonomous => WireMode::Autonomous,
     })
 }
 
@@ -111,9 +127,10 @@ pub(super) fn mode_from_wire(mode: i32) -> Result<Mode, InvalidMessage> {
         Ok(WireMode::Unspecified | WireMode::Failback) => Ok(Mode::Failback),
         Ok(WireMode::Stay) => Ok(Mode::STAY),
         Ok(WireMode::Elected) => Ok(Mode::Elected),
+        Ok(WireMode::Autonomous) => Ok(Mode::Autonomous),
         Err(_) => Err(InvalidMessage::Unknown {
             field: "mode",
-            known: "failback, stay, elected",
+            known: "failback, stay, elected, autonomous",
         }),
     }
 }

@@ -105,17 +105,28 @@ impl Network for Interface {
 
 /// Gives the name these addresses, in the order of preference.
 pub(crate) async fn set(cluster: &Cluster, via: u64, addresses: &[&str]) {
+    let list = ("db.lan", None, Mode::Failback);
+    set_list(cluster, via, list, addresses).await.unwrap();
+}
+
+/// Sets the list of a name and a site.
+pub(crate) async fn set_list(
+    cluster: &Cluster,
+    via: u64,
+    (name, site, mode): (&str, Option<&str>, Mode),
+    addresses: &[&str],
+) -> Result<(), tonic::Status> {
     let check = Check {
         probe: "tcp:5432".parse().unwrap(),
         timing: Timing::new(Some(Duration::from_millis(200)), None).unwrap(),
     };
     let pools = addresses.iter().map(|one| vec![one.parse().unwrap()]);
-    let name = "db.lan".parse().unwrap();
-    let set = SetFailover::new(name, None, pools.collect(), Some(check), Mode::Failback);
+    let (name, site) = (name.parse().unwrap(), site.map(|it| it.parse().unwrap()));
+    let set = SetFailover::new(name, site, pools.collect(), Some(check), mode);
     let request = SetFailoverRequest::from(&set.unwrap());
     let admin = cluster.channel(via, CallerIdentity::Client(Role::Admin));
     let mut client = FailoverServiceClient::new(admin);
-    client.set_failover(request).await.unwrap();
+    client.set_failover(request).await.map(drop)
 }
 
 /// The state as node `via` knows it.

@@ -71,7 +71,10 @@ pub(crate) struct Set {
     /// Only the elected instance passes the check; failing replicas are no alarm
     #[arg(long, requires = "check")]
     elected: bool,
-    /// Only for the nodes of this site; they fall back to the addresses without a site
+    /// A node without a majority decides alone; only if all addresses may serve at once
+    #[arg(long, requires = "check", conflicts_with_all = ["stay", "elected"])]
+    autonomous: bool,
+    /// The list for the nodes of this site; they fall back to the addresses without a site
     #[arg(long)]
     site: Option<Site>,
     // Has the id of the global flag, which it replaces here. Both get the same value.
@@ -93,15 +96,17 @@ impl Set {
             probe_timeout,
             stay,
             elected,
+            autonomous,
             site,
             timeout: _,
             change: _,
         } = self;
         let timing = Timing::new(*interval, *probe_timeout)?;
         let check = check.clone().map(|probe| Check { probe, timing });
-        let mode = match (stay, elected) {
-            (true, _) => Mode::STAY,
-            (_, true) => Mode::Elected,
+        let mode = match (stay, elected, autonomous) {
+            (true, ..) => Mode::STAY,
+            (_, true, _) => Mode::Elected,
+            (.., true) => Mode::Autonomous,
             _ => Mode::Failback,
         };
         let pools = to.iter().map(|Pool(pool)| pool.clone()).collect();
@@ -157,8 +162,9 @@ Examples:
 
 const SET_HELP: &str = "\
 The name resolves to the healthy addresses of the first --to that has one. If all are down, the
-last answer stays. The command replaces the earlier addresses and settings of the name, and creates
-missing hosts. A new check needs the role admin.
+last answer stays. The command replaces the list of one site, or the list without a site, and creates
+missing hosts. An address can be in several lists, with one check and mode. A new check needs the role
+admin. --wait also waits for the first probes, and warns of an address that fails them.
 
 A TCP check passes if the port accepts a connection, an HTTP check with a status from 200 to 399.
 Certificates are not verified. A node probes only private addresses, or those of `allow` in the
@@ -168,7 +174,8 @@ Examples:
   router-hosts failover set db.lan --to 10.0.0.31 --to 10.0.0.32 --check tcp:22
   router-hosts failover set www.lan --to 10.0.0.41,10.0.0.42 --check http:80/health --interval 200ms
   router-hosts failover set pg.lan --to 10.0.0.31 --to 10.0.0.32 --check http:8008/primary --elected
-  router-hosts failover set db.lan --to 10.0.0.31 --to 10.0.0.32 --check tcp:5432 --stay --wait";
+  router-hosts failover set db.lan --to 10.0.0.31 --to 10.0.0.32 --check tcp:5432 --stay --wait
+  router-hosts failover set app.lan --to 10.0.0.41 --to 10.0.0.42 --check tcp:443 --autonomous";
 
 const SHOW_HELP: &str = "\
 VERDICT is the decision of the cluster, OBSERVERS the current opinion of each node. An address
@@ -265,7 +272,15 @@ mod tests {
             ("--to db1.lan", pool),
             ("--to 10.0.0.7,", pool),
             ("--to 10.0.0.7 --to 10.0.0.7", "given twice"),
-            ("--to 10.0.0.7,10.0.0.8 --stay", "one address at a time"),
+            ("--to 10.0.0.7 --autonomous", "--check"),
+            (
+                "--to 10.0.0.7 --check tcp:80 --autonomous --stay",
+                "cannot be used with",
+            ),
+            (
+                "--to 10.0.0.7 --check tcp:80 --autonomous --elected",
+                "cannot be used with",
+            ),
             ("--to 10.0.0.7 --site köln", "ASCII letters"),
             ("--check tcp:80", "--to"),
         ] {

@@ -5,12 +5,12 @@ use crate::args::failover::{Explain, Failover, OfAddress};
 use crate::args::host::Change;
 use client::output::Output;
 use client::{Answer, Client};
-use hosts::Hostname;
 use hosts::failover::FailoverCommand;
 use proto::convert::Consistency;
-use reports::failover::{FailoverChanged, OneName};
+use reports::failover::{FailoverChanged, Names, OneName};
 use reports::failure::Failure;
 use reports::harmless;
+use tokio::time::{Instant, sleep};
 
 pub(super) async fn run(
     command: Failover,
@@ -71,7 +71,16 @@ async fn change(
     if let FailoverCommand::Set(set) = &command
         && set.check().is_some()
     {
-        effect.warnings.extend(unprobed(set.name(), client).await);
+        let began = done.published.is_some().then(Instant::now);
+        effect.warnings.extend(loop {
+            let shown = client
+                .show_failover(Some(set.name()), Consistency::Local)
+                .await;
+            match Names::check_warnings(shown, set, began.map(|it| it.elapsed())) {
+                Some(warnings) => break warnings,
+                None => sleep(Names::PAUSE).await,
+            }
+        });
     }
     for warning in &effect.warnings {
         output.note(&harmless(&format!("warning: {warning}")));
@@ -82,15 +91,4 @@ async fn change(
         done,
     })?;
     waited
-}
-
-/// Warnings about addresses of `name` that no node probes: the name would never leave them.
-async fn unprobed(name: &Hostname, client: &mut Client) -> Vec<String> {
-    match client.show_failover(Some(name), Consistency::Local).await {
-        Ok(names) => names.unprobed(),
-        Err(failure) => vec![format!(
-            "cannot tell whether the nodes probe the addresses: {}",
-            failure.message
-        )],
-    }
 }

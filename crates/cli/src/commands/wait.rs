@@ -75,6 +75,7 @@ impl Request {
             request_id: self.key.id.to_string(),
             staged_in: client.session().map(|token| token.session.to_string()),
             asked_resolvers: is_answering,
+            failover_warnings: client.take_warnings(),
             ..CommitInfo::default()
         };
         if is_awaited(self.waits) {

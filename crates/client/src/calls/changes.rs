@@ -205,7 +205,9 @@ impl Changes<'_> {
 /// An earlier node ignores the filter. None of its changes has a verdict or a move.
 fn apply_filter(failover: Option<&FailoverFilter>, changes: &mut Vec<ReceivedChange>) {
     if failover.is_some() {
-        changes.retain(|change| !change.verdicts.is_empty() || !change.moves.is_empty());
+        changes.retain(|change| {
+            !change.verdicts.is_empty() || !change.moves.is_empty() || !change.rejoined.is_empty()
+        });
     }
 }
 

@@ -21,6 +21,11 @@ impl Client {
         let what = &operation(command);
         let answer = match command {
             FailoverCommand::Set(set) => {
+                if set.needs_site_rules() {
+                    // An earlier node would only call the request invalid.
+                    self.require_format(FormatLevel::SITES, "autonomous names and pools that stay")
+                        .await?;
+                }
                 let message = pb::SetFailoverRequest::from(set);
                 let answer = self.change(what, key, CHANGE, message, Failover::set_failover);
                 answer.await

@@ -120,7 +120,10 @@ impl Client {
         };
         match self.call(call, attempt).await {
             Ok((_, Err(fault))) => Err(unreadable(fault)),
-            Ok((metadata, Ok(()))) => imported(received.take(), dry_run, &metadata),
+            Ok((metadata, Ok(()))) => {
+                self.warnings = metadata::warnings(&metadata);
+                imported(received.take(), dry_run, &metadata)
+            }
             Err(failure) => Err(match received.take().summary {
                 Some(lines) => with_lines(failure, lines),
                 None => failure,

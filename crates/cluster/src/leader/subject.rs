@@ -30,6 +30,17 @@ impl Subject {
         }
     }
 
+    /// The record format whose rules the result needs, if the events do not show it: a pool that stays consists of ordinary
+    /// policies.
+    pub(super) fn format(&self) -> u32 {
+        match self {
+            Self::Command(it) if matches!(**it, Command::Failover(_)) => {
+                raft_store::record::command_format(it)
+            }
+            _ => 0,
+        }
+    }
+
     /// Whether the decision takes so long that it would block other tasks.
     pub(super) fn is_long(&self) -> bool {
         match self {
@@ -124,6 +135,7 @@ pub fn is_long(command: &Command) -> bool {
         | Command::Trust(_)
         | Command::Failover(_)
         | Command::Record(_)
+        | Command::Rejoin(_)
         | Command::Judge(_) => false,
     }
 }

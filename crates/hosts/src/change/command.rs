@@ -9,7 +9,7 @@ use crate::change::expiry::Lifetime;
 use crate::change::recovery::RecoveryKind;
 use crate::digest::{Canon, Fingerprint};
 use crate::dynamic_update::NameUpdate;
-use crate::failover::{FailoverCommand, Judgement, Site, with_site};
+use crate::failover::{FailoverCommand, Judgement, Rejoin, Site, with_site};
 use crate::host::{Host, HostFields, HostId};
 use crate::record::{Data, RecordCommand, RecordCounts, RecordImport, Ttl};
 use crate::snapshot::{Label, SnapshotId};
@@ -99,6 +99,8 @@ pub enum Command {
     Failover(FailoverCommand),
     /// Change verdicts. Only the leader itself sends it.
     Judge(Vec<Judgement>),
+    /// Raise the serial above those that a node has served. Only that node sends it.
+    Rejoin(Rejoin),
     /// Change or delete records.
     Record(RecordCommand),
     /// Apply a dynamic update of a DNS key.
@@ -236,6 +238,8 @@ pub enum Outcome {
     Trust(TrustOutcome),
     /// The number of changed verdicts.
     Judged(u32),
+    /// A node follows the shared verdicts again.
+    Rejoined(Rejoin),
     /// One node continues the cluster.
     Recovered {
         /// From which state.
@@ -262,6 +266,7 @@ impl Outcome {
             Self::Withdrawn => "withdraw",
             Self::Trust(outcome) => outcome.action(),
             Self::Judged(_) => "judge",
+            Self::Rejoined(_) => "rejoin",
             Self::Recovered { kind, .. } => match kind {
                 RecoveryKind::Recover => "recover",
                 RecoveryKind::Restore => "restore",
@@ -284,6 +289,7 @@ impl Outcome {
             | Self::Withdrawn
             | Self::Trust(_)
             | Self::Recovered { .. }
+            | Self::Rejoined(_)
             | Self::Judged(_) => None,
         }
     }
@@ -338,6 +344,7 @@ impl Command {
             | Self::Undo { .. }
             | Self::Expire
             | Self::Failover(_)
+            | Self::Rejoin(_)
             | Self::Record(_)
             | Self::Withdraw => size_of::<Self>(),
             Self::Trust(command) => command.bytes(),
@@ -408,7 +415,8 @@ impl Command {
                 });
                 canon.list(rows, |canon, row| canon.fields(&row.host));
                 match rows.iter().any(ImportRow::has_policy) {
-                    true => canon.list(rows, |canon, row| canon.byte(row.cleared.bits())),
+                    // Without the lists: an older leader ignores them, and must recognise a retry.
+                    true => canon.list(rows, |canon, row| canon.byte(row.cleared.bits() & 3)),
                     false => &mut canon,
                 }
             }
@@ -429,6 +437,7 @@ impl Command {
             Self::Trust(command) => command.add_to(canon.byte(9)),
             Self::Failover(command) => command.add_to(canon.byte(10)),
             Self::Judge(judgements) => canon.byte(11).list(judgements, Canon::judgement),
+            Self::Rejoin(rejoin) => canon.byte(12).rejoin(rejoin),
             Self::UpdateNames(update) => update.add_to(canon.byte(70)),
             Self::Record(command) => command.add_to(canon.byte(61)),
         };
@@ -528,12 +537,14 @@ pub struct PolicyParts {
     pub site: bool,
     /// The place in a failover name.
     pub failover: bool,
+    /// The places in further lists.
+    pub lists: bool,
 }
 
 impl PolicyParts {
-    /// The set as a number: 1 for the site plus 2 for the place.
+    /// The set as a number: 1 for the site, 2 for the place and 4 for further lists.
     pub fn bits(self) -> u8 {
-        u8::from(self.site) | u8::from(self.failover) << 1
+        u8::from(self.site) | u8::from(self.failover) << 1 | u8::from(self.lists) << 2
     }
 
     /// The reverse of [`PolicyParts::bits`].
@@ -541,6 +552,7 @@ impl PolicyParts {
         Self {
             site: bits & 1 != 0,
             failover: bits & 2 != 0,
+            lists: bits & 4 != 0,
         }
     }
 }

@@ -158,6 +158,7 @@ fn draft(
         Command::Trust(command) => trust::draft(hosts, command, &MemberNames::new(), stamp)?,
         Command::Failover(command) => failover::draft(hosts, command, stamp)?,
         Command::Judge(judgements) => failover::judge(hosts, judgements, stamp)?,
+        Command::Rejoin(rejoin) => failover::rejoin(rejoin, stamp)?,
         Command::UpdateNames(names) => crate::dynamic_update::draft(hosts, names, stamp)?,
         Command::Record(command) => record::draft(hosts, command, stamp)?,
     })
@@ -213,6 +214,9 @@ pub(crate) fn update(
 ) -> Result<Drafted, Rejection> {
     let id = host.id;
     expected.map_or(Ok(()), |version| check_version(host, version))?;
+    if patch.site.is_some() {
+        failover::in_one_list(host)?;
+    }
     let mut fields = patch.applied_to(host).normalised();
     if let Some(place) = host.failover().filter(|_| fields.enabled && !host.enabled) {
         let place = Some(place.healthy_from(stamp.at));

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use crate::change::recovery::RecoveryKind;
 use crate::change::{EditCounts, ImportCounts, RollbackCounts};
-use crate::failover::{Judgement, Policy, Verdict};
+use crate::failover::{Judgement, Policy, Rejoin, Verdict};
 use crate::host::{Host, HostFields, HostId};
 use crate::record::Ttl;
 use crate::snapshot::{Label, SnapshotId};
@@ -195,6 +195,16 @@ pub enum Event {
         /// The verdict before. The change is rejected if the target has another one, or no longer exists.
         old: Option<Arc<Verdict>>,
     },
+    /// A name that stays gives up its holds.
+    HoldReleased {
+        /// The hostname.
+        name: Hostname,
+    },
+    /// The serial of the zones rises above those that one node has served.
+    SerialRaised {
+        /// The step.
+        by: u32,
+    },
 }
 
 impl Event {
@@ -221,6 +231,8 @@ impl Event {
             | Self::FormatRaised { .. }
             | Self::Recovered { .. }
             | Self::Judged { .. }
+            | Self::HoldReleased { .. }
+            | Self::SerialRaised { .. }
             | Self::Trust(_) => return None,
         })
     }
@@ -272,6 +284,8 @@ pub enum Reply {
     Trust(TrustReply),
     /// The number of changed verdicts.
     Judged(u32),
+    /// A node follows the shared verdicts again.
+    Rejoined(Rejoin),
     /// One node continues the cluster.
     Recovered(RecoveryKind),
 }

@@ -477,6 +477,10 @@ fn merged_policy(
             },
             mode => mode,
         },
+        lists: match old_failover {
+            Some(old) if failover.lists.is_empty() && !cleared.lists => old.lists.clone(),
+            _ => failover.lists.clone(),
+        },
         ..failover.clone()
     });
     Policy::new(site.cloned(), failover)

@@ -33,6 +33,8 @@ pub(crate) struct Plan {
     pub(crate) format: Option<u32>,
     /// The recovery that it is, if any.
     pub(crate) recovery: Option<LastRecovery>,
+    /// The step by which it raises the serial of the zones.
+    pub(crate) serial_raise: u32,
     /// The trust table after the change, if it changes that.
     pub(crate) trust: Option<TrustPlan>,
     /// Its effect on verdicts and on the answers of names with a policy.
@@ -72,6 +74,7 @@ pub(crate) fn plan(hosts: &Projection, at: Revision, change: &Change) -> Result<
         forgotten: None,
         format: None,
         recovery: None,
+        serial_raise: 0,
         trust: None,
         failover: FailoverPlan::default(),
     };
@@ -195,6 +198,7 @@ impl Plan {
             }
             Event::HistoryKept { after } => self.forgotten = self.forgotten.max(Some(*after)),
             Event::FormatRaised { format } => self.format = self.format.max(Some(*format)),
+            Event::SerialRaised { by } => self.serial_raise = *by,
             Event::Recovered { certain, serial } => {
                 self.recovery = Some(LastRecovery {
                     revision: at,
@@ -258,6 +262,8 @@ impl Plan {
             | Event::FormatRaised { .. }
             | Event::Recovered { .. }
             | Event::Judged { .. }
+            | Event::HoldReleased { .. }
+            | Event::SerialRaised { .. }
             | Event::Trust(_) => false,
             Event::IpAddressChanged { old, new, .. } => {
                 replace(&mut fields.data, &Data::Address(*old), &Data::Address(*new))

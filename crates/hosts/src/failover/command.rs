@@ -37,8 +37,8 @@ pub enum FailoverCommand {
     },
 }
 
-/// The addresses of a name for one site, or without a site. Missing hosts are created, and hosts with a policy at other
-/// addresses are deleted.
+/// The list of a name for one site, or without a site. Missing hosts are created. The other hosts of the list leave it, and
+/// are deleted unless they are in another list.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct SetFailover {
     name: Hostname,
@@ -69,12 +69,8 @@ impl SetFailover {
         if let Some(repeated) = pools.iter().flatten().find(|it| !seen.insert(**it)) {
             return Err(InvalidPolicy::Repeated(*repeated));
         }
-        let mode = match mode {
-            Mode::Stay { .. } if total > pools.len() => return Err(InvalidPolicy::StayWithPool),
-            Mode::Stay { .. } => Mode::STAY,
-            Mode::Elected if check.is_none() => return Err(InvalidPolicy::ElectedWithoutCheck),
-            Mode::Elected | Mode::Failback => mode,
-        };
+        mode.fits(check.as_ref())?;
+        let mode = mode.stay_since().map_or(mode, |_| Mode::STAY);
         Ok(Self {
             name,
             site,
@@ -102,6 +98,12 @@ impl SetFailover {
     /// The check of all addresses.
     pub const fn check(&self) -> Option<&Check> {
         self.check.as_ref()
+    }
+
+    /// Whether it needs format 13, whatever the hosts are: it is autonomous, or stays on a pool of several addresses.
+    pub fn needs_site_rules(&self) -> bool {
+        let has_pool = self.pools.iter().any(|pool| pool.len() > 1);
+        self.mode == Mode::Autonomous || (self.mode == Mode::STAY && has_pool)
     }
 
     /// The mode of all addresses.

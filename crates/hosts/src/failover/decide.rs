@@ -1,8 +1,9 @@
 //! Turns failover commands into events about ordinary hosts, and judgements into verdicts.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use super::alone::Rejoin;
 use super::command::{FailoverCommand, SetFailover};
 use super::policy::{Failover, Mode, Policy, Site, with_failover};
 use super::rejection::FailoverRejection;
@@ -62,6 +63,16 @@ pub(crate) fn judge(
     })
 }
 
+/// Decides on the return of a node that has decided alone.
+pub(crate) fn rejoin(rejoin: &Rejoin, stamp: &Stamp) -> Result<Drafted, FailoverRejection> {
+    if stamp.by.role != Role::Node {
+        return Err(FailoverRejection::NeedsNode);
+    }
+    let by = rejoin.moves.saturating_add(1);
+    let reply = Reply::Rejoined(rejoin.clone());
+    Ok(unconditional(vec![Event::SerialRaised { by }], reply))
+}
+
 /// A change under construction.
 struct Edit<'a> {
     hosts: &'a Projection,
@@ -86,7 +97,11 @@ impl<'a> Edit<'a> {
                 let failover = Failover {
                     priority,
                     check: set.check().cloned(),
-                    drained: old.is_some_and(|host| is_drained(host)),
+                    drained: match old.and_then(|host| host.failover()) {
+                        Some(old) => old.drained,
+                        None => hosts.is_drained(address),
+                    },
+                    lists: BTreeMap::new(),
                     mode: match set.mode() {
                         Mode::Stay { .. } => Mode::Stay {
                             since: self.stay_since(old.map(|host| &***host), set),
@@ -100,7 +115,7 @@ impl<'a> Edit<'a> {
                 };
                 let fields = HostFields {
                     enabled: true,
-                    policy: Policy::new(site.cloned(), Some(failover)),
+                    policy: placed(old.map(|host| &***host), failover, site, true),
                     ..old.map_or_else(new, |host| host.fields.clone())
                 };
                 match old {
@@ -118,8 +133,8 @@ impl<'a> Edit<'a> {
         check_result(&result)
     }
 
-    /// Deletes the hosts with a policy that `set` omits. Returns the hosts that it lists, and the enabled hosts without a
-    /// site that its site falls back to.
+    /// Takes the hosts with a policy that `set` omits out of its list. Returns the hosts that it lists, and the enabled hosts
+    /// without a site that its site falls back to.
     fn delete_omitted(&mut self, set: &SetFailover) -> Result<SetHosts<'a>, FailoverRejection> {
         let (mut listed, mut fallbacks) = (Vec::new(), Vec::new());
         for host in self.hosts.named(set.name()) {
@@ -137,17 +152,35 @@ impl<'a> Edit<'a> {
                         hostname,
                     });
                 }
-            } else if host.site() != set.site() {
-                if is_listed {
-                    return Err(FailoverRejection::OtherSite { name, address });
+                continue;
+            }
+            let is_in_list = host.place_in(set.site()).is_some();
+            if is_listed {
+                let is_shared = !is_in_list || host.has_lists();
+                let may_share = host.mode().is_some_and(|mode| !mode.is_exclusive());
+                match is_shared && (!may_share || set.mode().is_exclusive()) {
+                    true if is_in_list => {
+                        return Err(FailoverRejection::SeveralLists { name, address });
+                    }
+                    true => return Err(FailoverRejection::OtherSite { name, address }),
+                    false => listed.push(host),
                 }
-                fallbacks.extend((host.enabled && host.site().is_none()).then_some(host));
-            } else if is_listed {
-                listed.push(host);
-            } else if host.policy.is_some() {
-                self.remove(host);
-            } else if host.enabled {
-                return Err(FailoverRejection::OtherAddress { name, address });
+                continue;
+            }
+            if host.enabled && host.site().is_none() && set.site().is_some() {
+                fallbacks.push(host);
+            }
+            match host.failover() {
+                _ if !is_in_list => {}
+                Some(failover) if host.has_lists() => {
+                    self.set_policy(
+                        host,
+                        placed(Some(host), failover.clone(), set.site(), false),
+                    );
+                }
+                _ if host.policy.is_some() => self.remove(host),
+                _ if host.enabled => return Err(FailoverRejection::OtherAddress { name, address }),
+                _ => {}
             }
         }
         Ok((listed, fallbacks))
@@ -172,19 +205,38 @@ impl<'a> Edit<'a> {
 
     fn delete(&mut self, name: &'a Hostname, only: Option<&Site>) -> Result<(), FailoverRejection> {
         let members = self.members(name)?;
-        let sites = members.iter().map(|(host, _)| host.site());
-        let sites: BTreeSet<_> = sites.filter(|it| only.is_none() || *it == only).collect();
+        let sites = members.iter().flat_map(|(host, _)| host.places());
+        let sites = sites.map(|place| place.site);
+        let sites: BTreeSet<_> = sites
+            .filter(|it| only.is_none() || it.as_ref() == only)
+            .collect();
         if sites.is_empty() {
             let name = name.clone();
             return Err(FailoverRejection::UnknownName { name });
         }
+        // The hosts of these lists, each with the sites that keep it.
+        let mut kept = BTreeMap::new();
         for site in sites {
-            for Candidate { host, standing, .. } in self.hosts.select(name, site).candidates {
-                match standing {
-                    _ if host.site() != site => {}
-                    Standing::Answer | Standing::Disabled => self.place(&host, None),
-                    _ => self.remove(&host),
+            let candidates = self
+                .hosts
+                .select(name, site.as_ref())
+                .candidates
+                .into_iter();
+            for Candidate { host, standing, .. } in candidates.filter(|it| it.place.site == site) {
+                if only.is_some() {
+                    in_one_list(&host)?;
                 }
+                let (_, sites) = kept.entry(host.address()).or_insert((host, Vec::new()));
+                if matches!(standing, Standing::Answer | Standing::Disabled) {
+                    sites.push(site.clone());
+                }
+            }
+        }
+        for (host, sites) in kept.into_values() {
+            match sites.as_slice() {
+                [] => self.remove(&host),
+                [site] => self.set_policy(&host, Policy::new(site.clone(), None)),
+                _ => self.set_policy(&host, None),
             }
         }
         Ok(())
@@ -210,7 +262,7 @@ impl<'a> Edit<'a> {
                 drained: true,
                 ..failover.clone()
             };
-            self.place(host, Some(drained));
+            self.place(host, drained);
         }
         Ok(())
     }
@@ -222,7 +274,7 @@ impl<'a> Edit<'a> {
                     drained: false,
                     ..failover.healthy_from(self.stamp.at)
                 };
-                self.place(host, Some(resumed));
+                self.place(host, resumed);
             }
         }
         Ok(())
@@ -230,7 +282,11 @@ impl<'a> Edit<'a> {
 
     fn fail_back(&mut self, name: &'a Hostname) -> Result<(), FailoverRejection> {
         for (host, failover) in self.members(name)? {
-            self.place(host, Some(failover.healthy_from(self.stamp.at)));
+            self.place(host, failover.healthy_from(self.stamp.at));
+        }
+        if self.hosts.failover().holds_of(name).next().is_some() {
+            let name = name.clone();
+            self.events.push(Event::HoldReleased { name });
         }
         Ok(())
     }
@@ -256,10 +312,14 @@ impl<'a> Edit<'a> {
         (!members.is_empty()).then_some(members)
     }
 
-    /// Gives a host another place in its name, or none.
-    fn place(&mut self, host: &Host, failover: Option<Failover>) {
+    /// Gives a host another failover.
+    fn place(&mut self, host: &Host, failover: Failover) {
+        self.set_policy(host, with_failover(host.policy.as_deref(), Some(failover)));
+    }
+
+    fn set_policy(&mut self, host: &Host, policy: Option<Arc<Policy>>) {
         let fields = HostFields {
-            policy: with_failover(host.policy.as_deref(), failover),
+            policy,
             ..host.fields.clone()
         };
         self.update(host, &fields);
@@ -305,11 +365,42 @@ type Members<'a> = Vec<(&'a Host, &'a Failover)>;
 /// The existing hosts that a command lists, and those that its site falls back to.
 type SetHosts<'a> = (Vec<&'a Arc<Host>>, Vec<&'a Arc<Host>>);
 
+/// The policy with the settings of `failover` and the places of `host`. In the list of `site`, it has the priority of
+/// `failover` if it `is_listed`, and otherwise no place.
+fn placed(
+    host: Option<&Host>,
+    mut failover: Failover,
+    site: Option<&Site>,
+    is_listed: bool,
+) -> Option<Arc<Policy>> {
+    let others = host.into_iter().flat_map(|host| host.places());
+    let others = others.filter(|place| place.site.as_ref() != site);
+    let others = others.filter_map(|place| Some((place.site, place.priority?)));
+    let own = is_listed.then(|| (site.cloned(), failover.priority));
+    let mut places: BTreeMap<_, _> = others.chain(own).collect();
+    let first;
+    (first, failover.priority) = places.pop_first()?;
+    failover.lists = places
+        .into_iter()
+        .filter_map(|(site, it)| Some((site?, it)))
+        .collect();
+    Policy::new(first, Some(failover))
+}
+
+/// Rejects a host that is in several lists.
+pub(crate) fn in_one_list(host: &HostFields) -> Result<(), FailoverRejection> {
+    let Some(address) = host.data.address().filter(|_| host.has_lists()) else {
+        return Ok(());
+    };
+    let name = host.hostname.clone();
+    Err(FailoverRejection::SeveralLists { name, address })
+}
+
 /// The aliases for a new host of a name: those that its present hosts share. The aliases of a single host may be names of
 /// its machine, which must not move.
 fn shared_aliases(hosts: &Projection, name: &Hostname, site: Option<&Site>) -> Aliases {
     let present = hosts.with_hostname(name);
-    let present = present.filter(|host| host.enabled && [None, site].contains(&host.site()));
+    let present = present.filter(|host| host.enabled && host.place_for(site).is_some());
     match present.collect::<Vec<_>>().as_slice() {
         [first, others @ ..]
             if !others.is_empty()
@@ -336,15 +427,11 @@ fn check_result(result: &[HostFields]) -> Result<(), FailoverRejection> {
             });
         }
     }
-    let is_drained = |host: &HostFields| {
-        let failover = host.policy.as_ref().and_then(|it| it.failover.as_ref());
-        failover.is_some_and(|failover| failover.drained)
-    };
     match result
         .first()
         .and_then(|first| Some((first, first.address()?)))
     {
-        Some((first, address)) if result.iter().all(is_drained) => {
+        Some((first, address)) if result.iter().all(HostFields::is_drained) => {
             Err(FailoverRejection::LastAddress {
                 name: first.hostname.clone(),
                 address,
@@ -356,8 +443,4 @@ fn check_result(result: &[HostFields]) -> Result<(), FailoverRejection> {
 
 fn has_all(aliases: &Aliases, wanted: &Aliases) -> bool {
     wanted.iter().all(|it| aliases.as_slice().contains(it))
-}
-
-fn is_drained(host: &Host) -> bool {
-    host.failover().is_some_and(|failover| failover.drained)
 }

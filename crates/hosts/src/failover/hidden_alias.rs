@@ -36,7 +36,8 @@ impl HiddenAlias {
     }
 
     fn between(holder: &Host, other: &Host) -> Option<Self> {
-        let meet = holder.site().is_none() || [None, holder.site()].contains(&other.site());
+        let mut sites = holder.places().map(|place| place.site);
+        let meet = sites.any(|site| site.is_none() || other.place_for(site.as_ref()).is_some());
         // Without checks and priorities, only a host with a site hides one without.
         let can_hide = holder.failover().or(other.failover()).is_some()
             || (holder.site().is_none() && other.site().is_some());

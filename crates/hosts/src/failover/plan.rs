@@ -4,13 +4,19 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::check::Timing;
+use super::decide::in_one_list;
+use super::policy::Mode;
 use super::rejection::{FailoverLimit, FailoverRejection};
 use super::verdict::{Judgement, Target, Verdict};
 use crate::change::Event;
 use crate::change::plan::Touched;
 use crate::host::{Host, HostId};
-use crate::limits::{POLICY_HOSTS_MAX, POLICY_NAME_HOSTS_MAX, PROBES_PER_SECOND_MAX, TARGETS_MAX};
+use crate::limits::{
+    HOST_LISTS_MAX, POLICY_HOSTS_MAX, POLICY_NAME_HOSTS_MAX, PROBES_PER_SECOND_MAX, TARGETS_MAX,
+};
 use crate::projection::Projection;
+use crate::projection::format_level::FormatLevel;
+use crate::projection::row::RowKey;
 use crate::value::{Hostname, Timestamp};
 
 /// The effect of a change on failover; the default is none.
@@ -22,6 +28,10 @@ pub(crate) struct FailoverPlan {
     pub(crate) judgements: Vec<Judgement>,
     /// The names with a policy, before or after, whose answers may change.
     pub(crate) names: BTreeSet<Hostname>,
+    /// The names that lose their holds.
+    pub(crate) released: Vec<Hostname>,
+    /// Whether the rules of format 13 begin with this change, so that any answer may change.
+    pub(crate) is_crossing: bool,
     /// The first target that no host had before.
     pub(crate) new_target: Option<Target>,
 }
@@ -37,6 +47,19 @@ impl FailoverPlan {
         now: Timestamp,
     ) -> Result<Self, FailoverRejection> {
         let mut plan = Self::default();
+        for event in events {
+            match event {
+                Event::HoldReleased { name } => plan.released.push(name.clone()),
+                Event::FormatRaised { format } if *format >= FormatLevel::SITES => {
+                    plan.is_crossing = !hosts.has_site_rules();
+                }
+                _ => {}
+            }
+        }
+        plan.names.extend(plan.released.iter().cloned());
+        if plan.is_crossing {
+            plan.names.extend(hosts.policy_names().into_iter().cloned());
+        }
         let mut judged = events.iter().filter_map(|event| match event {
             Event::Judged { judgement, old } => Some((&**judgement, old.as_deref())),
             _ => None,
@@ -49,6 +72,13 @@ impl FailoverPlan {
             for Verdict { target, .. } in hosts.verdicts().map(AsRef::as_ref) {
                 if !after.contains_key(target) {
                     plan.verdicts.insert(target.clone(), None);
+                }
+            }
+            if plan.is_crossing || hosts.has_site_rules() {
+                let inherited = touched.values().flat_map(|it| inherited(hosts, it));
+                for verdict in inherited.filter(|it| !before.contains_key(&it.target)) {
+                    plan.verdicts
+                        .insert(verdict.target.clone(), Some(Arc::new(verdict)));
                 }
             }
             judged.try_for_each(|(judgement, old)| {
@@ -79,6 +109,48 @@ impl FailoverPlan {
     }
 }
 
+impl Projection {
+    /// Stores the verdicts of a plan whose hosts are stored, and then the holds. Returns the keys of the changed rows.
+    pub(crate) fn execute_failover(&mut self, plan: &FailoverPlan) -> Vec<RowKey> {
+        let mut rows = Vec::new();
+        for (target, verdict) in &plan.verdicts {
+            rows.push(RowKey::Verdict(target.key()));
+            self.failover_mut()
+                .set_verdict(target.clone(), verdict.clone());
+        }
+        if self.has_site_rules() {
+            for name in &plan.names {
+                let changed = self.update_holds(name, plan.released.contains(name));
+                rows.extend(changed.into_iter().map(RowKey::Hold));
+            }
+        }
+        rows
+    }
+}
+
+/// The verdicts for the targets of a host that replace targets which are down: an edited check must not move a name to a
+/// dead address.
+fn inherited(hosts: &Projection, touched: &Touched) -> Vec<Verdict> {
+    let Some((before, after)) = touched.before.as_ref().zip(touched.after.as_ref()) else {
+        return Vec::new();
+    };
+    let inherit = |target: Target| {
+        let is_replaced =
+            |old: &Target| old.address == target.address && after.targets().all(|it| it != *old);
+        let old = before
+            .targets()
+            .filter(is_replaced)
+            .min_by_key(|old| old.site != target.site)?;
+        let old = hosts.verdict(&old).filter(|verdict| !verdict.is_up())?;
+        Some(Verdict {
+            target,
+            falls: 0,
+            ..Verdict::clone(old)
+        })
+    };
+    after.targets().filter_map(inherit).collect()
+}
+
 /// The targets after a change, with their timing. Checks them and the limits of the cluster.
 fn targets_after(
     hosts: &Projection,
@@ -92,15 +164,20 @@ fn targets_after(
         if earlier == POLICY_HOSTS_MAX {
             return Err(FailoverRejection::Limit(FailoverLimit::Hosts));
         }
-        let Some((target, check)) = host.target().zip(host.check()) else {
-            continue;
-        };
-        if !target.has_unicast_address() {
-            let address = target.address;
-            return Err(FailoverRejection::InvalidTarget { address });
+        if host.places().count() > HOST_LISTS_MAX {
+            return Err(FailoverRejection::Limit(FailoverLimit::Lists));
         }
-        let timing = targets.entry(target).or_insert(check.timing);
-        *timing = check.timing.min(*timing);
+        if host.mode().is_some_and(Mode::is_exclusive) {
+            in_one_list(host)?;
+        }
+        for (target, check) in host.targets().filter_map(|it| Some((it, host.check()?))) {
+            if !target.has_unicast_address() {
+                let address = target.address;
+                return Err(FailoverRejection::InvalidTarget { address });
+            }
+            let timing = targets.entry(target).or_insert(check.timing);
+            *timing = check.timing.min(*timing);
+        }
     }
     if targets.len() > TARGETS_MAX {
         return Err(FailoverRejection::Limit(FailoverLimit::Targets));

@@ -1,5 +1,6 @@
 //! The policy of a host: its site, and its place among the addresses of a failover name.
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::str::FromStr;
 use std::sync::Arc;
@@ -11,15 +12,15 @@ use super::check::Check;
 use crate::digest::Canon;
 use crate::host::HostFields;
 use crate::limits::{
-    CHECK_INTERVAL_MIN, CHECK_PATH_CHARS_MAX, CHECK_TIMEOUT_MIN, POLICY_NAME_HOSTS_MAX,
-    SITE_CHARS_MAX,
+    CHECK_INTERVAL_MIN, CHECK_PATH_CHARS_MAX, CHECK_TIMEOUT_MIN, HOST_LISTS_MAX,
+    POLICY_NAME_HOSTS_MAX, SITE_CHARS_MAX,
 };
 use crate::value::{Address, Timestamp, shorten};
 
 /// Decides where and when a host is published. A host with neither part has no policy: see [`Policy::new`].
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Policy {
-    /// Only the nodes of this site publish the host; `None`: all nodes.
+    /// Only the nodes of this site, and of [`Failover::lists`], publish the host; `None`: all nodes.
     pub site: Option<Site>,
     /// Its place in a failover name; `None` if it only has a site.
     pub failover: Option<Failover>,
@@ -36,6 +37,17 @@ pub struct Failover {
     pub drained: bool,
     /// What happens when a preferred host recovers.
     pub mode: Mode,
+    /// Its priorities in the lists of further sites, all of which sort after [`Policy::site`].
+    pub lists: BTreeMap<Site, u8>,
+}
+
+/// The place of a host in one list of its name. Hosts with equal places are a pool.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Place {
+    /// The site of the list; `None` for the list without a site.
+    pub site: Option<Site>,
+    /// `None` if the host has no failover.
+    pub priority: Option<u8>,
 }
 
 /// What happens to a name when a preferred host recovers.
@@ -44,13 +56,15 @@ pub enum Mode {
     /// The name returns to it.
     #[default]
     Failback,
-    /// The name stays on the host that has been healthy for longest.
+    /// The name stays on its pool while that is healthy.
     Stay {
         /// The host counts as healthy since this time at the earliest.
         since: Timestamp,
     },
     /// As `Failback`, for a service of which only the elected instance passes the check: hosts that are down are normal.
     Elected,
+    /// As `Failback`, and a node without a majority moves the name by its own probes.
+    Autonomous,
 }
 
 /// A group of nodes, and of the hosts that only they publish: 1–63 lower case letters, digits, `-` and `_`, beginning
@@ -112,7 +126,7 @@ pub enum InvalidPolicy {
         input: String,
     },
     /// A text is not a [`Mode`].
-    #[error("`{input}` is not a mode: write failback, stay or elected")]
+    #[error("`{input}` is not a mode: write failback, stay, elected or autonomous")]
     Mode {
         /// The text, shortened.
         input: String,
@@ -125,9 +139,18 @@ pub enum InvalidPolicy {
     /// An address is given twice.
     #[error("{0} is given twice: give each address once")]
     Repeated(Address),
-    /// A pool has several addresses, of which [`Mode::Stay`] would keep only the oldest.
-    #[error("a name that stays has one address at a time: give each address a priority of its own")]
-    StayWithPool,
+    /// A text is not a value of [`Failover::lists`].
+    #[error(
+        "`{input}` are not the lists of a host: write up to {} sites, each once and with a priority, as in paris=1 rome=2",
+        HOST_LISTS_MAX - 1
+    )]
+    Lists {
+        /// The text, shortened.
+        input: String,
+    },
+    /// Without a check, a node has nothing to decide.
+    #[error("an autonomous name needs a check")]
+    AutonomousWithoutCheck,
     /// Without a check, nothing shows which instance is elected.
     #[error("an elected name needs a check that only the elected instance passes")]
     ElectedWithoutCheck,
@@ -135,7 +158,15 @@ pub enum InvalidPolicy {
 
 impl Policy {
     /// The policy with these parts; `None` if there is neither.
-    pub fn new(site: Option<Site>, failover: Option<Failover>) -> Option<Arc<Self>> {
+    pub fn new(mut site: Option<Site>, mut failover: Option<Failover>) -> Option<Arc<Self>> {
+        if let (Some(site), Some(failover)) = (&mut site, &mut failover)
+            && !failover.lists.is_empty()
+        {
+            // Equal places must give equal policies, so the first site comes first.
+            failover.lists.insert(site.clone(), failover.priority);
+            let first = failover.lists.pop_first();
+            (*site, failover.priority) = first.expect("a list was just inserted");
+        }
         (site.is_some() || failover.is_some()).then(|| Arc::new(Self { site, failover }))
     }
 }
@@ -171,12 +202,17 @@ pub(crate) fn policy_bytes(policy: Option<&Policy>) -> usize {
     policy.map_or(0, |Policy { site, failover }| {
         let site = site.as_ref().map_or(0, |site| site.as_str().len());
         let check = failover.as_ref().and_then(|it| it.check.as_ref());
-        POLICY_BYTES + site + check.map_or(0, |check| check.probe.text_bytes())
+        let lists = failover.iter().flat_map(|it| it.lists.keys());
+        let lists: usize = lists.map(|site| LIST_BYTES + site.as_str().len()).sum();
+        POLICY_BYTES + site + lists + check.map_or(0, |check| check.probe.text_bytes())
     })
 }
 
 /// Bytes of a policy without the characters of its texts.
 const POLICY_BYTES: usize = 160;
+
+/// Bytes of a further list without its site.
+const LIST_BYTES: usize = 64;
 
 impl Failover {
     /// Checks the range of a priority.
@@ -193,6 +229,21 @@ impl Failover {
 }
 
 impl Mode {
+    /// Whether only one pool may serve at a time. Such a name gets no addresses of a second pool, and its hosts are in
+    /// one list each.
+    pub const fn is_exclusive(self) -> bool {
+        matches!(self, Self::Stay { .. } | Self::Elected)
+    }
+
+    /// Checks that a host of this mode has a check if it needs one.
+    pub(crate) const fn fits(self, check: Option<&Check>) -> Result<(), InvalidPolicy> {
+        match (self, check) {
+            (Self::Elected, None) => Err(InvalidPolicy::ElectedWithoutCheck),
+            (Self::Autonomous, None) => Err(InvalidPolicy::AutonomousWithoutCheck),
+            _ => Ok(()),
+        }
+    }
+
     /// [`Mode::Stay`] in a command or a file. The leader sets the time.
     pub const STAY: Self = Self::Stay {
         since: Timestamp::from_millis(0),
@@ -204,6 +255,7 @@ impl Mode {
             Self::Failback => "failback",
             Self::Stay { .. } => "stay",
             Self::Elected => "elected",
+            Self::Autonomous => "autonomous",
         }
     }
 
@@ -211,7 +263,7 @@ impl Mode {
     pub const fn stay_since(self) -> Option<Timestamp> {
         match self {
             Self::Stay { since } => Some(since),
-            Self::Failback | Self::Elected => None,
+            Self::Failback | Self::Elected | Self::Autonomous => None,
         }
     }
 }
@@ -220,7 +272,7 @@ impl FromStr for Mode {
     type Err = InvalidPolicy;
 
     fn from_str(text: &str) -> Result<Self, InvalidPolicy> {
-        let mut modes = [Self::Failback, Self::STAY, Self::Elected].into_iter();
+        let mut modes = [Self::Failback, Self::STAY, Self::Elected, Self::Autonomous].into_iter();
         let mode = modes.find(|mode| mode.as_str().eq_ignore_ascii_case(text));
         mode.ok_or_else(|| InvalidPolicy::Mode {
             input: shorten(text),
@@ -290,6 +342,49 @@ impl HostFields {
         self.policy.as_ref()?.failover.as_ref()
     }
 
+    /// Its mode, if it has a failover.
+    pub fn mode(&self) -> Option<Mode> {
+        self.failover().map(|failover| failover.mode)
+    }
+
+    /// Whether it is out of all answers for maintenance.
+    pub fn is_drained(&self) -> bool {
+        self.failover().is_some_and(|failover| failover.drained)
+    }
+
+    /// Its first place; the only one unless it [`has_lists`](Self::has_lists).
+    pub fn place(&self) -> Place {
+        Place {
+            site: self.site().cloned(),
+            priority: self.failover().map(|failover| failover.priority),
+        }
+    }
+
+    /// Its places, in the order of their sites.
+    pub fn places(&self) -> impl Iterator<Item = Place> {
+        let lists = self.failover().into_iter().flat_map(|it| &it.lists);
+        let further = lists.map(|(site, priority)| Place {
+            site: Some(site.clone()),
+            priority: Some(*priority),
+        });
+        std::iter::once(self.place()).chain(further)
+    }
+
+    /// Whether it is in several lists.
+    pub fn has_lists(&self) -> bool {
+        self.failover().is_some_and(|it| !it.lists.is_empty())
+    }
+
+    /// Its place in the list of exactly this site.
+    pub fn place_in(&self, site: Option<&Site>) -> Option<Place> {
+        self.places().find(|place| place.site.as_ref() == site)
+    }
+
+    /// The place that the nodes of `site` use: that in their list, or else that without a site.
+    pub fn place_for(&self, site: Option<&Site>) -> Option<Place> {
+        self.place_in(site).or_else(|| self.place_in(None))
+    }
+
     /// Its check.
     pub fn check(&self) -> Option<&Check> {
         self.failover()?.check.as_ref()
@@ -305,12 +400,17 @@ impl Canon {
                     check,
                     drained,
                     mode,
+                    lists,
                 } = failover;
                 canon
                     .byte(*priority)
                     .option(check.as_ref(), Self::check)
-                    .byte(u8::from(*drained))
-                    .mode(*mode)
+                    .byte(u8::from(*drained));
+                // Without further lists the digest is that of earlier versions. No mode is called "list".
+                for (site, priority) in lists {
+                    canon.text("list").text(site.as_str()).byte(*priority);
+                }
+                canon.mode(*mode)
             })
     }
 

@@ -2,7 +2,9 @@
 
 use thiserror::Error;
 
-use crate::limits::{POLICY_HOSTS_MAX, POLICY_NAME_HOSTS_MAX, PROBES_PER_SECOND_MAX, TARGETS_MAX};
+use crate::limits::{
+    HOST_LISTS_MAX, POLICY_HOSTS_MAX, POLICY_NAME_HOSTS_MAX, PROBES_PER_SECOND_MAX, TARGETS_MAX,
+};
 use crate::value::{Address, Hostname};
 
 /// Why a change of policies or verdicts is rejected.
@@ -30,12 +32,23 @@ pub enum FailoverRejection {
         /// The address of that host.
         address: Address,
     },
-    /// The host of an address belongs to another site, or to none. Other nodes would lose it.
+    /// The host of an address belongs to another site, or to none, and cannot be in a second list.
     #[error(
-        "the host {address} {name} does not have the site of this command: give its site, or change that with \
-         `host update --site`"
+        "the host {address} {name} does not have the site of this command, and only an address of `failover set` \
+         without --stay and --elected can be in several lists: give its site, or change that with `host update --site`"
     )]
     OtherSite {
+        /// The hostname.
+        name: Hostname,
+        /// The address of the host.
+        address: Address,
+    },
+    /// The change needs a host in one list, and it is in several.
+    #[error(
+        "the host {address} {name} is in the lists of several sites, and this needs a host in one: take it out of the \
+         others with `failover set --site`, or end the failover at all sites"
+    )]
+    SeveralLists {
         /// The hostname.
         name: Hostname,
         /// The address of the host.
@@ -106,17 +119,22 @@ pub enum FailoverRejection {
         /// The hostname.
         name: Hostname,
     },
-    /// A limit of the whole cluster would be exceeded.
+    /// Another limit would be exceeded.
     #[error(transparent)]
     Limit(FailoverLimit),
 }
 
-/// A limit of the whole cluster.
+/// A limit of policies.
 #[derive(Copy, Clone, PartialEq, Eq, Debug, Error)]
 pub enum FailoverLimit {
     /// The number of hosts with a policy.
     #[error("more than {POLICY_HOSTS_MAX} hosts would have a site or failover: delete some")]
     Hosts,
+    /// The number of lists of one host.
+    #[error(
+        "an address would be in more than {HOST_LISTS_MAX} lists of its name: let some sites use the list without a site"
+    )]
+    Lists,
     /// The number of targets.
     #[error(
         "there would be more than {TARGETS_MAX} checked targets: delete some, or let names share one TCP check"
@@ -135,7 +153,7 @@ impl FailoverRejection {
         match self {
             Self::UnknownName { .. } | Self::UnknownAddress { .. } => "NO_FAILOVER",
             Self::OtherAddress { .. } | Self::Alias { .. } => "OTHER_ADDRESS",
-            Self::OtherSite { .. } => "OTHER_SITE",
+            Self::OtherSite { .. } | Self::SeveralLists { .. } => "OTHER_SITE",
             Self::DifferentAliases { .. } => "DIFFERENT_ALIASES",
             Self::LastAddress { .. } => "LAST_ADDRESS",
             Self::InvalidTarget { .. } => "INVALID_TARGET",

@@ -1,15 +1,22 @@
 //! Selects the hosts of a hostname that the nodes of a site publish.
 //!
-//! 1. Take the enabled, undrained hosts of the site or without a site.
+//! 1. Take the enabled, undrained hosts with a place in the list of the site, or in the list without a site.
 //! 2. Leave out those that are down. If none remains, take those that went down last, so that the answer stays.
-//! 3. Prefer the own site; then, with [`Mode::Stay`], the host that has been healthy for longest; then the lowest
-//!    priority. Hosts without a priority come last. All hosts that tie are the answer.
+//! 3. Prefer the pool that the site holds; then the own list; then the pool that the list without a site holds; then the
+//!    lowest priority. Hosts without a priority come last. All hosts that tie are the answer.
+//! 4. If the answer has lost an address family, add the best healthy hosts of that family.
+//!
+//! Below format 13 there are no holds and no step 4, as in the versions that read only earlier formats. Without a hold, a
+//! name with [`Mode::Stay`] prefers the host that has been healthy for longest.
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::sync::Arc;
 
-use super::policy::{Mode, Site};
+use super::alone::Own;
+use super::hold::Hold;
+use super::policy::{Mode, Place, Site};
 use super::verdict::{Target, Verdict};
 use crate::host::Host;
 use crate::projection::Projection;
@@ -23,6 +30,10 @@ pub struct Selection {
     pub candidates: Vec<Candidate>,
     /// The reason for the answer.
     pub why: Why,
+    /// `IPv4` or `IPv6`, if a healthy answer lacks this family although its pool or a better one has it.
+    pub lost_family: Option<&'static str>,
+    /// The own verdicts, if they have decided.
+    pub own: Own,
 }
 
 /// A host of a name.
@@ -30,6 +41,8 @@ pub struct Selection {
 pub struct Candidate {
     /// The host.
     pub host: Arc<Host>,
+    /// Its place for the site; the first one if it belongs to other sites.
+    pub place: Place,
     /// The verdict on its target; `None` without a check, or if it has never been down.
     pub verdict: Option<Arc<Verdict>>,
     /// Whether it is published, or why not.
@@ -108,7 +121,12 @@ impl Projection {
             by_address.extend(candidates.map(|it| (it.host.address(), it)));
         }
         let candidates = by_address.into_values().collect();
-        Selection { candidates, why }
+        Selection {
+            candidates,
+            why,
+            lost_family: None,
+            own: None,
+        }
     }
 
     /// A copy without the enabled hosts that the nodes of `site` do not publish, for hosts files and sinks.
@@ -125,9 +143,10 @@ impl Projection {
         self.overlaid(&hidden)
     }
 
-    /// The sites of the hosts with this hostname, in order; `None` is first if a host has no site.
+    /// The sites of the lists of this hostname, in order; `None` is first if a host has no site.
     pub fn sites_of(&self, name: &Hostname) -> Vec<Option<Site>> {
-        let sites = self.with_hostname(name).map(|host| host.site().cloned());
+        let sites = self.with_hostname(name).flat_map(|host| host.places());
+        let sites = sites.map(|place| place.site);
         sites.collect::<BTreeSet<_>>().into_iter().collect()
     }
 
@@ -147,36 +166,83 @@ impl Projection {
         site: Option<&Site>,
         recovered: Option<&Target>,
     ) -> Selection {
-        let candidates = hosts.map(|host| {
-            let verdict = host.target().and_then(|target| self.verdict(&target));
-            let verdict = verdict.map(|verdict| match Some(&verdict.target) == recovered {
+        let hosts: Vec<_> = hosts.collect();
+        let own = self.own_verdicts().filter(|own| own.decide(&hosts, site));
+        let verdict_on = |target: Target| {
+            let verdict = own.map_or_else(|| self.verdict(&target), |own| own.verdict(&target))?;
+            Some(match Some(&target) == recovered {
                 true => Arc::new(Verdict {
                     fault: None,
                     up_since: Timestamp::from_millis(u64::MAX),
                     ..Verdict::clone(verdict)
                 }),
                 false => Arc::clone(verdict),
-            });
-            Candidate::new(host, verdict, site)
+            })
+        };
+        let candidates = hosts.iter().map(|it| Candidate::new(it, site, &verdict_on));
+        let mut candidates: Vec<_> = candidates.collect();
+        let holds = [site, None].map(|site| {
+            let mut holds = self.failover().holds_of(&hosts.first()?.hostname);
+            holds.find(|it| it.site.as_ref() == site).map(AsRef::as_ref)
         });
-        Selection::among(candidates.collect())
+        answer_best(&mut candidates, holds, &|_| true);
+        let mut used = candidates
+            .iter()
+            .filter(|it| it.standing != Standing::OtherSite);
+        if !used.any(|it| it.host.mode().is_some_and(Mode::is_exclusive))
+            && self.has_site_rules()
+            && let Some(family) = lost_family(&candidates)
+        {
+            answer_best(&mut candidates, holds, &|it| {
+                it.is_up() && it.family() == family
+            });
+        }
+        Selection {
+            why: why(&candidates),
+            lost_family: lost_family(&candidates),
+            own: own.cloned(),
+            candidates,
+        }
     }
 }
 
-impl Selection {
-    /// Chooses the answer among candidates that have none yet.
-    fn among(mut candidates: Vec<Candidate>) -> Self {
-        let eligible = candidates.iter().filter(|it| it.is_eligible());
-        let best = eligible.map(Candidate::rank).min();
-        for candidate in &mut candidates {
-            if candidate.is_eligible() && Some(candidate.rank()) == best {
-                candidate.standing = Standing::Answer;
-            }
+/// Adds the best of the `wanted` candidates to the answer. `holds` are those of the site and of the list without a site.
+fn answer_best(
+    candidates: &mut [Candidate],
+    holds: [Option<&Hold>; 2],
+    wanted: &dyn Fn(&Candidate) -> bool,
+) {
+    let rank =
+        |it: &Candidate| (it.is_eligible() && wanted(it)).then(|| it.rank(candidates, holds));
+    let ranks: Vec<_> = candidates.iter().map(rank).collect();
+    let best = ranks.iter().flatten().min();
+    for (candidate, rank) in candidates.iter_mut().zip(&ranks) {
+        if rank.is_some() && rank.as_ref() == best {
+            candidate.standing = Standing::Answer;
         }
-        let why = why(&candidates);
-        Self { candidates, why }
     }
+}
 
+fn lost_family(candidates: &[Candidate]) -> Option<&'static str> {
+    let answer = || {
+        candidates
+            .iter()
+            .filter(|it| it.standing == Standing::Answer)
+    };
+    let pool = answer()
+        .filter(|it| it.is_up())
+        .map(Candidate::preference)
+        .min()?;
+    let is_out = |it: &&Candidate| matches!(it.standing, Standing::Down | Standing::Drained);
+    let out = candidates
+        .iter()
+        .filter(is_out)
+        .filter(|it| it.preference() <= pool);
+    let mut families = out.map(Candidate::family);
+    families.find(|family| answer().all(|it| it.family() != *family))
+}
+
+impl Selection {
     /// The published hosts.
     pub fn answer(&self) -> impl Iterator<Item = &Candidate> {
         let candidates = self.candidates.iter();
@@ -193,6 +259,16 @@ impl Selection {
         !matches!(self.why, Why::AllDown | Why::NoAddress)
     }
 
+    /// Whether a failover name has no address, no healthy one, or none of a family that it should have.
+    pub fn is_down(&self) -> bool {
+        let mut used = self
+            .candidates
+            .iter()
+            .filter(|it| it.standing != Standing::OtherSite);
+        (!self.is_healthy() || self.lost_family.is_some())
+            && used.any(|it| it.place.priority.is_some())
+    }
+
     /// Whether a host of the site, or without a site, has [`Mode::Elected`].
     pub fn is_elected(&self) -> bool {
         let candidates = self.candidates.iter();
@@ -203,25 +279,34 @@ impl Selection {
 }
 
 fn why(candidates: &[Candidate]) -> Why {
-    let mut answers = candidates.iter();
-    let Some(answer) = answers.find(|it| it.standing == Standing::Answer) else {
+    let answers = || {
+        candidates
+            .iter()
+            .filter(|it| it.standing == Standing::Answer)
+    };
+    // The answer has two pools if it has got an address family from the second.
+    let best = answers().min_by_key(|it| it.preference());
+    let Some((answer, last)) = best.zip(answers().max_by_key(|it| it.preference())) else {
         return Why::NoAddress;
     };
-    let preferred = |standing| {
+    let preferred = |standing, to: &Candidate| {
         let mut others = candidates.iter();
-        others.any(|it| it.standing == standing && it.preference() < answer.preference())
+        others.any(|it| it.standing == standing && it.preference() < to.preference())
     };
     if !answer.is_up() {
         Why::AllDown
-    } else if preferred(Standing::Standby) {
+    } else if preferred(Standing::Standby, answer) {
         Why::Stayed
-    } else if preferred(Standing::Down) {
+    } else if preferred(Standing::Down, last) {
         Why::Failover
-    } else if preferred(Standing::Drained) {
+    } else if preferred(Standing::Drained, last) {
         Why::Drained
-    } else if answer.host.site().is_some() {
+    } else if answer.place.site.is_some() {
         Why::OwnSite
-    } else if candidates.iter().any(|it| it.host.site().is_some()) {
+    } else if candidates
+        .iter()
+        .any(|it| it.host.site().is_some() || it.host.has_lists())
+    {
         Why::NoSite
     } else if answer.host.failover().is_some() {
         Why::FirstChoice
@@ -231,24 +316,35 @@ fn why(candidates: &[Candidate]) -> Why {
 }
 
 /// The order of choice; the lowest is the answer. Fields are compared from first to last.
-#[derive(Copy, Clone, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Copy, Clone, PartialEq, Eq, PartialOrd, Ord, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "the keys of one order")]
 struct Rank {
-    /// `None` if it is up; otherwise later falls come first.
-    down_since: Option<std::cmp::Reverse<Timestamp>>,
+    is_down: bool,
+    is_unheld_by_site: bool,
+    /// Later falls come first.
+    down_since: Option<Reverse<Timestamp>>,
     without_site: bool,
+    is_unheld_without_site: bool,
     without_priority: bool,
-    /// 0 unless the mode is [`Mode::Stay`].
+    /// 0 unless the mode is [`Mode::Stay`] and there is no hold.
     healthy_since: Timestamp,
     priority: u8,
 }
 
 impl Candidate {
-    fn new(host: &Arc<Host>, verdict: Option<Arc<Verdict>>, site: Option<&Site>) -> Self {
+    fn new(
+        host: &Arc<Host>,
+        site: Option<&Site>,
+        verdict_on: &dyn Fn(Target) -> Option<Arc<Verdict>>,
+    ) -> Self {
+        let used = host.place_for(site);
+        let place = used.clone().unwrap_or_else(|| host.place());
+        let verdict = host.target_at(&place).and_then(verdict_on);
         let standing = if !host.enabled {
             Standing::Disabled
-        } else if host.site().is_some_and(|own| Some(own) != site) {
+        } else if used.is_none() {
             Standing::OtherSite
-        } else if host.failover().is_some_and(|failover| failover.drained) {
+        } else if host.is_drained() {
             Standing::Drained
         } else if verdict.as_deref().is_none_or(Verdict::is_up) {
             Standing::Standby
@@ -257,9 +353,15 @@ impl Candidate {
         };
         Self {
             host: Arc::clone(host),
+            place,
             verdict,
             standing,
         }
+    }
+
+    /// The target of its place.
+    pub fn target(&self) -> Option<Target> {
+        self.host.target_at(&self.place)
     }
 
     /// Whether its target is up, or it has none.
@@ -267,31 +369,45 @@ impl Candidate {
         self.verdict.as_deref().is_none_or(Verdict::is_up)
     }
 
+    pub(super) fn stay_since(&self) -> Option<Timestamp> {
+        self.host.mode()?.stay_since()
+    }
+
+    fn family(&self) -> &'static str {
+        let is_v4 = self.host.address().is_some_and(|it| it.ip().is_ipv4());
+        if is_v4 { "IPv4" } else { "IPv6" }
+    }
+
     const fn is_eligible(&self) -> bool {
         matches!(self.standing, Standing::Standby | Standing::Down)
     }
 
-    fn rank(&self) -> Rank {
+    fn rank(&self, all: &[Self], [of_site, without_site]: [Option<&Hold>; 2]) -> Rank {
+        let is_unheld = |hold: Option<&Hold>| {
+            let mut pool = all.iter().filter(|it| it.place == self.place);
+            hold.is_none_or(|hold| !pool.any(|it| hold.hosts.contains(&it.host.id)))
+        };
+        let hold = of_site.or(without_site.filter(|_| self.place.site.is_none()));
         let verdict = self.verdict.as_deref();
-        let down = verdict.filter(|verdict| !verdict.is_up());
         let up_since = verdict.map(|verdict| verdict.up_since).unwrap_or_default();
-        let stay_since = self.host.failover().and_then(|it| it.mode.stay_since());
+        let stay_since = self.stay_since().filter(|_| hold.is_none());
         Rank {
-            down_since: down.map(|verdict| std::cmp::Reverse(verdict.since)),
+            is_down: !self.is_up(),
+            is_unheld_by_site: is_unheld(of_site),
+            down_since: verdict.filter(|it| !it.is_up()).map(|it| Reverse(it.since)),
+            is_unheld_without_site: is_unheld(without_site),
             healthy_since: stay_since.map_or_else(Timestamp::default, |since| since.max(up_since)),
             ..self.preference()
         }
     }
 
-    /// The rank that the operator has given it: without verdicts and times.
+    /// The rank that the operator has given it: without verdicts, holds and times.
     fn preference(&self) -> Rank {
-        let failover = self.host.failover();
         Rank {
-            down_since: None,
-            without_site: self.host.site().is_none(),
-            without_priority: failover.is_none(),
-            healthy_since: Timestamp::default(),
-            priority: failover.map_or(0, |failover| failover.priority),
+            without_site: self.place.site.is_none(),
+            without_priority: self.place.priority.is_none(),
+            priority: self.place.priority.unwrap_or(0),
+            ..Rank::default()
         }
     }
 }

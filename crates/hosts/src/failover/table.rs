@@ -1,26 +1,37 @@
-//! The part of a projection about failover: an index of the hosts with a policy, and the verdicts.
+//! The part of a projection about failover: an index of the hosts with a policy, the verdicts and the holds.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use imbl::OrdMap;
 
+use super::alone::Own;
 use super::check::Timing;
+use super::hold::Hold;
+use super::policy::{Mode, Site};
 use super::verdict::{Target, Verdict};
 use crate::digest::{Fingerprint, Sum};
 use crate::host::Host;
 use crate::projection::Projection;
+use crate::projection::format_level::FormatLevel;
 use crate::value::{Address, Hostname};
 
-/// The hosts with a policy, and the verdicts on their targets.
+/// The hosts with a policy, the verdicts on their targets, and the holds of their names.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(crate) struct FailoverTable {
     /// Derived from the hosts, so it is not part of the digest.
     hosts: OrdMap<(Hostname, Address), Arc<Host>>,
     verdicts: OrdMap<Target, Arc<Verdict>>,
-    /// The sum of the verdicts.
+    holds: OrdMap<List, Arc<Hold>>,
+    /// The sum of the verdicts and holds.
     sum: Sum,
+    /// Only in a result of [`Projection::served`], like the offset of the serial.
+    pub(super) own: Own,
+    pub(super) offset: u32,
 }
+
+/// A hostname with the site of one of its lists.
+type List = (Hostname, Option<Site>);
 
 /// A target with its verdict and its hosts.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -67,8 +78,37 @@ impl FailoverTable {
         old.inspect(|old| self.sum.remove(old.sum())).is_some()
     }
 
+    /// Sets or deletes the hold of a list. Returns the key of its row if that has changed.
+    pub(crate) fn set_hold(&mut self, list: List, hold: Option<Arc<Hold>>) -> Option<Fingerprint> {
+        let old = self.holds.get(&list).cloned();
+        let key = hold
+            .as_ref()
+            .or(old.as_ref())
+            .filter(|_| hold != old)?
+            .key();
+        old.inspect(|old| self.sum.remove(old.sum()));
+        match hold.inspect(|hold| self.sum.add(hold.sum())) {
+            Some(hold) => self.holds.insert(list, hold),
+            None => self.holds.remove(&list),
+        };
+        Some(key)
+    }
+
+    /// The holds of a name, by site.
+    pub(crate) fn holds_of<'a>(
+        &'a self,
+        name: &'a Hostname,
+    ) -> impl Iterator<Item = &'a Arc<Hold>> {
+        let from = self
+            .holds
+            .range((name.clone(), None)..)
+            .map(|(_, hold)| hold);
+        from.take_while(move |hold| hold.name == *name)
+    }
+
+    /// Deletes the verdicts and holds.
     pub(crate) fn clear_verdicts(&mut self) {
-        (self.verdicts, self.sum) = Default::default();
+        (self.verdicts, self.holds, self.sum, self.own) = Default::default();
     }
 
     pub(crate) fn verdict_with_key(&self, key: Fingerprint) -> Option<&Arc<Verdict>> {
@@ -76,8 +116,9 @@ impl FailoverTable {
         verdicts.find(|verdict| verdict.target.key() == key)
     }
 
-    pub(crate) fn verdicts_len(&self) -> usize {
-        self.verdicts.len()
+    /// The number of verdicts and holds.
+    pub(crate) fn rows(&self) -> usize {
+        self.verdicts.len() + self.holds.len()
     }
 
     pub(crate) const fn sum(&self) -> Sum {
@@ -103,7 +144,13 @@ impl Projection {
         self.has_policies() && self.failover().of_name(name).next().is_some()
     }
 
-    /// Whether `other` is known to have the same hosts with a policy and the same verdicts. O(1): it compares pointers,
+    /// Whether a host at this address is drained.
+    pub(crate) fn is_drained(&self, address: Address) -> bool {
+        self.policy_hosts()
+            .any(|host| host.data == address && host.is_drained())
+    }
+
+    /// Whether `other` is known to have the same hosts with a policy, verdicts and holds. O(1): it compares pointers,
     /// so it is false for equal projections that were restored separately.
     pub fn same_failover(&self, other: &Self) -> bool {
         let (own, other) = (self.failover(), other.failover());
@@ -123,13 +170,28 @@ impl Projection {
         names
     }
 
-    /// All targets.
+    /// Whether the rules of format 13 apply. Below that level, all versions must select alike.
+    pub(crate) fn has_site_rules(&self) -> bool {
+        let level = self.position().level;
+        level.is_some_and(|level| level.format >= FormatLevel::SITES)
+    }
+
+    /// All holds, by name and site.
+    pub fn holds(&self) -> impl Iterator<Item = &Arc<Hold>> {
+        self.failover().holds.values()
+    }
+
+    /// All targets. One of an autonomous host has the own verdict, if there are own verdicts.
     pub fn targets(&self) -> BTreeMap<Target, TargetState> {
         let mut targets = BTreeMap::new();
-        for host in self.policy_hosts() {
-            let Some((target, check)) = host.target().zip(host.check()) else {
-                continue;
-            };
+        let hosts = self.policy_hosts();
+        let checked = hosts.filter_map(|host| Some((host, host.check()?)));
+        for (target, (host, check)) in checked.flat_map(|it| it.0.targets().map(move |to| (to, it)))
+        {
+            let own = self
+                .own_verdicts()
+                .filter(|_| host.mode() == Some(Mode::Autonomous));
+            let own = own.map(|own| own.verdict(&target).cloned());
             let state = targets
                 .entry(target)
                 .or_insert_with_key(|target| TargetState {
@@ -138,12 +200,13 @@ impl Projection {
                     hosts: Vec::new(),
                 });
             state.timing = state.timing.min(check.timing);
+            state.verdict = own.unwrap_or(state.verdict.take());
             state.hosts.push(Arc::clone(host));
         }
         targets
     }
 
-    /// The verdict on a target; `None` if it has never been down.
+    /// The shared verdict on a target; `None` if it has never been down.
     pub fn verdict(&self, target: &Target) -> Option<&Arc<Verdict>> {
         self.failover().verdicts.get(target)
     }

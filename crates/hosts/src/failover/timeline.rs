@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::policy::Site;
 use super::verdict::Judgement;
+use crate::change::Outcome;
 use crate::digest::Canon;
 use crate::history::HistoryEntry;
 use crate::limits::POLICY_NAME_HOSTS_MAX;
@@ -53,15 +54,19 @@ pub(crate) fn moves(old: &Projection, new: &Projection, names: &BTreeSet<Hostnam
 
 impl HistoryEntry {
     /// Whether it has a verdict or a move of `name`, or of any name for `None`. A verdict on a TCP target counts for the
-    /// names that have this target in `hosts`.
+    /// names that have this target in `hosts`, and a node that rejoins counts for all.
     pub fn is_about_failover(&self, name: Option<&Hostname>, hosts: &Projection) -> bool {
+        let request = hosts.request_at(self.revision);
+        if request.is_some_and(|it| matches!(it.answer.outcome, Outcome::Rejoined(_))) {
+            return true;
+        }
         let Some(name) = name else {
             return !self.verdicts.is_empty() || !self.moves.is_empty();
         };
         let concerns = |Judgement { target, .. }: &Judgement| {
             let mut own = hosts.failover().of_name(name);
             target.hostname.as_ref() == Some(name)
-                || own.any(|host| host.target().as_ref() == Some(target))
+                || own.any(|host| host.targets().any(|it| it == *target))
         };
         self.moves.iter().any(|moved| moved.name == *name) || self.verdicts.iter().any(concerns)
     }

@@ -2,9 +2,10 @@
 
 use std::fmt;
 use std::net::IpAddr;
+use std::time::Duration;
 
 use super::check::Probe;
-use super::policy::Site;
+use super::policy::{Place, Site};
 use crate::digest::{Canon, Fingerprint, Sum};
 use crate::host::Host;
 use crate::limits::FALLS_FORGOTTEN_AFTER;
@@ -90,18 +91,29 @@ pub struct Verdict {
     pub since: Timestamp,
     /// The time of its last recovery, also while it is down; 0 before the first.
     pub up_since: Timestamp,
-    /// How often it went down without being up for an hour in between; at least 1.
+    /// How often it went down without being up for an hour in between; 0 if it has only inherited the verdict of
+    /// the target that it has replaced.
     pub falls: u32,
 }
 
 impl Host {
-    /// The target of its check. A disabled or drained host has one, too: its verdict is needed when it returns.
+    /// The targets of its places. A disabled or drained host has them, too: their verdicts are needed when it returns.
+    pub fn targets(&self) -> impl Iterator<Item = Target> {
+        self.places().filter_map(|place| self.target_at(&place))
+    }
+
+    /// The target of its first place.
     pub fn target(&self) -> Option<Target> {
+        self.targets().next()
+    }
+
+    /// The target of one of its places.
+    pub fn target_at(&self, place: &Place) -> Option<Target> {
         let probe = &self.check()?.probe;
         Some(Target {
             address: self.address()?,
             probe: probe.clone(),
-            site: self.site().cloned(),
+            site: place.site.clone(),
             hostname: probe.path().map(|_| self.hostname.clone()),
         })
     }
@@ -232,6 +244,14 @@ impl Judgement {
             falls,
         }
     }
+}
+
+/// How long a majority must find a target up after this number of falls: 30 s, which is longer than a service in a crash
+/// loop usually runs, doubled for each further fall up to 10 minutes.
+pub fn hold_down(falls: u32) -> Duration {
+    let factor = falls.checked_sub(1).map_or(0, |n| 2_u32.saturating_pow(n));
+    let wait = Duration::from_secs(30).saturating_mul(factor);
+    wait.min(Duration::from_mins(10))
 }
 
 impl Verdict {

@@ -128,7 +128,7 @@ impl Present {
                 Column::Policy(PolicyColumn::Timeout) => Absent::TIMEOUT,
                 Column::Policy(PolicyColumn::Mode) => Absent::MODE,
                 Column::Policy(PolicyColumn::Drained) => Absent::DRAINED,
-                Column::Policy(PolicyColumn::Site)
+                Column::Policy(PolicyColumn::Site | PolicyColumn::Lists)
                 | Column::Id
                 | Column::Address
                 | Column::Hostname
@@ -259,6 +259,7 @@ const NAMES: &[(&str, Column)] = &[
     ("policytimeoutms", Column::Policy(PolicyColumn::Timeout)),
     ("policymode", Column::Policy(PolicyColumn::Mode)),
     ("policydrained", Column::Policy(PolicyColumn::Drained)),
+    ("policylists", Column::Policy(PolicyColumn::Lists)),
     ("ttl", Column::Ttl),
     ("expiresat", Column::Expires),
     ("version", Column::Ignored),

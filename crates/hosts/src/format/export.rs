@@ -123,6 +123,7 @@ impl Export {
                 *columns = csv::OptionalColumns::of(hosts);
                 csv::write_header(text, *columns);
             }
+            columns.policy = super::PolicyColumns::of(hosts);
             write_head(text, *format, hosts, rest);
         }
         let Some(host) = rest.next() else {
@@ -142,7 +143,7 @@ impl Export {
                 if *state == State::Inside {
                     text.extend_from_slice(json::BETWEEN);
                 }
-                json::write(text, &host, hosts.has_policies());
+                json::write(text, &host, columns.policy);
             }
             FileFormat::Csv => csv::write(text, &host, *columns),
         }

@@ -6,7 +6,7 @@ use std::net::IpAddr;
 use serde::Serialize;
 
 use super::parsed::{ParseFault, ParsedRecord, WarningKind};
-use super::policy_fields::{PolicyFields, PolicyRecord};
+use super::policy_fields::{PolicyColumns, PolicyFields, PolicyRecord};
 use super::text::{self, is_legacy};
 use crate::host::{Host, HostFields, HostId, InvalidHostId};
 use crate::record::Ttl;
@@ -339,7 +339,7 @@ pub(super) struct Record<'a> {
 }
 
 impl<'a> Record<'a> {
-    pub(super) fn new(host: &'a Host, with_policy: bool) -> Self {
+    pub(super) fn new(host: &'a Host, policy: PolicyColumns) -> Self {
         let Host {
             id,
             fields,
@@ -369,7 +369,7 @@ impl<'a> Record<'a> {
             version: version.to_string(),
             created_at: created.to_string(),
             updated_at: updated.to_string(),
-            policy: with_policy.then(|| host.into()),
+            policy: policy.record(host),
             ttl: ttl.map(Ttl::seconds),
             expires_at: expires.map(|time| time.to_string()),
         }

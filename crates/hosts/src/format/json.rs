@@ -33,6 +33,7 @@ use super::host_fields::{FieldTexts, HOSTNAME, NOT_TEXT, Record};
 use super::parsed::{
     Collector, Invalid, ParseErrors, ParseFault, Parsed, ParsedRecord, Place, WarningKind,
 };
+use super::policy_fields::PolicyColumns;
 use super::text::{LineCounter, is_blank, is_legacy};
 use crate::host::Host;
 use crate::limits::{FILE_RECORD_BYTES_MAX, LISTED_MAX, PARSER_WORDS_CHARS_MAX};
@@ -123,14 +124,14 @@ pub(super) const TAIL: &[u8] = b"\n]\n";
 pub(super) const NOTHING: &[u8] = b"[]\n";
 
 /// Appends a record on one line, without the line end.
-pub(super) fn write(out: &mut Vec<u8>, host: &Host, with_policy: bool) {
-    serde_json::to_writer(out, &Record::new(host, with_policy))
+pub(super) fn write(out: &mut Vec<u8>, host: &Host, policy: PolicyColumns) {
+    serde_json::to_writer(out, &Record::new(host, policy))
         .expect("a record has text keys, and writing to a vector does not fail");
 }
 
 /// Appends a host with every key, so that an exact import also clears the fields that the host lacks.
 pub(super) fn write_complete(out: &mut Vec<u8>, host: &Host) {
-    write(out, host, true);
+    write(out, host, PolicyColumns::All);
     out.pop();
     if host.ttl.is_none() {
         out.extend_from_slice(br#","ttl":null"#);
@@ -153,7 +154,7 @@ pub(super) fn write_dns_record(out: &mut Vec<u8>, record: &Host) {
         comment: Option<&'a str>,
         disabled: bool,
     }
-    let fields = Record::new(record, false);
+    let fields = Record::new(record, PolicyColumns::None);
     let record = DnsRecord {
         name: record.name().to_string(),
         r#type: record.data.kind().to_string(),

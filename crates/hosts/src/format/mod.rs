@@ -29,7 +29,7 @@ pub(crate) use host_fields::aliases_beside;
 pub use parsed::{
     Invalid, ParseError, ParseErrors, ParseFault, Parsed, Place, Row, Warning, WarningKind,
 };
-pub use policy_fields::PolicyRecord;
+pub use policy_fields::{PolicyColumns, PolicyRecord};
 pub use rendering::{RenderedText, Rendering};
 pub use text::plain_text;
 pub use toml_text::{TomlCharacter, toml_text};

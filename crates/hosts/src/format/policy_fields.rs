@@ -10,7 +10,10 @@ use super::parsed::ParseFault;
 use crate::change::PolicyParts;
 use crate::failover::{Check, Failover, InvalidPolicy, Mode, Policy, Probe, Site, Timing};
 use crate::host::Host;
+use crate::limits::HOST_LISTS_MAX;
+use crate::projection::Projection;
 use crate::value::shorten;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// A column with a part of a policy.
@@ -23,11 +26,12 @@ pub(super) enum PolicyColumn {
     Timeout,
     Mode,
     Drained,
+    Lists,
 }
 
 impl PolicyColumn {
     /// In the order of [`PolicyRecord`].
-    pub(super) const ALL: [Self; 7] = [
+    pub(super) const ALL: [Self; 8] = [
         Self::Site,
         Self::Priority,
         Self::Check,
@@ -35,6 +39,7 @@ impl PolicyColumn {
         Self::Timeout,
         Self::Mode,
         Self::Drained,
+        Self::Lists,
     ];
 
     pub(super) const fn name(self) -> &'static str {
@@ -46,6 +51,7 @@ impl PolicyColumn {
             Self::Timeout => "policy_timeout_ms",
             Self::Mode => "policy_mode",
             Self::Drained => "policy_drained",
+            Self::Lists => "policy_lists",
         }
     }
 }
@@ -72,6 +78,7 @@ impl<'a> PolicyFields<'a> {
         let cleared = PolicyParts {
             site: site.is_none() && self.text(PolicyColumn::Site).is_some(),
             failover: failover.is_none() && self.text(PolicyColumn::Priority).is_some(),
+            lists: failover.is_some() && self.text(PolicyColumn::Lists) == Some(""),
         };
         Ok((Policy::new(site, failover), cleared))
     }
@@ -86,13 +93,14 @@ impl<'a> PolicyFields<'a> {
             let number = text.parse().or(Err(InvalidPolicy::Priority { input }))?;
             Failover::priority_from(number)
         })?;
+        let lists = self.read(PolicyColumn::Lists, parse_lists)?;
         let Some(priority) = priority else {
-            return match check.is_some() || mode.is_some() || drained {
+            return match check.is_some() || mode.is_some() || drained || lists.is_some() {
                 true => Err(missing(PolicyColumn::Priority)),
                 false => Ok(None),
             };
         };
-        if mode == Some(Mode::Elected) && check.is_none() {
+        if mode.is_some_and(|mode| mode.fits(check.as_ref()).is_err()) {
             return Err(missing(PolicyColumn::Check));
         }
         Ok(Some(Failover {
@@ -100,6 +108,7 @@ impl<'a> PolicyFields<'a> {
             check,
             drained,
             mode: mode.unwrap_or_default(),
+            lists: lists.unwrap_or_default(),
         }))
     }
 
@@ -137,6 +146,27 @@ impl<'a> PolicyFields<'a> {
     }
 }
 
+/// Parses `paris=1 rome=2`. Commas and semicolons separate, too, and blanks may surround the equals sign.
+fn parse_lists(text: &str) -> Result<BTreeMap<Site, u8>, InvalidPolicy> {
+    let invalid = || InvalidPolicy::Lists {
+        input: shorten(text),
+    };
+    let (mut lists, mut rest) = (BTreeMap::new(), text);
+    while !rest.is_empty() {
+        let (site, after) = rest.split_once('=').ok_or_else(invalid)?;
+        let after = after.trim_start();
+        let (number, after) = after.split_once([' ', ',', ';']).unwrap_or((after, ""));
+        let priority = Failover::priority_from(number.parse().map_err(|_| invalid())?)?;
+        if lists.insert(Site::parse(site.trim())?, priority).is_some()
+            || lists.len() == HOST_LISTS_MAX
+        {
+            return Err(invalid());
+        }
+        rest = after.trim_start_matches([' ', ',', ';']);
+    }
+    Ok(lists)
+}
+
 const fn missing(column: PolicyColumn) -> ParseFault {
     ParseFault::Missing {
         field: column.name(),
@@ -161,16 +191,56 @@ pub struct PolicyRecord {
     pub policy_mode: Option<&'static str>,
     /// Whether the host is drained.
     pub policy_drained: Option<bool>,
+    /// Its priorities in further lists, as in `paris=1 rome=2`; `None` leaves out the key.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub policy_lists: Option<String>,
+}
+
+/// The policy columns of a file.
+#[derive(Copy, Clone, PartialEq, Eq, Debug, Default)]
+pub enum PolicyColumns {
+    /// No host has a policy.
+    #[default]
+    None,
+    /// No host is in several lists: the columns of earlier versions.
+    WithoutLists,
+    /// All.
+    All,
+}
+
+impl PolicyColumns {
+    pub(super) fn of(hosts: &Projection) -> Self {
+        match hosts.has_policies() {
+            true if hosts.policy_hosts().any(|host| host.has_lists()) => Self::All,
+            true => Self::WithoutLists,
+            false => Self::None,
+        }
+    }
+
+    /// The names of the columns.
+    pub fn names(self) -> impl Iterator<Item = &'static str> {
+        let is_wanted = move |it: &PolicyColumn| {
+            self == Self::All || (self != Self::None && *it != PolicyColumn::Lists)
+        };
+        PolicyColumn::ALL
+            .into_iter()
+            .filter(is_wanted)
+            .map(PolicyColumn::name)
+    }
+
+    /// The fields of `host` in these columns.
+    pub(super) fn record(self, host: &Host) -> Option<PolicyRecord> {
+        let mut record = (self != Self::None).then(|| PolicyRecord::from(host))?;
+        record.policy_lists = record
+            .policy_lists
+            .or((self == Self::All).then(String::new));
+        Some(record)
+    }
 }
 
 impl PolicyRecord {
-    /// The names of the CSV columns.
-    pub fn names() -> [&'static str; 7] {
-        PolicyColumn::ALL.map(PolicyColumn::name)
-    }
-
-    /// The fields in CSV, in the order of [`PolicyRecord::names`]. None begins like a formula.
-    pub fn texts(&self) -> [String; 7] {
+    /// The fields in CSV, in the order of [`PolicyColumns::names`]. None begins like a formula.
+    pub(super) fn texts(&self) -> impl Iterator<Item = String> {
         fn text(value: Option<impl ToString>) -> String {
             value.map(|value| value.to_string()).unwrap_or_default()
         }
@@ -182,8 +252,9 @@ impl PolicyRecord {
             policy_timeout_ms,
             policy_mode,
             policy_drained,
+            policy_lists,
         } = self;
-        [
+        let texts = [
             text(policy_site.as_ref()),
             text(*policy_priority),
             // A path may have `;=`, where some spreadsheets begin a further cell.
@@ -192,7 +263,8 @@ impl PolicyRecord {
             text(*policy_timeout_ms),
             text(*policy_mode),
             text(*policy_drained),
-        ]
+        ];
+        texts.into_iter().chain(policy_lists.clone())
     }
 }
 
@@ -207,6 +279,13 @@ impl From<&Host> for PolicyRecord {
             policy_timeout_ms: check.map(|check| check.timing.timeout_ms()),
             policy_mode: failover.map(|failover| failover.mode.as_str()),
             policy_drained: failover.map(|failover| failover.drained),
+            policy_lists: failover.filter(|_| host.has_lists()).map(|failover| {
+                let lists = failover
+                    .lists
+                    .iter()
+                    .map(|(site, it)| format!("{site}={it}"));
+                lists.collect::<Vec<_>>().join(" ")
+            }),
         }
     }
 }

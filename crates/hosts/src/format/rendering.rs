@@ -27,6 +27,8 @@ pub struct Rendering {
     hosts: OrdMap<HostId, Arc<Host>>,
     /// The result of [`first_level`] for that state.
     since: Option<Timestamp>,
+    /// The text between the header and the hosts.
+    note: &'static str,
     header: Header,
     /// In the order of the lines; none is empty.
     pieces: Vec<Piece>,
@@ -82,6 +84,7 @@ impl Rendering {
             options: *options,
             hosts: hosts.by_id().clone(),
             since: first_level(hosts),
+            note: note(hosts),
             header,
             pieces,
         }
@@ -98,6 +101,7 @@ impl Rendering {
         if differences.len() > few
             || self.pieces.len() > pieces_max
             || self.since != first_level(hosts)
+            || self.note != note(hosts)
             || self.has_old_records(hosts)
         {
             // Free the memory before a new rendering needs it.
@@ -124,7 +128,7 @@ impl Rendering {
 
     /// Its bytes. This costs little, because the parts are shared.
     pub fn text(&self) -> RenderedText {
-        let header: Arc<str> = self.header.line().into();
+        let header: Arc<str> = (self.header.line() + self.note).into();
         let pieces = self.pieces.iter().map(|piece| Arc::clone(&piece.text));
         RenderedText(iter::once(header).chain(pieces).collect())
     }
@@ -187,6 +191,15 @@ fn differences_between<'a>(
     })
 }
 
+/// The second line of a file whose answers may differ from those of its revision. Earlier versions accept no other header.
+const fn note(hosts: &Projection) -> &'static str {
+    if hosts.serial_offset() > 0 {
+        "# decided alone\n"
+    } else {
+        ""
+    }
+}
+
 /// Calculates the hashes from the piece at the index `changed` on, and returns the header.
 fn sealed(
     pieces: &mut [Piece],
@@ -195,9 +208,9 @@ fn sealed(
     options: &RenderOptions,
 ) -> Header {
     let (same, changed) = pieces.split_at_mut(changed);
-    let mut digest = same
-        .last()
-        .map_or_else(Hasher::new, |piece| piece.digest.clone());
+    let mut start = Hasher::new();
+    start.add(note(hosts).as_bytes());
+    let mut digest = same.last().map_or(start, |piece| piece.digest.clone());
     for piece in changed {
         digest.add(piece.text.as_bytes());
         piece.digest = digest.clone();

@@ -186,7 +186,7 @@ impl Projection {
 
     /// The serial of all zones: the second of the first format level plus the last revision that changed an answer,
     /// modulo 2³². It is equal on all nodes, and rises when a cluster is created again. After a recovery it counts from
-    /// the serial and the revision of that.
+    /// the serial and the revision of that. A node that decides alone adds its offset, and raises the serial when it rejoins.
     pub fn serial(&self) -> u32 {
         let level = self.position.level;
         let since = level.map_or(0, |level| level.since.as_millis() / 1000);
@@ -196,6 +196,7 @@ impl Projection {
         let [b0, b1, b2, b3, ..] = base
             .wrapping_add(self.position.rendered.get())
             .to_le_bytes();
-        u32::from_le_bytes([b0, b1, b2, b3])
+        let shared = u32::from_le_bytes([b0, b1, b2, b3]).wrapping_add(self.position.serial_raise);
+        shared.wrapping_add(self.serial_offset())
     }
 }

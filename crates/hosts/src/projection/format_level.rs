@@ -33,6 +33,10 @@ impl FormatLevel {
     /// The first format with the reading of the leader's clock beside the stamp.
     pub const CLOCKS: u32 = 13;
 
+    /// The first format with lists of several sites, holds and autonomous names. From this level on, the selection keeps
+    /// address families.
+    pub const SITES: u32 = 13;
+
     /// The level after a change at `now` has raised it to `format`. It never decreases.
     pub(crate) fn raised(before: Option<Self>, format: u32, now: Timestamp) -> Self {
         let Self { format: old, since } = before.unwrap_or(Self { format, since: now });

@@ -195,6 +195,11 @@ impl Projection {
                         return Err(RestoreError::Verdict { target });
                     }
                 }
+                // The digest shows a hold that is missing or belongs to no name.
+                Row::Hold(hold) => {
+                    let list = (hold.name.clone(), hold.site.clone());
+                    projection.failover_mut().set_hold(list, Some(hold));
+                }
                 Row::Trust(row) => {
                     let key = row.key();
                     let fits = !is_ahead(&row, position) && projection.trust().row(key).is_none();

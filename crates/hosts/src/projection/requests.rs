@@ -237,6 +237,7 @@ fn row_sum(row: &RequestRow) -> Sum {
         Outcome::Withdrawn => canon.byte(10),
         Outcome::Trust(outcome) => outcome.add_to(canon.byte(11)),
         Outcome::Judged(verdicts) => canon.byte(12).number((*verdicts).into()),
+        Outcome::Rejoined(rejoin) => canon.byte(13).rejoin(rejoin),
         Outcome::Recovered { certain, .. } => {
             canon.byte(110).text(outcome.action()).number(certain.get())
         }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use crate::digest::Fingerprint;
-use crate::failover::{Judgement, Move, Verdict};
+use crate::failover::{Hold, Judgement, Move, Verdict};
 use crate::host::{Host, HostId};
 use crate::projection::requests::RequestRow;
 use crate::projection::{AppliedChange, Projection};
@@ -29,6 +29,8 @@ pub enum RowKey {
     Trust(TrustKey),
     /// The verdict on the target with this [`key`](crate::failover::Target::key).
     Verdict(Fingerprint),
+    /// The hold with this [`key`](Hold::key).
+    Hold(Fingerprint),
 }
 
 /// One row.
@@ -48,6 +50,8 @@ pub enum Row {
     Trust(TrustRow),
     /// The verdict on a target.
     Verdict(Arc<Verdict>),
+    /// The last answer of a name that stays.
+    Hold(Arc<Hold>),
 }
 
 /// An old record in a snapshot: the host was changed or deleted later.
@@ -97,6 +101,7 @@ impl Row {
             Self::Past(past) => RowKey::Past(past.revision, past.piece),
             Self::Trust(row) => RowKey::Trust(row.key()),
             Self::Verdict(verdict) => RowKey::Verdict(verdict.target.key()),
+            Self::Hold(hold) => RowKey::Hold(hold.key()),
         }
     }
 }
@@ -126,6 +131,11 @@ impl Projection {
                 let verdict = self.failover().verdict_with_key(key);
                 verdict.cloned().map(Row::Verdict)
             }
+            RowKey::Hold(key) => self
+                .holds()
+                .find(|it| it.key() == key)
+                .cloned()
+                .map(Row::Hold),
         }
     }
 
@@ -159,6 +169,7 @@ impl Projection {
             .chain(past)
             .chain(self.trust().rows().map(Row::Trust))
             .chain(self.verdicts().cloned().map(Row::Verdict))
+            .chain(self.holds().cloned().map(Row::Hold))
     }
 }
 
@@ -172,7 +183,8 @@ impl AppliedChange {
             | RowKey::Old(..)
             | RowKey::Past(..)
             | RowKey::Trust(_)
-            | RowKey::Verdict(_) => None,
+            | RowKey::Verdict(_)
+            | RowKey::Hold(_) => None,
         })
     }
 }

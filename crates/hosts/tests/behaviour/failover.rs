@@ -1,9 +1,12 @@
 //! Failover names and sites. This file has the helpers of the tests below it.
 
+mod alone;
 mod checks;
 mod commands;
 mod files;
+mod holds;
 mod limits;
+mod lists;
 mod model;
 mod past;
 mod verdicts;
@@ -36,6 +39,13 @@ fn pair(mode: Mode) -> World {
     world
         .admin(&set(DB, "", &[A, B], "tcp:5432", mode))
         .unwrap();
+    world
+}
+
+/// An empty cluster in which all members read format 13.
+fn upgraded() -> World {
+    let mut world = World::new();
+    world.cross(&Command::Withdraw);
     world
 }
 
@@ -154,6 +164,17 @@ impl World {
             Decision::Commit(change) => self.apply(&change).map(|applied| applied.answer),
             Decision::Answered(answer) | Decision::Unchanged(answer) => Ok(answer),
         }
+    }
+
+    /// Runs `command` as the change that raises the level to format 13.
+    fn cross(&mut self, command: &Command) {
+        let Ok(Decision::Commit(mut change)) = self.decide_as("admin:root", command) else {
+            panic!("not a change");
+        };
+        change
+            .events
+            .push(hosts::Event::FormatRaised { format: 13 });
+        self.apply(&change).unwrap();
     }
 
     fn admin(&mut self, command: &Command) -> Result<Answer, Rejection> {

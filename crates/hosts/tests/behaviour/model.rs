@@ -86,6 +86,7 @@ impl Model {
             | Command::Failover(_)
             | Command::Record(_)
             | Command::UpdateNames(_)
+            | Command::Rejoin(_)
             | Command::Judge(_) => unreachable!("they have a model of their own"),
         }
     }
@@ -264,6 +265,7 @@ fn model_outcome(outcome: &Outcome) -> ModelOutcome {
         | Outcome::Recovered { .. }
         | Outcome::Withdrawn
         | Outcome::Trust(_)
+        | Outcome::Rejoined(_)
         | Outcome::Judged(_) => unreachable!("they have models of their own"),
     }
 }

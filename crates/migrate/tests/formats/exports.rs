@@ -168,6 +168,10 @@ fn random_rows(rng: &mut SeededRng, n: usize, kinds: u64) -> Vec<HostFields> {
                     check: check.clone(),
                     drained: priority == 3 && rng.percent(50),
                     mode,
+                    lists: match mode {
+                        Mode::Failback if priority == 2 => [("rome".parse().unwrap(), 1)].into(),
+                        _ => [].into(),
+                    },
                 };
                 HostFields {
                     policy: Policy::new(site.clone(), Some(failover)),

@@ -2,7 +2,7 @@
 
 use super::exposition::Page;
 use hosts::Projection;
-use hosts::failover::{Fault, Site, Why};
+use hosts::failover::{Fault, Site};
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
@@ -39,10 +39,15 @@ impl CheckCounts {
         }
         let names = hosts.policy_names().into_iter().filter(|name| {
             let mut sites = hosts.sites_of(name).into_iter();
-            sites.any(|site| hosts.select(name, site.as_ref()).why == Why::AllDown)
+            sites.any(|site| hosts.select(name, site.as_ref()).is_down())
         });
         page.gauge("names_down", "Failover names without a healthy address.")
             .value(names.count())
+            .gauge(
+                "deciding_alone",
+                "Whether this node moves autonomous names without a majority.",
+            )
+            .is(hosts.own_verdicts().is_some())
             .counter("probes_total", "Probes that this node has made.");
         let mut probes = self.probes.lock().clone();
         probes.entry(None).or_default();

@@ -36,7 +36,8 @@ pub(super) async fn page(node: &Node) -> String {
     .value(node.sources.router.forwarded());
     write_names(&mut page, node, &own);
     let applied = node.sources.cluster.applied.borrow().clone();
-    node.sources.checks.write(&mut page, &applied.projection);
+    let served = node.sources.cluster.served(&applied.projection);
+    node.sources.checks.write(&mut page, &served);
     node.sources.dns.write(&mut page);
     write_leases(&mut page, &own);
     write_hooks(&mut page, &node.sources.cluster.hooks.borrow());

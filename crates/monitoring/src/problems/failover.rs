@@ -6,6 +6,8 @@ use super::Effect::Remark;
 use super::{Description, Problem, Reporter};
 use hosts::Projection;
 use hosts::failover::{Mode, Why};
+use proto::cluster::NodeStatus;
+use proto::convert::timestamp_from_wire;
 use publish::hooks::alarms::AlarmKind;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -25,7 +27,10 @@ pub(crate) struct Name {
     hostname: String,
     /// The published addresses.
     answer: String,
-    stays: bool,
+    why: Why,
+    lost_family: Option<&'static str>,
+    /// A node that decides alone reports its own answers.
+    reporter: Reporter,
 }
 
 /// An address with at least one target that is down.
@@ -56,7 +61,7 @@ impl Outages {
             for site in hosts.sites_of(hostname) {
                 let selection = hosts.select(hostname, site.as_ref());
                 let list = match selection.why {
-                    Why::AllDown => &mut outages.down,
+                    _ if selection.is_down() => &mut outages.down,
                     why if why.is_moved() && !selection.is_elected() => &mut outages.moved,
                     _ => continue,
                 };
@@ -69,7 +74,11 @@ impl Outages {
                     },
                     hostname: hostname.to_string(),
                     answer: answer.join(", "),
-                    stays: selection.why == Why::Stayed,
+                    why: selection.why,
+                    lost_family: selection.lost_family,
+                    reporter: selection
+                        .own
+                        .map_or(Reporter::Leader, |_| Reporter::Everyone),
                 });
             }
         }
@@ -84,6 +93,29 @@ impl Outages {
         let addresses = addresses.map(|(address, place)| Problem::AddressDown { address, place });
         down.chain(moved).chain(addresses)
     }
+}
+
+pub(super) fn deciding_alone(node: &NodeStatus) -> Option<Problem<'_>> {
+    let alone = node.alone.as_ref()?;
+    Some(Problem::DecidesAlone {
+        node: &node.name,
+        since: timestamp_from_wire("since", alone.since).unwrap_or_default(),
+        names: alone.moves.len(),
+    })
+}
+
+/// The failing answers on which the nodes of a site agree. A node that does not answer has no site.
+pub(super) fn failing_answers(nodes: &[NodeStatus]) -> Vec<Problem<'_>> {
+    let mut answers = BTreeSet::new();
+    for node in nodes {
+        let site = || nodes.iter().filter(|other| other.site == node.site);
+        let own = node.failing_answers.iter();
+        answers.extend(own.filter(|it| site().all(|other| other.failing_answers.contains(it))));
+    }
+    answers
+        .into_iter()
+        .map(|answer| Problem::AnswerFails { answer })
+        .collect()
 }
 
 fn dead_addresses(hosts: &Projection) -> Vec<DeadAddress> {
@@ -125,13 +157,24 @@ impl Name {
             answer,
             ..
         } = self;
-        let sentence = format!("{label} has no healthy address, and stays on {answer}");
+        let (lacks, remedy) = match (self.why, self.lost_family) {
+            (Why::NoAddress, _) => (
+                "address".to_owned(),
+                "enable one of its hosts, or resume a drained address",
+            ),
+            (_, Some(family)) => (format!("healthy {family} address"), "start its service"),
+            (_, None) => (
+                format!("healthy address, and stays on {answer}"),
+                "start its service",
+            ),
+        };
+        let sentence = format!("{label} has no {lacks}");
         let begins = format!(
-            "{sentence}: start its service; `router-hosts failover show {hostname}` has the reasons."
+            "{sentence}: {remedy}; `router-hosts failover show {hostname}` has the reasons."
         );
         let ends = format!("{label} has a healthy address again, or is no longer checked.");
         let described = place.lists(sentence, "names have no healthy address");
-        let alarm = (AlarmKind::NameDown, "", Reporter::Leader);
+        let alarm = (AlarmKind::NameDown, "", self.reporter);
         described.raises(alarm, begins, ends).about(label)
     }
 
@@ -140,10 +183,10 @@ impl Name {
             label,
             hostname,
             answer,
-            stays,
+            ..
         } = self;
         let sentence = format!("{label} has moved to {answer}");
-        let begins = match stays {
+        let begins = match self.why == Why::Stayed {
             true => format!(
                 "{sentence}, and stays there: `router-hosts failover return {hostname}` moves it back."
             ),
@@ -154,7 +197,7 @@ impl Name {
         // The name may also have lost its last address, which is an alarm of its own.
         let ends = format!("{label} is no longer on a healthy standby.");
         let described = place.lists(sentence, "names have moved");
-        let alarm = (AlarmKind::NameMoved, "", Reporter::Leader);
+        let alarm = (AlarmKind::NameMoved, "", self.reporter);
         described.raises(alarm, begins, ends).about(label)
     }
 }
@@ -301,6 +344,27 @@ pub(super) mod tests {
                     moves it back.";
         let expected = ("NAME_MOVED", "db.lan in berlin".into(), text.into());
         assert_eq!(alarms(&Outages::of(&hosts)), [expected]);
+    }
+
+    #[test]
+    fn a_name_without_an_address_is_down() {
+        let mut hosts = named(Mode::Failback, 2, None);
+        run(
+            &mut hosts,
+            &Command::Failover(FailoverCommand::Drain {
+                address: address(1),
+            }),
+        );
+        let id = hosts.hosts().last().unwrap().id;
+        run(&mut hosts, &Command::DeleteHost { id, expected: None });
+        let [(kind, _, text)] = &alarms(&Outages::of(&hosts))[..] else {
+            panic!("not one alarm");
+        };
+        assert_eq!(*kind, "NAME_DOWN");
+        assert!(
+            text.starts_with("db.lan has no address: enable one"),
+            "{text}"
+        );
     }
 
     #[test]

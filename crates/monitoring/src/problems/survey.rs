@@ -1,6 +1,6 @@
 //! The conditions of all problems: a pure function of what one node knows at one moment.
 
-use super::{Outages, Problem, certificates, leader, resolver, third_vote};
+use super::{Outages, Problem, certificates, failover, leader, resolver, third_vote};
 use crate::cluster_status::hooks;
 use crate::peer_monitor::diverging;
 use ::third_vote::is_third_vote;
@@ -85,6 +85,8 @@ impl Survey {
         all.extend(each().filter_map(held_work));
         all.extend(each().filter_map(slow_disk));
         all.extend(self.learners());
+        all.extend(each().filter_map(failover::deciding_alone));
+        all.extend(failover::failing_answers(&self.nodes));
         // Last, because there may be more of them than alarms are kept.
         all.extend(self.outages.problems());
         all

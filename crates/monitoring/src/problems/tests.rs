@@ -403,6 +403,35 @@ const ROWS: &[Row] = &[
         alarms: &[],
     },
     Row {
+        problem: "DecidesAlone",
+        cause: |s| {
+            node(s, 3).alone = Some(proto::cluster::Alone {
+                since: Some(timestamp_to_wire(Timestamp::from_millis(
+                    60_000,
+                ))),
+                moves: vec![proto::cluster::OwnMove::default()],
+            });
+        },
+        verdict: "degraded",
+        explanation: "n3 decides alone since 1970-01-01T00:01:00.000Z, and has moved 1 name",
+        alarms: &[],
+    },
+    Row {
+        problem: "AnswerFails",
+        cause: |s| {
+            // The other node of Berlin reaches the address.
+            for (id, site) in [(2, "berlin"), (3, "paris")] {
+                node(s, id).site = site.into();
+                node(s, id).failing_answers =
+                    vec![format!("10.0.0.1, the answer for db.lan in {site}")];
+            }
+            node(s, 1).site = "berlin".into();
+        },
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; 10.0.0.1, the answer for db.lan in paris, is down for all nodes of that site",
+        alarms: &["ADDRESS_DOWN by Leader"],
+    },
+    Row {
         problem: "NameDown",
         cause: |s| s.outages = outages(Mode::Elected, 2, &[1, 2]),
         verdict: "healthy",

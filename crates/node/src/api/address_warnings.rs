@@ -1,5 +1,5 @@
 //! Warnings about names that a change has given a second address of the same family, about aliases that a selection
-//! can hide, about effects of DNS records, and about reverse names that are not those of an imported file.
+//! can hide, about effects on failover names and of DNS records, and about reverse names that are not those of an imported file.
 //!
 //! They are computed after the change has succeeded, so no error of this module may fail the call. A follower gets the
 //! leader's answer before it has applied the change, and perhaps earlier ones. It waits for them, and gives no
@@ -8,7 +8,7 @@
 use super::call::Call;
 use super::hosts::HostsApi;
 use cluster::limits::CATCH_UP_TIME_MAX;
-use hosts::failover::HiddenAlias;
+use hosts::failover::{self, HiddenAlias};
 use hosts::limits::LISTED_MAX;
 use hosts::{
     Command, Effects, Host, HostId, Projection, RecordWarning, ReverseName, ReverseNames, Revision,
@@ -16,13 +16,15 @@ use hosts::{
 };
 use leases::Names;
 use proto::convert::Consistency;
-use proto::metadata::REQUEST_ID;
+use proto::metadata::{REQUEST_ID, WARNING};
 use proto::v1;
 use raft_store::blocking::run_blocking;
 use std::fmt::Display;
 use std::sync::Arc;
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::Instant;
+use tonic::Response;
+use tonic::metadata::MetadataMap;
 
 /// The warnings about the effect of an import.
 #[derive(Debug, Default)]
@@ -110,6 +112,27 @@ impl HostsApi {
             after.as_of(previous).map_or(seen, Arc::new)
         });
         before.await.unwrap_or_default()
+    }
+
+    /// The response to a change at `revision`, with the warnings about its effect on failover names. `seen` are the hosts at
+    /// the beginning of the call.
+    pub(super) async fn respond_changed<T>(
+        &self,
+        call: &Call,
+        seen: Arc<Projection>,
+        message: T,
+        revision: Revision,
+    ) -> Response<T> {
+        let mut response = self.respond_at(message, revision);
+        if seen.has_policies()
+            && call.token.is_none()
+            && let Some(after) = self.hosts_after(call, revision, call.deadline()).await
+            && !after.same_failover(&seen)
+        {
+            let before = self.hosts_before(call, revision, seen, &after).await;
+            add_warnings(response.metadata_mut(), failover::warnings(&before, &after));
+        }
+        response
     }
 
     /// The warnings about `host`, which was added or updated at `revision`. `seen` are the hosts at the beginning of an
@@ -234,6 +257,26 @@ impl HostsApi {
     }
 }
 
+/// Adds the first warnings about failover names. Clients limit the size of metadata.
+pub(super) fn add_warnings(metadata: &mut MetadataMap, mut warnings: Vec<String>) {
+    if let Some(more @ 2..) = warnings.len().checked_sub(IN_METADATA_MAX) {
+        warnings.truncate(IN_METADATA_MAX);
+        warnings.push(format!(
+            "{more} more warnings are about failover names: see `router-hosts failover show`"
+        ));
+    }
+    for warning in warnings {
+        metadata.append(
+            WARNING,
+            warning
+                .parse()
+                .expect("addresses, hostnames and sites are visible ASCII"),
+        );
+    }
+}
+
+const IN_METADATA_MAX: usize = 5;
+
 fn effects(
     before: Option<&Projection>,
     after: &Projection,
@@ -249,7 +292,7 @@ fn effects(
     .warnings(rows)
 }
 
-fn warning(reason: &str, message: &dyn Display) -> v1::Warning {
+pub(super) fn warning(reason: &str, message: &dyn Display) -> v1::Warning {
     v1::Warning {
         reason: reason.to_owned(),
         message: message.to_string(),

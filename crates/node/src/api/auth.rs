@@ -51,6 +51,7 @@ pub fn may_send(role: Role, command: &Command) -> bool {
         Command::Trust(_) | Command::Withdraw if role == Role::Node => true,
         Command::Trust(command) if command.is_own() => true,
         Command::Judge(_) | Command::Expire => false,
+        Command::Rejoin(_) => role == Role::Node,
         _ => may(role, Permission::Write),
     }
 }
@@ -231,6 +232,14 @@ pub(super) fn no_identity() -> Status {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    fn rejoin() -> Command {
+        Command::Rejoin(hosts::failover::Rejoin {
+            node: "b1".into(),
+            moves: 1,
+            duration: std::time::Duration::ZERO,
+        })
+    }
     use hosts::HostId;
     use hosts::trust::TrustCommand;
 
@@ -278,6 +287,8 @@ mod tests {
             (Role::Editor, delete, true),
             (Role::Viewer, revoke(), false),
             (Role::Viewer, Command::Withdraw, false),
+            (Role::Node, rejoin(), true),
+            (Role::Admin, rejoin(), false),
             (Role::Node, Command::Judge(Vec::new()), false),
             (Role::Admin, Command::Judge(Vec::new()), false),
             (Role::Node, Command::Expire, false),

@@ -1,11 +1,12 @@
 //! The service for failover names: changes of their hosts, their state, and the answer of each node for a name.
 
+use super::address_warnings::warning;
 use super::auth::Permission::{Read, Write};
 use super::call::{Call, CallResult, parsed, unexpected_outcome};
 use super::grpc_status;
 use super::hosts::HostsApi;
 use crate::probes::Observers;
-use hosts::failover::{FailoverCommand, FailoverRejection, Site};
+use hosts::failover::{FailoverCommand, FailoverRejection, Mode, SetFailover, Site};
 use hosts::{Command, EditCounts, Hostname, Outcome, Projection};
 use leases::{Row, Source, Unused};
 use monitoring::cluster_status::StatusCollector;
@@ -17,9 +18,10 @@ use proto::failover::{
     ExplainResponse, NodeAnswer, ResumeAddressRequest, ReturnFailoverRequest, SetFailoverRequest,
     ShowFailoverRequest, ShowFailoverResponse,
 };
+use proto::metadata::WARNING;
 use proto::v1::Warning;
 use std::sync::Arc;
-use tonic::Request;
+use tonic::{Code, Request, Status};
 
 /// The service of one node.
 #[derive(Clone, Debug)]
@@ -67,7 +69,10 @@ impl FailoverService for FailoverApi {
         let name = parsed(optional_hostname(&name))?;
         let consistency = parsed(Consistency::from_wire(consistency))?;
         let view = self.hosts.view(&call.metadata, consistency).await?;
-        let hosts = &view.projection;
+        let hosts = &match consistency {
+            Consistency::Local => self.cluster.served(&view.projection),
+            _ => Arc::clone(&view.projection),
+        };
         let names = match &name {
             None => hosts.policy_names(),
             Some(name) if hosts.has_policy(name) => vec![name],
@@ -143,6 +148,10 @@ impl FailoverApi {
     async fn change(&self, request: Request<Result<FailoverCommand, InvalidMessage>>) -> Changed {
         let (call, command) = Call::open(request, Write)?;
         let (command, deadline) = (parsed(command)?, call.deadline());
+        let seen = self.hosts.hosts_here(&call).await;
+        if let FailoverCommand::Set(set) = &command {
+            self.check_site(set, &seen).await?;
+        }
         let order = Command::Failover(command.clone());
         let answer = self.hosts.write(&call, order).await?;
         let Outcome::Edited(EditCounts {
@@ -165,20 +174,72 @@ impl FailoverApi {
             updated,
             deleted,
             names: names.unwrap_or_default(),
-            warnings: self.warning(&command).into_iter().collect(),
+            warnings: self.warnings(&command),
         };
-        Ok(self.hosts.respond_at(message, answer.revision))
+        let mut response = self
+            .hosts
+            .respond_changed(&call, seen, message, answer.revision)
+            .await;
+        if matches!(command, FailoverCommand::Resume { .. }) {
+            response.metadata_mut().remove(WARNING);
+        }
+        Ok(response)
     }
 
-    /// The warning about a check in a cluster that loses its quorum with either voter.
-    fn warning(&self, command: &FailoverCommand) -> Option<Warning> {
-        let is_checked = matches!(command, FailoverCommand::Set(set) if set.check().is_some());
-        (is_checked && self.cluster.members.voters().len() == 2).then(|| Warning {
-            reason: "NO_THIRD_VOTE".to_owned(),
-            message: "the cluster has two voters, so no name moves while one of them is down: add a third vote or a \
-                      witness"
-                .to_owned(),
-        })
+    /// Rejects an autonomous list, or one that shares an address, for a site that no node has. Earlier versions took other
+    /// lists before the nodes had the site, so those only get a warning.
+    async fn check_site(&self, set: &SetFailover, hosts: &Projection) -> Result<(), Status> {
+        let listed = set.pools().iter().flatten();
+        let mut listed = listed.filter_map(|it| hosts.host(hosts.owner(*it, set.name())?));
+        let is_shared =
+            listed.any(|host| host.failover().is_some() && host.place_in(set.site()).is_none());
+        let Some(site) = set
+            .site()
+            .filter(|_| is_shared || set.mode() == Mode::Autonomous)
+        else {
+            return Ok(());
+        };
+        let mut shown = ShowFailoverResponse::default();
+        self.observers.add_opinions(&mut shown).await;
+        let mut members = shown.observers.iter();
+        if members.any(|it| it.site == site.as_str() || !it.problem.is_empty()) {
+            return Ok(());
+        }
+        let message = format!(
+            "no node has the site {site}: correct the name, or set `site` in the table [node] and restart the node"
+        );
+        Err(grpc_status::refused(
+            Code::FailedPrecondition,
+            "UNKNOWN_SITE",
+            message,
+        ))
+    }
+
+    /// The warnings about the check of a command.
+    fn warnings(&self, command: &FailoverCommand) -> Vec<Warning> {
+        let FailoverCommand::Set(set) = command else {
+            return Vec::new();
+        };
+        let probe = set.check().map(|check| check.probe.to_string());
+        let all = [
+            (
+                probe.is_some()
+                    && set.mode() != Mode::Autonomous
+                    && self.cluster.members.voters().len() == 2,
+                "NO_THIRD_VOTE",
+                "the cluster has two voters, so no name moves while one of them is down: add a third vote or a witness, \
+                 or use --autonomous",
+            ),
+            (
+                probe.as_deref() == Some("tcp:3306"),
+                "BLOCKING_SERVER",
+                "MariaDB and MySQL block a machine after 100 such probes in a row: set skip_name_resolve there, or use an \
+                 HTTP check",
+            ),
+        ];
+        let due = all.into_iter().filter(|(is_due, ..)| *is_due);
+        due.map(|(_, reason, message)| warning(reason, &message))
+            .collect()
     }
 }
 
@@ -199,8 +260,17 @@ fn names_of<'a>(command: &'a FailoverCommand, hosts: &'a Projection) -> Vec<&'a 
 fn answer_of(node: NodeStatus, hosts: &Projection, name: &Hostname) -> NodeAnswer {
     let file = node.published.as_ref().filter(|file| !file.path.is_empty());
     let site = file.and_then(|_| Site::parse_optional(&node.site).ok());
+    let named = hosts.named(name);
+    let mut moves = node.alone.iter().flat_map(|alone| &alone.moves);
+    let own = moves.find(|it| named.iter().any(|host| host.hostname.as_str() == it.name));
+    let own = own.cloned().map(|it| Answer {
+        addresses: it.addresses,
+        why: it.why,
+        explanation: it.explanation,
+        ..Answer::default()
+    });
     NodeAnswer {
-        answer: site.map(|site| (&hosts.explain(name, site.as_ref())).into()),
+        answer: own.or_else(|| Some((&hosts.explain(name, site?.as_ref())).into())),
         node: Some(node),
     }
 }
@@ -233,5 +303,6 @@ fn answer_of_lease(
         addresses,
         why: why.to_owned(),
         explanation,
+        ..Answer::default()
     })
 }

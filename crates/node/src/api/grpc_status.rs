@@ -344,6 +344,7 @@ const fn failover_code(rejection: &FailoverRejection) -> Code {
         Is::UnknownName { .. } | Is::UnknownAddress { .. } => Code::NotFound,
         Is::OtherAddress { .. }
         | Is::OtherSite { .. }
+        | Is::SeveralLists { .. }
         | Is::Alias { .. }
         | Is::DifferentAliases { .. }
         | Is::LastAddress { .. } => Code::FailedPrecondition,

@@ -134,10 +134,14 @@ impl HistoryService for HistoryApi {
             let message = |counts, _, differences: &_| UndoChangeResponse::of(counts, differences);
             return api.try_edits(&call, command, message).await;
         }
+        let seen = api.hosts_here(&call).await;
         let answer = api.write(&call, command).await?;
         let Outcome::Undone(counts) = answer.outcome else {
             return Err(unexpected_outcome("an undo"));
         };
-        Ok(api.respond_at(UndoChangeResponse::of(counts, &[]), answer.revision))
+        let message = UndoChangeResponse::of(counts, &[]);
+        Ok(api
+            .respond_changed(&call, seen, message, answer.revision)
+            .await)
     }
 }

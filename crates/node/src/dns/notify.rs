@@ -209,6 +209,7 @@ impl Port {
         if let Some(&Fault::Ahead(zone, serial)) = fault
             && let Ok(current) = self.signed.reads.linearizable(Instant::now() + WAIT).await
             && is_above(serial, current.projection.serial())
+            && is_above(serial, self.view().serial())
         {
             interim = Some(serial.wrapping_add(STEP_MAX));
             if interim != previous {

@@ -5,7 +5,7 @@ use crate::config::{Config, DnsConfig};
 use cluster::tasks::PartResult;
 use dns::{Asker, Transport, View};
 use futures::future::{join, join_all, join4};
-use hosts::failover::Site;
+use hosts::failover::{Own, Site};
 use hosts::{Address, Revision};
 use leases::Names;
 use monitoring::cluster_status::StatusCollector;
@@ -65,6 +65,7 @@ struct Newest {
     /// Dropped after the view, so that a large state is freed on another thread.
     applied: Arc<Applied>,
     changes: watch::Receiver<Arc<Applied>>,
+    own: watch::Receiver<Own>,
     leases: watch::Receiver<Arc<Names>>,
 }
 
@@ -129,6 +130,7 @@ impl Port {
                 view,
                 applied,
                 changes,
+                own: collector.own_verdicts.clone(),
                 leases,
             }),
             quiet_until: Mutex::new(Instant::now()),
@@ -154,14 +156,16 @@ impl Port {
         Ok(run_on_thread(Work::Threads, "dns", serve).await??)
     }
 
-    /// The view of the newest state that this node has applied, with its newest leases.
+    /// The view of the newest state that this node has applied, with its own verdicts and its newest leases.
     pub(super) fn view(&self) -> Arc<View> {
         let mut newest = self.newest.lock();
-        if matches!(newest.changes.has_changed(), Ok(true)) {
+        let has_decided = matches!(newest.own.has_changed(), Ok(true));
+        if has_decided || matches!(newest.changes.has_changed(), Ok(true)) {
+            let own = newest.own.borrow_and_update().clone();
             let applied = Arc::clone(&newest.changes.borrow_and_update());
-            if !Arc::ptr_eq(&applied.projection, &newest.applied.projection) {
+            if has_decided || !Arc::ptr_eq(&applied.projection, &newest.applied.projection) {
                 let zones = self.config.zones.clone();
-                let view = View::new(&applied.projection, self.site.as_ref(), zones);
+                let view = View::new(&applied.projection.served(&own), self.site.as_ref(), zones);
                 let leases = Arc::clone(&newest.leases.borrow());
                 newest.view = Arc::new(view.with_leases(leases));
             }
@@ -233,8 +237,13 @@ impl Port {
 
     /// Reports each new serial and revision, at most every 100 ms. This also frees the state that an idle port has answered from.
     async fn follow(&self, serial: &watch::Sender<(u32, Revision)>) {
-        let mut applied = self.applied.clone();
-        while applied.changed().await.is_ok() {
+        let (mut applied, mut own) = (self.applied.clone(), self.newest.lock().own.clone());
+        loop {
+            tokio::select! {
+                Ok(()) = applied.changed() => {}
+                Ok(()) = own.changed() => {}
+                else => return,
+            }
             let newest = self.position();
             serial.send_if_modified(|last| std::mem::replace(last, newest) != newest);
             sleep(notify::INTERVAL).await;

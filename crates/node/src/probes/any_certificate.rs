@@ -13,9 +13,14 @@ use tokio_rustls::TlsConnector;
 /// A connector for TLS 1.2 and 1.3 that verifies nothing.
 pub(super) fn connector() -> TlsConnector {
     let provider = ring::default_provider();
-    let schemes = provider
+    let mut schemes = provider
         .signature_verification_algorithms
         .supported_schemes();
+    // No signature is verified, so ring need not know its scheme.
+    schemes.extend([
+        SignatureScheme::ECDSA_NISTP521_SHA512,
+        SignatureScheme::ED448,
+    ]);
     let mut config = ClientConfig::builder_with_provider(Arc::new(provider))
         .with_safe_default_protocol_versions()
         .expect("ring has cipher suites for both versions")

@@ -17,7 +17,7 @@ use tokio::time::{Instant, timeout};
 #[derive(Clone, Debug)]
 pub struct Observers {
     pub(super) members: Members,
-    report: watch::Receiver<Arc<Report>>,
+    pub(super) report: watch::Receiver<Arc<Report>>,
 }
 
 /// The present report of a member, and each later one.
@@ -64,8 +64,14 @@ impl Observers {
         let members: Vec<_> = members.collect();
         for candidate in shown.names.iter_mut().flat_map(|name| &mut name.candidates) {
             if let Some(Ok(target)) = candidate.target.clone().map(Target::try_from) {
-                let observations = observations(&target, &members);
-                candidate.observations = observations.iter().map(Into::into).collect();
+                let observed = members.iter().filter_map(|member| {
+                    let status = member.report?.statuses.get(&target).copied();
+                    Some(wire::Observation {
+                        status: status.unwrap_or(0),
+                        ..observations(&target, &[*member]).first()?.into()
+                    })
+                });
+                candidate.observations = observed.collect();
             }
         }
         let observers = answers.iter().map(|(id, name, answer)| {

@@ -27,6 +27,10 @@ pub(crate) struct Observer {
     pub(crate) applied: watch::Receiver<Arc<Applied>>,
     /// The last index in the log when the node started.
     pub(crate) logged: u64,
+    /// The targets that the node had found down before its start, while it decided alone. They are not booting.
+    pub(crate) found_down: Vec<Target>,
+    /// Gets the targets whose probes fail.
+    pub(crate) failing: watch::Sender<Vec<Target>>,
     /// Has the site of this node from the beginning.
     pub(crate) report: watch::Sender<Arc<Report>>,
     pub(crate) counts: Arc<CheckCounts>,
@@ -40,12 +44,14 @@ struct Observed<'a> {
     /// The first applied membership with this node. A node that joins has an empty log at its start.
     admitted: Option<u64>,
     targets: BTreeMap<Target, Watched>,
-    changes: SelectAll<Abortable<BoxStream<'a, (Target, Opinion)>>>,
+    changes: SelectAll<Abortable<BoxStream<'a, (Target, Opinion, u16)>>>,
 }
 
 struct Watched {
     timing: Timing,
     opinion: Option<Opinion>,
+    /// The status code behind the opinion; 0 for another fault.
+    status: u16,
     /// Whether the target existed when the node started.
     is_old: bool,
     /// Ends its probes.
@@ -60,6 +66,7 @@ struct Series<'a> {
     origin: Instant,
     next: Instant,
     opinion: Option<Opinion>,
+    status: u16,
 }
 
 impl Observer {
@@ -92,8 +99,8 @@ impl Observer {
             tokio::select! {
                 biased;
                 () = targets.changed() => observed.follow(&targets),
-                Some((target, opinion)) = observed.changes.next() => {
-                    observed.note(&target, opinion);
+                Some((target, opinion, status)) = observed.changes.next() => {
+                    observed.note(&target, opinion, status);
                     gathered.get_or_insert(Instant::now() + GATHER_TIME);
                 }
                 () = at(gathered.or(booted)) => gathered = None,
@@ -119,7 +126,8 @@ impl Observed<'_> {
                 Some(watched) if watched.timing == *timing => watched,
                 Some(watched) => self.watch(target, *timing, watched.opinion, watched.is_old),
                 None => {
-                    let is_old = hosts.iter().any(|host| host.version.get() <= start);
+                    let is_old = hosts.iter().any(|host| host.version.get() <= start)
+                        && !self.observer.found_down.contains(target);
                     self.watch(target, *timing, None, is_old)
                 }
             };
@@ -144,10 +152,14 @@ impl Observed<'_> {
                     origin: self.started,
                     next: Instant::now(),
                     opinion,
+                    status: 0,
                 };
                 let changes = stream::unfold(series, |mut series| async move {
                     let opinion = series.changed().await;
-                    Some(((series.permitted.target.clone(), opinion), series))
+                    Some((
+                        (series.permitted.target.clone(), opinion, series.status),
+                        series,
+                    ))
                 });
                 self.changes
                     .push(Abortable::new(changes.boxed(), registration));
@@ -160,15 +172,16 @@ impl Observed<'_> {
         Watched {
             timing,
             opinion,
+            status: 0,
             is_old,
             abort,
         }
     }
 
-    fn note(&mut self, target: &Target, opinion: Opinion) {
+    fn note(&mut self, target: &Target, opinion: Opinion, status: u16) {
         tracing::debug!(%target, ?opinion, "opinion changed");
         if let Some(watched) = self.targets.get_mut(target) {
-            watched.opinion = Some(opinion);
+            (watched.opinion, watched.status) = (Some(opinion), status);
         }
     }
 
@@ -188,11 +201,20 @@ impl Observed<'_> {
                 }
                 Some(opinion) => {
                     report.opinions.insert(target.clone(), opinion);
+                    let status =
+                        (watched.status > 0).then(|| (target.clone(), watched.status.into()));
+                    report.statuses.extend(status);
                 }
                 None => {}
             }
         }
         if report != *before {
+            let failing = report
+                .opinions
+                .iter()
+                .filter(|(_, it)| it.fault().is_some());
+            let failing = failing.map(|(target, _)| target.clone()).collect();
+            self.observer.failing.send_replace(failing);
             self.observer.report.send_replace(Arc::new(report));
         }
     }
@@ -217,8 +239,16 @@ impl Series<'_> {
                 (Err(fault), Some(Opinion::Up | Opinion::Down(_))) => Opinion::Down(fault),
                 (Err(fault), _) => Opinion::NeverUp(fault),
             });
-            if let Some(opinion) = opinion.filter(|opinion| self.opinion != Some(*opinion)) {
-                self.opinion = Some(opinion);
+            let has_status = result == Some(Err(Fault::Status));
+            let status = if has_status {
+                self.permitted.status()
+            } else {
+                0
+            };
+            if let Some(opinion) =
+                opinion.filter(|it| (self.opinion, self.status) != (Some(*it), status))
+            {
+                (self.opinion, self.status) = (Some(opinion), status);
                 return opinion;
             }
         }

@@ -1,7 +1,7 @@
 //! One probe of a target: a TCP connection, and for HTTP and HTTPS a request and the status code of its response.
 //!
 //! A probe connects only to the address of its target, and only if `[checks] allow` has it. It follows no redirect,
-//! and no byte of a response leaves this module.
+//! and only the status code of a response leaves this module.
 
 use super::any_certificate;
 use crate::config::AllowedNetworks;
@@ -10,6 +10,7 @@ use hosts::failover::{Fault, HttpPath, Probe, Target};
 use rustls_pki_types::ServerName;
 use std::io::{self, ErrorKind};
 use std::net::SocketAddr;
+use std::sync::atomic::{AtomicU16, Ordering::Relaxed};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
@@ -28,6 +29,8 @@ pub(crate) struct Prober {
 pub(super) struct Permitted<'a> {
     prober: &'a Prober,
     pub(super) target: Target,
+    /// The status code of the last response.
+    status: AtomicU16,
 }
 
 impl Prober {
@@ -44,6 +47,7 @@ impl Prober {
         self.allowed.contains(target.address).then(|| Permitted {
             prober: self,
             target: target.clone(),
+            status: AtomicU16::new(0),
         })
     }
 }
@@ -55,19 +59,29 @@ impl Permitted<'_> {
         result.unwrap_or(Err(Fault::Timeout))
     }
 
+    /// The status code of the last response; 0 before the first.
+    pub(super) fn status(&self) -> u16 {
+        self.status.load(Relaxed)
+    }
+
     async fn exchange(&self) -> Result<(), Fault> {
         let Target { address, probe, .. } = &self.target;
         let socket = SocketAddr::new(address.ip(), probe.port()).to_string();
         let stream = self.prober.network.connect(&socket).await.map_err(fault)?;
-        match probe {
-            Probe::Tcp { .. } => Ok(()),
-            Probe::Http { path, .. } => ask(stream, &self.request(path, HTTP_PORT)).await,
+        let status = match probe {
+            Probe::Tcp { .. } => return Ok(()),
+            Probe::Http { path, .. } => ask(stream, &self.request(path, HTTP_PORT)).await?,
             Probe::Https { path, .. } => {
                 // Boxed: the state of a handshake would enlarge the futures of all other probes.
                 let stream = Box::pin(self.handshake(stream)).await?;
-                ask(stream, &self.request(path, HTTPS_PORT)).await
+                ask(stream, &self.request(path, HTTPS_PORT)).await?
             }
-        }
+        };
+        self.status.store(status, Relaxed);
+        (200..400)
+            .contains(&status)
+            .then_some(())
+            .ok_or(Fault::Status)
     }
 
     async fn handshake(&self, stream: Io) -> Result<Io, Fault> {
@@ -97,21 +111,28 @@ impl Permitted<'_> {
     }
 }
 
-/// Sends `request`, and reads the response up to its status code.
-async fn ask(mut stream: Io, request: &str) -> Result<(), Fault> {
+/// Sends `request`, and returns the status code of the response. Interim responses are skipped (RFC 9110, 15.2).
+async fn ask(mut stream: Io, request: &str) -> Result<u16, Fault> {
     stream.write_all(request.as_bytes()).await.map_err(fault)?;
     stream.flush().await.map_err(fault)?;
-    let mut response = Vec::with_capacity(RESPONSE_BYTES);
+    let (mut response, mut received) = (Vec::with_capacity(RESPONSE_BYTES), 0);
     loop {
-        if stream.read_buf(&mut response).await.map_err(fault)? == 0 {
-            return Err(Fault::Closed);
-        }
         match status_line(&response) {
             StatusLine::Incomplete => {}
-            StatusLine::Code(200..=399) => return Ok(()),
-            StatusLine::Code(_) => return Err(Fault::Status),
+            StatusLine::Code(100..200) => {
+                if let Some(end) = response.windows(4).position(|it| it == b"\r\n\r\n") {
+                    response.drain(..end + 4);
+                    continue;
+                }
+            }
+            StatusLine::Code(code) => return Ok(code),
             StatusLine::Invalid => return Err(Fault::NotHttp),
         }
+        received += match stream.read_buf(&mut response).await.map_err(fault)? {
+            0 => return Err(Fault::Closed),
+            _ if received >= INTERIM_BYTES_MAX => return Err(Fault::NotHttp),
+            bytes => bytes,
+        };
     }
 }
 
@@ -135,6 +156,9 @@ fn fault(error: io::Error) -> Fault {
 /// The most bytes that are read of a response. A short one is taken completely: closing a socket with unread bytes
 /// resets the connection, which servers log.
 const RESPONSE_BYTES: usize = 1024;
+
+/// The most bytes of interim responses. Early hints have some lines with links.
+const INTERIM_BYTES_MAX: usize = 16 << 10;
 
 const HTTP_PORT: u16 = 80;
 const HTTPS_PORT: u16 = 443;

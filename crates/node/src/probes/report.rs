@@ -9,6 +9,8 @@ use std::collections::{BTreeMap, BTreeSet};
 pub(crate) struct Report {
     pub(super) site: Option<Site>,
     pub(super) opinions: BTreeMap<Target, Opinion>,
+    /// The HTTP status codes behind the opinions with [`Fault::Status`].
+    pub(super) statuses: BTreeMap<Target, u32>,
     /// Targets without an opinion that fail in the first minute of the member: they may still be booting.
     pub(super) booting: BTreeSet<Target>,
 }
@@ -31,12 +33,14 @@ impl Report {
         let Self {
             site,
             opinions,
+            statuses,
             booting,
         } = self;
         let opinions = opinions.iter().map(|(target, opinion)| CheckOpinion {
             target: Some(target.into()),
             opinion: opinion.as_str().to_owned(),
             reason: Fault::name_of(opinion.fault()).to_owned(),
+            status: statuses.get(target).copied().unwrap_or(0),
         });
         CheckReport {
             site: site.as_ref().map_or("", Site::as_str).to_owned(),
@@ -52,19 +56,24 @@ impl Report {
             opinions,
             booting,
         } = report;
+        let mut statuses = BTreeMap::new();
         let opinions = opinions.into_iter().filter_map(|one| {
             let CheckOpinion {
                 target,
                 opinion,
                 reason,
+                status,
             } = one;
             let opinion = Opinion::from_name(&opinion, Fault::from_name(&reason))?;
-            Some((target?.try_into().ok()?, opinion))
+            let target: Target = target?.try_into().ok()?;
+            statuses.extend((status > 0).then(|| (target.clone(), status)));
+            Some((target, opinion))
         });
         let booting = booting.into_iter().filter_map(|one| one.try_into().ok());
         Self {
             site: Site::parse(&site).ok(),
             opinions: opinions.collect(),
+            statuses,
             booting: booting.collect(),
         }
     }
@@ -89,6 +98,7 @@ mod tests {
         let report = Report {
             site: Some("berlin".parse().unwrap()),
             opinions: opinions.into(),
+            statuses: [(target("10.0.0.3", "http:80/a"), 404)].into(),
             booting: [target("10.0.0.5", "tcp:22")].into(),
         };
         let mut sent = report.to_wire();
@@ -96,6 +106,7 @@ mod tests {
             target: Some((&target("10.0.0.6", "tcp:22")).into()),
             opinion: "slow".into(),
             reason: String::new(),
+            status: 0,
         });
         assert_eq!(Report::from_wire(sent), report);
     }

@@ -5,13 +5,12 @@
 
 use super::report::Report;
 use hosts::failover::{
-    Fault, Judgement, Mode, Observation, Opinion, Selection, Target, TargetState, Why,
+    Fault, Judgement, Mode, Observation, Opinion, Selection, Target, TargetState, Why, hold_down,
 };
 use hosts::{Host, Projection};
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::Duration;
 use tokio::time::Instant;
 
 /// A member that takes part in Raft.
@@ -78,22 +77,25 @@ impl Rule {
         due
     }
 
-    /// Whether the recovery of `target` gives a name without a healthy address another answer.
+    /// Whether the recovery of `target` gives a name without a healthy address another answer, or a name its lost family.
     fn is_needed(&self, hosts: &Projection, target: &Target, state: &TargetState) -> bool {
         state.hosts.iter().any(|host| {
             let name = &host.hostname;
             hosts.sites_of(name).iter().any(|site| {
                 let present = hosts.select(name, site.as_ref());
                 let then = || hosts.select_assuming_up(name, site.as_ref(), target);
-                !present.is_healthy()
-                    && !self.is_recovering(&present)
-                    && then().addresses() != present.addresses()
+                match present.is_healthy() {
+                    true => present.lost_family.is_some() && then().lost_family.is_none(),
+                    false => {
+                        !self.is_recovering(&present) && then().addresses() != present.addresses()
+                    }
+                }
             })
         })
     }
 
-    /// Whether `target` must recover after the answer of a name that stays. Such a name selects the address that has been
-    /// up longest, so a common recovery would return it to its primary. An answer never waits, so no two targets wait for
+    /// Whether `target` must recover after the answer of a name that stays. Below format 13, such a name selects the
+    /// address that has been up longest, so a common recovery would return it to its primary. An answer never waits, so no two targets wait for
     /// each other.
     fn follows_an_answer(&self, hosts: &Projection, target: &Target, state: &TargetState) -> bool {
         if !self.recovering.contains_key(target) {
@@ -109,7 +111,7 @@ impl Rule {
                 let present = hosts.select(hostname, site.as_ref());
                 if present
                     .answer()
-                    .any(|one| one.host.target().as_ref() == Some(target))
+                    .any(|one| one.target().as_ref() == Some(target))
                 {
                     return false;
                 }
@@ -123,7 +125,7 @@ impl Rule {
     /// leave it for a standby that has recovered with it.
     fn is_recovering(&self, selection: &Selection) -> bool {
         selection.answer().all(|one| {
-            let target = one.host.target();
+            let target = one.target();
             target.is_some_and(|target| self.recovering.contains_key(&target))
         })
     }
@@ -177,17 +179,6 @@ pub(super) fn observations(target: &Target, members: &[Member<'_>]) -> Vec<Obser
     });
     observations.collect()
 }
-
-/// How long a majority must find a target up after this number of falls.
-fn hold_down(falls: u32) -> Duration {
-    let factor = 2_u32.saturating_pow(falls.saturating_sub(1));
-    HOLD_DOWN_MIN.saturating_mul(factor).min(HOLD_DOWN_MAX)
-}
-
-/// The wait after the first fall: longer than a service in a crash loop usually runs.
-const HOLD_DOWN_MIN: Duration = Duration::from_secs(30);
-
-const HOLD_DOWN_MAX: Duration = Duration::from_mins(10);
 
 #[cfg(test)]
 mod tests;

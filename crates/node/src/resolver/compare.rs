@@ -10,7 +10,7 @@ use dns::query::Answer;
 use dns::samples::Paths;
 use dns::{View, Zones};
 use futures::future::join_all;
-use hosts::failover::Site;
+use hosts::failover::{Own, Site};
 use hosts::{Hostname, Names, RecordName, RecordType, Revision};
 use monitoring::resolver::ResolverState;
 use proto::cluster::{ComparedAnswer, ComparedName};
@@ -36,6 +36,7 @@ pub struct Comparer {
     /// The host name of this machine.
     pub(crate) machine: String,
     pub(crate) applied: watch::Receiver<Arc<Applied>>,
+    pub(crate) own: watch::Receiver<Own>,
     pub(crate) leases: watch::Receiver<Arc<leases::Names>>,
     pub(crate) site: Option<Site>,
     /// The zones of the DNS port, and the zone `.` for the names outside them.
@@ -186,9 +187,9 @@ impl Comparer {
     pub(super) async fn view(&self) -> Result<(Arc<Applied>, View), JoinError> {
         let applied = Arc::clone(&self.applied.borrow());
         let (leases, site) = (Arc::clone(&self.leases.borrow()), self.site.clone());
-        let zones = self.zones.clone();
+        let (zones, own) = (self.zones.clone(), self.own.borrow().clone());
         let view = move || {
-            let view = View::new(&applied.projection, site.as_ref(), zones);
+            let view = View::new(&applied.projection.served(&own), site.as_ref(), zones);
             (applied, view.with_leases(leases))
         };
         run_blocking(self.work, view).await

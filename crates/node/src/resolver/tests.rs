@@ -129,6 +129,7 @@ impl Lab {
             run_hooks: Arc::default(),
         };
         let comparer = Comparer {
+            own: watch::channel(None).1,
             network: lab.resolver.clone(),
             state: Some(state.clone()),
             settings: lab.settings.subscribe(),

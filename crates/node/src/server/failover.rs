@@ -1,36 +1,69 @@
-//! The parts that move failover names: the probes of this node, and the judge for the terms in which it leads.
+//! The parts that move failover names: the probes of this node, the judge for the terms in which it leads, and the part
+//! that decides without a majority.
 
 use super::core::Core;
 use crate::config::Config;
-use crate::probes::{Judge, Observer, Observers, Prober, Report};
+use crate::probes::{Alone, Judge, Observer, Observers, Prober, Report};
 use crate::seams::Seams;
 use cluster::tasks::Tasks;
+use hosts::failover::Own;
 use monitoring::http::Sources;
 use std::sync::Arc;
+use std::time::Duration;
 use tokio::sync::watch;
 
 /// The parts before they run.
 pub(super) struct Checks {
     observer: Observer,
     judge: Judge,
+    /// `None` on a witness, which answers no names.
+    alone: Option<Alone>,
 }
 
 impl Checks {
     /// Call it before the port opens: the end of the log tells which targets existed at the start.
-    pub(super) fn new(core: &Core, config: &Config, seams: &Seams, sources: &Sources) -> Self {
+    pub(super) fn new(
+        core: &Core,
+        config: &Config,
+        seams: &Seams,
+        sources: &Sources,
+        own: watch::Sender<Own>,
+    ) -> Self {
         let (report, reported) = watch::channel(Arc::new(Report::of_site(config.site.clone())));
+        let observers = Observers::new(core.members.clone(), reported);
+        let restored = own.borrow().clone();
+        let down = restored
+            .iter()
+            .flat_map(|own| &own.verdicts)
+            .filter(|it| !it.is_up());
         Self {
+            alone: (!config.is_witness).then(|| Alone {
+                own,
+                observers: observers.clone(),
+                reads: core.reads.clone(),
+                changes: core.own_changes(seams),
+                log: core.log.clone(),
+                site: config.site.clone(),
+                has_dns_port: config.dns.is_some(),
+                interval: Duration::from_secs(1).max(config.raft.election_max),
+                disk: Arc::clone(&seams.store.disk),
+                directory: config.data_dir.clone(),
+                work: core.work,
+                writing: Arc::default(),
+            }),
             observer: Observer {
                 own: config.id,
                 prober: Prober::new(Arc::clone(&seams.network), config.checks.clone()),
                 applied: core.applied.clone(),
                 logged: core.log.state().last.map_or(0, |last| last.index),
+                found_down: down.map(|it| it.target.clone()).collect(),
+                failing: sources.cluster.failing_targets.clone(),
                 report,
                 counts: Arc::clone(&sources.checks),
             },
             judge: Judge {
                 changes: core.own_changes(seams),
-                observers: Observers::new(core.members.clone(), reported),
+                observers,
                 applied: core.applied.clone(),
                 lease: config.raft.election_max,
                 counts: Arc::clone(&sources.checks),
@@ -46,5 +79,8 @@ impl Checks {
     pub(super) fn spawn(self, tasks: &mut Tasks) {
         tasks.spawn("probes", |stop| self.observer.run(stop));
         tasks.spawn("judge", |stop| self.judge.run(stop));
+        if let Some(alone) = self.alone {
+            tasks.spawn("alone", |stop| alone.run(stop));
+        }
     }
 }

@@ -9,12 +9,14 @@ use super::parking::{Parking, park};
 use super::saved_hosts::SavedHosts;
 use crate::config::Config;
 use crate::limits;
+use crate::probes::read_own;
 use crate::server::Seams;
 use crate::server::shutdown::close;
 use cluster::reads::Reads;
 use cluster::tasks::Tasks;
 use futures::FutureExt as _;
 use hosts::error_chain::chain;
+use hosts::failover::Own;
 use monitoring::resolver::ResolverState;
 use openraft::StorageHelper;
 use publish::hooks::alarms::{Alarm, AlarmFile, AlarmOptions};
@@ -40,6 +42,8 @@ pub(super) struct HostsFile {
     pub(super) options: PublishOptions,
     pub(super) published: watch::Sender<Published>,
     pub(super) hook_reports: watch::Sender<Vec<HookReport>>,
+    /// The own verdicts, which the part that decides alone continues.
+    pub(super) own: watch::Sender<Own>,
     /// Set by the peer monitor.
     pub(super) alarms: watch::Sender<Option<Vec<Alarm>>>,
     pub(super) alarm_hook_reports: watch::Sender<Vec<HookReport>>,
@@ -78,8 +82,10 @@ impl HostsFile {
                 is_open: is_port_open.subscribe(),
             })
         });
+        let own = watch::Sender::new(read_own(config, &*seams.store.disk));
         Self {
             options: PublishOptions {
+                own: own.subscribe(),
                 servers_file,
                 alias_file: second_file.clone(),
                 mode: config.hosts_mode,
@@ -89,6 +95,7 @@ impl HostsFile {
                 ..PublishOptions::new(config.hosts_path.clone(), config.cluster)
             },
             published: watch::Sender::new(Published::nothing(config.hosts_path.clone())),
+            own,
             hook_reports: watch::Sender::default(),
             alarms: watch::Sender::default(),
             alarm_hook_reports: watch::Sender::default(),
@@ -114,6 +121,7 @@ impl HostsFile {
             run_hooks,
             lease_file,
             settings,
+            own: _,
             second_file: _,
             is_port_open: _,
             port_stop,

@@ -32,6 +32,8 @@ pub(super) fn build(
         raft: core.raft.clone(),
         peers: Arc::clone(&core.peers),
         applied: core.applied.clone(),
+        own_verdicts: file.own.subscribe(),
+        failing_targets: watch::Sender::default(),
         published: file.published.subscribe(),
         hooks: file.hook_reports.subscribe(),
         alarm_hooks: file.alarm_hook_reports.subscribe(),

@@ -43,6 +43,7 @@ pub(super) fn build(
         settings: file.settings.subscribe(),
         machine: rustix::system::uname().nodename().to_string_lossy().into(),
         applied: core.applied.clone(),
+        own: file.own.subscribe(),
         leases,
         site: config.site.clone(),
         zones: Zones::new(zones.collect(), true),

@@ -58,7 +58,7 @@ impl Node {
         let monitor = monitoring::peer_monitor(&core, &sources, &file, owned.clocks);
         let enrolment = members::build(&core, &config, &seams);
         let membership = Arc::clone(&enrolment.membership);
-        let checks = Checks::new(&core, &config, &seams, &sources);
+        let checks = Checks::new(&core, &config, &seams, &sources, file.own.clone());
         let leases = LeaseParts::new(&core, &config, &seams, &file, &sources);
         let names = leases.outputs.names.subscribe();
         let (comparer, resolver_check) =
@@ -89,6 +89,7 @@ impl Node {
             applied: core.applied.clone(),
             router: Arc::clone(&core.router),
             published: file.published.subscribe(),
+            own: file.own.subscribe(),
             membership: Arc::clone(&membership),
             third_vote: Arc::clone(&core.third_vote),
         };

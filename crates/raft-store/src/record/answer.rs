@@ -5,6 +5,7 @@ use hosts::trust::TrustOutcome;
 use hosts::{Answer, Outcome};
 
 use super::dns::counts_format;
+use super::failover::RejoinShape;
 use super::host::{HostShape, host_format};
 use super::recovery::RecoveryShape;
 use super::reply::{CountsShape, EditedShape};
@@ -12,7 +13,9 @@ use super::snapshot::{MadeShape, RolledBackShape};
 use super::stored::{Stored, load, load_required};
 use super::trust::{TrustOutcomeShape, pass_format};
 use super::wire::{DecodeError, FieldError, encoded, versioned};
-use super::{EDITS, FAILOVER, FIRST, LOGINS, RECORDS, RECOVERY, SNAPSHOTS, TRUST, WITHDRAWN};
+use super::{
+    EDITS, FAILOVER, FIRST, LOGINS, RECORDS, RECOVERY, SITES, SNAPSHOTS, TRUST, WITHDRAWN,
+};
 use crate::limits::COMMAND_BYTES_MAX;
 
 /// Encodes an answer for a peer.
@@ -33,6 +36,7 @@ pub fn encode_answer(answer: &Answer) -> Bytes {
             Outcome::Trust(TrustOutcome::AuthorityReplaced { .. }) => RECOVERY,
             Outcome::Trust(_) => TRUST,
             Outcome::Judged(_) => FAILOVER,
+            Outcome::Rejoined(_) => SITES,
             Outcome::Recovered { .. } => RECOVERY,
         },
         answer: Some(answer.store()),
@@ -67,6 +71,7 @@ oneof! {
         20 Withdrawn,
         21 Trust(_) as "trust": message(TrustOutcomeShape),
         22 Judged(_): uint32,
+        23 Rejoined(_) as "rejoined": message(RejoinShape),
         95 Undone(_): message(EditedShape),
         96 Expired(_): uint32,
     }

@@ -5,14 +5,15 @@ use hosts::{Change, Event, Expected, Reading, Reply, Stamp, Tags};
 
 use super::dns::counts_format;
 use super::event::EventShape;
+use super::failover::policy_format;
 use super::host::host_format;
 use super::reply::ReplyShape;
 use super::stored::{Stored, load};
 use super::trust::pass_format;
 use super::wire::FieldError;
 use super::{
-    CLOCKS, EDITS, FAILOVER, FIRST, HISTORY, LEVEL, LINES, LOGINS, RECORDS, RECOVERY, SNAPSHOTS,
-    TRUST, WITHDRAWN,
+    CLOCKS, EDITS, FAILOVER, FIRST, HISTORY, LEVEL, LINES, LOGINS, RECORDS, RECOVERY, SITES,
+    SNAPSHOTS, TRUST, WITHDRAWN,
 };
 
 message! {
@@ -83,12 +84,17 @@ pub fn change_format(change: &Change) -> u32 {
         Reply::Trust(TrustReply::AuthorityReplaced) => RECOVERY,
         Reply::Trust(_) => TRUST,
         Reply::Judged(_) => FAILOVER,
+        Reply::Rejoined(_) => SITES,
         Reply::Recovered(_) => RECOVERY,
     };
     let of_event = |event: &Event| match event {
         Event::HostCreated { fields, .. } => host_format(fields),
         Event::TtlChanged { .. } | Event::ExpiryChanged { .. } => RECORDS,
-        Event::PolicyChanged { .. } | Event::Judged { .. } => FAILOVER,
+        Event::PolicyChanged { old, new, .. } => {
+            policy_format(old.as_deref()).max(policy_format(new.as_deref()))
+        }
+        Event::Judged { .. } => FAILOVER,
+        Event::HoldReleased { .. } | Event::SerialRaised { .. } => SITES,
         Event::HostDeleted { old, .. } => host_format(old),
         Event::HostRestored { host } => host_format(host).max(SNAPSHOTS),
         Event::SnapshotCreated { .. }

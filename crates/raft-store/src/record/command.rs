@@ -4,20 +4,21 @@ use std::iter::repeat;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use hosts::failover::FailoverCommand;
 use hosts::trust::TrustCommand;
 use hosts::{
     Absent, Command, ConflictMode, HostEdit, ImportRow, PolicyParts, RecordImport, Revision,
 };
 
 use super::dns::RecordCommandShape;
-use super::failover::{FailoverCommandShape, JudgementShape};
+use super::failover::{FailoverCommandShape, JudgementShape, RejoinShape};
 use super::host::{FieldsShape, PatchShape, host_format};
 use super::stored::{Stored, load, load_required, within};
 use super::trust::TrustCommandShape;
 use super::update::NameUpdateShape;
 use super::wire::{DecodeError, FieldError, encoded, message, versioned};
 use super::{
-    EXACT, FAILOVER, FIRST, LINES, LOGINS, RECORDS, RECOVERY, SNAPSHOTS, TRUST, WITHDRAWN,
+    EXACT, FAILOVER, FIRST, LINES, LOGINS, RECORDS, RECOVERY, SITES, SNAPSHOTS, TRUST, WITHDRAWN,
 };
 use crate::limits::COMMAND_BYTES_MAX;
 
@@ -25,12 +26,20 @@ use crate::limits::COMMAND_BYTES_MAX;
 pub fn command_format(command: &Command) -> u32 {
     match command {
         Command::AddExpiring { .. } | Command::Expire | Command::Undo { .. } => RECORDS,
+        Command::Rejoin(_) => SITES,
+        Command::Failover(FailoverCommand::Set(set)) if set.needs_site_rules() => SITES,
         Command::Failover(_) | Command::Judge(_) => FAILOVER,
+        Command::IfUnchanged { import, .. } => command_format(import).max(RECORDS),
+        Command::ImportHosts { rows, .. }
+            if rows.iter().any(|row| host_format(&row.host) == SITES) =>
+        {
+            SITES
+        }
         Command::Record(_)
         | Command::ImportHosts {
             records: Some(_), ..
         } => RECORDS,
-        Command::IfUnchanged { .. } | Command::Edits(_) => RECORDS,
+        Command::Edits(_) => RECORDS,
         Command::AddHost(host) => host_format(host),
         Command::UpdateHost { patch, .. } if patch.ttl.is_some() || patch.expires.is_some() => {
             RECORDS
@@ -144,6 +153,7 @@ oneof! {
         19 Withdraw,
         20 Trust(_) as "trust": message(TrustCommandShape),
         21 Failover(_) as "failover": message(FailoverCommandShape),
+        23 Rejoin(_) as "rejoin": message(RejoinShape),
         60 Record(_) as "record": message(RecordCommandShape),
         70 UpdateNames(_) as "update_names": message(NameUpdateShape),
         95 AddExpiring as "": ExpiringShape {

@@ -33,6 +33,8 @@ oneof! {
         22 Trust: message(TrustEventShape),
         23 Policy: message(PolicyMove),
         24 Judged: message(Box<JudgedShape>),
+        25 HoldReleased: string,
+        26 SerialRaised: uint32,
         60 Ttl: message(TtlMove),
         61 Expiry: message(TimeMove),
         110 Recovered: message(RecoveryShape),
@@ -114,6 +116,8 @@ fn kind(event: &Event) -> EventKind {
             serial: *serial,
             ..RecoveryShape::default()
         }),
+        Event::HoldReleased { name } => EventKind::HoldReleased(name.store()),
+        Event::SerialRaised { by } => EventKind::SerialRaised(*by),
         Event::Trust(event) => EventKind::Trust(event.store()),
         Event::Judged { judgement, old } => EventKind::Judged(Box::new(JudgedShape {
             judgement: Some(judgement.store()),
@@ -205,6 +209,10 @@ fn event_from(EventShape { id, kind }: EventShape) -> Result<Event, FieldError> 
             certain: load("recovered.certain", certain)?,
             serial,
         },
+        EventKind::HoldReleased(name) => Event::HoldReleased {
+            name: load("hold_released", name)?,
+        },
+        EventKind::SerialRaised(by) => Event::SerialRaised { by },
         EventKind::Trust(event) => Event::Trust(load("trust", event)?),
         EventKind::Judged(judged) => Event::Judged {
             judgement: load_required("judged", "judgement", judged.judgement)?,

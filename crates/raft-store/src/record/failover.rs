@@ -1,7 +1,7 @@
 //! Policies, targets and verdicts, and the shapes that their commands, events and history rows share.
 //!
 //! An earlier version would drop a policy without an error, because the codec skips unknown fields. So every versioned
-//! record with one has the format [`FAILOVER`](super::FAILOVER). Rows have no format of their own: the position of
+//! record with one has at least the format [`FAILOVER`]. Rows have no format of their own: the position of
 //! their state has that of the level, without which no change with a policy is proposed.
 
 mod command;
@@ -14,10 +14,24 @@ use hosts::failover::{Check, Failover, InvalidPolicy, Mode, Policy, Timing};
 
 pub(crate) use self::command::FailoverCommandShape;
 pub(crate) use self::rejection::FailoverRejectionShape;
-pub(crate) use self::verdict::{JudgementShape, MoveShape, VerdictShape};
-pub use self::verdict::{decode_verdict_row, encode_verdict_row};
+pub(crate) use self::verdict::{JudgementShape, MoveShape, RejoinShape, VerdictShape};
+pub use self::verdict::{
+    decode_hold_row, decode_own_verdicts, decode_verdict_row, encode_hold_row, encode_own_verdicts,
+    encode_verdict_row,
+};
 use super::stored::{Stored, load, within};
 use super::wire::{FieldError, required};
+use super::{FAILOVER, FIRST, SITES};
+
+/// The oldest format that supports a policy.
+pub(crate) fn policy_format(policy: Option<&Policy>) -> u32 {
+    let is_new = |it: &Failover| it.mode == Mode::Autonomous || !it.lists.is_empty();
+    match policy {
+        None => FIRST,
+        Some(policy) if policy.failover.as_ref().is_some_and(is_new) => SITES,
+        Some(_) => FAILOVER,
+    }
+}
 
 message! {
     PolicyShape {
@@ -52,6 +66,14 @@ message! {
         2 check: optional message(CheckShape),
         3 drained: bool,
         4 mode: message(ModeShape),
+        5 lists: repeated message(ListShape),
+    }
+}
+
+message! {
+    ListShape {
+        1 site: string,
+        2 priority: uint32,
     }
 }
 
@@ -62,12 +84,18 @@ impl Stored<FailoverShape> for Failover {
             check,
             drained,
             mode,
+            lists,
         } = self;
+        let lists = lists.iter().map(|(site, priority)| ListShape {
+            site: site.store(),
+            priority: (*priority).into(),
+        });
         FailoverShape {
             priority: (*priority).into(),
             check: check.store(),
             drained: *drained,
             mode: Some(mode.store()),
+            lists: lists.collect(),
         }
     }
 
@@ -77,13 +105,21 @@ impl Stored<FailoverShape> for Failover {
             check,
             drained,
             mode,
+            lists,
         } = wire;
+        let lists = lists.into_iter().map(|ListShape { site, priority }| {
+            Ok((
+                load("lists", site)?,
+                valid("lists", Self::priority_from(priority))?,
+            ))
+        });
         within(field, || {
             Ok(Self {
                 priority: valid("priority", Self::priority_from(priority))?,
                 check: load("check", check)?,
                 drained,
                 mode: load("mode", required("mode", mode)?)?,
+                lists: lists.collect::<Result<_, FieldError>>()?,
             })
         })
     }
@@ -126,6 +162,7 @@ message! {
 const FAILBACK: u32 = 1;
 const STAY: u32 = 2;
 const ELECTED: u32 = 3;
+const AUTONOMOUS: u32 = 4;
 
 impl Stored<ModeShape> for Mode {
     fn store(&self) -> ModeShape {
@@ -134,6 +171,7 @@ impl Stored<ModeShape> for Mode {
                 Self::Failback => FAILBACK,
                 Self::Stay { .. } => STAY,
                 Self::Elected => ELECTED,
+                Self::Autonomous => AUTONOMOUS,
             },
             stay_since: self.stay_since().unwrap_or_default().store(),
         }
@@ -145,6 +183,7 @@ impl Stored<ModeShape> for Mode {
             FAILBACK => Ok(Self::Failback),
             STAY => Ok(Self::Stay { since }),
             ELECTED => Ok(Self::Elected),
+            AUTONOMOUS => Ok(Self::Autonomous),
             other => Err(FieldError::unknown(field, other, "value")),
         }
     }

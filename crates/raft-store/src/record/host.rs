@@ -2,18 +2,18 @@
 
 use hosts::{Address, Aliases, Data, Host, HostFields, HostPatch, Record, Tags, Timestamp, Ttl};
 
+use super::RECORDS;
 use super::dns::RecordShape;
-use super::failover::PolicyShape;
+use super::failover::{PolicyShape, policy_format};
 use super::stored::{Stored, load, load_required, within};
 use super::wire::FieldError;
-use super::{FAILOVER, FIRST, RECORDS};
 
 /// The oldest format that supports the fields of a host or record.
-pub(crate) const fn host_format(host: &HostFields) -> u32 {
-    match (host.policy.is_some(), &host.data, host.ttl, host.expires) {
-        (false, Data::Address(_), None, None) => FIRST,
-        (true, Data::Address(_), None, None) => FAILOVER,
-        _ => RECORDS,
+pub(crate) fn host_format(host: &HostFields) -> u32 {
+    let of_policy = policy_format(host.policy.as_deref());
+    match (&host.data, host.ttl, host.expires) {
+        (Data::Address(_), None, None) => of_policy,
+        _ => of_policy.max(RECORDS),
     }
 }
 

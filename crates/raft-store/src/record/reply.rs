@@ -3,6 +3,7 @@
 use hosts::{EditCounts, ImportCounts, LeftOut, Reply};
 
 use super::dns::RecordCountsShape;
+use super::failover::RejoinShape;
 use super::snapshot::RolledBackShape;
 use super::stored::{Stored, load};
 use super::trust::TrustReplyShape;
@@ -21,6 +22,7 @@ oneof! {
         20 Withdrawn,
         21 Trust(_) as "trust": message(TrustReplyShape),
         22 Judged(_): uint32,
+        23 Rejoined(_) as "rejoined": message(RejoinShape),
         95 Undone(_): message(EditedShape),
         96 Expired(_): uint32,
         110 Recovered(_) as "recovered": uint32,

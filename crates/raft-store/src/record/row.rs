@@ -190,6 +190,7 @@ message! {
         10 changes: uint64,
         // Absent before the first level.
         11 level: optional message(LevelShape),
+        12 serial_raise: uint32,
         // Absent before the first recovery.
         110 recovery: optional message(RecoveryShape),
     }
@@ -213,6 +214,7 @@ impl Stored<PositionShape> for PositionRow {
             last_stamp,
             level,
             recovery,
+            serial_raise,
         } = position;
         PositionShape {
             applied: applied.as_ref().map(log_id_shape),
@@ -226,6 +228,7 @@ impl Stored<PositionShape> for PositionRow {
             snapshots: *snapshots,
             changes: *changes,
             recovery: recovery.store(),
+            serial_raise: *serial_raise,
             level: level.map(|FormatLevel { format, since }| LevelShape {
                 format,
                 since: since.store(),
@@ -247,6 +250,7 @@ impl Stored<PositionShape> for PositionRow {
             changes,
             level,
             recovery,
+            serial_raise,
         } = wire;
         within(field, || {
             Ok(Self {
@@ -261,6 +265,7 @@ impl Stored<PositionShape> for PositionRow {
                     last_stamp: load("last_stamp", last_stamp)?,
                     level: level.map(format_level_from).transpose()?,
                     recovery: load("recovery", recovery)?,
+                    serial_raise,
                 },
                 digest: load("digest", digest)?,
                 hosts,

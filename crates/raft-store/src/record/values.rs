@@ -58,6 +58,8 @@ values! {
     LoginName as String: |name| name.to_string(), |text| text.parse()?;
     Probe as String: |probe| probe.to_string(), |text| Self::parse(&text)?;
     RecordName as String: |name| name.to_string(), |text| text.parse()?;
+    String as String: |text| text.clone(), |text| text;
+    Site as String: |site| site.to_string(), |text| Self::parse(&text)?;
     RequestId as String: |id| id.as_str().to_owned(), |text| Self::parse(&text)?;
     Role as String: |role| role.to_string(), |text| text.parse()?;
     Aliases as Vec<String>:

@@ -110,6 +110,12 @@ fn others(name: &Name) -> String {
     if name.answer.why == "all_down" {
         text.push_str(" All addresses are down.");
     }
+    text.extend(
+        name.answer
+            .lost_family
+            .iter()
+            .map(|it| format!(" No {it} address is healthy.")),
+    );
     for (standing, word) in [
         ("standby", "Standby"),
         ("down", "Down"),

@@ -114,9 +114,9 @@ impl NodeAnswer {
             false => ("unreachable", "does not answer"),
         };
         let answer = answer.unwrap_or_else(|| Answer {
-            addresses: Vec::new(),
             why: why.to_owned(),
             explanation: explanation.to_owned(),
+            ..Answer::default()
         });
         Self {
             dns: resolver.map(|resolver| resolver.state),

@@ -1,10 +1,14 @@
 //! The reports of `failover show`: a list of names, or the verdicts on one.
 
-use super::{Candidate, Name, cell, opinions, policy, some};
+use super::{Answer, Candidate, Name, cell, opinions, policy, some};
+use crate::failure::Failure;
 use crate::table::{Table, header, record};
 use crate::{Page, Report};
+use hosts::counted;
+use hosts::failover::SetFailover;
 use proto::failover as pb;
 use serde::Serialize;
+use std::time::Duration;
 
 /// Report of `failover show` without a name. CSV has a row for each host.
 #[derive(Serialize, Clone, PartialEq, Eq, Debug, utoipa::ToSchema)]
@@ -47,6 +51,9 @@ impl From<pb::ShowFailoverResponse> for Names {
 }
 
 impl Names {
+    /// The pause between two calls of [`Self::check_warnings`].
+    pub const PAUSE: Duration = Duration::from_millis(100);
+
     /// A sentence for each address that has a check and that no node probes, so that its verdict never changes.
     pub fn unprobed(&self) -> Vec<String> {
         let mut sentences = Vec::new();
@@ -70,6 +77,82 @@ impl Names {
             }
         }
         sentences
+    }
+
+    /// The warnings about the check of `set`, from the answer to `failover show`. `waited` is the time since the change, if
+    /// the command waits for the first probes; the result is `None` while these are missing.
+    pub fn check_warnings(
+        shown: Result<Self, Failure>,
+        set: &SetFailover,
+        waited: Option<Duration>,
+    ) -> Option<Vec<String>> {
+        let names = match shown {
+            Ok(names) => names,
+            Err(Failure { message, .. }) => {
+                return Some(vec![format!(
+                    "cannot tell whether the nodes probe the addresses: {message}"
+                )]);
+            }
+        };
+        let Some((waited, check)) = waited.zip(set.check()) else {
+            return Some(names.unprobed());
+        };
+        // An opinion needs two probes.
+        let probes = check.timing.timeout() * 2 + check.timing.interval() / 4;
+        let is_over = waited >= (probes + REPORT_TIME).min(OPINION_TIME_MAX);
+        (is_over || names.has_opinions(set))
+            .then(|| [names.unprobed(), names.unpassed(set)].concat())
+    }
+
+    /// Whether each answering observer has an opinion on each address in the list of `set`.
+    fn has_opinions(&self, set: &SetFailover) -> bool {
+        let observes = |it: &&Observer| {
+            it.problem.is_none()
+                && set
+                    .site()
+                    .is_none_or(|site| it.site.as_deref() == Some(site.as_str()))
+        };
+        let observers = self.observers.iter().filter(observes).count();
+        self.list_of(set)
+            .all(|it| it.observations.len() >= observers)
+    }
+
+    /// A sentence for each address in the list of `set` whose check has passed on no node. The replicas of an elected name
+    /// fail their check, so that name needs only one address that passes.
+    fn unpassed(&self, set: &SetFailover) -> Vec<String> {
+        let passes = |it: &Candidate| it.observations.iter().any(|seen| seen.opinion == "up");
+        if self
+            .list_of(set)
+            .any(|it| it.mode == Some("elected") && passes(it))
+        {
+            return Vec::new();
+        }
+        let failing = self
+            .list_of(set)
+            .filter(|it| !passes(it) && !is_not_allowed(it));
+        let sentences = failing.map(|it| {
+            let (address, check) = (&it.address, cell(it.check.as_ref()));
+            let result = match it.observations.iter().find_map(|seen| seen.status) {
+                Some(code) => format!("answers {code} to the check {check}"),
+                None if it.observations.is_empty() => {
+                    return format!("{address} has no result of the check {check} yet");
+                }
+                None => format!("fails the check {check} ({})", opinions(&it.observations)),
+            };
+            format!("{address} {result}: correct the check, or start the service")
+        });
+        sentences.collect()
+    }
+
+    fn list_of(&self, set: &SetFailover) -> impl Iterator<Item = &Candidate> {
+        let site = set.site().map(|site| site.as_str());
+        let lists = self
+            .names
+            .iter()
+            .filter(move |name| name.site.as_deref() == site);
+        lists
+            .flat_map(|name| &name.candidates)
+            .filter(|it| it.check.is_some())
     }
 
     /// Whether all members have answered, and none has this site.
@@ -97,6 +180,12 @@ impl Names {
         text
     }
 }
+
+/// The time in which a node applies a change and reports its opinions.
+const REPORT_TIME: Duration = Duration::from_secs(2);
+
+/// The longest wait for the first opinions.
+const OPINION_TIME_MAX: Duration = Duration::from_secs(10);
 
 fn is_not_allowed(candidate: &Candidate) -> bool {
     let mut observations = candidate.observations.iter();
@@ -165,7 +254,8 @@ impl Report for OneName {
                 .spare("SINCE", |host| cell(host.since.as_ref()))
                 .flowing("OBSERVERS", |host| cell(Some(opinions(&host.observations))))
                 .text(page);
-            format!("{}\n{table}{}", heading(name), settings(name))
+            let waits: String = name.candidates.iter().filter_map(wait).collect();
+            format!("{}\n{table}{waits}{}", heading(name), settings(name))
         });
         sites.collect::<Vec<_>>().join("\n") + &self.0.notes()
     }
@@ -180,9 +270,13 @@ fn heading(name: &Name) -> String {
     if let (Some(since), Some(revision)) = (&name.since, name.since_revision) {
         text.push_str(&format!(" since {since} (revision {revision})"));
     }
-    match &*name.answer.why {
-        "first_choice" => text,
-        _ => format!("{text}: {}", name.answer.explanation),
+    let Answer {
+        why, explanation, ..
+    } = &name.answer;
+    // The explanation may also name a node that decides alone, or a lost family.
+    match why == "first_choice" && !explanation.contains([':', ';']) {
+        true => text,
+        false => format!("{text}: {explanation}"),
     }
 }
 
@@ -195,6 +289,19 @@ fn verdict(candidate: &Candidate) -> String {
     let state = Some(&*candidate.standing).filter(|it| matches!(*it, "drained" | "disabled"));
     let verdict: Vec<_> = verdict.into_iter().chain(state).collect();
     cell(Some(verdict.join(", ")))
+}
+
+/// A line about an address that has recovered and still counts as down.
+fn wait(candidate: &Candidate) -> Option<String> {
+    let time = match candidate.wait_seconds? {
+        seconds @ ..60 => format!("{seconds} s"),
+        seconds => format!("{} min", seconds / 60),
+    };
+    let falls = counted(candidate.falls, "fall");
+    Some(format!(
+        "{} is up again; waits {time} after {falls}\n",
+        candidate.address
+    ))
 }
 
 /// A line with the settings that the table lacks, if they differ from their defaults.

@@ -10,6 +10,12 @@ pub(crate) fn summary(policy: &PolicyRecord) -> String {
     let mut parts = Vec::new();
     parts.extend(policy.policy_site.iter().map(|site| format!("site {site}")));
     parts.extend(policy.policy_priority.map(|order| format!("order {order}")));
+    parts.extend(
+        policy
+            .policy_lists
+            .iter()
+            .map(|lists| format!("also {lists}")),
+    );
     parts.extend(policy.policy_check.clone());
     parts.extend(settings(interval, timeout, policy.policy_mode));
     parts.extend((policy.policy_drained == Some(true)).then(|| "drained".to_owned()));

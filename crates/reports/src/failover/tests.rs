@@ -13,7 +13,7 @@ const PIPE: Page = Page {
     color: false,
 };
 
-/// A host with a TCP check. Each opinion is `OBSERVER OPINION [REASON]`.
+/// A host with a TCP check. Each opinion is `OBSERVER OPINION [REASON [STATUS]]`.
 fn candidate(priority: u32, standing: &str, opinions: &[&str]) -> pb::Candidate {
     let check = v1::Check {
         probe: "tcp:5432".to_owned(),
@@ -32,6 +32,7 @@ fn candidate(priority: u32, standing: &str, opinions: &[&str]) -> pb::Candidate 
             observer,
             opinion,
             reason,
+            status: words.next().map_or(0, |code| code.parse().unwrap()),
         }
     };
     pb::Candidate {
@@ -58,6 +59,7 @@ fn answer(address: &str, why: &str) -> Option<pb::Answer> {
         addresses: vec![address.to_owned()],
         why: why.to_owned(),
         explanation: format!("because of {why}"),
+        lost_family: String::new(),
     })
 }
 
@@ -167,7 +169,7 @@ fn a_change_names_the_answer_and_the_other_addresses() {
             staged_in: None,
             published: None,
             asked_resolvers: false,
-            resolver_warnings: Vec::new(),
+            ..CommitInfo::default()
         },
     };
     let with = |standing| vec![candidate(1, "answer", &[]), candidate(2, standing, &[])];
@@ -265,4 +267,77 @@ fn explain_tells_which_nodes_may_answer_otherwise() {
         (&attic.comparison, attic.not_compared.as_deref()),
         (&None, Some(why))
     );
+}
+
+fn of_one_node(candidates: Vec<pb::Candidate>) -> Names {
+    Names::from(pb::ShowFailoverResponse {
+        names: vec![name("10.0.0.8", "failover", candidates)],
+        observers: vec![pb::Observer::default()],
+        revision: 9,
+    })
+}
+
+#[test]
+fn an_address_that_is_up_again_shows_its_wait_and_a_failing_one_its_status_code() {
+    let mut recovered = candidate(1, "down", &["attic up"]);
+    recovered.verdict.as_mut().unwrap().falls = 3;
+    let names = of_one_node(vec![
+        recovered,
+        candidate(2, "down", &["attic down status 401"]),
+    ]);
+    let waits = names.names[0].candidates.iter().map(|it| it.wait_seconds);
+    assert!(waits.eq([Some(120), None]));
+    let table = OneName(names).table(PIPE);
+    assert!(
+        table.contains("10.0.0.7 is up again; waits 2 min after 3 falls\n"),
+        "{table}"
+    );
+    assert!(table.contains("attic: status 401"), "{table}");
+}
+
+#[test]
+fn a_set_that_waits_warns_of_checks_that_have_never_passed() {
+    use hosts::failover::{Check, Mode, SetFailover, Timing};
+    use std::time::Duration;
+    let (probe, timing) = (
+        "tcp:5432".parse().unwrap(),
+        Timing::new(None, None).unwrap(),
+    );
+    let pools = vec![vec!["10.0.0.7".parse().unwrap()]];
+    let set = SetFailover::new(
+        "db.lan".parse().unwrap(),
+        None,
+        pools,
+        Some(Check { probe, timing }),
+        Mode::Failback,
+    )
+    .unwrap();
+    let warnings = |opinions: &[&str], seconds: Option<u64>| {
+        let shown = of_one_node(vec![candidate(1, "answer", opinions)]);
+        Names::check_warnings(Ok(shown), &set, seconds.map(Duration::from_secs))
+            .map(|all| all.join("|"))
+    };
+    assert_eq!(warnings(&[], None).unwrap(), "");
+    assert_eq!(warnings(&[], Some(4)), None);
+    assert_eq!(warnings(&["attic up"], Some(0)).unwrap(), "");
+    for (opinions, seconds, words) in [
+        (
+            &[][..],
+            5,
+            "10.0.0.7 has no result of the check tcp:5432 yet",
+        ),
+        (
+            &["attic never_up status 404"],
+            0,
+            "10.0.0.7 answers 404 to the check",
+        ),
+        (
+            &["attic never_up refused"],
+            0,
+            "fails the check tcp:5432 (attic: never up, refused)",
+        ),
+    ] {
+        let text = warnings(opinions, Some(seconds)).unwrap();
+        assert!(text.contains(words), "{text}");
+    }
 }

@@ -22,6 +22,7 @@ fn every_reason_has_its_exit_status() {
         ("NO_FAILOVER", 4),
         ("OTHER_ADDRESS", 3),
         ("OTHER_SITE", 3),
+        ("UNKNOWN_SITE", 2),
         ("DIFFERENT_ALIASES", 3),
         ("LAST_ADDRESS", 3),
         ("INVALID_TARGET", 2),

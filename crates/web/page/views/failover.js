@@ -8,7 +8,7 @@ import { Confirm, openDialog } from '../forms.js';
 import { local, useRead } from '../live.js';
 import { may, state } from '../state.js';
 import { attempt, save } from '../toast.js';
-import { Action, Empty, Head, html, Icon, Menu, Missing, Name, Segments, State } from '../ui.js';
+import { Action, Empty, Head, html, Icon, Menu, Missing, Name, Notice, Segments, State } from '../ui.js';
 import { NewName } from './name-form.js';
 
 /** @import { Candidate, Change, FailoverName, Observation } from '../types.js' */
@@ -17,12 +17,13 @@ import { NewName } from './name-form.js';
 /** @param {{ path: string[] }} props */
 export default function Failover({ path: [wanted, site] }) {
   const names = failoverNames();
-  const current = names.find((it) => it.name === wanted && it.site === (site ?? null)) ?? names[0];
+  const [worst] = ['bad', 'warn', 'ok'].flatMap((tone) => names.filter((it) => position(it)[0] === tone));
+  const current = names.find((it) => it.name === wanted && it.site === (site ?? null)) ?? names.find((it) => it.name === wanted) ?? worst;
   const add = () => openDialog(html`<${NewName} type="Failover" />`);
   const text = `A failover name has several addresses. Every node checks them, and all move the name to a standby when a majority sees its server fail.${may('admin') ? '' : ' An admin can add one.'}`;
   return html`
     <section>
-      <${Head} title="Failover" about=${state.failover && `${count(names.length, 'name')}, watched by ${count(state.failover.observers.filter((it) => !it.problem).length, 'node')}`}>
+      <${Head} title="Failover" about=${state.failover && `${count(new Set(names.map((it) => it.name)).size, 'name')}, watched by ${count(state.failover.observers.filter((it) => !it.problem).length, 'node')}`}>
         <${Action} needs="admin" class="primary" icon="plus" aria-keyshortcuts="n" aria-label="New failover name" onClick=${add}><span>New<span class="wide"> failover name</span></span><//>
       <//>
       ${!state.failover && html`<div class="card"><${Missing} what="the failover names" /></div>`}
@@ -45,9 +46,16 @@ function Detail({ name }) {
   const observers = state.failover?.observers.filter((it) => !name.site || it.site === name.site) ?? [];
   const canReturn = name.why === 'stayed';
   const onReturn = () => attempt(() => save(`${name.name} returned to the primary`, `${path}/return`, { method: 'POST' }));
-  const end = () => save(`${name.name} is an ordinary name now${name.site ? ` at ${name.site}` : ''}`, withQuery(path, { site: name.site }), { method: 'DELETE' });
-  // A request without a site ends the failover at all sites.
-  const sites = failoverNames().flatMap((it) => (!name.site && it.name === name.name && it.site ? [it.site] : []));
+  // A request without a site ends the failover at all sites, and lists that share an address end only together.
+  const lists = failoverNames().filter((it) => it.name === name.name);
+  const others = lists.filter((it) => it !== name);
+  const isShared = others.some((it) => it.candidates.some(({ id }) => name.candidates.some((own) => own.id === id)));
+  const sites = isShared || !name.site ? others.map((it) => it.site ?? 'the other sites') : [];
+  const only = sites.length ? null : name.site;
+  const end = () => save(`${name.name} is an ordinary name now${only ? ` at ${only}` : ''}`, withQuery(path, { site: only }), { method: 'DELETE' });
+  const onDrain = (/** @type {Candidate} */ { address, standing }) => attempt(() => (standing === 'drained'
+    ? save(`${address} resumed`, url`/addresses/${address}/resume`, { method: 'POST' })
+    : save(`${address} drained`, url`/addresses/${address}/drain`, { method: 'POST' })));
   const confirm = () => openDialog(html`
     <${Confirm} title="End the failover of ${name.name} at all sites?" action="End everywhere" run=${end}>This also ends it at ${sites.join(', ')}. Each site keeps its present answer.<//>`);
   const onEnd = () => (sites.length ? confirm() : attempt(end));
@@ -55,7 +63,8 @@ function Detail({ name }) {
     <div class="card detail">
       <header>
         <div>
-          <h2>${name.name} <${Icon} name="to" /> <code>${name.addresses.join(', ') || 'no address'}</code></h2>
+          <h2>${name.name} <${Icon} name="to" /> <code>${name.addresses.join(', ') || 'no address'}</code>${name.site && ` in ${name.site}`}</h2>
+          ${others.length > 0 && html`<p>${others.map((it) => html`<a href=${failoverLink(it)}>${it.site ? `In ${it.site}` : 'Elsewhere'}: <code>${it.addresses.join(', ') || 'no address'}</code></a>. `)}</p>`}
           <p>${check ? html`Check <code>${check}</code> every ${(interval_ms ?? 0) / 1000} s. ${MODES[mode ?? '']}` : 'It has no check, and moves only when an address is drained.'}</p>
         </div>
         <div class="actions">
@@ -65,6 +74,7 @@ function Detail({ name }) {
           ${may('admin') && html`<${Menu} label="Actions for ${name.name}"><${Action} icon="x" onClick=${onEnd}>End the failover, and keep the answer<//><//>`}
         </div>
       </header>
+      ${/[:;]/.test(name.explanation) && html`<${Notice} role="status" title=${capital(name.explanation)} />`}
       <table class="matrix" aria-label="Observations">
         <thead><tr><th>Target</th>${observers.map((it) => html`<th>Seen from ${it.name}</th>`)}<th>Verdict</th></tr></thead>
         <tbody>${name.candidates.map((target) => html`
@@ -74,13 +84,17 @@ function Detail({ name }) {
               const [tone, text] = opinion(target.observations.find((it) => it.observer === observer.name), target, observer.problem);
               return html`<td class="seen ${tone}" data-node=${observer.name} title=${observer.problem}><${State} tone=${tone}>${text}<//></td>`;
             })}
-            <td class="verdict"><${Verdict} target=${target} /></td>
+            <td class="verdict"><div><${Verdict} target=${target} /></div>${target.priority && target.standing !== 'disabled' && html`
+              <${Action} class="small" aria-label="${drainVerb(target)} ${target.address}" onClick=${() => onDrain(target)}>${drainVerb(target)}<//>`}</td>
           </tr>`)}
         </tbody>
       </table>
       <${Timeline} name=${name} />
     </div>`;
 }
+
+/** @param {Candidate} target */
+const drainVerb = ({ standing }) => (standing === 'drained' ? 'Resume' : 'Drain');
 
 /** @param {FailoverName} name @param {Candidate} target */
 function rank({ candidates }, { priority, mode }) {
@@ -95,16 +109,16 @@ function opinion(seen, target, problem) {
   if (!seen) return ['wait', problem ? 'Node silent' : target.check ? 'No result' : 'No check'];
   if (seen.opinion === 'up') return ['ok', 'Up'];
   if (seen.opinion === 'not_allowed') return ['wait', 'Not allowed'];
-  return ['bad', REASONS[seen.reason ?? ''] ?? capital(seen.reason ?? 'down')];
+  return ['bad', seen.status ? `Status ${seen.status}` : REASONS[seen.reason ?? ''] ?? capital(seen.reason ?? 'down')];
 }
 
 /** @param {{ target: Candidate }} props */
-function Verdict({ target: { verdict, observations, since } }) {
+function Verdict({ target: { verdict, observations, since, falls, wait_seconds: wait } }) {
   const opinions = observations.filter((it) => it.opinion !== 'not_allowed');
   if (!verdict || (observations.length && !opinions.length)) return html`<b class="wait">Unchecked</b>${verdict && html`<small>Not in [checks] allow</small>`}`;
   const agreeing = opinions.filter((it) => (it.opinion === 'up') === (verdict === 'up')).length;
-  const basis = verdict === 'down' && !agreeing && opinions.length ? 'Recovering' : `${agreeing} of ${opinions.length}`;
-  return html`<b class=${verdict === 'up' ? 'ok' : 'bad'}>${capital(verdict)}</b><small>${basis}${since && basis !== 'Recovering' && `, since ${moment(since)}`}</small>`;
+  const basis = wait ? `Up again; waits ${wait < 60 ? `${wait} s` : `${wait / 60} min`} after ${count(falls, 'fall')}` : `${agreeing} of ${opinions.length}`;
+  return html`<b class=${verdict === 'up' ? 'ok' : 'bad'}>${capital(verdict)}</b><small>${basis}${since && !wait && `, since ${moment(since)}`}</small>`;
 }
 
 /** @param {{ name: FailoverName }} props */
@@ -115,7 +129,7 @@ function Timeline({ name }) {
   const changes = /** @type {Change[]} */ (data).map((change) => ({
     ...change, at: Date.parse(change.changed_at),
     move: change.moves?.find((it) => it.name === name.name && it.site === name.site),
-    judged: change.verdicts?.filter((it) => name.candidates.some(({ address, check }) => address === it.address && check === it.check)) ?? [],
+    judged: change.verdicts?.filter((it) => it.site === name.site && name.candidates.some(({ address, check }) => address === it.address && check === it.check)) ?? [],
   })).filter((change) => change.move || change.judged.length);
   const end = Math.max(Date.now(), changes.at(-1)?.at ?? 0);
   // Nothing is known from before the name existed, or from before the changes that were read.
@@ -166,7 +180,7 @@ function Timeline({ name }) {
 }
 
 /** @type {Record<string, string>} */
-const MODES = { failback: 'Moves back when the primary has recovered.', stay: 'Stays on the standby until you move it back.', elected: 'Follows the server that passes the check.' };
+const MODES = { failback: 'Moves back when the primary has recovered.', autonomous: 'Moves back when the primary has recovered. A node without a majority decides alone.', stay: 'Stays on the standby until you move it back.', elected: 'Follows the server that passes the check.' };
 /** @type {Record<string, string>} */
 const STANDINGS = { answer: ', in use', drained: ', drained', disabled: ', disabled' };
 /** @type {Record<string, string>} */

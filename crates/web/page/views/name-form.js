@@ -177,4 +177,4 @@ export const PLACES = {
 };
 /** @type {Record<string, string>} */
 const EXAMPLES = { Address: 'printer.lan, or *.apps.lan', Failover: 'db.lan', CNAME: 'files.lan', TXT: 'lan', SRV: '_ipp._tcp.lan' };
-const MODES = [['failback', 'Move back by itself'], ['stay', 'Stay until I move it back'], ['elected', 'Follow the server that passes the check']];
+const MODES = [['failback', 'Move back by itself'], ['autonomous', 'Move back, and let a node without a majority decide alone'], ['stay', 'Stay until I move it back'], ['elected', 'Follow the server that passes the check']];

@@ -104,11 +104,14 @@ function rowsOf(hosts) {
   const rows = new Map();
   for (const host of hosts) {
     const kind = host.type ? 'records' : host.policy_priority ? 'failover' : 'hosts';
-    const key = kind === 'failover' ? `${host.hostname} ${host.policy_site ?? ''}` : host.id;
-    const row = rows.get(key) ?? { key, kind, host, hosts: [], changed: '' };
-    row.hosts.push(host);
-    if (host.updated_at > row.changed) row.changed = host.updated_at;
-    rows.set(key, row);
+    // A failover name has a row for each of its lists.
+    for (const site of [host.policy_site, ...(host.policy_lists?.match(/[^ =]+(?==)/g) ?? [])]) {
+      const key = kind === 'failover' ? `${host.hostname} ${site ?? ''}` : host.id;
+      const row = rows.get(key) ?? { key, kind, host: site === host.policy_site ? host : { ...host, policy_site: site }, hosts: [], changed: '' };
+      row.hosts.push(host);
+      if (host.updated_at > row.changed) row.changed = host.updated_at;
+      rows.set(key, row);
+    }
   }
   return [...rows.values()];
 }
@@ -272,7 +275,7 @@ function Cell({ draft, current, setDraft }) {
 
 /** The changes for one row or for a selection. Each is one change of the cluster. @param {{ rows: Row[] }} props */
 function Changes({ rows }) {
-  const hosts = rows.flatMap((row) => row.hosts);
+  const hosts = [...new Set(rows.flatMap((row) => row.hosts))];
   const what = rows.length === 1 ? rows[0].host.hostname : count(rows.length, 'name');
   const turn = (/** @type {boolean} */ disabled) => () =>
     attempt(() => edit(`${what} ${disabled ? 'disabled' : 'enabled'}`, hosts.filter((it) => it.disabled !== disabled).map(({ id }) => ({ update: { id, disabled } }))));

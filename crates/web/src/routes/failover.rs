@@ -10,6 +10,7 @@ use proto::{failover as pb, v1};
 use reports::failover::{Effect, Explanation, FailoverChanged, Names};
 use reports::failure::chain;
 use serde::Deserialize;
+use tokio::time::{Instant, sleep};
 use tonic::Response;
 use utoipa::{IntoParams, ToSchema};
 
@@ -92,7 +93,8 @@ pub(crate) struct FailoverSettings {
     site: Option<String>,
 }
 
-/// Whether the name returns to a preferred address that has recovered, stays, or follows the elected instance.
+/// Whether the name returns to a preferred address that has recovered, stays, or follows the elected instance. An
+/// autonomous name returns, and a node without a majority moves it alone.
 #[derive(Deserialize, ToSchema, Copy, Clone, Default)]
 #[serde(rename_all = "lowercase")]
 enum FailoverMode {
@@ -100,6 +102,7 @@ enum FailoverMode {
     Failback,
     Stay,
     Elected,
+    Autonomous,
 }
 
 /// Set the addresses of a failover name
@@ -130,6 +133,7 @@ pub(crate) async fn set_failover(
         FailoverMode::Failback => v1::failover::Mode::Failback,
         FailoverMode::Stay => v1::failover::Mode::Stay,
         FailoverMode::Elected => v1::failover::Mode::Elected,
+        FailoverMode::Autonomous => v1::failover::Mode::Autonomous,
     };
     let message = pb::SetFailoverRequest {
         name,
@@ -196,6 +200,34 @@ pub(crate) async fn return_failover(
     changed(&call, command, answer, wait).await
 }
 
+/// Take an address out of all its failover names
+#[utoipa::path(post, path = "/addresses/{address}/drain", tag = "failover", params(("address" = String, Path), ChangeOptions),
+    responses((status = 200, description = "As `failover drain`.", body = FailoverChanged)))]
+pub(crate) async fn drain_address(
+    call: Call,
+    Path(address): Path,
+    Query(ChangeOptions { wait }): Query<ChangeOptions>,
+) -> Result<Reply, ApiError> {
+    let message = pb::DrainAddressRequest { address };
+    let command = command(message.clone())?;
+    let answer = call.failover().drain_address(call.change(message)).await?;
+    changed(&call, command, answer, wait).await
+}
+
+/// Use a drained address again
+#[utoipa::path(post, path = "/addresses/{address}/resume", tag = "failover", params(("address" = String, Path), ChangeOptions),
+    responses((status = 200, description = "As `failover resume`.", body = FailoverChanged)))]
+pub(crate) async fn resume_address(
+    call: Call,
+    Path(address): Path,
+    Query(ChangeOptions { wait }): Query<ChangeOptions>,
+) -> Result<Reply, ApiError> {
+    let message = pb::ResumeAddressRequest { address };
+    let command = command(message.clone())?;
+    let answer = call.failover().resume_address(call.change(message)).await?;
+    changed(&call, command, answer, wait).await
+}
+
 fn command(
     message: impl TryInto<FailoverCommand, Error = InvalidMessage>,
 ) -> Result<FailoverCommand, ApiError> {
@@ -215,16 +247,15 @@ async fn changed(
     if let FailoverCommand::Set(set) = &command
         && set.check().is_some()
     {
-        // The name would never leave an address that no node probes.
-        match show(call, set.name().to_string(), Consistency::Local).await {
-            Ok(names) => effect.warnings.extend(names.into_inner().unprobed()),
-            Err(error) => {
-                let cause = error.failure.message;
-                effect.warnings.push(format!(
-                    "cannot tell whether the nodes probe the addresses: {cause}"
-                ));
+        let began = done.published.is_some().then(Instant::now);
+        effect.warnings.extend(loop {
+            let shown = show(call, set.name().to_string(), Consistency::Local).await;
+            let shown = shown.map(Response::into_inner).map_err(|it| *it.failure);
+            match Names::check_warnings(shown, set, began.map(|it| it.elapsed())) {
+                Some(warnings) => break warnings,
+                None => sleep(Names::PAUSE).await,
             }
-        }
+        });
     }
     Ok(Reply::json(&FailoverChanged {
         command,

@@ -131,6 +131,7 @@ pub(crate) async fn import(
     let at = match options.dry_run {
         true => Imports::DryRun {
             revision: revision(&answer)?,
+            failover_warnings: proto::metadata::warnings(&answer),
         },
         false => Imports::Done(call.commit_comparing(&answer, options.wait, true).await?),
     };

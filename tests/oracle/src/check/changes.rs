@@ -153,6 +153,7 @@ impl Check<'_> {
             Outcome::Withdrawn
             | Outcome::Trust(_)
             | Outcome::Judged(_)
+            | Outcome::Rejoined(_)
             | Outcome::Undone(_)
             | Outcome::Recovered { .. }
             | Outcome::Expired(_) => return,

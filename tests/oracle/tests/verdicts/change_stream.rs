@@ -71,6 +71,7 @@ fn reported(test: &TestHistory, before: &Projection) -> ReceivedChange {
         more: false,
         verdicts: Vec::new(),
         moves: Vec::new(),
+        rejoined: String::new(),
         records: 0,
     }
 }

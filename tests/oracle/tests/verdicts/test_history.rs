@@ -163,7 +163,9 @@ pub(crate) fn acknowledged(answer: &Answer) -> Response {
         Outcome::RolledBack(counts) => Effect::RolledBack(*counts),
         Outcome::Withdrawn => panic!("clients get no answer to a withdrawal"),
         Outcome::Trust(_) => panic!("histories have no trust commands"),
-        Outcome::Judged(_) | Outcome::Expired(_) => panic!("only the leader sends it"),
+        Outcome::Judged(_) | Outcome::Rejoined(_) | Outcome::Expired(_) => {
+            panic!("only a node sends it")
+        }
         Outcome::Recovered { .. } => panic!("histories have no recoveries"),
         Outcome::Undone(_) => panic!("the recorded clients undo nothing"),
     };

@@ -71,7 +71,14 @@ pub(in crate::commands) async fn run(
     if !existing.is_empty() {
         content = content.beside(&existing, mode).map_err(refused)?;
     }
-    if content.has_lifetimes {
+    if content.has_lists {
+        client
+            .require_format(
+                hosts::FormatLevel::SITES,
+                "autonomous names and several lists",
+            )
+            .await?;
+    } else if content.has_lifetimes {
         client.require_records().await?;
     } else if content.has_policies {
         client.require_policies().await?;
@@ -245,7 +252,17 @@ impl FileImport {
         };
         let Answer { value, revision } = tried?;
         let revision = required(revision)?.get();
-        let mut report = self.report(value, Imports::DryRun { revision });
+        let failover_warnings = client.take_warnings();
+        for warning in &failover_warnings {
+            output.note(&harmless(&format!("warning: {warning}")));
+        }
+        let mut report = self.report(
+            value,
+            Imports::DryRun {
+                revision,
+                failover_warnings,
+            },
+        );
         note_lines("warnings", &report.warnings(), output);
         if report.changes.is_none() {
             output.note("the node is too old to list the changes");
@@ -268,7 +285,13 @@ impl FileImport {
     async fn confirm_deletion(&self, client: &mut Client, output: &Output) -> Result<(), Failure> {
         let changes_max = SHOWN_MAX;
         let tried = self.send(true, ImportRun::DryRun { changes_max }, client, output);
-        let report = self.report(tried.await?.value, Imports::DryRun { revision: 0 });
+        let report = self.report(
+            tried.await?.value,
+            Imports::DryRun {
+                revision: 0,
+                failover_warnings: client.take_warnings(),
+            },
+        );
         let hosts = usize::try_from(report.deleted).unwrap_or(0);
         let noun = if report.are_records { "record" } else { "host" };
         let confirmation = Confirmation::given();

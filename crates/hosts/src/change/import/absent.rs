@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::change::{Command, ImportRow};
-use crate::failover::{Mode, Timing, with_failover};
+use crate::failover::{Failover, Timing, with_failover};
 use crate::host::{HostFields, HostId};
 use crate::projection::Projection;
 use crate::value::Aliases;
@@ -78,8 +78,8 @@ impl Absent {
                 Timing::from_millis(Some(interval.interval_ms()), Some(timeout.timeout_ms()));
             new.timing = timing.expect("an interval and a timeout are valid independently");
         }
-        // The mode `elected` ends with the check.
-        if self.includes(Self::MODE) && (new.check.is_some() || old.mode != Mode::Elected) {
+        // A mode that needs a check ends with the check.
+        if self.includes(Self::MODE) && old.mode.fits(new.check.as_ref()).is_ok() {
             new.mode = old.mode;
         }
         new.drained |= self.includes(Self::DRAINED) && old.drained;
@@ -88,7 +88,7 @@ impl Absent {
 }
 
 /// The normalised fields of `rows`, with the absent fields of the host that each row replaces. A host gives up an alias
-/// that the file has as a name of its own.
+/// that the file has as a name of its own. A new host is drained if its address is.
 pub(super) fn completed(hosts: &Projection, rows: &[ImportRow]) -> Vec<HostFields> {
     let mut fields: Vec<HostFields> = rows.iter().map(|row| row.host.normalised()).collect();
     let by_id = |row: &ImportRow| hosts.host(row.id?).filter(|host| !host.is_record());
@@ -112,7 +112,21 @@ pub(super) fn completed(hosts: &Projection, rows: &[ImportRow]) -> Vec<HostField
             first.data == *data && first.hostname == *hostname
         };
         let old = by_id(row).or_else(|| hosts.host(owners.find(is_replaced)?));
-        let (Some(old), Some(new)) = (old, fields.get_mut(index)) else {
+        let Some(new) = fields.get_mut(index) else {
+            continue;
+        };
+        let Some(old) = old else {
+            if let Some(failover) = new
+                .failover()
+                .filter(|_| row.absent.includes(Absent::DRAINED))
+            {
+                let drained = data.address().is_some_and(|it| hosts.is_drained(it));
+                let failover = Failover {
+                    drained,
+                    ..failover.clone()
+                };
+                new.policy = with_failover(new.policy.as_deref(), Some(failover));
+            }
             continue;
         };
         row.absent.fill(new, old);

@@ -9,14 +9,14 @@ use super::formula::escape_formula;
 use crate::format::host_fields::{
     ADDRESS, ALIASES, COMMENT, DISABLED, EXPIRES, HOSTNAME, ID, Record, TAGS, TTL,
 };
-use crate::format::policy_fields::PolicyRecord;
+use crate::format::policy_fields::{PolicyColumns, PolicyRecord};
 use crate::host::Host;
 use crate::projection::Projection;
 
 /// The columns that a file has only if a host needs them.
 #[derive(Copy, Clone, Debug, Default)]
 pub(in crate::format) struct OptionalColumns {
-    policy: bool,
+    pub(in crate::format) policy: PolicyColumns,
     ttl: bool,
     expires: bool,
 }
@@ -25,7 +25,7 @@ impl OptionalColumns {
     /// Reads all hosts.
     pub(in crate::format) fn of(hosts: &Projection) -> Self {
         Self {
-            policy: hosts.has_policies(),
+            policy: PolicyColumns::of(hosts),
             ttl: hosts.hosts().any(|host| host.ttl.is_some()),
             expires: hosts.hosts().any(|host| host.expires.is_some()),
         }
@@ -47,8 +47,7 @@ pub(in crate::format) fn write_header(out: &mut Vec<u8>, with: OptionalColumns) 
         "created_at",
         "updated_at",
     ];
-    let policy = with.policy.then(PolicyRecord::names).into_iter().flatten();
-    let names = names.into_iter().chain(policy);
+    let names = names.into_iter().chain(with.policy.names());
     let names = names
         .chain(with.ttl.then_some(TTL))
         .chain(with.expires.then_some(EXPIRES));

@@ -90,7 +90,11 @@ fn the_addresses_of_a_name_must_fit_its_mode() {
             Mode::Failback,
             InvalidPolicy::Repeated(a),
         ),
-        (vec![vec![a, b]], Mode::STAY, InvalidPolicy::StayWithPool),
+        (
+            vec![vec![a, b]],
+            Mode::Autonomous,
+            InvalidPolicy::AutonomousWithoutCheck,
+        ),
         (
             vec![vec![a]],
             Mode::Elected,

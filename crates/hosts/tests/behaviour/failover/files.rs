@@ -169,7 +169,7 @@ fn invalid_policy_fields_are_errors_that_name_the_cause() {
         ),
         (
             r#""policy_priority": 1, "policy_mode": "sticky""#,
-            "failback, stay or elected",
+            "failback, stay, elected or autonomous",
         ),
         (
             r#""policy_priority": 1, "policy_mode": "elected""#,

@@ -1,7 +1,7 @@
 //! Imports: a file in chunks becomes one command. Errors name the lines of the file.
 
 use super::HostsApi;
-use crate::api::address_warnings::ImportWarnings;
+use crate::api::address_warnings::{ImportWarnings, add_warnings};
 use crate::api::call::{Call, parsed, unexpected_outcome};
 use crate::api::stream_limits::with_permit;
 use crate::api::streaming::AnswerStream;
@@ -63,6 +63,7 @@ struct DryRunResult {
     counts: ImportCounts,
     differences: Vec<Difference>,
     warnings: ImportWarnings,
+    of_failover: Vec<String>,
 }
 
 /// An import failed; nothing was changed, unless the status has another reason.
@@ -134,14 +135,18 @@ impl HostsApi {
         };
         let mut warnings = ImportWarnings::default();
         if let Some(after) = self.hosts_after(call, answer.revision, deadline).await {
-            let before = self.hosts_before(call, answer.revision, seen, &after).await;
+            let before = self
+                .hosts_before(call, answer.revision, Arc::clone(&seen), &after)
+                .await;
             let (command, permit) = (Arc::clone(&import.command), Arc::clone(&import.permit));
             let found = self.import_warnings(before, after, command, import.is_list, permit);
             warnings = found.await;
         }
         let summary = import.summary(counts, &warnings);
         let summary = stream::iter([Ok(summary)]).boxed();
-        Ok(self.respond_at(summary, answer.revision))
+        Ok(self
+            .respond_changed(call, seen, summary, answer.revision)
+            .await)
     }
 
     /// Returns the result that an import would have, on the state of a new linearizable read.
@@ -160,6 +165,7 @@ impl HostsApi {
             counts,
             differences,
             warnings,
+            of_failover,
         } = tried.map_err(|error| import.refused(&error))?;
         let summary = import.summary(&counts, &warnings);
         let changes = match import.list_changes {
@@ -172,7 +178,9 @@ impl HostsApi {
             Some(permit) => with_permit(messages, permit),
             None => messages,
         };
-        Ok(self.respond(answers, &view))
+        let mut response = self.respond(answers, &view);
+        add_warnings(response.metadata_mut(), of_failover);
+        Ok(response)
     }
 
     async fn compute_import(
@@ -210,12 +218,14 @@ impl HostsApi {
             Ok(Preview { hosts, differences }) => {
                 let before = Arc::clone(&view.projection);
                 let (command, permit) = (Arc::clone(&import.command), Arc::clone(&import.permit));
+                let of_failover = hosts::failover::warnings(&before, &hosts);
                 let (hosts, is_list) = (Arc::new(hosts), import.is_list);
                 let warnings = self.import_warnings(before, hosts, command, is_list, permit);
                 Ok(DryRunResult {
                     counts,
                     differences,
                     warnings: warnings.await,
+                    of_failover,
                 })
             }
         };

@@ -92,12 +92,20 @@ impl HostsService for HostsApi {
         let Outcome::Updated(host) = &answer.outcome else {
             return Err(unexpected_outcome("an update"));
         };
-        let warnings = self.host_warnings(&call, answer.revision, Some(seen), host, deadline);
+        let warnings = self.host_warnings(
+            &call,
+            answer.revision,
+            Some(Arc::clone(&seen)),
+            host,
+            deadline,
+        );
         let message = v1::UpdateHostResponse {
             entry: Some(host.as_ref().into()),
             warnings: warnings.await,
         };
-        Ok(self.respond_at(message, answer.revision))
+        Ok(self
+            .respond_changed(&call, seen, message, answer.revision)
+            .await)
     }
 
     async fn delete_host(
@@ -114,13 +122,16 @@ impl HostsService for HostsApi {
         let Outcome::Deleted(id) = &answer.outcome else {
             return Err(unexpected_outcome("a delete"));
         };
-        let warnings = self.deletion_warnings(&call, answer.revision, seen, *id, deadline);
+        let warnings =
+            self.deletion_warnings(&call, answer.revision, Arc::clone(&seen), *id, deadline);
         let message = v1::DeleteHostResponse {
             success: true,
             id: id.to_string(),
             warnings: warnings.await,
         };
-        Ok(self.respond_at(message, answer.revision))
+        Ok(self
+            .respond_changed(&call, seen, message, answer.revision)
+            .await)
     }
 
     async fn edit_hosts(
@@ -137,11 +148,15 @@ impl HostsService for HostsApi {
         if dry_run {
             return self.try_edits(&call, command, message).await;
         }
+        let seen = self.hosts_here(&call).await;
         let answer = self.write(&call, command).await?;
         let Outcome::Edited(counts) = answer.outcome else {
             return Err(unexpected_outcome("edits"));
         };
-        Ok(self.respond_at(message(counts, answer.revision, &[]), answer.revision))
+        let message = message(counts, answer.revision, &[]);
+        Ok(self
+            .respond_changed(&call, seen, message, answer.revision)
+            .await)
     }
 
     async fn list_hosts(
@@ -287,15 +302,18 @@ impl HostsService for HostsApi {
             since: Some(begun),
             fingerprint: None,
             deadline: call.deadline(),
-            by: call.by,
+            by: call.by.clone(),
         };
+        let seen = self.hosts_here(&call).await;
         let finished = self.router.finish(submission, &token, since).await;
         let answer = finished.map_err(|error| grpc_status::write_failed(&error))?;
         let Outcome::Edited(counts) = answer.outcome else {
             return Err(unexpected_outcome("the end of an edit session"));
         };
         let message = v1::FinishEditResponse::of(counts, answer.revision);
-        Ok(self.respond_at(message, answer.revision))
+        Ok(self
+            .respond_changed(&call, seen, message, answer.revision)
+            .await)
     }
 
     /// Discards a session and its staged changes.
@@ -364,12 +382,15 @@ impl HostsService for HostsApi {
         if dry_run {
             return self.try_rollback(&call, to).await;
         }
+        let seen = self.hosts_here(&call).await;
         let answer = self.write(&call, Command::RollBack { to }).await?;
         let Outcome::RolledBack(counts) = &answer.outcome else {
             return Err(unexpected_outcome("a rollback"));
         };
         let message = v1::RollbackToSnapshotResponse::of(counts, false);
-        Ok(self.respond_at(message, answer.revision))
+        Ok(self
+            .respond_changed(&call, seen, message, answer.revision)
+            .await)
     }
 
     async fn delete_snapshot(

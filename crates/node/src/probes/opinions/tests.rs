@@ -48,6 +48,8 @@ impl Node {
             prober: Prober::new(network.clone(), AllowedNetworks::default()),
             applied: applied.subscribe(),
             logged,
+            found_down: Vec::new(),
+            failing: watch::Sender::default(),
             report: reporting,
             counts: Arc::default(),
         };

@@ -74,7 +74,15 @@ async fn the_request_has_the_path_and_the_name_and_no_secret() {
 #[tokio::test(start_paused = true)]
 async fn codes_from_200_to_399_are_up_and_no_redirect_is_followed() {
     for (response, expected) in [
-        ("HTTP/1.1 199 Early\r\n", Err(Fault::Status)),
+        ("HTTP/1.1 199 Early\r\n", Err(Fault::Closed)),
+        (
+            "HTTP/1.1 100\r\n\r\nHTTP/1.1 103 Early Hints\r\nLink: </a>\r\n\r\nHTTP/1.1 200 ",
+            Ok(()),
+        ),
+        (
+            "HTTP/1.1 103 Early Hints\r\n\r\nHTTP/1.1 500 ",
+            Err(Fault::Status),
+        ),
         ("HTTP/1.0 200 OK\r\n\r\n", Ok(())),
         (
             "HTTP/1.1 302 Found\r\nLocation: http://10.0.0.8/\r\n\r\n",
@@ -92,6 +100,20 @@ async fn codes_from_200_to_399_are_up_and_no_redirect_is_followed() {
             stream.write_all(response.as_bytes()).await.unwrap();
         };
         assert_eq!(probed("http:80/", server).await.0, expected, "{response:?}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn endless_interim_responses_are_not_http() {
+    for (start, repeated) in [
+        ("", "HTTP/1.1 103 Early Hints\r\n\r\n"),
+        ("HTTP/1.1 103 ", "Link: </a>\r\n"),
+    ] {
+        let server = async |mut stream: DuplexStream| {
+            stream.write_all(start.as_bytes()).await.unwrap();
+            while stream.write_all(repeated.as_bytes()).await.is_ok() {}
+        };
+        assert_eq!(probed("http:80/", server).await.0, Err(Fault::NotHttp));
     }
 }
 

@@ -2,6 +2,7 @@ use super::super::test_support::{Names, name, target};
 use super::*;
 use hosts::failover::{Check, FailoverCommand, Probe, SetFailover, Site, Timing};
 use proptest::prelude::*;
+use std::time::Duration;
 
 const A: &str = "10.0.0.7";
 const B: &str = "10.0.0.8";
@@ -176,7 +177,7 @@ fn the_wait_for_a_recovery_doubles_with_each_fall_up_to_ten_minutes() {
     leader.run(1, "du");
     leader.run(31, "uu");
     leader.has_judged(&[(fell, A, false), (fell + 31, A, true)], &[A]);
-    assert_eq!(hold_down(u32::MAX), HOLD_DOWN_MAX);
+    assert_eq!(hold_down(u32::MAX), Duration::from_mins(10));
 }
 
 #[test]

@@ -32,6 +32,8 @@ const TOO_MANY_ADDRESSES: u32 = 12;
 const TOO_MANY_HOSTS: u32 = 13;
 const TOO_MANY_TARGETS: u32 = 14;
 const TOO_MANY_PROBES: u32 = 15;
+const SEVERAL_LISTS: u32 = 16;
+const TOO_MANY_LISTS: u32 = 17;
 
 impl Stored<FailoverRejectionShape> for FailoverRejection {
     fn store(&self) -> FailoverRejectionShape {
@@ -42,6 +44,10 @@ impl Stored<FailoverRejectionShape> for FailoverRejection {
                 (OTHER_ADDRESS, Some(name), Some(address), None)
             }
             Self::OtherSite { name, address } => (OTHER_SITE, Some(name), Some(address), None),
+            Self::SeveralLists { name, address } => {
+                (SEVERAL_LISTS, Some(name), Some(address), None)
+            }
+            Self::Limit(FailoverLimit::Lists) => (TOO_MANY_LISTS, None, None, None),
             Self::Alias {
                 name,
                 address,
@@ -87,6 +93,11 @@ impl Stored<FailoverRejectionShape> for FailoverRejection {
                     name: name?,
                     address: address?,
                 },
+                SEVERAL_LISTS => Self::SeveralLists {
+                    name: name?,
+                    address: address?,
+                },
+                TOO_MANY_LISTS => Self::Limit(FailoverLimit::Lists),
                 ALIAS => Self::Alias {
                     name: name?,
                     address: address?,

@@ -1,10 +1,13 @@
-//! Verdicts: their rows, and the judgements and moves in events and in the history.
+//! Verdicts and holds: their rows, the file with own verdicts, and the judgements and moves in events and in the history.
 
 use bytes::Bytes;
-use hosts::failover::{Fault, Judgement, Move, Observation, Opinion, Target, Verdict};
+use hosts::failover::{
+    Fault, Hold, Judgement, Move, Observation, Opinion, OwnVerdicts, Rejoin, Target, Verdict,
+};
 
+use crate::limits::COMMAND_BYTES_MAX;
 use crate::record::stored::{Stored, load, within};
-use crate::record::wire::{DecodeError, FieldError, decode_row, encoded};
+use crate::record::wire::{DecodeError, FieldError, decode_row, encoded, message};
 
 /// Encodes the row of a verdict.
 pub fn encode_verdict_row(verdict: &Verdict) -> Bytes {
@@ -14,6 +17,59 @@ pub fn encode_verdict_row(verdict: &Verdict) -> Bytes {
 /// Decodes the row of a verdict.
 pub fn decode_verdict_row(bytes: &Bytes) -> Result<Verdict, DecodeError> {
     decode_row::<VerdictShape, _>("the row of a verdict", bytes)
+}
+
+/// Encodes the row of a hold.
+pub fn encode_hold_row(hold: &Hold) -> Bytes {
+    encoded::<HoldShape>(&hold.store())
+}
+
+/// Decodes the row of a hold.
+pub fn decode_hold_row(bytes: &Bytes) -> Result<Hold, DecodeError> {
+    decode_row::<HoldShape, _>("the row of a hold", bytes)
+}
+
+/// Encodes the verdicts of a node that decides alone.
+pub fn encode_own_verdicts(own: &OwnVerdicts) -> Bytes {
+    encoded::<OwnShape>(&own.store())
+}
+
+/// Decodes the verdicts of a node that decides alone.
+pub fn decode_own_verdicts(bytes: &Bytes) -> Result<OwnVerdicts, DecodeError> {
+    const WHAT: &str = "the own verdicts";
+    let shape: OwnShape = message(WHAT, bytes, COMMAND_BYTES_MAX)?;
+    load("", shape).map_err(|error| error.in_record(WHAT))
+}
+
+message! {
+    HoldShape for Hold {
+        1 name: string,
+        // Empty for none.
+        2 site: string,
+        3 hosts: repeated bytes,
+    }
+}
+
+message! {
+    OwnShape for OwnVerdicts {
+        1 node: uint64,
+        2 name: string,
+        // Empty for none.
+        3 site: string,
+        4 since: uint64,
+        5 verdicts: repeated message(VerdictShape),
+        6 offset: uint32,
+        // Last and never empty, so that a truncated file is invalid.
+        7 request: string,
+    }
+}
+
+message! {
+    RejoinShape for Rejoin {
+        1 node: string,
+        2 moves: uint32,
+        3 duration: uint64,
+    }
 }
 
 message! {

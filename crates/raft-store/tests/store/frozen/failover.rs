@@ -1,11 +1,13 @@
 //! Records with policies and verdicts.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::Bytes;
 use hosts::failover::{
-    Check, Failover, FailoverCommand, FailoverLimit, FailoverRejection, Fault, Judgement, Mode,
-    Move, Observation, Opinion, Policy, SetFailover, Site, Target, Timing, Verdict,
+    Check, Failover, FailoverCommand, FailoverLimit, FailoverRejection, Fault, Hold, Judgement,
+    Mode, Move, Observation, Opinion, OwnVerdicts, Policy, Rejoin, SetFailover, Site, Target,
+    Timing, Verdict,
 };
 use hosts::{
     Answer, Change, Command, ConflictMode, DeleteReason, Event, Host, HostFields, HostPatch,
@@ -36,6 +38,7 @@ fn policy(probe: &str, mode: Mode) -> Option<Arc<Policy>> {
         check: check(probe),
         drained: mode == Mode::Elected,
         mode,
+        lists: [].into(),
     };
     Policy::new(berlin(), Some(failover))
 }
@@ -217,6 +220,7 @@ fn every_command_with_a_policy_has_the_new_format() {
         cleared: PolicyParts {
             site: false,
             failover: true,
+            lists: false,
         },
         ..facts().into()
     };
@@ -347,4 +351,149 @@ fn a_state_with_policies_verdicts_and_moves_keeps_its_digest() {
     history.failover(1);
     let digest = Bytes::copy_from_slice(history.model.digest().as_bytes());
     frozen_bytes("digest_failover", &digest);
+}
+
+#[test]
+fn lists_holds_and_autonomous_names_have_format_13_and_keep_their_bytes() {
+    let in_lists = Failover {
+        lists: [("paris".parse().unwrap(), 1)].into(),
+        ..policy("tcp:443", Mode::Failback)
+            .unwrap()
+            .failover
+            .clone()
+            .unwrap()
+    };
+    let changed = |new| Event::PolicyChanged {
+        id: id(7),
+        old: None,
+        new,
+    };
+    let rejoin = Rejoin {
+        node: "b1".into(),
+        moves: 3,
+        duration: Duration::from_mins(14),
+    };
+    for (name, event, reply) in [
+        (
+            "lists",
+            changed(Policy::new(berlin(), Some(in_lists))),
+            change().reply,
+        ),
+        (
+            "autonomous",
+            changed(policy("tcp:443", Mode::Autonomous)),
+            change().reply,
+        ),
+        (
+            "hold_released",
+            Event::HoldReleased {
+                name: name("db.lan"),
+            },
+            change().reply,
+        ),
+        (
+            "rejoined",
+            Event::SerialRaised { by: 4 },
+            Reply::Rejoined(rejoin.clone()),
+        ),
+    ] {
+        let change = Change {
+            events: vec![event],
+            reply,
+            ..change()
+        };
+        assert_eq!(record::change_format(&change), 13, "{name}");
+        let (name, proposal) = (
+            format!("proposal_{name}"),
+            Proposal::Change { term: 3, change },
+        );
+        frozen(
+            &name,
+            &proposal,
+            record::encode_proposal,
+            record::decode_proposal,
+        );
+    }
+    let pool = vec![vec![v4("10.0.0.7"), v6("fd00::7")]];
+    let stays = SetFailover::new(name("db.lan"), None, pool, None, Mode::STAY).unwrap();
+    for (name, command) in [
+        (
+            "command_stay_with_pool",
+            Command::Failover(FailoverCommand::Set(stays)),
+        ),
+        ("command_rejoin", Command::Rejoin(rejoin.clone())),
+    ] {
+        assert_eq!(record::command_format(&command), 13, "{name}");
+        frozen(
+            name,
+            &command,
+            record::encode_command,
+            record::decode_command,
+        );
+    }
+    let answer = Answer {
+        revision: Revision::new(42),
+        outcome: Outcome::Rejoined(rejoin),
+    };
+    frozen(
+        "answer_rejoined",
+        &answer,
+        record::encode_answer,
+        record::decode_answer,
+    );
+    let several = FailoverRejection::SeveralLists {
+        name: name("db.lan"),
+        address: v4("10.0.0.7"),
+    };
+    for (name, rejection) in [
+        ("rejection_failover_several_lists", several),
+        (
+            "rejection_failover_too_many_lists",
+            FailoverRejection::Limit(FailoverLimit::Lists),
+        ),
+    ] {
+        frozen(
+            name,
+            &rejection.into(),
+            record::encode_rejection,
+            record::decode_rejection,
+        );
+    }
+    let hold = Hold {
+        name: name("db.lan"),
+        site: berlin(),
+        hosts: vec![id(7), id(8)],
+    };
+    frozen(
+        "row_hold",
+        &hold,
+        record::encode_hold_row,
+        record::decode_hold_row,
+    );
+    frozen_bytes(
+        "key_of_hold",
+        &Bytes::copy_from_slice(hold.key().as_bytes()),
+    );
+    let own = OwnVerdicts {
+        node: 3,
+        name: "b1".into(),
+        site: berlin(),
+        since: TIME,
+        verdicts: vec![Arc::new(verdict())],
+        offset: 2,
+        request: hosts::RequestId::parse("rejoin-1").unwrap(),
+    };
+    frozen(
+        "own_verdicts",
+        &own,
+        record::encode_own_verdicts,
+        record::decode_own_verdicts,
+    );
+    let bytes = record::encode_own_verdicts(&own);
+    for end in 0..bytes.len() {
+        assert!(
+            record::decode_own_verdicts(&bytes.slice(..end)).is_err(),
+            "{end}"
+        );
+    }
 }

@@ -58,6 +58,7 @@ fn the_position_keeps_its_bytes() {
             rendered: LAST.revision,
             rendered_with_comments: LAST.revision,
             last_stamp: time,
+            serial_raise: 0,
             level: Some(FormatLevel {
                 format: FormatLevel::RECOVERY,
                 since: time,

@@ -162,6 +162,7 @@ fn position() -> PositionRow {
             last_stamp: Timestamp::from_millis(1_795_197_600_456),
             level: None,
             recovery: None,
+            serial_raise: 0,
         },
         digest: Digest::from_bytes([9; 32]),
         hosts: 1,

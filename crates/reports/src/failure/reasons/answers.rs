@@ -39,6 +39,7 @@ reasons! {
     NO_FAILOVER: NotFound settled, "";
     OTHER_ADDRESS: Conflict settled, SEE_HOSTS;
     OTHER_SITE: Conflict settled, SEE_HOSTS;
+    UNKNOWN_SITE: Usage settled, "";
     DIFFERENT_ALIASES: Conflict settled, SEE_HOSTS;
     LAST_ADDRESS: Conflict settled, SEE_NAMES;
     INVALID_TARGET: Usage settled, "";

@@ -1,0 +1,55 @@
+//! The parts of a node's status in which its probes differ from the verdicts of the cluster.
+
+use super::StatusCollector;
+use hosts::Projection;
+use proto::cluster::{Alone, OwnMove};
+use proto::convert::timestamp_to_wire;
+use proto::failover::Answer;
+use std::sync::Arc;
+
+/// The failing answers that a status lists.
+const FAILING_MAX: usize = 8;
+
+impl StatusCollector {
+    /// The state from which this node answers while `shared` is the applied one.
+    pub fn served(&self, shared: &Arc<Projection>) -> Arc<Projection> {
+        let own = self.own_verdicts.borrow().clone();
+        shared.served(&own)
+    }
+
+    pub(super) fn alone(&self, shared: &Arc<Projection>) -> Option<Alone> {
+        let (served, site) = (self.served(shared), self.site.as_ref());
+        let since = Some(timestamp_to_wire(served.own_verdicts()?.since));
+        let moves = served.moved_names(shared, site).into_iter().map(|name| {
+            let answer = Answer::from(&served.select(name, site));
+            OwnMove {
+                name: name.to_string(),
+                addresses: answer.addresses,
+                why: answer.why,
+                explanation: answer.explanation,
+            }
+        });
+        let moves = moves.collect();
+        Some(Alone { since, moves })
+    }
+
+    pub(super) fn failing_answers(&self, shared: &Projection) -> Vec<String> {
+        let failing = self.failing_targets.borrow().clone();
+        let Some(site) = self.site.as_ref().filter(|_| !failing.is_empty()) else {
+            return Vec::new();
+        };
+        let mut found = Vec::new();
+        for name in shared.policy_names() {
+            let selection = shared.select(name, Some(site));
+            let trusted = selection
+                .answer()
+                .filter(|it| it.is_up() && it.place.site.is_none());
+            let targets = trusted.filter_map(|it| it.target().filter(|it| failing.contains(it)));
+            found.extend(
+                targets.map(|it| format!("{}, the answer for {name} in {site}", it.address)),
+            );
+        }
+        found.truncate(FAILING_MAX);
+        found
+    }
+}

@@ -1,0 +1,258 @@
+//! Lists of sites, and nodes that decide alone.
+
+use super::support::{PRIMARY, STANDBY, Services, answer, opinions, set_list, show, until_answer};
+use crate::alarms::until_noted;
+use crate::support::{CallerIdentity, Cluster, EDITOR, address, all, reason, text, until};
+use hosts::Role;
+use hosts::failover::Mode;
+use proto::cluster::Verdict;
+use proto::failover::ExplainRequest;
+use proto::failover::failover_service_client::FailoverServiceClient;
+use proto::history::ListChangesRequest;
+use proto::history::history_service_client::HistoryServiceClient;
+use proto::v1;
+use std::fs;
+
+const DB: &str = "db.lan";
+const PARIS: Option<&str> = Some("paris");
+
+/// Nodes with these sites, whose alarm hooks append to the file `alarms` of node 1.
+async fn with_sites(mut planned: Cluster, sites: &[&str]) -> (Cluster, Services) {
+    for (id, site) in (1..).zip(sites).filter(|(_, site)| !site.is_empty()) {
+        planned.set_site(id, site);
+    }
+    planned.configure(&format!(
+        "[[hooks.on_alarm]]\nname = \"note\"\nafter = \"1s\"\n\
+         command = 'echo $ROUTER_HOSTS_NODE $ROUTER_HOSTS_ALARM \"$ROUTER_HOSTS_ALARM_TEXT\" >>{}'\n",
+        planned.home(1).join("alarms").display()
+    ));
+    let (cluster, services) = Services::with_nodes(planned, sites.len() as u64).await;
+    until(async || cluster.status(cluster.leader().await).await.usable_format >= 13).await;
+    (cluster, services)
+}
+
+async fn until_seen_up(cluster: &Cluster, node: u64) {
+    for target in [PRIMARY, STANDBY] {
+        until(async || {
+            opinions(cluster, node, target)
+                .await
+                .contains(&format!("n{node}: up"))
+        })
+        .await;
+    }
+}
+
+/// The sentences of the changes with which nodes have rejoined.
+async fn rejoins(cluster: &Cluster) -> Vec<String> {
+    let request = ListChangesRequest {
+        failover: Some(String::new()),
+        ..Default::default()
+    };
+    let mut client = HistoryServiceClient::new(cluster.channel(1, EDITOR));
+    let listed = all(client.list_changes(request).await.unwrap())
+        .await
+        .into_iter();
+    let sentences = listed.filter_map(|one| Some(one.change?.rejoined));
+    sentences.filter(|sentence| !sentence.is_empty()).collect()
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_without_a_majority_moves_its_name_survives_a_restart_and_rejoins() {
+    let (mut cluster, services) =
+        with_sites(Cluster::planned(3), &["berlin", "berlin", "paris"]).await;
+    for list in [
+        (DB, PARIS, Mode::Autonomous),
+        ("mail.lan", PARIS, Mode::STAY),
+    ] {
+        set_list(&cluster, 1, list, &[PRIMARY, STANDBY])
+            .await
+            .unwrap();
+    }
+    until_seen_up(&cluster, 3).await;
+    until_answer(&cluster, &[3], PRIMARY).await;
+    let before = text(&cluster.hosts_file(3));
+    cluster.network.isolate(&address(3));
+    services.stop(PRIMARY);
+    until_answer(&cluster, &[3], STANDBY).await;
+    let alone = text(&cluster.hosts_file(3));
+    assert!(
+        alone.contains("\n# decided alone\n") && alone.contains("10.0.0.7 mail.lan"),
+        "{alone}"
+    );
+    assert_eq!(
+        alone.split(" sha256").next(),
+        before.split(" sha256").next()
+    );
+    let status = cluster.status(3).await;
+    assert_eq!(status.verdict(), Verdict::NoQuorum);
+    let sentence = status
+        .explanation
+        .split_once("n3 decides alone since ")
+        .unwrap()
+        .1;
+    assert!(sentence.ends_with(", and has moved 1 name"), "{sentence}");
+    let expected = "decided by n3 alone: the preferred address is down";
+    assert_eq!(
+        show(&cluster, 3)
+            .await
+            .names
+            .remove(0)
+            .answer
+            .unwrap()
+            .explanation,
+        expected
+    );
+    let request = ExplainRequest {
+        name: DB.into(),
+        consistency: v1::Consistency::Local.into(),
+        records: false,
+    };
+    let explained = FailoverServiceClient::new(cluster.channel(3, EDITOR))
+        .explain(request)
+        .await;
+    assert_eq!(
+        explained
+            .unwrap()
+            .into_inner()
+            .nodes
+            .remove(2)
+            .answer
+            .unwrap()
+            .explanation,
+        expected
+    );
+    until_noted(
+        &cluster.home(1).join("alarms"),
+        "n3 NAME_MOVED db.lan in paris has moved to 10.0.0.8",
+    )
+    .await;
+
+    // The first file after the restart has the own answer, and no later one has the address that died.
+    cluster.lose(3).await;
+    cluster.network.isolate(&address(3));
+    fs::remove_file(cluster.hosts_file(3)).unwrap();
+    services.start_node(&mut cluster, 3);
+    until(async || !answer(&cluster, 3).is_empty()).await;
+    assert_eq!(text(&cluster.hosts_file(3)), alone);
+    cluster.network.reconnect(&address(3));
+    until(async || {
+        assert_eq!(answer(&cluster, 3), [STANDBY]);
+        !cluster.data(3).join("ALONE").exists() && !text(&cluster.hosts_file(3)).contains("alone")
+    })
+    .await;
+    let [rejoined] = &rejoins(&cluster).await[..] else {
+        panic!("not one entry");
+    };
+    assert!(
+        rejoined.starts_with("n3 decided alone for ") && rejoined.ends_with(" s, with 1 move"),
+        "{rejoined}"
+    );
+    cluster.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_leader_and_its_follower_without_a_majority_decide_alone_whatever_their_files_are() {
+    let (mut cluster, services) = with_sites(Cluster::planned(5).keeping_leader(), &[""; 5]).await;
+    set_list(
+        &cluster,
+        1,
+        (DB, None, Mode::Autonomous),
+        &[PRIMARY, STANDBY],
+    )
+    .await
+    .unwrap();
+    let leader = cluster.leader().await;
+    let [follower, lost @ ..] = &cluster.others(leader)[..] else {
+        panic!("no follower");
+    };
+    cluster.stop(*follower).await.unwrap();
+    fs::write(cluster.data(*follower).join("ALONE"), b"\xff\xffdamaged").unwrap();
+    services.start_node(&mut cluster, *follower);
+    cluster.until_ready(*follower).await;
+    // No file can replace a directory.
+    fs::create_dir_all(cluster.data(leader).join("ALONE/full")).unwrap();
+    for node in [leader, *follower] {
+        until_seen_up(&cluster, node).await;
+    }
+    for node in lost {
+        cluster.network.isolate(&address(*node));
+    }
+    services.stop(PRIMARY);
+    until_answer(&cluster, &[leader, *follower], STANDBY).await;
+    for node in lost {
+        cluster.network.reconnect(&address(*node));
+    }
+    cluster.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn with_a_witness_and_a_cut_link_a_site_with_its_own_list_leaves_the_other_site() {
+    let mut planned = Cluster::planned(3);
+    planned.witness = Some(3);
+    let (cluster, services) = with_sites(planned, &["berlin", "paris", ""]).await;
+    set_list(&cluster, 1, (DB, None, Mode::Failback), &[PRIMARY, STANDBY])
+        .await
+        .unwrap();
+    until(async || opinions(&cluster, 1, PRIMARY).await == "n1: up, n2: up, n3: up").await;
+    services.hide(PRIMARY, 2);
+    let words = "ADDRESS_DOWN 10.0.0.7, the answer for db.lan in paris, is down for all nodes of that site: repair";
+    let notes = cluster.home(1).join("alarms");
+    until(async || fs::read_to_string(&notes).is_ok_and(|text| text.contains(words))).await;
+    assert_eq!(answer(&cluster, 2), [PRIMARY]);
+
+    let typo = set_list(
+        &cluster,
+        1,
+        (DB, Some("pariss"), Mode::Failback),
+        &[PRIMARY],
+    )
+    .await;
+    assert_eq!(reason(&typo.unwrap_err()), "UNKNOWN_SITE");
+    set_list(
+        &cluster,
+        1,
+        (DB, PARIS, Mode::Failback),
+        &[PRIMARY, STANDBY],
+    )
+    .await
+    .unwrap();
+    until_answer(&cluster, &[2], STANDBY).await;
+    assert_eq!(answer(&cluster, 1), [PRIMARY]);
+    cluster.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_earlier_member_blocks_the_new_settings() {
+    let cluster = Cluster::with_earlier_version(12).await;
+    let leader = cluster.leader().await;
+    until(async || cluster.status(leader).await.usable_format == 12).await;
+    // No node may probe loopback.
+    let addresses = ["127.0.0.7", "127.0.0.8"];
+    set_list(&cluster, 1, (DB, PARIS, Mode::Failback), &addresses)
+        .await
+        .unwrap();
+    for list in [
+        (DB, None, Mode::Failback),
+        ("www.lan", None, Mode::Autonomous),
+    ] {
+        assert_eq!(
+            reason(&set_list(&cluster, 1, list, &addresses).await.unwrap_err()),
+            "OLD_MEMBER"
+        );
+    }
+    let pool = proto::failover::SetFailoverRequest {
+        name: "mail.lan".into(),
+        pools: vec![proto::failover::Pool {
+            addresses: addresses.map(String::from).into(),
+        }],
+        mode: v1::failover::Mode::Stay.into(),
+        ..Default::default()
+    };
+    let mut admin =
+        FailoverServiceClient::new(cluster.channel(1, CallerIdentity::Client(Role::Admin)));
+    assert_eq!(
+        reason(&admin.set_failover(pool).await.unwrap_err()),
+        "OLD_MEMBER"
+    );
+    cluster.end().await;
+}
