@@ -468,6 +468,12 @@ impl Faults {
         self.undo_later(now, Undo::Links(links));
     }
 
+    /// Cuts the links between `node` and all other nodes, until the faults heal.
+    pub(crate) fn isolate(&mut self, node: Site) {
+        let links = both_ways(&self.links_of(node, false));
+        self.cut_until(u64::MAX, links);
+    }
+
     fn cut_until(&mut self, until: u64, links: Vec<(Site, Site)>) {
         set_source("faults");
         note!("{links:?} cut until {until}");

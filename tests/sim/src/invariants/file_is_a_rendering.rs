@@ -1,8 +1,10 @@
 //! A hosts file is always complete, and equals the rendering of the revision in its header for the site of its node
-//! (invariants 2 and 7 of ARCHITECTURE.md).
+//! (invariants 2 and 7 of ARCHITECTURE.md). A file that was decided alone may have other undrained addresses of
+//! autonomous names.
 
 use super::{FinishedRun, Invariant, Step};
 use crate::net::Site;
+use hosts::failover::Mode;
 use hosts::format::render::{header, render, verify};
 use hosts::{RenderOptions, failover};
 use std::collections::BTreeMap;
@@ -12,6 +14,8 @@ use std::sync::Arc;
 pub(crate) struct FileIsARendering {
     /// By the revision in the header and the site: the first node with this file, and its content.
     files: BTreeMap<(u64, Option<failover::Site>), FirstFile>,
+    /// The files that were decided alone, with the same key.
+    marked: Vec<((u64, Option<failover::Site>), FirstFile)>,
     /// The number of the last checked content of each node.
     last_checked: BTreeMap<Site, u64>,
 }
@@ -36,6 +40,14 @@ impl Invariant for FileIsARendering {
                 return Err(format!("the file of n{node} is incomplete"));
             };
             let revision = header.revision.get();
+            if lines(bytes)
+                .first()
+                .is_some_and(|line| line == "# decided alone")
+            {
+                self.marked
+                    .push(((revision, site.clone()), (node, Arc::clone(bytes))));
+                continue;
+            }
             let (first, known) = self
                 .files
                 .entry((revision, site.clone()))
@@ -62,6 +74,37 @@ impl Invariant for FileIsARendering {
                 ));
             }
         }
+        for ((revision, site), (node, bytes)) in &self.marked {
+            let hosts = run.replay.at(*revision);
+            let free = hosts.policy_hosts().filter(|host| {
+                host.mode() == Some(Mode::Autonomous)
+                    && !host.is_drained()
+                    && host.place_for(site.as_ref()).is_some()
+            });
+            let free: Vec<_> = free
+                .map(|host| format!("{} {}", host.data, host.hostname))
+                .collect();
+            let [own, shared] =
+                [&**bytes, &render(&hosts.visible(site.as_ref()), &options)].map(|file| {
+                    let mut lines = lines(file);
+                    lines.retain(|line| !line.starts_with('#') && !free.contains(line));
+                    lines
+                });
+            if own != shared {
+                return Err(format!(
+                    "n{node} has moved a name alone at revision {revision} that is not autonomous"
+                ));
+            }
+        }
         Ok(())
     }
+}
+
+/// The lines after the header.
+fn lines(file: &[u8]) -> Vec<String> {
+    String::from_utf8_lossy(file)
+        .lines()
+        .skip(1)
+        .map(str::to_owned)
+        .collect()
 }

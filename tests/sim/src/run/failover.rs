@@ -3,7 +3,7 @@
 use super::{CONVERGENCE_MAX, FAULTS_END, Run, THIRD_VOTE_MAX};
 use crate::client::channels;
 use crate::invariants::addresses;
-use crate::machine::Machine;
+use crate::machine::{Crash, Machine};
 use crate::nas::pair_with_file;
 use crate::net::{Net, Site};
 use crate::services::Failure;
@@ -62,8 +62,31 @@ const NAMES: [Name; 6] = [
     },
 ];
 
-/// The last byte of the highest address in [`NAMES`].
-const ADDRESSES: u64 = 12;
+const fn autonomous(
+    hostname: &'static str,
+    site: Option<&'static str>,
+    pools: &'static [&'static [u8]],
+) -> Name {
+    Name {
+        site,
+        mode: Mode::Autonomous,
+        ..name(hostname, pools, 500)
+    }
+}
+
+/// The names that nodes move alone. The first shares its targets with a name that stays.
+const AUTONOMOUS: [Name; 4] = [
+    autonomous("auto.lan", None, &[&[6], &[7]]),
+    autonomous("app.lan", None, &[&[13], &[14]]),
+    autonomous("app.lan", Some("berlin"), &[&[13], &[14]]),
+    autonomous("app.lan", Some("paris"), &[&[14], &[13]]),
+];
+
+/// The last byte of the highest address in these lists.
+const ADDRESSES: u8 = 14;
+
+/// Time limit for a node to begin or end deciding alone, in milliseconds.
+const ALONE_MAX: u64 = 8000;
 
 /// A name whose primary fails only at the beginning, so that it recovers after the shortest wait.
 const LATE: Name = name("late.lan", &[&[21], &[22]], 1000);
@@ -128,8 +151,12 @@ impl Run {
         self.shared.stopping.set(true);
         self.settle_members()?;
         self.until("the operator finishes", 60_000, |_| operator.is_finished())?;
-        let healed = self.now + HEALING_TIME;
-        self.until("time passes", HEALING_TIME, |run| run.now >= healed)?;
+        self.hold("time passes", HEALING_TIME, |_| true)?;
+        self.until("no node decides alone", ALONE_MAX + HEALING_TIME, |run| {
+            run.alone().is_empty()
+        })?;
+        self.lose_the_leader()?;
+        self.cut_one_node_off(&mut rng)?;
         self.leave_one_address(&mut rng)?;
         self.until(
             "a primary that works gets its name back",
@@ -139,6 +166,94 @@ impl Run {
         self.until("equal states and files", CONVERGENCE_MAX, Self::are_equal)?;
         self.agree_on_leases()?;
         self.check_history()
+    }
+
+    /// Kills the leader for longer than a node waits before it decides alone. The others elect another one, or take the
+    /// third vote.
+    fn lose_the_leader(&mut self) -> Result<(), String> {
+        let leader = self.machines.iter().position(Machine::leads);
+        let voters = self.first().map_or(0, |node| {
+            node.applied.borrow().membership.voter_ids().count()
+        });
+        let Some(leader) = leader.filter(|_| voters >= 3) else {
+            return Ok(());
+        };
+        self.machines[leader].crash(Crash::Killed);
+        self.hold("no node decides alone during an election", 7000, |run| {
+            run.alone().is_empty()
+        })?;
+        self.machines[leader]
+            .start()
+            .map_err(|error| error.to_string())?;
+        self.hold("time passes", HEALING_TIME, |_| true)
+    }
+
+    /// Cuts a node off, lets the first addresses of the autonomous names die, and cuts the power of the node. Its file must
+    /// leave these addresses, and never have them again.
+    fn cut_one_node_off(&mut self, rng: &mut SeededRng) -> Result<(), String> {
+        let members = self
+            .member_machines()
+            .into_iter()
+            .filter(|it| !it.is_witness());
+        let node = rng.pick(&members.map(|machine| machine.id).collect::<Vec<_>>());
+        self.faults.isolate(node);
+        for last in [6, 13] {
+            self.net.services.fail(ip(last), Failure::Refuses, u64::MAX);
+        }
+        let has_left = |run: &Self| run.all_answer("auto.lan", 7) && run.all_answer("app.lan", 14);
+        let cut = self.now;
+        self.until("a node that is cut off decides alone", ALONE_MAX, |run| {
+            !run.alone().is_empty()
+        })?;
+        self.until(
+            "all nodes leave the dead addresses",
+            ALONE_MAX - (self.now - cut),
+            has_left,
+        )?;
+        self.hold("the answers stay", 1000, has_left)?;
+        if let Some(machine) = self
+            .machines
+            .iter_mut()
+            .find(|it| it.id == node && !it.holds_third_vote())
+        {
+            machine.crash(Crash::PowerCut);
+            machine.start().map_err(|error| error.to_string())?;
+        }
+        self.hold("the answers stay after a start", 2000, has_left)?;
+        self.heal()?;
+        self.until("the node rejoins", 2 * ALONE_MAX, |run| {
+            run.alone().is_empty() || !has_left(run)
+        })?;
+        self.hold("the return publishes no dead address", 500, has_left)?;
+        self.net.services.heal();
+        self.hold("time passes", HEALING_TIME, |_| true)
+    }
+
+    /// Runs for `millis`, during which the condition must hold.
+    fn hold(
+        &mut self,
+        what: &str,
+        millis: u64,
+        holds: impl Fn(&Self) -> bool,
+    ) -> Result<(), String> {
+        let end = self.now + millis;
+        self.until(what, millis, |run| run.now >= end || !holds(run))?;
+        holds(self)
+            .then_some(())
+            .ok_or_else(|| format!("not true: {what}"))
+    }
+
+    /// The running members that decide alone.
+    fn alone(&self) -> Vec<Site> {
+        let is_alone = |it: &&Machine| {
+            it.internals()
+                .is_some_and(|node| node.own.borrow().is_some())
+        };
+        self.member_machines()
+            .into_iter()
+            .filter(is_alone)
+            .map(|it| it.id)
+            .collect()
     }
 
     /// Lets one service fail, or two with neighbouring addresses, for all nodes or for one.
@@ -186,7 +301,21 @@ impl Run {
         let _runtime = self.client_runtime.runtime.enter();
         let count = self.machines.len() as u64;
         let nodes = channels(OPERATOR, Role::Admin, count, &self.net, &self.pki)?;
-        let names = NAMES.iter().chain([&LATE]).map(Name::request);
+        // A list for a site without nodes is rejected.
+        let sites: Vec<_> = self
+            .machines
+            .iter()
+            .filter(|it| it.is_up())
+            .map(|it| it.site().map(|site| site.as_str()))
+            .collect();
+        let autonomous = AUTONOMOUS
+            .iter()
+            .filter(|name| name.site.is_none() || sites.contains(&name.site));
+        let names = NAMES
+            .iter()
+            .chain(autonomous)
+            .chain([&LATE])
+            .map(Name::request);
         Ok(Operator {
             rng: SeededRng::new(self.seed, "operator"),
             nodes: nodes.into_iter().map(FailoverServiceClient::new).collect(),
@@ -244,7 +373,7 @@ impl Operator {
     }
 
     async fn resume_all(&mut self) {
-        for last in NAMES.iter().flat_map(|name| name.pools.concat()) {
+        for last in 1..=ADDRESSES {
             let request = || ResumeAddressRequest {
                 address: ip(last).to_string(),
             };
@@ -277,7 +406,7 @@ impl Operator {
 const CALL_TIME: Duration = Duration::from_secs(3);
 
 fn random_address(rng: &mut SeededRng) -> u8 {
-    u8::try_from(rng.within(1, ADDRESSES + 1)).unwrap_or(1)
+    u8::try_from(rng.within(1, u64::from(ADDRESSES) + 1)).unwrap_or(1)
 }
 
 fn ip(last: u8) -> IpAddr {
