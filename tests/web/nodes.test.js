@@ -1,7 +1,7 @@
 // Failover and Nodes.
 
 import assert from 'node:assert/strict';
-import { act, button, errorAt, field, link, row, scenario, sees, signIn, slowScenario } from './browser.js';
+import { act, button, errorAt, field, link, open, row, scenario, screenshot, sees, signIn, slowScenario } from './browser.js';
 import { api, cli, failoverTargets, members, untilProbed } from './cluster.js';
 
 async function failOver(page, name, first) {
@@ -37,6 +37,28 @@ scenario('a failover appears with the observation of each node, and in the timel
   await link(page, 'db.move.lan').click();
   await act(page, 'db.move.lan', 'End the failover, and keep the answer');
   await sees(page, 'db.move.lan is an ordinary name now');
+});
+
+scenario('the name with a problem opens first, with the answer of each site, and an address is drained and resumed', async ({ page }) => {
+  const { addresses: [first, second], port } = await failoverTargets(25);
+  await api('PUT', '/failover/a.drain.lan', { addresses: [['127.0.0.27']] });
+  await api('PUT', '/failover/z.drain.lan', { addresses: [[first], [second]], check: `tcp:${port}`, mode: 'autonomous' });
+  await api('PUT', '/failover/z.drain.lan', { addresses: [['127.0.0.28']], site: 'paris' });
+  await signIn(page, 'failover/z.drain.lan');
+  await sees(page, 'In paris: 127.0.0.28');
+  await button(page, `Drain ${first}`).click();
+  await sees(row(page, second), 'Standby, in use');
+  await button(page, `Drain ${second}`).click();
+  await sees(page, /has no other healthy address/);
+  await open(page, 'failover');
+  await page.getByRole('heading', { name: /z\.drain\.lan/ }).waitFor();
+  await screenshot(page, 'drained address');
+  await page.setViewportSize({ width: 390, height: 844 });
+  await screenshot(page, 'drained address on a phone');
+  await open(page, 'failover/z.drain.lan');
+  await button(page, `Resume ${first}`).click();
+  await sees(row(page, first), 'Primary, in use');
+  for (const name of ['a', 'z']) await api('DELETE', `/failover/${name}.drain.lan`);
 });
 
 slowScenario('a name that stays is returned to its recovered primary', async ({ page }) => {
