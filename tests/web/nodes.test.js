@@ -39,7 +39,8 @@ scenario('a failover appears with the observation of each node, and in the timel
   await sees(page, 'db.move.lan is an ordinary name now');
 });
 
-scenario('the name with a problem opens first, with the answer of each site, and an address is drained and resumed', async ({ page }) => {
+scenario('the name with a problem opens first, with the answer of each site, and an address is drained and resumed', async ({ page, allow }) => {
+  allow(/status of 409.*drain/);
   const { addresses: [first, second], port } = await failoverTargets(25);
   await api('PUT', '/failover/a.drain.lan', { addresses: [['127.0.0.27']] });
   await api('PUT', '/failover/z.drain.lan', { addresses: [[first], [second]], check: `tcp:${port}`, mode: 'autonomous' });

@@ -114,7 +114,10 @@ fn a_site_continues_through_a_cut_link_a_restart_and_the_loss_of_the_other_site(
     }
     a1.until(r#"router-hosts status | grep -q '"spare_voters": *1'"#);
     assert!(!a1.run(set_lists).contains("warning"));
-    for (name, first, second) in [("www.lan", BERLIN, PARIS), ("files.lan --site paris", SPARE, PARIS)] {
+    for (name, first, second) in [
+        ("www.lan", BERLIN, PARIS),
+        ("files.lan --site paris", SPARE, PARIS),
+    ] {
         a1.run(&format!("router-hosts failover set {name} --to {first} --to {second} --check tcp:443 --autonomous --wait"));
     }
     until_answer(&a1, "app.lan", BERLIN);

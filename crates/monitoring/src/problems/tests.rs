@@ -406,9 +406,7 @@ const ROWS: &[Row] = &[
         problem: "DecidesAlone",
         cause: |s| {
             node(s, 3).alone = Some(proto::cluster::Alone {
-                since: Some(timestamp_to_wire(Timestamp::from_millis(
-                    60_000,
-                ))),
+                since: Some(timestamp_to_wire(Timestamp::from_millis(60_000))),
                 moves: vec![proto::cluster::OwnMove::default()],
             });
         },

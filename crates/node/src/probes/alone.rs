@@ -8,6 +8,8 @@
 //! task has no timer. Own verdicts are in the file `ALONE` before they are served, so a restart answers as before.
 
 use super::observers::Observers;
+use super::opinions::BOOT_TIME;
+use super::report::Report;
 use super::rule::{Member, Rule};
 use super::targets::Targets;
 use crate::config::Config;
@@ -17,12 +19,15 @@ use cluster::reads::Reads;
 use cluster::tasks::PartResult;
 use futures::future::{join, pending};
 use hosts::error_chain::chain;
-use hosts::failover::{Fault, Judgement, Mode, Own, OwnVerdicts, Rejoin, Site, TargetState};
+use hosts::failover::{
+    Fault, Judgement, Mode, Opinion, Own, OwnVerdicts, Rejoin, Site, Target, TargetState,
+};
 use hosts::{Command, Projection, RequestId};
 use raft_store::blocking::run_blocking;
 use raft_store::disk::{Disk, Work, read_to_end, replace};
 use raft_store::log::Log;
 use raft_store::record::{decode_own_verdicts, encode_own_verdicts};
+use std::collections::BTreeMap;
 use std::error::Error;
 use std::path::{Path, PathBuf};
 use std::pin::pin;
@@ -161,7 +166,7 @@ impl Alone {
     async fn decide(&self, mut own: Arc<OwnVerdicts>) {
         let (mut applied, mut reports) = (self.reads.follow(), self.observers.report.clone());
         let (mut rule, mut has_majority) = (Rule::default(), false);
-        let mut majority = pin!(self.until_majority(true));
+        let (mut majority, began) = (pin!(self.until_majority(true)), Instant::now());
         loop {
             let state = Arc::clone(&applied.borrow_and_update());
             if own.have_ended(&state.projection) {
@@ -176,7 +181,14 @@ impl Alone {
                 report: Some(&report),
             };
             let due = rule.due(&served, &targets, &[member], Instant::now());
-            let is_back = mem::take(&mut has_majority);
+            let mut is_back = mem::take(&mut has_majority);
+            if is_back
+                && began.elapsed() < 2 * BOOT_TIME
+                && has_unheard_fall(&targets, &report, &state.projection)
+            {
+                is_back = false;
+                majority.set(self.until_majority(true));
+            }
             let mut next = own.judged(&served, &due, self.changes.clock.now());
             if is_back && next.offset == 0 {
                 return;
@@ -287,6 +299,20 @@ impl Alone {
             tracing::warn!(file = name, %cause, "cannot write a file in the data directory: a restart would find its old content");
         }
     }
+}
+
+/// Whether the cluster lacks an own verdict "down" on a target that this node has not reached since its start. The leader
+/// does not count such an opinion while the target may be booting for another observer.
+fn has_unheard_fall(
+    own: &BTreeMap<Target, TargetState>,
+    report: &Report,
+    shared: &Projection,
+) -> bool {
+    shared.targets().iter().any(|(target, state)| {
+        state.is_up()
+            && own.get(target).is_some_and(|own| !own.is_up())
+            && matches!(report.opinions.get(target), Some(Opinion::NeverUp(_)))
+    })
 }
 
 fn is_autonomous(state: &TargetState) -> bool {

@@ -303,7 +303,7 @@ pub(super) async fn at(time: Option<Instant>) {
 }
 
 /// How long after the start of a node its targets may still be booting: after a power cut, routers start first.
-const BOOT_TIME: Duration = Duration::from_secs(60);
+pub(super) const BOOT_TIME: Duration = Duration::from_secs(60);
 
 /// How long a changed opinion waits for those of the same round. If they were reported one by one, a name whose
 /// addresses all fail would move to the one that fails last.

@@ -221,7 +221,8 @@ impl Run {
         }
         self.hold("the answers stay after a start", 2000, has_left)?;
         self.heal()?;
-        self.until("the node rejoins", 2 * ALONE_MAX, |run| {
+        // The return waits for the first minute of an observer that has started again.
+        self.until("the node rejoins", 60_000 + ALONE_MAX, |run| {
             run.alone().is_empty() || !has_left(run)
         })?;
         self.hold("the return publishes no dead address", 500, has_left)?;
