@@ -191,6 +191,10 @@ impl Run {
     /// Cuts a node off, lets the first addresses of the autonomous names die, and cuts the power of the node. Its file must
     /// leave these addresses, and never have them again.
     fn cut_one_node_off(&mut self, rng: &mut SeededRng) -> Result<(), String> {
+        // The last node of a cluster is its majority.
+        if self.member_machines().len() < 2 {
+            return Ok(());
+        }
         let members = self
             .member_machines()
             .into_iter()
