@@ -280,3 +280,6 @@ pub const FALLS_FORGOTTEN_AFTER: Duration = Duration::from_secs(60 * 60);
 
 /// Characters of a site: those of a label in a host name.
 pub const SITE_CHARS_MAX: usize = LABEL_BYTES_MAX;
+
+/// Destinations of alarms. Every node has a task for each.
+pub const DESTINATIONS_MAX: usize = 8;

@@ -1,8 +1,8 @@
 //! Who belongs to the cluster: its certificate authorities, invitations, the keys that count, and logins.
 //!
-//! The trust table is a part of the replicated projection. It contains no secret and no private key, only hashes and
-//! public certificates, so that logs, snapshots and learners give nothing away. Commands and events are decided and
-//! applied like those about hosts.
+//! The trust table is a part of the replicated projection. It has only hashes and public certificates, so that logs,
+//! snapshots and learners give no access. Its only secrets are the URLs for alarms, among the settings of the cluster.
+//! Commands and events are decided and applied like those about hosts.
 
 mod authority;
 mod canonical;
@@ -12,6 +12,7 @@ mod invitation;
 mod login;
 mod pass;
 mod rejection;
+mod setting;
 mod table;
 mod web_root;
 
@@ -31,6 +32,10 @@ pub use login::{
 };
 pub use pass::{Pass, PassId};
 pub use rejection::TrustRejection;
+pub use setting::{
+    BackupSchedule, Destination, SecretUrl, Setting, SettingChange, SettingChanged,
+    SettingRejection,
+};
 pub(crate) use table::{Trust, TrustPlan};
 pub use table::{TrustKey, TrustRow};
 pub use web_root::WebRoot;
@@ -93,6 +98,15 @@ pub enum TrustCommand {
         /// Random bytes for its pass, from which voters derive its secret. A retry may have others.
         salt: Sha256,
     },
+    /// Sets the key of an identity, also of a revoked one: root of a member recovers its access.
+    IssuePass {
+        /// The client.
+        identity: Actor,
+        /// The key in its next certificate.
+        key: Sha256,
+    },
+    /// Changes a setting.
+    Configure(SettingChange),
 }
 
 /// An invitation to be created.
@@ -166,6 +180,8 @@ pub enum TrustEvent {
         /// After.
         new: Arc<Pass>,
     },
+    /// A setting was changed.
+    Configured(SettingChange),
 }
 
 /// The use of an invitation, before its revision is known.
@@ -204,6 +220,8 @@ pub enum TrustReply {
     InvitationCancelled(InvitationId),
     /// The pass of this DNS key.
     KeyIssued(Actor),
+    /// The changed setting.
+    Configured(SettingChanged),
 }
 
 /// The outcome of a [`TrustCommand`].
@@ -235,6 +253,8 @@ pub enum TrustOutcome {
     InvitationCancelled(InvitationId),
     /// The pass of the new DNS key.
     KeyIssued(Arc<Pass>),
+    /// The changed setting.
+    Configured(SettingChanged),
 }
 
 /// The identity of a node in stamps, passes and permission checks.
@@ -284,6 +304,7 @@ impl TrustOutcome {
             Self::Revoked(_) => "revoke",
             Self::InvitationCancelled(_) => "cancel invitation",
             Self::KeyIssued(_) => "create key",
+            Self::Configured(changed) => changed.action(),
         }
     }
 }

@@ -125,5 +125,8 @@ pub const CLOCKS: u32 = FormatLevel::CLOCKS;
 /// Adds lists of several sites, holds and autonomous names.
 pub const SITES: u32 = FormatLevel::SITES;
 
+/// Adds the settings of the cluster.
+pub const SETTINGS: u32 = 13;
+
 /// What a node reads that does not say it: versions before the level.
 pub const UNREPORTED: u32 = LINES;

@@ -55,6 +55,10 @@ impl TrustCommand {
             Self::Revoke { identity } => add_actor(canon.byte(5), identity),
             Self::CancelInvitation { id } => canon.byte(6).bytes(&id.as_u128().to_le_bytes()),
             Self::IssueKey { name, salt: _ } => canon.byte(70).text(name.as_str()),
+            Self::IssuePass { identity, key } => {
+                add_actor(canon.byte(7), identity).bytes(key.as_bytes())
+            }
+            Self::Configure(change) => change.add_to(canon.byte(8)),
         }
     }
 }
@@ -72,6 +76,10 @@ impl TrustOutcome {
             Self::Admitted(invitation) => add_invitation(canon.byte(3), invitation),
             Self::Renewed(pass) => add_pass(canon.byte(4), pass),
             Self::Revoked(pass) => add_pass(canon.byte(5), pass),
+            Self::Configured(changed) => canon
+                .byte(8)
+                .text(&changed.name)
+                .byte(changed.is_removed.into()),
             Self::KeyIssued(pass) => add_pass(canon.byte(70), pass),
             Self::InvitationCancelled(id) => canon.byte(6).bytes(&id.as_u128().to_le_bytes()),
         }
@@ -86,6 +94,7 @@ impl TrustRow {
             Self::Login(login) => login.add_to(canon.byte(85)),
             Self::WebRoot(root) => root.add_to(canon.byte(86)),
             Self::Invitation(invitation) => add_invitation(canon.byte(2), invitation),
+            Self::Setting(setting) => setting.add_to(canon.byte(8)),
             Self::Pass(pass) => add_pass(canon.byte(3), pass),
         };
         canon.sum()

@@ -6,7 +6,7 @@ use super::table::Trust;
 use super::{
     Accepts, Admitted, Applicant, Authority, AuthorityCertificate, Invitation, InvitationId,
     KeyName, MemberNames, NewInvitation, Pass, TrustCommand, TrustEvent, TrustOutcome,
-    TrustRejection, TrustReply, invitation, login, web_root,
+    TrustRejection, TrustReply, invitation, login, setting, web_root,
 };
 use crate::change::decide::{Drafted, decide_with, unconditional};
 use crate::change::{Decision, DropReason, Event, Outcome, Rejection, Reply};
@@ -64,6 +64,14 @@ pub(crate) fn draft(
         TrustCommand::Revoke { identity } => Ok(revoke(hosts, identity, stamp)),
         TrustCommand::CancelInvitation { id } => cancel(hosts, *id),
         TrustCommand::IssueKey { name, salt } => issue_key(hosts, name, salt),
+        TrustCommand::IssuePass { identity, key } => {
+            let event = pass_changed(hosts.pass(identity), identity, Some(*key), None);
+            Ok(TrustDraft::Change(
+                vec![event],
+                TrustReply::Renewed(identity.clone()),
+            ))
+        }
+        TrustCommand::Configure(change) => setting::draft(hosts, change, stamp.at),
     };
     Ok(match drafted? {
         TrustDraft::Nothing(outcome) => Drafted::Nothing(Outcome::Trust(outcome)),
@@ -373,7 +381,7 @@ impl TrustEvent {
             Self::Invited(invitation) => Some(invitation.id),
             Self::InvitationDropped { old, .. } => Some(old.id),
             Self::Admitted(admitted) => Some(admitted.invitation),
-            Self::LoginChanged { .. } | Self::WebRootSet { .. } => None,
+            Self::LoginChanged { .. } | Self::WebRootSet { .. } | Self::Configured(_) => None,
             Self::AuthorityAdded(_) | Self::AuthorityReplaced(_) | Self::PassChanged { .. } => None,
         }
     }

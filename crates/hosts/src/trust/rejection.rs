@@ -7,6 +7,7 @@ use thiserror::Error;
 
 use super::invitation::{Admission, Purpose};
 use super::login::LoginRejection;
+use super::setting::SettingRejection;
 use crate::limits::{AUTHORITIES_MAX, INVITATIONS_MAX, PASSES_MAX};
 use crate::value::{Actor, ActorName, Timestamp};
 
@@ -22,6 +23,9 @@ pub enum TrustRejection {
     /// A rule about accounts and tokens.
     #[error(transparent)]
     Login(#[from] LoginRejection),
+    /// A rule about settings.
+    #[error(transparent)]
+    Setting(#[from] SettingRejection),
     /// The cluster has no certificate authority of its own.
     #[error("the cluster has no certificate authority yet: add one before the first invitation")]
     NoAuthority,
@@ -119,6 +123,7 @@ impl TrustRejection {
         match self {
             Self::Forbidden { .. } => "PERMISSION_DENIED",
             Self::Login(rejection) => rejection.reason(),
+            Self::Setting(rejection) => rejection.reason(),
             Self::NoAuthority => "NO_AUTHORITY",
             Self::AuthorityExists => "AUTHORITY_EXISTS",
             Self::TooManyAuthorities => "TOO_MANY_AUTHORITIES",

@@ -11,13 +11,15 @@ use imbl::OrdMap;
 
 use super::invitation::identity;
 use super::{
-    Accepts, Admission, Admitted, Authority, Invitation, InvitationId, Login, Pass, PassId,
-    TrustEvent, TrustOutcome, TrustRejection, TrustReply, WebRoot, node_identity,
+    Accepts, Admission, Admitted, Authority, Destination, Invitation, InvitationId, Login, Pass,
+    PassId, Setting, SettingChange, SettingRejection, TrustEvent, TrustOutcome, TrustRejection,
+    TrustReply, WebRoot, node_identity, setting,
 };
 use crate::change::DropReason;
 use crate::digest::{Digest, Sha256, Sum, hex};
 use crate::limits::{
-    AUTHORITIES_MAX, INVITATION_TIME, INVITATIONS_MAX, PASSES_MAX, REPLACED_AUTHORITIES_KEPT,
+    AUTHORITIES_MAX, DESTINATIONS_MAX, INVITATION_TIME, INVITATIONS_MAX, PASSES_MAX,
+    REPLACED_AUTHORITIES_KEPT,
 };
 use crate::projection::Projection;
 use crate::value::{Actor, Reading, Revision, Timestamp};
@@ -31,6 +33,8 @@ pub(crate) struct Trust {
     web_root: Option<Arc<WebRoot>>,
     invitations: OrdMap<InvitationId, Arc<Invitation>>,
     passes: OrdMap<PassId, Arc<Pass>>,
+    /// By the hash of the name.
+    settings: OrdMap<Sha256, Setting>,
     sum: Sum,
 }
 
@@ -47,6 +51,8 @@ pub enum TrustRow {
     Login(Arc<Login>),
     /// The root for browsers.
     WebRoot(Arc<WebRoot>),
+    /// A setting.
+    Setting(Setting),
 }
 
 /// The key of a row of the trust table.
@@ -62,6 +68,8 @@ pub enum TrustKey {
     Login(Sha256),
     /// The root for browsers.
     WebRoot,
+    /// The setting whose name has this hash.
+    Setting(Sha256),
 }
 
 impl TrustRow {
@@ -71,6 +79,7 @@ impl TrustRow {
             Self::Authority(authority) => TrustKey::Authority(authority.generation),
             Self::Login(login) => TrustKey::Login(login.key()),
             Self::WebRoot(_) => TrustKey::WebRoot,
+            Self::Setting(one) => TrustKey::Setting(setting::key(one.name())),
             Self::Invitation(invitation) => TrustKey::Invitation(invitation.id),
             Self::Pass(pass) => TrustKey::Pass(pass.id()),
         }
@@ -82,6 +91,7 @@ impl fmt::Display for TrustKey {
         match self {
             Self::Authority(generation) => write!(out, "authority {generation}"),
             Self::Login(key) => write!(out, "login {key}"),
+            Self::Setting(key) => write!(out, "setting {key}"),
             Self::WebRoot => out.write_str("root for browsers"),
             Self::Invitation(id) => write!(out, "invitation {id}"),
             Self::Pass(id) => write!(out, "pass {}", hex(id.as_bytes())),
@@ -151,6 +161,7 @@ impl Trust {
                 authority.cloned().map(TrustRow::Authority)
             }
             TrustKey::Login(key) => self.logins.get(&key).cloned().map(TrustRow::Login),
+            TrustKey::Setting(key) => self.settings.get(&key).cloned().map(TrustRow::Setting),
             TrustKey::WebRoot => self.web_root.clone().map(TrustRow::WebRoot),
             TrustKey::Invitation(id) => {
                 let invitation = self.invitations.get(&id);
@@ -171,6 +182,18 @@ impl Trust {
             .chain(passes.map(TrustRow::Pass))
             .chain(self.logins.values().cloned().map(TrustRow::Login))
             .chain(self.web_root.clone().map(TrustRow::WebRoot))
+            .chain(self.settings.values().cloned().map(TrustRow::Setting))
+    }
+
+    pub(super) fn setting(&self, name: &str) -> Option<&Setting> {
+        self.settings.get(&setting::key(name))
+    }
+
+    pub(super) fn destinations(&self) -> impl Iterator<Item = &Arc<Destination>> {
+        self.settings.values().filter_map(|setting| match setting {
+            Setting::Destination(destination) => Some(destination),
+            Setting::Schedule(_) => None,
+        })
     }
 
     fn invitation_with(&self, secret: &Sha256) -> Option<&Arc<Invitation>> {
@@ -225,6 +248,10 @@ impl Trust {
                 replaced.map(TrustRow::Authority)
             }
             TrustRow::Login(login) => self.logins.insert(login.key(), login).map(TrustRow::Login),
+            TrustRow::Setting(one) => {
+                let replaced = self.settings.insert(setting::key(one.name()), one);
+                replaced.map(TrustRow::Setting)
+            }
             TrustRow::WebRoot(root) => self.web_root.replace(root).map(TrustRow::WebRoot),
             TrustRow::Invitation(invitation) => {
                 let replaced = self.invitations.insert(invitation.id, invitation);
@@ -261,6 +288,9 @@ impl Trust {
         if self.invitations.len() > INVITATIONS_MAX {
             return Err(TrustRejection::TooManyInvitations);
         }
+        if self.destinations().count() > DESTINATIONS_MAX {
+            return Err(SettingRejection::TooMany.into());
+        }
         if self.passes.len() > PASSES_MAX {
             return Err(TrustRejection::TooManyPasses);
         }
@@ -270,7 +300,7 @@ impl Trust {
     pub(crate) fn check_reply(&self, reply: &TrustReply) -> Result<(), TrustRejection> {
         let fits = match reply {
             TrustReply::Founded | TrustReply::AuthorityReplaced => !self.authorities.is_empty(),
-            TrustReply::Login(_) => true,
+            TrustReply::Login(_) | TrustReply::Configured(_) => true,
             TrustReply::WebRootSet => self.web_root.is_some(),
             TrustReply::Invited(id) | TrustReply::Admitted(id) => self.invitations.contains_key(id),
             TrustReply::InvitationCancelled(id) => !self.invitations.contains_key(id),
@@ -302,6 +332,7 @@ impl Trust {
                 generation: self.newest_generation(),
             },
             TrustReply::Login(changed) => TrustOutcome::Login(Arc::clone(changed)),
+            TrustReply::Configured(changed) => TrustOutcome::Configured(changed.clone()),
             TrustReply::WebRootSet => TrustOutcome::WebRootSet,
             TrustReply::Invited(id) => TrustOutcome::Invited(invitation(id)),
             TrustReply::Admitted(id) => TrustOutcome::Admitted(invitation(id)),
@@ -356,6 +387,16 @@ impl TrustPlan {
                     return Err(TrustRejection::Moved);
                 }
                 self.put(TrustRow::WebRoot(Arc::clone(new)));
+            }
+            TrustEvent::Configured(change) => {
+                let name = change.changed().name;
+                change.check(self.after.setting(&name))?;
+                if let Some(old) = self.after.settings.remove(&setting::key(&name)) {
+                    self.note_deleted(&TrustRow::Setting(old));
+                }
+                if let SettingChange::Put(new) = change {
+                    self.put(TrustRow::Setting(new.clone()));
+                }
             }
             TrustEvent::Invited(invitation) => {
                 let same_id = self.after.invitations.get(&invitation.id);

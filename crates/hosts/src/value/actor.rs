@@ -68,6 +68,15 @@ impl ActorName {
     }
 }
 
+impl Actor {
+    /// The name of the node, if this is root on one: `admin:root@NAME.ID`.
+    pub fn root_of(&self) -> Option<&str> {
+        let place = self.name.as_str().strip_prefix("root@")?;
+        let (node, id) = place.rsplit_once('.')?;
+        (self.role == Role::Admin && id.parse::<u64>().is_ok()).then_some(node)
+    }
+}
+
 /// A text that is not an [`Actor`].
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
 pub enum InvalidActor {

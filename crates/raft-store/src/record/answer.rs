@@ -14,7 +14,7 @@ use super::stored::{Stored, load, load_required};
 use super::trust::{TrustOutcomeShape, pass_format};
 use super::wire::{DecodeError, FieldError, encoded, versioned};
 use super::{
-    EDITS, FAILOVER, FIRST, LOGINS, RECORDS, RECOVERY, SITES, SNAPSHOTS, TRUST, WITHDRAWN,
+    EDITS, FAILOVER, FIRST, LOGINS, RECORDS, RECOVERY, SETTINGS, SITES, SNAPSHOTS, TRUST, WITHDRAWN,
 };
 use crate::limits::COMMAND_BYTES_MAX;
 
@@ -34,6 +34,7 @@ pub fn encode_answer(answer: &Answer) -> Bytes {
             Outcome::Trust(TrustOutcome::KeyIssued(_)) => RECORDS,
             Outcome::Trust(TrustOutcome::Login(_) | TrustOutcome::WebRootSet) => LOGINS,
             Outcome::Trust(TrustOutcome::AuthorityReplaced { .. }) => RECOVERY,
+            Outcome::Trust(TrustOutcome::Configured(_)) => SETTINGS,
             Outcome::Trust(_) => TRUST,
             Outcome::Judged(_) => FAILOVER,
             Outcome::Rejoined(_) => SITES,

@@ -12,8 +12,8 @@ use super::stored::{Stored, load};
 use super::trust::pass_format;
 use super::wire::FieldError;
 use super::{
-    CLOCKS, EDITS, FAILOVER, FIRST, HISTORY, LEVEL, LINES, LOGINS, RECORDS, RECOVERY, SITES,
-    SNAPSHOTS, TRUST, WITHDRAWN,
+    CLOCKS, EDITS, FAILOVER, FIRST, HISTORY, LEVEL, LINES, LOGINS, RECORDS, RECOVERY, SETTINGS,
+    SITES, SNAPSHOTS, TRUST, WITHDRAWN,
 };
 
 message! {
@@ -82,6 +82,7 @@ pub fn change_format(change: &Change) -> u32 {
         Reply::Trust(TrustReply::KeyIssued(_)) => RECORDS,
         Reply::Trust(TrustReply::Login(_) | TrustReply::WebRootSet) => LOGINS,
         Reply::Trust(TrustReply::AuthorityReplaced) => RECOVERY,
+        Reply::Trust(TrustReply::Configured(_)) => SETTINGS,
         Reply::Trust(_) => TRUST,
         Reply::Judged(_) => FAILOVER,
         Reply::Rejoined(_) => SITES,
@@ -110,6 +111,7 @@ pub fn change_format(change: &Change) -> u32 {
         }
         Event::Trust(TrustEvent::LoginChanged { .. } | TrustEvent::WebRootSet { .. }) => LOGINS,
         Event::Trust(TrustEvent::AuthorityReplaced(_)) => RECOVERY,
+        Event::Trust(TrustEvent::Configured(_)) => SETTINGS,
         Event::Trust(_) => TRUST,
         _ => FIRST,
     };

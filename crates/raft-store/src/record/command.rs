@@ -18,7 +18,8 @@ use super::trust::TrustCommandShape;
 use super::update::NameUpdateShape;
 use super::wire::{DecodeError, FieldError, encoded, message, versioned};
 use super::{
-    EXACT, FAILOVER, FIRST, LINES, LOGINS, RECORDS, RECOVERY, SITES, SNAPSHOTS, TRUST, WITHDRAWN,
+    EXACT, FAILOVER, FIRST, LINES, LOGINS, RECORDS, RECOVERY, SETTINGS, SITES, SNAPSHOTS, TRUST,
+    WITHDRAWN,
 };
 use crate::limits::COMMAND_BYTES_MAX;
 
@@ -69,6 +70,7 @@ pub fn command_format(command: &Command) -> u32 {
         Command::UpdateNames(_) | Command::Trust(TrustCommand::IssueKey { .. }) => RECORDS,
         Command::Trust(TrustCommand::Login(_) | TrustCommand::SetWebRoot(_)) => LOGINS,
         Command::Trust(TrustCommand::ReplaceAuthority { .. }) => RECOVERY,
+        Command::Trust(TrustCommand::Configure(_) | TrustCommand::IssuePass { .. }) => SETTINGS,
         Command::Trust(_) => TRUST,
     }
 }

@@ -3,6 +3,7 @@
 mod answer;
 mod change;
 mod login;
+mod setting;
 
 use bytes::Bytes;
 use hosts::trust::{Accepts, Admission, Authority, Invitation, Pass, Purpose, TrustRow};
@@ -10,6 +11,7 @@ use hosts::trust::{Accepts, Admission, Authority, Invitation, Pass, Purpose, Tru
 pub(crate) use self::answer::{TrustOutcomeShape, TrustRejectionShape, TrustReplyShape};
 pub(crate) use self::change::{TrustCommandShape, TrustEventShape};
 use self::login::{LoginShape, WebRootShape};
+use self::setting::SettingShape;
 use super::stored::Stored;
 use super::wire::{DecodeError, FieldError, decode_row, encoded};
 use super::{PASS_ENDS, TRUST};
@@ -37,6 +39,7 @@ oneof! {
         1 Authority(_) as "authority": message(AuthorityShape),
         2 Invitation(_) as "invitation": message(InvitationShape),
         3 Pass(_) as "pass": message(PassShape),
+        8 Setting(_) as "setting": message(SettingShape),
         85 Login(_) as "login": message(LoginShape),
         86 WebRoot(_) as "web_root": message(WebRootShape),
     }

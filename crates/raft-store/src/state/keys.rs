@@ -78,6 +78,7 @@ impl StateKey {
                 [b"t/a", &generation.to_be_bytes()[..]].concat()
             }
             Self::Trust(TrustKey::Login(key)) => [b"t/l", &key.as_bytes()[..]].concat(),
+            Self::Trust(TrustKey::Setting(key)) => [b"t/s", &key.as_bytes()[..]].concat(),
             Self::Trust(TrustKey::WebRoot) => b"t/w".to_vec(),
             Self::Trust(TrustKey::Invitation(id)) => {
                 [b"t/i", &id.as_u128().to_be_bytes()[..]].concat()

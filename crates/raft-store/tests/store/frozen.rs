@@ -15,6 +15,7 @@ mod rejected;
 mod rotation;
 mod rows;
 mod samples;
+mod settings;
 mod trust;
 mod undo;
 mod update;

@@ -3,6 +3,7 @@
 use hosts::trust::{TrustOutcome, TrustRejection, TrustReply};
 
 use super::login::{LoginChangedShape, LoginRejectionShape};
+use super::setting::{SettingChangedShape, SettingRejectionShape};
 use super::{InvitationShape, PassShape};
 use crate::record::stored::Stored;
 use crate::record::wire::FieldError;
@@ -15,6 +16,7 @@ oneof! {
         4 Renewed(_) as "renewed": string,
         5 Revoked(_) as "revoked": string,
         6 InvitationCancelled(_) as "invitation_cancelled": bytes,
+        8 Configured(_) as "configured": message(SettingChangedShape),
         70 KeyIssued(_) as "key_issued": string,
         85 Login(_) as "": message(Box<LoginChangedShape>),
         86 WebRootSet,
@@ -30,6 +32,7 @@ oneof! {
         4 Renewed(_) as "renewed": message(PassShape),
         5 Revoked(_) as "revoked": message(PassShape),
         6 InvitationCancelled(_) as "invitation_cancelled": bytes,
+        8 Configured(_) as "configured": message(SettingChangedShape),
         70 KeyIssued(_) as "key_issued": message(PassShape),
         85 Login(_) as "": message(Box<LoginChangedShape>),
         86 WebRootSet,
@@ -59,6 +62,7 @@ oneof! {
         13 TooManyPasses,
         14 NodeIdTaken { id }: uint64,
         15 Moved,
+        16 Setting(_) as "": message(SettingRejectionShape),
         70 ReservedName { name } as "reserved_name": string,
         85 Login(_) as "": message(LoginRejectionShape),
     }

@@ -3,6 +3,7 @@
 use hosts::trust::{Admitted, Applicant, NewInvitation, TrustCommand, TrustEvent};
 
 use super::login::{LoginCommandShape, LoginShape, WebRootShape};
+use super::setting::SettingChangeShape;
 use super::{AuthorityShape, InvitationShape, PassShape};
 use crate::record::stored::{Stored, load};
 use crate::record::wire::{FieldError, required};
@@ -22,6 +23,11 @@ oneof! {
         },
         5 Revoke { identity } as "revoke": string,
         6 CancelInvitation { id } as "cancel_invitation": bytes,
+        7 IssuePass as "issue_pass": IssuePassShape {
+            1 identity: string,
+            2 key: bytes,
+        },
+        8 Configure(_) as "configure": message(SettingChangeShape),
         70 IssueKey as "issue_key": IssueKeyShape {
             1 name: string,
             2 salt: bytes,
@@ -69,6 +75,7 @@ oneof! {
             1 old as "": optional message(PassShape),
             2 new as "": message(PassShape),
         },
+        8 Configured(_) as "configured": message(SettingChangeShape),
         140 AuthorityReplaced(_) as "authority_replaced": message(AuthorityShape),
     }
     by hand {

@@ -1,0 +1,238 @@
+//! Settings of the whole cluster, which outlive every node: the destinations of alarms, and the schedule of backups (ADR 47).
+
+use std::fmt;
+use std::sync::Arc;
+use std::time::Duration;
+
+use thiserror::Error;
+
+use super::canonical::add_actor;
+use super::decide::TrustDraft;
+use super::{TrustEvent, TrustOutcome, TrustRejection, TrustReply};
+use crate::digest::{Canon, Sha256};
+use crate::limits::DESTINATIONS_MAX;
+use crate::projection::Projection;
+use crate::value::{Actor, Timestamp};
+
+/// A row of the trust table that only admins change, and that undo and rollback leave alone.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Setting {
+    /// A destination of alarms.
+    Destination(Arc<Destination>),
+    /// The schedule of backups.
+    Schedule(Arc<BackupSchedule>),
+}
+
+/// A URL to which the nodes send alarms.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Destination {
+    /// Not empty, and in lower case.
+    pub name: String,
+    /// The URL.
+    pub url: SecretUrl,
+    /// Its scheme, host and port, which may be shown.
+    pub origin: String,
+    /// How long a problem lasts before it is sent.
+    pub after: Duration,
+    /// Whether it gets heartbeats instead of alarms.
+    pub is_heartbeat: bool,
+    /// The stamp of the change that has added it. The leader sets it.
+    pub added: Timestamp,
+}
+
+/// A URL that must appear in no output.
+#[derive(Clone, PartialEq, Eq)]
+pub struct SecretUrl(pub String);
+
+/// A timer outside the nodes that should make backups.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct BackupSchedule {
+    /// Its caller.
+    pub by: Actor,
+    /// Its directory, which is only shown.
+    pub directory: String,
+    /// How long a change may be without a backup.
+    pub within: Duration,
+}
+
+/// A change of one setting, as a command and as an event.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum SettingChange {
+    /// Adds a setting, or replaces the schedule or a destination with the same name and URL.
+    Put(Setting),
+    /// Deletes the setting with this [name](Setting::name).
+    Remove(String),
+}
+
+/// The answer to a [`SettingChange`]. It has no secret.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct SettingChanged {
+    /// The [name](Setting::name) of the setting.
+    pub name: String,
+    /// Whether it was deleted.
+    pub is_removed: bool,
+}
+
+/// Why a [`SettingChange`] is rejected.
+#[derive(Clone, PartialEq, Eq, Debug, Error)]
+pub enum SettingRejection {
+    /// The name belongs to another URL.
+    #[error("the destination {0} exists with another URL: choose another name, or remove it first")]
+    Taken(String),
+    /// No destination has the name.
+    #[error("there is no destination {0}")]
+    Unknown(String),
+    /// There would be too many.
+    #[error("there are {DESTINATIONS_MAX} destinations already: remove one first")]
+    TooMany,
+}
+
+impl Setting {
+    /// The name of a destination; empty for the schedule.
+    pub fn name(&self) -> &str {
+        match self {
+            Self::Destination(destination) => &destination.name,
+            Self::Schedule(_) => "",
+        }
+    }
+
+    pub(super) fn add_to<'c>(&self, canon: &'c mut Canon) -> &'c mut Canon {
+        match self {
+            Self::Destination(destination) => {
+                let Destination {
+                    name,
+                    url,
+                    origin,
+                    after,
+                    is_heartbeat,
+                    added,
+                } = &**destination;
+                let canon = canon.byte(1).text(name).text(&url.0).text(origin);
+                let canon = canon.number(after.as_secs()).byte((*is_heartbeat).into());
+                canon.number(added.as_millis())
+            }
+            Self::Schedule(schedule) => {
+                let BackupSchedule {
+                    by,
+                    directory,
+                    within,
+                } = &**schedule;
+                let canon = add_actor(canon.byte(2), by);
+                canon.text(directory).number(within.as_secs())
+            }
+        }
+    }
+}
+
+impl Destination {
+    /// Tells it from an earlier destination with the same name.
+    pub fn key(&self) -> String {
+        format!("{} {}", self.name, self.added.as_millis())
+    }
+}
+
+impl fmt::Debug for SecretUrl {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        out.write_str("SecretUrl")
+    }
+}
+
+impl SettingChange {
+    /// Its answer.
+    pub fn changed(&self) -> SettingChanged {
+        let (name, is_removed) = match self {
+            Self::Put(setting) => (setting.name().to_owned(), false),
+            Self::Remove(name) => (name.clone(), true),
+        };
+        SettingChanged { name, is_removed }
+    }
+
+    /// Checks the change against the setting that has its name.
+    pub(super) fn check(&self, old: Option<&Setting>) -> Result<(), SettingRejection> {
+        match (self, old) {
+            (Self::Put(Setting::Destination(new)), Some(Setting::Destination(old)))
+                if old.url != new.url =>
+            {
+                Err(SettingRejection::Taken(new.name.clone()))
+            }
+            (Self::Remove(name), None) if !name.is_empty() => {
+                Err(SettingRejection::Unknown(name.clone()))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    pub(super) fn add_to<'c>(&self, canon: &'c mut Canon) -> &'c mut Canon {
+        match self {
+            Self::Put(setting) => setting.add_to(canon),
+            Self::Remove(name) => canon.byte(3).text(name),
+        }
+    }
+}
+
+impl SettingChanged {
+    pub(super) fn action(&self) -> &'static str {
+        match (self.name.is_empty(), self.is_removed) {
+            (false, false) => "add destination",
+            (false, true) => "remove destination",
+            (true, false) => "schedule backups",
+            (true, true) => "unschedule backups",
+        }
+    }
+}
+
+impl SettingRejection {
+    pub(super) const fn reason(&self) -> &'static str {
+        match self {
+            Self::Taken(_) => "DESTINATION_EXISTS",
+            Self::Unknown(_) => "DESTINATION_NOT_FOUND",
+            Self::TooMany => "TOO_MANY_DESTINATIONS",
+        }
+    }
+}
+
+impl Projection {
+    /// The destinations of alarms, in no meaningful order.
+    pub fn destinations(&self) -> impl Iterator<Item = &Arc<Destination>> {
+        self.trust().destinations()
+    }
+
+    /// The schedule of backups.
+    pub fn backup_schedule(&self) -> Option<&Arc<BackupSchedule>> {
+        match self.trust().setting("")? {
+            Setting::Schedule(schedule) => Some(schedule),
+            Setting::Destination(_) => None,
+        }
+    }
+}
+
+pub(super) fn key(name: &str) -> Sha256 {
+    Sha256::of(name)
+}
+
+pub(super) fn draft(
+    hosts: &Projection,
+    change: &SettingChange,
+    now: Timestamp,
+) -> Result<TrustDraft, TrustRejection> {
+    let (changed, mut change) = (change.changed(), change.clone());
+    let old = hosts.trust().setting(&changed.name);
+    change.check(old)?;
+    if let SettingChange::Put(Setting::Destination(new)) = &mut change {
+        Arc::make_mut(new).added = match old {
+            Some(Setting::Destination(old)) => old.added,
+            _ => now,
+        };
+    }
+    let new = match &change {
+        SettingChange::Put(new) => Some(new),
+        SettingChange::Remove(_) => None,
+    };
+    Ok(match new == old {
+        true => TrustDraft::Nothing(TrustOutcome::Configured(changed)),
+        false => TrustDraft::Change(
+            vec![TrustEvent::Configured(change)],
+            TrustReply::Configured(changed),
+        ),
+    })
+}

@@ -1,0 +1,69 @@
+//! Settings of the cluster: their rows, changes and answers.
+
+use hosts::trust::{
+    BackupSchedule, Destination, SecretUrl, Setting, SettingChange, SettingChanged,
+    SettingRejection,
+};
+
+use crate::record::stored::Stored;
+use crate::record::wire::FieldError;
+
+oneof! {
+    SettingShape { kind: SettingKind } for Setting {
+        1 Destination(_) as "destination": message(DestinationShape),
+        2 Schedule(_) as "schedule": message(ScheduleShape),
+    }
+}
+
+message! {
+    DestinationShape for Destination {
+        1 name: string,
+        2 url: string,
+        3 origin: string,
+        // Milliseconds.
+        4 after: uint64,
+        5 is_heartbeat: bool,
+        6 added: uint64,
+    }
+}
+
+message! {
+    ScheduleShape for BackupSchedule {
+        1 by: string,
+        2 directory: string,
+        // Milliseconds.
+        3 within: uint64,
+    }
+}
+
+oneof! {
+    SettingChangeShape { kind: ChangeKind } for SettingChange {
+        1 Put(_) as "put": message(SettingShape),
+        2 Remove(_) as "remove": string,
+    }
+}
+
+message! {
+    SettingChangedShape for SettingChanged {
+        1 name: string,
+        2 is_removed: bool,
+    }
+}
+
+oneof! {
+    SettingRejectionShape { kind: RejectionKind } for SettingRejection {
+        1 Taken(_) as "taken": string,
+        2 Unknown(_) as "unknown": string,
+        3 TooMany,
+    }
+}
+
+impl Stored<String> for SecretUrl {
+    fn store(&self) -> String {
+        self.0.clone()
+    }
+
+    fn load(_: &'static str, wire: String) -> Result<Self, FieldError> {
+        Ok(Self(wire))
+    }
+}

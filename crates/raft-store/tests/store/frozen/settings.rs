@@ -1,0 +1,114 @@
+//! Frozen bytes of the destinations of alarms, and of the schedule of backups.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use hosts::trust::{
+    BackupSchedule, Destination, SecretUrl, Setting, SettingChange, SettingRejection, TrustCommand,
+    TrustEvent, TrustOutcome, TrustReply, TrustRow,
+};
+use hosts::{
+    Answer, Change, Command, Event, Outcome, Rejection, Reply, Revision, Sha256, Timestamp,
+};
+use raft_store::record::{self, Proposal};
+
+use super::frozen;
+use super::samples::change;
+
+fn settings() -> [Setting; 2] {
+    [
+        Setting::Destination(Arc::new(Destination {
+            name: "phone".into(),
+            url: SecretUrl("https://push.example/secret".into()),
+            origin: "https://push.example".into(),
+            after: Duration::from_secs(120),
+            is_heartbeat: true,
+            added: Timestamp::from_millis(1_795_197_600_000),
+        })),
+        Setting::Schedule(Arc::new(BackupSchedule {
+            by: "admin:root@attic.1".parse().unwrap(),
+            directory: "/mnt/nas".into(),
+            within: Duration::from_hours(48),
+        })),
+    ]
+}
+
+#[test]
+fn settings_keep_their_bytes_and_need_format_13() {
+    for (n, setting) in settings().into_iter().enumerate() {
+        let (encode, decode) = (record::encode_trust_row, record::decode_trust_row);
+        frozen(
+            &format!("row_trust_setting_{n}"),
+            &TrustRow::Setting(setting),
+            encode,
+            decode,
+        );
+    }
+    let changes = settings().map(SettingChange::Put).into_iter();
+    for (n, one) in changes
+        .chain(["phone", ""].map(|name| SettingChange::Remove(name.into())))
+        .enumerate()
+    {
+        let command = Command::Trust(TrustCommand::Configure(one.clone()));
+        assert_eq!(record::command_format(&command), 13);
+        frozen(
+            &format!("command_setting_{n}"),
+            &command,
+            record::encode_command,
+            record::decode_command,
+        );
+        let outcome = Outcome::Trust(TrustOutcome::Configured(one.changed()));
+        let answer = Answer {
+            revision: Revision::new(42),
+            outcome,
+        };
+        frozen(
+            &format!("answer_setting_{n}"),
+            &answer,
+            record::encode_answer,
+            record::decode_answer,
+        );
+        let change = Change {
+            reply: Reply::Trust(TrustReply::Configured(one.changed())),
+            events: vec![Event::Trust(TrustEvent::Configured(one))],
+            ..change()
+        };
+        assert_eq!(record::change_format(&change), 13);
+        let proposal = Proposal::Change { term: 3, change };
+        frozen(
+            &format!("proposal_setting_{n}"),
+            &proposal,
+            record::encode_proposal,
+            record::decode_proposal,
+        );
+    }
+}
+
+#[test]
+fn rejections_of_settings_and_a_new_pass_keep_their_bytes() {
+    let all = [
+        SettingRejection::Taken("a".into()),
+        SettingRejection::Unknown("b".into()),
+        SettingRejection::TooMany,
+    ];
+    for (n, rejection) in all.into_iter().enumerate() {
+        let rejection = Rejection::Trust(rejection.into());
+        frozen(
+            &format!("rejection_setting_{n}"),
+            &rejection,
+            record::encode_rejection,
+            record::decode_rejection,
+        );
+    }
+    let identity = "admin:root@attic.1".parse().unwrap();
+    let command = Command::Trust(TrustCommand::IssuePass {
+        identity,
+        key: Sha256::of("k"),
+    });
+    frozen(
+        "command_issue_pass",
+        &command,
+        record::encode_command,
+        record::decode_command,
+    );
+}
