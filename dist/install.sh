@@ -102,8 +102,6 @@ install_files() {
 }
 
 remove_files() {
-    # The daily backup would fail without the program. That of an earlier version does not know the command.
-    "$program" backup schedule --off >/dev/null 2>&1 || true
     if has_service; then
         service stop
         service disable

@@ -143,6 +143,7 @@ Version: $package_version
 Architecture: $arch
 Maintainer: $maintainer
 Installed-Size: $(du -sk --apparent-size "$deb/usr" | cut -f1)
+Recommends: ca-certificates
 Suggests: dnsmasq
 Section: net
 Priority: optional
@@ -187,6 +188,8 @@ END
 
 pack_oci() {
     part "$work/image" usr/bin usr/share/doc/router-hosts/LICENSE-MIT
+    # The roots for alarms over HTTPS.
+    install -D -m 644 /etc/ssl/certs/ca-certificates.crt "$work/image/etc/ssl/certs/ca-certificates.crt"
     dist/image.sh "$work/image" "$arch" "$version" "$out/router-hosts-$version-image-$arch.tar"
 }
 

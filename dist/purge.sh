@@ -12,6 +12,9 @@ rm -rf /etc/router-hosts /var/lib/router-hosts
 rm -rf /etc/systemd/system/router-hosts.service /etc/systemd/system/router-hosts.service.d
 rm -f /etc/systemd/system/multi-user.target.wants/router-hosts.service
 # `router-hosts backup schedule` writes these. The backups stay.
+if [ -d /run/systemd/system ] && [ -e /etc/systemd/system/router-hosts-backup.timer ]; then
+    systemctl disable --now router-hosts-backup.timer
+fi
 rm -f /etc/systemd/system/router-hosts-backup.service /etc/systemd/system/router-hosts-backup.timer
 rm -f /etc/systemd/system/timers.target.wants/router-hosts-backup.timer
 [ ! -e /etc/crontabs/root ] || sed -i '/# router-hosts backup schedule$/d' /etc/crontabs/root

@@ -146,3 +146,13 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, address: 10.0.0.7, check: "tcp:5432" }
             exp_annotations: { summary: "10.0.0.7 fails tcp:5432" }
+  - input_series:
+      - { series: 'router_hosts_backup_missing{instance="attic"}', values: "0x4 1x20" }
+    interval: 1m
+    alert_rule_test:
+      - { eval_time: 9m, alertname: RouterHostsBackupMissing, exp_alerts: [] }
+      - eval_time: 10m
+        alertname: RouterHostsBackupMissing
+        exp_alerts:
+          - exp_labels: { severity: warning }
+            exp_annotations: { summary: "The daily backup has ended: run router-hosts backup schedule" }

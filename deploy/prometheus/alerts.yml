@@ -75,6 +75,12 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} has restarted three times within an hour"
+      - alert: RouterHostsBackupMissing
+        expr: max(router_hosts_backup_missing) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The daily backup has ended: run router-hosts backup schedule"
       - alert: RouterHostsNameDown
         # The leader has the newest verdicts. Without one, RouterHostsNoQuorum fires.
         expr: max(router_hosts_names_down and on (instance) router_hosts_is_leader == 1) > 0

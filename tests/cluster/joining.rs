@@ -1,6 +1,7 @@
 //! Clusters that grow from nothing, as a script sets them up: `init`, `invite`, `join` and `serve`.
 
 mod access;
+mod alarms;
 
 use std::collections::BTreeSet;
 use std::fs::{self};

@@ -128,6 +128,7 @@ fn a_backup_and_its_key_restore_a_cluster_that_has_lost_all_nodes() {
     for block in blocks::<2>(BACKUPS) {
         home.follow(block);
     }
+    assert_eq!(attic.run("stat -c %a /mnt/key/key.json"), "600\n");
     let before = home.state();
     let lost = home.add_lost_host();
     // The timer's command saves the next state beside the first one.

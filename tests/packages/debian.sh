@@ -61,7 +61,8 @@ if command -v systemd-analyze >/dev/null; then
 fi
 
 on apt-get remove -qy router-hosts >"$work/apt" 2>&1 || fail "$(cat "$work/apt")"
-is_gone /usr/bin/router-hosts /run/node /run/timer $daily.service $daily.timer
+is_gone /usr/bin/router-hosts /run/node
+[ -e "$root$daily.timer" ] || fail "the removal deleted the timer"
 cmp "$root/mnt/my nas"/*.backup "$work/daily.backup" || fail "the removal deleted the backup"
 [ -e "$root/var/lib/router-hosts/MEMBER" ] || fail "the removal deleted the data"
 install_version 1.1.0

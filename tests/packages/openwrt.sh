@@ -151,7 +151,7 @@ wait_for on router-hosts host get nas.lan
 
 grep -q "backup create" "$crontab" || fail "an upgrade removed the daily backup"
 on /tmp/control/prerm remove
-[ "$(cat "$crontab")" = "0 4 * * * reboot" ] || fail "after the removal, the crontab has: $(cat "$crontab")"
+grep -q "backup create" "$crontab" || fail "the removal deleted the daily backup"
 is_gone /tmp/node /etc/rc.d/S95router-hosts /etc/rc.d/K10router-hosts
 [ -e "$root/etc/router-hosts/data/MEMBER" ] || fail "the removal deleted the data"
 
@@ -163,3 +163,4 @@ on /tmp/router-hosts-1.1.0-linux-amd64/install.sh >/dev/null
 cmp "$config" "$work/config" || fail "install.sh did not replace the old hook"
 on /tmp/router-hosts-1.1.0-linux-amd64/install.sh purge >/dev/null
 is_gone /etc/router-hosts /lib/upgrade/router-hosts-kept.sh
+[ "$(cat "$crontab")" = "0 4 * * * reboot" ] || fail "after the purge, the crontab has: $(cat "$crontab")"

@@ -545,6 +545,17 @@ async fn call_all(
         ("status", done(client.status(status).await)),
         ("wait_published", done(client.wait_published(wait).await)),
         ("compare", done(client.compare(compare).await)),
+        (
+            "test_destinations",
+            done(
+                client
+                    .test_destinations(proto::peer::TestDestinationsPeer {
+                        route: route.clone(),
+                        request: None,
+                    })
+                    .await,
+            ),
+        ),
         ("fetch_snapshot", done(client.fetch_snapshot(fetch).await)),
         ("keep_authority", done(client.keep_authority(key).await)),
         (

@@ -85,7 +85,10 @@ const WRITES: [&str; 17] = [
     "get_session",
     "diff_session",
 ];
-const MANAGES: [&str; 15] = [
+const MANAGES: [&str; 18] = [
+    "change_setting",
+    "test_destinations",
+    "report_backup",
     "backup",
     "get_recovery_key",
     "create_dns_key",
@@ -102,7 +105,8 @@ const MANAGES: [&str; 15] = [
     "change_login",
     "cancel_invitation",
 ];
-const PEERS: [&str; 22] = [
+const PEERS: [&str; 23] = [
+    "peer test_destinations",
     "peer append",
     "peer vote",
     "peer pre_vote",
@@ -377,6 +381,27 @@ pub(crate) async fn call_all(channel: Channel) -> BTreeMap<&'static str, Result<
                     .await,
             ),
         ),
+        (
+            "change_setting",
+            done(
+                ops.change_setting(proto::cluster::ChangeSettingRequest::default())
+                    .await,
+            ),
+        ),
+        (
+            "test_destinations",
+            done(
+                ops.test_destinations(proto::cluster::TestDestinationsRequest::default())
+                    .await,
+            ),
+        ),
+        (
+            "report_backup",
+            done(
+                ops.report_backup(proto::cluster::ReportBackupRequest::default())
+                    .await,
+            ),
+        ),
         ("backup", done(ops.backup(BackupRequest::default()).await)),
         (
             "get_recovery_key",
@@ -470,6 +495,13 @@ pub(crate) async fn call_all(channel: Channel) -> BTreeMap<&'static str, Result<
         (
             "peer wait_published",
             done(peer.wait_published(WaitPublishedPeer::default()).await),
+        ),
+        (
+            "peer test_destinations",
+            done(
+                peer.test_destinations(proto::peer::TestDestinationsPeer::default())
+                    .await,
+            ),
         ),
         (
             "peer compare",

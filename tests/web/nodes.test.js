@@ -1,6 +1,8 @@
 // Failover and Nodes.
 
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
 import { act, button, errorAt, field, link, open, row, scenario, screenshot, sees, signIn, slowScenario } from './browser.js';
 import { api, cli, failoverTargets, members, untilProbed } from './cluster.js';
 
@@ -68,6 +70,33 @@ slowScenario('a name that stays is returned to its recovered primary', async ({ 
   await button(page, 'Return to primary').click({ timeout: 90_000 });
   await sees(page, 'Returned to the primary');
   await api('DELETE', '/failover/mail.move.lan');
+});
+
+scenario('a destination is added, tested and removed, and a downloaded backup is the last one', async ({ page, allow }) => {
+  allow(/status of 400.*destinations/);
+  let received = 0;
+  const receiver = createServer((_, response) => response.end(String(++received))).listen(0, '127.0.0.1').unref();
+  await once(receiver, 'listening');
+  await signIn(page, 'nodes');
+  await button(page, 'Add destination').click();
+  await field(page, 'URL').fill('ntfy.sh/hush');
+  await button(page, 'Add and test').click();
+  await sees(page, /does not begin with https/);
+  await field(page, 'URL').fill(`http://127.0.0.1:${receiver.address().port}/hush`);
+  await field(page, 'Name').fill('phone');
+  await button(page, 'Add and test').click();
+  await sees(row(page.getByRole('dialog'), 'n3'), 'Delivered');
+  await button(page, 'Done').click();
+  await act(page, 'phone', 'Test');
+  await button(page, 'Done').click();
+  assert.equal(received, 6);
+  assert.doesNotMatch(await page.content(), /hush/);
+  const [download] = await Promise.all([page.waitForEvent('download'), link(page, 'Download a backup').click()]);
+  await download.path();
+  await sees(page, /^0 changes$/);
+  await screenshot(page, 'alarms and backups');
+  await act(page, 'phone', 'Remove');
+  await sees(page, /No destination yet/);
 });
 
 scenario('leadership is transferred, and a removal asks twice for the last spare voter', async ({ page, allow }) => {

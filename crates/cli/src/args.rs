@@ -3,6 +3,7 @@
 //! Addresses, names, tags and other values are parsed here, before anything is sent. docs/commands.md is generated from
 //! the help texts.
 
+pub(crate) mod alarm;
 pub(crate) mod backup;
 pub(crate) mod cert;
 pub(crate) mod cluster;
@@ -153,10 +154,12 @@ pub(crate) enum Command {
     /// Checks for keepalived, which moves a virtual address
     #[command(subcommand, hide = true)]
     Vip(vip::Vip),
-    /// Test the alarm hooks of the node on this machine
-    #[cfg(feature = "node")]
-    #[command(subcommand, after_help = "Example:\n  router-hosts alarm test")]
-    Alarm(Alarm),
+    /// Send alarms to a phone or a chat
+    #[command(
+        subcommand,
+        after_help = "Example:\n  router-hosts alarm add https://ntfy.sh/SECRET"
+    )]
+    Alarm(alarm::Alarm),
     /// Manage the accounts of the page
     #[command(subcommand, after_help = login::USER_HELP)]
     User(login::User),
@@ -267,19 +270,6 @@ pub(crate) enum Config {
     Check {
         /// Check this node configuration instead
         #[cfg(feature = "node")]
-        #[arg(long, value_name = "FILE")]
-        node: Option<PathBuf>,
-    },
-}
-
-/// Subcommands of `router-hosts alarm`.
-#[cfg(feature = "node")]
-#[derive(Subcommand, Debug)]
-pub(crate) enum Alarm {
-    /// Run the alarm hooks of this node with a test alarm
-    #[command(after_help = "Example:\n  router-hosts alarm test")]
-    Test {
-        /// Configuration of the node [default: that of this machine]
         #[arg(long, value_name = "FILE")]
         node: Option<PathBuf>,
     },

@@ -1,6 +1,5 @@
 //! Runs the commands: makes calls from arguments, and reports from answers.
 
-#[cfg(feature = "node")]
 mod alarm;
 mod backup;
 mod cert;
@@ -41,7 +40,7 @@ use crate::args::{Cli, Command, Dns};
 use client::command::{ended, in_one_thread, log, output, settings};
 use client::flags::Global;
 use client::output::Output;
-use client::{Client, signals};
+use client::{Client, RequestKey, signals};
 use hosts::RequestId;
 #[cfg(feature = "node")]
 use machine::{leave, new_node, own_node, root_access};
@@ -72,15 +71,7 @@ pub(crate) fn run(Cli { global, command }: Cli) -> ExitCode {
             let output = Output::new(global.format, global.notes());
             ended(&output, man::run(&directory, &output))
         }
-        #[cfg(feature = "node")]
-        Command::Alarm(command) => {
-            let settings = settings(&global);
-            let output = output(&global, &settings);
-            ended(
-                &output,
-                settings.and_then(|settings| alarm::run(command, &settings, &output)),
-            )
-        }
+        Command::Alarm(command) => alarm::run(command, &global),
         Command::Config(command) => {
             let settings = settings(&global);
             let output = output(&global, &settings);
@@ -272,6 +263,8 @@ fn run_with_client(
 ) -> ExitCode {
     log(global);
     signals::listen();
+    #[cfg(feature = "node")]
+    root_access::restore_missing(global);
     let settings = settings(global);
     let output = output(global, &settings);
     let result = settings.and_then(|settings| {
@@ -295,7 +288,9 @@ fn run_with_client(
             result
         });
         #[cfg(feature = "node")]
-        let result = result.map_err(|failure| own_node::explain(failure, &settings));
+        let result = result.map_err(|failure| {
+            own_node::explain(root_access::restore_refused(failure, &settings), &settings)
+        });
         // Only the leader has an edit session.
         match is_read && client.session().is_none() {
             true => result.map_err(suggest_local_read),
@@ -311,6 +306,11 @@ fn suggest_local_read(failure: Failure) -> Failure {
         true => failure.hint(reasons::NO_QUORUM_FOR_READ.hint()),
         false => failure,
     }
+}
+
+/// A request with a random id.
+fn new_request() -> Result<RequestKey, Failure> {
+    Ok(RequestKey::new(request_id(None)?, None))
 }
 
 /// The id of a request: the one on the command line, else 128 random bits.

@@ -28,8 +28,6 @@ pub(crate) use cert::{CertificateView, Certificates, RevokedIdentities};
 pub(crate) use cluster::{Invited, Joined, LeaderView, NodeRemoved, Rotated};
 #[cfg(feature = "node")]
 pub(crate) use cluster::{Restored, nodes_usual};
-#[cfg(feature = "node")]
-pub(crate) use config::AlarmTested;
 pub(crate) use config::{Checked, Shown};
 #[cfg(feature = "node")]
 pub(crate) use connection::{Connection, ConnectionState, ConnectionStep};

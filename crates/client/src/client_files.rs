@@ -53,13 +53,9 @@ impl ClientFiles {
         match fs::read_to_string(&path) {
             Ok(pem) => OwnKey::from_pem(&pem).map_err(|cause| unusable(&path, &cause)),
             Err(cause) if cause.kind() == io::ErrorKind::NotFound => {
-                let directory = self.directory.join(FILES);
-                let mut missing = DirBuilder::new();
-                let created = missing.recursive(true).mode(0o700).create(&directory);
-                created.map_err(|cause| unusable(&directory, &cause))?;
                 let key = OwnKey::generate()
                     .map_err(|cause| Failure::of(reasons::RANDOM, chain(&cause)))?;
-                self.write_file(KEY, &key.pem())?;
+                self.replace_key(&key)?;
                 Ok(key)
             }
             Err(cause) => Err(unusable(&path, &cause)),
@@ -112,9 +108,23 @@ impl ClientFiles {
         fs::read(self.config()).is_ok_and(|content| self.are_named_in(&content))
     }
 
-    /// Whether certificate and key exist.
+    /// Replaces the private key.
+    ///
+    /// # Errors
+    /// The disk fails.
+    pub fn replace_key(&self, key: &OwnKey) -> Result<(), Failure> {
+        let directory = self.directory.join(FILES);
+        let created = DirBuilder::new()
+            .recursive(true)
+            .mode(0o700)
+            .create(&directory);
+        created.map_err(|cause| unusable(&directory, &cause))?;
+        self.write_file(KEY, &key.pem())
+    }
+
+    /// Whether certificate, key and authorities exist.
     pub fn are_complete(&self) -> bool {
-        [KEY, CERTIFICATE]
+        [KEY, CERTIFICATE, AUTHORITIES]
             .iter()
             .all(|name| self.directory.join(name).exists())
     }

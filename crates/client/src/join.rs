@@ -206,15 +206,35 @@ pub async fn enrol(
 /// # Errors
 /// The cluster refuses, or does not answer.
 pub async fn renew(greeted: &Greeted, key: &OwnKey) -> Result<String, Failure> {
-    let certificate_request = key.request().map_err(no_request)?.into();
     let request = pb::RenewRequest {
-        certificate_request,
+        certificate_request: key.request().map_err(no_request)?.into(),
+        ..Default::default()
     };
+    Ok(certify(greeted, request).await?.certificate)
+}
+
+/// Gets a certificate for root on the node whose connection `greeted` is, with the authorities of the cluster.
+///
+/// # Errors
+/// The cluster refuses, or does not answer.
+pub async fn certify_root(greeted: &Greeted, key: &OwnKey) -> Result<pb::RenewResponse, Failure> {
+    // An earlier version must not take this key for that of the node, so it has a field of its own.
+    let request = pb::RenewRequest {
+        administrator_request: key.request().map_err(no_request)?.into(),
+        ..Default::default()
+    };
+    certify(greeted, request).await
+}
+
+async fn certify(
+    greeted: &Greeted,
+    request: pb::RenewRequest,
+) -> Result<pb::RenewResponse, Failure> {
     let mut service = Service::new(greeted.channel.clone());
     let answer = timeout(ENROL, service.renew(request)).await.ok();
     let answer = answer.map(|answer| answer.map(tonic::Response::into_inner));
     match retry::classify(answer, &greeted.tls_outcome, false) {
-        Verdict::Answered(pb::RenewResponse { certificate, .. }) => Ok(certificate),
+        Verdict::Answered(answer) => Ok(answer),
         Verdict::Settled(failure) | Verdict::Refused(failure) => Err(failure),
         Verdict::Elsewhere(failure) => {
             let why = retry::describe(&failure);

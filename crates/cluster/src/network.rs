@@ -37,6 +37,14 @@ pub trait Network: fmt::Debug + Send + Sync + 'static {
     /// The name is unknown, or none of its addresses answers.
     fn connect<'a>(&'a self, address: &'a str) -> BoxFuture<'a, io::Result<Io>>;
 
+    /// The addresses that [`Self::connect`] would try. By default only an IP address is known.
+    ///
+    /// # Errors
+    /// The name is unknown.
+    fn look_up<'a>(&'a self, address: &'a str) -> BoxFuture<'a, io::Result<Vec<SocketAddr>>> {
+        Box::pin(async move { Ok(vec![address.parse().map_err(io::Error::other)?]) })
+    }
+
     /// Listens on `address`, `HOST:PORT`. Port 0 selects a free port, which [`Listener::local_addr`] returns.
     ///
     /// # Errors
@@ -100,6 +108,10 @@ impl Network for Tcp {
             set_socket_send_buffer_size(&stream, limits::SEND_BUFFER_BYTES)?;
             Ok(Box::new(stream) as Io)
         })
+    }
+
+    fn look_up<'a>(&'a self, address: &'a str) -> BoxFuture<'a, io::Result<Vec<SocketAddr>>> {
+        Box::pin(self.dns.find(address))
     }
 
     fn listen<'a>(&'a self, address: &'a str) -> BoxFuture<'a, io::Result<Box<dyn Listener>>> {

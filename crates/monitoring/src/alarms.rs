@@ -2,17 +2,36 @@
 //!
 //! Every node derives all of them from what it learns anyway: its own state, and the answers to the status requests of
 //! the peer monitor. The hooks of the leader report what another node cannot report itself. All else is reported by the
-//! node that has it, and a missing majority by every node that sees none. [`publish::hooks::alarms`] decides when.
+//! node that has it, and a missing majority by every node that sees none. For a node without an alarm hook, the first
+//! one that has such a hook reports. [`publish::hooks::alarms`] decides when. Destinations have their own rules.
 
+use crate::cluster_status::hooks::is_for_alarms;
 use crate::cluster_status::{StatusCollector, silent_status};
 use crate::problems::{AlarmText, Reporter, Survey};
+use hosts::trust::Destination;
 use identity::uri_name::ClusterId;
 use proto::cluster::{NodeStatus, Role};
 use proto::convert::timestamp_to_wire;
 use publish::hooks::alarms::{Alarm, AlarmKind};
 use publish::limits::ALARM_AFTER;
+use std::sync::Arc;
 use third_vote::is_third_vote;
 use tokio::time::Instant;
+
+/// What a node knows after a poll, as far as it decides on messages to destinations.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Outlook {
+    /// The destinations. Without one, the rest is empty.
+    pub destinations: Vec<Arc<Destination>>,
+    /// The problems that this node sees.
+    pub alarms: Vec<Alarm>,
+    /// Whether a leader with a majority answers.
+    pub has_leader: bool,
+    /// The ids of the problems that the leader sees. Without a leader: the missing majority, and this node's own problems.
+    pub confirmed: Vec<String>,
+    /// The place of this node among those that answer: the leader has 0, and the others follow by id.
+    pub rank: u32,
+}
 
 impl StatusCollector {
     /// Returns the present alarms after a poll that the nodes in `others` have answered. `before` are those of the last
@@ -30,7 +49,19 @@ impl StatusCollector {
         });
         let mut survey = self.survey(nodes.collect());
         survey.confirmed = reaching_majority(&survey);
-        alarms(self.cluster, &survey, before)
+        let alarms = alarms(self.cluster, &survey, before);
+        let destinations = self
+            .applied
+            .borrow()
+            .projection
+            .destinations()
+            .cloned()
+            .collect();
+        let now = outlook(destinations, &survey, &alarms);
+        if *self.outlook.borrow() != now {
+            self.outlook.send_replace(now);
+        }
+        alarms
     }
 
     /// The alarms of the status: those that have lasted for the default time of alarm hooks.
@@ -39,6 +70,52 @@ impl StatusCollector {
         let lasting = alarms.iter().flatten().filter(|alarm| has_lasted(alarm));
         lasting.map(to_wire).collect()
     }
+}
+
+fn outlook(destinations: Vec<Arc<Destination>>, survey: &Survey, alarms: &[Alarm]) -> Outlook {
+    if destinations.is_empty() {
+        return Outlook::default();
+    }
+    let leader = survey.leader().ok();
+    let place = |id| (leader.is_none_or(|leader| leader.id != id), id);
+    let before = survey
+        .nodes
+        .iter()
+        .filter(|node| node.reachable && place(node.id) < place(survey.own));
+    let own = alarms.iter().filter(|alarm| {
+        leader.is_some() || (alarm.node == survey.own_name() && alarm.is_reported_here)
+    });
+    Outlook {
+        destinations,
+        alarms: alarms.to_vec(),
+        has_leader: leader.is_some(),
+        confirmed: match leader.filter(|leader| leader.id != survey.own) {
+            Some(leader) => leader.alarm_ids.clone(),
+            None => own.map(|alarm| alarm.id.clone()).collect(),
+        },
+        rank: before.map(|_| 1).sum(),
+    }
+}
+
+/// Whether the hooks of this node report a problem of `node`.
+fn is_reported_here(survey: &Survey, reporter: Reporter, node: &str) -> bool {
+    let leader = survey.leader().ok().map(|leader| leader.id);
+    let should = |one: &&NodeStatus| match reporter {
+        Reporter::Everyone => true,
+        Reporter::Leader => leader == Some(one.id),
+        Reporter::Node => one.name == node,
+        Reporter::NodeAndLeader => leader == Some(one.id) || one.name == node,
+    };
+    let has_hook = |one: &&NodeStatus| one.hooks.iter().any(is_for_alarms);
+    let answering = || survey.nodes.iter().filter(|one| one.reachable);
+    let reporters: Vec<_> = answering().filter(should).collect();
+    let stand_in = answering()
+        .find(has_hook)
+        .filter(|_| !reporters.is_empty() && !reporters.iter().any(has_hook));
+    reporters
+        .into_iter()
+        .chain(stand_in)
+        .any(|one| one.id == survey.own)
 }
 
 fn has_lasted(alarm: &Alarm) -> bool {
@@ -100,7 +177,6 @@ fn alarm(cluster: ClusterId, survey: &Survey, text: AlarmText<'_>) -> Alarm {
         ends,
     } = text;
     let own = survey.own_name();
-    let leads = survey.leader().is_ok_and(|leader| leader.id == survey.own);
     // A hash, because names may have characters that are not valid in a URL or a file name.
     let hash = hosts::sha256(format!("{cluster} {} {node} {object}", kind.as_str()));
     Alarm {
@@ -111,12 +187,7 @@ fn alarm(cluster: ClusterId, survey: &Survey, text: AlarmText<'_>) -> Alarm {
         text_at_end: ends,
         since: survey.now,
         began: Instant::now(),
-        is_reported_here: match reporter {
-            Reporter::Everyone => true,
-            Reporter::Leader => leads,
-            Reporter::Node => node == own,
-            Reporter::NodeAndLeader => leads || node == own,
-        },
+        is_reported_here: is_reported_here(survey, reporter, node),
     }
 }
 
@@ -208,6 +279,26 @@ mod tests {
         let wire = to_wire(&silent[0]);
         assert_eq!((&*wire.kind, &*wire.node), ("NODE_SILENT", "n3"));
         assert_eq!(wire.since, Some(timestamp_to_wire(NOW)));
+    }
+
+    #[test]
+    fn the_first_node_with_an_alarm_hook_reports_for_a_leader_without_one() {
+        let reporters = |with_hook: &[u64]| {
+            let fault = |s: &mut Survey| {
+                s.backup_problem = "the daily backup has ended".into();
+                for id in with_hook {
+                    let event = hook::Event::Alarm.into();
+                    node(s, *id).hooks = vec![proto::cluster::Hook {
+                        event,
+                        ..Default::default()
+                    }];
+                }
+            };
+            [1, 2, 3].map(|own| poll(own, fault, &[])[0].is_reported_here)
+        };
+        assert_eq!(reporters(&[1, 2, 3]), [true, false, false]);
+        assert_eq!(reporters(&[2, 3]), [true, true, false]);
+        assert_eq!(reporters(&[3]), [true, false, true]);
     }
 
     #[test]

@@ -1,7 +1,9 @@
 //! Collects the states of the nodes for the status.
 
+use crate::alarms::Outlook;
 use crate::cluster_view::ClusterView;
 use crate::http::OwnNames;
+use crate::notes::Notes;
 use crate::peer_monitor::{StaleFiles, UnreachablePeers};
 use crate::problems::{self, Outages, Survey};
 use crate::resolver::{ResolverState, wait_answering};
@@ -22,6 +24,7 @@ use identity::tls::Tls;
 use identity::uri_name::ClusterId;
 use openraft::ServerState;
 use openraft::async_runtime::WatchReceiver as _;
+use parking_lot::Mutex;
 use proto::cluster::{
     self as wire, NodeMemory, NodeStatus, PublishOutcome, Role, StatusResponse, StoreSize,
     publish_outcome,
@@ -39,12 +42,16 @@ use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::{Instant, timeout_at};
 
+mod backup;
+pub mod destinations;
 mod failover;
 mod held_work;
 pub mod hooks;
 pub(crate) mod overview;
 mod sinks;
 pub(crate) mod third_vote;
+
+pub use backup::Unsaved;
 
 /// The sources of this node's status and the connections to its peers.
 #[derive(Debug)]
@@ -77,6 +84,14 @@ pub struct StatusCollector {
     pub alarm_hooks: watch::Receiver<Vec<HookReport>>,
     /// The present problems, as the peer monitor finds them; `None` before its first poll.
     pub alarms: watch::Receiver<Option<Vec<Alarm>>>,
+    /// What the tasks of the destinations need of the last poll.
+    pub outlook: watch::Sender<Outlook>,
+    /// Why the last attempt of this node to send to a destination has failed, by the name of the destination.
+    pub delivery_errors: Mutex<HashMap<String, String>>,
+    /// Deliveries and backups that this node knows of.
+    pub notes: watch::Sender<Notes>,
+    /// The first change that the last backup lacks.
+    pub unsaved: Mutex<Option<Unsaved>>,
     /// The result of the resolver check; `None` without `[resolver]` and without a secondary on this machine.
     pub resolver: Option<watch::Sender<ResolverState>>,
     /// Clients that watch this node.
@@ -268,6 +283,17 @@ impl StatusCollector {
             clock_problem: clock_problem.unwrap_or_default(),
             held_work: self.held_work(leads, &applied.projection),
             loses_data: self.loses_data,
+            alarm_ids: match leads {
+                true => self
+                    .alarms
+                    .borrow()
+                    .iter()
+                    .flatten()
+                    .map(|it| it.id.clone())
+                    .collect(),
+                false => Vec::new(),
+            },
+            delivery_errors: self.delivery_errors.lock().clone(),
             alone: self.alone(&applied.projection),
             failing_answers: self.failing_answers(&applied.projection),
             slow_majority_ms: match metrics.state {
@@ -371,7 +397,13 @@ impl StatusCollector {
                 let node = match (id == self.id, with_hashes) {
                     (true, true) => self.own_status_with_hash().await,
                     (true, false) => self.own_status(),
-                    (false, _) => peer_status(&self.peers, id, member, with_hashes).await,
+                    (false, _) => {
+                        let hash = Some(self.notes.borrow().hash());
+                        let (node, notes) =
+                            peer_status(&self.peers, id, member, with_hashes, hash).await;
+                        self.merge_notes(&notes);
+                        node
+                    }
                 };
                 let leads = node.role() == Role::Leader && self.is_confirmed(id).await;
                 (node, leads)
@@ -389,14 +421,17 @@ impl StatusCollector {
         let mut survey = self.survey(nodes);
         survey.confirmed = confirmed;
         let (verdict, explanation) = problems::verdict(&survey.problems(), survey.nodes.len());
-        let level = self.applied.borrow().projection.position().level;
+        let hosts = &Arc::clone(&self.applied.borrow()).projection;
+        let level = hosts.position().level;
         StatusResponse {
+            backup: Some(self.counted_backup_status(hosts)),
             usable_format: usable_format(&survey.nodes).max(level.map_or(0, |level| level.format)),
             overview: Some(self.overview(verdict, &survey)),
             cluster_id: self.cluster.to_string(),
             verdict: verdict.into(),
             explanation,
             nodes: survey.nodes,
+            destinations: survey.destinations,
             answered_by: self.id,
             third_vote: survey.third_vote,
             alarms: self.lasting_alarms(),
@@ -487,6 +522,8 @@ impl StatusCollector {
         let applied = Arc::clone(&self.applied.borrow());
         Survey {
             outages: Outages::of(&self.served(&applied.projection)),
+            backup_problem: self.backup_status(&applied.projection).problem,
+            destinations: destinations::all_to_wire(&applied.projection, &nodes),
             own: self.id,
             confirmed: Vec::new(),
             followed: known_leader(&self.raft),
@@ -558,18 +595,24 @@ pub fn usable_format(nodes: &[NodeStatus]) -> u32 {
     formats.min().unwrap_or(0)
 }
 
-/// The status that node `id` reports, or why it reports none.
-pub async fn peer_status(peers: &Peers, id: u64, member: &Member, with_hash: bool) -> NodeStatus {
+/// The status that node `id` reports, or why it reports none. With the hash of other notes, also those of the node.
+pub async fn peer_status(
+    peers: &Peers,
+    id: u64,
+    member: &Member,
+    with_hash: bool,
+    notes: Option<u64>,
+) -> (NodeStatus, String) {
     let deadline = Instant::now() + ANSWER_TIME;
-    let answer = peers.checked_status(id, with_hash, deadline).await;
+    let answer = peers.checked_status(id, with_hash, notes, deadline).await;
     let problem = match answer {
         Ok(status) => match status.node {
-            Some(node) if node.id == id => return node,
+            Some(node) if node.id == id => return (node, status.notes),
             _ => "another node answered at its address".into(),
         },
         Err(error) => error.to_string(),
     };
-    silent_status(id, member, problem)
+    (silent_status(id, member, problem), String::new())
 }
 
 /// The status of a node that has not answered, for this reason.

@@ -11,10 +11,12 @@ pub mod cluster_view;
 pub mod http;
 mod leader_contact;
 pub mod limits;
+pub mod notes;
 pub mod peer_monitor;
 mod problems;
 pub mod resolver;
 pub mod secondaries;
 pub mod watchers;
 
+pub use alarms::Outlook;
 pub use problems::SAVED_ON;

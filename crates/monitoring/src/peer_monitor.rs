@@ -16,6 +16,7 @@ pub use stale_files::StaleFiles;
 pub use unreachable::UnreachablePeers;
 
 use crate::cluster_status::StatusCollector;
+use crate::cluster_status::destinations::POLL_TIME;
 use cluster::clock_skew::{ClockReading, Clocks};
 use cluster::divergence::{Diverged, Divergence};
 use cluster::leader::EditSessions;
@@ -59,9 +60,6 @@ pub struct PeerMonitor {
 
 /// Time between two polls: an alarm comes within seconds, and the traffic is small.
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
-
-/// Timeout of a status request.
-const ANSWER_TIME: Duration = Duration::from_secs(1);
 
 impl PeerMonitor {
     /// Polls the other nodes until `stop`.
@@ -176,7 +174,6 @@ impl PeerMonitor {
     /// Requests the status of all other nodes. Returns the answers by node id, each with how far that node's clock is
     /// ahead of this one, in milliseconds.
     async fn ask(&self) -> BTreeMap<u64, (PeerStatus, i64)> {
-        let deadline = Instant::now() + ANSWER_TIME;
         let requests: FuturesUnordered<_> = self
             .cluster
             .members
@@ -184,7 +181,7 @@ impl PeerMonitor {
             .into_iter()
             .filter(|(id, _)| *id != self.cluster.id)
             .map(|(id, _)| async move {
-                let status = self.peers.status(id, deadline).await.ok()?;
+                let status = self.cluster.poll(id).await?;
                 let own = i64::try_from(self.clock.now().as_millis()).ok()?;
                 let theirs = i64::try_from(status.clock_ms).ok()?;
                 Some((id, (status, theirs.saturating_sub(own))))
@@ -244,7 +241,7 @@ impl PeerMonitor {
         let Some(successor) = comparisons.note(found) else {
             return;
         };
-        let deadline = Instant::now() + ANSWER_TIME;
+        let deadline = Instant::now() + POLL_TIME;
         if !matches!(self.edits.permit_transfer(deadline).await, Ok(true)) {
             return;
         }

@@ -144,6 +144,10 @@ pub(crate) enum Problem<'a> {
     },
     /// All nodes of a site find an address down that they answer, and the majority finds it up.
     AnswerFails { answer: &'a str },
+    /// The schedule of backups has ended, for this reason.
+    BackupMissing { cause: &'a str },
+    /// The last attempt of every node to send to a destination has failed.
+    DestinationFails { name: &'a str, error: &'a str },
     /// A failover name has no address, no healthy one, or none of one family.
     NameDown { name: &'a Name, place: Place },
     /// A failover name is not on its first choice, for another reason than maintenance.
@@ -550,6 +554,14 @@ impl<'a> Problem<'a> {
                 );
                 described.about(answer)
             }
+            Self::BackupMissing { cause } => Degrades.says(cause.to_owned()).raises(
+                (AlarmKind::BackupMissing, "", Reporter::Leader),
+                cause.replacen('t', "T", 1) + ".",
+                "The daily backup works again, or was turned off.".to_owned(),
+            ),
+            Self::DestinationFails { name, error } => Degrades.says(format!(
+                "no node can send to {name} ({error}): correct that, then run `router-hosts alarm test {name}`"
+            )),
             Self::NameDown { name, place } => name.describe_down(place),
             Self::NameMoved { name, place } => name.describe_moved(place),
             Self::AddressDown { address, place } => address.describe(place),

@@ -13,6 +13,7 @@
 mod disk_full;
 
 use std::collections::BTreeMap;
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::{fs, io};
@@ -95,6 +96,10 @@ impl Network for Redirects {
     fn connect<'a>(&'a self, address: &'a str) -> BoxFuture<'a, io::Result<Io>> {
         let target = self.proxies.get(address).map_or(address, String::as_str);
         self.tcp.connect(target)
+    }
+
+    fn look_up<'a>(&'a self, address: &'a str) -> BoxFuture<'a, io::Result<Vec<SocketAddr>>> {
+        self.tcp.look_up(address)
     }
 
     fn listen<'a>(&'a self, address: &'a str) -> BoxFuture<'a, io::Result<Box<dyn Listener>>> {

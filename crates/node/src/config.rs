@@ -41,6 +41,7 @@ pub mod vote_folder;
 mod web;
 
 pub use checks::AllowedNetworks;
+pub(crate) use checks::is_metadata;
 pub use dns::{DNS_LISTEN, DNS_ZONES_MAX, DnsConfig};
 pub use joined_members::FormedCluster;
 pub use leases::{ContainersConfig, LeasesConfig, usual_lease_files};

@@ -14,6 +14,8 @@
 //! | `saved-hosts-*` | hosts and records that the cluster lacks; `saved-hosts-on-*`: a former node has such a file | `server::saved_hosts`, `recovery::former_nodes` |
 //! | `TOLD` | hashes of the file that the hooks last ran for, and of the hooks | `publish::hooks` |
 //! | `ALARMS` | the alarms that hooks have reported as begun | `publish::hooks::alarms` |
+//! | `NOTES` | delivered alarms and the last backup, as all nodes know them | `alarms` |
+//! | `REPLACED/` | the data of a removed node while it joins again | `setup::leaving` |
 //! | `ALONE` | the own verdicts, while the node decides alone | `probes::alone` |
 //! | `SITE` | the site whose answers the secondaries of the DNS port have | `probes::alone` |
 //! | `raft/` | identity, log, snapshots and state store | `raft_store` |
@@ -76,6 +78,12 @@ pub(crate) const ALONE: &str = "ALONE";
 /// Name of the file with the site for which the serial was last raised.
 pub(crate) const SITE: &str = "SITE";
 
+/// Name of the file with the notes.
+pub(crate) const NOTES: &str = "NOTES";
+
+/// Name of the directory with the data of a removed node that joins again.
+pub(crate) const REPLACED: &str = "REPLACED";
+
 /// Name of the directory with certificates and keys.
 pub const PKI: &str = "pki";
 
@@ -83,7 +91,8 @@ pub const PKI: &str = "pki";
 pub(crate) const SAVED_HOSTS: &str = "saved-hosts-";
 
 /// What a node deletes when it leaves its cluster. Saved hosts stay, and the directory may have files of others, too.
-pub(crate) const ENTRIES: [&str; 14] = [
+pub(crate) const ENTRIES: [&str; 16] = [
+    REPLACED,
     MEMBER,
     "raft",
     PKI,
@@ -91,6 +100,7 @@ pub(crate) const ENTRIES: [&str; 14] = [
     WEB_KEY,
     "TOLD",
     "ALARMS",
+    NOTES,
     ALONE,
     SITE,
     STARTING,

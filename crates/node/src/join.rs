@@ -305,13 +305,15 @@ impl Enrolment {
             .await
     }
 
-    /// Certifies a new key for a member. Returns its certificate and the trusted authorities, PEM.
+    /// Certifies a new key for a member, or for root on the node that asks. Returns the certificate and the trusted
+    /// authorities, PEM.
     ///
     /// # Errors
     /// [`EnrolError`]. The request can be repeated with the same key.
     pub async fn renew(
         &self,
         key: &RequestedKey,
+        is_for_root: bool,
         sender: &Sender,
         deadline: Instant,
     ) -> Result<(String, String), EnrolError> {
@@ -326,21 +328,29 @@ impl Enrolment {
             return Err(EnrolError::NoCertificate);
         }
         let authority = self.authorities.signing(&view.projection, deadline).await?;
-        let subject = match node_id(&identity) {
-            Some(id) => {
-                let members = self.members.nodes();
-                let member = members.get(&id).ok_or(EnrolError::NotAMember)?;
-                self.node_subject(id, &member.address)
+        let (members, new) = (self.members.nodes(), key.hash());
+        let node =
+            node_id(&identity).map(|id| members.get_key_value(&id).ok_or(EnrolError::NotAMember));
+        let (subject, root) = match (node.transpose()?, is_for_root) {
+            (Some((id, member)), false) => (self.node_subject(*id, &member.address), None),
+            (Some((id, member)), true)
+                if view
+                    .projection
+                    .pass(&identity)
+                    .is_none_or(|pass| pass.permits(&old)) =>
+            {
+                let root = administrator(&member.name, *id).ok_or(EnrolError::UnexpectedAnswer)?;
+                (self.client_subject(root.clone()), Some(root))
             }
-            None => self.client_subject(identity.clone()),
+            (None, false) => (self.client_subject(identity.clone()), None),
+            (_, true) => return Err(EnrolError::NotAMember),
         };
         let certificate =
             authority.sign(&subject, &key.public_key(), self.now(&view.projection))?;
         // The last step, because it revokes the old key.
-        let renew = TrustCommand::RenewPass {
-            identity,
-            old,
-            new: key.hash(),
+        let renew = match root {
+            Some(identity) => TrustCommand::IssuePass { identity, key: new },
+            None => TrustCommand::RenewPass { identity, old, new },
         };
         self.change_as_node(renew, sender.from, deadline).await?;
         self.seen.note_signed(&certificate);

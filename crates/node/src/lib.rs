@@ -5,6 +5,7 @@
 //! tests replace.
 #![forbid(unsafe_code)]
 
+pub mod alarms;
 pub mod api;
 mod certificates;
 pub mod chaos;

@@ -25,7 +25,7 @@ pub const ALARM_AFTER_MAX: Duration = Duration::from_secs(24 * 60 * 60);
 
 /// How long a problem must be over before its alarm ends, unless the hook's alarms begin earlier: one that returns
 /// within seconds is the same.
-pub(crate) const ALARM_OVER: Duration = Duration::from_secs(30);
+pub const ALARM_OVER: Duration = Duration::from_secs(30);
 
 /// Largest file with the alarms that hooks have reported, 1 MiB: some thousand alarms.
 pub(crate) const ALARM_FILE_BYTES_MAX: usize = 1024 * 1024;

@@ -13,6 +13,7 @@ mod dns_port;
 mod hook;
 mod leases;
 mod resolver;
+mod settings;
 mod sink;
 mod table;
 mod third_vote;
@@ -22,6 +23,9 @@ pub use dns_port::DnsPort;
 pub use hook::{Hook, HookState};
 pub use leases::NodeLeases;
 pub use resolver::{Resolver, ResolverState};
+pub use settings::{
+    Backups, Delivery, Destination, DestinationRemoved, Destinations, LastBackup, Schedule, Tested,
+};
 pub use sink::{Sink, Sinks};
 pub use third_vote::ThirdVote;
 
@@ -54,6 +58,12 @@ pub struct Status {
     /// Problems that have lasted for two minutes.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub alarms: Vec<Alarm>,
+    /// The destinations of alarms.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub destinations: Vec<Destination>,
+    /// The last backup and its schedule; absent if there is neither.
+    #[serde(skip_serializing_if = "Backups::is_absent")]
+    pub backup: Option<Backups>,
     /// The numbers of the short table; absent if the answering node does not know them.
     #[serde(skip)]
     pub overview: Option<Overview>,
@@ -288,6 +298,12 @@ impl From<pb::StatusResponse> for Status {
             answered_by: message.answered_by,
             usable_format: message.usable_format,
             third_vote: message.third_vote.map(|vote| ThirdVote::new(vote, &nodes)),
+            destinations: message
+                .destinations
+                .into_iter()
+                .map(Destination::from)
+                .collect(),
+            backup: message.backup.map(Backups::from),
             alarms: message.alarms.into_iter().map(Alarm::from).collect(),
             nodes: nodes.into_iter().map(node).map(complete).collect(),
             overview,

@@ -113,5 +113,7 @@ const TITLES = {
   'update user': 'Changed an account', 'remove user': 'Removed an account', 'create token': 'Created a token', 'update token': 'Changed a token',
   'revoke token': 'Revoked a token', 'reset password': 'Reset a password', 'set password': 'Set a password', 'sign out': 'Signed out everywhere',
   recover: 'Recovered the cluster', restore: 'Restored a backup', 'replace authority': 'Replaced the certificate authority',
+  'add destination': 'Added a destination of alarms', 'remove destination': 'Removed a destination of alarms',
+  'schedule backups': 'Scheduled backups', 'unschedule backups': 'Turned the daily backup off',
 };
 const DIFFERENCES_MAX = 50;

@@ -42,7 +42,7 @@
  * @typedef {{ name: string, event: string, result: string, detail: string, runs: number, failures: number }} Hook
  * @typedef {{ client: string, instance: string, connected: boolean, current: boolean, consecutive_failures: number,
  *   reload_failed: boolean, heard_at: string | null }} Sink
- * @typedef {{ name: string, address: string, site?: string, role: string, reachable: boolean, problem: string | null,
+ * @typedef {{ id: number, name: string, address: string, site?: string, role: string, reachable: boolean, problem: string | null,
  *   applied: number, revision: number, version: string, hosts: number, certificate_expires_at: string | null,
  *   published: { revision: number, error: string | null } | null,
  *   memory: { limit_bytes: number | null, needed_bytes: number, suspended: boolean } | null,
@@ -54,7 +54,11 @@
  * @typedef {{ state: string, held_by: string | null, seen_at: string | null, problem: string | null,
  *   changes_on_one_node: number }} ThirdVote
  * @typedef {{ verdict: string, explanation: string, nodes: Member[], third_vote?: ThirdVote, spare_voters?: number,
- *   alarms?: { id: string, text: string, since: string | null }[], queued?: number, leader_since?: string }} Status
+ *   alarms?: { id: string, text: string, since: string | null }[], queued?: number, leader_since?: string,
+ *   destinations?: { name: string, origin: string, after_seconds: number, heartbeat: boolean, error: string | null }[],
+ *   backup?: { last: { at: string | null, node: string | null, by: string } | null, unsaved_changes: number, problem: string | null,
+ *   schedule: { node: string | null, by: string, directory: string } | null } }} Status
+ * @typedef {{ destination: string, node: string, error: string | null }} Delivery
  *
  * @typedef {{ id: string, name: string | null, role: string, created_by: string, ends_at: string | null }} Invitation
  * @typedef {{ identity: string, name: string, role: string, valid_until: string | null, state: string }} Certificate

@@ -3,6 +3,7 @@
 //! The attribute of a handler has its method and path. The router and the OpenAPI document are both made from that.
 #![allow(unused_qualifications, reason = "in the code that utoipa generates")]
 
+pub(crate) mod alarms;
 pub(crate) mod changes;
 pub(crate) mod cluster;
 pub(crate) mod edits;
@@ -110,6 +111,10 @@ routes! {
     VIEWER cluster::status,
     ADMIN cluster::transfer_leader,
     ADMIN cluster::remove_node,
+    VIEWER alarms::list_destinations,
+    ADMIN alarms::add_destination,
+    ADMIN alarms::remove_destination,
+    ADMIN alarms::test_destination,
     ADMIN members::list_invitations,
     ADMIN members::invite,
     ADMIN members::cancel_invitation,

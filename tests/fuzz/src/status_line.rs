@@ -1,10 +1,15 @@
 //! The beginning of the response to an HTTP probe: the result does not depend on how the bytes arrive, and only a
-//! status line has a code.
+//! status line has a code. The same bytes as the notes of another node: merging them again changes nothing.
 
+use monitoring::notes::Notes;
 use node::probes::{StatusLine, status_line};
 
 /// Reads the input as a whole, and each of its first prefixes.
 pub fn run(bytes: &[u8]) {
+    let (mut notes, mut copy) = (Notes::default(), Notes::default());
+    notes.merge(&String::from_utf8_lossy(bytes), &|_| true);
+    copy.merge(&notes.to_string(), &|_| true);
+    assert_eq!(notes, copy);
     let whole = status_line(bytes);
     let prefixes = (0..=bytes.len().min(64)).filter_map(|length| bytes.get(..length));
     for prefix in prefixes {

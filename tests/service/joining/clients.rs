@@ -72,6 +72,7 @@ async fn a_client_joins_with_its_role_and_renews_its_certificate() {
 
     let renew = |key: &OwnKey| RenewRequest {
         certificate_request: key.request().unwrap().into(),
+        ..Default::default()
     };
     let without = stranger.renew(renew(&machine.key)).await;
     refused(

@@ -140,6 +140,7 @@ async fn after_a_rotation_only_keys_with_a_pass_count_under_the_old_authority() 
     until(async || !is_accepted(&open).await).await;
     let request = proto::join::RenewRequest {
         certificate_request: eve_key.request().unwrap().into(),
+        ..Default::default()
     };
     refused(
         joining.renew(request).await,

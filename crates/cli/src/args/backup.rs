@@ -44,17 +44,20 @@ pub(crate) struct Create {
 #[cfg(feature = "node")]
 #[derive(Args, Debug)]
 pub(crate) struct Schedule {
-    /// An existing directory, best on another machine
-    #[arg(value_name = "DIR", required_unless_present = "off")]
+    /// An existing directory, best on another machine [default: show the schedule]
+    #[arg(value_name = "DIR")]
     pub(crate) directory: Option<PathBuf>,
+    /// Raise an alarm if a change has no backup for so long [default: 2d]
+    #[arg(long, value_name = "TIME", requires = "directory", value_parser = client::flags::parse_duration)]
+    pub(crate) within: Option<std::time::Duration>,
     /// Backups of this cluster to keep [default: 14]
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
+    #[arg(long, value_name = "N", requires = "directory", value_parser = clap::value_parser!(u32).range(1..))]
     pub(crate) keep: Option<u32>,
     /// Install nothing; print a line for a crontab
-    #[arg(long)]
+    #[arg(long, requires = "directory")]
     pub(crate) no_service: bool,
     /// Remove the schedule; the backups stay
-    #[arg(long, conflicts_with_all = ["directory", "keep", "no_service"])]
+    #[arg(long, conflicts_with_all = ["directory", "keep", "no_service", "within"])]
     pub(crate) off: bool,
 }
 
@@ -93,6 +96,7 @@ Examples:
 const SCHEDULE_HELP: &str = "\
 Installs a systemd timer, or a line in the crontab of OpenWrt. Name a directory inside a
 share, not its mount point: then no backup is written while the share is missing.
+If the backups end, the status is degraded, with the alarm BACKUP_MISSING.
 
 Examples:
   router-hosts backup schedule /mnt/nas/backups

@@ -148,6 +148,9 @@ pub(crate) struct NodeMode {
     /// Keep the data in memory, to spare flash; the node never votes
     #[arg(long, conflicts_with = "witness")]
     pub(crate) in_memory: bool,
+    /// On a removed node: replace its data without a question
+    #[arg(long, short)]
+    pub(crate) yes: bool,
 }
 
 /// The place of a new node or client on this machine.

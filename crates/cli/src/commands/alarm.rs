@@ -1,36 +1,163 @@
-//! Runs `router-hosts alarm`: tests the alarm hooks of a node.
+//! Runs `router-hosts alarm`: changes and tests the destinations of the cluster, and tests the hooks of this node.
 
-use super::config::node_file::load;
-use super::machine::own_node::config_path;
-use crate::args::Alarm;
-use crate::output::AlarmTested;
-use client::command::in_one_thread;
+use super::{new_request, prompt, with_client};
+use crate::args::alarm::Alarm;
+use client::Client;
+use client::flags::Global;
 use client::output::Output;
-use client::settings::Settings;
-use publish::hooks::by_hand;
+use client::signals::Interrupt;
+use proto::cluster::NewDestination;
+use proto::cluster::change_setting_request::Change;
 use reports::failure::{Failure, reasons};
+use reports::status::{Destination, DestinationRemoved, Destinations, Tested};
+use std::process::ExitCode;
 
-/// Runs all alarm hooks of the named node, else of the one on this machine.
-pub(super) fn run(
-    Alarm::Test { node }: Alarm,
-    settings: &Settings,
+pub(super) fn run(command: Alarm, global: &Global) -> ExitCode {
+    #[allow(unused_mut, reason = "only a node has hooks")]
+    let mut hooks = Ok(Vec::new());
+    #[cfg(feature = "node")]
+    if let Alarm::Test { name: None, node } = &command {
+        use client::command::{ended, output, settings};
+        let settings = settings(global);
+        let own = settings
+            .as_ref()
+            .ok()
+            .and_then(super::machine::own_node::config_path);
+        hooks = node
+            .clone()
+            .or(own)
+            .map_or(hooks, |path| test_hooks(&path, node.is_some()));
+        // A node that was set up by hand may have no client.
+        let has_client = settings.as_ref().is_ok_and(|it| it.cert.value.is_some());
+        if node.is_some() || (!has_client && hooks != Ok(Vec::new())) {
+            let output = output(global, &settings);
+            let report = |hooks| {
+                output.report(&Tested {
+                    hooks,
+                    ..Tested::default()
+                })
+            };
+            return ended(&output, hooks.and_then(report));
+        }
+    }
+    with_client(global, false, async |client, output| match command {
+        Alarm::Add {
+            url,
+            name,
+            after,
+            heartbeat,
+        } => {
+            let url = match url.as_str() {
+                "-" => prompt::secret("Paste the URL: ", &mut Interrupt::watch()).await?,
+                _ => url,
+            };
+            let new = NewDestination {
+                url: url.trim_start_matches('\u{feff}').trim().to_owned(),
+                name: name.unwrap_or_default(),
+                after_seconds: after.map(|time| u32::try_from(time.as_secs()).unwrap_or(u32::MAX)),
+                heartbeat,
+            };
+            add(new, client, output).await
+        }
+        Alarm::List => output.report(&Destinations(
+            client.status_without_hashes().await?.destinations,
+        )),
+        Alarm::Remove { name } => {
+            client
+                .change_setting(Change::Remove(name.clone()), &new_request()?)
+                .await?;
+            output.report(&DestinationRemoved { removed: name })
+        }
+        Alarm::Test { name, .. } => test(&name.unwrap_or_default(), hooks, client, output).await,
+    })
+}
+
+async fn add(new: NewDestination, client: &mut Client, output: &Output) -> Result<(), Failure> {
+    let answer = client
+        .change_setting(Change::Add(new), &new_request()?)
+        .await?;
+    let added = answer.value.destination.map(Destination::from);
+    let bar = output.waiting("sending a test from each node");
+    let tested = client
+        .test_destinations(added.as_ref().map_or("", |it| &it.name), answer.revision)
+        .await;
+    drop(bar);
+    let deliveries = tested.map_err(|failure| {
+        failure.hint("the destination is added: run `router-hosts alarm test`")
+    })?;
+    report(
+        &Tested {
+            added,
+            deliveries,
+            hooks: Vec::new(),
+        },
+        output,
+    )
+}
+
+/// `hooks` is the result of the hooks of this node.
+async fn test(
+    name: &str,
+    hooks: Result<Vec<String>, Failure>,
+    client: &mut Client,
     output: &Output,
 ) -> Result<(), Failure> {
-    let path = node.or_else(|| config_path(settings));
-    let path = path.ok_or_else(|| {
-        Failure::usage("this user has no node: run the command with sudo on a node, or name its configuration with --node")
-    })?;
-    let config = load(&path)?;
-    if config.alarm_hooks.is_empty() {
+    let has_hooks = hooks != Ok(Vec::new());
+    let bar = output.waiting("sending a test from each node");
+    let tested = client.test_destinations(name, None).await;
+    drop(bar);
+    let deliveries = match tested {
+        // Hooks need neither a running node nor this version.
+        Err(failure) if has_hooks => {
+            output.note(&reports::harmless(&format!(
+                "warning: no destination is tested: {}",
+                failure.message
+            )));
+            Vec::new()
+        }
+        tested => tested?,
+    };
+    if deliveries.is_empty() && !has_hooks {
+        return Err(Failure::usage(
+            "the cluster has no destination, and this user has no alarm hook: add one with `router-hosts alarm add URL`",
+        ));
+    }
+    let tested = Tested {
+        added: None,
+        deliveries,
+        hooks: hooks.clone().unwrap_or_default(),
+    };
+    if hooks.is_ok() || !tested.deliveries.is_empty() {
+        report(&tested, output)?;
+    }
+    hooks.map(drop)
+}
+
+fn report(tested: &Tested, output: &Output) -> Result<(), Failure> {
+    output.report(tested)?;
+    match tested.unreached().join(", ").as_str() {
+        "" => Ok(()),
+        names => Err(Failure::of(
+            reasons::NOT_DELIVERED,
+            format!("no node has reached {names}"),
+        )),
+    }
+}
+
+/// Runs all alarm hooks of the node with the configuration at `path`, and returns their names.
+#[cfg(feature = "node")]
+fn test_hooks(path: &std::path::Path, needs_one: bool) -> Result<Vec<String>, Failure> {
+    let config = super::config::node_file::load(path)?;
+    if needs_one && config.alarm_hooks.is_empty() {
         let path = path.display();
         return Err(Failure::usage(format!(
             "{path} has no alarm hook: add a table [[hooks.on_alarm]]"
         )));
     }
     let (mut hooks, mut failed) = (Vec::new(), Vec::new());
-    in_one_thread(async {
+    client::command::in_one_thread(async {
         for hook in config.alarm_hooks.iter().map(|alarm| &alarm.hook) {
-            match by_hand::test_alarm(hook, &config.name).await {
+            match publish::hooks::by_hand::test_alarm(hook, &config.name).await {
                 Ok(()) => hooks.push(hook.name.clone()),
                 Err(why) => failed.push(format!("the hook `{}` failed: {why}", hook.name)),
             }
@@ -38,7 +165,7 @@ pub(super) fn run(
         Ok(())
     })?;
     match failed.is_empty() {
-        true => output.report(&AlarmTested { hooks }),
+        true => Ok(hooks),
         false => Err(Failure::of(reasons::HOOK_FAILED, failed.join("; "))),
     }
 }

@@ -1,13 +1,13 @@
 //! Runs `router-hosts cert`, and the parts of `cluster invite` that are about access.
 
-use super::request_id;
 use crate::args::cert::Revoked;
+use crate::commands::new_request;
 use crate::output::{
     AccessList, CertificateView, Certificates, InvitationCancelled, RevokedIdentities,
 };
 use client::output::{Output, shell_word};
 use client::settings::Settings;
-use client::{Access, AddedAuthority, Client, RequestKey, load_tls, required};
+use client::{Access, AddedAuthority, Client, load_tls, required};
 use hosts::Actor;
 use reports::failure::{Failure, reasons};
 use reports::members::OpenInvitation;
@@ -44,14 +44,14 @@ pub(super) async fn revoke(
     };
     let mut revision = None;
     for identity in &identities {
-        revision = client.revoke(identity, &new_key()?).await?.revision;
+        revision = client.revoke(identity, &new_request()?).await?.revision;
     }
     let open = access.into_iter().flat_map(|access| access.invitations);
     let ends = |one: &OpenInvitation| identities.iter().any(|identity| one.ends_with(identity));
     let cancelled: Vec<_> = open.filter(ends).collect();
     for invitation in &cancelled {
         // Only a leader of an earlier version has left it.
-        match client.cancel_invitation(invitation, &new_key()?).await {
+        match client.cancel_invitation(invitation, &new_request()?).await {
             Err(failure) if failure.reason == reasons::INVITATION_UNKNOWN.reason() => {}
             answer => answer?,
         }
@@ -99,7 +99,9 @@ pub(super) async fn cancel_invitation(
     output: &Output,
 ) -> Result<(), Failure> {
     let cancelled = client.access().await?.invitation(wanted)?.clone();
-    client.cancel_invitation(&cancelled, &new_key()?).await?;
+    client
+        .cancel_invitation(&cancelled, &new_request()?)
+        .await?;
     output.report(&InvitationCancelled { cancelled })
 }
 
@@ -120,8 +122,4 @@ pub(super) async fn note_added_authority(client: &mut Client, output: &Output) {
     output.note(&format!(
         "note: invited nodes have certificates of the cluster's own authority. {advice}"
     ));
-}
-
-fn new_key() -> Result<RequestKey, Failure> {
-    Ok(RequestKey::new(request_id(None)?, None))
 }

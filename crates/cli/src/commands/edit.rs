@@ -9,6 +9,7 @@ mod editor;
 use super::prompt::{Confirmation, Decision};
 use super::wait::Request;
 use crate::args::edit::Edit;
+use crate::commands::new_request;
 use crate::output::{Edited, difference};
 use client::output::Output;
 use client::signals::Interrupt;
@@ -89,7 +90,7 @@ async fn edit(
     client: &mut Client,
     output: &Output,
 ) -> Result<Option<Committed>, Failure> {
-    let start_key = commit::new_key()?;
+    let start_key = new_request()?;
     let (mut draft, mut seen) = read(client).await?;
     let mut text = [HEAD, &draft.text()].concat().into_bytes();
     for _ in 0..ROUNDS_MAX {

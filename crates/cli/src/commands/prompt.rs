@@ -2,6 +2,7 @@
 
 use client::signals::Interrupt;
 use reports::failure::{Failure, reasons};
+use rustix::termios::{LocalModes, OptionalActions, tcgetattr, tcsetattr};
 use std::fmt;
 use std::io::{self, BufRead as _, IsTerminal as _, Read as _, Write as _};
 use std::thread;
@@ -142,6 +143,27 @@ pub(super) async fn line(question: &str, interrupt: &mut Interrupt) -> Result<St
         io::stderr().lock().write_all(question.as_bytes()).ok();
     }
     Ok(read_line(interrupt).await?.unwrap_or_default())
+}
+
+/// As [`line`], but a terminal does not show what is typed.
+pub(super) async fn secret(question: &str, interrupt: &mut Interrupt) -> Result<String, Failure> {
+    let Ok(shown) = tcgetattr(io::stdin()) else {
+        return line(question, interrupt).await;
+    };
+    let mut hidden = shown.clone();
+    hidden.local_modes = (hidden.local_modes - LocalModes::ECHO) | LocalModes::ECHONL;
+    let set = |modes| {
+        let set = tcsetattr(io::stdin(), OptionalActions::Now, modes);
+        set.map_err(|cause| {
+            Failure::of(
+                reasons::NO_TERMINAL,
+                format!("cannot set the terminal: {cause}"),
+            )
+        })
+    };
+    set(&hidden)?;
+    let typed = line(question, interrupt).await;
+    set(&shown).and(typed)
 }
 
 /// Reads a line from standard input; `None` at its end. The read runs on its own thread, which does not delay the exit

@@ -13,7 +13,7 @@ pub(crate) struct BackupFile {
     path: String,
     bytes: u64,
     cluster_id: String,
-    revision: u64,
+    pub(crate) revision: u64,
     created_at: String,
     hosts: u64,
     snapshots: u64,

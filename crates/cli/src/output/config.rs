@@ -83,20 +83,3 @@ impl Report for Checked {
         )
     }
 }
-
-/// Report of `alarm test`: the hooks that have succeeded.
-#[cfg(feature = "node")]
-#[derive(Serialize, Clone, PartialEq, Eq, Debug)]
-pub(crate) struct AlarmTested {
-    pub(crate) hooks: Vec<String>,
-}
-
-#[cfg(feature = "node")]
-impl Report for AlarmTested {
-    const CSV: Csv = Csv::Keys(&["hooks"]);
-
-    fn table(&self, _: Page) -> String {
-        let hooks = self.hooks.join(", ");
-        format!("ran {hooks} for the beginning and the end of the alarm TEST\n")
-    }
-}

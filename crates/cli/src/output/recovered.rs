@@ -48,7 +48,7 @@ impl Report for Recovered {
             self.revision,
             self.removed.join(", ")
         );
-        text += "A removed machine can join again with an empty data directory (docs/recovery.md, Former nodes).\n";
+        text += "A removed machine can join again with an invitation, and keeps its settings.\n";
         if !self.is_running {
             text += &format!(
                 "\nStart the node:\n  router-hosts serve --config {}\n",

@@ -3,11 +3,14 @@
 use super::{Cluster, send};
 use crate::retry::DOMAIN;
 use crate::{Call, Client, READ, STREAM};
-use proto::cluster::{BackupRequest, BackupResponse, GetRecoveryKeyRequest};
+use proto::cluster::{
+    BackupRequest, BackupResponse, GetRecoveryKeyRequest, ReportBackupRequest, ReportBackupResponse,
+};
 use proto::convert::Consistency;
 use reports::failure::Failure;
 use std::cell::RefCell;
 use std::ops::ControlFlow;
+use std::time::Duration;
 use tonic::{Code, Status};
 use tonic_types::{ErrorDetails, StatusExt as _};
 
@@ -37,6 +40,19 @@ impl Client {
         self.call(call, attempt).await?
     }
 
+    /// Tells a node the result of a backup. A cluster of earlier versions delays that by a few seconds only.
+    pub async fn report_backup(
+        &mut self,
+        report: ReportBackupRequest,
+    ) -> Result<ReportBackupResponse, Failure> {
+        let attempt = async |channel, metadata| {
+            let answer = send(channel, metadata, report.clone(), &Cluster::report_backup).await;
+            answer.map_err(try_another_if_old)
+        };
+        let call = Call::read("report the backup", self.limit(Duration::from_secs(5)));
+        Ok(self.call(call, attempt).await?.value)
+    }
+
     /// Reads the recovery key.
     pub async fn recovery_key(&mut self) -> Result<String, Failure> {
         let attempt = async |channel, metadata| {
@@ -54,7 +70,7 @@ fn try_another_if_old(status: Status) -> Status {
     if status.code() != Code::Unimplemented {
         return status;
     }
-    let message = "the node runs an earlier version, which makes no backups: upgrade it";
+    let message = "the node runs an earlier version, which lacks this call for backups: upgrade it";
     let details = ErrorDetails::with_error_info("OLD_VERSION", DOMAIN, []);
     Status::with_error_details(Code::Unavailable, message, details)
 }

@@ -1,11 +1,12 @@
-//! Calls of `ClusterService` for the status, for waiting and for the comparison.
+//! Calls of `ClusterService` for the status, for waiting, for the comparison and for settings.
 
 use super::Cluster;
-use crate::{Call, Client, READ};
+use crate::{Answer, CHANGE, Call, Client, READ, RequestKey};
 use hosts::Revision;
 use proto::cluster as pb;
+use proto::cluster::change_setting_request::Change;
 use reports::failure::Failure;
-use reports::status::{Publication, Status};
+use reports::status::{Delivery, Publication, Status};
 use std::time::Duration;
 
 /// Maximum time that a node waits for its peers, whatever `--timeout` is. The protocol would permit 600 s.
@@ -14,6 +15,8 @@ const WAIT_MAX: Duration = Duration::from_secs(60);
 const WAIT: Duration = Duration::from_secs(30);
 /// Additional time of the client, so that the node's answer arrives.
 const GRACE: Duration = Duration::from_secs(5);
+/// Time for a test of destinations, which takes a node up to 13 s.
+const TEST: Duration = Duration::from_secs(60);
 
 impl Client {
     /// Reads the state of all nodes.
@@ -77,6 +80,46 @@ impl Client {
             .await?
             .value
             .nodes)
+    }
+
+    /// Changes a destination of alarms, or the schedule of backups.
+    pub async fn change_setting(
+        &mut self,
+        change: Change,
+        key: &RequestKey,
+    ) -> Result<Answer<pb::ChangeSettingResponse>, Failure> {
+        let message = pb::ChangeSettingRequest {
+            change: Some(change),
+        };
+        self.change(
+            "change a setting of the cluster",
+            key,
+            CHANGE,
+            message,
+            Cluster::change_setting,
+        )
+        .await
+    }
+
+    /// Lets every node send a test to the destination `name`, or to all if it is empty, after it has applied `revision`.
+    pub async fn test_destinations(
+        &mut self,
+        name: &str,
+        revision: Option<Revision>,
+    ) -> Result<Vec<Delivery>, Failure> {
+        let message = pb::TestDestinationsRequest {
+            name: name.to_owned(),
+            revision: revision.map_or(0, Revision::get),
+        };
+        let answer = self
+            .read(
+                "test the destinations",
+                TEST,
+                message,
+                Cluster::test_destinations,
+            )
+            .await?;
+        Ok(answer.deliveries.into_iter().map(Delivery::from).collect())
     }
 
     async fn wait_for(

@@ -120,6 +120,24 @@ impl Peers {
         self.request_status(id, deadline, wanted).await
     }
 
+    /// Requests the status of node `id`, with its notes unless they have this hash.
+    ///
+    /// # Errors
+    /// The node does not answer.
+    pub async fn status_with_notes(
+        &self,
+        id: u64,
+        hash: u64,
+        deadline: Instant,
+    ) -> Result<PeerStatus, CallError> {
+        let wanted = StatusPeer {
+            without_file_hash: true,
+            notes_hash: Some(hash),
+            ..StatusPeer::default()
+        };
+        self.request_status(id, deadline, wanted).await
+    }
+
     /// Requests the status of node `id` with the passes of the cluster.
     ///
     /// # Errors
@@ -145,11 +163,13 @@ impl Peers {
         &self,
         id: u64,
         with_hash: bool,
+        notes_hash: Option<u64>,
         deadline: Instant,
     ) -> Result<PeerStatus, CallError> {
         let wanted = StatusPeer {
             without_file_hash: !with_hash,
             checks_vote_folder: true,
+            notes_hash,
             ..StatusPeer::default()
         };
         self.request_status(id, deadline, wanted).await
@@ -259,6 +279,28 @@ impl Peers {
                 }
                 answer => Ok(answer?.map(Some)),
             }
+        };
+        self.call(id, Purpose::Waits, deadline, call).await
+    }
+
+    /// Has node `id` send a test to destinations of alarms.
+    ///
+    /// # Errors
+    /// The node does not answer.
+    pub async fn test_destinations(
+        &self,
+        id: u64,
+        request: cluster::TestDestinationsRequest,
+        deadline: Instant,
+    ) -> Result<cluster::TestDestinationsResponse, CallError> {
+        let request = proto::peer::TestDestinationsPeer {
+            route: Some(self.route(id)),
+            request: Some(request),
+        };
+        let call = |mut client: PeerServiceClient<Channel>, timeout| async move {
+            client
+                .test_destinations(with_timeout(request, timeout))
+                .await
         };
         self.call(id, Purpose::Waits, deadline, call).await
     }

@@ -7,7 +7,7 @@ use crate::cluster_view::changes_between;
 use crate::http::Node;
 use crate::http::exposition::{Page, seconds};
 use crate::http::status::VERSION;
-use hosts::{Revision, Timestamp};
+use hosts::{Projection, Revision, Timestamp};
 use proto::cluster::{NodeStatus, Role};
 use publish::hooks::HookReport;
 use std::fs;
@@ -40,6 +40,7 @@ pub(super) async fn page(node: &Node) -> String {
     node.sources.checks.write(&mut page, &served);
     node.sources.dns.write(&mut page);
     write_leases(&mut page, &own);
+    write_settings(&mut page, node, &own, &applied.projection);
     write_hooks(&mut page, &node.sources.cluster.hooks.borrow());
     let end = node.sources.cluster.tls.borrow().not_after();
     page.gauge(
@@ -118,6 +119,33 @@ fn write_nodes(page: &mut Page, node: &Node, own: &NodeStatus) {
     .sample(&[("node", &*own.name)], signed_seconds(own_offset));
     for (name, seen) in nodes().filter(|(_, seen)| seen.status.is_some()) {
         page.sample(&[("node", name)], signed_seconds(seen.clock_ahead_ms));
+    }
+}
+
+fn write_settings(page: &mut Page, node: &Node, own: &NodeStatus, hosts: &Projection) {
+    let cluster = &node.sources.cluster;
+    let backup = cluster.backup_status(hosts);
+    page.gauge("backup_timestamp_seconds", "When the last backup was made.")
+        .value(backup.last_at.map_or(0, |at| at.seconds))
+        .gauge(
+            "backup_unsaved_seconds",
+            "The age of the first change that the last backup lacks.",
+        )
+        .value(cluster.unsaved_time().as_secs())
+        .gauge(
+            "backup_missing",
+            "Whether the schedule of backups has ended.",
+        )
+        .is(!backup.problem.is_empty())
+        .gauge(
+            "destination_failing",
+            "Whether the last attempt of this node to send to the destination has failed.",
+        );
+    for name in hosts.destinations().map(|it| &*it.name) {
+        page.sample(
+            &[("name", name)],
+            u8::from(own.delivery_errors.contains_key(name)),
+        );
     }
 }
 

@@ -7,7 +7,7 @@ use ::third_vote::is_third_vote;
 use cluster::clock_skew::TOLERANCE_MS;
 use cluster::members::{is_due, is_suspended};
 use hosts::Timestamp;
-use proto::cluster::{NodeStatus, Role, ThirdVote};
+use proto::cluster::{Destination, NodeStatus, Role, ThirdVote};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -42,6 +42,10 @@ pub(crate) struct Survey {
     pub(crate) has_no_clock: bool,
     /// The effects of the verdicts that this node has applied.
     pub(crate) outages: Outages,
+    /// Why the schedule of backups counts as ended; empty if it does not.
+    pub(crate) backup_problem: String,
+    /// The destinations of alarms.
+    pub(crate) destinations: Vec<Destination>,
 }
 
 /// How long a hosts file may be outdated before the status reports it: a large import takes time to reach every node.
@@ -87,6 +91,13 @@ impl Survey {
         all.extend(self.learners());
         all.extend(each().filter_map(failover::deciding_alone));
         all.extend(failover::failing_answers(&self.nodes));
+        let cause = &*self.backup_problem;
+        all.extend((!cause.is_empty()).then_some(Problem::BackupMissing { cause }));
+        let failing = self.destinations.iter().filter(|it| it.fails_everywhere);
+        all.extend(
+            failing
+                .map(|Destination { name, error, .. }| Problem::DestinationFails { name, error }),
+        );
         // Last, because there may be more of them than alarms are kept.
         all.extend(self.outages.problems());
         all

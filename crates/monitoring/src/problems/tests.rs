@@ -430,6 +430,27 @@ const ROWS: &[Row] = &[
         alarms: &["ADDRESS_DOWN by Leader"],
     },
     Row {
+        problem: "BackupMissing",
+        cause: |s| s.backup_problem = "the daily backup on n3 has failed".into(),
+        verdict: "degraded",
+        explanation: "the daily backup on n3 has failed",
+        alarms: &["BACKUP_MISSING by Leader"],
+    },
+    Row {
+        problem: "DestinationFails",
+        cause: |s| {
+            s.destinations = vec![proto::cluster::Destination {
+                name: "phone".into(),
+                error: "n1: status 404".into(),
+                fails_everywhere: true,
+                ..Default::default()
+            }];
+        },
+        verdict: "degraded",
+        explanation: "no node can send to phone (n1: status 404): correct that, then run `router-hosts alarm test phone`",
+        alarms: &[],
+    },
+    Row {
         problem: "NameDown",
         cause: |s| s.outages = outages(Mode::Elected, 2, &[1, 2]),
         verdict: "healthy",

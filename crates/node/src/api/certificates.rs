@@ -8,7 +8,7 @@ use super::call::{Call, CallResult};
 use super::hosts::HostsApi;
 use super::{grpc_status, leader_proxy};
 use crate::certificates::{AuthorityKeys, SeenCertificates, authorities_after_rotation};
-use crate::join::{Enrolment, certificates, certified_names};
+use crate::join::{Enrolment, administrator, certificates, certified_names};
 use hosts::error_chain::chain;
 use hosts::trust::{TrustCommand, node_identity};
 use hosts::{Actor, Answer, Command};
@@ -181,15 +181,24 @@ impl CertificateApi {
 
     /// Refuses a revocation that would lock out its caller or separate a member.
     fn check_revocable(&self, identity: &Actor, by: &Actor) -> Result<(), Status> {
+        let members = self.cluster.members.nodes();
+        let mut roots = members
+            .iter()
+            .filter(|(id, node)| administrator(&node.name, **id).as_ref() == Some(identity));
+        if let Some((_, node)) = roots.next() {
+            let message = format!(
+                "{identity} is root on the node {0}, which needs it: remove the node with `router-hosts cluster remove {0}`",
+                node.name
+            );
+            return Err(grpc_status::refused(
+                Code::FailedPrecondition,
+                "ROOT_OF_MEMBER",
+                message,
+            ));
+        }
         let message = if identity == by {
             format!("{by} cannot revoke itself: use the certificate of another admin")
-        } else if self
-            .cluster
-            .members
-            .nodes()
-            .keys()
-            .any(|id| node_identity(*id) == *identity)
-        {
+        } else if members.keys().any(|id| node_identity(*id) == *identity) {
             format!("{identity} is a member of the cluster: remove it from the cluster first")
         } else {
             return Ok(());

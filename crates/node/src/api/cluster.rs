@@ -4,6 +4,7 @@ mod backup;
 pub(super) mod compare;
 pub(super) mod leader_calls;
 mod rotation;
+pub(super) mod settings;
 pub mod sign_in_links;
 
 use super::access::without_password;
@@ -13,6 +14,7 @@ use super::hosts::HostsApi;
 use super::streaming::AnswerStream;
 use super::vote_folder::{folder_from_wire, millis};
 use super::{auth, grpc_status, metadata};
+use crate::alarms::Alarms;
 use crate::join::Enrolment;
 use crate::limits;
 use crate::membership::{FolderTest, Membership, MembershipError};
@@ -28,10 +30,12 @@ use identity::x509::Certificate;
 use monitoring::cluster_status::{StatusCollector, WebState};
 use proto::cluster::cluster_service_server::ClusterService;
 use proto::cluster::{
-    BackupRequest, BackupResponse, ChangeThirdVoteRequest, ChangeThirdVoteResponse, CompareRequest,
-    CompareResponse, CreateSignInLinkRequest, CreateSignInLinkResponse, GetRecoveryKeyRequest,
+    BackupRequest, BackupResponse, ChangeSettingRequest, ChangeSettingResponse,
+    ChangeThirdVoteRequest, ChangeThirdVoteResponse, CompareRequest, CompareResponse,
+    CreateSignInLinkRequest, CreateSignInLinkResponse, GetRecoveryKeyRequest,
     GetRecoveryKeyResponse, InviteRequest, InviteResponse, RemoveNodeRequest, RemoveNodeResponse,
-    RotateAuthorityRequest, RotateAuthorityResponse, StatusRequest, StatusResponse,
+    ReportBackupRequest, ReportBackupResponse, RotateAuthorityRequest, RotateAuthorityResponse,
+    StatusRequest, StatusResponse, TestDestinationsRequest, TestDestinationsResponse,
     TransferLeaderRequest, TransferLeaderResponse, VoteFolder, WaitPublishedRequest,
     WaitPublishedResponse, change_third_vote_request, invite_request,
 };
@@ -58,6 +62,8 @@ pub struct ClusterApi {
     pub enrolment: Arc<Enrolment>,
     /// Asks the resolver of this node.
     pub comparer: Arc<Comparer>,
+    /// Sends to the destinations of alarms.
+    pub alarms: Arc<Alarms>,
     /// The open links to the page of this node.
     pub links: Arc<SignInLinks>,
     /// A permit for each backup that may be sent at once.
@@ -77,6 +83,27 @@ impl ClusterService for ClusterApi {
         request: Request<GetRecoveryKeyRequest>,
     ) -> CallResult<GetRecoveryKeyResponse> {
         self.recovery_key(request).await
+    }
+
+    async fn change_setting(
+        &self,
+        request: Request<ChangeSettingRequest>,
+    ) -> CallResult<ChangeSettingResponse> {
+        self.configure(request).await
+    }
+
+    async fn test_destinations(
+        &self,
+        request: Request<TestDestinationsRequest>,
+    ) -> CallResult<TestDestinationsResponse> {
+        self.test_everywhere(request).await
+    }
+
+    async fn report_backup(
+        &self,
+        request: Request<ReportBackupRequest>,
+    ) -> CallResult<ReportBackupResponse> {
+        self.note_backup(request).await
     }
 
     async fn status(&self, request: Request<StatusRequest>) -> CallResult<StatusResponse> {

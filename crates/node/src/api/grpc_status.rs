@@ -12,7 +12,7 @@ use cluster::forward::{ReadError, WriteError};
 use cluster::peers::REMOVED;
 use hosts::error_chain::chain;
 use hosts::failover::FailoverRejection;
-use hosts::trust::{LoginRejection, TrustRejection};
+use hosts::trust::{LoginRejection, SettingRejection, TrustRejection};
 use hosts::{
     Actor, HistoryUnavailable, HostLookupError, Rejection, Revision, SessionError, Timestamp,
     UndoRejection,
@@ -362,7 +362,10 @@ const fn trust_code(rejection: &TrustRejection) -> Code {
         | TrustRejection::KeyReplaced { .. } => Code::PermissionDenied,
         TrustRejection::ReservedName { .. } => Code::InvalidArgument,
         TrustRejection::Login(rejection) => login_code(rejection),
-        TrustRejection::InvitationUnknown => Code::NotFound,
+        TrustRejection::Setting(SettingRejection::Taken(_)) => Code::AlreadyExists,
+        TrustRejection::Setting(SettingRejection::TooMany) => Code::ResourceExhausted,
+        TrustRejection::InvitationUnknown
+        | TrustRejection::Setting(SettingRejection::Unknown(_)) => Code::NotFound,
         TrustRejection::AuthorityExists | TrustRejection::NameTaken { .. } => Code::AlreadyExists,
         TrustRejection::NoAuthority
         | TrustRejection::InvitationEnded { .. }

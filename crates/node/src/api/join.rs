@@ -219,9 +219,15 @@ async fn renew(
 ) -> Result<RenewResponse, Status> {
     let RenewRequest {
         certificate_request,
+        administrator_request,
     } = message;
-    let key = key(&certificate_request)?;
-    let renewed = enrolment.renew(&key, sender, deadline).await;
+    let is_for_root = !administrator_request.is_empty();
+    let key = key(if is_for_root {
+        &administrator_request
+    } else {
+        &certificate_request
+    })?;
+    let renewed = enrolment.renew(&key, is_for_root, sender, deadline).await;
     let (certificate, authorities) =
         renewed.map_err(|error| grpc_status::enrolment_failed(&error))?;
     Ok(RenewResponse {

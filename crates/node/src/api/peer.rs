@@ -10,8 +10,10 @@ mod snapshots;
 
 use super::call::CallResult;
 use super::cluster::compare::compare_here;
+use super::cluster::settings;
 use super::hosts::HostsApi;
 use super::{auth, grpc_status, metadata};
+use crate::alarms::Alarms;
 use crate::certificates::{
     AuthorityKeys, authorities_after_rotation, open_certificates, passes_to_wire,
 };
@@ -34,14 +36,14 @@ use identity::clock::Clock;
 use identity::issue::Authority;
 use monitoring::cluster_status::StatusCollector;
 use openraft::errors::RaftError;
-use proto::cluster::{Comparison, NodeStatus, PublishOutcome};
+use proto::cluster::{Comparison, NodeStatus, PublishOutcome, TestDestinationsResponse};
 use proto::metadata::ACCEPTS_REPEATS;
 use proto::peer::peer_service_server::PeerService;
 use proto::peer::{
     AuthorityKey, CheckReport, ComparePeer, Envelope, FetchAuthorityRequest, FetchSnapshotRequest,
     ForwardHead, ForwardRequest, KeepAuthorityResponse, PeerStatus, ReadIndexReply, Reply,
-    RoundTrip, ShareLeasesRequest, ShareLeasesResponse, StatusPeer, UseVoteFolderRequest,
-    UseVoteFolderResponse, WaitPublishedPeer, WatchChecksRequest,
+    RoundTrip, ShareLeasesRequest, ShareLeasesResponse, StatusPeer, TestDestinationsPeer,
+    UseVoteFolderRequest, UseVoteFolderResponse, WaitPublishedPeer, WatchChecksRequest,
 };
 use raft_store::blocking::{drop_on_thread, run_blocking};
 use raft_store::disk::Work;
@@ -80,6 +82,8 @@ pub struct PeerApi {
     pub cluster: Arc<StatusCollector>,
     /// Asks the resolver of this node.
     pub comparer: Arc<Comparer>,
+    /// Sends to the destinations of alarms.
+    pub alarms: Arc<Alarms>,
     /// Knows which nodes were removed.
     pub membership: Arc<Membership>,
     /// The third vote, as this node uses it.
@@ -266,6 +270,7 @@ impl PeerService for PeerApi {
             with_passes,
             checks_instance,
             checks_vote_folder,
+            notes_hash,
         } = request.into_inner();
         self.check_newcomer(from, route.as_ref())?;
         if joins && self.membership.surely_lacks(from).await {
@@ -286,6 +291,9 @@ impl PeerService for PeerApi {
             false => self.cluster.own_status_with_hash().await,
         };
         let mut status = self.peer_status(node);
+        if notes_hash.is_some_and(|hash| hash != self.cluster.notes.borrow().hash()) {
+            status.notes = self.cluster.notes.borrow().to_string();
+        }
         if with_passes {
             let applied = Arc::clone(&self.cluster.applied.borrow());
             status.passes = passes_to_wire(&applied.projection);
@@ -331,6 +339,18 @@ impl PeerService for PeerApi {
         let request = request.unwrap_or_default();
         let compared = compare_here(&self.comparer, &self.cluster, &request, deadline);
         compared.await.map(Response::new)
+    }
+
+    async fn test_destinations(
+        &self,
+        request: Request<TestDestinationsPeer>,
+    ) -> CallResult<TestDestinationsResponse> {
+        let from = auth::peer(&request)?;
+        let TestDestinationsPeer { route, request } = request.into_inner();
+        self.check(from, route.as_ref())?;
+        let tested = settings::select(&self.alarms, &request.unwrap_or_default()).await?;
+        let deliveries = self.alarms.test(&tested).await;
+        Ok(Response::new(TestDestinationsResponse { deliveries }))
     }
 
     type FetchSnapshotStream = BoxStream<'static, Result<Reply, Status>>;
@@ -462,6 +482,7 @@ impl PeerApi {
                 .map(|(node, ms)| RoundTrip { node, ms })
                 .collect(),
             passes: Vec::new(),
+            notes: String::new(),
             open_authorities: Vec::new(),
             accepts_lineage: true,
             instance: self.cluster.peers.instance(),

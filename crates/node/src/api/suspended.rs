@@ -123,8 +123,12 @@ impl SuspendedNode {
         let members = self.peers.members();
         let others = members
             .iter()
-            .map(|(id, member)| peer_status(&self.peers, *id, member, !without_file_hash));
-        let mut nodes = join_all(others).await;
+            .map(|(id, member)| peer_status(&self.peers, *id, member, !without_file_hash, None));
+        let mut nodes: Vec<_> = join_all(others)
+            .await
+            .into_iter()
+            .map(|(node, _)| node)
+            .collect();
         nodes.push(self.status());
         hosts::sort::by_key(&mut nodes, |node| node.id);
         let leaders = nodes.iter().filter(|node| node.role() == Role::Leader);
@@ -142,6 +146,8 @@ impl SuspendedNode {
         let problems = troubled.map(|node| format!("{}: {}", node.name, node.problem));
         Ok(Response::new(StatusResponse {
             overview: None,
+            destinations: Vec::new(),
+            backup: None,
             usable_format: usable_format(&nodes),
             cluster_id: self.own.cluster.to_string(),
             verdict: verdict.into(),
@@ -184,6 +190,7 @@ impl SuspendedNode {
             newest_format: self.newest_format,
             round_trips: Vec::new(),
             passes: Vec::new(),
+            notes: String::new(),
             open_authorities: Vec::new(),
             accepts_lineage: true,
             last_log_term: None,

@@ -40,7 +40,7 @@ impl AllowedNetworks {
     /// Whether `address` may be probed. That of a cloud's metadata service never may.
     pub fn contains(&self, address: Address) -> bool {
         let is_allowed = self.networks.iter().any(|one| one.contains(address));
-        is_allowed && !parsed(METADATA).any(|one| one.contains(address))
+        is_allowed && !is_metadata(address.ip())
     }
 }
 
@@ -64,6 +64,11 @@ impl Check<'_> {
             Err(cause) => Err(self.invalid("checks.allow", cause.to_string())),
         }
     }
+}
+
+/// Whether `ip` is link-local, or the address of a cloud's metadata service.
+pub(crate) fn is_metadata(ip: std::net::IpAddr) -> bool {
+    parsed(METADATA).any(|one| one.contains(Address::new(ip)))
 }
 
 pub(super) fn parsed(networks: &[&str]) -> impl Iterator<Item = Network> {

@@ -59,8 +59,7 @@ pub enum FormationError {
     /// The cluster has removed this node.
     #[error(
         "this node was removed from the cluster, or the cluster was recovered without it; its hosts file stays as it is. \
-         Stop its service and delete {directory} before this machine joins a cluster again (docs/recovery.md, Former \
-         nodes)"
+         To join again, run `router-hosts cluster join INVITATION` here, which replaces the data in {directory}"
     )]
     Removed {
         /// The data directory.
@@ -69,7 +68,7 @@ pub enum FormationError {
     /// Another node continues the cluster. This one keeps the key of the authority: the restore may be a mistake.
     #[error(
         "this node was removed from the cluster by a restore, or the cluster was recovered without it; its hosts file \
-         stays as it is.{saved} Delete {directory} before this machine joins again. If the restore or recovery was a mistake, \
+         stays as it is.{saved} `router-hosts cluster join INVITATION` replaces the data in {directory}. If the restore or recovery was a mistake, \
          stop the new cluster, and delete only REMOVED and saved-hosts-* here (docs/recovery.md, Former nodes)"
     )]
     Superseded {

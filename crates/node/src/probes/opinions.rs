@@ -295,7 +295,7 @@ impl Series<'_> {
 }
 
 /// Returns at `time`, or never.
-pub(super) async fn at(time: Option<Instant>) {
+pub(crate) async fn at(time: Option<Instant>) {
     match time {
         Some(time) => sleep_until(time).await,
         None => pending().await,

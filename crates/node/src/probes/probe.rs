@@ -112,7 +112,7 @@ impl Permitted<'_> {
 }
 
 /// Sends `request`, and returns the status code of the response. Interim responses are skipped (RFC 9110, 15.2).
-async fn ask(mut stream: Io, request: &str) -> Result<u16, Fault> {
+pub(crate) async fn ask(mut stream: Io, request: &str) -> Result<u16, Fault> {
     stream.write_all(request.as_bytes()).await.map_err(fault)?;
     stream.flush().await.map_err(fault)?;
     let (mut response, mut received) = (Vec::with_capacity(RESPONSE_BYTES), 0);

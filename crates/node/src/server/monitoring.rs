@@ -2,7 +2,8 @@
 
 use super::core::{Core, Owned};
 use super::hosts_file::HostsFile;
-use crate::config::Config;
+use crate::alarms::{Alarms, Courier};
+use crate::config::{Config, is_loopback};
 use crate::seams::Seams;
 use cluster::clock_skew::Clocks;
 use cluster::tasks::Tasks;
@@ -10,6 +11,7 @@ use monitoring::cluster_status::StatusCollector;
 use monitoring::http::{self, Calls, Sources};
 use monitoring::peer_monitor::{PeerMonitor, StaleFiles, UnreachablePeers};
 use monitoring::watchers::Watchers;
+use parking_lot::Mutex;
 use std::sync::Arc;
 use tokio::sync::watch;
 
@@ -38,6 +40,10 @@ pub(super) fn build(
         hooks: file.hook_reports.subscribe(),
         alarm_hooks: file.alarm_hook_reports.subscribe(),
         alarms: file.alarms.subscribe(),
+        outlook: watch::Sender::default(),
+        delivery_errors: Mutex::default(),
+        notes: watch::Sender::default(),
+        unsaved: Mutex::default(),
         resolver: file.resolver.clone(),
         sinks: Watchers::default(),
         stats: core.stats.clone(),
@@ -90,6 +96,22 @@ pub(super) fn peer_monitor(
         divergence: Arc::clone(&core.divergence),
         alarms: file.alarms.clone(),
     }
+}
+
+/// Builds the part that sends to destinations, and reads its notes.
+pub(super) fn alarms(config: &Config, seams: &Seams, sources: &Sources) -> Arc<Alarms> {
+    let alarms = Alarms {
+        cluster: Arc::clone(&sources.cluster),
+        courier: Courier {
+            network: Arc::clone(&seams.network),
+            is_on_loopback: is_loopback(config.peer_address()),
+            work: sources.cluster.work,
+        },
+        disk: Arc::clone(&seams.store.disk),
+        directory: config.data_dir.clone(),
+    };
+    alarms.read_notes();
+    Arc::new(alarms)
 }
 
 /// Spawns the port for health checks and metrics, unless it is off.

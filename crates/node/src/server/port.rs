@@ -3,6 +3,7 @@
 use super::core::Core;
 use super::failover::Checks;
 use super::hosts_file::HostsFile;
+use crate::alarms::Alarms;
 use crate::api::access::AccessApi;
 use crate::api::auth;
 use crate::api::certificates::CertificateApi;
@@ -70,7 +71,7 @@ impl Apis {
         core: &Core,
         config: &Config,
         seams: &Seams,
-        (file, comparer): (&HostsFile, &Arc<Comparer>),
+        (file, comparer, alarms): (&HostsFile, &Arc<Comparer>, &Arc<Alarms>),
         sources: &Sources,
         enrolment: &Arc<Enrolment>,
         checks: &Checks,
@@ -117,6 +118,7 @@ impl Apis {
                 membership: Arc::clone(membership),
                 enrolment: Arc::clone(enrolment),
                 comparer: Arc::clone(comparer),
+                alarms: Arc::clone(alarms),
                 links: Arc::default(),
                 backups: Arc::new(Semaphore::new(limits::BACKUPS_AT_ONCE)),
             },
@@ -130,6 +132,7 @@ impl Apis {
                 cluster: Arc::clone(cluster),
                 membership: Arc::clone(membership),
                 comparer: Arc::clone(comparer),
+                alarms: Arc::clone(alarms),
                 formation: Arc::clone(&core.formation),
                 log: core.log.clone(),
                 divergence: Arc::clone(&core.divergence),

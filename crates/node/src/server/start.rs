@@ -56,6 +56,7 @@ impl Node {
         resolver::add_state(&config, &mut file);
         let sources = monitoring::build(&core, &owned, &config, &seams, &file);
         let monitor = monitoring::peer_monitor(&core, &sources, &file, owned.clocks);
+        let alarms = monitoring::alarms(&config, &seams, &sources);
         let enrolment = members::build(&core, &config, &seams);
         let membership = Arc::clone(&enrolment.membership);
         let checks = Checks::new(&core, &config, &seams, &sources, file.own.clone());
@@ -69,7 +70,7 @@ impl Node {
             &core,
             &config,
             &seams,
-            (&file, &comparer),
+            (&file, &comparer, &alarms),
             &sources,
             &enrolment,
             &checks,
@@ -116,6 +117,7 @@ impl Node {
         schedule::spawn(&mut tasks, &core, &config, &seams);
         leases.spawn(&mut tasks, &seams);
         former_nodes::spawn(&mut tasks, former);
+        tasks.spawn("destinations", |stop| alarms.run(stop));
 
         let serving = Serving {
             name: config.name,

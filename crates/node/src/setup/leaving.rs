@@ -1,13 +1,13 @@
-//! Deletes the files of a node that leaves its cluster.
+//! Deletes the files of a node that leaves its cluster, or sets them aside while a removed node joins again.
 //!
 //! Only the configuration is needed, so a deletion that was interrupted can be repeated.
 
 use super::SetupError;
 use crate::config::{self, Config, InitialMember, MemberFile};
-use crate::data_dir::{ENTRIES, REMOVED, has_marker, ticket_directory};
+use crate::data_dir::{ENTRIES, REMOVED, REPLACED, has_marker, ticket_directory};
 use raft_store::Identity;
 use raft_store::disk::RealDisk;
-use std::io::ErrorKind;
+use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 use std::{env, fs};
 
@@ -72,21 +72,66 @@ impl LeavingNode {
         let data_dir = &self.config.data_dir;
         let entries = ENTRIES.iter().map(|name| data_dir.join(name));
         for path in [ticket_directory(&self.path)].into_iter().chain(entries) {
-            let removed = match path.is_dir() {
-                true => fs::remove_dir_all(&path),
-                false => fs::remove_file(&path),
-            };
-            match removed {
-                Err(cause) if cause.kind() != ErrorKind::NotFound => {
-                    return Err(SetupError::Disk { path, cause });
-                }
-                _ => {}
-            }
+            delete(&path)?;
         }
         // It stays if it has other files, or is a mount point.
         if let Err(cause) = fs::remove_dir(data_dir) {
             tracing::debug!(%cause, "the data directory stays");
         }
         Ok(())
+    }
+
+    /// Moves the data out of the way. The marker of the removal goes last, so this can be repeated.
+    ///
+    /// # Errors
+    /// The disk fails.
+    pub fn set_aside(&self) -> Result<(), SetupError> {
+        let (data_dir, aside) = (&self.config.data_dir, self.aside());
+        unless_missing(&aside, fs::create_dir_all(&aside))?;
+        for name in ENTRIES.iter().filter(|name| **name != REPLACED) {
+            let path = data_dir.join(name);
+            if path.exists() {
+                delete(&aside.join(name))?;
+                unless_missing(&path, fs::rename(&path, aside.join(name)))?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Ends [`Self::set_aside`]: deletes that data if the machine is a node again, and otherwise puts it back.
+    ///
+    /// # Errors
+    /// The disk fails.
+    pub fn settle(&self) -> Result<(), SetupError> {
+        let (data_dir, aside) = (&self.config.data_dir, self.aside());
+        if aside.exists() && MemberFile::read(data_dir)?.is_none() {
+            for name in ENTRIES.iter().rev().filter(|name| **name != REPLACED) {
+                let path = data_dir.join(name);
+                delete(&path)?;
+                unless_missing(&path, fs::rename(aside.join(name), &path))?;
+            }
+        }
+        delete(&aside)
+    }
+
+    fn aside(&self) -> PathBuf {
+        self.config.data_dir.join(REPLACED)
+    }
+}
+
+fn delete(path: &Path) -> Result<(), SetupError> {
+    match path.is_dir() {
+        true => unless_missing(path, fs::remove_dir_all(path)),
+        false => unless_missing(path, fs::remove_file(path)),
+    }
+}
+
+fn unless_missing(path: &Path, result: io::Result<()>) -> Result<(), SetupError> {
+    match result {
+        Err(cause) if cause.kind() != ErrorKind::NotFound => Err(SetupError::Disk {
+            path: path.to_owned(),
+            cause,
+        }),
+        _ => Ok(()),
     }
 }

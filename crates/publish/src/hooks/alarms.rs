@@ -87,6 +87,8 @@ pub enum AlarmKind {
     AddressDown,
     /// A node that a recovery or a restore has left behind still runs.
     FormerNode,
+    /// The schedule of backups has ended.
+    BackupMissing,
 }
 
 impl AlarmKind {
@@ -110,14 +112,15 @@ impl AlarmKind {
             Self::NameDown => "NAME_DOWN",
             Self::AddressDown => "ADDRESS_DOWN",
             Self::FormerNode => "FORMER_NODE",
+            Self::BackupMissing => "BACKUP_MISSING",
         }
     }
 
     /// How long such a problem lasts before a hook with this `after` runs. Clients notice a moved name at once, and its
-    /// verdict is already confirmed by a majority.
+    /// verdict is already confirmed by a majority. A schedule of backups has its own time.
     pub const fn wait(self, after: Duration) -> Duration {
         match self {
-            Self::NameMoved | Self::NameDown => Duration::ZERO,
+            Self::NameMoved | Self::NameDown | Self::BackupMissing => Duration::ZERO,
             _ => after,
         }
     }

@@ -308,6 +308,8 @@ reasons! {
     RECOVERY = "RECOVERY_FAILED": Failed,
         "correct that, then run the command again; or run it on another node that is left";
     HOOK_FAILED: Failed, "correct the hook, then run the command again";
+    /// No node has reached a destination of alarms.
+    NOT_DELIVERED: Failed, "the destination stays: correct the cause, then run `router-hosts alarm test`";
     NO_RESOLVER: NotFound, "install dnsmasq, or start the resolver, then run the command again";
     /// `dns connect` cannot connect this resolver. The message names the next step.
     RESOLVER_MANUAL: Failed, "";

@@ -99,6 +99,10 @@ fn every_reason_has_its_exit_status() {
         ("NODE_NOT_FOUND", 4),
         ("CLIENT_NOT_FOUND", 4),
         ("KEY_NOT_FOUND", 4),
+        ("DESTINATION_NOT_FOUND", 4),
+        ("DESTINATION_EXISTS", 3),
+        ("TOO_MANY_DESTINATIONS", 1),
+        ("ROOT_OF_MEMBER", 3),
         ("NO_RECOVERY_KEY", 4),
         ("CANNOT_LEAD", 3),
         ("NOT_TRANSFERRED", 1),
@@ -257,6 +261,7 @@ const JOINING: &[(FailureReason, &str, u8, &str)] = &[
     (r::CANNOT_SURVIVE, "CANNOT_SURVIVE", 3, ""),
     (r::RECOVERY, "RECOVERY_FAILED", 1, "again"),
     (r::HOOK_FAILED, "HOOK_FAILED", 1, "correct the hook"),
+    (r::NOT_DELIVERED, "NOT_DELIVERED", 1, "alarm test"),
     (r::NO_RESOLVER, "NO_RESOLVER", 4, "install dnsmasq"),
     (r::RESOLVER_MANUAL, "RESOLVER_MANUAL", 1, ""),
     (

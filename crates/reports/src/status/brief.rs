@@ -1,6 +1,6 @@
 //! The status for people at a terminal: few columns, states in words, and at most 100 characters in a line.
 
-use super::{NodeStatus, Status};
+use super::{Destinations, NodeStatus, Status};
 use crate::table::Table;
 use crate::{Page, Report};
 use hosts::{Timestamp, counted};
@@ -65,7 +65,14 @@ impl Report for Brief<'_> {
         if status.has_leases() {
             table = table.flowing("LEASES", NodeStatus::leases_cell);
         }
-        let below = status.remarks() + &status.verdict_line(page) + &self.numbers();
+        let mut below = status.remarks() + &status.verdict_line(page) + &self.numbers();
+        below += &Destinations::line(&status.destinations);
+        if let Some(backups) = &status.backup {
+            below += &format!(
+                "last backup: {}\n",
+                backups.last_text(&|time| self.time(time))
+            );
+        }
         table.text(page) + &wrapped(&below, width.into())
     }
 

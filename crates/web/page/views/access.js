@@ -91,9 +91,10 @@ function Certificates() {
   const read = useRead('/certificates');
   const rows = /** @type {Certificate[] | undefined} */ (read.data?.certificates)?.filter((it) => it.role !== 'node').map(({ identity, name, role, valid_until, state: validity }) => {
     const onRevoke = confirmEnd('Revoke', name, 'Its certificate is refused at once, and an account or token of this identity ends, too.', url`/certificates/${identity}`);
-    const menu = validity !== 'revoked' && html`<${Menu} label="Actions for ${identity}"><${Action} icon="trash" onClick=${onRevoke}>Revoke<//><//>`;
+    const member = state.status?.nodes.find((node) => identity === `admin:root@${node.name}.${node.id}`);
+    const menu = validity !== 'revoked' && !member && html`<${Menu} label="Actions for ${identity}"><${Action} icon="trash" onClick=${onRevoke}>Revoke<//><//>`;
     const tone = validity === 'valid' ? 'ok' : validity === 'unknown' ? 'wait' : 'bad';
-    return { key: identity, cells: [name, badge(role), html`<${State} tone=${tone}>${capital(validity)}<//>`, valid_until ? date(valid_until) : '–', menu] };
+    return { key: identity, cells: [member ? `root on ${member.name}` : name, badge(role), html`<${State} tone=${tone}>${capital(validity)}<//>`, valid_until ? date(valid_until) : '–', menu] };
   });
   return html`
     <${Card} title="Client certificates" about="For the command line and gRPC.${read.data?.has_unknown_clients ? ' Those made by hand are listed only if they are revoked.' : ''}"

@@ -1,7 +1,7 @@
 // History: every change with its differences and its undo, snapshots, and open edit sessions.
 
 import { useEffect, useState } from 'preact/hooks';
-import { API, change as send, changeOnce, url, withQuery } from '../api.js';
+import { change as send, changeOnce, url, withQuery } from '../api.js';
 import { ChangeList, Differences, Entry, inBrief, subject, summary } from '../changes.js';
 import { author, capital, clock, count, day, elapsed, listed, moment } from '../format.js';
 import { closeDialog, Confirm, Dialog, Field, openDialog, Outcome, useForm } from '../forms.js';
@@ -10,6 +10,7 @@ import { answer, storedName } from '../query.js';
 import { may, obstacle, state } from '../state.js';
 import { save, say, undo } from '../toast.js';
 import { Action, Empty, Failure, Head, html, Icon, Menu, Missing, Notice, Progress, Search, Segments, State, useRested } from '../ui.js';
+import { Download } from './alarms.js';
 
 /** @import { Change, Difference, EditSession, Snapshot } from '../types.js' */
 
@@ -26,7 +27,7 @@ export default function History({ view, path: [chosen] }) {
   return html`
     <section class="history ${chosen ? 'open' : ''}">
       <${Head} title="History" about="Who changed what, and when">
-        ${may('admin') && html`<${Backup} />`}
+        ${may('admin') && html`<${Download} />`}
         <${Action} icon="snapshot" aria-keyshortcuts="n" aria-label="New snapshot" onClick=${() => openDialog(html`<${NewSnapshot} />`)}><span>New<span class="wide"> snapshot</span></span><//>
       <//>
       <${Sessions} />
@@ -36,13 +37,6 @@ export default function History({ view, path: [chosen] }) {
       </div>
       ${isSnapshots ? html`<${Snapshots} chosen=${chosen} text=${text.trim().toLowerCase()} />` : html`<${Changes} chosen=${Number(chosen)} kind=${kind} text=${text.trim()} />`}
     </section>`;
-}
-
-/** Without a majority, the node sends its own copy, which lacks the key of the authority. */
-function Backup() {
-  const [path, label] = state.noMajority ? [local('/backup'), 'Download this node’s copy'] : ['/backup', 'Download a backup'];
-  const about = state.noMajority ? 'After a restore of this backup, clients need invitations.' : 'The command “router-hosts backup key” prints the recovery key.';
-  return html`<a class="button" href=${API + path} download aria-label=${label} title="Keep the file private. ${about}"><${Icon} name="down" /><span class="wide">${label}</span></a>`;
 }
 
 /** @param {{ chosen: number, kind: string, text: string }} props */

@@ -9,6 +9,7 @@ import { useRead } from '../live.js';
 import { may, obstacle, ownNode, state } from '../state.js';
 import { attempt, say } from '../toast.js';
 import { Action, Card, Failure, Head, html, Icon, Menu, Missing, Notice, Prose, State, Table } from '../ui.js';
+import { Alarms, Backups } from './alarms.js';
 import { Secret } from './secret.js';
 
 /** @import { ComponentChildren } from 'preact' */
@@ -46,6 +47,7 @@ export default function Nodes() {
       <${Picture} status=${status} />
       <div class="card"><${Table} columns=${['Node', 'Version', 'Memory', 'Disk flush', 'Hosts', 'Leases', 'Hooks', 'Certificate', '']} rows=${nodes.map(facts)} /></div>
       ${may('admin') && html`<${Invitations} />`}
+      <${Alarms} status=${status} /><${Backups} status=${status} />
       <${Hooks} nodes=${nodes} /><${Sinks} nodes=${nodes} />
     </section>`;
 }

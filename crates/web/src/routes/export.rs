@@ -7,7 +7,7 @@ use crate::reply::Reply;
 use axum::http::header::{CONTENT_DISPOSITION, HeaderName};
 use futures::StreamExt as _;
 use hosts::format::Export;
-use proto::cluster::BackupRequest;
+use proto::cluster::{BackupRequest, ReportBackupRequest};
 use proto::v1;
 use serde::Deserialize;
 use utoipa::{IntoParams, ToSchema};
@@ -99,7 +99,20 @@ pub(crate) async fn download_backup(
     let answer = call.cluster().backup(BackupRequest { local }).await?;
     let (answer, mut messages, _) = answer.into_parts();
     let name = required(messages.message().await?)?.file_name;
-    let chunks = messages.map(|one| Ok(one?.chunk.into()));
+    let report = ReportBackupRequest {
+        revision: crate::call::revision(&answer)?,
+        ..Default::default()
+    };
+    // An error ends the body before this.
+    let complete = async move {
+        if !local && let Err(status) = call.cluster().report_backup(report).await {
+            tracing::warn!(%status, "the status does not show a downloaded backup");
+        }
+        Ok(Default::default())
+    };
+    let chunks = messages
+        .map(|one| Ok(one?.chunk.into()))
+        .chain(futures::stream::once(complete));
     Ok(Reply::stream("application/octet-stream", chunks.boxed())
         .at(&answer)
         .header(

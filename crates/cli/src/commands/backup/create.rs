@@ -4,20 +4,73 @@
 
 use super::file::{check, check_new_rows};
 use super::retention::{self, KEEP};
+use crate::commands::join::absolute;
 use crate::output::BackupFile;
 use client::Client;
 use client::output::{Output, to_stderr};
 use hosts::backup::{BACKUP_BYTES_MAX, FileName, InvalidBackup, Trailer};
 use identity::new_file::{NewFile, directory};
-use proto::cluster::BackupResponse;
+use proto::cluster::{BackupResponse, ReportBackupRequest};
 use proto::convert::Consistency;
-use reports::failure::{Failure, reasons};
+use reports::failure::{Exit, Failure, reasons};
 use std::fs;
 use std::io::{self, Write as _};
 use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 
+/// Makes a backup, and tells the cluster the result.
 pub(super) async fn run(
+    path: &Path,
+    keep: Option<u32>,
+    consistency: Consistency,
+    client: &mut Client,
+    output: &Output,
+) -> Result<BackupFile, Failure> {
+    let made = make(path, keep, consistency, client, output).await;
+    // A backup of one node may be outdated, and no node could be told of a failure of the cluster.
+    let is_of_cluster = |it: &Failure| {
+        matches!(
+            it.exit,
+            Exit::Unavailable | Exit::NotPermitted | Exit::Interrupted
+        )
+    };
+    if consistency == Consistency::Local || made.as_ref().is_err_and(is_of_cluster) {
+        return made;
+    }
+    let directory = absolute(path)?.to_string_lossy().into_owned();
+    let report = ReportBackupRequest {
+        revision: made.as_ref().map_or(0, |file| file.revision),
+        directory: directory.clone(),
+        error: made
+            .as_ref()
+            .err()
+            .map(|failure| failure.message.clone())
+            .unwrap_or_default(),
+    };
+    match (client.report_backup(report).await, &made) {
+        (Ok(answer), Ok(_)) => {
+            if answer.has_destinations {
+                output.note("keep the file private: it has the URLs for alarms");
+            }
+            #[cfg(feature = "node")]
+            if answer.lacks_schedule
+                && crate::commands::machine::service::is_scheduled(Some(&directory))
+            {
+                super::schedule::store(directory, None, client, output).await?;
+            }
+        }
+        (Err(failure), Ok(_)) => {
+            output.note(&reports::harmless(&format!(
+                "warning: the status does not show this backup: {}",
+                failure.message
+            )));
+        }
+        (_, Err(_)) => {}
+    }
+    made
+}
+
+async fn make(
     path: &Path,
     keep: Option<u32>,
     consistency: Consistency,

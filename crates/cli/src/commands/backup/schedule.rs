@@ -4,26 +4,37 @@ use super::create;
 use super::retention::KEEP;
 use crate::args::backup::Schedule;
 use crate::commands::join::absolute;
-use crate::commands::machine::service::{DailyBackup, Service};
-use crate::commands::with_client;
+use crate::commands::machine::service::{DailyBackup, Service, is_scheduled};
+use crate::commands::{new_request, with_client};
 use crate::output::{BackupScheduled, BackupUnscheduled};
-use client::command::{ended, output_without_settings, settings};
+use client::Client;
+use client::command::{ended, in_one_thread, output_without_settings, settings};
 use client::flags::Global;
+use client::output::{Notes, Output};
 use client::settings::{Settings, Source};
+use proto::cluster::NewSchedule;
+use proto::cluster::change_setting_request::Change;
 use proto::convert::Consistency;
 use reports::failure::{Failure, escaped, reasons};
+use reports::harmless;
 use std::path::Path;
 use std::process::ExitCode;
+use std::time::Duration;
 
 pub(super) fn run(arguments: &Schedule, global: &Global) -> ExitCode {
     let Some(directory) = &arguments.directory else {
-        let output = output_without_settings(global);
-        let removed =
-            service().and_then(|service| service.map_or(Ok(false), Service::unschedule_backup));
-        return ended(
-            &output,
-            removed.and_then(|removed| output.report(&BackupUnscheduled { removed })),
-        );
+        return match arguments.off {
+            true => turn_off(global),
+            false => with_client(global, false, async |client, output| {
+                let backups = client.status_without_hashes().await?.backup;
+                output.report(&backups.ok_or_else(|| {
+                    Failure::of(
+                        reasons::UNIMPLEMENTED,
+                        "the node that answers does not know the schedule",
+                    )
+                })?)
+            }),
+        };
     };
     with_client(global, false, async |client, output| {
         let service = if arguments.no_service {
@@ -40,17 +51,21 @@ pub(super) fn run(arguments: &Schedule, global: &Global) -> ExitCode {
             )));
         }
         // Nothing is installed that does not work now.
-        let file = create::run(
-            directory,
-            Some(keep),
-            Consistency::Linearizable,
-            client,
-            output,
-        )
-        .await?;
+        let all = Consistency::Linearizable;
+        let quiet = Output::new(
+            None,
+            Notes {
+                quiet: true,
+                ..global.notes()
+            },
+        );
+        create::run(directory, Some(u32::MAX), all, client, &quiet).await?;
         let installed = service
             .map(|service| service.schedule_backup(&daily))
             .transpose()?;
+        store(daily.directory.clone(), arguments.within, client, output).await?;
+        // This one has the schedule, too.
+        let file = create::run(directory, Some(keep), all, client, output).await?;
         let has_key = file.has_authority_key;
         output.report(&BackupScheduled {
             file,
@@ -70,6 +85,68 @@ pub(super) fn run(arguments: &Schedule, global: &Global) -> ExitCode {
         }
         Ok(())
     })
+}
+
+/// Stores the schedule in the cluster. One with a member of an earlier version gets it from a later run of the timer.
+pub(super) async fn store(
+    directory: String,
+    within: Option<Duration>,
+    client: &mut Client,
+    output: &Output,
+) -> Result<(), Failure> {
+    let within_seconds = within.map_or(0, |time| {
+        u32::try_from(time.as_secs().max(1)).unwrap_or(u32::MAX)
+    });
+    let change = Change::Schedule(NewSchedule {
+        directory,
+        within_seconds,
+    });
+    match client.change_setting(change, &new_request()?).await {
+        Err(failure) if is_of_old_node(&failure) => {
+            output.note(&harmless(&format!(
+                "warning: no alarm is raised if the backups end: {}",
+                failure.message
+            )));
+            Ok(())
+        }
+        stored => stored.map(drop),
+    }
+}
+
+fn is_of_old_node(failure: &Failure) -> bool {
+    ["OLD_MEMBER", "OLD_LEADER", reasons::UNIMPLEMENTED.reason()].contains(&&*failure.reason)
+}
+
+/// Removes the timer, which needs no cluster, and then the schedule of the cluster.
+fn turn_off(global: &Global) -> ExitCode {
+    let output = output_without_settings(global);
+    let timer = if is_scheduled(None) {
+        service()
+    } else {
+        Ok(None)
+    };
+    let removed = timer.and_then(|service| service.map_or(Ok(false), Service::unschedule_backup));
+    let result = removed.and_then(|removed| {
+        let forget = async {
+            let mut client = Client::new(&settings(global)?, global.timeout)?;
+            let backups = client.status_without_hashes().await?.backup;
+            if backups.is_some_and(|it| it.schedule.is_some()) {
+                client
+                    .change_setting(Change::Unschedule(true), &new_request()?)
+                    .await?;
+                output.note("the cluster expects no more backups");
+            }
+            Ok(())
+        };
+        if let Err(failure) = in_one_thread(forget) {
+            output.note(&harmless(&format!(
+                "warning: the cluster may still expect backups: {}",
+                failure.message
+            )));
+        }
+        output.report(&BackupUnscheduled { removed })
+    });
+    ended(&output, result)
 }
 
 fn service() -> Result<Option<Service>, Failure> {

@@ -61,7 +61,23 @@ pub(super) async fn remove_stolen(
         &before,
         &after,
         output,
-    )
+    )?;
+    let destinations = client
+        .status_without_hashes()
+        .await
+        .map(|status| status.destinations);
+    let names: Vec<_> = destinations.iter().flatten().map(|it| &*it.name).collect();
+    if !names.is_empty() || destinations.is_err() {
+        let names = if names.is_empty() {
+            "see `router-hosts alarm list`".to_owned()
+        } else {
+            names.join(", ")
+        };
+        output.note(&harmless(&format!(
+            "The stolen node has the URLs of these destinations, so give them new ones: {names}"
+        )));
+    }
+    Ok(())
 }
 
 /// Asks if the rotation has consequences that the user must know of.

@@ -3,7 +3,7 @@
 //! A session exists only on its leader. If the leader changes, the client opens a new session and stages all changes
 //! again.
 
-use crate::commands::request_id;
+use crate::commands::new_request;
 use client::signals::Interrupt;
 use client::{Answer, Client, RequestKey, required};
 use hosts::limits::SESSION_COMMANDS_MAX;
@@ -45,7 +45,7 @@ pub(super) async fn commit(
     let give_up = Instant::now() + HELD_TIME;
     let mut sessions = 1;
     loop {
-        *key = new_key()?.after(seen);
+        *key = new_request()?.after(seen);
         match in_a_session(commands, start_key, key, interrupt, client).await {
             Err(failure) if is_lost(&failure) && sessions < SESSIONS_MAX => {
                 tracing::info!(reason = %failure.reason, "the edit session was lost: staging again");
@@ -115,7 +115,7 @@ async fn stage(
         if interrupt.has_come() {
             break;
         }
-        let key = &new_key()?;
+        let key = &new_request()?;
         match command {
             Command::AddHost(host) => client.add_host(host, key).await.map(drop)?,
             Command::UpdateHost {
@@ -141,11 +141,6 @@ async fn stage(
         true => Err(interrupted()),
         false => Ok(session),
     }
-}
-
-/// The key of a new request, with a random id.
-pub(super) fn new_key() -> Result<RequestKey, Failure> {
-    Ok(RequestKey::new(request_id(None)?, None))
 }
 
 fn interrupted() -> Failure {

@@ -64,6 +64,9 @@ pub(in crate::commands) async fn run(arguments: &Leave, output: &Output) -> Resu
         remove(&mut client, &own, arguments.yes).await?;
     }
     if let Some(service) = service {
+        if service.unschedule_backup()? {
+            output.note("the daily backup of this machine is removed: run `router-hosts backup schedule DIR` on another node");
+        }
         service.remove()?;
     }
     wait_for_end(&node, STOP_TIME).await?;
@@ -198,7 +201,7 @@ fn suggest_force(failure: Failure) -> Failure {
 }
 
 /// Waits until no process of the node runs.
-async fn wait_for_end(node: &LeavingNode, limit: Duration) -> Result<(), Failure> {
+pub(super) async fn wait_for_end(node: &LeavingNode, limit: Duration) -> Result<(), Failure> {
     let deadline = Instant::now() + limit;
     while node.is_running().map_err(refused)? {
         if Instant::now() >= deadline {
@@ -297,7 +300,7 @@ pub(in crate::commands) async fn reload_resolver(
 const ALONE_TIME: Duration = Duration::from_secs(3);
 
 /// How long a node may take to learn of its removal, and to stop.
-const STOP_TIME: Duration = Duration::from_secs(60);
+pub(super) const STOP_TIME: Duration = Duration::from_secs(60);
 
 /// Pause between two looks at the data directory.
 const PAUSE: Duration = Duration::from_millis(100);

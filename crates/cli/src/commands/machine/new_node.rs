@@ -6,6 +6,7 @@ mod open_port;
 mod own_address;
 pub(in crate::commands) mod readers;
 pub(in crate::commands) mod recover;
+mod removed;
 pub(in crate::commands) mod restore;
 mod running;
 
@@ -14,6 +15,7 @@ use super::service::Service;
 use crate::args::cluster::{NodeMode, SetupArgs};
 use crate::commands::serve::IN_MEMORY;
 use crate::output::{Joined, Restored, nodes_usual};
+use client::client_files::ClientFiles;
 use client::join::{self, Applicant, Enrolled, Greeted, JoinTarget, Known, enrol, greet};
 use client::output::Output;
 use hosts::{Role, Sha256};
@@ -75,14 +77,20 @@ pub(in crate::commands) async fn join(
     }
     let target = JoinTarget::from(token);
     let greeted = greet(&target).await?;
-    let address = match &setup.address {
-        Some(typed) => typed.to_string(),
-        None => own_address::find(Some(greeted.own_address))?.to_string(),
+    let mut setup = setup.clone();
+    let earlier = removed::set_aside(&machine.config, &mut setup, mode.yes).await?;
+    let setup = &setup;
+    let enrolled = async {
+        let address = match &setup.address {
+            Some(typed) => typed.to_string(),
+            None => own_address::find(Some(greeted.own_address))?.to_string(),
+        };
+        let new = machine.plan(setup, &address, mode.witness)?;
+        readers::create_directory(&machine.config, &new.config().hosts_path)?;
+        enrol_here(&machine, new, &target, greeted, output).await
     };
-    let new = machine.plan(setup, &address, mode.witness)?;
-    readers::create_directory(&machine.config, &new.config().hosts_path)?;
-    let (mut config, taken) = enrol_here(&machine, new, &target, greeted, output).await?;
-    if mode.in_memory {
+    let (mut config, taken) = removed::settle(earlier, enrolled.await)?;
+    if mode.in_memory || config.has_ticket {
         ticket::save(&machine.config, &config.data_dir).map_err(refused)?;
         config.has_ticket = true;
     }
@@ -149,6 +157,29 @@ pub(in crate::commands) async fn renew_ended(path: &Path) -> Result<(), Failure>
     let config = Config::load(path).map_err(|error| refused(error.into()))?;
     let target = rejoin_target(&config)?;
     renew(&config, target).await
+}
+
+/// Gets a new key and certificate for root on the node with the configuration at `path`.
+pub(in crate::commands) async fn certify_root(
+    path: &Path,
+    files: &ClientFiles,
+) -> Result<(), Failure> {
+    let config = Config::load(path).map_err(|error| refused(error.into()))?;
+    if config.stage.is_none() {
+        return Err(Failure::usage(
+            "a node that was set up by hand has no client",
+        ));
+    }
+    let mut target = rejoin_target(&config)?;
+    target.addresses.insert(0, config.peer_address().to_owned());
+    let greeted = greet_again(&mut target, &config.tls.cert, [config.tls.key.as_path(); 2]).await?;
+    let key = OwnKey::generate().map_err(|cause| Failure::of(reasons::RANDOM, chain(&cause)))?;
+    let issued = join::certify_root(&greeted, &key).await?;
+    files.replace_key(&key)?;
+    files.write(target.addresses, &issued.certificate, &issued.authorities)?;
+    // The other nodes accept the key a moment after the leader.
+    tokio::time::sleep(std::time::Duration::from_millis(300)).await;
+    Ok(())
 }
 
 /// Renews the certificate of the node of `config`, which may have ended. If no other node answers, because there is none
@@ -410,6 +441,10 @@ async fn start_with(
     for warning in foreign.iter().chain(&closed) {
         output.note(&harmless(warning));
     }
+    let schedule = match restored {
+        Some(_) => Some(NO_SCHEDULE.to_owned()),
+        None => running::ended_schedule(&machine.client, config).await,
+    };
     output.report(&Joined {
         address: Some(config.peer_address().to_owned()),
         identity: format!("node:{}", config.id),
@@ -427,12 +462,18 @@ async fn start_with(
         next,
         restored,
     })?;
+    if let Some(problem) = schedule {
+        output.note(&harmless(&format!("warning: {problem}")));
+    }
     tested?;
     connected.map_err(|failure| {
         failure
             .hint("the node is set up: correct that, then run `router-hosts dns connect --apply`")
     })
 }
+
+const NO_SCHEDULE: &str =
+    "the restored cluster has no daily backup: run `router-hosts backup schedule DIR` on a node";
 
 /// The failure for a machine that cannot become a node.
 pub(in crate::commands) fn refused(error: SetupError) -> Failure {

@@ -5,6 +5,7 @@ use client::flags::Global;
 use client::output::Output;
 use client::settings::{SYSTEM_DIRECTORY, Settings, usual_directory};
 use node::config::Config;
+use node::setup::LeavingNode;
 use reports::failure::{Exit, Failure};
 use reports::harmless;
 use reports::status::Status;
@@ -63,8 +64,24 @@ pub(in crate::commands) fn explain_status(status: &Status, global: &Global, outp
     }
 }
 
-/// Replaces the hint if no node answers, and the one on this machine has lost its address.
-pub(in crate::commands) fn explain(failure: Failure, settings: &Settings) -> Failure {
+/// Says so if the node on this machine was removed, or if no node answers and this one has lost its address.
+pub(in crate::commands) fn explain(mut failure: Failure, settings: &Settings) -> Failure {
+    let is_removed = || {
+        LeavingNode::find(&config_path(settings)?)
+            .ok()
+            .map(|node| node.is_removed)
+    };
+    if (failure.exit == Exit::Unavailable || failure.reason.starts_with("TLS_"))
+        && is_removed() == Some(true)
+    {
+        failure.message = format!(
+            "this node was removed from its cluster: {}",
+            failure.message
+        );
+        return failure.hint(
+            "run `router-hosts cluster invite` on a node, and here the `router-hosts cluster join` that it prints",
+        );
+    }
     let moved = (failure.exit == Exit::Unavailable).then(|| has_moved(settings));
     match moved.flatten() {
         Some(hint) => failure.hint(hint),

@@ -3,10 +3,15 @@
 //!
 //! The cluster renews the certificate of a client until 400 days after its end: later, it may have forgotten a
 //! revocation. If no admin has used the cluster for longer, none could invite another one. But root on a node that votes
-//! has the key of the cluster's authority.
+//! has the key of the cluster's authority. If the certificate is lost or refused, the leader issues another one to the node.
 
-use super::new_node::has_ended;
+use super::new_node::{self, has_ended};
+use super::own_node::config_path;
 use client::Client;
+use client::client_files::ClientFiles;
+use client::command::{in_one_thread, settings};
+use client::flags::Global;
+use client::output::to_stderr;
 use client::settings::Settings;
 use identity::clock::{Clock as _, SystemClock};
 use identity::issue::write_private;
@@ -15,10 +20,14 @@ use identity::renewal::client_may_return;
 use identity::uri_name::{Caller, Principal};
 use identity::x509::Certificate;
 use node::config::Config;
-use node::join::{AuthorityKeys, administrator};
-use reports::failure::chain;
+use node::join::{AuthorityKeys, administrator, is_administrator};
+use reports::failure::{Failure, chain};
 use std::error::Error;
+use std::os::unix::fs::FileTypeExt as _;
+use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::{env, fs};
 
 /// Lets the client try all members that the node beside its configuration knows. They may have joined after the last
 /// command, and this node may be down now.
@@ -35,6 +44,62 @@ pub(in crate::commands) fn add_members(settings: &Settings, client: &mut Client)
         }
         None => {}
     }
+}
+
+/// Gets new files for root if one is missing.
+pub(in crate::commands) fn restore_missing(global: &Global) {
+    if let Some((node, files)) = settings(global).ok().as_ref().and_then(files_of_root)
+        && !(files.are_complete() && files.config().exists())
+    {
+        restore(&node, &files);
+    }
+}
+
+/// Gets new files for root if the nodes have refused its certificate, and runs the command again. Returns the failure
+/// to show otherwise.
+pub(in crate::commands) fn restore_refused(failure: Failure, settings: &Settings) -> Failure {
+    let is_first = failure.is_end_of_access() && env::var_os(RESTORED).is_none();
+    let own = is_first.then(|| files_of_root(settings)).flatten();
+    if !own.is_some_and(|(node, files)| restore(&node, &files)) {
+        return failure;
+    }
+    // The command may have read from a pipe or a file, which it cannot read again.
+    if fs::metadata("/dev/stdin").is_ok_and(|it| it.file_type().is_char_device())
+        && let Ok(program) = env::current_exe()
+    {
+        let error = Command::new(program)
+            .args(env::args_os().skip(1))
+            .env(RESTORED, "1")
+            .exec();
+        tracing::info!(%error, "cannot run the command again");
+    }
+    failure.hint("root on this node has a new certificate now: run the command again")
+}
+
+/// Marks the second run of a command.
+const RESTORED: &str = "RH_ACCESS_RESTORED";
+
+/// The configuration of this user's node and the files of root on it, unless the settings are those of another client.
+fn files_of_root(settings: &Settings) -> Option<(PathBuf, ClientFiles)> {
+    let node = config_path(settings)?;
+    let files = ClientFiles::new(node.parent()?);
+    let is_used = match &settings.cert.value {
+        Some(cert) => cert.parent()?.parent() == node.parent() && files.are_in_use(),
+        None => settings.file.is_none(),
+    };
+    (is_used && files.identity().is_none_or(|it| is_administrator(&it))).then_some((node, files))
+}
+
+/// Returns whether root has new files. A failure is only logged: the command reports what is missing or refused.
+fn restore(node: &Path, files: &ClientFiles) -> bool {
+    let restored = in_one_thread(new_node::certify_root(node, files));
+    match &restored {
+        Ok(()) => to_stderr("root on this node has a new certificate\n"),
+        Err(failure) => {
+            tracing::info!(error = failure.message, "cannot get a certificate for root")
+        }
+    }
+    restored.is_ok()
 }
 
 /// The configuration of a node in the directory of that of the client.

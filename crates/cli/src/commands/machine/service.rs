@@ -4,7 +4,7 @@ mod daily_backup;
 mod hosts_file;
 mod removal;
 
-pub(in crate::commands) use daily_backup::DailyBackup;
+pub(in crate::commands) use daily_backup::{DailyBackup, is_scheduled};
 
 use node::config::Config;
 use reports::failure::{Failure, reasons};

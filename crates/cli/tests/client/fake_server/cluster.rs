@@ -30,6 +30,27 @@ impl ClusterService for Service {
         Err(Status::unimplemented(""))
     }
 
+    async fn change_setting(
+        &self,
+        _: Request<pb::ChangeSettingRequest>,
+    ) -> Result<Response<pb::ChangeSettingResponse>, Status> {
+        Err(Status::unimplemented(""))
+    }
+
+    async fn test_destinations(
+        &self,
+        _: Request<pb::TestDestinationsRequest>,
+    ) -> Result<Response<pb::TestDestinationsResponse>, Status> {
+        Err(Status::unimplemented(""))
+    }
+
+    async fn report_backup(
+        &self,
+        _: Request<pb::ReportBackupRequest>,
+    ) -> Result<Response<pb::ReportBackupResponse>, Status> {
+        Err(Status::unimplemented(""))
+    }
+
     async fn status(
         &self,
         request: Request<pb::StatusRequest>,
@@ -50,6 +71,8 @@ impl ClusterService for Service {
         };
         let since = timestamp_to_wire(Timestamp::from_millis(900_000));
         Ok(Response::new(pb::StatusResponse {
+            backup: None,
+            destinations: Vec::new(),
             overview: None,
             usable_format: 0,
             cluster_id: "01ARYZ6S41TSV4RRFFQ69G5FAV".to_owned(),

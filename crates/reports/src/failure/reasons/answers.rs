@@ -137,6 +137,10 @@ reasons! {
     NODE_NOT_FOUND: NotFound, SEE_STATUS;
     CLIENT_NOT_FOUND: NotFound, "see `router-hosts cert list`";
     KEY_NOT_FOUND: NotFound, "see `router-hosts dns key list`";
+    DESTINATION_NOT_FOUND: NotFound settled, "see `router-hosts alarm list`";
+    DESTINATION_EXISTS: Conflict settled, "";
+    TOO_MANY_DESTINATIONS: Failed settled, "";
+    ROOT_OF_MEMBER: Conflict settled, "";
     NO_RECOVERY_KEY: NotFound,
         "its backups need none: a restore keeps all data, and clients get invitations";
     CANNOT_LEAD: Conflict, SEE_STATUS;

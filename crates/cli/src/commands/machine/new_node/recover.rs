@@ -95,6 +95,11 @@ pub(in crate::commands) async fn run(arguments: &Recover, output: &Output) -> Re
         report.next = running::next_invitation(&machine.client.config(), &config, output).await;
     }
     output.report(&report)?;
+    if report.is_running
+        && let Some(problem) = running::schedule_problem(&machine.client, Vec::new()).await
+    {
+        output.note(&harmless(&format!("warning: {problem}")));
+    }
     started
 }
 

@@ -37,7 +37,7 @@ pub(in crate::commands) async fn run(
     let new = machine.plan(setup, &address, false)?;
     let can_ask = stdin().is_terminal() && stderr().is_terminal();
     if backup.authority.is_none() && backup.trailer.has_authority_key() && can_ask {
-        let line = prompt::line(QUESTION, &mut Interrupt::watch()).await?;
+        let line = prompt::secret(QUESTION, &mut Interrupt::watch()).await?;
         if line.is_empty() {
             return Err(Failure::of(reasons::INTERRUPTED, "interrupted"));
         }

@@ -1,6 +1,8 @@
 //! What `cluster init` and `join` request from a node whose service they have just started.
 
+use crate::commands::join::client_of;
 use crate::output::Invited;
+use client::client_files::ClientFiles;
 use client::flags::Global;
 use client::output::{Format, Output};
 use client::settings::Settings;
@@ -81,6 +83,24 @@ pub(super) async fn add_third_vote(client: &Path, output: &Output) -> Result<Fol
              `router-hosts cluster vote add`",
         )
     })
+}
+
+/// Why the schedule of backups has ended, if it has. The other members are asked first: a new node has no state yet.
+pub(super) async fn ended_schedule(files: &ClientFiles, config: &Config) -> Option<String> {
+    let others = config.initial.iter().filter(|it| it.id != config.id);
+    let others: Vec<_> = others.map(|it| it.address.clone()).collect();
+    if others.is_empty() {
+        return None;
+    }
+    schedule_problem(files, others).await
+}
+
+/// Asks `nodes`, or else those of the configuration, why the schedule of backups has ended.
+pub(super) async fn schedule_problem(files: &ClientFiles, nodes: Vec<String>) -> Option<String> {
+    let mut client = client_of(files, nodes, Some(Duration::from_secs(3)))
+        .await
+        .ok()?;
+    client.status_without_hashes().await.ok()?.backup?.problem
 }
 
 /// Repeats `call` until it succeeds, a folder has failed its test, or `time` is over.

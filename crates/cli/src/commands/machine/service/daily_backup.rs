@@ -70,6 +70,18 @@ impl DailyBackup {
     }
 }
 
+/// Whether a timer or the crontab makes backups; with `directory`, in that one.
+pub(in crate::commands) fn is_scheduled(directory: Option<&str>) -> bool {
+    let has = |path, mark: &str, word: Option<String>| {
+        let text = fs::read_to_string(path).unwrap_or_default();
+        let words = format!(" {} ", word.unwrap_or_default());
+        text.lines()
+            .any(|line| line.contains(mark) && line.contains(words.trim_start_matches("  ")))
+    };
+    let quoted = directory.map(|it| format!("\"{}\"", escaped(Path::new(it)).replace('$', "$$")));
+    has(UNIT, "ExecStart=", quoted) || has(CRONTAB, MARK, directory.map(for_cron))
+}
+
 /// Quotes a word for the shell of cron. Most crons end the command at `%`, and remove the backslash of `\%`; that of
 /// busybox does neither. Outside of quotes, `\%` is right for both.
 fn for_cron(word: &str) -> String {

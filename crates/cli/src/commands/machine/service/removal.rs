@@ -49,12 +49,11 @@ impl Service {
         }
     }
 
-    /// Stops the service, which no longer starts with the machine, and the daily backup. The files of a package stay.
+    /// Stops the service, which no longer starts with the machine. The files of a package stay.
     ///
     /// # Errors
     /// It does not stop, or a file cannot be removed.
     pub(in crate::commands) fn remove(self) -> Result<(), Failure> {
-        self.unschedule_backup()?;
         let removed = match self {
             Self::Systemd => remove_unit(),
             Self::Procd => {

@@ -1,0 +1,210 @@
+//! The calls about destinations of alarms, and about the schedule and the results of backups.
+
+use super::{ClusterApi, invalid};
+use crate::alarms::{ATTEMPT_TIME, Alarms, Url};
+use crate::api::auth::Permission;
+use crate::api::call::{Call, CallResult};
+use crate::api::{grpc_status, leader_proxy};
+use futures::future::join_all;
+use hosts::trust::{
+    BackupSchedule, Destination, SecretUrl, Setting, SettingChange, SettingRejection, TrustCommand,
+};
+use hosts::{Actor, Command, Rejection, Revision, Timestamp};
+use monitoring::cluster_status::destinations::to_wire;
+use proto::cluster::change_setting_request::Change;
+use proto::cluster::{
+    ChangeSettingRequest, ChangeSettingResponse, Delivery, NewDestination, NewSchedule,
+    ReportBackupRequest, ReportBackupResponse, TestDestinationsRequest, TestDestinationsResponse,
+};
+use proto::convert::Consistency;
+use publish::limits::{ALARM_AFTER, ALARM_AFTER_MAX};
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::{Instant, timeout};
+use tonic::{Request, Response, Status};
+
+/// How long a change may be without a backup by default: one daily run may be missed.
+const WITHIN: Duration = Duration::from_hours(48);
+
+/// How long a node waits for the change that has added a destination.
+const CATCH_UP_TIME: Duration = Duration::from_secs(2);
+
+const NAME_CHARS_MAX: usize = 64;
+const DIRECTORY_BYTES_MAX: usize = 4096;
+
+impl ClusterApi {
+    pub(super) async fn configure(
+        &self,
+        request: Request<ChangeSettingRequest>,
+    ) -> CallResult<ChangeSettingResponse> {
+        let (mut call, ChangeSettingRequest { change }) = Call::open(request, Permission::Manage)?;
+        let mut response = ChangeSettingResponse::default();
+        let change = match change.ok_or_else(|| invalid("the change is missing or unknown"))? {
+            Change::Add(new) => {
+                let destination = self.destination(new)?;
+                response.destination = Some(to_wire(&destination, &[]));
+                SettingChange::Put(Setting::Destination(Arc::new(destination)))
+            }
+            Change::Remove(text) => SettingChange::Remove(name(&text)?),
+            Change::Schedule(new) => {
+                SettingChange::Put(Setting::Schedule(schedule(new, &call.by)?))
+            }
+            Change::Unschedule(_) => SettingChange::Remove(String::new()),
+        };
+        leader_proxy::describe(&call.connection, call.metadata.as_mut());
+        let command = Command::Trust(TrustCommand::Configure(change));
+        let answer = self.hosts.write(&call, command).await?;
+        Ok(self.hosts.respond_at(response, answer.revision))
+    }
+
+    fn destination(&self, new: NewDestination) -> Result<Destination, Status> {
+        let unusable = |cause| invalid(&format!("the URL cannot be used: {cause}"));
+        let url: Url = new.url.parse().map_err(unusable)?;
+        self.alarms.courier.check(&url).map_err(unusable)?;
+        let after = new
+            .after_seconds
+            .map_or(ALARM_AFTER, |it| Duration::from_secs(it.into()));
+        if after > ALARM_AFTER_MAX {
+            return Err(invalid("an alarm can wait for a day at most"));
+        }
+        Ok(Destination {
+            name: match new.name.as_str() {
+                "" => name(
+                    &url.bare_host()
+                        .replace(':', "-")
+                        .chars()
+                        .take(NAME_CHARS_MAX)
+                        .collect::<String>(),
+                )?,
+                typed => name(typed)?,
+            },
+            origin: url.origin(),
+            is_heartbeat: new.heartbeat || url.host == "hc-ping.com",
+            url: SecretUrl(new.url),
+            after,
+            added: Timestamp::default(),
+        })
+    }
+
+    pub(super) async fn test_everywhere(
+        &self,
+        request: Request<TestDestinationsRequest>,
+    ) -> CallResult<TestDestinationsResponse> {
+        let (call, request) = Call::open(request, Permission::Manage)?;
+        let _permit = self.hosts.stream_permit(&call).await?;
+        let (request, tested) = (&request, &select(&self.alarms, &request).await?);
+        let deadline = Instant::now() + CATCH_UP_TIME + ATTEMPT_TIME + Duration::from_secs(1);
+        let members = self.cluster.members.nodes();
+        let all = members
+            .iter()
+            .filter(|_| !tested.is_empty())
+            .map(|(&id, member)| async move {
+                if id == self.cluster.id {
+                    return self.alarms.test(tested).await;
+                }
+                match self
+                    .cluster
+                    .peers
+                    .test_destinations(id, request.clone(), deadline)
+                    .await
+                {
+                    Ok(answer) => answer.deliveries,
+                    Err(error) => Vec::from_iter(tested.iter().map(|it| Delivery {
+                        destination: it.name.clone(),
+                        node: member.name.clone(),
+                        error: format!("not tested: {error}"),
+                    })),
+                }
+            });
+        let deliveries = join_all(all).await.concat();
+        Ok(Response::new(TestDestinationsResponse { deliveries }))
+    }
+
+    pub(super) async fn note_backup(
+        &self,
+        request: Request<ReportBackupRequest>,
+    ) -> CallResult<ReportBackupResponse> {
+        let (call, report) = Call::open(request, Permission::Manage)?;
+        // A revision that does not exist would hide all later backups.
+        let revision = Some(Revision::new(report.revision));
+        let view = self
+            .hosts
+            .view_reaching(&call.metadata, Consistency::Local, revision)
+            .await?;
+        // This node may have joined a moment ago.
+        self.cluster.fetch_notes().await;
+        self.cluster.note_backup(&call.by, &report);
+        let hosts = &view.projection;
+        Ok(Response::new(ReportBackupResponse {
+            lacks_schedule: hosts
+                .backup_schedule()
+                .is_none_or(|it| hosts.is_revoked(&it.by)),
+            has_destinations: hosts.destinations().next().is_some(),
+        }))
+    }
+}
+
+/// The destinations that a test is for.
+pub(in crate::api) async fn select(
+    alarms: &Alarms,
+    request: &TestDestinationsRequest,
+) -> Result<Vec<Arc<Destination>>, Status> {
+    let mut applied = alarms.cluster.applied.clone();
+    let reached = applied.wait_for(|now| now.projection.revision().get() >= request.revision);
+    if timeout(CATCH_UP_TIME, reached).await.is_err() {
+        return Err(Status::unavailable(
+            "the node does not have the destination yet",
+        ));
+    }
+    let mut all: Vec<_> = applied
+        .borrow()
+        .projection
+        .destinations()
+        .cloned()
+        .collect();
+    hosts::sort::by(&mut all, |a, b| a.name.cmp(&b.name));
+    if !request.name.is_empty() {
+        let name = name(&request.name)?;
+        all.retain(|it| it.name == name);
+        if all.is_empty() {
+            return Err(grpc_status::rejected(&Rejection::Trust(
+                SettingRejection::Unknown(name).into(),
+            )));
+        }
+    }
+    Ok(all)
+}
+
+/// The name of a destination. The error does not repeat the text, which may be the URL.
+fn name(text: &str) -> Result<String, Status> {
+    let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte);
+    match (1..=NAME_CHARS_MAX).contains(&text.len()) && text.bytes().all(is_plain) {
+        true => Ok(text.to_ascii_lowercase()),
+        false => Err(invalid(
+            "the name of a destination has 1 to 64 letters, digits, dots, hyphens or underscores",
+        )),
+    }
+}
+
+fn schedule(
+    NewSchedule {
+        directory,
+        within_seconds,
+    }: NewSchedule,
+    by: &Actor,
+) -> Result<Arc<BackupSchedule>, Status> {
+    if !(1..=DIRECTORY_BYTES_MAX).contains(&directory.len()) || directory.contains(char::is_control)
+    {
+        return Err(invalid(
+            "the directory is empty, too long, or has a control character",
+        ));
+    }
+    Ok(Arc::new(BackupSchedule {
+        by: by.clone(),
+        directory,
+        within: match within_seconds {
+            0 => WITHIN,
+            seconds => Duration::from_secs(seconds.into()),
+        },
+    }))
+}

@@ -1,0 +1,72 @@
+// The cards of Nodes that outlive a box: the destinations of alarms, and the backups.
+
+import { API, changeOnce, url } from '../api.js';
+import { ago, author, count, duration } from '../format.js';
+import { Check, Dialog, Field, openDialog, useForm } from '../forms.js';
+import { local } from '../live.js';
+import { may, reload, state } from '../state.js';
+import { attempt, say } from '../toast.js';
+import { Action, Card, html, Icon, Menu, Prose, State, Table } from '../ui.js';
+
+/** @import { Delivery, Status } from '../types.js' */
+
+/** @param {{ status: Status }} props */
+export function Alarms({ status: { destinations = [] } }) {
+  const rows = destinations.map(({ name, origin, heartbeat, after_seconds: after, error }) => {
+    const path = url`/alarms/destinations/${name}`;
+    const menu = may('admin') && html`
+      <${Menu} label="Actions for ${name}">
+        <${Action} needs="admin" icon="to" onClick=${() => attempt(() => changeOnce(`${path}/test`, { method: 'POST' }).then(showTest))}>Test<//>
+        <${Action} needs="admin" icon="trash" onClick=${() => attempt(() => changeOnce(path, { method: 'DELETE' }).then(() => say(`${name} removed`)))}>Remove<//>
+      <//>`;
+    const gets = heartbeat ? 'Heartbeats' : after ? `Alarms after ${duration(after * 1000)}` : 'Alarms at once';
+    return { key: name, cells: [name, origin, gets, error ? html`<${State} tone="warn">${error}<//>` : 'None', menu] };
+  });
+  return html`
+    <${Card} title="Alarms" about=${rows.length ? 'The nodes send problems to these destinations.' : 'No destination yet: a problem reaches no phone.'}
+      actions=${html`<${Action} needs="admin" icon="plus" onClick=${() => openDialog(html`<${NewDestination} />`)}>Add destination<//>`}>
+      ${rows.length > 0 && html`<${Table} columns=${['Name', 'Service', 'Gets', 'Last error', '']} long="Last error" rows=${rows} />`}
+    <//>`;
+}
+
+function NewDestination() {
+  const form = useForm({ url: '', name: '', heartbeat: false }, { DESTINATION_EXISTS: 'name' });
+  const onSubmit = () => changeOnce('/alarms/destinations', { method: 'POST', body: { ...form.values, name: form.values.name.trim() } }).then(showTest);
+  return html`
+    <${Dialog} title="Add destination" action="Add and test" form=${form} onSubmit=${onSubmit}>
+      <${Field} form=${form} name="url" label="URL" mono placeholder="https://ntfy.sh/SECRET"
+        help="Of ntfy, Gotify, Telegram, Slack, Discord, Mattermost or Home Assistant. It is never shown again." />
+      <${Field} form=${form} name="name" label="Name" optional />
+      <${Check} form=${form} name="heartbeat" label="Send a sign of life every 5 minutes instead of alarms" />
+    <//>`;
+}
+
+/** @param {{ deliveries: Delivery[] }} tested */
+function showTest({ deliveries }) {
+  const rows = deliveries.map(({ node, error }) => ({ key: node, cells: [node, html`<${State} tone=${error ? 'bad' : 'ok'}>${error ?? 'Delivered'}<//>`] }));
+  reload();
+  openDialog(html`<${Dialog} title="Test of ${deliveries[0]?.destination}"><${Table} columns=${['From', 'Result']} long="Result" rows=${rows} /><//>`);
+}
+
+/** @param {{ status: Status }} props */
+export function Backups({ status: { backup } }) {
+  const { last, schedule, unsaved_changes: unsaved = 0, problem } = backup ?? {};
+  const place = (/** @type {{ node: string | null, by: string }} */ { node, by }) => (node ? `on ${node}` : `by ${author(by)}`);
+  const cells = [
+    last?.at ? `${ago(last.at)} ${place(last)}` : 'None',
+    last ? count(unsaved, 'change') : 'Everything',
+    schedule ? html`<${State} tone=${problem ? 'warn' : 'ok'}>${problem ? 'Ended' : 'Daily'} ${place(schedule)}, in ${schedule.directory}<//>`
+      : html`<span><${Prose} text="None: run \`router-hosts backup schedule DIR\` on a node" /></span>`,
+  ];
+  return html`
+    <${Card} title="Backups" actions=${may('admin') && html`<${Download} />`}>
+      <${Table} columns=${['Last backup', 'Not saved', 'Schedule']} long="Schedule" rows=${[{ key: '', cells }]} />
+    <//>`;
+}
+
+/** Without a majority, the node sends its own copy, which lacks the key of the authority. */
+export function Download() {
+  const [path, label] = state.noMajority ? [local('/backup'), 'Download this node’s copy'] : ['/backup', 'Download a backup'];
+  const about = state.noMajority ? 'After a restore of this backup, clients need invitations.' : 'The command “router-hosts backup key” prints the recovery key.';
+  return html`<a class="button" href=${API + path} download aria-label=${label} title="Keep the file private. ${about}"><${Icon} name="down" /><span class="wide">${label}</span></a>`;
+}
