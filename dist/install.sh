@@ -27,11 +27,11 @@ is_for_here() {
     esac
 }
 
-# service ACTION: what the service manager is to do, if it runs.
+# service ACTION [SUFFIX]: what the service manager is to do, if it runs.
 service() {
     case $system in
-    openwrt) /etc/init.d/router-hosts "$1" ;;
-    systemd) [ ! -d /run/systemd/system ] || systemctl "$1" router-hosts ;;
+    openwrt) "/etc/init.d/router-hosts${2:-}" "$1" ;;
+    systemd) [ ! -d /run/systemd/system ] || systemctl "$1" "router-hosts${2:-}" ;;
     esac
 }
 
@@ -97,11 +97,13 @@ install_files() {
     fi
     # The node transfers leadership before it stops.
     if has_service; then service restart; fi
+    [ ! -e /etc/router-hosts/vip.toml ] || service start -vip || true
     echo "$version is installed"
     [ -e /etc/router-hosts/node.toml ] || echo "Next: router-hosts cluster init, or router-hosts cluster join"
 }
 
 remove_files() {
+    [ ! -e /etc/router-hosts/vip.toml ] || service stop -vip || true
     if has_service; then
         service stop
         service disable

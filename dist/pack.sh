@@ -77,6 +77,7 @@ lay_out() {
     put 644 deploy/systemd/router-hosts.sysusers.conf usr/lib/sysusers.d/router-hosts.conf
     put 644 deploy/systemd/router-hosts.tmpfiles.conf usr/lib/tmpfiles.d/router-hosts.conf
     put 755 deploy/openwrt/router-hosts.init etc/init.d/router-hosts
+    put 755 deploy/openwrt/router-hosts-vip.init etc/init.d/router-hosts-vip
     put 644 deploy/openwrt/sysupgrade.sh lib/upgrade/router-hosts.sh
 
     for shell in bash zsh fish; do "$tool" completion "$shell" >"$work/$shell"; done
@@ -144,7 +145,7 @@ Architecture: $arch
 Maintainer: $maintainer
 Installed-Size: $(du -sk --apparent-size "$deb/usr" | cut -f1)
 Recommends: ca-certificates
-Suggests: dnsmasq
+Suggests: dnsmasq, keepalived
 Section: net
 Priority: optional
 Description: $short_summary

@@ -18,6 +18,8 @@ fi
 rm -f /etc/systemd/system/router-hosts-backup.service /etc/systemd/system/router-hosts-backup.timer
 rm -f /etc/systemd/system/timers.target.wants/router-hosts-backup.timer
 [ ! -e /etc/crontabs/root ] || sed -i '/# router-hosts backup schedule$/d' /etc/crontabs/root
+# `router-hosts vip add` writes these.
+rm -f /etc/systemd/system/router-hosts-vip.service /etc/systemd/system/multi-user.target.wants/router-hosts-vip.service
 # `router-hosts dns connect` writes these.
 rm -f /etc/dnsmasq.d/router-hosts-connect.conf /etc/dnsmasq.router-hosts
 rm -f /etc/unbound/unbound.conf.d/router-hosts-connect.conf /var/lib/unbound/router-hosts-*.zone

@@ -1,4 +1,6 @@
-//! `vip check`, the script of keepalived, without any node.
+//! Virtual addresses. This file has `vip check`, the script of keepalived, without any node.
+
+mod moves;
 
 use std::net::{SocketAddr, UdpSocket};
 use std::thread;

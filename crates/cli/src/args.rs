@@ -151,8 +151,8 @@ pub(crate) enum Command {
     Dns(Dns),
     /// Check the node on this machine, by exit status
     Health(health::Health),
-    /// Checks for keepalived, which moves a virtual address
-    #[command(subcommand, hide = true)]
+    /// Give devices one DNS address that moves between the machines
+    #[command(subcommand, after_help = "Example:\n  router-hosts vip list")]
     Vip(vip::Vip),
     /// Send alarms to a phone or a chat
     #[command(

@@ -28,7 +28,6 @@ mod record;
 pub(crate) mod serve;
 mod session;
 mod snapshot;
-mod vip;
 mod wait;
 
 use crate::args::cert::Cert;
@@ -36,8 +35,9 @@ use crate::args::cert::Cert;
 use crate::args::cluster::SetupArgs;
 use crate::args::cluster::{Cluster, SetUp};
 use crate::args::short_form::ShortForm;
+use crate::args::vip::Vip;
 use crate::args::{Cli, Command, Dns};
-use client::command::{ended, in_one_thread, log, output, settings};
+use client::command::{ended, in_one_thread, log, output, output_without_settings, settings};
 use client::flags::Global;
 use client::output::Output;
 use client::{Client, RequestKey, signals};
@@ -45,6 +45,7 @@ use hosts::RequestId;
 #[cfg(feature = "node")]
 use machine::{leave, new_node, own_node, root_access};
 use reports::failure::{Exit, Failure, reasons};
+use reports::status::Vips;
 use std::pin::Pin;
 use std::process::ExitCode;
 
@@ -63,12 +64,11 @@ pub(crate) fn run(Cli { global, command }: Cli) -> ExitCode {
         Command::Assert(args) => testbed::run_assert(&global, args),
         #[cfg(feature = "testbed")]
         Command::Bench(args) => testbed::run_bench(&global, *args),
-        Command::Completion { shell } => ended(
-            &Output::new(global.format, global.notes()),
-            completion::run(shell),
-        ),
+        Command::Completion { shell } => {
+            ended(&output_without_settings(&global), completion::run(shell))
+        }
         Command::Man { directory } => {
-            let output = Output::new(global.format, global.notes());
+            let output = output_without_settings(&global);
             ended(&output, man::run(&directory, &output))
         }
         Command::Alarm(command) => alarm::run(command, &global),
@@ -145,13 +145,17 @@ pub(crate) fn run(Cli { global, command }: Cli) -> ExitCode {
                 cert::revoke(who, client, output).await
             })
         }
-        Command::Vip(command) => ended(
-            &Output::new(global.format, global.notes()),
-            vip::run(&command),
-        ),
+        Command::Vip(Vip::List) => with_client(&global, is_read, async |client, output| {
+            output.report(&Vips::of(&client.status_without_hashes().await?.nodes))
+        }),
+        #[cfg(feature = "node")]
+        Command::Vip(command) => {
+            let output = output_without_settings(&global);
+            ended(&output, machine::vip::run(command, &global, &output))
+        }
         Command::Health(args) => {
             log(&global);
-            let output = Output::new(global.format, global.notes());
+            let output = output_without_settings(&global);
             let checked = in_one_thread(health::run(&args, global.timeout, &output));
             ended(&output, checked)
         }
@@ -159,7 +163,7 @@ pub(crate) fn run(Cli { global, command }: Cli) -> ExitCode {
         Command::Dns(Dns::Connect(arguments)) => {
             log(&global);
             signals::listen();
-            let output = Output::new(global.format, global.notes());
+            let output = output_without_settings(&global);
             ended(
                 &output,
                 in_one_thread(dns_connect::connect(&arguments, &output)),
@@ -168,7 +172,7 @@ pub(crate) fn run(Cli { global, command }: Cli) -> ExitCode {
         #[cfg(feature = "node")]
         Command::Dns(Dns::Park(arguments)) => {
             log(&global);
-            let output = Output::new(global.format, global.notes());
+            let output = output_without_settings(&global);
             ended(&output, in_one_thread(dns_park::run(&arguments, &output)))
         }
         Command::Dns(Dns::Key(command)) => with_client(&global, is_read, async |client, output| {
@@ -191,7 +195,7 @@ pub(crate) fn run(Cli { global, command }: Cli) -> ExitCode {
 fn set_up(global: &Global, command: &SetUp) -> ExitCode {
     log(global);
     signals::listen();
-    let output = Output::new(global.format, global.notes());
+    let output = output_without_settings(global);
     let result = in_one_thread(async {
         match command {
             SetUp::Join {

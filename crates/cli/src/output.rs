@@ -18,6 +18,8 @@ mod parked;
 #[cfg(feature = "node")]
 mod recovered;
 mod updated_fields;
+#[cfg(feature = "node")]
+mod vip;
 mod vote;
 
 pub(crate) use access::{AccessList, InvitationCancelled};
@@ -42,4 +44,6 @@ pub(crate) use parked::Parked;
 #[cfg(feature = "node")]
 pub(crate) use recovered::Recovered;
 pub(crate) use updated_fields::UpdatedFields;
+#[cfg(feature = "node")]
+pub(crate) use vip::{VipAdded, VipRemoved};
 pub(crate) use vote::{VoteAdded, VoteChecked, VoteRemoved};

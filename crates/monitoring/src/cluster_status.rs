@@ -90,6 +90,8 @@ pub struct StatusCollector {
     pub delivery_errors: Mutex<HashMap<String, String>>,
     /// Deliveries and backups that this node knows of.
     pub notes: watch::Sender<Notes>,
+    /// The virtual addresses of this machine, each with the beginning of its state.
+    pub vips: Mutex<Vec<(wire::VirtualAddress, Instant)>>,
     /// The first change that the last backup lacks.
     pub unsaved: Mutex<Option<Unsaved>>,
     /// The result of the resolver check; `None` without `[resolver]` and without a secondary on this machine.
@@ -293,6 +295,15 @@ impl StatusCollector {
                     .collect(),
                 false => Vec::new(),
             },
+            vips: Vec::from_iter(
+                self.vips
+                    .lock()
+                    .iter()
+                    .map(|(it, since)| wire::VirtualAddress {
+                        seconds: since.elapsed().as_secs(),
+                        ..it.clone()
+                    }),
+            ),
             delivery_errors: self.delivery_errors.lock().clone(),
             alone: self.alone(&applied.projection),
             failing_answers: self.failing_answers(&applied.projection),
@@ -316,13 +327,27 @@ impl StatusCollector {
         since
     }
 
+    /// The virtual addresses in the settings of this machine.
+    pub fn virtual_addresses(&self) -> Vec<String> {
+        let vips = self.vips.lock();
+        let all = vips.iter().flat_map(|(it, _)| [&it.address, &it.ipv6]);
+        all.filter(|ip| !ip.is_empty()).cloned().collect()
+    }
+
     /// Whether a request with this `Host` header is meant for this node. `more` are further names or `HOST:PORT`.
     pub fn is_own_host(&self, header: &str, more: &[&str]) -> bool {
         let Member { name, address } = &self.members.own;
+        // With a port, an IPv6 address stays whole.
+        let shared: Vec<_> = self
+            .virtual_addresses()
+            .iter()
+            .map(|ip| format!("{ip}:0"))
+            .collect();
         let own = OwnNames::new(
             [name.as_str(), address]
                 .into_iter()
-                .chain(more.iter().copied()),
+                .chain(more.iter().copied())
+                .chain(shared.iter().map(String::as_str)),
         );
         let applied = Arc::clone(&self.applied.borrow());
         own.include(header, |name| {

@@ -16,6 +16,7 @@ mod survey;
 #[cfg(test)]
 pub(crate) mod tests;
 mod third_vote;
+mod vip;
 
 pub(crate) use failover::Outages;
 pub(crate) use leader::takes_part;
@@ -28,7 +29,7 @@ use cluster::stalled_disk::STALLED_AFTER;
 use failover::{DeadAddress, Name, Place};
 use hosts::Timestamp;
 use leader::WAY_OUT;
-use proto::cluster::{Hook, ResolverCheck, Verdict};
+use proto::cluster::{Hook, ResolverCheck, Verdict, VirtualAddress};
 use publish::hooks::alarms::AlarmKind;
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -144,6 +145,18 @@ pub(crate) enum Problem<'a> {
     },
     /// All nodes of a site find an address down that they answer, and the majority finds it up.
     AnswerFails { answer: &'a str },
+    /// No node holds a virtual address, or several do.
+    VipHolders {
+        address: &'a str,
+        holders: Vec<&'a str>,
+    },
+    /// A machine cannot take a virtual address.
+    VipUnfit {
+        node: &'a str,
+        vip: &'a VirtualAddress,
+    },
+    /// Only one node has a virtual address in its settings.
+    VipAlone { address: &'a str, node: &'a str },
     /// The schedule of backups has ended, for this reason.
     BackupMissing { cause: &'a str },
     /// The last attempt of every node to send to a destination has failed.
@@ -554,6 +567,11 @@ impl<'a> Problem<'a> {
                 );
                 described.about(answer)
             }
+            Self::VipHolders { address, ref holders } => vip::describe_holders(address, holders),
+            Self::VipUnfit { node, vip } => vip::describe_unfit(node, vip),
+            Self::VipAlone { address, node } => Remark.says(format!(
+                "only {node} can take {address}: run `router-hosts vip add {address}` on another node"
+            )),
             Self::BackupMissing { cause } => Degrades.says(cause.to_owned()).raises(
                 (AlarmKind::BackupMissing, "", Reporter::Leader),
                 cause.replacen('t', "T", 1) + ".",

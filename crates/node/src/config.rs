@@ -98,7 +98,9 @@ pub struct Config {
     pub stage: Option<Stage>,
     /// Where the node writes its [`FormedCluster`], if its configuration names no other node.
     pub record: Option<PathBuf>,
-    /// The file of this configuration, if the node has a [`MemberFile`].
+    /// The file of this configuration.
+    pub path: PathBuf,
+    /// The same, if the node has a [`MemberFile`].
     pub set_up_at: Option<PathBuf>,
     /// Where `cluster init` or `cluster join` has put the certificate of the administrator of this machine.
     pub administrator_certificate: Option<PathBuf>,

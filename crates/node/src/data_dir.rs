@@ -23,6 +23,7 @@
 //! | Beside `node.toml` | Content | Writer |
 //! |---|---|---|
 //! | `node.members` | the nodes that have joined, if the configuration names no other one | `config::joined_members` |
+//! | `vip.toml` | the virtual addresses of the machine | `vip add` |
 //! | `node.ticket/` | the credentials with which a node joins again that has its data in memory | `setup::ticket` |
 
 use crate::config::{Config, InitialMember};

@@ -26,6 +26,7 @@ pub mod resolver;
 mod seams;
 mod server;
 pub mod setup;
+pub mod vip;
 
 /// Named places where test builds can inject failures.
 pub use raft_store::failpoint;

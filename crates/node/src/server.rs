@@ -30,6 +30,7 @@ mod shutdown;
 mod start;
 mod start_mark;
 mod suspended;
+mod vip;
 #[cfg(feature = "web")]
 mod web;
 

@@ -17,6 +17,7 @@ mod settings;
 mod sink;
 mod table;
 mod third_vote;
+mod vip;
 
 pub use brief::{Brief, Overview};
 pub use dns_port::DnsPort;
@@ -28,6 +29,7 @@ pub use settings::{
 };
 pub use sink::{Sink, Sinks};
 pub use third_vote::ThirdVote;
+pub use vip::{Vip, Vips};
 
 /// The state of all nodes, as seen by the node that answered.
 #[derive(Serialize, Clone, PartialEq, Debug, Default, utoipa::ToSchema)]
@@ -156,6 +158,9 @@ pub struct NodeStatus {
     /// Only while the node decides alone on autonomous names.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub alone: Option<Alone>,
+    /// The virtual addresses of its machine.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub vips: Vec<Vip>,
 }
 
 /// A node without a majority that moves autonomous names by its own probes.
@@ -380,6 +385,7 @@ pub(crate) fn node(message: pb::NodeStatus) -> NodeStatus {
                 .map(|it| (it.name, it.addresses))
                 .collect(),
         }),
+        vips: message.vips.into_iter().map(Vip::from).collect(),
         resolver: message.resolver.map(Resolver::from),
         dns: message.dns.map(DnsPort::from),
         leases: message.leases.map(NodeLeases::from),

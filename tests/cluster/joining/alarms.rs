@@ -175,6 +175,13 @@ fn failures_of_a_destination_and_of_a_schedule_degrade_the_cluster_until_they_ar
     fails(&["status"], 0, "no node can send to 127.0.0.1");
     admin.run(&["alarm", "remove", "127.0.0.1"]).json();
 
+    let (url, bodies) = receiver(200);
+    admin.run(&["alarm", "add", &url, "--heartbeat"]).json();
+    // The first is the test, and the second comes from the leader.
+    for _ in 0..2 {
+        next(&bodies, "HEARTBEAT begins");
+    }
+
     let folder = home.path().join("backups");
     fs::create_dir(&folder).unwrap();
     let folder = folder.to_str().unwrap();

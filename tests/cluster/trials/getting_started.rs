@@ -179,6 +179,7 @@ impl Home {
 /// The machine and the text of each block.
 fn blocks() -> Vec<(&'static str, &'static str)> {
     let parts = DOCUMENT.split("<!-- not run: ").skip(1);
+    let parts = parts.filter(|part| !part.starts_with("needs the Internet"));
     let block = |part: &'static str| {
         let (machine, rest) = part.split_once(';')?;
         let (_, rest) = rest.split_once("```sh\n")?;

@@ -149,7 +149,7 @@ pub(crate) struct NodeMode {
     #[arg(long, conflicts_with = "witness")]
     pub(crate) in_memory: bool,
     /// On a removed node: replace its data without a question
-    #[arg(long, short)]
+    #[arg(long, short, hide_short_help = true)]
     pub(crate) yes: bool,
 }
 

@@ -18,10 +18,13 @@ pub(super) const GROUPS: &[Group] = &[
     Group::named(
         "Operation",
         &[
-            "backup", "web", "dns", "health", "alarm", "cert", "user", "token", "config", "serve",
+            "backup", "web", "dns", "vip", "health", "alarm", "cert", "user", "token", "config",
         ],
     ),
-    Group::named("Scripts", &["session", "watch", "completion", "man"]),
+    Group::named(
+        "Scripts",
+        &["session", "watch", "completion", "man", "serve"],
+    ),
     Group::named("Tests", &["dev", "chaos", "bench", "assert"]),
 ];
 

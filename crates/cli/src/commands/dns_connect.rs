@@ -8,7 +8,7 @@ mod additions;
 mod leases;
 mod offer;
 mod plan;
-mod resolver;
+pub(super) mod resolver;
 mod switch;
 mod unbound;
 mod upstream;

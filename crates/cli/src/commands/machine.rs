@@ -5,3 +5,4 @@ pub(super) mod new_node;
 pub(super) mod own_node;
 pub(super) mod root_access;
 pub(super) mod service;
+pub(super) mod vip;

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// The counter is the revision of the last backup, and the text `MILLISECONDS<tab>CALLER`.
+/// The counter is one above the revision of the last backup, and the text `MILLISECONDS<tab>CALLER`.
 const LAST: &str = "backup";
 
 /// The counter is odd after a scheduled run has failed, and the text has the cause.
@@ -29,9 +29,9 @@ impl StatusCollector {
     pub fn note_backup(&self, by: &Actor, report: &ReportBackupRequest) {
         let hosts = &Arc::clone(&self.applied.borrow()).projection;
         let ((last, _), (runs, _)) = (self.note(LAST), self.note(RUN));
-        if report.revision > last {
+        if report.error.is_empty() && report.revision >= last {
             let text = format!("{}\t{by}", self.clock.now().as_millis());
-            self.raise_note(LAST, report.revision, &text);
+            self.raise_note(LAST, report.revision.saturating_add(1), &text);
         }
         let schedule = hosts.backup_schedule();
         if schedule.is_some_and(|it| it.by == *by && it.directory == report.directory)
@@ -42,7 +42,8 @@ impl StatusCollector {
     }
 
     pub(crate) fn backup_status(&self, hosts: &Projection) -> BackupStatus {
-        let (revision, text) = self.note(LAST);
+        let (counter, text) = self.note(LAST);
+        let revision = counter.saturating_sub(1);
         let (at, by) = text.split_once('\t').unwrap_or_default();
         let (last, schedule) = (Revision::new(revision), hosts.backup_schedule());
         let unsaved = self.unsaved(hosts, last);

@@ -1,6 +1,6 @@
 //! The conditions of all problems: a pure function of what one node knows at one moment.
 
-use super::{Outages, Problem, certificates, failover, leader, resolver, third_vote};
+use super::{Outages, Problem, certificates, failover, leader, resolver, third_vote, vip};
 use crate::cluster_status::hooks;
 use crate::peer_monitor::diverging;
 use ::third_vote::is_third_vote;
@@ -91,6 +91,7 @@ impl Survey {
         all.extend(self.learners());
         all.extend(each().filter_map(failover::deciding_alone));
         all.extend(failover::failing_answers(&self.nodes));
+        all.extend(vip::problems(&self.nodes));
         let cause = &*self.backup_problem;
         all.extend((!cause.is_empty()).then_some(Problem::BackupMissing { cause }));
         let failing = self.destinations.iter().filter(|it| it.fails_everywhere);

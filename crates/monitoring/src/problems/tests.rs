@@ -4,6 +4,7 @@ use super::failover::tests::outages;
 use super::*;
 use crate::cluster_status::third_vote::combined;
 use hosts::failover::Mode;
+use proto::cluster::virtual_address::State;
 use proto::cluster::{
     NodeMemory, NodeStatus, Published, Role, VoteFolderStatus, hook, resolver_check,
 };
@@ -430,6 +431,34 @@ const ROWS: &[Row] = &[
         alarms: &["ADDRESS_DOWN by Leader"],
     },
     Row {
+        problem: "VipHolders",
+        cause: |s| vips(s, &[State::Standby, State::Standby]),
+        verdict: "degraded",
+        explanation: "10.0.0.53 is held by no node, so devices get no answers: see `router-hosts vip list`",
+        alarms: &["VIP by Leader"],
+    },
+    Row {
+        problem: "VipHolders",
+        cause: |s| vips(s, &[State::Holds, State::Holds]),
+        verdict: "degraded",
+        explanation: "10.0.0.53 is held by n1 and n2: permit VRRP, IP protocol 112, in the firewall",
+        alarms: &["VIP by Leader"],
+    },
+    Row {
+        problem: "VipUnfit",
+        cause: |s| vips(s, &[State::Holds, State::Stopped]),
+        verdict: "degraded",
+        explanation: "n2 cannot take 10.0.0.53: why",
+        alarms: &["VIP n2 by Node"],
+    },
+    Row {
+        problem: "VipAlone",
+        cause: |s| vips(s, &[State::Holds]),
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; only n1 can take 10.0.0.53: run `router-hosts vip add 10.0.0.53` on another node",
+        alarms: &[],
+    },
+    Row {
         problem: "BackupMissing",
         cause: |s| s.backup_problem = "the daily backup on n3 has failed".into(),
         verdict: "degraded",
@@ -614,6 +643,32 @@ fn a_stamp_is_ahead_only_of_all_set_clocks_and_by_more_than_five_minutes() {
     assert_eq!(ahead(900, |s| s.has_no_clock = true), None);
     let own_is_behind = |s: &mut Survey| s.clock_ahead_ms = [(2, 900_000)].into();
     assert_eq!(ahead(900, own_is_behind), None);
+}
+
+#[test]
+fn a_move_a_silent_holder_and_a_holder_at_another_site_are_no_problems_of_an_address() {
+    let has_alarm = |s: Survey| alarms(&s).iter().any(|it| it.starts_with("VIP"));
+    let mut moving = survey(|s| vips(s, &[State::Standby, State::Standby]));
+    node(&mut moving, 2).vips[0].seconds = 9;
+    let mut silent = survey(|s| vips(s, &[State::Standby, State::Standby]));
+    silence(&mut silent, 3);
+    let mut sites = survey(|s| vips(s, &[State::Holds, State::Holds]));
+    node(&mut sites, 2).site = "paris".into();
+    assert_eq!([moving, silent, sites].map(has_alarm), [false; 3]);
+}
+
+/// Gives the first nodes a virtual address in these states.
+fn vips(survey: &mut Survey, states: &[State]) {
+    for (node, state) in survey.nodes.iter_mut().zip(states) {
+        node.vips.push(VirtualAddress {
+            address: "10.0.0.53".into(),
+            state: (*state).into(),
+            cause: "why".into(),
+            is_here: *state == State::Holds,
+            seconds: 10,
+            ..Default::default()
+        });
+    }
 }
 
 /// The time of all surveys: 2026-11-20, 18:00.

@@ -131,6 +131,7 @@ impl Check<'_> {
             forms,
             stage,
             record: is_alone.then(|| data_dir::members_file(self.path)),
+            path: self.path.to_owned(),
             set_up_at: stage.map(|_| self.path.to_owned()),
             administrator_certificate: stage
                 .map(|_| self.path.with_file_name("client").join("cert.pem")),

@@ -44,6 +44,7 @@ pub(super) fn build(
         delivery_errors: Mutex::default(),
         notes: watch::Sender::default(),
         unsaved: Mutex::default(),
+        vips: Mutex::default(),
         resolver: file.resolver.clone(),
         sinks: Watchers::default(),
         stats: core.stats.clone(),

@@ -11,7 +11,7 @@ use super::leases::LeaseParts;
 use super::port::Apis;
 use super::{
     Node, NodeError, NodeInternals, Serving, dns, former_nodes, members, monitoring, replication,
-    resolver, schedule,
+    resolver, schedule, vip,
 };
 use crate::certificates::Certificates;
 use crate::config::Config;
@@ -105,6 +105,7 @@ impl Node {
         tasks.spawn("peer-monitor", |stop| monitor.run(stop));
         tasks.spawn("membership", |stop| membership.run(stop));
         replication::spawn(&mut tasks, &core, &config, owned.fault);
+        let status = Arc::clone(&sources.cluster);
         monitoring::spawn_http(&mut tasks, &config, &seams, sources);
         members::spawn_formation(&mut tasks, &core, &config, owned.new_lineage);
         resolver::spawn(&mut tasks, resolver_check);
@@ -118,6 +119,7 @@ impl Node {
         leases.spawn(&mut tasks, &seams);
         former_nodes::spawn(&mut tasks, former);
         tasks.spawn("destinations", |stop| alarms.run(stop));
+        vip::spawn(&mut tasks, &config, &seams, status);
 
         let serving = Serving {
             name: config.name,

@@ -89,6 +89,8 @@ pub enum AlarmKind {
     FormerNode,
     /// The schedule of backups has ended.
     BackupMissing,
+    /// A virtual address has no holder or several, or a machine cannot take it.
+    Vip,
 }
 
 impl AlarmKind {
@@ -113,6 +115,7 @@ impl AlarmKind {
             Self::AddressDown => "ADDRESS_DOWN",
             Self::FormerNode => "FORMER_NODE",
             Self::BackupMissing => "BACKUP_MISSING",
+            Self::Vip => "VIP",
         }
     }
 

@@ -310,6 +310,10 @@ reasons! {
     HOOK_FAILED: Failed, "correct the hook, then run the command again";
     /// No node has reached a destination of alarms.
     NOT_DELIVERED: Failed, "the destination stays: correct the cause, then run `router-hosts alarm test`";
+    /// Something else has the virtual address.
+    VIP_IN_USE: Conflict, "choose an address that no device has, outside of the range of the DHCP server";
+    /// A step of `vip` failed. The message names the next step.
+    VIP: Failed, "";
     NO_RESOLVER: NotFound, "install dnsmasq, or start the resolver, then run the command again";
     /// `dns connect` cannot connect this resolver. The message names the next step.
     RESOLVER_MANUAL: Failed, "";

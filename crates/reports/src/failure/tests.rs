@@ -262,6 +262,8 @@ const JOINING: &[(FailureReason, &str, u8, &str)] = &[
     (r::RECOVERY, "RECOVERY_FAILED", 1, "again"),
     (r::HOOK_FAILED, "HOOK_FAILED", 1, "correct the hook"),
     (r::NOT_DELIVERED, "NOT_DELIVERED", 1, "alarm test"),
+    (r::VIP_IN_USE, "VIP_IN_USE", 3, "DHCP"),
+    (r::VIP, "VIP", 1, ""),
     (r::NO_RESOLVER, "NO_RESOLVER", 4, "install dnsmasq"),
     (r::RESOLVER_MANUAL, "RESOLVER_MANUAL", 1, ""),
     (

@@ -1,6 +1,6 @@
 //! The status for people at a terminal: few columns, states in words, and at most 100 characters in a line.
 
-use super::{Destinations, NodeStatus, Status};
+use super::{NodeStatus, Status};
 use crate::table::Table;
 use crate::{Page, Report};
 use hosts::{Timestamp, counted};
@@ -66,13 +66,7 @@ impl Report for Brief<'_> {
             table = table.flowing("LEASES", NodeStatus::leases_cell);
         }
         let mut below = status.remarks() + &status.verdict_line(page) + &self.numbers();
-        below += &Destinations::line(&status.destinations);
-        if let Some(backups) = &status.backup {
-            below += &format!(
-                "last backup: {}\n",
-                backups.last_text(&|time| self.time(time))
-            );
-        }
+        below += &status.settings(status.backup.as_ref(), &|time| self.time(time));
         table.text(page) + &wrapped(&below, width.into())
     }
 

@@ -1,6 +1,8 @@
 //! The report of `cluster status`: a row for every node, and a verdict.
 
-use crate::status::{NodeStatus, Published, Resolver, Status, ThirdVote};
+use crate::status::{
+    Backups, Destinations, NodeStatus, Published, Resolver, Status, ThirdVote, Vips,
+};
 use crate::table::{Table, Tint, or, tinted};
 use crate::{Page, Report};
 use hosts::Timestamp;
@@ -15,6 +17,8 @@ impl Report for Status {
         let mut text = self.node_table(page).text_or_blocks(page);
         text.push_str(&hooks::table(&self.nodes, page));
         text.push_str(&sinks::table(&self.nodes, page));
+        let backups = self.backup.as_ref().filter(|it| it.last.is_some());
+        text.push_str(&self.settings(backups, &|time| time.to_string()));
         text.push_str(&self.remarks());
         text.push_str(&self.verdict_line(page));
         text
@@ -103,6 +107,18 @@ impl Status {
     /// Whether the table and CSV have the column DNS. Scripts for clusters without a check keep their columns.
     fn has_resolver_check(&self) -> bool {
         self.nodes.iter().any(|node| node.resolver.is_some())
+    }
+
+    /// The lines about virtual addresses, destinations and the last backup. `time` shows a time.
+    pub(super) fn settings(
+        &self,
+        backups: Option<&Backups>,
+        time: &dyn Fn(Timestamp) -> String,
+    ) -> String {
+        let last = backups.map(|it| format!("last backup: {}\n", it.last_text(time)));
+        Vips::of(&self.nodes).lines()
+            + &Destinations::line(&self.destinations)
+            + &last.unwrap_or_default()
     }
 
     /// The third vote and the problems of the nodes, each after an empty line.

@@ -47,7 +47,7 @@ export default function Nodes() {
       <${Picture} status=${status} />
       <div class="card"><${Table} columns=${['Node', 'Version', 'Memory', 'Disk flush', 'Hosts', 'Leases', 'Hooks', 'Certificate', '']} rows=${nodes.map(facts)} /></div>
       ${may('admin') && html`<${Invitations} />`}
-      <${Alarms} status=${status} /><${Backups} status=${status} />
+      <${Addresses} nodes=${nodes} /><${Alarms} status=${status} /><${Backups} status=${status} />
       <${Hooks} nodes=${nodes} /><${Sinks} nodes=${nodes} />
     </section>`;
 }
@@ -152,6 +152,21 @@ function facts(node) {
       <${Action} needs="admin" icon="trash" onClick=${() => openDialog(html`<${Remove} name=${name} />`)}>Remove<//>
     <//>`;
   return { key: name, cells: [name, ...cells.map((cell) => (reachable && cell) || '–'), menu] };
+}
+
+/** @param {{ nodes: Member[] }} props */
+function Addresses({ nodes }) {
+  const shared = nodes.flatMap((node) => (node.vips ?? []).map((vip) => ({ node: node.name, ...vip })));
+  const rows = shared.map(({ node, address, interface: port, state: role, cause }) => {
+    const tone = role === 'holds' ? 'ok' : role === 'standby' ? 'wait' : 'warn';
+    return { key: node + address, cells: [address || '–', node, port, html`<${State} tone=${tone}>${cause ? capital(cause) : role === 'holds' ? 'Holds it' : 'Stands by'}<//>`] };
+  });
+  const servers = shared.length ? [...new Set(shared.map((it) => it.address).filter(Boolean))] : nodes.filter((node) => node.resolver).map((node) => node.address.replace(/:\d+$/, ''));
+  const advice = shared.length ? '' : ' With one address from `router-hosts vip add IP`, no device waits for a machine that is off.';
+  return servers.length > 0 && html`
+    <${Card} title="DNS servers" about=${html`<${Prose} text="In the settings of the DHCP server, give devices ${listed(servers)}.${advice}" />`}>
+      ${rows.length > 0 && html`<${Table} columns=${['Address', 'Node', 'Interface', 'State']} long="State" rows=${rows} />`}
+    <//>`;
 }
 
 /** @param {{ nodes: Member[] }} props */

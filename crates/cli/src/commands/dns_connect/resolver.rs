@@ -11,16 +11,16 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 /// A resolver that runs.
-pub(super) struct Resolver {
-    pub(super) kind: Kind,
+pub(in crate::commands) struct Resolver {
+    pub(in crate::commands) kind: Kind,
     /// Those of its dnsmasq; empty if it has none.
-    pub(super) settings: Settings,
+    pub(in crate::commands) settings: Settings,
     /// Whether it has its own process ids, and so its own files.
     pub(super) is_in_container: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum Kind {
+pub(in crate::commands) enum Kind {
     PiHole,
     /// The dnsmasq of OpenWrt.
     OpenWrt,
@@ -34,7 +34,7 @@ pub(super) enum Kind {
 impl Resolver {
     /// The resolver with this name, or else the first one that runs, one in a container last. Unbound is often the
     /// upstream server of another one, and a dnsmasq with `port=0` serves only DHCP.
-    pub(super) fn find(name: Option<ResolverName>) -> Option<Self> {
+    pub(in crate::commands) fn find(name: Option<ResolverName>) -> Option<Self> {
         let kinds: &[Kind] = match name {
             None => &[
                 Kind::PiHole,
@@ -133,7 +133,7 @@ impl Kind {
     }
 }
 
-pub(super) fn is_openwrt() -> bool {
+pub(in crate::commands) fn is_openwrt() -> bool {
     Path::new("/etc/openwrt_release").exists()
 }
 

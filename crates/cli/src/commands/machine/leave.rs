@@ -63,6 +63,12 @@ pub(in crate::commands) async fn run(arguments: &Leave, output: &Output) -> Resu
     if let Place::Member(mut client, own) = place {
         remove(&mut client, &own, arguments.yes).await?;
     }
+    for vip in super::vip::remove_all(&directory, service)? {
+        output.note(&format!(
+            "this machine shares {} no longer: `router-hosts vip list` on a node shows who does",
+            vip.address
+        ));
+    }
     if let Some(service) = service {
         if service.unschedule_backup()? {
             output.note("the daily backup of this machine is removed: run `router-hosts backup schedule DIR` on another node");

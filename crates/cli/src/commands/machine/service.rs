@@ -3,6 +3,7 @@
 mod daily_backup;
 mod hosts_file;
 mod removal;
+mod vip;
 
 pub(in crate::commands) use daily_backup::{DailyBackup, is_scheduled};
 

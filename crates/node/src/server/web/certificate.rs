@@ -119,7 +119,10 @@ impl PageCertificate {
             let state = Arc::clone(&applied.borrow_and_update());
             let (time, tls) = (self.time(), Arc::clone(&own.borrow_and_update()));
             let inputs = Some((
-                names_in(&state.projection, &self.own_hosts()),
+                (
+                    names_in(&state.projection, &self.own_hosts()),
+                    self.own_hosts(),
+                ),
                 state.projection.trust_digest(),
                 tls.certificate().clone(),
                 *state.membership.log_id(),
@@ -197,7 +200,8 @@ impl PageCertificate {
         }))
     }
 
-    /// The hosts in the URL of the page: that of the node's address, and that of `listen`.
+    /// The hosts in the URL of the page: that of the node's address, and that of `listen`. Then the virtual addresses,
+    /// whichever node holds them, so that a move signs no certificate.
     fn own_hosts(&self) -> Vec<String> {
         let addresses = [&self.cluster.members.own.address, &self.config.listen];
         let hosts = addresses.map(|address| {
@@ -205,7 +209,16 @@ impl PageCertificate {
             host.to_ascii_lowercase()
         });
         let is_any = |host: &String| host.parse().is_ok_and(|ip: IpAddr| ip.is_unspecified());
-        hosts.into_iter().filter(|host| !is_any(host)).collect()
+        let shared = self
+            .cluster
+            .virtual_addresses()
+            .into_iter()
+            .filter(|ip| WebRoot::permits(ip));
+        hosts
+            .into_iter()
+            .filter(|host| !is_any(host))
+            .chain(shared)
+            .collect()
     }
 
     fn time(&self) -> Time {
@@ -234,14 +247,11 @@ fn names_in(hosts: &Projection, own: &[String]) -> Vec<String> {
 
 /// The IPv4 addresses of this machine for which the root counts. Those of IPv6 change too often.
 fn interfaces() -> Vec<String> {
-    let all = if_addrs::get_if_addrs().unwrap_or_else(|error| {
-        tracing::debug!(%error, "cannot list the addresses of this machine");
-        Vec::new()
-    });
-    let all = all
-        .iter()
-        .map(if_addrs::Interface::ip)
-        .filter(IpAddr::is_ipv4);
+    let own = crate::vip::Interfaces::list();
+    let all = own
+        .all()
+        .map(|(ip, _)| ip)
+        .filter(|ip| ip.is_ipv4() && !own.is_virtual(*ip));
     let private = all
         .map(|ip| ip.to_string())
         .filter(|ip| WebRoot::permits(ip));

@@ -96,6 +96,17 @@ impl Machine {
                 format!("no machine can connect to {address}: name an address of this one");
             return Err(Failure::usage(message));
         }
+        let shared = node::vip::read(&self.config.with_file_name(node::vip::FILE))
+            .map_err(Failure::usage)?;
+        if address.parse().is_ok_and(|it: SocketAddr| {
+            shared
+                .iter()
+                .any(|vip| vip.addresses().any(|ip| ip == it.ip()))
+        }) {
+            return Err(Failure::usage(format!(
+                "{address} is a virtual address, which moves: name a permanent one"
+            )));
+        }
         let config = self.client.config();
         let client = self.client.identity().filter(|_| config.exists());
         if let Some(client) = client.filter(|client| !is_administrator(client)) {

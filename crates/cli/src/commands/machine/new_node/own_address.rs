@@ -12,11 +12,13 @@ type Local = (IpAddr, String);
 /// # Errors
 /// There is none, or there are several. The message lists them.
 pub(super) fn find(used: Option<IpAddr>) -> Result<SocketAddr, Failure> {
-    let interfaces = if_addrs::get_if_addrs().unwrap_or_else(|error| {
-        tracing::info!(%error, "cannot list the addresses of this machine");
-        Vec::new()
-    });
-    let all = interfaces.into_iter().map(|one| (one.ip(), one.name));
+    let interfaces = node::vip::Interfaces::list();
+    // A virtual address moves to other machines.
+    let all = interfaces
+        .all()
+        .filter(|(ip, _)| !interfaces.is_virtual(*ip));
+    let all = all.map(|(ip, name)| (ip, name.to_owned()));
+    let used = used.filter(|ip| !interfaces.is_virtual(*ip));
     let chosen = choose(all.collect(), used).map_err(Failure::usage)?;
     Ok(SocketAddr::new(chosen, PORT))
 }

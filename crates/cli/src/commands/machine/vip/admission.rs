@@ -1,0 +1,225 @@
+//! Tests an address before `vip add` stores it: nothing else has it, and the resolver answers there.
+
+use super::{Settings, state_on};
+use crate::commands::dns_connect::resolver::{Kind, Resolver};
+use crate::commands::machine::service::run;
+use client::{Client, View};
+use node::vip::{self, Vip};
+use proto::convert::Consistency;
+use reports::failure::{Failure, reasons};
+use reports::status::NodeStatus;
+use std::fs;
+use std::net::{Ipv4Addr, SocketAddr, UdpSocket};
+use std::thread::sleep;
+use std::time::{Duration, Instant};
+
+/// Checks that only nodes have the address. Returns the nodes; none if no node answers.
+pub(super) async fn check_free(
+    new: &Vip,
+    is_here: bool,
+    resolver: Option<&Resolver>,
+    settings: &Settings,
+) -> Result<Vec<NodeStatus>, Failure> {
+    let address = new.address;
+    let taken = |by: &str| {
+        Err(Failure::of(
+            reasons::VIP_IN_USE,
+            format!("{address} is in use: {by}"),
+        ))
+    };
+    let mut ranges = resolver
+        .iter()
+        .flat_map(|it| it.settings.values("dhcp-range"));
+    if let Some(range) = ranges.find(|range| is_in_range(address, range)) {
+        return taken(&format!(
+            "the DHCP server of this machine has dhcp-range={range}"
+        ));
+    }
+    let is_answered = !is_here && is_answered(new);
+    // A node needs some seconds to report that it holds the address.
+    let end = Instant::now() + Duration::from_secs(5);
+    loop {
+        let (client, nodes) = settings.cluster().await.unzip();
+        let nodes = nodes.unwrap_or_default();
+        let has_it = |node: &&NodeStatus| {
+            node.address
+                .parse()
+                .is_ok_and(|it: SocketAddr| it.ip() == address)
+        };
+        if let Some(node) = nodes.iter().find(has_it) {
+            return taken(&format!("it is the address of the node {}", node.name));
+        }
+        // A name for an address that is shared already is meant for that.
+        if let Some(mut client) = client
+            .filter(|_| !is_here && nodes.iter().all(|node| state_on(node, address).is_none()))
+            && !is_answered
+            && let Some(name) = name_of(address, &mut client).await?
+        {
+            return taken(&format!("{name} has it"));
+        }
+        if !is_answered
+            || nodes
+                .iter()
+                .any(|node| state_on(node, address) == Some("holds"))
+        {
+            return Ok(nodes);
+        }
+        if Instant::now() > end {
+            return taken("a device answers for it, and no node that answers holds it");
+        }
+        tokio::time::sleep(Duration::from_millis(500)).await;
+    }
+}
+
+/// A host or a lease with `address`.
+async fn name_of(address: Ipv4Addr, client: &mut Client) -> Result<Option<String>, Failure> {
+    let (text, view) = (
+        address.to_string(),
+        View {
+            consistency: Consistency::Local,
+            at: None,
+        },
+    );
+    let hosts = client.search_hosts(&text, view).await?.value;
+    let host = hosts
+        .iter()
+        .find(|host| host.address().is_some_and(|it| it.ip() == address));
+    if let Some(host) = host {
+        return Ok(Some(format!("the host {}", host.hostname)));
+    }
+    let mut leases = client.leases(None).await?.into_iter().flatten();
+    Ok(leases
+        .find(|it| it.ip_address == text)
+        .map(|it| format!("the lease of {}", it.name)))
+}
+
+/// Whether the value of a `dhcp-range` includes `address`. Tags may come before its two addresses, and a netmask after them.
+fn is_in_range(address: Ipv4Addr, range: &str) -> bool {
+    let mut ends = range
+        .split(',')
+        .filter_map(|part| part.trim().parse::<Ipv4Addr>().ok());
+    match (ends.next(), ends.next()) {
+        (Some(first), Some(last)) if last < Ipv4Addr::new(255, 0, 0, 0) => {
+            (first..=last).contains(&address)
+        }
+        _ => false,
+    }
+}
+
+/// Whether a device answers ARP for the address. An empty datagram makes the kernel ask, which needs no raw socket.
+pub(super) fn is_answered(
+    Vip {
+        address, interface, ..
+    }: &Vip,
+) -> bool {
+    let text = address.to_string();
+    let forgotten = run(&["ip", "neigh", "flush", "to", &text, "dev", interface]);
+    let sent = UdpSocket::bind("0.0.0.0:0")
+        .and_then(|socket| socket.send_to(&[], (*address, DISCARD_PORT)));
+    tracing::debug!(?forgotten, ?sent, "asking for the address");
+    // The kernel asks again after a second.
+    (0..12).any(|_| {
+        sleep(Duration::from_millis(100));
+        let table = fs::read_to_string("/proc/net/arp").unwrap_or_default();
+        table.lines().any(|line| {
+            let words: Vec<_> = line.split_whitespace().collect();
+            matches!(*words, [ip, _, flags, ..] if ip == text && flags != "0x0")
+        })
+    })
+}
+
+const DISCARD_PORT: u16 = 9;
+
+/// Checks that the resolver answers at the machine's `own` address, and at the new one.
+pub(super) fn try_resolver(
+    new: &Vip,
+    own: Ipv4Addr,
+    is_here: bool,
+    resolver: Option<&Resolver>,
+) -> Result<(), Failure> {
+    // From the own address: a resolver that replies from another address would otherwise pass.
+    let ask = |ip: Ipv4Addr| vip::ask((ip, 53).into(), Some(own.into()), new.pihole);
+    let silent = |ip, remedy: &str| {
+        let name = resolver.map_or(Kind::Other, |it| it.kind);
+        Failure::of(
+            reasons::VIP,
+            format!("{name} does not answer at {ip}, and nothing was changed"),
+        )
+        .hint(remedy)
+    };
+    ask(own).map_err(|_| {
+        silent(
+            own,
+            "start a resolver that answers the devices at that address",
+        )
+    })?;
+    let answer = match is_here {
+        true => ask(new.address),
+        false => on_trial(new, &|| ask(new.address))?,
+    };
+    let has = |key| resolver.is_some_and(|it| it.settings.has(key));
+    let remedy = match resolver.map(|it| it.kind) {
+        Some(Kind::Unbound) => {
+            "set `interface-automatic: yes` in the settings of Unbound".to_owned()
+        }
+        Some(Kind::PiHole) => "choose the listening mode SINGLE or LOCAL of Pi-hole".to_owned(),
+        _ if has("listen-address") => format!(
+            "add `listen-address={}` and `bind-dynamic`, without `bind-interfaces`",
+            new.address
+        ),
+        _ if has("bind-interfaces") => "replace `bind-interfaces` by `bind-dynamic`".to_owned(),
+        _ => "let the resolver listen at all addresses".to_owned(),
+    };
+    answer.map_err(|_| {
+        silent(
+            new.address,
+            &format!("{remedy}, restart it, and run the command again"),
+        )
+    })
+}
+
+/// Runs `test` while the interface has the address, without answering ARP for it: another machine may hold it.
+fn on_trial<T>(
+    Vip {
+        address, interface, ..
+    }: &Vip,
+    test: &dyn Fn() -> T,
+) -> Result<T, Failure> {
+    let path = format!("/proc/sys/net/ipv4/conf/{interface}/arp_ignore");
+    let failed = |cause| Failure::of(reasons::VIP, format!("cannot use {path}: {cause}"));
+    let before = fs::read_to_string(&path).map_err(failed)?;
+    // 3: no answers for addresses with the scope `host` (ip-sysctl in the manual of Linux).
+    fs::write(&path, "3").map_err(failed)?;
+    let address = format!("{address}/32");
+    let ip = |verb| {
+        run(&[
+            "ip", "address", verb, &address, "dev", interface, "scope", "host",
+        ])
+    };
+    let result = ip("add")
+        .map(|()| test())
+        .and_then(|result| ip("del").map(|()| result));
+    fs::write(&path, before).map_err(failed)?;
+    result
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_range_of_dnsmasq_ends_at_its_second_address() {
+        for (range, has_it) in [
+            ("set:lan,192.168.1.50,192.168.1.150,255.255.255.0,12h", true),
+            ("192.168.1.100, 192.168.1.150", false),
+            ("192.168.1.0,static,255.255.255.0", false),
+            ("::,constructor:eth0,ra-only", false),
+        ] {
+            assert_eq!(
+                is_in_range(Ipv4Addr::new(192, 168, 1, 53), range),
+                has_it,
+                "{range}"
+            );
+        }
+    }
+}

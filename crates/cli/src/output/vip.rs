@@ -1,0 +1,83 @@
+//! Reports of `vip add` and `vip remove`.
+
+use client::output::shell_word;
+use reports::{Csv, Page, Report, harmless};
+use serde::Serialize;
+use std::net::Ipv4Addr;
+use std::path::PathBuf;
+
+/// An address that this machine shares now.
+#[derive(Serialize, Debug)]
+pub(crate) struct VipAdded {
+    pub(crate) address: Ipv4Addr,
+    pub(crate) interface: String,
+    /// The resolver that has answered at the address.
+    pub(crate) resolver: String,
+    /// Whether the service runs, and a machine holds the address.
+    pub(crate) is_running: bool,
+    /// The other nodes with a resolver that lack the address.
+    pub(crate) missing_on: Vec<String>,
+    pub(crate) dhcp_setting: String,
+    pub(crate) config: PathBuf,
+}
+
+impl Report for VipAdded {
+    const CSV: Csv = Csv::Keys(&[
+        "address",
+        "interface",
+        "is_running",
+        "missing_on",
+        "dhcp_setting",
+    ]);
+
+    fn table(&self, _: Page) -> String {
+        let Self {
+            address,
+            interface,
+            resolver,
+            dhcp_setting,
+            ..
+        } = self;
+        let mut text = format!(
+            "This machine can take {address} on {interface}, and {resolver} answers at it.\n"
+        );
+        if !self.is_running {
+            let config = shell_word(&self.config.to_string_lossy());
+            text +=
+                &format!("Start keepalived for it:\n  router-hosts vip run --config {config}\n");
+        }
+        if !self.missing_on.is_empty() {
+            text += &format!(
+                "Run the same command on {}.\n",
+                self.missing_on.join(" and ")
+            );
+        }
+        harmless(&format!(
+            "{text}Give devices only this DNS server, in the settings of the DHCP server:\n  {dhcp_setting}\n"
+        ))
+    }
+}
+
+/// An address that this machine shares no longer.
+#[derive(Serialize, Debug)]
+pub(crate) struct VipRemoved {
+    pub(crate) removed: Ipv4Addr,
+    /// Whether a service has handed the address over.
+    pub(crate) is_stopped: bool,
+}
+
+impl Report for VipRemoved {
+    const CSV: Csv = Csv::Keys(&["removed", "is_stopped"]);
+
+    fn table(&self, _: Page) -> String {
+        let next = if self.is_stopped {
+            ""
+        } else {
+            " Stop `router-hosts vip run` to hand it over."
+        };
+        format!(
+            "{} is removed from the settings of this machine.{next}\n",
+            self.removed
+        )
+    }
+}

@@ -1,0 +1,284 @@
+//! Virtual addresses: the file `vip.toml`, and their state on this machine (ADR 49).
+//!
+//! keepalived moves the addresses. The node only reports on them. All functions block.
+
+use if_addrs::{IfAddr, Ifv4Addr};
+use proto::cluster::{VirtualAddress, virtual_address::State};
+use rustix::io::Errno;
+use rustix::process::{Pid, test_kill_process};
+use serde::{Deserialize, Serialize};
+use std::io::{self, ErrorKind, Read as _};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
+use std::num::NonZeroU8;
+use std::path::Path;
+use std::time::{Duration, Instant};
+use std::{fs, thread};
+
+/// The name of the file beside `node.toml`.
+pub const FILE: &str = "vip.toml";
+
+/// The directory with the configuration and the process ids of keepalived. OpenWrt has no `/run` before version 21.
+pub const RUNTIME_DIRECTORY: &str = "/var/run/router-hosts-vip";
+
+/// The addresses of one machine, such as one for each VLAN.
+pub const ADDRESSES_MAX: usize = 8;
+
+/// One address in the file. Each field is safe in the configuration of keepalived.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
+#[serde(deny_unknown_fields)]
+pub struct Vip {
+    /// The address.
+    pub address: Ipv4Addr,
+    /// The interface whose network has it.
+    pub interface: String,
+    /// The id of VRRP.
+    pub router_id: NonZeroU8,
+    /// Whether the address returns to this machine.
+    #[serde(default)]
+    pub prefer: bool,
+    /// Whether the resolver is Pi-hole.
+    #[serde(default)]
+    pub pihole: bool,
+    /// A second address that moves with the first.
+    pub ipv6: Option<Ipv6Addr>,
+}
+
+#[derive(Deserialize, Serialize)]
+#[serde(deny_unknown_fields)]
+struct File {
+    #[serde(default)]
+    vip: Vec<Vip>,
+}
+
+/// The addresses in the file at `path`; none if it is missing.
+///
+/// # Errors
+/// Why the file cannot be used, with its path.
+pub fn read(path: &Path) -> Result<Vec<Vip>, String> {
+    let mut text = String::new();
+    let all =
+        match fs::File::open(path).and_then(|file| file.take(16 << 10).read_to_string(&mut text)) {
+            Err(cause) if cause.kind() == ErrorKind::NotFound => return Ok(Vec::new()),
+            Err(cause) => Err(cause.to_string()),
+            Ok(_) => toml::from_str(&text).map_err(|cause| cause.message().to_owned()),
+        };
+    let all = all.and_then(|File { vip }| check(&vip).map(|()| vip));
+    all.map_err(|cause| format!("cannot use {}: {cause}", path.display()))
+}
+
+/// The text of a file with these addresses.
+///
+/// # Errors
+/// Why keepalived could not use them.
+pub fn text(all: &[Vip]) -> Result<String, String> {
+    check(all)?;
+    let text = toml::to_string(&File { vip: all.to_vec() }).map_err(|cause| cause.to_string())?;
+    Ok(format!(
+        "# Change this file with `router-hosts vip add` and `vip remove`.\n{text}"
+    ))
+}
+
+fn check(all: &[Vip]) -> Result<(), String> {
+    if all.len() > ADDRESSES_MAX {
+        return Err(format!(
+            "a machine can have {ADDRESSES_MAX} virtual addresses"
+        ));
+    }
+    for (
+        n,
+        Vip {
+            address,
+            interface,
+            router_id,
+            ..
+        },
+    ) in all.iter().enumerate()
+    {
+        let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte);
+        if !(1..16).contains(&interface.len())
+            || !interface.bytes().all(is_plain)
+            || interface.starts_with('-')
+        {
+            return Err(format!("the interface of {address} has no valid name"));
+        }
+        let clashes = |other: &&Vip| {
+            other.address == *address
+                || (other.router_id == *router_id && other.interface == *interface)
+        };
+        if let Some(other) = all.iter().take(n).find(clashes) {
+            return Err(format!(
+                "{} and {address} have the same address or router id",
+                other.address
+            ));
+        }
+    }
+    Ok(())
+}
+
+impl Vip {
+    /// The address, and the second one.
+    pub fn addresses(&self) -> impl Iterator<Item = IpAddr> + use<> {
+        [self.address.into()]
+            .into_iter()
+            .chain(self.ipv6.map(IpAddr::V6))
+    }
+
+    fn state(&self, interfaces: &Interfaces, is_running: bool) -> (State, String) {
+        if !is_running {
+            return (
+                State::Stopped,
+                "the service router-hosts-vip does not run".to_owned(),
+            );
+        }
+        let Some((_, own)) = interfaces.lan_of(self.address) else {
+            return (
+                State::Unfit,
+                format!("{} has no address in that network", self.interface),
+            );
+        };
+        match ask((own.ip, 53).into(), None, self.pihole) {
+            Err(_) => (
+                State::Unfit,
+                format!("the resolver does not answer at {}:53", own.ip),
+            ),
+            Ok(()) if interfaces.have(self.address.into()) => (State::Holds, String::new()),
+            Ok(()) => (State::Standby, String::new()),
+        }
+    }
+}
+
+/// The states of `all`.
+pub fn states(all: &[Vip]) -> Vec<VirtualAddress> {
+    if all.is_empty() {
+        return Vec::new();
+    }
+    let (interfaces, is_running) = (Interfaces::list(), is_running());
+    let state = |vip: &Vip| {
+        let (state, cause) = vip.state(&interfaces, is_running);
+        VirtualAddress {
+            address: vip.address.to_string(),
+            interface: vip.interface.clone(),
+            ipv6: vip.ipv6.map(|ip| ip.to_string()).unwrap_or_default(),
+            is_here: interfaces.have(vip.address.into()),
+            state: state.into(),
+            cause,
+            seconds: 0,
+        }
+    };
+    all.iter().map(state).collect()
+}
+
+/// Whether the keepalived of `vip run` runs.
+pub fn is_running() -> bool {
+    let text = fs::read_to_string(format!("{RUNTIME_DIRECTORY}/keepalived.pid"));
+    let id = text
+        .ok()
+        .and_then(|text| Pid::from_raw(text.trim().parse::<i32>().ok()?.max(0)));
+    id.is_some_and(|id| match fs::read_to_string(format!("/proc/{id}/comm")) {
+        Ok(name) => name == "keepalived\n",
+        // The unit of the node hides other processes.
+        Err(_) => test_kill_process(id) != Err(Errno::SRCH),
+    })
+}
+
+/// The addresses of this machine.
+#[derive(Debug)]
+pub struct Interfaces(Vec<if_addrs::Interface>);
+
+impl Interfaces {
+    /// The present ones; none if they cannot be listed.
+    pub fn list() -> Self {
+        let all = if_addrs::get_if_addrs();
+        Self(
+            all.inspect_err(
+                |error| tracing::debug!(%error, "cannot list the addresses of this machine"),
+            )
+            .unwrap_or_default(),
+        )
+    }
+
+    /// Each address with the name of its interface.
+    pub fn all(&self) -> impl Iterator<Item = (IpAddr, &str)> {
+        self.0.iter().map(|it| (it.ip(), &*it.name))
+    }
+
+    /// Whether `ip` is one of them.
+    pub fn have(&self, ip: IpAddr) -> bool {
+        self.all().any(|(own, _)| own == ip)
+    }
+
+    /// The interface whose network has `ip` as the address of a device, with the machine's own address there.
+    pub fn lan_of(&self, ip: Ipv4Addr) -> Option<(&str, &Ifv4Addr)> {
+        self.0.iter().find_map(|it| {
+            let IfAddr::V4(own) = &it.addr else {
+                return None;
+            };
+            let (network, device) = (own.ip & own.netmask, ip & !own.netmask);
+            let is_inside =
+                ip & own.netmask == network && !device.is_unspecified() && device != !own.netmask;
+            // An alias such as eth0:1 is no interface.
+            let name = it.name.split(':').next().unwrap_or_default();
+            (is_inside && own.ip != ip && !ip.is_loopback()).then_some((name, own))
+        })
+    }
+
+    /// Whether `ip` is here as a virtual address: without a network of its own, beside another address in its network.
+    pub fn is_virtual(&self, ip: IpAddr) -> bool {
+        let is_it =
+            |own: &Ifv4Addr| own.ip == ip && own.prefixlen == 32 && self.lan_of(own.ip).is_some();
+        self.0
+            .iter()
+            .any(|it| matches!(&it.addr, IfAddr::V4(own) if is_it(own)))
+    }
+}
+
+/// Sends a query that no resolver forwards to `address`, maybe `from` an address, until any response arrives.
+///
+/// # Errors
+/// None has arrived after three attempts, which end within the second in which keepalived repeats its script.
+pub fn ask(address: SocketAddr, from: Option<IpAddr>, pihole: bool) -> io::Result<()> {
+    let any: IpAddr = match address {
+        SocketAddr::V4(_) => Ipv4Addr::UNSPECIFIED.into(),
+        SocketAddr::V6(_) => Ipv6Addr::UNSPECIFIED.into(),
+    };
+    let socket = UdpSocket::bind(SocketAddr::new(from.unwrap_or(any), 0))?;
+    // Devices drop a response from another address, and so does a connected socket.
+    socket.connect(address)?;
+    socket.set_read_timeout(Some(ATTEMPT_TIME))?;
+    let query = [HEADER, if pihole { PI_HOLE } else { VERSION }].concat();
+    for _ in 0..2 {
+        let end = Instant::now() + ATTEMPT_TIME;
+        if attempt(&socket, &query).is_ok() {
+            return Ok(());
+        }
+        // A resolver that restarts refuses at once, and is back some milliseconds later.
+        thread::sleep(end.saturating_duration_since(Instant::now()));
+    }
+    attempt(&socket, &query)
+}
+
+fn attempt(socket: &UdpSocket, query: &[u8]) -> io::Result<()> {
+    socket.send(query)?;
+    let mut header = [0; HEADER.len()];
+    match socket.recv(&mut header) {
+        // The id of the query, and the bit QR.
+        Ok(length)
+            if length == header.len() && HEADER.starts_with(&header[..2]) && header[2] >= 0x80 =>
+        {
+            Ok(())
+        }
+        Ok(_) => Err(io::Error::other("the reply is no DNS response")),
+        Err(error) if error.kind() == ErrorKind::WouldBlock => Err(ErrorKind::TimedOut.into()),
+        Err(error) => Err(error),
+    }
+}
+
+const ATTEMPT_TIME: Duration = Duration::from_millis(250);
+
+/// The header of a query with one question and the bit RD (RFC 1035, section 4.1.1). The new port of each socket
+/// separates the runs, so the id is constant.
+const HEADER: &[u8] = b"rh\x01\0\0\x01\0\0\0\0\0\0";
+/// `version.bind CH TXT`, which dnsmasq and Unbound never forward.
+const VERSION: &[u8] = b"\x07version\x04bind\0\0\x10\0\x03";
+/// `pi.hole IN A`.
+const PI_HOLE: &[u8] = b"\x02pi\x04hole\0\0\x01\0\x01";

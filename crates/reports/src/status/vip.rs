@@ -1,0 +1,98 @@
+//! Who holds the virtual addresses.
+
+use super::{NodeStatus, some};
+use crate::table::{Table, or};
+use crate::{Csv, Page, Report};
+use proto::cluster::{self as pb, virtual_address::State};
+use serde::Serialize;
+use std::collections::BTreeMap;
+
+/// A virtual address on one machine.
+#[derive(Serialize, Clone, PartialEq, Eq, Debug, utoipa::ToSchema)]
+pub struct Vip {
+    /// The address; empty if the settings cannot be read.
+    pub address: String,
+    /// Its interface.
+    pub interface: String,
+    /// `holds`, `standby`, `unfit`, `stopped` or `unknown`.
+    pub state: &'static str,
+    /// Why the machine is unfit or stopped.
+    pub cause: Option<String>,
+}
+
+impl From<pb::VirtualAddress> for Vip {
+    fn from(message: pb::VirtualAddress) -> Self {
+        Self {
+            state: match message.state() {
+                State::Holds => "holds",
+                State::Standby => "standby",
+                State::Unfit => "unfit",
+                State::Stopped => "stopped",
+                State::Unspecified => "unknown",
+            },
+            address: message.address,
+            interface: message.interface,
+            cause: some(message.cause),
+        }
+    }
+}
+
+/// The virtual addresses of all nodes, by address.
+#[derive(Serialize, Debug)]
+pub struct Vips<'a>(Vec<OnNode<'a>>);
+
+#[derive(Serialize, Debug)]
+struct OnNode<'a> {
+    node: &'a str,
+    #[serde(flatten)]
+    vip: &'a Vip,
+}
+
+impl<'a> Vips<'a> {
+    /// Those that `nodes` report.
+    pub fn of(nodes: &'a [NodeStatus]) -> Self {
+        let all = nodes.iter().flat_map(|it| {
+            it.vips.iter().map(|vip| OnNode {
+                node: &it.name,
+                vip,
+            })
+        });
+        let mut all: Vec<_> = all.collect();
+        hosts::sort::by(&mut all, |a, b| a.vip.address.cmp(&b.vip.address));
+        Self(all)
+    }
+
+    /// A line for each address.
+    pub(super) fn lines(&self) -> String {
+        let mut lines: BTreeMap<&str, Vec<String>> = BTreeMap::new();
+        for OnNode { node, vip } in self.0.iter().filter(|it| !it.vip.address.is_empty()) {
+            let parts = lines.entry(&vip.address).or_default();
+            match vip.state {
+                "holds" => parts.insert(0, format!("{node} holds it")),
+                "standby" => parts.push(format!("{node} stands by")),
+                state => parts.push(format!("{node} is {state}")),
+            }
+        }
+        lines
+            .iter()
+            .map(|(address, parts)| format!("{address}: {}\n", parts.join("; ")))
+            .collect()
+    }
+}
+
+impl Report for Vips<'_> {
+    const CSV: Csv = Csv::Keys(&["address", "node", "interface", "state", "cause"]);
+
+    fn table(&self, page: Page) -> String {
+        if self.0.is_empty() {
+            return "no node that answers has a virtual address: run `router-hosts vip add IP` on each\n".to_owned();
+        }
+        Table::of(&self.0)
+            .fixed("ADDRESS", |it| &it.vip.address)
+            .fixed("NODE", |it| it.node)
+            .fixed("INTERFACE", |it| &it.vip.interface)
+            .fixed("STATE", |it| it.vip.state)
+            .flowing("NOTE", |it| or(it.vip.cause.as_ref(), ""))
+            .text(page)
+    }
+}
