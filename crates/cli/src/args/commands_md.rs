@@ -48,15 +48,17 @@ const NOT_RUN: &[(&str, &str)] = &[
         "router-hosts backup schedule",
         "it changes services; tests/packages runs it",
     ),
-    ("router-hosts alarm", "it needs a node with an alarm hook"),
+    ("router-hosts alarm", SENDS),
+    ("router-hosts alarm add", SENDS),
+    ("router-hosts alarm remove", SENDS),
+    ("router-hosts alarm test", SENDS),
+    ("router-hosts vip add", MOVES),
+    ("router-hosts vip remove", MOVES),
+    ("router-hosts vip run", MOVES),
     ("router-hosts dns connect", CONNECTS),
     (
         "router-hosts dns park",
         "it needs a killed node; tests/cluster/routes.rs runs it",
-    ),
-    (
-        "router-hosts alarm test",
-        "it needs a node with an alarm hook",
     ),
     ("router-hosts cluster vote", NEEDS_TWO),
     ("router-hosts cluster vote add", NEEDS_TWO),
@@ -68,6 +70,8 @@ const SETS_UP: &str = "tests/cluster/joining.rs sets up machines";
 const BACKS_UP: &str = "it needs a share or a saved key; tests/cluster/backup.rs runs it";
 const CONNECTS: &str = "it changes services; tests/cluster/dns_connect.rs runs it";
 const DEV_DNS: &str = "it needs a cluster of its own; tests/cluster/dev_dns.rs runs it";
+const SENDS: &str = "it needs a receiver of alarms; the cluster tests have one on loopback";
+const MOVES: &str = "it changes the machine's addresses; the cluster tests run it in namespaces";
 const NEEDS_TWO: &str = "it needs two nodes; tests/cluster/two_boxes.rs has them";
 
 fn reference() -> String {
