@@ -13,8 +13,8 @@ use reports::status::{Destination, DestinationRemoved, Destinations, Tested};
 use std::process::ExitCode;
 
 pub(super) fn run(command: Alarm, global: &Global) -> ExitCode {
-    #[allow(unused_mut, reason = "only a node has hooks")]
-    let mut hooks = Ok(Vec::new());
+    #[allow(unused_mut, unused_assignments, reason = "only a node has hooks")]
+    let mut hooks = None;
     #[cfg(feature = "node")]
     if let Alarm::Test { name: None, node } = &command {
         use client::command::{ended, output, settings};
@@ -23,13 +23,13 @@ pub(super) fn run(command: Alarm, global: &Global) -> ExitCode {
             .as_ref()
             .ok()
             .and_then(super::machine::own_node::config_path);
+        // A node that was set up by hand may have no client.
+        let has_client = settings.as_ref().is_ok_and(|it| it.cert.value.is_some());
         hooks = node
             .clone()
             .or(own)
-            .map_or(hooks, |path| test_hooks(&path, node.is_some()));
-        // A node that was set up by hand may have no client.
-        let has_client = settings.as_ref().is_ok_and(|it| it.cert.value.is_some());
-        if node.is_some() || (!has_client && hooks != Ok(Vec::new())) {
+            .map(|path| test_hooks(&path, node.is_some() || !has_client));
+        if let Some(hooks) = hooks.take_if(|_| node.is_some() || !has_client) {
             let output = output(global, &settings);
             let report = |hooks| {
                 output.report(&Tested {
@@ -95,29 +95,34 @@ async fn add(new: NewDestination, client: &mut Client, output: &Output) -> Resul
     )
 }
 
-/// `hooks` is the result of the hooks of this node.
+/// `hooks` is the result of the hooks of this user's node, if there is one.
 async fn test(
     name: &str,
-    hooks: Result<Vec<String>, Failure>,
+    hooks: Option<Result<Vec<String>, Failure>>,
     client: &mut Client,
     output: &Output,
 ) -> Result<(), Failure> {
-    let has_hooks = hooks != Ok(Vec::new());
+    let (is_node, hooks) = (hooks.is_some(), hooks.unwrap_or(Ok(Vec::new())));
     let bar = output.waiting("sending a test from each node");
     let tested = client.test_destinations(name, None).await;
     drop(bar);
     let deliveries = match tested {
         // Hooks need neither a running node nor this version.
-        Err(failure) if has_hooks => {
-            output.note(&reports::harmless(&format!(
-                "warning: no destination is tested: {}",
-                failure.message
-            )));
+        Err(Failure { message, .. }) if is_node => {
+            let untested = format!("no destination is tested: {message}");
+            if hooks == Ok(Vec::new()) {
+                return Err(Failure::usage(format!(
+                    "this node has no alarm hook, and {untested}"
+                )));
+            }
+            // The error of a hook stands alone: with `-f json`, scripts parse it.
+            hooks.clone()?;
+            output.note(&reports::harmless(&format!("warning: {untested}")));
             Vec::new()
         }
         tested => tested?,
     };
-    if deliveries.is_empty() && !has_hooks {
+    if deliveries.is_empty() && hooks == Ok(Vec::new()) {
         return Err(Failure::usage(
             "the cluster has no destination, and this user has no alarm hook: add one with `router-hosts alarm add URL`",
         ));
