@@ -14,7 +14,7 @@
 //! | `saved-hosts-*` | hosts and records that the cluster lacks; `saved-hosts-on-*`: a former node has such a file | `server::saved_hosts`, `recovery::former_nodes` |
 //! | `TOLD` | hashes of the file that the hooks last ran for, and of the hooks | `publish::hooks` |
 //! | `ALARMS` | the alarms that hooks have reported as begun | `publish::hooks::alarms` |
-//! | `NOTES` | delivered alarms and the last backup, as all nodes know them | `alarms` |
+//! | `OBSERVED` | the notes: delivered alarms and the last backup, as all nodes know them | `alarms` |
 //! | `REPLACED/` | the data of a removed node while it joins again | `setup::leaving` |
 //! | `ALONE` | the own verdicts, while the node decides alone | `probes::alone` |
 //! | `SITE` | the site whose answers the secondaries of the DNS port have | `probes::alone` |
@@ -80,7 +80,7 @@ pub(crate) const ALONE: &str = "ALONE";
 pub(crate) const SITE: &str = "SITE";
 
 /// Name of the file with the notes.
-pub(crate) const NOTES: &str = "NOTES";
+pub(crate) const NOTES: &str = "OBSERVED";
 
 /// Name of the directory with the data of a removed node that joins again.
 pub(crate) const REPLACED: &str = "REPLACED";

@@ -198,7 +198,7 @@ fn failures_of_a_destination_and_of_a_schedule_degrade_the_cluster_until_they_ar
         .json();
     // Nothing is unsaved, so the daily run writes nothing.
     let written = || {
-        fs::metadata(attic.dir.join("data/NOTES"))
+        fs::metadata(attic.dir.join("data/OBSERVED"))
             .unwrap()
             .modified()
             .unwrap()
