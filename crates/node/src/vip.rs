@@ -90,6 +90,7 @@ fn check(all: &[Vip]) -> Result<(), String> {
             address,
             interface,
             router_id,
+            ipv6,
             ..
         },
     ) in all.iter().enumerate()
@@ -100,6 +101,11 @@ fn check(all: &[Vip]) -> Result<(), String> {
             || interface.starts_with('-')
         {
             return Err(format!("the interface of {address} has no valid name"));
+        }
+        if ipv6.is_some_and(|ip| ip.is_unspecified() || ip.is_loopback() || ip.is_multicast()) {
+            return Err(format!(
+                "the second address of {address} is no address of a device"
+            ));
         }
         let clashes = |other: &&Vip| {
             other.address == *address
