@@ -102,7 +102,10 @@ fn a_terminal_shows_how_many_nodes_may_still_fail() {
     cluster.until_all_at(revision);
     let shown = cluster.via_any().on_terminal("status");
     assert_eq!(shown.matches("in sync  current").count(), 3, "{shown}");
-    assert!(shown.ends_with("\n1 host; 1 node may fail\n"), "{shown}");
+    assert!(
+        shown.ends_with("\n1 host; 1 node may fail\nlast backup: none\n"),
+        "{shown}"
+    );
     let wide = cluster.via_any().on_terminal("status --wide");
     assert!(wide.contains("FILE SHA-256"), "{wide}");
 

@@ -392,5 +392,11 @@ fn has_one_host_more(now: &str, then: &Path) {
     let mut now = lines(now.as_ref());
     let added = now.iter().position(|line| line == "192.168.7.99 new.test");
     now.remove(added.unwrap());
-    assert_eq!(now, lines(then));
+    let mut then = lines(then);
+    // Version 0.2 published no IPv4 address of this name, although the standby had one. The first change corrects that.
+    if then.iter().any(|line| line == "fd42:7a10::71 db.home.arpa") {
+        let next = then.iter().position(|it| it.starts_with("192.168.7.80 "));
+        then.insert(next.unwrap(), "192.168.7.72 db.home.arpa".to_owned());
+    }
+    assert_eq!(now, then);
 }

@@ -85,7 +85,7 @@ scenario('a destination is added, tested and removed, and a downloaded backup is
   await field(page, 'URL').fill(`http://127.0.0.1:${receiver.address().port}/hush`);
   await field(page, 'Name').fill('phone');
   await button(page, 'Add and test').click();
-  await sees(row(page.getByRole('dialog'), 'n3'), 'Delivered');
+  await sees(page.getByRole('dialog').getByRole('row', { name: /^n3/ }), 'Delivered');
   await button(page, 'Done').click();
   await act(page, 'phone', 'Test');
   await button(page, 'Done').click();

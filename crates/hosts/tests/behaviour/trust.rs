@@ -6,6 +6,7 @@ mod logins;
 mod new_nodes;
 mod passes;
 mod rotation;
+mod settings;
 
 use std::sync::Arc;
 use std::time::Duration;
