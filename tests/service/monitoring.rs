@@ -7,6 +7,8 @@ use crate::support::{
 };
 use cluster::network::Network as _;
 use hosts::Timestamp;
+use proto::cluster::change_setting_request::Change;
+use proto::cluster::{ChangeSettingRequest, NewSchedule, ReportBackupRequest};
 use proto::history::WatchChangesRequest;
 use proto::history::history_service_client::HistoryServiceClient;
 use proto::v1;
@@ -90,9 +92,10 @@ impl Seen {
 }
 
 /// The metrics that keep their values here: the version, and the counters of the DNS port. That port needs real sockets, so
-/// `dns_port.rs` and `dns_updates.rs` in tests/cluster check its counters.
-const CONSTANT: [&str; 4] = [
+/// `dns_port.rs` and `dns_updates.rs` in tests/cluster check its counters. `probes/sites.rs` has a node that decides alone.
+const CONSTANT: [&str; 5] = [
     "router_hosts_build_info",
+    "router_hosts_deciding_alone",
     "router_hosts_dns_queries_total",
     "router_hosts_dns_transfers_total",
     "router_hosts_dns_updates_total",
@@ -162,6 +165,8 @@ async fn every_metric_changes_with_what_it_measures() {
     let changes = histories.watch_changes(watch).await.unwrap();
     seen.add(&cluster, &[1, 2, 3]).await;
     drop(changes);
+
+    back_up_and_fail(&cluster, leader, &mut seen).await;
 
     // Another program changes the node's block, and a hook fails.
     let own = followers[0];
@@ -233,6 +238,30 @@ async fn every_metric_changes_with_what_it_measures() {
     assert_eq!(constant, CONSTANT);
     assert_are_described(&seen);
     cluster.end().await;
+}
+
+/// Reports a scheduled backup, and then a failed one.
+async fn back_up_and_fail(cluster: &Cluster, id: u64, seen: &mut Seen) {
+    let directory = "/mnt/backups".to_owned();
+    let change = Some(Change::Schedule(NewSchedule {
+        directory: directory.clone(),
+        within_seconds: 0,
+    }));
+    let mut admin = cluster.admin(id);
+    let request = ChangeSettingRequest { change };
+    admin.change_setting(request).await.unwrap();
+    for (revision, error, metric) in [
+        (1, "", "router_hosts_backup_timestamp_seconds"),
+        (0, "the disk is full", "router_hosts_backup_missing"),
+    ] {
+        let report = ReportBackupRequest {
+            revision,
+            directory: directory.clone(),
+            error: error.to_owned(),
+        };
+        admin.report_backup(report).await.unwrap();
+        seen.until(cluster, id, metric, |value| value > 0.0).await;
+    }
 }
 
 /// Asserts that alert rules and dashboard use only existing metrics, and that the manual describes all of them.

@@ -2,7 +2,10 @@
 
 use super::support::{PRIMARY, STANDBY, Services, answer, opinions, set_list, show, until_answer};
 use crate::alarms::until_noted;
-use crate::support::{CallerIdentity, Cluster, EDITOR, address, all, reason, text, until};
+use crate::monitoring::scrape;
+use crate::support::{
+    CallerIdentity, Cluster, EDITOR, address, all, health_address, reason, text, until,
+};
 use hosts::Role;
 use hosts::failover::Mode;
 use proto::cluster::Verdict;
@@ -58,8 +61,9 @@ async fn rejoins(cluster: &Cluster) -> Vec<String> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_without_a_majority_moves_its_name_survives_a_restart_and_rejoins() {
-    let (mut cluster, services) =
-        with_sites(Cluster::planned(3), &["berlin", "berlin", "paris"]).await;
+    let mut planned = Cluster::planned(3);
+    planned.has_health = true;
+    let (mut cluster, services) = with_sites(planned, &["berlin", "berlin", "paris"]).await;
     for list in [
         (DB, PARIS, Mode::Autonomous),
         ("mail.lan", PARIS, Mode::STAY),
@@ -70,6 +74,7 @@ async fn a_node_without_a_majority_moves_its_name_survives_a_restart_and_rejoins
     }
     until_seen_up(&cluster, 3).await;
     until_answer(&cluster, &[3], PRIMARY).await;
+    until(async || text(&cluster.hosts_file(3)).contains("10.0.0.7 mail.lan")).await;
     let before = text(&cluster.hosts_file(3));
     cluster.network.isolate(&address(3));
     services.stop(PRIMARY);
@@ -134,12 +139,16 @@ async fn a_node_without_a_majority_moves_its_name_survives_a_restart_and_rejoins
     services.start_node(&mut cluster, 3);
     until(async || !answer(&cluster, 3).is_empty()).await;
     assert_eq!(text(&cluster.hosts_file(3)), alone);
+    until(async || cluster.network.is_open(&health_address(3))).await;
+    let metric = async || scrape(&cluster, 3).await["router_hosts_deciding_alone"].clone();
+    assert_eq!(metric().await, "1");
     cluster.network.reconnect(&address(3));
     until(async || {
         assert_eq!(answer(&cluster, 3), [STANDBY]);
         !cluster.data(3).join("ALONE").exists() && !text(&cluster.hosts_file(3)).contains("alone")
     })
     .await;
+    until(async || metric().await == "0").await;
     let [rejoined] = &rejoins(&cluster).await[..] else {
         panic!("not one entry");
     };
