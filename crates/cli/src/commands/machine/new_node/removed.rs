@@ -43,6 +43,7 @@ pub(super) async fn set_aside(
     }
     if let Some(own) = node.own() {
         setup.name.get_or_insert_with(|| own.name.clone());
+        // The earlier address stays if the machine still has it. Otherwise the node gets one as a new node does.
         let is_here = |address: SocketAddr| UdpSocket::bind((address.ip(), 0)).is_ok();
         if setup.address.is_none() && own.address.parse().is_ok_and(is_here) {
             setup.address = own.address.parse().ok();
