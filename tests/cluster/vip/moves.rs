@@ -199,7 +199,9 @@ fn an_address_that_cannot_work_is_refused_and_nothing_changes() {
     let Some(switch) = Switch::boot().filter(|it| it.machine.has_program("keepalived")) else {
         return;
     };
-    let (machine, _device) = (with_resolver(&switch, 11), switch.add_machine(99));
+    let (machine, device) = (with_resolver(&switch, 11), switch.add_machine(99));
+    machine.run("ip address add fd00::11/64 dev eth0 nodad");
+    device.run("ip address add fd00::99/64 dev eth0 nodad");
     let state =
         "ip -4 -o address; cat /proc/sys/net/ipv4/conf/eth0/arp_ignore; ls /etc/router-hosts";
     machine.run("router-hosts cluster init --connect; router-hosts host add nas.lan 192.168.1.7");
@@ -210,6 +212,7 @@ fn an_address_that_cannot_work_is_refused_and_nothing_changes() {
         ("192.168.1.11", "an address of this machine"),
         ("192.168.1.7", "the host nas.lan has it"),
         ("192.168.1.99", "a device answers"),
+        ("192.168.1.53 --ipv6 fd00::99", "fd00::99 is in use"),
     ] {
         machine.fails(&format!("router-hosts vip add {address}"), &[cause]);
     }

@@ -203,7 +203,7 @@ fn add(arguments: &Add, output: &Output) -> Result<VipAdded, Failure> {
     let is_started = || {
         vip::is_running()
             && (is_held_elsewhere
-                || admission::is_answered(&new)
+                || admission::neighbour(address.into(), &new.interface).is_some()
                 || Interfaces::list().have(address.into()))
     };
     let end = Instant::now() + START_TIME;

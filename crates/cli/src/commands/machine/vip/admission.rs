@@ -9,7 +9,8 @@ use proto::convert::Consistency;
 use reports::failure::{Failure, reasons};
 use reports::status::NodeStatus;
 use std::fs;
-use std::net::{Ipv4Addr, SocketAddr, UdpSocket};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr, UdpSocket};
+use std::process::Command;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
@@ -35,7 +36,15 @@ pub(super) async fn check_free(
             "the DHCP server of this machine has dhcp-range={range}"
         ));
     }
-    let is_answered = !is_here && is_answered(new);
+    let holder = (!is_here).then(|| neighbour(address.into(), &new.interface));
+    let holder = holder.flatten();
+    if let Some(second) = new.ipv6
+        && neighbour(second.into(), &new.interface).is_some_and(|it| Some(&it) != holder.as_ref())
+    {
+        let message = format!("{second} is in use: a device answers for it, but not for {address}");
+        return Err(Failure::of(reasons::VIP_IN_USE, message));
+    }
+    let is_answered = holder.is_some();
     // A node needs some seconds to report that it holds the address.
     let end = Instant::now() + Duration::from_secs(5);
     loop {
@@ -106,24 +115,32 @@ fn is_in_range(address: Ipv4Addr, range: &str) -> bool {
     }
 }
 
-/// Whether a device answers ARP for the address. An empty datagram makes the kernel ask, which needs no raw socket.
-pub(super) fn is_answered(
-    Vip {
-        address, interface, ..
-    }: &Vip,
-) -> bool {
-    let text = address.to_string();
+/// The hardware address of the device that answers for `ip`. An empty datagram makes the kernel ask, which needs no raw
+/// socket.
+pub(super) fn neighbour(ip: IpAddr, interface: &str) -> Option<String> {
+    let text = ip.to_string();
     let forgotten = run(&["ip", "neigh", "flush", "to", &text, "dev", interface]);
-    let sent = UdpSocket::bind("0.0.0.0:0")
-        .and_then(|socket| socket.send_to(&[], (*address, DISCARD_PORT)));
+    let any = if ip.is_ipv4() { "0.0.0.0:0" } else { "[::]:0" };
+    let sent = UdpSocket::bind(any).and_then(|socket| socket.send_to(&[], (ip, DISCARD_PORT)));
     tracing::debug!(?forgotten, ?sent, "asking for the address");
     // The kernel asks again after a second.
-    (0..12).any(|_| {
+    (0..12).find_map(|_| {
         sleep(Duration::from_millis(100));
+        if ip.is_ipv6() {
+            // `/proc` has no table of IPv6 neighbours.
+            let words = ["neigh", "show", "to", &text, "dev", interface];
+            let shown = Command::new("ip").args(words).output().ok()?.stdout;
+            let shown = String::from_utf8_lossy(&shown);
+            let mut words = shown.split_whitespace().skip_while(|it| *it != "lladdr");
+            return words.nth(1).map(str::to_owned);
+        }
         let table = fs::read_to_string("/proc/net/arp").unwrap_or_default();
-        table.lines().any(|line| {
+        table.lines().find_map(|line| {
             let words: Vec<_> = line.split_whitespace().collect();
-            matches!(*words, [ip, _, flags, ..] if ip == text && flags != "0x0")
+            match *words {
+                [ip, _, flags, device, ..] if ip == text && flags != "0x0" => Some(device.into()),
+                _ => None,
+            }
         })
     })
 }
