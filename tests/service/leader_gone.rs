@@ -6,7 +6,6 @@ use crate::support::{Cluster, add, added, address, listed, until};
 use proto::cluster::Role;
 use proto::v1;
 use std::time::Duration;
-use third_vote::State;
 use tokio::task::JoinSet;
 use tokio::time::sleep;
 
@@ -133,22 +132,5 @@ async fn a_node_that_stops_starts_no_election() {
     cluster.stop(2).await.unwrap();
     drop(call);
     assert_eq!(cluster.own_status(3).await.term, term);
-    cluster.end().await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_live_leader_of_two_takes_the_third_vote_before_its_rejected_follower() {
-    let cluster = Cluster::planned(2).keeping_leader();
-    let cluster = cluster.started_with_third_vote().await;
-    cluster.lead(1).await;
-    let term = replicated(&cluster, &[2], "nas.lan").await;
-    cluster.reject(1, &[2], true);
-    let holder = || match cluster.vote_file()?.state {
-        State::Held { by, .. } => Some(by),
-        _ => None,
-    };
-    until(async || holder().is_some()).await;
-    assert_eq!(holder(), Some(1));
-    assert_no_election(&cluster, &[1, 2], term).await;
     cluster.end().await;
 }

@@ -175,9 +175,8 @@ impl FolderAccess for HangingFolder {
     }
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_hung_folder_delays_neither_calls_nor_the_stop() {
-    let mut cluster = Cluster::planned(2);
+/// Starts two planned nodes with a third vote. Returns the folder of node 1.
+async fn start_with_hanging_folder(cluster: &mut Cluster) -> HangingFolder {
     let hanging = HangingFolder {
         folder: cluster.folder.connection(),
         ..HangingFolder::default()
@@ -192,8 +191,36 @@ async fn a_hung_folder_delays_neither_calls_nor_the_stop() {
     cluster.start(2);
     cluster.until_ready(1).await;
     cluster.until_ready(2).await;
-    cluster.until_third_vote_is_free().await;
+    cluster.add_third_vote().await;
+    hanging
+}
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_live_leader_with_a_slow_folder_takes_the_file_before_its_rejected_follower() {
+    const LEASE: Duration = Duration::from_secs(3);
+    let mut cluster = Cluster::planned(2).keeping_leader();
+    let hanging = start_with_hanging_folder(&mut cluster).await;
+    cluster.lead(1).await;
+    add_soon(&cluster, 2, "nas.lan").await;
+    let term = cluster.own_status(1).await.term;
+
+    hanging.hang(true);
+    cluster.reject(1, &[2], true);
+    tokio::time::sleep(LEASE + Duration::from_millis(100)).await;
+    hanging.hang(false);
+    until(async || cluster.vote_file().and_then(holder).is_some()).await;
+    assert_eq!(cluster.vote_file().and_then(holder), Some(1));
+    add_soon(&cluster, 1, "tv.lan").await;
+    for id in [1, 2] {
+        assert_eq!(cluster.own_status(id).await.term, term, "n{id}");
+    }
+    cluster.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_hung_folder_delays_neither_calls_nor_the_stop() {
+    let mut cluster = Cluster::planned(2);
+    let hanging = start_with_hanging_folder(&mut cluster).await;
     hanging.hang(true);
     cluster.lose(2).await;
     // Node 1 needs the file now, and waits for it in vain.

@@ -132,6 +132,9 @@ impl LeaderWatch {
     /// Asks `voter` until it grants a pre-vote, and returns its id. `None`: the leader of `vote` is back.
     async fn pre_vote_of(&self, voter: u64, member: &Member, vote: RaftVote) -> Option<u64> {
         let (peers, lease) = (&self.transport.peers, lease(&self.raft));
+        // The file has no evidence of its own. A leader that lives takes the file when its lease ends, and needs a head
+        // start: its link or its rename may be slower, and an earlier version asks only at its next heartbeat.
+        let silence = lease + Duration::from_millis(self.raft.config().election_timeout_min) / 2;
         let mut transport = self.transport.clone();
         let mut link = transport.new_heartbeat_client(voter, member).await;
         while is_gone(peers, vote) {
@@ -140,8 +143,7 @@ impl LeaderWatch {
                 last_log_id: self.raft.data_metrics().borrow_watched().last_log,
                 leadership_transfer: true,
             };
-            // The file has no evidence of its own. A leader that lives takes the file before its lease ends.
-            if !is_third_vote(voter) || peers.is_silent(vote.leader_id.voted_for, lease) {
+            if !is_third_vote(voter) || peers.is_silent(vote.leader_id.voted_for, silence) {
                 let answer = link.pre_vote(request, RPCOption::new(lease)).await;
                 if answer.is_ok_and(|answer| answer.vote_granted) {
                     return Some(voter);
