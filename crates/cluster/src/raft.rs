@@ -2,7 +2,6 @@
 
 use crate::peers::Transport;
 use futures::future::BoxFuture;
-use openraft::async_runtime::WatchReceiver as _;
 use openraft::errors::{Fatal, LinearizableReadError, RaftError};
 use openraft::metrics::RaftServerMetrics;
 use openraft::{Config, Instant as _, LinearizerOption};
@@ -11,6 +10,10 @@ use raft_store::{LogStore, StateMachine};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
+
+// For readers of the metrics.
+pub use openraft::ServerState;
+pub use openraft::async_runtime::WatchReceiver;
 
 /// openraft with the types and the state machine of this project.
 pub type Raft = openraft::Raft<TypeConfig, StateMachine>;

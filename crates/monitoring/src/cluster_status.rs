@@ -12,7 +12,7 @@ use ::third_vote::is_third_vote;
 use cluster::clock_skew::Clocks;
 use cluster::members::Members;
 use cluster::peers::Peers;
-use cluster::raft::{Raft, known_leader, lease, read_index};
+use cluster::raft::{Raft, ServerState, WatchReceiver as _, known_leader, lease, read_index};
 use cluster::stalled_disk::stall;
 use cluster::third_vote::{CHECK_TIME, ThirdVote};
 use futures::StreamExt as _;
@@ -22,8 +22,6 @@ use hosts::{Revision, Timestamp, memory};
 use identity::clock::Clock;
 use identity::tls::Tls;
 use identity::uri_name::ClusterId;
-use openraft::ServerState;
-use openraft::async_runtime::WatchReceiver as _;
 use parking_lot::Mutex;
 use proto::cluster::{
     self as wire, NodeMemory, NodeStatus, PublishOutcome, Role, StatusResponse, StoreSize,

@@ -1,8 +1,7 @@
 //! How long this node has had no leader that works, and how often the leader has changed.
 
 use crate::cluster_status::StatusCollector;
-use cluster::raft::{known_leader, lease, led_term, quorum_silence};
-use openraft::async_runtime::WatchReceiver as _;
+use cluster::raft::{WatchReceiver as _, known_leader, lease, led_term, quorum_silence};
 use parking_lot::{Mutex, MutexGuard};
 use proto::cluster::NodeStatus;
 use std::time::Duration;

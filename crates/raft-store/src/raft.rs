@@ -13,6 +13,12 @@ use hosts::Change;
 use openraft::RaftTypeConfig;
 use openraft::vote::RaftLeaderId;
 
+// The traits that the store implements, and the types in their calls.
+pub use openraft::raft::TransferLeaderError;
+pub use openraft::storage::{IOFlushed, RaftLogStorage, RaftStateMachine};
+pub use openraft::type_config::TypeConfigExt;
+pub use openraft::{RaftLogReader, RaftSnapshotBuilder};
+
 pub use self::runtime::MinTimeoutRuntime;
 pub use self::timings::{InvalidTimings, RaftTimings, openraft_config};
 use crate::limits::PROPOSAL_BYTES_MAX;

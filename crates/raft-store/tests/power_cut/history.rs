@@ -7,8 +7,9 @@ use hosts::{
     Address, Change, Command, ConflictMode, Decision, HostFields, Hostname, Projection, RequestId,
     Revision, Stamp, Timestamp,
 };
-use openraft::EntryPayload;
-use raft_store::raft::{EncodedProposal, Member, RaftEntry, RaftLogId, RaftMembership};
+use raft_store::raft::{
+    EncodedProposal, Member, RaftEntry, RaftLogId, RaftMembership, RaftPayload,
+};
 use raft_store::record::Proposal;
 
 pub(crate) const TERM: u64 = 1;
@@ -35,12 +36,12 @@ impl History {
     pub(crate) fn grow(&mut self) {
         let index = self.entries.len() as u64;
         let payload = match &self.bulk {
-            _ if index == 0 => EntryPayload::Membership(membership()),
-            Some(bulk) if !index.is_multiple_of(4) => EntryPayload::Normal(bulk.clone()),
+            _ if index == 0 => RaftPayload::Membership(membership()),
+            Some(bulk) if !index.is_multiple_of(4) => RaftPayload::Normal(bulk.clone()),
             _ => {
                 let change = decided(&self.model, &Command::AddHost(host(index)), index);
                 self.model.apply(Revision::new(index), &change).unwrap();
-                EntryPayload::Normal(EncodedProposal::new(&Proposal::Change {
+                RaftPayload::Normal(EncodedProposal::new(&Proposal::Change {
                     term: TERM,
                     change,
                 }))
@@ -86,7 +87,7 @@ fn bulk(bytes: usize) -> EncodedProposal {
         })
     };
     let len = |proposal: &EncodedProposal| {
-        raft_store::record::encode_payload(&EntryPayload::Normal(proposal.clone())).len()
+        raft_store::record::encode_payload(&RaftPayload::Normal(proposal.clone())).len()
     };
     let sample = 200;
     let mut count = bytes * sample / len(&of(sample));

@@ -6,11 +6,11 @@ use std::path::Path;
 
 use futures::executor::block_on;
 use futures::stream;
-use openraft::storage::{IOFlushed, RaftLogStorage as _, RaftStateMachine as _};
-use openraft::type_config::TypeConfigExt as _;
-use openraft::{RaftLogReader as _, RaftSnapshotBuilder as _};
 use raft_store::log::LogOptions;
-use raft_store::raft::{RaftEntry, RaftLogId, RaftVote, TypeConfig};
+use raft_store::raft::{
+    IOFlushed, RaftEntry, RaftLogId, RaftLogReader as _, RaftLogStorage as _,
+    RaftSnapshotBuilder as _, RaftStateMachine as _, RaftVote, TypeConfig, TypeConfigExt as _,
+};
 use raft_store::{Identity, OpenError, Seams, Store, StoreOptions};
 
 use crate::expected::{Expected, Failure, Report};

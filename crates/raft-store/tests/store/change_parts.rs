@@ -7,11 +7,10 @@ use bytes::Bytes;
 use futures::executor::block_on;
 use futures::stream;
 use hosts::Event;
-use openraft::storage::RaftStateMachine as _;
 use raft_store::Seams;
 use raft_store::disk::Work;
 use raft_store::limits::{PARTS_SPAN_MAX, PROPOSAL_BYTES_MAX};
-use raft_store::raft::{EncodedProposal, RaftEntry};
+use raft_store::raft::{EncodedProposal, RaftEntry, RaftStateMachine as _};
 use raft_store::record::{
     Proposal, decode_payload, decode_proposal, encode_payload, encode_proposal, split_change,
 };

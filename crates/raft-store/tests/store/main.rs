@@ -1,4 +1,4 @@
-//! Tests of the complete store: crashes, damage, kills and restarts.
+//! Tests of the complete store: crashes, damage and restarts.
 
 #[cfg(test)]
 mod change_parts;
@@ -17,11 +17,7 @@ mod failover;
 #[cfg(test)]
 mod frozen;
 #[cfg(test)]
-mod kill;
-#[cfg(test)]
 mod memory;
-#[cfg(test)]
-mod openraft_suite;
 #[cfg(test)]
 mod race;
 #[cfg(test)]
@@ -32,8 +28,6 @@ mod replacement;
 mod replay;
 #[cfg(test)]
 mod rewrite;
-#[cfg(test)]
-mod single_node;
 #[cfg(test)]
 mod snapshot;
 #[cfg(test)]

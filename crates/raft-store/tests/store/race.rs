@@ -4,10 +4,9 @@ use std::sync::{Arc, mpsc};
 use std::thread;
 
 use futures::executor::block_on;
-use openraft::RaftSnapshotBuilder as _;
-use openraft::storage::RaftStateMachine as _;
 use raft_store::Seams;
 use raft_store::disk::{Disk as _, Work};
+use raft_store::raft::{RaftSnapshotBuilder as _, RaftStateMachine as _};
 use raft_store::state::MemoryStates;
 
 use crate::driver::{Machine, open};

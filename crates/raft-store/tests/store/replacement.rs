@@ -2,8 +2,7 @@
 //! of either.
 
 use futures::executor::block_on;
-use openraft::storage::RaftLogStorage as _;
-use raft_store::raft::{RaftSnapshot, RaftVote};
+use raft_store::raft::{RaftLogStorage as _, RaftSnapshot, RaftVote};
 use raft_store::{MemoryLimit, SuspendedStore};
 
 use crate::driver::{IDENTITY, Machine};

@@ -3,10 +3,9 @@
 use std::path::PathBuf;
 
 use futures::executor::block_on;
-use openraft::storage::RaftStateMachine as _;
 use raft_store::disk::Disk as _;
 use raft_store::limits::SMALL_SNAPSHOT_BYTES;
-use raft_store::raft::RaftSnapshot;
+use raft_store::raft::{RaftSnapshot, RaftStateMachine as _};
 
 use crate::driver::{Machine, Node};
 use crate::history::History;

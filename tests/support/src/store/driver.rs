@@ -5,13 +5,13 @@ use std::sync::Arc;
 
 use futures::executor::block_on;
 use futures::stream;
-use openraft::storage::{IOFlushed, RaftLogStorage as _, RaftStateMachine as _};
-use openraft::type_config::TypeConfigExt as _;
-use openraft::{RaftLogReader as _, RaftSnapshotBuilder as _};
 use raft_store::disk::Work;
 use raft_store::disk::memory::MemoryDisk;
 use raft_store::log::LogOptions;
-use raft_store::raft::{RaftEntry, RaftLogId, RaftSnapshot, RaftVote, TypeConfig};
+use raft_store::raft::{
+    IOFlushed, RaftEntry, RaftLogId, RaftLogReader as _, RaftLogStorage as _, RaftSnapshot,
+    RaftSnapshotBuilder as _, RaftStateMachine as _, RaftVote, TypeConfig, TypeConfigExt as _,
+};
 use raft_store::state::MemoryStates;
 use raft_store::{Applied, Identity, OpenError, Seams, Store, StoreOptions};
 

@@ -10,9 +10,10 @@ use hosts::{
     Actor, Address, Change, Command, Decision, Digest, Event, HostFields, Hostname, Label,
     Projection, RequestId, Revision, Row, RowKey, Sha256, Stamp, Timestamp,
 };
-use openraft::EntryPayload;
 use raft_store::limits::REVISIONS_TOGETHER;
-use raft_store::raft::{EncodedProposal, Member, RaftEntry, RaftLogId, RaftMembership};
+use raft_store::raft::{
+    EncodedProposal, Member, RaftEntry, RaftLogId, RaftMembership, RaftPayload,
+};
 use raft_store::record::{FAILOVER, FORMAT, Proposal, split_change};
 
 /// A growing log, with a model of the state.
@@ -37,7 +38,7 @@ impl History {
             term: 1,
             ..Self::default()
         };
-        history.push(EntryPayload::Membership(membership()));
+        history.push(RaftPayload::Membership(membership()));
         history
     }
 
@@ -69,7 +70,7 @@ impl History {
     }
 
     /// Appends an entry, and leaves the model as it is.
-    pub fn push(&mut self, payload: EntryPayload<EncodedProposal, u64, Member>) -> RaftLogId {
+    pub fn push(&mut self, payload: RaftPayload) -> RaftLogId {
         let log_id = RaftLogId::new_term_index(self.term, self.next());
         self.entries.push(RaftEntry { log_id, payload });
         self.digests.insert(log_id.index, self.model.digest());
@@ -78,12 +79,12 @@ impl History {
 
     /// Appends an empty entry.
     pub fn blank(&mut self) -> RaftLogId {
-        self.push(EntryPayload::Blank)
+        self.push(RaftPayload::Blank)
     }
 
     /// Appends a proposal, and leaves the model as it is.
     pub fn propose(&mut self, proposal: &Proposal) -> RaftLogId {
-        self.push(EntryPayload::Normal(EncodedProposal::new(proposal)))
+        self.push(RaftPayload::Normal(EncodedProposal::new(proposal)))
     }
 
     /// A change that adds host `number` to the current model.
@@ -260,7 +261,7 @@ pub fn import(model: &Projection, from: u32, count: u32) -> Change {
 }
 
 /// A payload with the kind of a proposal and invalid content.
-pub fn undecodable() -> EntryPayload<EncodedProposal, u64, Member> {
+pub fn undecodable() -> RaftPayload {
     let bytes = Bytes::from_static(&[1, 0xFF, 0xFF]);
     raft_store::record::decode_payload(&bytes).unwrap()
 }

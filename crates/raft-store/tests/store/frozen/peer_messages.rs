@@ -1,10 +1,8 @@
 //! Frozen bytes of the Raft messages between nodes.
 
-use openraft::EntryPayload;
-use openraft::raft::TransferLeaderError;
 use raft_store::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, RaftEntry, RaftVote, SnapshotMeta,
-    SnapshotResponse, TransferLeaderRequest, VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendEntriesResponse, RaftEntry, RaftPayload, RaftVote, SnapshotMeta,
+    SnapshotResponse, TransferLeaderError, TransferLeaderRequest, VoteRequest, VoteResponse,
 };
 use raft_store::record::{self, SnapshotOffer};
 
@@ -24,8 +22,8 @@ fn messages_between_peers_keep_their_bytes() {
         vote: granted,
         prev_log_id: Some(at(2, 8)),
         entries: vec![
-            entry(9, EntryPayload::Blank),
-            entry(10, EntryPayload::Membership(membership())),
+            entry(9, RaftPayload::Blank),
+            entry(10, RaftPayload::Membership(membership())),
         ],
         leader_commit: Some(at(2, 7)),
     };

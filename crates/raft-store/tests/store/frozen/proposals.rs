@@ -4,8 +4,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use hosts::{Change, DropReason, Event, Reply, Revision};
-use openraft::EntryPayload;
-use raft_store::raft::{EncodedProposal, RaftMembership};
+use raft_store::raft::{EncodedProposal, RaftMembership, RaftPayload};
 use raft_store::record::{self, Proposal};
 
 use super::frozen;
@@ -205,11 +204,11 @@ fn proposals_and_payloads_keep_their_bytes() {
     )
     .unwrap();
     for (name, payload) in [
-        ("payload_blank", EntryPayload::Blank),
-        ("payload_membership", EntryPayload::Membership(joint)),
+        ("payload_blank", RaftPayload::Blank),
+        ("payload_membership", RaftPayload::Membership(joint)),
         (
             "payload_proposal",
-            EntryPayload::Normal(EncodedProposal::new(part)),
+            RaftPayload::Normal(EncodedProposal::new(part)),
         ),
     ] {
         frozen(

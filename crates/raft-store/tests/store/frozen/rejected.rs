@@ -3,8 +3,7 @@
 use std::fs;
 
 use bytes::Bytes;
-use openraft::EntryPayload;
-use raft_store::raft::{AppendEntriesRequest, EncodedProposal, RaftEntry, RaftVote};
+use raft_store::raft::{AppendEntriesRequest, EncodedProposal, RaftEntry, RaftPayload, RaftVote};
 use raft_store::record::{self, DecodeError, Proposal};
 
 use super::path;
@@ -27,7 +26,7 @@ fn an_entry_of_a_newer_format_is_rejected_before_it_reaches_the_log() {
         leader_commit: None,
         entries: vec![RaftEntry {
             log_id: at(3, 1),
-            payload: EntryPayload::Normal(proposal.clone()),
+            payload: RaftPayload::Normal(proposal.clone()),
         }],
     };
     let mut bytes = record::encode_append_entries_request(&request).to_vec();
