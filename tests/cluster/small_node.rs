@@ -10,13 +10,13 @@ use std::path::PathBuf;
 use std::process::Command;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
+use std::thread;
 use std::time::Duration;
-use std::{env, thread};
 
 use test_support::size;
 use test_support::{Process, needs};
 
-use crate::support::{Cluster, Load, wait_for};
+use crate::support::{Cluster, Load, chosen_program, wait_for};
 use crate::web::curl::Web;
 
 const MIB: u64 = 1 << 20;
@@ -300,8 +300,7 @@ impl<'a> SmallNode<'a> {
     }
 
     fn start(&mut self) {
-        let own = || env!("CARGO_BIN_EXE_router-hosts").into();
-        let program = env::var_os("ROUTER_HOSTS_BINARY").unwrap_or_else(own);
+        let program = chosen_program();
         let dir = self.cluster.node_dir(self.name);
         let mut command = Command::new("/bin/sh");
         command

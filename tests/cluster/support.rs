@@ -20,7 +20,7 @@ pub(crate) use cluster_limit::ClusterPermit;
 pub(crate) use knot::Knot;
 pub(crate) use load::Load;
 pub(crate) use pending_reads::Connection;
-pub(crate) use process::{binary, process_of};
+pub(crate) use process::{binary, chosen_program, process_of};
 pub(crate) use resolver::Dnsmasq;
 pub(crate) use service::Service;
 pub(crate) use switch::Switch;

@@ -10,7 +10,7 @@ use serde_json::Value;
 use tempfile::TempDir;
 use test_support::needs;
 
-use super::{Dnsmasq, wait_for};
+use super::{Dnsmasq, chosen_program, wait_for};
 
 /// Process 1 of the machine, with its files in `$1`. It ends with its standard input, and the kernel then ends all others.
 /// The programs are in /run/tools, because the build directory may be below /tmp. /run/disk is on a real disk.
@@ -62,11 +62,7 @@ impl Machine {
             return None;
         }
         let dir = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
-        symlink(
-            env!("CARGO_BIN_EXE_router-hosts"),
-            dir.path().join("program"),
-        )
-        .unwrap();
+        symlink(chosen_program(), dir.path().join("program")).unwrap();
         let stub =
             Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/cluster/support/systemctl");
         let mut unshare = unshare()

@@ -1,6 +1,6 @@
 //! The program under test, and the processes of its nodes.
 
-use std::ffi::OsStr;
+use std::ffi::{OsStr, OsString};
 use std::fs::{self, File};
 use std::path::Path;
 use std::process::Command;
@@ -10,6 +10,11 @@ use test_support::Dev;
 
 /// The program under test.
 const BINARY: &str = env!("CARGO_BIN_EXE_router-hosts");
+
+/// The program of a small node, and of machines in namespaces: `ROUTER_HOSTS_BINARY`, or the one under test.
+pub(crate) fn chosen_program() -> OsString {
+    std::env::var_os("ROUTER_HOSTS_BINARY").unwrap_or_else(|| BINARY.into())
+}
 
 /// The binary with these arguments. Of this process's environment it gets only `PATH` and `TMPDIR`.
 pub(crate) fn binary(args: impl IntoIterator<Item = impl AsRef<OsStr>>) -> Command {
