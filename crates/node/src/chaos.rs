@@ -57,8 +57,7 @@ pub fn seams(dir: &Path) -> Result<Seams, FaultFileError> {
         path: path.clone(),
         cause,
     })?;
-    let redirects =
-        Redirects::parse(Tcp::new(), &list).map_err(|line| FaultFileError::Line { path, line })?;
+    let redirects = Redirects::parse(&list).map_err(|line| FaultFileError::Line { path, line })?;
     let flag = Flag::new(dir.join("disk-full"));
     let real = Seams::real();
     Ok(Seams {
@@ -74,21 +73,27 @@ pub fn seams(dir: &Path) -> Result<Seams, FaultFileError> {
 
 /// The network of this machine, with some addresses redirected to proxies.
 #[derive(Debug)]
-struct Redirects {
+pub struct Redirects {
     tcp: Tcp,
     /// Proxy addresses by the address that is called.
     proxies: BTreeMap<String, String>,
 }
 
 impl Redirects {
-    /// Parses lines of the form `ADDRESS PROXY`. The error is the number of the first malformed line, from 1.
-    fn parse(tcp: Tcp, list: &str) -> Result<Self, usize> {
+    /// Parses lines of the form `ADDRESS PROXY`.
+    ///
+    /// # Errors
+    /// The number of the first malformed line, from 1.
+    pub fn parse(list: &str) -> Result<Self, usize> {
         let mut proxies = BTreeMap::new();
         for (number, line) in (1_usize..).zip(list.lines()) {
             let (address, proxy) = line.split_once(' ').ok_or(number)?;
             proxies.insert(address.to_owned(), proxy.to_owned());
         }
-        Ok(Self { tcp, proxies })
+        Ok(Self {
+            tcp: Tcp::new(),
+            proxies,
+        })
     }
 }
 
@@ -117,7 +122,7 @@ mod tests {
         let mut elsewhere = Tcp::new().listen("127.0.0.1:0").await.unwrap();
         let proxy = elsewhere.local_addr().unwrap();
         let list = format!("127.0.0.1:1 {proxy}\n");
-        let redirects = Redirects::parse(Tcp::new(), &list).unwrap();
+        let redirects = Redirects::parse(&list).unwrap();
         let (accepted, connected) =
             futures::future::try_join(elsewhere.accept(), redirects.connect("127.0.0.1:1"))
                 .await
@@ -135,6 +140,6 @@ mod tests {
     #[test]
     fn a_malformed_line_is_reported_by_its_number() {
         let list = "127.0.0.1:1 127.0.0.1:2\n127.0.0.1:3\n";
-        assert_eq!(Redirects::parse(Tcp::new(), list).unwrap_err(), 2);
+        assert_eq!(Redirects::parse(list).unwrap_err(), 2);
     }
 }

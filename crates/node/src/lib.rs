@@ -35,4 +35,4 @@ pub use recovery::{backup, recover, sole_member};
 pub use seams::Seams;
 #[cfg(feature = "web")]
 pub use server::parse_tokens;
-pub use server::{NodeError, NodeInternals, ParkError, Parking, Serving, serve};
+pub use server::{NodeError, NodeInternals, ParkError, Parking, Serving, Start, serve};

@@ -59,6 +59,7 @@ use raft_store::disk::{Disk, Work};
 use raft_store::log::Log;
 use raft_store::{Applied, LogTail, MemoryLimit};
 use repair::{Repair, RepairPause};
+pub use start_mark::Start;
 use start_mark::StartMark;
 use std::future::Future;
 use std::io;

@@ -3,7 +3,7 @@
 //! All tasks share a few connections. The names and addresses of the added hosts identify them, so that they can be
 //! deleted again: see [`names`]. Memory does not grow with the length of a run.
 
-mod ack_log;
+pub(crate) mod ack_log;
 pub(crate) mod clean;
 mod counters;
 pub(crate) mod fsync;

@@ -19,6 +19,7 @@ mod output;
 mod ready_file;
 mod seeded_rng;
 
+pub use bench::ack_log::AckedWrite;
 pub use commands::assert::{AssertArgs, run as run_assert};
 pub use commands::bench::{BenchArgs, run as run_bench};
 #[cfg(feature = "dev")]

@@ -31,6 +31,7 @@ pub use auth::{Caller, Credential};
 pub use call::Services;
 pub use port::Io;
 pub use proxy::Proxy;
+pub use session::Session;
 
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;

@@ -7,7 +7,7 @@ use hosts::{Actor, Sha256, Timestamp, sha256};
 
 /// The content of the cookie.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct Session {
+pub struct Session {
     pub(crate) actor: Actor,
     pub(crate) proof: Proof,
     /// Whether it lasts for 30 days and outlives the browser, instead of 12 hours.
@@ -68,7 +68,8 @@ impl Session {
         jar(app, String::new(), Some(0))
     }
 
-    fn text(&self) -> String {
+    /// The value of the cookie, without its signature.
+    pub fn text(&self) -> String {
         let Self {
             actor,
             proof,
@@ -85,7 +86,8 @@ impl Session {
         format!("{ends} {remember} {proof} {actor}")
     }
 
-    fn parse(text: &str) -> Option<Self> {
+    /// The reverse of [`Self::text`].
+    pub fn parse(text: &str) -> Option<Self> {
         let [ends, remember, proof, actor] = text.splitn(4, ' ').collect::<Vec<_>>()[..] else {
             return None;
         };

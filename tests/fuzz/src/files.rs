@@ -11,5 +11,6 @@ pub mod json;
 pub mod lease_files;
 pub mod migrate;
 pub mod node_config;
+pub mod own_files;
 pub mod tokens;
 pub mod vip_file;

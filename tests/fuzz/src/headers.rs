@@ -1,14 +1,19 @@
-//! Headers of requests: a client behind a proxy cannot choose its address, and a gRPC timeout has at most eight digits.
+//! Headers of requests: a client behind a proxy cannot choose its address, a gRPC timeout has at most eight digits, and
+//! an extended cookie keeps its meaning.
 
 use std::net::SocketAddr;
 
 use node::api::parse_timeout;
 use tonic::codegen::http::{HeaderMap, HeaderValue};
-use web::Proxy;
+use web::{Proxy, Session};
 
-/// Reads the input as `X-Forwarded-For` and as `grpc-timeout`.
+/// Reads the input as `X-Forwarded-For`, as `grpc-timeout` and as the signed part of the cookie.
 pub fn run(bytes: &[u8]) {
-    if let Some(timeout) = parse_timeout(&String::from_utf8_lossy(bytes)) {
+    let text = String::from_utf8_lossy(bytes);
+    if let Some(session) = Session::parse(&text) {
+        assert_eq!(Session::parse(&session.text()), Some(session));
+    }
+    if let Some(timeout) = parse_timeout(&text) {
         assert!(bytes.len() <= 9 && timeout.as_secs() < 100_000_000 * 3600);
     }
     let proxy = Proxy {

@@ -12,6 +12,7 @@
 pub mod backup;
 pub mod certificate;
 pub mod checks;
+pub mod command_line;
 pub mod decide_apply;
 pub mod dns_answer;
 pub mod dns_update;
@@ -51,6 +52,7 @@ pub const TARGETS: &[Target] = &[
     target("certificate", certificate::run),
     target("checks", checks::run),
     target("client_config", files::client_config::run),
+    target("command_line", command_line::run),
     target("containers", files::containers::run),
     target("csv", files::csv::run),
     target("decide_apply", decide_apply::run),
@@ -68,6 +70,7 @@ pub const TARGETS: &[Target] = &[
     target("migrate", files::migrate::run),
     target("names", names::run),
     target("node_config", files::node_config::run),
+    target("own_files", files::own_files::run),
     target("peer_messages", peer_messages::run),
     target("query", query::run),
     target("record_data", record_data::run),

@@ -19,7 +19,7 @@ pub(crate) fn report(
     definition: clap::Command,
     arguments: &[OsString],
 ) -> ExitCode {
-    let mut error = with_arranged_help(error, &definition, arguments);
+    let error = with_arranged_help(error, &definition, arguments);
     if !error.use_stderr() {
         return match error.print() {
             Ok(()) => ExitCode::SUCCESS,
@@ -35,7 +35,17 @@ pub(crate) fn report(
         error.print().ok();
         return ExitCode::from(Exit::Usage as u8);
     }
-    let hint = hint(&error, &definition, arguments);
+    output::refused(&failure(error, &definition, arguments), arguments);
+    ExitCode::from(Exit::Usage as u8)
+}
+
+/// The message and the hint for invalid arguments.
+pub(crate) fn failure(
+    mut error: clap::Error,
+    definition: &clap::Command,
+    arguments: &[OsString],
+) -> Failure {
+    let hint = hint(&error, definition, arguments);
     if hint.is_some() {
         // These are guesses from the spelling.
         error.remove(ContextKind::SuggestedSubcommand);
@@ -43,12 +53,10 @@ pub(crate) fn report(
     }
     let rendered = bounded(error).render().to_string();
     let message = rendered.trim().trim_start_matches("error: ");
-    let failure = Failure {
+    Failure {
         hint: hint.map(|hint| without_invitation(&hint, arguments)),
         ..Failure::usage(without_invitation(message, arguments))
-    };
-    output::refused(&failure, arguments);
-    ExitCode::from(Exit::Usage as u8)
+    }
 }
 
 /// Replaces a help text by the one in the layout of [`help`].

@@ -24,9 +24,9 @@ pub(super) struct StartMark {
     path: Option<PathBuf>,
 }
 
-/// The content of the file.
+/// The content of the file `STARTING`.
 #[derive(Debug, PartialEq, Eq)]
-struct Start {
+pub struct Start {
     boot: String,
     /// Processes that the kernel had ended for lack of memory.
     oom_kills: u64,
@@ -107,7 +107,8 @@ impl Start {
         }
     }
 
-    fn text(&self) -> String {
+    /// The line of the file.
+    pub fn text(&self) -> String {
         let Self {
             boot,
             oom_kills,
@@ -117,7 +118,8 @@ impl Start {
         format!("{boot} {oom_kills} {limit} {failed}\n")
     }
 
-    fn parse(bytes: &[u8]) -> Option<Self> {
+    /// The reverse of [`Self::text`].
+    pub fn parse(bytes: &[u8]) -> Option<Self> {
         let mut words = str::from_utf8(bytes).ok()?.split_whitespace();
         Some(Self {
             boot: words.next()?.to_owned(),

@@ -15,7 +15,7 @@ use std::str::FromStr;
 
 /// One acknowledged write.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct AckedWrite {
+pub struct AckedWrite {
     pub(crate) request: RequestId,
     pub(crate) id: HostId,
     pub(crate) hostname: Hostname,

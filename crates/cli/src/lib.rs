@@ -1,0 +1,46 @@
+//! The `router-hosts` command.
+//!
+//! One binary is client and node. `args` parses the command line, `commands` runs it, and `output` has the reports. The
+//! exit status is one of [`reports::failure::Exit`], except for `serve`.
+
+mod args;
+mod commands;
+mod output;
+
+use args::{Cli, errors};
+use clap::{ColorChoice, CommandFactory as _, FromArgMatches as _};
+use reports::failure::Failure;
+use std::ffi::OsString;
+use std::process::ExitCode;
+
+/// Runs a command line. The first argument is the name of the program.
+pub fn run(arguments: &[OsString]) -> ExitCode {
+    // Read before parsing, so that it also applies to parse errors.
+    let plain = arguments.iter().any(|argument| argument == "--no-color");
+    let definition = || {
+        Cli::command().color(match plain {
+            true => ColorChoice::Never,
+            false => ColorChoice::Auto,
+        })
+    };
+    match parse(definition(), arguments) {
+        Ok(cli) => commands::run(cli),
+        Err(error) => errors::report(error, definition(), arguments),
+    }
+}
+
+/// What [`run`] reports if the command line is invalid. Runs nothing.
+pub fn usage_error(arguments: &[OsString]) -> Option<Failure> {
+    let error = parse(Cli::command(), arguments).err();
+    let error = error.filter(clap::Error::use_stderr)?;
+    Some(errors::failure(error, &Cli::command(), arguments))
+}
+
+fn parse(mut definition: clap::Command, arguments: &[OsString]) -> Result<Cli, clap::Error> {
+    let matches = definition.try_get_matches_from_mut(arguments)?;
+    let cli = Cli::from_arg_matches(&matches).map_err(|error| error.format(&mut definition))?;
+    errors::check_new_host(&cli, arguments)?;
+    #[cfg(feature = "testbed")]
+    let cli = errors::check_conflicts(cli, &mut definition)?;
+    Ok(cli)
+}

@@ -1,0 +1,57 @@
+//! Small files and file names that the program writes itself. What is accepted is written again with the same meaning.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use raft_store::disk::memory::MemoryDisk;
+use raft_store::disk::{self, Work};
+use raft_store::state::MemoryStates;
+use raft_store::{Identity, Seams, Store, StoreOptions};
+use testbed::AckedWrite;
+
+use crate::round_trip::check_error;
+
+/// Reads the input as each of these files and names.
+pub fn run(bytes: &[u8]) {
+    if let Some(start) = node::Start::parse(bytes) {
+        assert_eq!(node::Start::parse(start.text().as_bytes()), Some(start));
+    }
+    let text = String::from_utf8_lossy(bytes);
+    if let Ok(write) = text.parse::<AckedWrite>() {
+        assert_eq!(write.to_string().parse(), Ok(write));
+    }
+    if let Some(name) = hosts::backup::FileName::parse(&text) {
+        assert_eq!(name.to_string(), text);
+    }
+    if let Err(line) = node::chaos::Redirects::parse(&text) {
+        assert!(!text.lines().nth(line - 1).unwrap().contains(' '));
+    }
+
+    let (dir, identity) = (
+        Path::new("/data"),
+        Identity {
+            cluster: 7,
+            node: 1,
+        },
+    );
+    let seams = Seams {
+        disk: Arc::new(MemoryDisk::new()),
+        states: Arc::new(MemoryStates::new()),
+        work: Work::Inline,
+    };
+    let open = || Store::open(seams.clone(), dir, identity, StoreOptions::default());
+    open().unwrap().closer.close().unwrap();
+    // No name makes a snapshot of an empty file, or prevents the start.
+    if !text.contains('/') && !text.trim_matches('.').is_empty() {
+        seams
+            .disk
+            .create(&dir.join("raft/snapshots").join(&*text))
+            .unwrap();
+        assert!(open().unwrap().snapshots.newest().is_none());
+    }
+    disk::replace(&*seams.disk, &dir.join("raft/IDENTITY"), bytes).unwrap();
+    match Identity::read(&*seams.disk, dir) {
+        Ok(found) => assert!(text.contains(&format!("\nnode {}\n", found.unwrap().node))),
+        Err(error) => check_error(&error),
+    }
+}
