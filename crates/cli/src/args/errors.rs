@@ -10,8 +10,12 @@ use client::output;
 use hosts::Address;
 use identity::join_token::{InvalidJoinToken, JoinToken};
 use reports::failure::{Exit, Failure, escaped};
+use reports::harmless;
 use std::ffi::OsString;
 use std::process::ExitCode;
+
+/// Longer than any message about arguments of a usual length.
+const MESSAGE_BYTES_MAX: usize = 2000;
 
 /// Prints the error, or the requested help, and returns the exit status.
 pub(crate) fn report(
@@ -51,11 +55,17 @@ pub(crate) fn failure(
         error.remove(ContextKind::SuggestedSubcommand);
         error.remove(ContextKind::Suggested);
     }
+    let is_help = error.kind() == ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand;
     let rendered = bounded(error).render().to_string();
     let message = rendered.trim().trim_start_matches("error: ");
+    let mut message = harmless(&without_invitation(message, arguments));
+    // clap's tips and the reasons of value parsers may repeat an argument in full.
+    if !is_help && message.len() > MESSAGE_BYTES_MAX {
+        message.replace_range(message.floor_char_boundary(MESSAGE_BYTES_MAX).., "…");
+    }
     Failure {
         hint: hint.map(|hint| without_invitation(&hint, arguments)),
-        ..Failure::usage(without_invitation(message, arguments))
+        ..Failure::usage(message)
     }
 }
 

@@ -41,13 +41,16 @@ pub fn run(bytes: &[u8]) {
     };
     let open = || Store::open(seams.clone(), dir, identity, StoreOptions::default());
     open().unwrap().closer.close().unwrap();
-    // No name makes a snapshot of an empty file, or prevents the start.
+    // An empty file is no snapshot. It prevents the start only if it is to replace the data of the node.
     if !text.contains('/') && !text.trim_matches('.').is_empty() {
         seams
             .disk
             .create(&dir.join("raft/snapshots").join(&*text))
             .unwrap();
-        assert!(open().unwrap().snapshots.newest().is_none());
+        match open() {
+            Ok(store) => assert!(store.snapshots.newest().is_none()),
+            Err(error) => assert!(text.starts_with("replacement-"), "{error}"),
+        }
     }
     disk::replace(&*seams.disk, &dir.join("raft/IDENTITY"), bytes).unwrap();
     match Identity::read(&*seams.disk, dir) {

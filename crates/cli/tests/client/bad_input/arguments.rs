@@ -8,6 +8,8 @@ pub(super) const ARGUMENTS: &[(&str, i32, &str)] = &[
     ("host", 2, "Usage: router-hosts host"),
     ("host show", 2, "unrecognized subcommand 'show'"),
     ("host list extra", 2, "unexpected argument 'extra'"),
+    ("host add --{long}", 2, "unexpected argument '--xxx"),
+    ("host list --timeout 1{long}", 2, "invalid value '1xxx"),
     ("snapshot", 2, "Usage: router-hosts snapshot"),
     ("snapshot show", 2, "<ID|NAME>"),
     ("snapshot delete {empty}", 2, "it is empty"),
