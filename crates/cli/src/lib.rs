@@ -29,10 +29,10 @@ pub fn run(arguments: &[OsString]) -> ExitCode {
     }
 }
 
-/// What [`run`] reports if the command line is invalid. Runs nothing.
+/// What [`run`] reports if the command line is invalid; `None` if it would run a command or print a help text.
 pub fn usage_error(arguments: &[OsString]) -> Option<Failure> {
     let error = parse(Cli::command(), arguments).err();
-    let error = error.filter(clap::Error::use_stderr)?;
+    let error = error.filter(|error| error.use_stderr() && !errors::is_help(error))?;
     Some(errors::failure(error, &Cli::command(), arguments))
 }
 

@@ -32,15 +32,18 @@ pub(crate) fn report(
             Err(_) => ExitCode::from(Exit::Failed as u8),
         };
     }
-    // Without a subcommand, clap returns the help as an error.
-    let is_help = error.kind() == ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand;
-    if is_help && !output::is_json_chosen(arguments.iter().cloned()) {
+    if is_help(&error) && !output::is_json_chosen(arguments.iter().cloned()) {
         // If standard error is closed, the exit status is all that remains.
         error.print().ok();
         return ExitCode::from(Exit::Usage as u8);
     }
     output::refused(&failure(error, &definition, arguments), arguments);
     ExitCode::from(Exit::Usage as u8)
+}
+
+/// Without a subcommand, clap returns the help as an error.
+pub(crate) fn is_help(error: &clap::Error) -> bool {
+    error.kind() == ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand
 }
 
 /// The message and the hint for invalid arguments.
@@ -55,7 +58,7 @@ pub(crate) fn failure(
         error.remove(ContextKind::SuggestedSubcommand);
         error.remove(ContextKind::Suggested);
     }
-    let is_help = error.kind() == ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand;
+    let is_help = is_help(&error);
     let rendered = bounded(error).render().to_string();
     let message = rendered.trim().trim_start_matches("error: ");
     let mut message = harmless(&without_invitation(message, arguments));
