@@ -53,6 +53,11 @@ fi
 # The script saves 2 MB.
 set --
 [ "$profile" != router ] || set -- -C "link-arg=-T$PWD/dist/router.ld"
+# Above 16 MiB of Thumb code, GNU ld 2.40 calls the selector of glibc's `memcpy` as ARM code, and the program crashes at its
+# start. LLD is part of the toolchains of rustup.
+if [ "$arch $profile" = "armhf release" ]; then
+    set -- -C link-arg=-fuse-ld=lld -C "link-arg=-B$(dirname "$(rustc --print target-libdir)")/bin/gcc-ld"
+fi
 # Older versions load modules of the machine even for /etc/hosts and DNS (crates/cli/src/name_lookup.rs).
 if ! printf '2.34\n%s\n' "${glibc:-2.34}" | sort -CV; then
     echo "warning: with glibc $glibc, the program can crash in a name lookup on other systems; build with 2.34 or newer" >&2

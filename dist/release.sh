@@ -4,7 +4,7 @@
 #   SIGNING_KEY=FILE dist/release.sh OUT
 #
 # OUT is a new directory. The key is one of `ssh-keygen`, and its public half is in dist/allowed_signers. CONTRIBUTING.md has the
-# steps before, and dist/build.sh and dist/profiled.sh name the tools that they need.
+# steps before, and dist/build.sh, dist/profiled.sh and tests/packages/arm.sh name the tools that they need.
 set -eu
 out=${1:?which directory}
 : "${SIGNING_KEY:?the private key that signs the release}"
@@ -34,6 +34,8 @@ cargo test --locked --workspace --all-features
 # Routers have little flash memory. A program above the budget gets a warning, one above the limit fails the release.
 router_bytes_budget=$((14 * 1024 * 1024))
 router_bytes_max=$((16 * 1024 * 1024))
+as_root=
+[ "$(id -u)" = 0 ] || as_root=sudo
 for arch in amd64 arm64 armhf; do
     case $arch in
     amd64) complete=$(dist/profiled.sh) ;;
@@ -43,6 +45,9 @@ for arch in amd64 arm64 armhf; do
     [ "$arch" != amd64 ] || "$complete" dev --once
     router=$(dist/build.sh "$arch" router)
     [ "$arch" != amd64 ] || here=$complete tested=$router
+    for program in "$complete" "$router"; do
+        [ "$arch" = amd64 ] || $as_root env ROUTER_HOSTS_REQUIRE_ROOT_TESTS=1 tests/packages/arm.sh "$arch" "$here" "$program"
+    done
     bytes=$(stat -c %s "$router")
     [ "$bytes" -le "$router_bytes_max" ] || fail "$router has $bytes bytes, more than $router_bytes_max"
     [ "$arch" = armhf ] || [ "$bytes" -le "$router_bytes_budget" ] ||
@@ -50,8 +55,6 @@ for arch in amd64 arm64 armhf; do
     HOST_PROGRAM=$here dist/pack.sh "$complete" "$arch" "$out" tar.gz deb
     HOST_PROGRAM=$here dist/pack.sh "$router" "$arch" "$out" ipk oci
 done
-as_root=
-[ "$(id -u)" = 0 ] || as_root=sudo
 $as_root env ROUTER_HOSTS_PROGRAM="$tested" ROUTER_HOSTS_REQUIRE_ROOT_TESTS=1 SOURCE_DATE_EPOCH="$SOURCE_DATE_EPOCH" \
     tests/packages/run.sh
 

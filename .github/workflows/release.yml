@@ -16,7 +16,8 @@ jobs:
           rustup component add llvm-tools
           rustup target add aarch64-unknown-linux-gnu armv7-unknown-linux-gnueabihf
           sudo apt-get update -q
-          sudo apt-get install -qy gcc-aarch64-linux-gnu gcc-arm-linux-gnueabihf busybox-static debian-archive-keyring debootstrap dnsmasq-base
+          sudo apt-get install -qy gcc-aarch64-linux-gnu gcc-arm-linux-gnueabihf busybox-static debian-archive-keyring debootstrap dnsmasq-base \
+            qemu-user-static
       - run: |
           (umask 077 && printf '%s\n' "$SIGNING_KEY_TEXT" >"$RUNNER_TEMP/key")
           SIGNING_KEY="$RUNNER_TEMP/key" dist/release.sh "$RUNNER_TEMP/release"

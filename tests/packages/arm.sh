@@ -3,9 +3,9 @@
 #
 #   tests/packages/arm.sh arm64|armhf [PROGRAM ARM-PROGRAM]
 #
-# Without programs, it builds both; the compiler for ARM is that of Debian, in target/packages. The nodes are in a network
-# namespace of their own. Without root or a tool, the script prints `not run`, or fails with
-# `ROUTER_HOSTS_REQUIRE_ROOT_TESTS=1`.
+# Without programs, it builds and tests the normal one and the one for routers; the compiler for ARM is that of Debian, in
+# target/packages. The nodes are in a network namespace of their own. Without root or a tool, the script prints `not run`, or
+# fails with `ROUTER_HOSTS_REQUIRE_ROOT_TESTS=1`.
 set -eu
 cd "$(dirname "$0")/../.."
 arch=${1:?arm64 or armhf}
@@ -33,7 +33,12 @@ if [ "${1:-}" != inside ]; then
     if [ $# = 0 ]; then
         compiler=$(pwd)/target/packages/rust-$arch
         [ -e "$compiler/rustc" ] || dist/debian-rust.sh "$arch" "$compiler"
-        set -- "$(dist/build.sh amd64 router)" "$(RUSTC=$compiler/rustc dist/build.sh "$arch" router)"
+        here=$(dist/build.sh amd64 router)
+        for profile in router release; do
+            there=$(RUSTC=$compiler/rustc dist/build.sh "$arch" $profile)
+            tests/packages/arm.sh "$arch" "$here" "$there"
+        done
+        exit
     fi
     work=$(mktemp -d)
     trap 'rm -rf "$work"' EXIT
