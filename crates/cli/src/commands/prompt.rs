@@ -145,7 +145,7 @@ pub(super) async fn line(question: &str, interrupt: &mut Interrupt) -> Result<St
     Ok(read_line(interrupt).await?.unwrap_or_default())
 }
 
-/// As [`line`], but a terminal does not show what is typed.
+/// As [`line()`], but a terminal does not show what is typed.
 pub(super) async fn secret(question: &str, interrupt: &mut Interrupt) -> Result<String, Failure> {
     let Ok(shown) = tcgetattr(io::stdin()) else {
         return line(question, interrupt).await;
