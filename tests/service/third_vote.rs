@@ -206,6 +206,7 @@ async fn a_live_leader_with_a_slow_folder_takes_the_file_before_its_rejected_fol
 
     hanging.hang(true);
     cluster.reject(1, &[2], true);
+    // The duration of the fault: the folder answers only after the lease has ended.
     tokio::time::sleep(LEASE + Duration::from_millis(100)).await;
     hanging.hang(false);
     until(async || cluster.vote_file().and_then(holder).is_some()).await;
