@@ -66,6 +66,8 @@ scenario('an abandoned save keeps its request id for ten minutes, and no longer'
   await typeNewName(page, 'late.fault.lan', '10.6.0.9');
   for (const seconds of [0, 540, 660]) {
     await pass(seconds);
+    // A second click at once would be dropped.
+    await page.mouse.move(0, 0);
     await Promise.all([page.waitForRequest(isSave), button(page, 'Save').click()]);
     await page.waitForFunction(() => sessionStorage.getItem('router-hosts-pending').includes('abandonedAt'));
     await sees(page, /not known whether this was saved/);

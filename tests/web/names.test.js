@@ -76,6 +76,8 @@ scenario('an address is edited in place, and a selection is changed as one', asy
   allow(/status of 412/);
   await page.keyboard.press('Enter');
   await sees(page.getByRole('alert'), /10\.2\.3\.50/);
+  // A second Enter at once would be dropped.
+  await page.keyboard.press('End');
   await page.keyboard.press('Enter');
   await button(page, '10.2.3.99').waitFor();
   assert.deepEqual(await shownNames(page), ['pc1.bulk.lan', 'pc2.bulk.lan', 'pc10.bulk.lan']);

@@ -98,6 +98,7 @@ scenario('a destination is added, tested and removed, and a downloaded backup is
   await sees(page, /^0 changes$/);
   await screenshot(page, 'alarms and backups');
   await act(page, 'phone', 'Remove');
+  await button(page.getByRole('dialog'), 'Remove').click();
   await sees(page, /No destination yet/);
 });
 

@@ -1,6 +1,6 @@
 // Changes and differences of hosts and records, as History, Import and One name show them.
 
-import { amount, author, capital, clock, day, letters, listed, moment } from './format.js';
+import { amount, amountOf, author, capital, clock, day, letters, listed, moment } from './format.js';
 import { answer } from './query.js';
 import { html, Icon, Name } from './ui.js';
 
@@ -86,11 +86,15 @@ export function summary({ action, hosts, records = 0, differences, verdicts = []
   const icon = { undo: 'undo', rollback: 'snapshot', import: 'up', expire: 'wait' }[action];
   const all = (/** @type {string} */ kind) => differences.length > 0 && differences.every((it) => it.change === kind);
   const [did, shape] = all('added') ? ['Added', 'plus'] : all('deleted') ? ['Deleted', 'trash'] : ['Changed', 'pen'];
+  // An import can delete, too. Without its differences, that is not known.
+  const done = action === 'import' && all('deleted') ? did : action === 'import' && !differences.length ? 'Imported or deleted' : verb || did;
   if (differences.length !== 1) {
-    const what = names.length === 1 ? names[0] : amount(hosts, records);
-    return { kind: 'edits', icon: icon ?? 'names', title: `${verb || did} ${what}`, detail: names.length === 1 ? amount(hosts, records) : names.slice(0, 6).join(', ') };
+    const [deleted, others] = [true, false].map((is) => differences.filter((it) => (it.change === 'deleted') === is).map(subject));
+    const isMixed = (!verb || action === 'import') && deleted.length > 0 && others.length > 0;
+    const what = names.length === 1 ? names[0] : isMixed ? `${amountOf(others)}, deleted ${amountOf(deleted)}` : amount(hosts, records);
+    return { kind: 'edits', icon: icon ?? 'names', title: `${done} ${what}`, detail: names.length === 1 ? amount(hosts, records) : names.slice(0, 6).join(', ') };
   }
-  return { kind: 'edits', icon: icon ?? shape, title: `${verb || did} ${names[0]}`, detail: all('changed') ? inBrief(differences[0]) : answer(subject(differences[0])) };
+  return { kind: 'edits', icon: icon ?? shape, title: `${done} ${names[0]}`, detail: all('changed') ? inBrief(differences[0]) : answer(subject(differences[0])) };
 }
 
 /** Changes by day. @param {{ changes: Change[], current?: number, level?: string }} props `changes`: the newest first */

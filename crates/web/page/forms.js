@@ -2,6 +2,7 @@
 
 import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { ApiError } from './api.js';
+import { once } from './clicks.js';
 import { obstacle, state, update } from './state.js';
 import { Failure, Hint, html, Icon, Notice, Progress, Prose } from './ui.js';
 
@@ -36,7 +37,7 @@ export function useForm(initial, places = {}) {
       setBusy(true);
       setError(undefined);
       try {
-        await work();
+        await once(work);
       } catch (failure) {
         if (!(failure instanceof ApiError)) throw failure;
         setError(failure);
@@ -134,3 +135,6 @@ export function Confirm({ title, action, run, children }) {
   const onSubmit = () => run().then(closeDialog);
   return html`<${Dialog} danger title=${title} action=${action} form=${useForm({})} onSubmit=${onSubmit}><p>${children}</p><//>`;
 }
+
+/** The most names that are deleted without a question. */
+export const UNASKED_MAX = 10;

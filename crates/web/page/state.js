@@ -2,7 +2,7 @@
 
 /** @import { ComponentChild } from 'preact' */
 /** @import { Change, Failover, Lease, Me, Member, Role, Status } from './types.js' */
-/** @typedef {{ text: string, detail?: string, warnings?: string[], tone?: 'wait' | 'bad', revision?: number, undo?: boolean }} Message */
+/** @typedef {{ text: string, detail?: string, warnings?: string[], tone?: 'wait' | 'bad', revision?: number, back?: 'Undo' | 'Redo' }} Message */
 
 export const state = {
   /** Undefined until the node has answered; null if nobody is signed in. @type {Me | null | undefined} */

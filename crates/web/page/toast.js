@@ -2,6 +2,7 @@
 
 import { useEffect, useState } from 'preact/hooks';
 import { ApiError, change, interrupted, url } from './api.js';
+import { once } from './clicks.js';
 import { state, update } from './state.js';
 import { Action, html, Icon, Prose, State } from './ui.js';
 
@@ -12,10 +13,13 @@ import { Action, html, Icon, Prose, State } from './ui.js';
 /** @param {string} text */
 export const say = (text) => update({ message: { text } });
 
-/** Changes names, and reports that with *Undo*. Errors go to the caller. @param {string} text @param {string} path @param {Options} options */
-export async function save(text, path, options) {
+/**
+ * Changes names, and reports that with a button that reverses the change. Errors go to the caller.
+ * @param {string} text @param {string} path @param {Options} options @param {Message['back']} back
+ */
+export async function save(text, path, options, back = 'Undo') {
   const answer = await change(text, path, options);
-  report(text, { ...answer, changed: hasChanged(answer, options) });
+  report(text, { ...answer, changed: hasChanged(answer, options) }, back);
   return answer;
 }
 
@@ -30,11 +34,11 @@ function hasChanged(answer, { method, version }) {
   return [answer, answer.records].some((counts) => counts?.created || counts?.updated || counts?.deleted);
 }
 
-/** @param {string} text @param {Commit} answer */
-function report(text, { revision, changed, warnings: ofNode, failover_warnings: ofNames = [], resolver_warnings: compared = [] }, undo = true) {
+/** @param {string} text @param {Commit} answer @param {Message['back']} [back] */
+function report(text, { revision, changed, warnings: ofNode, failover_warnings: ofNames = [], resolver_warnings: compared = [] }, back) {
   const warnings = [...ofNames, ...compared.map(({ message }) => message)];
   const detail = ofNode?.filter((warning) => typeof warning === 'string' && !warnings.includes(warning)).join('; ');
-  update({ message: changed === false ? { text: 'Nothing has changed' } : { text, detail, warnings, revision, undo } });
+  update({ message: changed === false ? { text: 'Nothing has changed' } : { text, detail, warnings, revision, back } });
 }
 
 /** Does work that has no form: its progress and its error become the message. @param {() => Promise<unknown>} work */
@@ -43,7 +47,7 @@ export async function attempt(work) {
   const waiting = { text: 'Waiting for the cluster…', tone: 'wait' };
   const timer = setTimeout(() => update({ message: waiting }), 400);
   try {
-    await work();
+    await once(work);
     if (state.message === waiting) update({ message: undefined });
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
@@ -55,12 +59,12 @@ export async function attempt(work) {
 
 /** Completes the changes that a reload has interrupted. */
 export async function resume() {
-  for (const { label, send } of interrupted()) await attempt(async () => report(label, await send(), false));
+  for (const { label, send } of interrupted()) await attempt(async () => report(label, await send()));
 }
 
-/** @param {number} revision */
-export const undo = (revision, partial = false) =>
-  save('Change undone', url`/changes/${revision}/undo?partial=${String(partial)}`, { method: 'POST' });
+/** Reverses a change; with `isRedo`, that change was an undo. @param {number} revision */
+export const undo = (revision, { partial = false, isRedo = false }) =>
+  save(isRedo ? 'Change redone' : 'Change undone', url`/changes/${revision}/undo?partial=${String(partial)}`, { method: 'POST' }, isRedo ? 'Undo' : 'Redo');
 
 export function Toast() {
   const { message } = state;
@@ -78,7 +82,7 @@ export function Toast() {
   const writers = state.status?.nodes.filter((node) => node.published || !node.reachable) ?? [];
   const onUndo = () => {
     close();
-    attempt(() => undo(revision));
+    attempt(() => undo(revision, { isRedo: message?.back === 'Redo' }));
   };
   return html`
     <div role="status">${message && html`
@@ -90,7 +94,7 @@ export function Toast() {
         </div>
         ${revision > 0 && html`<span>${writers.map((node) => html`<${Written} key=${node.name} node=${node} revision=${revision} />`)}</span>`}
         <div class="actions">
-          ${message.undo && html`<${Action} icon="undo" onClick=${onUndo}>Undo<//>`}
+          ${message.back && html`<${Action} icon="undo" onClick=${onUndo}>${message.back}<//>`}
           <button class="icon" aria-label="Dismiss" onClick=${close}><${Icon} name="x" /></button>
         </div>
       </div>`}

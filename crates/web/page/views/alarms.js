@@ -2,7 +2,7 @@
 
 import { API, changeOnce, url } from '../api.js';
 import { ago, author, count, duration } from '../format.js';
-import { Check, Dialog, Field, openDialog, useForm } from '../forms.js';
+import { Check, Confirm, Dialog, Field, openDialog, useForm } from '../forms.js';
 import { local } from '../live.js';
 import { may, reload, state } from '../state.js';
 import { attempt, say } from '../toast.js';
@@ -14,10 +14,12 @@ import { Action, Card, html, Icon, Menu, Prose, State, Table } from '../ui.js';
 export function Alarms({ status: { destinations = [] } }) {
   const rows = destinations.map(({ name, origin, heartbeat, after_seconds: after, error }) => {
     const path = url`/alarms/destinations/${name}`;
+    const remove = () => changeOnce(path, { method: 'DELETE' }).then(() => say(`${name} removed`));
+    const ask = () => openDialog(html`<${Confirm} title="Remove ${name}?" action="Remove" run=${remove}>It gets no more messages. To add it again, you need its URL.<//>`);
     const menu = may('admin') && html`
       <${Menu} label="Actions for ${name}">
         <${Action} needs="admin" icon="to" onClick=${() => attempt(() => changeOnce(`${path}/test`, { method: 'POST' }).then(showTest))}>Test<//>
-        <${Action} needs="admin" icon="trash" onClick=${() => attempt(() => changeOnce(path, { method: 'DELETE' }).then(() => say(`${name} removed`)))}>Remove<//>
+        <${Action} needs="admin" icon="trash" onClick=${ask}>Remove<//>
       <//>`;
     const gets = heartbeat ? 'Heartbeats' : after ? `Alarms after ${duration(after * 1000)}` : 'Alarms at once';
     return { key: name, cells: [name, origin, gets, error ? html`<${State} tone="warn">${error}<//>` : 'None', menu] };

@@ -39,6 +39,17 @@ export default function History({ view, path: [chosen] }) {
     </section>`;
 }
 
+/**
+ * The entry that is open without a choice: the newest one at first. It stays, so that a later one does not slip under its button.
+ * @template T @param {T[]} entries @param {(entry: T) => unknown} keyOf @returns {T | undefined}
+ */
+function useFirst(entries, keyOf) {
+  const [pinned] = useState(/** @type {{ key?: unknown }} */ ({}));
+  const first = entries.find((it) => keyOf(it) === pinned.key) ?? entries[0];
+  pinned.key = first && keyOf(first);
+  return first;
+}
+
 /** @param {{ chosen: number, kind: string, text: string }} props */
 function Changes({ chosen, kind, text }) {
   const [limit, setLimit] = useState(PAGE);
@@ -51,10 +62,7 @@ function Changes({ chosen, kind, text }) {
   const listedOne = all.find((it) => it.revision === chosen);
   const isOlder = Number.isInteger(chosen) && chosen > 0 && Boolean(data) && !listedOne;
   const older = useRead(isOlder && local(`/changes?limit=1&before=${chosen + 1}`));
-  // Without a choice, the newest change stays open, so that a later one does not slip under *Undo*.
-  const [pinned] = useState(/** @type {{ revision?: number }} */ ({}));
-  const first = changes.find((it) => it.revision === pinned.revision) ?? changes[0];
-  pinned.revision = first?.revision;
+  const first = useFirst(changes, (it) => it.revision);
   const current = chosen ? (listedOne ?? /** @type {Change[] | undefined} */ (older.data)?.find((it) => it.revision === chosen)) : first;
   const more = all.length >= limit && html`<button onClick=${() => setLimit(limit + 4 * PAGE)}>Show older changes</button>`;
 
@@ -123,7 +131,7 @@ function OneChange({ change, newer }) {
         <${Outcome} form=${form} />
         <footer>
           <p>An undo is a new change, and can be undone.</p>
-          <${Action} class="primary" icon="undo" disabled=${!restored.length || Boolean(trial.error)} onClick=${form.submit(() => undo(revision, kept.length > 0))}>
+          <${Action} class="primary" icon="undo" disabled=${!restored.length || Boolean(trial.error)} onClick=${form.submit(() => undo(revision, { partial: kept.length > 0 }))}>
             Undo${kept.length > 0 && ` ${restored.length} of ${all}`}
           <//>
         </footer>
@@ -139,7 +147,8 @@ function Snapshots({ chosen, text }) {
   const [hidden, hide] = useState('');
   const all = /** @type {Snapshot[]} */ (data ?? []).filter((it) => it.snapshot_id !== hidden).toSorted((a, b) => b.created_at.localeCompare(a.created_at));
   const shown = all.filter((it) => titleOf(it).toLowerCase().includes(text));
-  const current = all.find((it) => it.snapshot_id === chosen) ?? shown[0];
+  const first = useFirst(shown, (it) => it.snapshot_id);
+  const current = all.find((it) => it.snapshot_id === chosen) ?? first;
   if (!data) return html`<div class="card"><${Missing} what="the snapshots" error=${error} /></div>`;
   if (!current) return html`<div class="card"><${Empty} icon="snapshot" title=${all.length ? 'No snapshot matches' : 'No snapshots yet'} text="A snapshot keeps all names as they are now. You can compare with it, and roll back to it." /></div>`;
   return html`

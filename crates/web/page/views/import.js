@@ -4,7 +4,7 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import { ApiError, call, withQuery } from '../api.js';
 import { inBrief, subject } from '../changes.js';
 import { amount, capital, count, grouped, letters } from '../format.js';
-import { Field, useForm } from '../forms.js';
+import { Check, closeDialog, Confirm, Field, openDialog, UNASKED_MAX, useForm } from '../forms.js';
 import { answer } from '../query.js';
 import { may, obstacle } from '../state.js';
 import { save } from '../toast.js';
@@ -18,18 +18,18 @@ export default function Import() {
   const [mode, setMode] = useState('skip');
   const [from, setFrom] = useState('');
   const [round, setRound] = useState(0);
-  const [{ preview, error }, setResult] = useState(/** @type {{ preview?: Imported, error?: ApiError }} */ ({}));
+  const [{ preview, deletesAll, error }, setResult] = useState(/** @type {{ preview?: Imported, deletesAll?: boolean, error?: ApiError }} */ ({}));
   const [isOver, setOver] = useState(false);
   const picker = useRef(/** @type {HTMLInputElement | null} */ (null));
-  const form = useForm({ lines: '' });
-  const path = withQuery('/import', { name: source?.name, from: from || undefined, invalid: 'skip', ...(mode === 'exact' ? { exact: true, delete_all: true } : { conflict: mode }) });
+  const form = useForm({ lines: '', skips: false });
+  const path = withQuery('/import', { name: source?.name, from: from || undefined, invalid: 'skip', ...(mode === 'exact' ? { exact: true } : { conflict: mode }) });
 
   useEffect(() => {
     if (!source) return undefined;
     let isWanted = true;
     setResult({});
-    call(withQuery(path, { dry_run: true }), { method: 'POST', body: source.bytes })
-      .then(({ data }) => ({ preview: data }), (failure) => ({ error: failure }))
+    tryOut(path, source.bytes)
+      .catch((failure) => ({ error: failure }))
       .then((result) => isWanted && setResult(result));
     return () => (isWanted = false);
   }, [source, path, round]);
@@ -38,6 +38,7 @@ export default function Import() {
   async function take(file) {
     if (!file) return;
     form.setError(undefined);
+    form.set({ skips: false });
     setFrom('');
     try {
       if ((await file.slice(0, BACKUP.length).text()) === BACKUP) throw new ApiError(400, { message: 'it is a backup', hint: RESTORE });
@@ -52,15 +53,22 @@ export default function Import() {
     }
   }
 
+  const [created, updated, deleted, skipped] = COUNTS.map((key) => (preview ? preview[key] + preview.records[key] : 0));
+  const lost = amount(preview?.deleted ?? 0, preview?.records.deleted);
   const onImport = form.submit(async () => {
     try {
-      await save(`${source?.name} imported`, path, { method: 'POST', body: source?.bytes, version: preview?.revision });
+      const text = `${source?.name} imported${deleted ? `, ${lost} deleted` : ''}`;
+      await save(text, withQuery(path, { delete_all: deletesAll }), { method: 'POST', body: source?.bytes, version: preview?.revision });
       location.hash = '#/names';
     } catch (failure) {
       if (failure instanceof ApiError && failure.status === 412) setRound(round + 1);
       throw failure;
     }
   });
+  const ask = (/** @type {Event} */ event) => openDialog(html`
+    <${Confirm} title="Delete ${lost}?" action="Delete ${lost}" run=${async () => (closeDialog(), void onImport(event))}>
+      ${deletesAll ? 'The file has none of the present hosts. ' : ''}No node will answer the names that the file lacks.
+    <//>`);
 
   if (!may('editor')) return html`<section><${Head} title="Import" /><div class="card"><${Empty} icon="key" title="An import needs the role editor" text="Ask an admin for it." /></div></section>`;
   const dropping = {
@@ -70,9 +78,9 @@ export default function Import() {
   };
   const choose = () => picker.current?.click();
   const isPasted = source?.name === PASTED;
-  const [created, updated, deleted, skipped] = COUNTS.map((key) => (preview ? preview[key] + preview.records[key] : 0));
   const changed = created + updated + deleted;
   const left = preview ? preview.invalid_total + preview.omitted_total : 0;
+  const invalid = (mode === 'exact' && preview?.invalid_total) || 0;
   return html`
     <section ...${dropping}>
       <${Head} title="Import" about=${source ? 'A preview: nothing has changed yet' : 'You see a preview before anything changes'} />
@@ -111,6 +119,11 @@ export default function Import() {
         </div>`}
       ${error?.lines && html`<div class="card"><table class="preview">${HEAD}<tbody>${lines('Invalid', error.lines, error.lines.length)}</tbody></table></div>`}
       ${form.error && form.error.status !== 412 && html`<${Failure} error=${form.error} />`}
+      ${invalid > 0 && html`
+        <${Notice} role="alert" title="The file has ${count(invalid, 'invalid line')}">
+          <p>An exact import deletes a host whose line is invalid. Correct the file first.</p>
+          <${Check} form=${form} name="skips" label="Import it without the invalid lines" />
+        <//>`}
       ${preview && html`
         <div class="card">
           <${Preview} preview=${preview} changed=${changed} />
@@ -118,12 +131,20 @@ export default function Import() {
           <footer>
             <p>All names are imported as one change${changed <= UNDOABLE_MAX ? ', which you can undo.' : '. It may be too large for Undo: create a snapshot first.'}</p>
             <a class="button" href="#/names">Cancel</a>
-            <${Action} class=${deleted ? 'danger' : 'primary'} disabled=${!changed || form.busy} onClick=${onImport}>
+            <${Action} class=${deleted ? 'danger' : 'primary'} disabled=${!changed || form.busy || (invalid > 0 && !form.values.skips)}
+              onClick=${deletesAll || deleted > UNASKED_MAX ? ask : onImport}>
               Import ${created + updated}${deleted > 0 && `, delete ${deleted}`}${left > 0 && `, skip ${left}`}
             <//>
           </footer>
         </div>`}
     </section>`;
+}
+
+/** A dry run. The leader tells whether the import deletes all hosts. @param {string} path @param {Blob} body */
+async function tryOut(path, body) {
+  const run = async (deletesAll = false) =>
+    ({ deletesAll, preview: (await call(withQuery(path, { dry_run: true, delete_all: deletesAll }), { method: 'POST', body })).data });
+  return run().catch((failure) => (failure.reason === 'DELETES_ALL' ? run(true) : Promise.reject(failure)));
 }
 
 /** @param {{ numbers: number[] }} props */

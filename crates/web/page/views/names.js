@@ -4,7 +4,7 @@ import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/ho
 import { API, ApiError, withQuery } from '../api.js';
 import { failoverLink, failoverNames, position } from '../cluster.js';
 import { ago, amount, amountOf, count, grouped, letters, moment, remaining, words } from '../format.js';
-import { closeDialog, Confirm, Dialog, Field, FieldError, invalid, openDialog, useForm, Waiting } from '../forms.js';
+import { closeDialog, Confirm, Dialog, Field, FieldError, invalid, openDialog, UNASKED_MAX, useForm, Waiting } from '../forms.js';
 import { local, useRead } from '../live.js';
 import { answer, bits, parseQuery, widened } from '../query.js';
 import { may, obstacle, ownNode, state } from '../state.js';
@@ -334,8 +334,6 @@ function Tags({ hosts, what }) {
 
 const LOADED_MAX = 2000;
 const EDITS_MAX = 1000;
-/** The most names that are deleted without a question. */
-const UNASKED_MAX = 10;
 const MARGIN_ROWS = 6;
 const FRESH_MS = 6000;
 const KINDS = [['all', 'All'], ['hosts', 'Hosts'], ['leases', 'DHCP'], ['failover', 'Failover'], ['records', 'Records']];
