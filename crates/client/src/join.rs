@@ -200,6 +200,28 @@ pub async fn enrol(
     }
 }
 
+/// Asks the cluster about a node whose data this machine has; `None` if the version of the cluster cannot tell.
+///
+/// # Errors
+/// No node answers, or the cluster has no leader.
+pub async fn check_node(
+    target: &JoinTarget,
+    request: pb::CheckNodeRequest,
+) -> Result<Option<pb::CheckNodeResponse>, Failure> {
+    let greeted = greet(target).await?;
+    let mut service = Service::new(greeted.channel.clone());
+    match timeout(ENROL, service.check_node(request)).await.ok() {
+        Some(Err(status)) if status.code() == tonic::Code::Unimplemented => Ok(None),
+        answer => greeted.read(answer).map(Some),
+    }
+}
+
+/// Whether the node at `endpoint` refuses the certificate in `target` as revoked.
+pub async fn is_revoked(endpoint: Endpoint, target: &JoinTarget) -> bool {
+    let greeted = timeout(GREET, greet_node(endpoint, target)).await;
+    matches!(greeted, Ok(Err(NotGreeted::Revoked)))
+}
+
 /// Renews the certificate of a member, which may have ended, for the same key. `greeted` is a connection with it.
 /// Returns the new certificate, PEM.
 ///
@@ -231,17 +253,7 @@ async fn certify(
     request: pb::RenewRequest,
 ) -> Result<pb::RenewResponse, Failure> {
     let mut service = Service::new(greeted.channel.clone());
-    let answer = timeout(ENROL, service.renew(request)).await.ok();
-    let answer = answer.map(|answer| answer.map(tonic::Response::into_inner));
-    match retry::classify(answer, &greeted.tls_outcome, false) {
-        Verdict::Answered(answer) => Ok(answer),
-        Verdict::Settled(failure) | Verdict::Refused(failure) => Err(failure),
-        Verdict::Elsewhere(failure) => {
-            let why = retry::describe(&failure);
-            let message = format!("{}: {why}", greeted.node);
-            Err(Failure::of(reasons::JOIN_UNANSWERED, message))
-        }
-    }
+    greeted.read(timeout(ENROL, service.renew(request)).await.ok())
 }
 
 /// Why a server was not greeted.
@@ -249,6 +261,8 @@ enum NotGreeted {
     Unreachable(String),
     /// It demands a certificate, because the cluster has no invitation.
     Closed,
+    /// It refuses the certificate of this node as revoked.
+    Revoked,
     /// It does not know the protocol.
     Old,
     /// It belongs to another cluster, or is no node.
@@ -266,7 +280,7 @@ const PRECEDENCE: [FailureReason; 4] = [
 impl NotGreeted {
     fn row(&self) -> FailureReason {
         match self {
-            Self::Unreachable(_) => reasons::JOIN_UNREACHABLE,
+            Self::Unreachable(_) | Self::Revoked => reasons::JOIN_UNREACHABLE,
             Self::Closed => reasons::INVITATION_CLOSED,
             Self::Old => reasons::JOIN_OLD_NODE,
             Self::Foreign(_) => reasons::INVITATION_FOREIGN,
@@ -277,6 +291,9 @@ impl NotGreeted {
         match self {
             Self::Unreachable(cause) => cause,
             Self::Closed => "the invitation has ended, or was cancelled",
+            Self::Revoked => {
+                "it refuses the certificate of this node as revoked: run `router-hosts cluster join INVITATION` here"
+            }
             Self::Old => "it has a version without invitations, or is not a node",
             Self::Foreign(cause) => cause,
         }
@@ -285,6 +302,7 @@ impl NotGreeted {
     fn of_tls(error: &rustls::Error) -> Self {
         match error {
             rustls::Error::AlertReceived(Alert::CertificateRequired) => Self::Closed,
+            rustls::Error::AlertReceived(Alert::CertificateRevoked) => Self::Revoked,
             rustls::Error::AlertReceived(Alert::NoApplicationProtocol)
             | rustls::Error::NoApplicationProtocol => Self::Old,
             other => Self::Unreachable(other.to_string()),
@@ -355,6 +373,22 @@ async fn greet_node(endpoint: Endpoint, target: &JoinTarget) -> Result<Greeted, 
 }
 
 impl Greeted {
+    /// The result of a call to this node; `answer` is `None` after a timeout.
+    fn read<T>(
+        &self,
+        answer: Option<Result<tonic::Response<T>, tonic::Status>>,
+    ) -> Result<T, Failure> {
+        let answer = answer.map(|answer| answer.map(tonic::Response::into_inner));
+        match retry::classify(answer, &self.tls_outcome, false) {
+            Verdict::Answered(answer) => Ok(answer),
+            Verdict::Settled(failure) | Verdict::Refused(failure) => Err(failure),
+            Verdict::Elsewhere(failure) => {
+                let message = format!("{}: {}", self.node, retry::describe(&failure));
+                Err(Failure::of(reasons::JOIN_UNANSWERED, message))
+            }
+        }
+    }
+
     async fn enrol(
         &self,
         request: pb::EnrolRequest,

@@ -15,7 +15,7 @@
 //! | `TOLD` | hashes of the file that the hooks last ran for, and of the hooks | `publish::hooks` |
 //! | `ALARMS` | the alarms that hooks have reported as begun | `publish::hooks::alarms` |
 //! | `OBSERVED` | the notes: delivered alarms and the last backup, as all nodes know them | `alarms` |
-//! | `REPLACED/` | the data of a removed node while it joins again | `setup::leaving` |
+//! | `REPLACED/` | the data of a former node while it joins again | `setup::leaving` |
 //! | `ALONE` | the own verdicts, while the node decides alone | `probes::alone` |
 //! | `SITE` | the site whose answers the secondaries of the DNS port have | `probes::alone` |
 //! | `raft/` | identity, log, snapshots and state store | `raft_store` |
@@ -82,7 +82,7 @@ pub(crate) const SITE: &str = "SITE";
 /// Name of the file with the notes.
 pub(crate) const NOTES: &str = "OBSERVED";
 
-/// Name of the directory with the data of a removed node that joins again.
+/// Name of the directory with the data of a former node that joins again.
 pub(crate) const REPLACED: &str = "REPLACED";
 
 /// Name of the directory with certificates and keys.

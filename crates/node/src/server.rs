@@ -24,7 +24,7 @@ mod port;
 mod repair;
 mod replication;
 mod resolver;
-mod saved_hosts;
+pub(crate) mod saved_hosts;
 mod schedule;
 mod shutdown;
 mod start;

@@ -29,7 +29,7 @@ mod restore;
 pub mod ticket;
 mod vote_folder;
 
-pub use leaving::LeavingNode;
+pub use leaving::{LastState, LeavingNode};
 pub use restore::Restore;
 
 /// How a machine is to become a node. All functions block on the disk.
@@ -120,13 +120,27 @@ pub enum SetupError {
         /// The data directory.
         directory: PathBuf,
     },
+    /// The changes of a former node cannot be saved.
+    #[error(
+        "cannot read the hosts in {directory}, which may have changes that the cluster lacks ({cause}): to join without \
+         them, rename this directory, and run the command again"
+    )]
+    Unreadable {
+        /// The directory of Raft's files.
+        directory: PathBuf,
+        /// The error and its causes.
+        cause: String,
+    },
     /// The configuration describes a cluster that was set up by hand.
     #[error(
-        "{config} describes a node with certificates made by hand: name another directory with --dir, or remove the file"
+        "{config} describes a node with certificates made by hand: name another directory with --dir; or stop that \
+         node for good, and move the file and {directory} away"
     )]
     MadeByHand {
         /// The configuration.
         config: PathBuf,
+        /// The data directory.
+        directory: PathBuf,
     },
     /// There is no node that could leave.
     #[error(
@@ -212,9 +226,9 @@ impl NewNode {
         let new = existing.is_none().then(|| options.text());
         let text = existing.as_deref().or(new.as_deref()).unwrap_or_default();
         let variable = |name: &str| env::var(name).ok();
-        if Config::parse(text, path, variable).is_ok() {
-            let config = path.to_owned();
-            return Err(SetupError::MadeByHand { config });
+        if let Ok(by_hand) = Config::parse(text, path, variable) {
+            let (config, directory) = (path.to_owned(), by_hand.data_dir);
+            return Err(SetupError::MadeByHand { config, directory });
         }
         let config = Config::parse_new(text, path, options.name, options.address)?;
         let path = path.to_owned();

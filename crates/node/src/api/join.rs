@@ -13,7 +13,7 @@ use crate::join::{
     open_certificates,
 };
 use crate::limits;
-use crate::recovery::former_nodes::{is_superseded, supersede};
+use crate::recovery::former_nodes::{has_change, is_superseded, supersede};
 use cluster::accept::{Connection, JoinConnection};
 use cluster::forward::LeaderLocation;
 use futures::FutureExt as _;
@@ -27,8 +27,8 @@ use identity::uri_name::{Caller, Principal};
 use proto::join::join_service_client::JoinServiceClient;
 use proto::join::join_service_server::JoinService;
 use proto::join::{
-    EnrolRequest, EnrolResponse, GreetRequest, GreetResponse, Member, NewNode, RenewRequest,
-    RenewResponse, SupersedeRequest, SupersedeResponse,
+    CheckNodeRequest, CheckNodeResponse, EnrolRequest, EnrolResponse, GreetRequest, GreetResponse,
+    Member, NewNode, RenewRequest, RenewResponse, SupersedeRequest, SupersedeResponse,
 };
 use proto::metadata::{CALLER, FROM, KEY};
 use rustls_pki_types::ServerName;
@@ -104,6 +104,25 @@ impl JoinService for JoinApi {
         Ok(Response::new(match stops {
             true => supersede(&self.0, call).await,
             false => SupersedeResponse::default(),
+        }))
+    }
+
+    async fn check_node(
+        &self,
+        request: Request<CheckNodeRequest>,
+    ) -> CallResult<CheckNodeResponse> {
+        let deadline = metadata::deadline(request.metadata(), limits::JOIN_TIME);
+        let CheckNodeRequest {
+            node,
+            last_change,
+            last_request,
+        } = request.into_inner();
+        // The caller replaces its data if it is no member, and it may have joined a moment ago.
+        let state = self.0.reads.linearizable(deadline).await;
+        let state = state.map_err(|error| grpc_status::read_failed(&error))?;
+        Ok(Response::new(CheckNodeResponse {
+            is_member: state.membership.nodes().any(|(id, _)| *id == node),
+            has_change: has_change(&state.projection, last_change, &last_request),
         }))
     }
 }

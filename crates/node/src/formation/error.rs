@@ -80,8 +80,8 @@ pub enum FormationError {
     /// The cluster has revoked the certificate of this node.
     #[error(
         "the other nodes refuse the certificate of this node as revoked; its hosts file stays as it is. If it was removed, or \
-         the cluster was recovered without it, delete its data directory and join again with an invitation; \
-         else use its newest certificate and key"
+         the cluster was recovered without it, run `router-hosts cluster join INVITATION` here, which replaces its \
+         data; else use its newest certificate and key"
     )]
     Revoked,
     /// Another process runs under the id of this node.

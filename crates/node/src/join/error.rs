@@ -34,7 +34,10 @@ pub enum EnrolError {
     #[error("the cluster has a newer version than this machine: install that, then join again")]
     OldVersion,
     /// Another node has the address.
-    #[error("{address} is the address of {node}: name that of the new machine with --address")]
+    #[error(
+        "{address} is the address of {node}: name that of the new machine with --address, or use an invitation from \
+         `router-hosts cluster invite --replaces {node}`"
+    )]
     AddressTaken {
         /// The address.
         address: String,

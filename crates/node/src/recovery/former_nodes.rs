@@ -134,7 +134,7 @@ impl FormerNodes {
                     return Ok::<_, Box<dyn Error + Send + Sync>>(answer.stops);
                 }
                 let hosts = Arc::clone(&self.status.applied.borrow().projection);
-                let is_known = has_change(&hosts, &answer);
+                let is_known = has_change(&hosts, answer.last_change, &answer.last_request);
                 if !is_known {
                     self.note_saved(name).await;
                 }
@@ -179,15 +179,18 @@ impl FormerNodes {
     }
 }
 
-/// Whether `hosts` has the last change of a former node. A change that has left the request table counts unless a
-/// recovery may have lost it.
-fn has_change(hosts: &Projection, former: &SupersedeResponse) -> bool {
-    let revision = Revision::new(former.last_change);
+/// Whether `hosts` has the change that a former node has at `revision`. A change that has left the request table counts
+/// unless a recovery may have lost it.
+pub(crate) fn has_change(hosts: &Projection, revision: u64, request: &str) -> bool {
+    let revision = Revision::new(revision);
     if let Some(own) = hosts.request_at(revision) {
-        return own.request.as_str() == former.last_request;
+        return own.request.as_str() == request;
     }
     let recovery = hosts.position().recovery;
-    recovery.is_some_and(|last| revision <= last.certain) && hosts.check_position(revision).is_ok()
+    let has_left = |oldest: &Arc<RequestRow>| revision < oldest.answer.revision;
+    hosts.requests().next().is_some_and(has_left)
+        && recovery.is_none_or(|last| revision <= last.certain || revision > last.revision)
+        && hosts.check_position(revision).is_ok()
 }
 
 /// The last request that has changed hosts or records. Without one, the oldest request stands for those that have left

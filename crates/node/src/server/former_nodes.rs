@@ -71,6 +71,11 @@ impl Node {
         let (work, internals) = (self.work, self.internals.clone());
         let (disk, directory) = (Arc::clone(&self.disk), self.data_dir.clone());
         let known = *self.known_change.borrow();
+        // The call explains a refusal that came before it.
+        let why = match (why, known) {
+            (Exclusion::Revoked, Some(_)) => Exclusion::Superseded,
+            _ => why,
+        };
         let Some(known) = known.filter(|known| *known != u64::MAX) else {
             let excluded = leave(&*disk, &directory, why);
             self.stop_after_failure().await;

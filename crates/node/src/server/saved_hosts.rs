@@ -1,5 +1,5 @@
 //! The files in the data directory in which a node saves its hosts and records: before it takes the leader's state, or
-//! when it stops as a former node with changes that the cluster lacks.
+//! when it stops or joins again as a former node with changes that the cluster lacks.
 //!
 //! Each is a complete export. The status names it until the operator deletes it, as it does a note about the file of a
 //! former node.
@@ -20,9 +20,9 @@ use tokio_util::sync::CancellationToken;
 
 /// The saved hosts of one node.
 #[derive(Clone, Debug)]
-pub(super) struct SavedHosts {
-    pub(super) disk: Arc<dyn Disk>,
-    pub(super) directory: PathBuf,
+pub(crate) struct SavedHosts {
+    pub(crate) disk: Arc<dyn Disk>,
+    pub(crate) directory: PathBuf,
 }
 
 /// The file until it is certain that the node gives up its hosts.
@@ -36,7 +36,7 @@ const LIST_INTERVAL: Duration = Duration::from_secs(2);
 
 impl SavedHosts {
     /// Writes and flushes `hosts`, and returns the path that they get with [`Self::keep`]. Blocks.
-    pub(super) fn draft(&self, hosts: Projection) -> io::Result<PathBuf> {
+    pub(crate) fn draft(&self, hosts: Projection) -> io::Result<PathBuf> {
         if self.list()?.len() >= FILES_MAX {
             let directory = self.directory.display();
             let text = format!("{directory} has {FILES_MAX} files {SAVED_HOSTS}*: delete some");
@@ -56,7 +56,7 @@ impl SavedHosts {
     }
 
     /// Gives the draft its name, durably. Blocks.
-    pub(super) fn keep(&self, path: &Path) -> io::Result<()> {
+    pub(crate) fn keep(&self, path: &Path) -> io::Result<()> {
         self.disk.rename(&self.directory.join(DRAFT), path)?;
         self.disk.sync_dir(&self.directory)
     }

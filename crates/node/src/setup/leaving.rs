@@ -1,14 +1,21 @@
-//! Deletes the files of a node that leaves its cluster, or sets them aside while a removed node joins again.
+//! Deletes the files of a node that leaves its cluster, or sets them aside while a former node joins again.
 //!
 //! Only the configuration is needed, so a deletion that was interrupted can be repeated.
 
 use super::SetupError;
 use crate::config::{self, Config, InitialMember, MemberFile};
-use crate::data_dir::{ENTRIES, REMOVED, REPLACED, has_marker, ticket_directory};
-use raft_store::Identity;
+use crate::data_dir::{ENTRIES, MEMBER, REMOVED, REPLACED, has_marker, ticket_directory};
+use crate::recovery::former_nodes::last_change;
+use crate::seams::Seams;
+use crate::server::saved_hosts::SavedHosts;
+use hosts::error_chain::chain;
+use hosts::{Projection, RequestRow};
 use raft_store::disk::{RealDisk, UNFINISHED};
+use raft_store::sole_member::OfflineStore;
+use raft_store::{Identity, MemoryLimit};
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::{env, fs};
 
 /// A node that `cluster init` or `cluster join` has set up, completely or in part. All functions block on the disk.
@@ -21,6 +28,31 @@ pub struct LeavingNode {
     pub member: Option<MemberFile>,
     /// Whether it knows that the cluster has removed it.
     pub is_removed: bool,
+}
+
+/// The hosts and records of a stopped node, with every entry of its log.
+#[derive(Debug)]
+pub struct LastState {
+    /// The last request that has changed them.
+    pub last_change: Arc<RequestRow>,
+    hosts: Projection,
+    files: SavedHosts,
+}
+
+impl LastState {
+    /// Saves them durably in the data directory, and returns the file.
+    ///
+    /// # Errors
+    /// The disk fails, or the directory has too many such files.
+    pub fn save(self) -> Result<PathBuf, SetupError> {
+        let Self { hosts, files, .. } = self;
+        let saved = files.draft(hosts);
+        let saved = saved.and_then(|path| files.keep(&path).map(|()| path));
+        saved.map_err(|cause| SetupError::Disk {
+            path: files.directory,
+            cause,
+        })
+    }
 }
 
 impl LeavingNode {
@@ -64,6 +96,37 @@ impl LeavingNode {
         Ok(Identity::is_in_use(&RealDisk, &self.config.data_dir)?)
     }
 
+    /// Whether the data directory belongs to a node. After a reboot, a node in memory has only its ticket.
+    pub fn has_place(&self) -> bool {
+        self.is_removed || self.config.data_dir.join(MEMBER).exists()
+    }
+
+    /// Reads the state of the node, which must not run; `None` if it has no log, or no change.
+    ///
+    /// # Errors
+    /// The data is damaged, or does not fit into the memory.
+    pub fn last_state(&self) -> Result<Option<LastState>, SetupError> {
+        let (seams, directory) = (Seams::real(), self.config.data_dir.clone());
+        let unreadable = |cause| SetupError::Unreadable {
+            directory: directory.join("raft"),
+            cause,
+        };
+        let identity = Identity::read(&RealDisk, &directory);
+        let Some(identity) = identity.map_err(|error| unreadable(chain(&error)))? else {
+            return Ok(None);
+        };
+        let memory = MemoryLimit::new(seams.memory(&self.config));
+        let store = OfflineStore::open(seams.store.clone(), &directory, identity, memory);
+        let logged = store.map_err(|error| unreadable(chain(&error)))?.logged();
+        let logged = logged.map_err(|error| unreadable(chain(&error)))?;
+        let (hosts, disk) = (logged.projection, seams.store.disk);
+        Ok(last_change(&hosts).cloned().map(|last_change| LastState {
+            last_change,
+            hosts,
+            files: SavedHosts { disk, directory },
+        }))
+    }
+
     /// Deletes the data, the keys and the ticket of the node, which must not run.
     ///
     /// # Errors
@@ -83,14 +146,14 @@ impl LeavingNode {
         Ok(())
     }
 
-    /// Moves the data out of the way. The marker of the removal goes last, so this can be repeated.
+    /// Moves the data out of the way. This can be repeated.
     ///
     /// # Errors
     /// The disk fails.
     pub fn set_aside(&self) -> Result<(), SetupError> {
         let (data_dir, aside) = (&self.config.data_dir, self.aside());
         unless_missing(&aside, fs::create_dir_all(&aside))?;
-        for name in ENTRIES.iter().filter(|name| **name != REPLACED) {
+        for name in moved_entries() {
             let path = data_dir.join(name);
             if path.exists() {
                 delete(&aside.join(name))?;
@@ -107,7 +170,7 @@ impl LeavingNode {
     pub fn settle(&self) -> Result<(), SetupError> {
         let (data_dir, aside) = (&self.config.data_dir, self.aside());
         if aside.exists() && MemberFile::read(data_dir)?.is_none() {
-            for name in ENTRIES.iter().rev().filter(|name| **name != REPLACED) {
+            for name in moved_entries().rev() {
                 let path = data_dir.join(name);
                 delete(&path)?;
                 unless_missing(&path, fs::rename(aside.join(name), &path))?;
@@ -119,6 +182,15 @@ impl LeavingNode {
     fn aside(&self) -> PathBuf {
         self.config.data_dir.join(REPLACED)
     }
+}
+
+/// What is set aside, in this order. The files that show a former node go last: after an interruption, the next attempt
+/// finds them, and moves the rest.
+fn moved_entries() -> impl DoubleEndedIterator<Item = &'static str> {
+    let last = [MEMBER, REMOVED];
+    let first = ENTRIES.into_iter();
+    let first = first.filter(move |name| *name != REPLACED && !last.contains(name));
+    first.chain(last)
 }
 
 fn delete(path: &Path) -> Result<(), SetupError> {

@@ -64,8 +64,8 @@ pub enum Refusal {
     },
     /// The cluster continues without it.
     #[error(
-        "another node refuses {name}, because the cluster has removed it or was recovered without it: start its \
-         service once, and follow its last message (docs/recovery.md, Former nodes)"
+        "another node refuses {name}, because the cluster has removed it or was recovered without it: to join \
+         again, run `router-hosts cluster join INVITATION` here (docs/recovery.md, Former nodes)"
     )]
     Excluded {
         /// This node.
@@ -87,7 +87,7 @@ pub struct Loss {
     vote_file: Option<Result<VoteFile, String>>,
     hosts: usize,
     revision: Revision,
-    time: Timestamp,
+    time: Option<Timestamp>,
 }
 
 impl Survey {
@@ -139,7 +139,7 @@ impl Survey {
             vote_file: self.vote_file.clone(),
             hosts: logged.projection.len(),
             revision: logged.projection.revision(),
-            time: logged.projection.last_stamp(),
+            time: Some(logged.projection.last_stamp()),
         })
     }
 
@@ -163,6 +163,35 @@ impl Survey {
 }
 
 impl Loss {
+    /// The loss that the status of the running node `name` suggests. `silent` are among the `removed` nodes.
+    pub const fn expected(
+        name: String,
+        removed: Vec<String>,
+        silent: Vec<String>,
+        is_complete: bool,
+        hosts: usize,
+        revision: Revision,
+    ) -> Self {
+        Self {
+            name,
+            removed,
+            is_complete,
+            silent,
+            newer: Vec::new(),
+            vote_file: None,
+            hosts,
+            revision,
+            time: None,
+        }
+    }
+
+    /// Whether a user who has agreed to the `expected` loss has also agreed to this one.
+    pub fn is_within(&self, expected: &Self) -> bool {
+        (self.is_complete || !expected.is_complete)
+            && self.newer.is_empty()
+            && self.removed.iter().all(|it| expected.removed.contains(it))
+    }
+
     pub(super) const fn has_read_vote_file(&self) -> bool {
         matches!(self.vote_file, Some(Ok(_)))
     }
@@ -198,7 +227,8 @@ impl fmt::Display for Loss {
         writeln!(out, "{silent} {advice}.")?;
         write!(out, "{name} has {}", hosts::counted(hosts, "host"))?;
         if revision > Revision::default() {
-            write!(out, ", up to revision {revision} of {}", self.time)?;
+            write!(out, ", up to revision {revision}")?;
+            self.time.map_or(Ok(()), |time| write!(out, " of {time}"))?;
         }
         write!(out, ". {}", self.changes())?;
         for learner in &self.newer {
