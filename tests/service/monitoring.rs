@@ -245,7 +245,7 @@ async fn back_up_and_fail(cluster: &Cluster, id: u64, seen: &mut Seen) {
     let directory = "/mnt/backups".to_owned();
     let change = Some(Change::Schedule(NewSchedule {
         directory: directory.clone(),
-        within_seconds: 0,
+        ..NewSchedule::default()
     }));
     let mut admin = cluster.admin(id);
     let request = ChangeSettingRequest { change };

@@ -6,7 +6,6 @@
 //! in the data directory ([`MemberFile`]), and not in the configuration.
 
 use std::net::SocketAddr;
-use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 use std::{fs, io};
@@ -14,7 +13,6 @@ use std::{fs, io};
 use hosts::Retention;
 use hosts::format::toml_text;
 use raft_store::raft::RaftTimings;
-use rustix::fs::{major, minor};
 use serde::Deserialize;
 
 use crate::data_dir::ticket_directory;
@@ -47,7 +45,7 @@ pub use joined_members::FormedCluster;
 pub use leases::{ContainersConfig, LeasesConfig, usual_lease_files};
 pub(crate) use member_file::more_cas;
 pub use member_file::{MemberFile, MemberFileError, Stage, member_tls};
-pub use mounts::is_in_memory;
+pub use mounts::{is_in_memory, path_is_in_memory};
 pub use resolver::resolver_address;
 use validate::Check;
 pub(crate) use validate::{is_loopback, is_peer_address};
@@ -303,18 +301,7 @@ impl Config {
     /// Whether the data directory is in memory (tmpfs), like `/var` on OpenWrt, or on an overlay that keeps its changes
     /// in memory: a reboot deletes them, and the node must join again. So must a node with a ticket.
     pub fn data_is_in_memory(&self) -> bool {
-        if self.has_ticket {
-            return true;
-        }
-        // The last ancestor of a relative path is empty: join it to `.`.
-        let here = |path: &Path| Path::new(".").join(path);
-        let mut there = self.data_dir.ancestors().map(here);
-        let Some(found) = there.find_map(|path| fs::metadata(path).ok()) else {
-            return false;
-        };
-        let device = format!("{}:{}", major(found.dev()), minor(found.dev()));
-        let mountinfo = fs::read("/proc/self/mountinfo").unwrap_or_default();
-        is_in_memory(&String::from_utf8_lossy(&mountinfo), &device)
+        self.has_ticket || path_is_in_memory(&self.data_dir)
     }
 }
 

@@ -74,7 +74,7 @@ pub(crate) use self::wire::is_newer;
 /// The newest record format that this version reads; newer records are rejected. A record is
 /// written in the oldest format that supports its content, so that older versions can still read
 /// it.
-pub const FORMAT: u32 = 13;
+pub const FORMAT: u32 = 14;
 
 /// The first format.
 const FIRST: u32 = 1;
@@ -127,6 +127,9 @@ pub const SITES: u32 = FormatLevel::SITES;
 
 /// Adds the settings of the cluster.
 pub const SETTINGS: u32 = 13;
+
+/// Adds the number of backups that a schedule keeps.
+const RETENTION: u32 = 14;
 
 /// What a node reads that does not say it: versions before the level.
 pub const UNREPORTED: u32 = LINES;

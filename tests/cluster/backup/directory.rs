@@ -11,7 +11,7 @@ use hosts::backup::{MAGIC, Trailer};
 use super::files::{joined, parts};
 use super::{LIMIT, create, one_node, verify};
 use crate::joining::directory;
-use crate::support::{ClusterPermit, CommandOutput, in_mount_namespace, output_within};
+use crate::support::{ClusterPermit, CommandOutput, in_mount_namespace, namespaces, output_within};
 
 fn files(directory: &Path) -> BTreeSet<PathBuf> {
     let entries = fs::read_dir(directory).unwrap();
@@ -167,6 +167,80 @@ fn a_directory_keeps_the_newest_states_of_its_cluster_and_all_other_files() {
         assert_eq!(own.len(), 1, "{own:?}");
         assert_eq!(verify(&own[0], None).json()["revision"], revision);
     }
+}
+
+#[test]
+fn no_backup_is_deleted_by_a_number_that_the_user_did_not_choose() {
+    let _permit = ClusterPermit::take();
+    let home = directory();
+    let machine = one_node(&home);
+    let cli = machine.client();
+    let nas = home.path().join("nas");
+    fs::create_dir(&nas).unwrap();
+    let schedule = |more: &[&str]| {
+        let words = ["backup", "schedule", nas.to_str().unwrap(), "--no-service"];
+        cli.run(&[&words[..], more].concat()).json()
+    };
+    for n in 0..16 {
+        cli.add(&format!("h{n}.lan"), "10.0.1.1");
+        assert_eq!(create(&cli, &nas, &[]).json()["deleted"], 0);
+    }
+    // The first command finds no schedule, and the second one a schedule without a number, as version 0.3 stored it.
+    for _ in 0..2 {
+        let scheduled = schedule(&[]);
+        assert!(scheduled["keep"].is_null(), "{scheduled}");
+        assert!(!scheduled["crontab_line"].to_string().contains("--keep"));
+        assert_eq!(files(&nas).len(), 17);
+    }
+    assert_eq!(schedule(&["--keep", "16", "--within", "9d"])["deleted"], 2);
+
+    // The repair that the status prints.
+    let repaired = schedule(&[]);
+    assert!(repaired["crontab_line"].to_string().contains("--keep 16"));
+    let stored = &cli.run(&["backup", "schedule"]).json()["schedule"];
+    assert_eq!(stored["keep"], 16);
+    assert_eq!(stored["within_seconds"], 9 * 24 * 3600);
+    cli.add("tv.lan", "10.0.0.8");
+    let link = home.path().join("link");
+    std::os::unix::fs::symlink(&nas, &link).unwrap();
+    assert_eq!(create(&cli, &link, &[]).json()["deleted"], 1);
+    assert_eq!(files(&nas).len(), 16);
+}
+
+#[test]
+fn the_number_of_an_earlier_timer_is_kept_and_a_directory_in_memory_gets_a_warning() {
+    let _permit = ClusterPermit::take();
+    let Some(machine) = namespaces::Machine::boot() else {
+        return;
+    };
+    machine.run(
+        "router-hosts cluster init --name attic --address 127.0.0.1; mkdir /run/disk/b /tmp/b",
+    );
+    let warned = machine.run("router-hosts backup schedule /tmp/b");
+    assert!(warned.contains("/tmp/b is in memory"), "{warned}");
+    let scheduled = machine.run("router-hosts backup schedule /run/disk/b --keep 90");
+    assert!(!scheduled.contains("memory"), "{scheduled}");
+    // Only the timer has the number, as after an upgrade from version 0.3.
+    let timer = "/etc/systemd/system/router-hosts-backup.service";
+    machine.run(&format!(
+        "mv {timer} /tmp/timer
+        router-hosts backup schedule /tmp/b --no-service
+        for n in $(seq 14); do
+            router-hosts host add h$n.lan 10.0.0.$n
+            router-hosts backup create /run/disk/b
+        done
+        router-hosts backup schedule /run/disk/b --no-service --within 9d
+        mv /tmp/timer {timer}"
+    ));
+    let stored = || machine.json("router-hosts backup schedule")["schedule"].clone();
+    assert!(stored()["keep"].is_null());
+    machine.run("router-hosts backup create /run/disk/b --keep 90");
+    assert_eq!(stored()["keep"], 90);
+    assert_eq!(stored()["within_seconds"], 9 * 24 * 3600);
+    // An outdated timer deletes nothing that the schedule keeps.
+    machine.run(&format!("sed -i 's/\"90\"/\"2\"/' {timer}"));
+    let daily = machine.json("router-hosts backup create /run/disk/b --keep 2");
+    assert_eq!(daily["deleted"], 0);
 }
 
 #[test]

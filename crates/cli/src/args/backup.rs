@@ -34,7 +34,7 @@ pub(crate) struct Create {
     /// A file with an extension, or an existing directory
     #[arg(value_name = "FILE|DIR")]
     pub(crate) path: PathBuf,
-    /// Backups of this cluster to keep in the directory [default: 14]
+    /// Backups of this cluster to keep in the directory [default: as its schedule says, or all]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     pub(crate) keep: Option<u32>,
     #[command(flatten)]
@@ -47,10 +47,10 @@ pub(crate) struct Schedule {
     /// An existing directory, best on another machine [default: show the schedule]
     #[arg(value_name = "DIR")]
     pub(crate) directory: Option<PathBuf>,
-    /// Raise an alarm if a change has no backup for so long [default: 2d]
+    /// Raise an alarm if a change has no backup for so long [default: as before, or 2d]
     #[arg(long, value_name = "TIME", requires = "directory", value_parser = client::flags::parse_duration)]
     pub(crate) within: Option<std::time::Duration>,
-    /// Backups of this cluster to keep [default: 14]
+    /// Backups of this cluster to keep [default: as before, or 14]
     #[arg(long, value_name = "N", requires = "directory", value_parser = clap::value_parser!(u32).range(1..))]
     pub(crate) keep: Option<u32>,
     /// Install nothing; print a line for a crontab
@@ -96,7 +96,8 @@ Examples:
 const SCHEDULE_HELP: &str = "\
 Installs a systemd timer, or a line in the crontab of OpenWrt. Name a directory inside a
 share, not its mount point: then no backup is written while the share is missing.
-If the backups end, the status is degraded, with the alarm BACKUP_MISSING.
+If the backups end, the status is degraded, with the alarm BACKUP_MISSING. Without --keep,
+all backups stay if the earlier number is unknown, or if the directory has 14 already.
 
 Examples:
   router-hosts backup schedule /mnt/nas/backups

@@ -13,13 +13,15 @@ use crate::args::backup::Backup;
 use crate::output::BackupKey;
 use client::command::{ended, output_without_settings};
 use client::flags::Global;
+use create::Keep;
 use std::process::ExitCode;
 
 pub(super) fn run(command: Backup, global: &Global, is_read: bool) -> ExitCode {
     match command {
         Backup::Create(arguments) => with_client(global, is_read, async |client, output| {
             let consistency = arguments.read.consistency.into();
-            let made = create::run(&arguments.path, arguments.keep, consistency, client, output);
+            let keep = arguments.keep.map_or(Keep::AsScheduled, Keep::Newest);
+            let made = create::run(&arguments.path, keep, consistency, client, output);
             output.report(&made.await?)
         }),
         Backup::Key => with_client(global, is_read, async |client, output| {

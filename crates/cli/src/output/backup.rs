@@ -10,7 +10,7 @@ use std::path::Path;
 /// Report of `backup create`.
 #[derive(Serialize, Debug)]
 pub(crate) struct BackupFile {
-    path: String,
+    pub(crate) path: String,
     bytes: u64,
     cluster_id: String,
     pub(crate) revision: u64,
@@ -19,6 +19,9 @@ pub(crate) struct BackupFile {
     snapshots: u64,
     changes: u64,
     pub(crate) has_authority_key: bool,
+    /// How many older backups the command has deleted; `None` unless it has written to a directory.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) deleted: Option<u64>,
 }
 
 const FILE: [&str; 9] = [
@@ -45,6 +48,7 @@ impl BackupFile {
             snapshots: trailer.snapshots,
             changes: trailer.changes,
             has_authority_key: trailer.has_authority_key(),
+            deleted: None,
         }
     }
 
@@ -54,7 +58,7 @@ impl BackupFile {
         } else {
             "not included"
         };
-        vec![
+        let mut rows = vec![
             ("backup", self.path.clone()),
             ("bytes", self.bytes.to_string()),
             ("cluster", escaped(&self.cluster_id)),
@@ -64,7 +68,12 @@ impl BackupFile {
             ("snapshots", self.snapshots.to_string()),
             ("changes", self.changes.to_string()),
             ("authority's key", key.to_owned()),
-        ]
+        ];
+        rows.extend(
+            self.deleted
+                .map(|count| ("deleted backups", count.to_string())),
+        );
+        rows
     }
 }
 
@@ -132,6 +141,8 @@ pub(crate) struct BackupScheduled {
     pub(crate) file: BackupFile,
     /// The timer or the crontab; `None` if nothing is installed.
     pub(crate) installed: Option<&'static str>,
+    /// How many backups stay; `None`: all.
+    pub(crate) keep: Option<u32>,
     pub(crate) crontab_line: String,
 }
 
@@ -145,7 +156,12 @@ impl Report for BackupScheduled {
                 self.crontab_line
             ),
         };
-        format!("{}\n{schedule}\n", self.file.table(page))
+        let keep = match self.keep {
+            Some(keep) => format!("the newest {keep} backups stay"),
+            None => "all backups stay".to_owned(),
+        };
+        let file = self.file.table(page);
+        format!("{file}\n{keep}; `--keep N` changes that\n{schedule}\n")
     }
 
     fn csv(&self) -> Vec<Vec<String>> {

@@ -49,10 +49,12 @@ pub struct SecretUrl(pub String);
 pub struct BackupSchedule {
     /// Its caller.
     pub by: Actor,
-    /// Its directory, which is only shown.
+    /// Its directory. Nodes never open it.
     pub directory: String,
     /// How long a change may be without a backup.
     pub within: Duration,
+    /// How many backups stay in the directory; `None` if that is unknown, as below format 14.
+    pub keep: Option<u32>,
 }
 
 /// A change of one setting, as a command and as an event.
@@ -116,8 +118,13 @@ impl Setting {
                     by,
                     directory,
                     within,
+                    keep,
                 } = &**schedule;
-                let canon = add_actor(canon.byte(2), by);
+                let canon = match keep {
+                    None => canon.byte(2),
+                    Some(keep) => canon.byte(4).number((*keep).into()),
+                };
+                let canon = add_actor(canon, by);
                 canon.text(directory).number(within.as_secs())
             }
         }

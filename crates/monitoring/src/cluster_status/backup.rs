@@ -62,6 +62,7 @@ impl StatusCollector {
             schedule_by: schedule.map(|it| it.by.to_string()).unwrap_or_default(),
             directory: schedule.map(|it| it.directory.clone()).unwrap_or_default(),
             within_seconds: schedule.map_or(0, |it| it.within.as_secs()),
+            keep: schedule.and_then(|it| it.keep).unwrap_or(0),
             unsaved_since: unsaved.map(|it| timestamp_to_wire(it.time)),
             unsaved_changes: 0,
             problem: problem.unwrap_or_default(),

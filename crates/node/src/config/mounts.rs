@@ -2,7 +2,22 @@
 //!
 //! The list is `/proc/self/mountinfo` (proc_pid_mountinfo(5)).
 
-use std::path::PathBuf;
+use rustix::fs::{major, minor};
+use std::fs;
+use std::os::unix::fs::MetadataExt as _;
+use std::path::{Path, PathBuf};
+
+/// Whether a reboot deletes `path`, which need not exist yet.
+pub fn path_is_in_memory(path: &Path) -> bool {
+    // The last ancestor of a relative path is empty: join it to `.`.
+    let mut ancestors = path.ancestors().map(|it| Path::new(".").join(it));
+    let Some(found) = ancestors.find_map(|path| fs::metadata(path).ok()) else {
+        return false;
+    };
+    let device = format!("{}:{}", major(found.dev()), minor(found.dev()));
+    let mountinfo = fs::read("/proc/self/mountinfo").unwrap_or_default();
+    is_in_memory(&String::from_utf8_lossy(&mountinfo), &device)
+}
 
 /// Whether the file system with this device number, `major:minor`, is in memory, or is an overlay whose changes are, as
 /// on a Raspberry Pi with the overlay of `raspi-config` and on OpenWrt during the first boot.

@@ -9,7 +9,7 @@ use super::failover::policy_format;
 use super::host::host_format;
 use super::reply::ReplyShape;
 use super::stored::{Stored, load};
-use super::trust::pass_format;
+use super::trust::{pass_format, setting_format};
 use super::wire::FieldError;
 use super::{
     CLOCKS, EDITS, FAILOVER, FIRST, HISTORY, LEVEL, LINES, LOGINS, RECORDS, RECOVERY, SETTINGS,
@@ -111,7 +111,7 @@ pub fn change_format(change: &Change) -> u32 {
         }
         Event::Trust(TrustEvent::LoginChanged { .. } | TrustEvent::WebRootSet { .. }) => LOGINS,
         Event::Trust(TrustEvent::AuthorityReplaced(_)) => RECOVERY,
-        Event::Trust(TrustEvent::Configured(_)) => SETTINGS,
+        Event::Trust(TrustEvent::Configured(change)) => setting_format(change),
         Event::Trust(_) => TRUST,
         _ => FIRST,
     };

@@ -14,7 +14,7 @@ use super::dns::RecordCommandShape;
 use super::failover::{FailoverCommandShape, JudgementShape, RejoinShape};
 use super::host::{FieldsShape, PatchShape, host_format};
 use super::stored::{Stored, load, load_required, within};
-use super::trust::TrustCommandShape;
+use super::trust::{TrustCommandShape, setting_format};
 use super::update::NameUpdateShape;
 use super::wire::{DecodeError, FieldError, encoded, message, versioned};
 use super::{
@@ -71,7 +71,8 @@ pub fn command_format(command: &Command) -> u32 {
         Command::UpdateNames(_) | Command::Trust(TrustCommand::IssueKey { .. }) => RECORDS,
         Command::Trust(TrustCommand::Login(_) | TrustCommand::SetWebRoot(_)) => LOGINS,
         Command::Trust(TrustCommand::ReplaceAuthority { .. }) => RECOVERY,
-        Command::Trust(TrustCommand::Configure(_) | TrustCommand::IssuePass { .. }) => SETTINGS,
+        Command::Trust(TrustCommand::Configure(change)) => setting_format(change),
+        Command::Trust(TrustCommand::IssuePass { .. }) => SETTINGS,
         Command::Trust(_) => TRUST,
     }
 }

@@ -12,6 +12,7 @@ pub(crate) use self::answer::{TrustOutcomeShape, TrustRejectionShape, TrustReply
 pub(crate) use self::change::{TrustCommandShape, TrustEventShape};
 use self::login::{LoginShape, WebRootShape};
 use self::setting::SettingShape;
+pub(crate) use self::setting::setting_format;
 use super::stored::Stored;
 use super::wire::{DecodeError, FieldError, decode_row, encoded};
 use super::{PASS_ENDS, TRUST};

@@ -81,6 +81,8 @@ pub struct Schedule {
     pub directory: String,
     /// How long a change may be without a backup.
     pub within_seconds: u64,
+    /// How many backups stay, if the cluster knows that.
+    pub keep: Option<u32>,
 }
 
 impl From<pb::Destination> for Destination {
@@ -127,6 +129,7 @@ impl From<pb::BackupStatus> for Backups {
                 by,
                 directory: message.directory,
                 within_seconds: message.within_seconds,
+                keep: (message.keep > 0).then_some(message.keep),
             }),
             unsaved_since: since.ok().map(|time| time.to_string()),
             unsaved_changes: message.unsaved_changes,
@@ -176,9 +179,11 @@ impl Report for Backups {
                 place(it.node.as_deref(), &it.by),
                 duration(it.within_seconds),
             );
+            let keep = it.keep.map(|keep| format!("; keeps {keep}"));
             format!(
-                "daily {place}, in {}; an alarm if a change has none for {within}",
-                it.directory
+                "daily {place}, in {}{}; an alarm if a change has none for {within}",
+                it.directory,
+                keep.unwrap_or_default()
             )
         });
         let mut rows = vec![

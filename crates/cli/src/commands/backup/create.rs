@@ -3,7 +3,7 @@
 //! No directory is created: a missing one may be a share that is not mounted. A failure changes no other file.
 
 use super::file::{check, check_new_rows};
-use super::retention::{self, KEEP};
+use super::retention;
 use crate::commands::join::absolute;
 use crate::output::BackupFile;
 use client::Client;
@@ -18,10 +18,19 @@ use std::io::{self, Write as _};
 use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 
+/// How many backups stay in a directory.
+#[derive(Copy, Clone, PartialEq, Eq)]
+pub(super) enum Keep {
+    /// The number after `--keep`.
+    Newest(u32),
+    /// The number of the schedule for this directory. All stay if that number is unknown.
+    AsScheduled,
+}
+
 /// Makes a backup, and tells the cluster the result.
 pub(super) async fn run(
     path: &Path,
-    keep: Option<u32>,
+    keep: Keep,
     consistency: Consistency,
     client: &mut Client,
     output: &Output,
@@ -53,11 +62,7 @@ pub(super) async fn run(
                 output.note("keep the file private: it has the URLs for alarms");
             }
             #[cfg(feature = "node")]
-            if answer.lacks_schedule
-                && crate::commands::machine::service::is_scheduled(Some(&directory))
-            {
-                super::schedule::store(directory, None, client, output).await?;
-            }
+            super::schedule::store_timer(directory, answer.lacks_schedule, client, output).await?;
         }
         (Err(failure), Ok(_)) => {
             output.note(&reports::harmless(&format!(
@@ -72,11 +77,12 @@ pub(super) async fn run(
 
 async fn make(
     path: &Path,
-    keep: Option<u32>,
+    keep: Keep,
     consistency: Consistency,
     client: &mut Client,
     output: &Output,
 ) -> Result<BackupFile, Failure> {
+    let directory_path = absolute(path)?;
     // A link stays a link.
     let target = if path.is_symlink() {
         fs::canonicalize(path)
@@ -85,7 +91,7 @@ async fn make(
     };
     let target = target.map_err(|cause| unwritten(path, &cause))?;
     let mut download = Download {
-        is_directory: is_directory(&target, keep.is_some())?,
+        is_directory: is_directory(&target, keep != Keep::AsScheduled)?,
         target: &target,
         plan: None,
     };
@@ -105,8 +111,12 @@ async fn make(
         }
     };
     // A backup of one node may be outdated, and has no key: it replaces no other one.
+    let mut deleted = 0;
     if download.is_directory && consistency == Consistency::Linearizable {
-        retention::prune(&target, name, keep.unwrap_or(KEEP), output)?;
+        match number_to_keep(keep, &directory_path, client).await? {
+            Some(keep) => deleted = retention::prune(&target, name, keep, output)?,
+            None => output.note("older backups stay: `--keep N` deletes all but the newest N"),
+        }
     }
     if trailer.accounts > 0 {
         output.note("keep the file private: it has the password hashes of the accounts");
@@ -122,7 +132,29 @@ async fn make(
             "the cluster issues no certificates, so the backup has no key: after a restore, clients need invitations",
         ),
     }
-    Ok(BackupFile::new(&path, bytes, &trailer))
+    let mut file = BackupFile::new(&path, bytes, &trailer);
+    file.deleted = download.is_directory.then_some(deleted);
+    Ok(file)
+}
+
+/// The number that the user has chosen for this directory, if there is one.
+async fn number_to_keep(
+    keep: Keep,
+    directory: &Path,
+    client: &mut Client,
+) -> Result<Option<u32>, Failure> {
+    let timer = cfg_select! {
+        feature = "node" => crate::commands::machine::service::scheduled_keep(&directory.to_string_lossy()),
+        _ => None,
+    };
+    match keep {
+        Keep::Newest(typed) if Some(typed) != timer => Ok(Some(typed)),
+        // The timer of this machine may be older than the schedule, which another machine has taken over.
+        _ => {
+            let schedule = retention::schedule_of(directory, client).await?;
+            Ok(timer.max(schedule.and_then(|it| it.keep)))
+        }
+    }
 }
 
 /// Whether `path` is a directory and not a file. A missing directory must not become a file.

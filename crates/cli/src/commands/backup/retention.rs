@@ -1,22 +1,32 @@
 //! The backups in a directory. Files with other names, and those of other clusters, are never touched.
 
 use super::file::check;
+use client::Client;
 use client::output::Output;
 use hosts::backup::FileName;
 use reports::failure::{Failure, reasons};
+use reports::status::Schedule;
 use std::fs::{self, DirEntry};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
-
-/// Backups that stay, without `--keep`.
-pub(super) const KEEP: u32 = 14;
 
 /// The start of the name of a temporary file.
 const UNFINISHED: &str = ".router-hosts-backup.";
 
 /// After this time without a write, a temporary file is that of a command that was killed.
 const ABANDONED: Duration = Duration::from_secs(24 * 60 * 60);
+
+/// The schedule of the cluster, if `directory` is its directory.
+pub(super) async fn schedule_of(
+    directory: &Path,
+    client: &mut Client,
+) -> Result<Option<Schedule>, Failure> {
+    let backups = client.status_without_hashes().await?.backup;
+    let real = |path: &Path| fs::canonicalize(path).unwrap_or_else(|_| path.to_owned());
+    let schedule = backups.and_then(|it| it.schedule);
+    Ok(schedule.filter(|it| real(it.directory.as_ref()) == real(directory)))
+}
 
 /// The backups of the same cluster as `like`, the newest first.
 pub(super) fn list(directory: &Path, like: FileName) -> io::Result<Vec<FileName>> {
@@ -35,13 +45,14 @@ pub(super) fn list(directory: &Path, like: FileName) -> io::Result<Vec<FileName>
 }
 
 /// Deletes the backups below the newest `keep` revisions that have an intact one. `newest` is verified. Those with a
-/// higher revision neither count nor are deleted: they are of a cluster that was restored from this one.
+/// higher revision neither count nor are deleted: they are of a cluster that was restored from this one. Returns the
+/// number of deleted files.
 pub(super) fn prune(
     directory: &Path,
     newest: FileName,
     keep: u32,
     output: &Output,
-) -> Result<(), Failure> {
+) -> Result<u64, Failure> {
     let failed = |path: &Path, cause: io::Error| {
         let message = format!(
             "the backup {newest} is complete, but older ones stay: {}: {cause}",
@@ -50,7 +61,7 @@ pub(super) fn prune(
         Failure::of(reasons::OUTPUT_DIRECTORY, message)
     };
     let listed = list(directory, newest).map_err(|cause| failed(directory, cause))?;
-    let (mut kept, mut oldest_kept) = (1, newest.revision());
+    let (mut kept, mut oldest_kept, mut deleted) = (1, newest.revision(), 0);
     for name in listed {
         let path = directory.join(name.to_string());
         if name.revision() >= oldest_kept {
@@ -63,13 +74,16 @@ pub(super) fn prune(
             continue;
         }
         match fs::remove_file(&path) {
-            Ok(()) => output.note(&format!("deleted {name}")),
+            Ok(()) => {
+                deleted += 1;
+                output.note(&format!("deleted {name}"));
+            }
             // Another machine uses the same directory.
             Err(cause) if cause.kind() == io::ErrorKind::NotFound => {}
             Err(cause) => return Err(failed(&path, cause)),
         }
     }
-    Ok(())
+    Ok(deleted)
 }
 
 /// A new name for a temporary file in `directory`. Abandoned ones are deleted: they may fill the disk.

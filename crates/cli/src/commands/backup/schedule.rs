@@ -1,17 +1,18 @@
 //! Runs `backup schedule`. The daily command runs outside the node, so a share that hangs does not disturb the node.
 
-use super::create;
-use super::retention::KEEP;
+use super::create::{self, Keep};
+use super::retention;
 use crate::args::backup::Schedule;
 use crate::commands::join::absolute;
-use crate::commands::machine::service::{DailyBackup, Service, is_scheduled};
+use crate::commands::machine::service::{DailyBackup, Service, is_scheduled, scheduled_keep};
 use crate::commands::{new_request, with_client};
-use crate::output::{BackupScheduled, BackupUnscheduled};
+use crate::output::{BackupFile, BackupScheduled, BackupUnscheduled};
 use client::Client;
 use client::command::{ended, in_one_thread, output_without_settings, settings};
 use client::flags::Global;
 use client::output::{Notes, Output};
 use client::settings::{Settings, Source};
+use hosts::backup::FileName;
 use proto::cluster::NewSchedule;
 use proto::cluster::change_setting_request::Change;
 use proto::convert::Consistency;
@@ -19,7 +20,9 @@ use reports::failure::{Failure, escaped, reasons};
 use reports::harmless;
 use std::path::Path;
 use std::process::ExitCode;
-use std::time::Duration;
+
+/// How many backups a new schedule keeps without `--keep`.
+const KEEP: u32 = 14;
 
 pub(super) fn run(arguments: &Schedule, global: &Global) -> ExitCode {
     let Some(directory) = &arguments.directory else {
@@ -42,8 +45,8 @@ pub(super) fn run(arguments: &Schedule, global: &Global) -> ExitCode {
         } else {
             service()?
         };
-        let keep = arguments.keep.unwrap_or(KEEP);
-        let daily = daily(directory, keep, &settings(global)?)?;
+        let settings = settings(global)?;
+        let daily = daily_command(directory, None, &settings)?;
         let cut = daily.words.iter().find(|word| word.contains('#'));
         if let Some(word) = cut.filter(|_| service != Some(Service::Systemd)) {
             return Err(Failure::usage(format!(
@@ -59,17 +62,35 @@ pub(super) fn run(arguments: &Schedule, global: &Global) -> ExitCode {
                 ..global.notes()
             },
         );
-        create::run(directory, Some(u32::MAX), all, client, &quiet).await?;
+        let first = create::run(directory, Keep::Newest(u32::MAX), all, client, &quiet).await?;
+        let old = retention::schedule_of(directory, client).await?;
+        let known = old.as_ref().and_then(|it| it.keep);
+        let keep = arguments
+            .keep
+            .or(known.max(scheduled_keep(&daily.directory)));
+        let keep = keep.or_else(|| (old.is_none() && has_few(directory, &first)).then_some(KEEP));
+        let within = arguments.within.map(|time| time.as_secs().max(1));
+        let within = within.or(old.map(|it| it.within_seconds));
+        let daily = daily_command(directory, keep, &settings)?;
         let installed = service
             .map(|service| service.schedule_backup(&daily))
             .transpose()?;
-        store(daily.directory.clone(), arguments.within, client, output).await?;
+        store(daily.directory.clone(), within, keep, client, output).await?;
         // This one has the schedule, too.
-        let file = create::run(directory, Some(keep), all, client, output).await?;
+        let as_chosen = keep.map_or(Keep::AsScheduled, Keep::Newest);
+        let file = create::run(directory, as_chosen, all, client, output).await?;
+        if node::config::path_is_in_memory(directory) {
+            output.note(&harmless(&format!(
+                "warning: {} is in memory, so a reboot deletes all backups: run the command again with a directory on \
+                 a disk or a share",
+                daily.directory
+            )));
+        }
         let has_key = file.has_authority_key;
         output.report(&BackupScheduled {
             file,
             installed,
+            keep,
             crontab_line: daily.crontab_line(),
         })?;
         if installed.is_none() && !arguments.no_service {
@@ -87,29 +108,64 @@ pub(super) fn run(arguments: &Schedule, global: &Global) -> ExitCode {
     })
 }
 
-/// Stores the schedule in the cluster. One with a member of an earlier version gets it from a later run of the timer.
-pub(super) async fn store(
+/// Whether the default number would delete none of the backups that are in the directory now.
+fn has_few(directory: &Path, newest: &BackupFile) -> bool {
+    let name = Path::new(&newest.path).file_name();
+    let name = name.and_then(|it| FileName::parse(it.to_str()?));
+    let all = name.and_then(|it| retention::list(directory, it).ok());
+    // Storing the schedule adds one more.
+    all.is_some_and(|all| all.len() < KEEP as usize)
+}
+
+/// Stores what the cluster lacks of this machine's timer for `directory`: the schedule, or its number of backups. A
+/// cluster with a member of an earlier version can store them only after the upgrade.
+pub(super) async fn store_timer(
     directory: String,
-    within: Option<Duration>,
+    lacks_schedule: bool,
     client: &mut Client,
     output: &Output,
 ) -> Result<(), Failure> {
-    let within_seconds = within.map_or(0, |time| {
-        u32::try_from(time.as_secs().max(1)).unwrap_or(u32::MAX)
-    });
-    let change = Change::Schedule(NewSchedule {
+    if !is_scheduled(Some(&directory)) {
+        return Ok(());
+    }
+    let old = retention::schedule_of(directory.as_ref(), client).await?;
+    let (known, timer) = (
+        old.as_ref().and_then(|it| it.keep),
+        scheduled_keep(&directory),
+    );
+    if lacks_schedule || (old.is_some() && known.is_none() && timer.is_some()) {
+        let within = old.map(|it| it.within_seconds);
+        store(directory, within, known.max(timer), client, output).await?;
+    }
+    Ok(())
+}
+
+/// Stores as much of the schedule as all members can read.
+async fn store(
+    directory: String,
+    within_seconds: Option<u64>,
+    keep: Option<u32>,
+    client: &mut Client,
+    output: &Output,
+) -> Result<(), Failure> {
+    let mut schedule = NewSchedule {
         directory,
-        within_seconds,
-    });
-    match client.change_setting(change, &new_request()?).await {
-        Err(failure) if is_of_old_node(&failure) => {
-            output.note(&harmless(&format!(
-                "warning: no alarm is raised if the backups end: {}",
-                failure.message
-            )));
-            Ok(())
+        within_seconds: within_seconds.map_or(0, |it| u32::try_from(it).unwrap_or(u32::MAX)),
+        keep: keep.unwrap_or(0),
+    };
+    loop {
+        let change = Change::Schedule(schedule.clone());
+        match client.change_setting(change, &new_request()?).await {
+            Err(failure) if is_of_old_node(&failure) && schedule.keep > 0 => schedule.keep = 0,
+            Err(failure) if is_of_old_node(&failure) => {
+                output.note(&harmless(&format!(
+                    "warning: no alarm is raised if the backups end: {}",
+                    failure.message
+                )));
+                return Ok(());
+            }
+            stored => return stored.map(drop),
         }
-        stored => stored.map(drop),
     }
 }
 
@@ -156,7 +212,11 @@ fn service() -> Result<Option<Service>, Failure> {
 }
 
 /// The daily command. It names all settings, because it has neither this environment nor this working directory.
-fn daily(directory: &Path, keep: u32, settings: &Settings) -> Result<DailyBackup, Failure> {
+fn daily_command(
+    directory: &Path,
+    keep: Option<u32>,
+    settings: &Settings,
+) -> Result<DailyBackup, Failure> {
     let program = std::env::current_exe().map_err(|cause| {
         Failure::of(
             reasons::PROGRAM,
@@ -170,7 +230,10 @@ fn daily(directory: &Path, keep: u32, settings: &Settings) -> Result<DailyBackup
         "create".into(),
         directory.clone(),
     ];
-    words.extend(["--keep".into(), keep.to_string(), "--quiet".into()]);
+    if let Some(keep) = keep {
+        words.extend(["--keep".into(), keep.to_string()]);
+    }
+    words.push("--quiet".into());
     if let Some(file) = &settings.file {
         words.extend(["--config".into(), word(file)?]);
     }

@@ -5,7 +5,7 @@ mod hosts_file;
 mod removal;
 mod vip;
 
-pub(in crate::commands) use daily_backup::{DailyBackup, is_scheduled};
+pub(in crate::commands) use daily_backup::{DailyBackup, is_scheduled, scheduled_keep};
 
 use node::config::Config;
 use reports::failure::{Failure, reasons};

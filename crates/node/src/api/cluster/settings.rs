@@ -190,6 +190,7 @@ fn schedule(
     NewSchedule {
         directory,
         within_seconds,
+        keep,
     }: NewSchedule,
     by: &Actor,
 ) -> Result<Arc<BackupSchedule>, Status> {
@@ -206,5 +207,6 @@ fn schedule(
             0 => WITHIN,
             seconds => Duration::from_secs(seconds.into()),
         },
+        keep: (keep > 0).then_some(keep),
     }))
 }

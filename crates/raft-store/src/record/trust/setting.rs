@@ -7,6 +7,15 @@ use hosts::trust::{
 
 use crate::record::stored::Stored;
 use crate::record::wire::FieldError;
+use crate::record::{RETENTION, SETTINGS};
+
+/// The oldest format that supports a change of a setting.
+pub(crate) fn setting_format(change: &SettingChange) -> u32 {
+    match change {
+        SettingChange::Put(Setting::Schedule(schedule)) if schedule.keep.is_some() => RETENTION,
+        _ => SETTINGS,
+    }
+}
 
 oneof! {
     SettingShape { kind: SettingKind } for Setting {
@@ -33,6 +42,7 @@ message! {
         2 directory: string,
         // Milliseconds.
         3 within: uint64,
+        4 keep: optional uint32,
     }
 }
 

@@ -25,12 +25,32 @@ fn settings() -> [Setting; 2] {
             is_heartbeat: true,
             added: Timestamp::from_millis(1_795_197_600_000),
         })),
-        Setting::Schedule(Arc::new(BackupSchedule {
-            by: "admin:root@attic.1".parse().unwrap(),
-            directory: "/mnt/nas".into(),
-            within: Duration::from_hours(48),
-        })),
+        schedule(None),
     ]
+}
+
+fn schedule(keep: Option<u32>) -> Setting {
+    Setting::Schedule(Arc::new(BackupSchedule {
+        by: "admin:root@attic.1".parse().unwrap(),
+        directory: "/mnt/nas".into(),
+        within: Duration::from_hours(48),
+        keep,
+    }))
+}
+
+#[test]
+fn a_schedule_with_a_number_of_backups_needs_format_14() {
+    let (encode, decode) = (record::encode_trust_row, record::decode_trust_row);
+    let row = TrustRow::Setting(schedule(Some(90)));
+    frozen("row_trust_schedule_with_keep", &row, encode, decode);
+    let put = SettingChange::Put(schedule(Some(90)));
+    let command = Command::Trust(TrustCommand::Configure(put.clone()));
+    assert_eq!(record::command_format(&command), 14);
+    let change = Change {
+        events: vec![Event::Trust(TrustEvent::Configured(put))],
+        ..change()
+    };
+    assert_eq!(record::change_format(&change), 14);
 }
 
 #[test]

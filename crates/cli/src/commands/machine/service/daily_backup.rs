@@ -72,14 +72,26 @@ impl DailyBackup {
 
 /// Whether a timer or the crontab makes backups; with `directory`, in that one.
 pub(in crate::commands) fn is_scheduled(directory: Option<&str>) -> bool {
-    let has = |path, mark: &str, word: Option<String>| {
-        let text = fs::read_to_string(path).unwrap_or_default();
-        let words = format!(" {} ", word.unwrap_or_default());
-        text.lines()
-            .any(|line| line.contains(mark) && line.contains(words.trim_start_matches("  ")))
+    scheduled_options(directory).is_some()
+}
+
+/// The number after `--keep` in the daily command for this directory.
+pub(in crate::commands) fn scheduled_keep(directory: &str) -> Option<u32> {
+    let options = scheduled_options(Some(directory))?.replace('"', "");
+    let (number, _) = options.strip_prefix("--keep ")?.split_once(' ')?;
+    number.parse().ok()
+}
+
+/// The line of the daily command; with `directory`, the part after that word.
+fn scheduled_options(directory: Option<&str>) -> Option<String> {
+    let find = |path, mark: &str, word: Option<String>| {
+        let text = fs::read_to_string(path).ok()?;
+        let word = word.map(|it| format!(" {it} ")).unwrap_or_default();
+        let mut lines = text.lines().filter(|line| line.contains(mark));
+        lines.find_map(|line| Some(line.split_once(&word)?.1.to_owned()))
     };
     let quoted = directory.map(|it| format!("\"{}\"", escaped(Path::new(it)).replace('$', "$$")));
-    has(UNIT, "ExecStart=", quoted) || has(CRONTAB, MARK, directory.map(for_cron))
+    find(UNIT, "ExecStart=", quoted).or_else(|| find(CRONTAB, MARK, directory.map(for_cron)))
 }
 
 /// Quotes a word for the shell of cron. Most crons end the command at `%`, and remove the backslash of `\%`; that of
