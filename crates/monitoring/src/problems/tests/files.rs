@@ -1,0 +1,136 @@
+//! The rows about hosts files, hooks and resolvers.
+
+use super::*;
+
+pub(super) const ROWS: &[Row] = &[
+    Row {
+        problem: "FileUnwritable",
+        cause: |s| {
+            node(s, 2).published = Some(Published {
+                error: "disk full".into(),
+                ..Published::default()
+            });
+        },
+        verdict: "degraded",
+        explanation: "n2 cannot write its file: disk full",
+        alarms: &["FILE_LATE n2 by Node"],
+    },
+    Row {
+        problem: "FileStale",
+        cause: |s| s.stale_since = [(2, after(-30))].into(),
+        verdict: "degraded",
+        explanation: "the hosts file of n2 lacks changes since 2026-11-20T17:59:30.000Z",
+        alarms: &["FILE_LATE n2 by NodeAndLeader"],
+    },
+    Row {
+        problem: "Suspended",
+        cause: |s| suspend(s, 3),
+        verdict: "degraded",
+        explanation: "n3: the hosts need about 51 MiB",
+        alarms: &["FILE_LATE n3 by Leader"],
+    },
+    Row {
+        problem: "HookFails",
+        cause: |s| node(s, 2).hooks = vec![failed_hook("reload", hook::Event::Success)],
+        verdict: "degraded",
+        explanation: "n2: the hook `reload` failed at revision 5: exit status 1",
+        alarms: &["HOOK_FAILS n2 by Node"],
+    },
+    Row {
+        problem: "HookFails",
+        cause: |s| node(s, 2).hooks = vec![failed_hook("mail", hook::Event::Alarm)],
+        verdict: "degraded",
+        explanation: "n2: the hook `mail` failed: exit status 1",
+        alarms: &[],
+    },
+    Row {
+        problem: "ResolverWrong",
+        cause: |s| {
+            node(s, 2).resolver = Some(ResolverCheck {
+                address: "127.0.0.1:53".into(),
+                state: resolver_check::State::Wrong.into(),
+                problem: "answers db.lan with 10.0.0.7 instead of 10.0.0.8".into(),
+                wrong_revision: 5,
+                path: "hosts file".into(),
+                ..ResolverCheck::default()
+            });
+        },
+        verdict: "degraded",
+        explanation: "the resolver of n2, 127.0.0.1:53, answers db.lan with 10.0.0.7 instead of 10.0.0.8 (path: hosts file, revision 5)",
+        alarms: &["RESOLVER_WRONG n2 by Node"],
+    },
+    Row {
+        problem: "PortClosed",
+        cause: |s| {
+            node(s, 1).dns.get_or_insert_default().problem = crate::resolver::PORT_WAITING.into();
+            node(s, 2).dns.get_or_insert_default().problem = "the address is in use".into();
+            let check = node(s, 2).resolver.get_or_insert_default();
+            (check.state, check.path) = (resolver_check::State::Wrong.into(), "port".into());
+        },
+        verdict: "degraded",
+        explanation: "n2 answers no DNS records (path: port): the address is in use",
+        alarms: &["RESOLVER_WRONG n2 by Node"],
+    },
+    Row {
+        problem: "NamesDiffer",
+        cause: |s| {
+            for (id, name) in [(1, "b.lan"), (2, "a.lan"), (2, "b.lan")] {
+                let check = node(s, id).resolver.get_or_insert_default();
+                check.differences.push(proto::cluster::ComparedName {
+                    name: name.into(),
+                    problem: "a block list has the name".into(),
+                    ..Default::default()
+                });
+            }
+        },
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; the answer for a.lan, b.lan differs on n1, n2: a block list has the name",
+        alarms: &[],
+    },
+    Row {
+        problem: "SettingsUnreadable",
+        cause: |s| {
+            node(s, 2).resolver.get_or_insert_default().settings_problem =
+                "the settings of dnsmasq: a file includes itself".into()
+        },
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; n2: the settings of dnsmasq: a file includes itself",
+        alarms: &[],
+    },
+    Row {
+        problem: "ResolverUnchecked",
+        cause: |s| {
+            node(s, 1).resolver = Some(ResolverCheck::default());
+            // n3 is a witness.
+            for (id, path) in [(1, "/etc/hosts"), (2, "/etc/hosts"), (3, "")] {
+                node(s, id).published.get_or_insert_default().path = path.into();
+            }
+        },
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; no resolver is checked on n2: run `router-hosts dns connect --apply` there",
+        alarms: &[],
+    },
+    Row {
+        problem: "HookOutdated",
+        cause: |s| {
+            node(s, 2).hooks.push(Hook {
+                is_outdated: true,
+                ..Hook::default()
+            });
+        },
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; a hook of an earlier version can stop the resolver on n2: run `router-hosts dns \
+                      connect --apply` there",
+        alarms: &[],
+    },
+    Row {
+        problem: "SecondaryWrong",
+        cause: |s| {
+            let port = node(s, 2).dns.get_or_insert_default();
+            port.secondary_problems = vec!["10.0.0.2:53 does not respond".into()];
+        },
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; a secondary of n2: 10.0.0.2:53 does not respond",
+        alarms: &[],
+    },
+];

@@ -1,0 +1,144 @@
+//! The rows about certificates, clocks, data, disks and memory.
+
+use super::*;
+
+pub(super) const ROWS: &[Row] = &[
+    Row {
+        problem: "CertificateEnds",
+        cause: |s| node(s, 2).certificate_expires_at = Some(timestamp_to_wire(after(-1))),
+        verdict: "degraded",
+        explanation: "the certificate of n2, or its CA, expired at 2026-11-20T17:59:59.000Z, and new connections to this \
+                      node fail: renew it and copy it to the node",
+        alarms: &["CERTIFICATE_ENDS n2 by Node"],
+    },
+    Row {
+        problem: "CertificateEnds",
+        cause: |s| node(s, 2).certificate_expires_at = Some(timestamp_to_wire(after(7200))),
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; the certificate of n2, or its CA, expires at 2026-11-20T20:00:00.000Z, in 2 \
+                      hours: renew it and copy it to the node",
+        alarms: &["CERTIFICATE_ENDS n2 by Node"],
+    },
+    Row {
+        problem: "ClockWrong",
+        cause: |s| {
+            node(s, 2).problem = "its clock is 400 s behind the other nodes".into();
+            node(s, 2).clock_problem = node(s, 2).problem.clone();
+            s.clock_ahead_ms = [(2, -400_000)].into();
+        },
+        verdict: "degraded",
+        explanation: "n2: its clock is 400 s behind the other nodes",
+        alarms: &["CLOCK_WRONG n2 by Node"],
+    },
+    Row {
+        problem: "ClocksDiffer",
+        cause: |s| {
+            pair(s);
+            s.clock_ahead_ms = [(2, -400_000)].into();
+        },
+        verdict: "healthy",
+        explanation: "both nodes answer; the clocks of n1 and n2 differ by 400 s: correct the wrong one",
+        alarms: &["CLOCK_WRONG by Leader"],
+    },
+    Row {
+        problem: "NoClock",
+        cause: |s| (s.has_no_clock, s.now) = (true, Timestamp::from_millis(0)),
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; no clock is set (n1 shows 1970-01-01T00:00:00.000Z), so changes get wrong times",
+        alarms: &[],
+    },
+    Row {
+        problem: "StampAhead",
+        cause: |s| s.last_stamp = after(200 * 86_400),
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; the last change is 200 days ahead of the clocks: creation times of hosts are \
+                      wrong until 2027-06-08, and earlier ends may be late: check `token list` and `host list`",
+        alarms: &[],
+    },
+    Row {
+        problem: "WorkHeld",
+        cause: |s| {
+            node(s, 1).held_work =
+                "the clock of n1 is new: 2 hosts are deleted at 19:00 UTC".into();
+        },
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; the clock of n1 is new: 2 hosts are deleted at 19:00 UTC",
+        alarms: &[],
+    },
+    Row {
+        problem: "StatesDiffer",
+        cause: |s| (node(s, 1).digest, node(s, 2).digest) = ("a".into(), "b".into()),
+        verdict: "degraded",
+        explanation: "n1 and n2 differ at log index 5: one may have run on an older copy of its data \
+                      (docs/operating.md, An older copy of the data)",
+        alarms: &["STATES_DIFFER by Leader"],
+    },
+    Row {
+        problem: "HostsSaved",
+        cause: |s| node(s, 2).saved_hosts = vec!["/data/saved.json".into()],
+        verdict: "degraded",
+        explanation: "n2 had changes that the cluster lacks, and has saved its hosts in /data/saved.json: compare them \
+                      with `router-hosts import --dry-run FILE`, repeat what is missing, and delete the file",
+        alarms: &["HOSTS_SAVED n2 by Node"],
+    },
+    Row {
+        problem: "FormerNode",
+        cause: |s| node(s, 2).former_nodes = vec!["nas at nas:50051".into()],
+        verdict: "degraded",
+        explanation: "the former node nas at nas:50051 still runs, and may accept changes that this cluster lacks: stop \
+                      its service (docs/recovery.md, Former nodes)",
+        alarms: &["FORMER_NODE n2 by Node"],
+    },
+    Row {
+        problem: "SlowDisk",
+        cause: |s| node(s, 2).flush_ms = Some(100),
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; the disk of n2 needs 100 ms per flush, which can delay changes",
+        alarms: &[],
+    },
+    Row {
+        problem: "SlowDisk",
+        cause: |s| node(s, 2).flush_ms = Some(500),
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; the disk of n2 needs 500 ms per flush, which can delay changes",
+        alarms: &["SLOW_DISK n2 by Node"],
+    },
+    Row {
+        problem: "SlowDisk",
+        cause: |s| {
+            node(s, 2).flush_ms = Some(5000);
+            node(s, 2).problem = "its disk does not answer".into();
+        },
+        verdict: "degraded",
+        explanation: "n2: its disk does not answer",
+        alarms: &["SLOW_DISK n2 by Node"],
+    },
+    Row {
+        problem: "MemoryFull",
+        cause: |s| {
+            node(s, 2).memory = Some(NodeMemory {
+                limit_bytes: 64 << 20,
+                needed_bytes: 69 << 20,
+                suspended: false,
+            });
+        },
+        verdict: "degraded",
+        explanation: "n2 has no memory for new hosts and records: delete 3841 hosts, or give it more memory",
+        alarms: &[],
+    },
+    Row {
+        problem: "DataInMemory",
+        cause: |s| node(s, 2).loses_data = true,
+        verdict: "degraded",
+        explanation: "n2 keeps its data in memory, and cannot start after a reboot: move the data to a disk \
+                      (docs/operating.md, Data on another disk)",
+        alarms: &["DATA_IN_MEMORY n2 by Node"],
+    },
+    Row {
+        problem: "NodeFault",
+        cause: |s| node(s, 2).problem = "it will not take part after its next start".into(),
+        verdict: "degraded",
+        explanation: "n2: it will not take part after its next start",
+        alarms: &[],
+    },
+];

@@ -1,0 +1,118 @@
+//! The rows about the leader, the members and the third vote.
+
+use super::*;
+
+pub(super) const ROWS: &[Row] = &[
+    Row {
+        problem: "NoMajority",
+        cause: |s| {
+            silence(s, 2);
+            silence(s, 3);
+            s.confirmed.clear();
+        },
+        verdict: "no quorum",
+        explanation: "only 1 of 3 voting nodes answers (not n2, n3): hosts cannot be changed, and the last hosts files \
+                      stay in use; if the majority is lost for good, run `router-hosts cluster recover` on a node \
+                      that is left",
+        alarms: &[
+            "NO_QUORUM by Everyone",
+            "NODE_SILENT n2 by Leader",
+            "NODE_SILENT n3 by Leader",
+        ],
+    },
+    Row {
+        problem: "NodeSilent",
+        cause: |s| {
+            silence(s, 3);
+            s.silent_since.insert(3, NOW);
+        },
+        verdict: "degraded",
+        explanation: "n3 has been unreachable since 2026-11-20T18:00:00.000Z",
+        alarms: &["NODE_SILENT n3 by Leader"],
+    },
+    Row {
+        problem: "CutOff",
+        cause: |s| node(s, 1).unreached = vec![3],
+        verdict: "degraded",
+        explanation: "n3 receives no changes: leader n1 cannot reach it",
+        alarms: &[],
+    },
+    Row {
+        problem: "NotFollowing",
+        cause: |s| (s.own, s.followed) = (2, None),
+        verdict: "degraded",
+        explanation: "n2 does not follow leader n1 yet",
+        alarms: &[],
+    },
+    Row {
+        problem: "SlowLinks",
+        cause: |s| node(s, 1).slow_majority_ms = 400,
+        verdict: "degraded",
+        explanation: "changes may fail: the round trip from leader n1 to a majority takes 400 ms; repair the network, or \
+                      raise `election_timeout` in `[raft]` on all nodes",
+        alarms: &["SLOW_LINKS by Leader"],
+    },
+    Row {
+        problem: "Learner",
+        cause: |s| {
+            s.voters.pop();
+            node(s, 3).role = Role::Learner.into();
+        },
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; n3 does not vote: it gets a vote after it has kept up for some seconds",
+        alarms: &[],
+    },
+    Row {
+        problem: "NodeAlone",
+        cause: |s| {
+            pair(s);
+            hold(s, 1);
+            silence(s, 2);
+        },
+        verdict: "degraded",
+        explanation: "n2 cannot be reached; n1 continues with the third vote since 2026-11-20T18:00:00.000Z",
+        alarms: &["NODE_SILENT n2 by Leader"],
+    },
+    Row {
+        problem: "ThirdVoteHeld",
+        cause: |s| {
+            pair(s);
+            hold(s, 1);
+        },
+        verdict: "degraded",
+        explanation: "n1 has the third vote until the other node has all changes: if n1 fails now, changes stop",
+        alarms: &[],
+    },
+    Row {
+        problem: "ThirdVoteUnusable",
+        cause: |s| {
+            pair(s);
+            folder(s, 2).problem = "it is not mounted".into();
+        },
+        verdict: "degraded",
+        explanation: "if a node fails now, changes stop: n2 cannot use the third vote (it is not mounted)",
+        alarms: &["THIRD_VOTE by Leader"],
+    },
+    Row {
+        problem: "ThirdVoteMissing",
+        cause: |s| {
+            pair(s);
+            s.voters.pop();
+            folder(s, 1).not_created = "n2 cannot use /mnt/nas".into();
+        },
+        verdict: "degraded",
+        explanation: "the third vote was not created, so changes need both nodes: n2 cannot use /mnt/nas; correct that, \
+                      then run `router-hosts cluster vote add`",
+        alarms: &["THIRD_VOTE by Leader"],
+    },
+    Row {
+        problem: "ThirdVoteWaiting",
+        cause: |s| {
+            pair(s);
+            folder(s, 2).is_waiting = true;
+        },
+        verdict: "healthy",
+        explanation: "both nodes answer; the folder of the third vote has not answered n2 yet: ask again in 10 s",
+        alarms: &[],
+    },
+];
