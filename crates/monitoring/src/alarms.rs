@@ -151,7 +151,7 @@ fn reaching_majority(Survey { nodes, voters, .. }: &Survey) -> Vec<u64> {
 /// Returns the present alarms. A problem that was there `before` keeps its beginning.
 fn alarms(cluster: ClusterId, survey: &Survey, before: &[Alarm]) -> Vec<Alarm> {
     let problems = survey.problems();
-    let texts = problems.iter().filter_map(|one| one.describe().alarm);
+    let texts = problems.into_iter().filter_map(|one| one.alarm);
     let found = texts.map(|text| alarm(cluster, survey, text));
     let unknown = before.iter().filter(|earlier| is_unknown(survey, earlier));
     let mut alarms: Vec<Alarm> = Vec::new();

@@ -6,20 +6,33 @@ use std::time::Duration;
 use hosts::Timestamp;
 use proto::cluster::NodeStatus;
 
+use super::{AlarmKind, Cause, Problem, Reporter};
 use crate::limits;
+
+/// The problem of a node whose certificate has expired at `now`, or expires soon.
+pub(super) fn ending(status: &NodeStatus, now: Timestamp) -> Option<Problem<'_>> {
+    let (node, certificate) = (&*status.name, expiring(status, now)?);
+    let problem = match certificate.is_expired {
+        true => Cause::CertificateEnds.degrades(certificate.to_string()),
+        false => Cause::CertificateEnds.remarks(certificate.to_string()),
+    };
+    let alarm = (AlarmKind::CertificateEnds, node, Reporter::Node);
+    let ends = format!("The certificate of {node} was renewed.");
+    Some(problem.announces(alarm, ends).capitalized())
+}
 
 /// A certificate that has expired or expires soon. Its display includes what to do.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct ExpiringCertificate {
+struct ExpiringCertificate {
     name: String,
     at: Timestamp,
     left: Duration,
     /// It has expired: new connections with it fail.
-    pub(super) is_expired: bool,
+    is_expired: bool,
 }
 
 /// The certificate of `node`, if it has expired at `now` or expires within [`limits::CERTIFICATE_ENDS_SOON`].
-pub(super) fn expiring(node: &NodeStatus, now: Timestamp) -> Option<ExpiringCertificate> {
+fn expiring(node: &NodeStatus, now: Timestamp) -> Option<ExpiringCertificate> {
     let ends = node.certificate_expires_at.as_ref()?;
     let at = Timestamp::from_millis(u64::try_from(ends.seconds).ok()?.saturating_mul(1000));
     let left = Duration::from_millis(at.as_millis().saturating_sub(now.as_millis()));

@@ -2,13 +2,11 @@
 //!
 //! They are problems of the services behind the names, so they leave the verdict about the cluster as it is.
 
-use super::Effect::Remark;
-use super::{Description, Problem, Reporter};
+use super::{AlarmKind, Cause, Problem, Reporter};
 use hosts::Projection;
 use hosts::failover::{Mode, Why};
 use proto::cluster::NodeStatus;
 use proto::convert::timestamp_from_wire;
-use publish::hooks::alarms::AlarmKind;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// What the verdicts of a projection do to its names and addresses.
@@ -21,7 +19,7 @@ pub(crate) struct Outages {
 
 /// A name, as the nodes of one site publish it.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Name {
+struct Name {
     /// The hostname, and the site if it has one: `db.lan in berlin`.
     label: String,
     hostname: String,
@@ -35,7 +33,7 @@ pub(crate) struct Name {
 
 /// An address with at least one target that is down.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct DeadAddress {
+struct DeadAddress {
     address: String,
     /// The checks that fail, each with its reason.
     checks: String,
@@ -45,7 +43,7 @@ pub(crate) struct DeadAddress {
 
 /// The place of a problem among those of its kind, from 0.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub(crate) struct Place {
+struct Place {
     index: usize,
     count: usize,
 }
@@ -87,21 +85,22 @@ impl Outages {
 
     /// The problems, the most urgent ones first.
     pub(super) fn problems(&self) -> impl Iterator<Item = Problem<'_>> {
-        let down = placed(&self.down).map(|(name, place)| Problem::NameDown { name, place });
-        let moved = placed(&self.moved).map(|(name, place)| Problem::NameMoved { name, place });
+        let down = placed(&self.down).map(|(name, place)| name.down(place));
+        let moved = placed(&self.moved).map(|(name, place)| name.moved(place));
         let addresses = placed(&self.addresses);
-        let addresses = addresses.map(|(address, place)| Problem::AddressDown { address, place });
+        let addresses = addresses.map(|(address, place)| address.down(place));
         down.chain(moved).chain(addresses)
     }
 }
 
-pub(super) fn deciding_alone(node: &NodeStatus) -> Option<Problem<'_>> {
-    let alone = node.alone.as_ref()?;
-    Some(Problem::DecidesAlone {
-        node: &node.name,
-        since: timestamp_from_wire("since", alone.since).unwrap_or_default(),
-        names: alone.moves.len(),
-    })
+/// A node without a majority follows its own verdicts. This is no alarm: the missing majority and each move are alarms.
+pub(super) fn deciding_alone(status: &NodeStatus) -> Option<Problem<'_>> {
+    let (node, alone) = (&status.name, status.alone.as_ref()?);
+    let since = timestamp_from_wire("since", alone.since).unwrap_or_default();
+    Some(Cause::DecidesAlone.degrades(format!(
+        "{node} decides alone since {since}, and has moved {}",
+        hosts::counted(alone.moves.len(), "name")
+    )))
 }
 
 /// The failing answers on which the nodes of a site agree. A node that does not answer has no site.
@@ -112,10 +111,18 @@ pub(super) fn failing_answers(nodes: &[NodeStatus]) -> Vec<Problem<'_>> {
         let own = node.failing_answers.iter();
         answers.extend(own.filter(|it| site().all(|other| other.failing_answers.contains(it))));
     }
-    answers
-        .into_iter()
-        .map(|answer| Problem::AnswerFails { answer })
-        .collect()
+    answers.into_iter().map(|it| failing_answer(it)).collect()
+}
+
+/// All nodes of a site find an address down that they answer, and the majority finds it up.
+fn failing_answer(answer: &str) -> Problem<'_> {
+    let sentence = format!("{answer}, is down for all nodes of that site");
+    let problem = Cause::AnswerFails.remarks(sentence.clone()).raises(
+        (AlarmKind::AddressDown, "", Reporter::Leader),
+        format!("{sentence}: repair the link, or give the site its own list with `router-hosts failover set --site`."),
+        format!("{answer}, is up for that site again, or is no longer answered."),
+    );
+    problem.about(answer)
 }
 
 fn dead_addresses(hosts: &Projection) -> Vec<DeadAddress> {
@@ -150,7 +157,7 @@ fn placed<T>(all: &[T]) -> impl Iterator<Item = (&T, Place)> {
 }
 
 impl Name {
-    pub(super) fn describe_down(&self, place: Place) -> Description<'_> {
+    fn down(&self, place: Place) -> Problem<'_> {
         let Self {
             label,
             hostname,
@@ -173,12 +180,12 @@ impl Name {
             "{sentence}: {remedy}; `router-hosts failover show {hostname}` has the reasons."
         );
         let ends = format!("{label} has a healthy address again, or is no longer checked.");
-        let described = place.lists(sentence, "names have no healthy address");
+        let problem = place.lists(Cause::NameDown, sentence, "names have no healthy address");
         let alarm = (AlarmKind::NameDown, "", self.reporter);
-        described.raises(alarm, begins, ends).about(label)
+        problem.raises(alarm, begins, ends).about(label)
     }
 
-    pub(super) fn describe_moved(&self, place: Place) -> Description<'_> {
+    fn moved(&self, place: Place) -> Problem<'_> {
         let Self {
             label,
             hostname,
@@ -196,14 +203,14 @@ impl Name {
         };
         // The name may also have lost its last address, which is an alarm of its own.
         let ends = format!("{label} is no longer on a healthy standby.");
-        let described = place.lists(sentence, "names have moved");
+        let problem = place.lists(Cause::NameMoved, sentence, "names have moved");
         let alarm = (AlarmKind::NameMoved, "", self.reporter);
-        described.raises(alarm, begins, ends).about(label)
+        problem.raises(alarm, begins, ends).about(label)
     }
 }
 
 impl DeadAddress {
-    pub(super) fn describe(&self, place: Place) -> Description<'_> {
+    fn down(&self, place: Place) -> Problem<'_> {
         let Self {
             address,
             checks,
@@ -214,22 +221,22 @@ impl DeadAddress {
             "{sentence}: start its service, or run `router-hosts failover drain {address}` during maintenance."
         );
         let ends = format!("{address} is up again, or is no longer in use.");
-        let described = place.lists(sentence, "addresses are down");
+        let problem = place.lists(Cause::AddressDown, sentence, "addresses are down");
         let alarm = (AlarmKind::AddressDown, "", Reporter::Leader);
         match is_in_use {
-            true => described.raises(alarm, begins, ends).about(address),
-            false => described,
+            true => problem.raises(alarm, begins, ends).about(address),
+            false => problem,
         }
     }
 }
 
 impl Place {
     /// The first problems of a kind have their `sentence` in the status, and the `others` are counted.
-    fn lists<'a>(self, sentence: String, others: &str) -> Description<'a> {
+    fn lists<'a>(self, cause: Cause, sentence: String, others: &str) -> Problem<'a> {
         match self.index {
-            _ if self.index < LISTED_MAX || self.count == LISTED_MAX + 1 => Remark.says(sentence),
-            LISTED_MAX => Remark.says(format!("{} more {others}", self.count - LISTED_MAX)),
-            _ => Description::SILENT,
+            index if index < LISTED_MAX || self.count == LISTED_MAX + 1 => cause.remarks(sentence),
+            LISTED_MAX => cause.remarks(format!("{} more {others}", self.count - LISTED_MAX)),
+            _ => cause.hidden(),
         }
     }
 }
@@ -306,7 +313,7 @@ pub(super) mod tests {
 
     /// The kind, the object and the first text of each alarm.
     fn alarms(outages: &Outages) -> Vec<(&'static str, String, String)> {
-        let alarms = outages.problems().filter_map(|one| one.describe().alarm);
+        let alarms = outages.problems().filter_map(|one| one.alarm);
         let alarms = alarms.map(|one| (one.kind.as_str(), one.object.to_owned(), one.begins));
         alarms.collect()
     }

@@ -1,10 +1,20 @@
-//! Describes the files with hosts and records that the cluster lacks.
+//! The problem of files with hosts and records that the cluster lacks.
 
-/// How the name of a note begins: the former node whose name follows has saved its hosts.
+use super::{AlarmKind, Cause, Problem, Reporter};
+use proto::cluster::NodeStatus;
+
+/// The prefix of a marker file, which says that a former node has saved its hosts. The name of that node follows.
 pub const SAVED_ON: &str = "saved-hosts-on-";
 
+pub(super) fn problem(status: &NodeStatus) -> Option<Problem<'_>> {
+    let node = (!status.saved_hosts.is_empty()).then_some(&*status.name)?;
+    let problem = Cause::HostsSaved.degrades(sentence(node, &status.saved_hosts));
+    let ends = format!("The saved hosts of {node} were deleted.");
+    Some(problem.announces((AlarmKind::HostsSaved, node, Reporter::Node), ends))
+}
+
 /// What to do with the `files` in the data directory of `node`.
-pub(super) fn sentence(node: &str, files: &[String]) -> String {
+fn sentence(node: &str, files: &[String]) -> String {
     let (mut own, mut sentences) = (Vec::new(), Vec::new());
     for file in files {
         match file.rsplit_once(SAVED_ON) {

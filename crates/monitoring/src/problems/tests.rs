@@ -8,16 +8,18 @@ mod services;
 use super::failover::tests::outages;
 use super::*;
 use crate::cluster_status::third_vote::combined;
+use hosts::Timestamp;
 use hosts::failover::Mode;
 use proto::cluster::virtual_address::State;
 use proto::cluster::{
-    NodeMemory, NodeStatus, Published, Role, VoteFolderStatus, hook, resolver_check,
+    Hook, NodeMemory, NodeStatus, Published, ResolverCheck, Role, VirtualAddress, VoteFolderStatus,
+    hook, resolver_check,
 };
 use proto::convert::timestamp_to_wire;
 use std::collections::BTreeSet;
 
 struct Row {
-    /// The variant of [`Problem`].
+    /// The variant of [`Cause`].
     problem: &'static str,
     /// Turns a healthy cluster of n1, n2 and n3, in which n1 leads and answers, into one with the problem.
     cause: fn(&mut Survey),
@@ -38,7 +40,7 @@ fn each_problem_has_its_verdict_its_sentence_and_its_alarm() {
     for row in rows() {
         let survey = survey(row.cause);
         let problems = survey.problems();
-        let is_variant = |one| format!("{one:?}").split(' ').next() == Some(row.problem);
+        let is_variant = |one: &Problem<'_>| format!("{:?}", one.cause) == row.problem;
         assert!(
             problems.iter().any(is_variant),
             "{}: {problems:?}",
@@ -61,14 +63,9 @@ fn each_problem_has_its_verdict_its_sentence_and_its_alarm() {
 #[test]
 fn each_variant_has_a_row() {
     let source = include_str!("../problems.rs");
-    let (_, variants) = source.split_once("enum Problem<'a> {").unwrap();
+    let (_, variants) = source.split_once("enum Cause {").unwrap();
     let (variants, _) = variants.split_once("\n}").unwrap();
-    let names = variants
-        .lines()
-        .filter_map(|line| line.strip_prefix("    ")?.split([' ', ',']).next());
-    let names: BTreeSet<_> = names
-        .filter(|name| name.starts_with(char::is_uppercase))
-        .collect();
+    let names = BTreeSet::from_iter(variants.split_terminator(',').map(str::trim));
     assert_eq!(names, rows().map(|row| row.problem).collect());
 }
 
@@ -314,7 +311,7 @@ pub(crate) fn status(survey: &Survey) -> (&'static str, String) {
 
 fn alarms(survey: &Survey) -> Vec<String> {
     let problems = survey.problems();
-    let alarms = problems.iter().filter_map(|one| one.describe().alarm);
+    let alarms = problems.into_iter().filter_map(|one| one.alarm);
     let shown = alarms.map(|alarm| {
         let subject = format!("{} {}", alarm.kind.as_str(), alarm.node);
         format!("{} by {:?}", subject.trim_end(), alarm.reporter)

@@ -1,7 +1,7 @@
 //! The problems of two nodes with a third vote.
 
 use super::leader::{EFFECT, WAY_OUT, takes_part};
-use super::{Problem, Survey};
+use super::{AlarmKind, Cause, Problem, Reporter, Survey};
 use crate::cluster_status::third_vote::why_not_alone;
 use hosts::Timestamp;
 use proto::cluster::{NodeStatus, ThirdVote};
@@ -18,18 +18,15 @@ pub(super) fn problems(survey: &Survey) -> Vec<Problem<'_>> {
     let cause = third_vote.problem.as_str();
     let mut problems = Vec::new();
     match holder {
-        Some((node, since)) if is_one_away => problems.push(Problem::NodeAlone {
-            node,
-            since,
-            changes: third_vote.changes_alone,
-            first: third_vote.first_alone,
-        }),
-        Some((node, _)) if cause.is_empty() => problems.push(Problem::ThirdVoteHeld { node }),
+        Some((node, since)) if is_one_away => problems.push(alone(node, since, third_vote)),
+        Some((node, _)) if cause.is_empty() => problems.push(Cause::ThirdVoteHeld.degrades(format!(
+            "{node} has the third vote until the other node has all changes: if {node} fails now, changes stop"
+        ))),
         _ => {}
     }
     if !cause.is_empty() {
         let is_alone = is_one_away && holder.is_some();
-        problems.push(Problem::ThirdVoteUnusable { cause, is_alone });
+        problems.push(unusable(cause, is_alone));
         return problems;
     }
     let is_waiting = |node: &&NodeStatus| {
@@ -38,8 +35,39 @@ pub(super) fn problems(survey: &Survey) -> Vec<Problem<'_>> {
             .is_some_and(|folder| folder.is_waiting)
     };
     let waiting = survey.nodes.iter().filter(is_waiting);
-    problems.extend(waiting.map(|node| Problem::ThirdVoteWaiting { node: &node.name }));
+    // A disk that was asleep is no fault. After 10 s, the node reports the folder as unusable.
+    problems.extend(waiting.map(|NodeStatus { name: node, .. }| {
+        Cause::ThirdVoteWaiting.remarks(format!(
+            "the folder of the third vote has not answered {node} yet: ask again in 10 s"
+        ))
+    }));
     problems
+}
+
+/// One of two nodes continues alone. This is no alarm, because the silence of the other node is one.
+fn alone<'a>(node: &str, since: Timestamp, third_vote: &ThirdVote) -> Problem<'a> {
+    let first = third_vote.first_alone;
+    let changes = match third_vote.changes_alone {
+        0 => String::new(),
+        1 => format!(": 1 change, revision {first}, is on {node} only"),
+        changes => format!(": {changes} changes, from revision {first} on, are on {node} only"),
+    };
+    let sentence = format!("{node} continues with the third vote since {since}{changes}");
+    Cause::NodeAlone.degrades(sentence)
+}
+
+/// One of two nodes could not take the third vote. A node that `is_alone` could not take it again after a restart.
+fn unusable<'a>(cause: &str, is_alone: bool) -> Problem<'a> {
+    let event = match is_alone {
+        true => "it restarts",
+        false => "a node fails",
+    };
+    let sentence = format!("if {event} now, changes stop: {cause}");
+    Cause::ThirdVoteUnusable.degrades(sentence).raises(
+        ALARM,
+        format!("If {event} now, changes stop: {cause}; repair the folder, then run `router-hosts cluster vote add`."),
+        WORKS.to_owned(),
+    )
 }
 
 /// The problem of two voting nodes without a third vote, if either was given a folder for one.
@@ -54,9 +82,18 @@ fn missing(survey: &Survey) -> Option<Problem<'_>> {
         let folder = survey.leader().ok()?.vote_folder.as_ref()?;
         Some(folder.not_created.clone()).filter(|why| !why.is_empty())
     };
-    let cause = voting.clone().find_map(why_not_alone).or_else(refusal);
-    Some(Problem::ThirdVoteMissing { cause })
+    let cause = match voting.clone().find_map(why_not_alone).or_else(refusal) {
+        Some(cause) => format!("{cause}; correct that, then run `router-hosts cluster vote add`"),
+        None => "the nodes have not tested its folder yet".to_owned(),
+    };
+    let sentence = format!("the third vote was not created, so changes need both nodes: {cause}");
+    let problem = Cause::ThirdVoteMissing.degrades(sentence);
+    Some(problem.announces(ALARM, WORKS.to_owned()).capitalized())
 }
+
+const ALARM: (AlarmKind, &str, Reporter) = (AlarmKind::ThirdVote, "", Reporter::Leader);
+
+const WORKS: &str = "The third vote works, or is no longer wanted.";
 
 /// Why one of the two nodes accepts no changes. `down` are the names of those that take no part.
 pub(super) fn why_stopped(third_vote: &ThirdVote, nodes: &[NodeStatus], down: &str) -> String {

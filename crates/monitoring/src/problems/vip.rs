@@ -1,9 +1,8 @@
 //! The problems of virtual addresses. Each site has its own holder of an address.
 
-use super::{AlarmText, Description, Effect, Problem, Reporter};
+use super::{AlarmKind, Cause, Problem, Reporter};
 use proto::cluster::virtual_address::State;
 use proto::cluster::{NodeStatus, VirtualAddress};
-use publish::hooks::alarms::AlarmKind;
 use std::collections::BTreeMap;
 
 /// How long a state lasts before it counts: a move, and the start of keepalived, are over by then.
@@ -35,18 +34,21 @@ pub(super) fn problems(nodes: &[NodeStatus]) -> Vec<Problem<'_>> {
             .collect();
         let is_known = all_answer && !address.is_empty() && settled().count() == machines.len();
         if holders.len() > 1 || (holders.is_empty() && is_known) {
-            all.push(Problem::VipHolders { address, holders });
+            all.push(wrong_holders(address, &holders));
         } else if let ([(node, _)], true) = (&*machines, is_known) {
-            all.push(Problem::VipAlone { address, node });
+            all.push(Cause::VipAlone.remarks(format!(
+                "only {node} can take {address}: run `router-hosts vip add {address}` on another node"
+            )));
         }
         let unable =
             settled().filter(|(_, it)| matches!(it.state(), State::Unfit | State::Stopped));
-        all.extend(unable.map(|(node, vip)| Problem::VipUnfit { node, vip }));
+        all.extend(unable.map(|(node, vip)| unfit(node, vip)));
     }
     all
 }
 
-pub(super) fn describe_holders<'a>(address: &'a str, holders: &[&str]) -> Description<'a> {
+/// No node holds `address`, or several do.
+fn wrong_holders<'a>(address: &'a str, holders: &[&str]) -> Problem<'a> {
     let sentence = match holders {
         [] => format!(
             "{address} is held by no node, so devices get no answers: see `router-hosts vip list`"
@@ -56,44 +58,21 @@ pub(super) fn describe_holders<'a>(address: &'a str, holders: &[&str]) -> Descri
             holders.join(" and ")
         ),
     };
-    raised(
-        sentence,
-        "",
-        address,
-        format!("{address} has one holder again."),
-    )
+    let alarm = (AlarmKind::Vip, "", Reporter::Leader);
+    let ends = format!("{address} has one holder again.");
+    let problem = Cause::VipHolders.degrades(sentence);
+    problem.announces(alarm, ends).about(address)
 }
 
-pub(super) fn describe_unfit<'a>(node: &'a str, vip: &'a VirtualAddress) -> Description<'a> {
+fn unfit<'a>(node: &'a str, vip: &'a VirtualAddress) -> Problem<'a> {
     let address = if vip.address.is_empty() {
         "its virtual addresses"
     } else {
         &vip.address
     };
     let sentence = format!("{node} cannot take {address}: {}", vip.cause);
-    raised(
-        sentence,
-        node,
-        &vip.address,
-        format!("{node} can take {address} again."),
-    )
-}
-
-fn raised<'a>(sentence: String, node: &'a str, object: &'a str, ends: String) -> Description<'a> {
-    let alarm = AlarmText {
-        kind: AlarmKind::Vip,
-        node,
-        object,
-        reporter: if node.is_empty() {
-            Reporter::Leader
-        } else {
-            Reporter::Node
-        },
-        begins: format!("{sentence}."),
-        ends,
-    };
-    Description {
-        alarm: Some(alarm),
-        ..Effect::Degrades.says(sentence)
-    }
+    let alarm = (AlarmKind::Vip, node, Reporter::Node);
+    let ends = format!("{node} can take {address} again.");
+    let problem = Cause::VipUnfit.degrades(sentence);
+    problem.announces(alarm, ends).about(&vip.address)
 }

@@ -1,0 +1,70 @@
+//! The problems of hosts files and hooks.
+
+use super::{AlarmKind, Cause, Problem, Reporter, Survey};
+use crate::cluster_status::hooks;
+use cluster::members::is_suspended;
+use proto::cluster::NodeStatus;
+
+/// A node cannot write its hosts file, or the file lacks changes that every file should have.
+pub(super) fn late<'a>(survey: &Survey, status: &'a NodeStatus) -> Option<Problem<'a>> {
+    let node = (!is_suspended(status)).then_some(&*status.name)?;
+    let error = status.published.as_ref().map_or("", |file| &file.error);
+    if !error.is_empty() {
+        let sentence = format!("{node} cannot write its file: {error}");
+        return Some(Cause::FileUnwritable.degrades(sentence).raises(
+            (AlarmKind::FileLate, node, Reporter::Node),
+            format!("{node} cannot write its hosts file: {error}."),
+            is_complete(node),
+        ));
+    }
+    let since = *survey.stale_since.get(&status.id)?;
+    let sentence = format!("the hosts file of {node} lacks changes since {since}");
+    let shown_from = since.as_millis().saturating_add(STALE_TOLERATED_MS);
+    let problem = match shown_from <= survey.now.as_millis() {
+        true => Cause::FileStale.degrades(sentence),
+        false => Cause::FileStale.hidden(),
+    };
+    // The leader reports it too, because a node whose disk hangs may not notice the delay.
+    Some(problem.raises(
+        (AlarmKind::FileLate, node, Reporter::NodeAndLeader),
+        format!(
+            "The hosts file of {node} lacks changes: look at the log of {node} for the reason."
+        ),
+        is_complete(node),
+    ))
+}
+
+/// The text for the end of [`AlarmKind::FileLate`].
+pub(super) fn is_complete(node: &str) -> String {
+    format!("The hosts file of {node} has all changes again.")
+}
+
+/// The hooks of a node whose last run has failed.
+pub(super) fn failed_hooks(status: &NodeStatus) -> impl Iterator<Item = Problem<'_>> {
+    hooks::failed(status).map(|hook| {
+        let (node, name, detail, revision) = (&status.name, &hook.name, &hook.detail, hook.revision);
+        if hooks::is_for_alarms(hook) {
+            // No alarm: the hook that would send it is the one that fails.
+            return Cause::HookFails.degrades(format!("{node}: the hook `{name}` failed: {detail}"));
+        }
+        let sentence = format!("{node}: the hook `{name}` failed at revision {revision}: {detail}");
+        let problem = Cause::HookFails.degrades(sentence).raises(
+            (AlarmKind::HookFails, node, Reporter::Node),
+            format!("The hook `{name}` of {node} failed: {detail}; correct its command, or look at the log of {node}."),
+            format!("The hook `{name}` of {node} no longer fails."),
+        );
+        problem.about(name)
+    })
+}
+
+pub(super) fn outdated_hooks(nodes: &[NodeStatus]) -> Option<Problem<'_>> {
+    let has_one = |node: &&NodeStatus| node.hooks.iter().any(|hook| hook.is_outdated);
+    let names = Vec::from_iter(nodes.iter().filter(has_one).map(|node| &*node.name));
+    (!names.is_empty()).then(|| Cause::HookOutdated.remarks(format!(
+        "a hook of an earlier version can stop the resolver on {}: run `router-hosts dns connect --apply` there",
+        names.join(", ")
+    )))
+}
+
+/// How long a hosts file may be outdated before the status reports it: a large import takes time to reach every node.
+const STALE_TOLERATED_MS: u64 = 30_000;

@@ -1,0 +1,91 @@
+//! The problems of the leader and the members: who answers, who follows, and who votes.
+
+use super::leader::WAY_OUT;
+use super::{AlarmKind, Cause, Effect, Problem, Reporter, Survey};
+use ::third_vote::is_third_vote;
+use cluster::members::is_due;
+use proto::cluster::{NodeStatus, Role};
+
+pub(super) fn no_majority(survey: &Survey) -> Option<Problem<'_>> {
+    let reason = survey.leader().err()?;
+    let (own, silent) = (survey.own_name(), survey.silent_names());
+    let next = match silent.is_empty() {
+        true => "run `router-hosts cluster status` for the reason".to_owned(),
+        false => format!(
+            "start the nodes that do not answer ({}), or repair the network between them; {WAY_OUT}",
+            silent.join(", ")
+        ),
+    };
+    Some(Cause::NoMajority.problem(Effect::Stops, Some(reason)).raises(
+        (AlarmKind::NoQuorum, "", Reporter::Everyone),
+        format!("{own} sees no leader with a majority of the nodes, so hosts cannot be changed: {next}."),
+        "A leader has a majority of the nodes again, and hosts can be changed.".to_owned(),
+    ))
+}
+
+/// A node does not answer. The peer monitor needs some seconds to know since when.
+pub(super) fn silent<'a>(survey: &Survey, status: &'a NodeStatus) -> Option<Problem<'a>> {
+    let node = (!status.reachable).then_some(&*status.name)?;
+    let sentence = match survey.silent_since.get(&status.id) {
+        Some(since) => format!("{node} has been unreachable since {since}"),
+        None => format!("{node} cannot be reached"),
+    };
+    Some(Cause::NodeSilent.degrades(sentence).raises(
+        (AlarmKind::NodeSilent, node, Reporter::Leader),
+        format!("{node} does not answer: check its power and its network, and whether router-hosts runs there."),
+        format!("{node} answers again, or was removed from the cluster."),
+    ))
+}
+
+/// This node forwards changes to another node than the leader, or to none. A node that the leader does not reach is
+/// [`cut_off`] instead.
+pub(super) fn not_following(survey: &Survey) -> Option<Problem<'_>> {
+    let leader = survey.leader().ok()?;
+    let is_astray = survey.followed != Some(leader.id) && !leader.unreached.contains(&survey.own);
+    let (node, leader) = (is_astray.then(|| survey.own_name())?, &leader.name);
+    Some(Cause::NotFollowing.degrades(format!("{node} does not follow leader {leader} yet")))
+}
+
+/// The nodes that answer this node, but not `leader`.
+pub(super) fn cut_off<'a>(
+    survey: &'a Survey,
+    leader: &'a NodeStatus,
+) -> impl Iterator<Item = Problem<'a>> {
+    let is_cut_off = |node: &&NodeStatus| node.reachable && leader.unreached.contains(&node.id);
+    survey.nodes.iter().filter(is_cut_off).map(|node| {
+        let (node, leader) = (&node.name, &leader.name);
+        let sentence = format!("{node} receives no changes: leader {leader} cannot reach it");
+        Cause::CutOff.degrades(sentence)
+    })
+}
+
+/// The round trip from the leader to a majority is too long for the leader's lease.
+pub(super) fn slow_links(survey: &Survey) -> Option<Problem<'_>> {
+    let leader = survey.leader().ok().filter(|it| it.slow_majority_ms > 0)?;
+    let (leader, round_trip_ms) = (&leader.name, leader.slow_majority_ms);
+    let problem = Cause::SlowLinks.degrades(format!(
+        "changes may fail: the round trip from leader {leader} to a majority takes {round_trip_ms} ms; repair \
+         the network, or raise `election_timeout` in `[raft]` on all nodes"
+    ));
+    let alarm = (AlarmKind::SlowLinks, "", Reporter::Leader);
+    let ends = "The links of the leader are fast enough again.".to_owned();
+    Some(problem.announces(alarm, ends).capitalized())
+}
+
+/// The learners that answer. A node that has just joined does not know the voters, and names no learner.
+pub(super) fn learners(Survey { nodes, voters, .. }: &Survey) -> Vec<Problem<'_>> {
+    let voting = voters.iter().filter(|id| !is_third_vote(**id)).count();
+    let is_learner = |node: &&NodeStatus| voting > 0 && node.role() == Role::Learner;
+    let learners = nodes.iter().filter(is_learner);
+    let (free, prevented): (Vec<_>, Vec<_>) =
+        learners.partition(|node| node.vote_obstacle.is_empty());
+    let reason = match is_due(voting, free.len()) {
+        true => "it gets a vote after it has kept up for some seconds",
+        false => "it is in reserve until a voter is removed or another node is added",
+    };
+    let free = free.into_iter().map(|node| (&node.name, reason));
+    let prevented = prevented.into_iter();
+    let all = free.chain(prevented.map(|node| (&node.name, &*node.vote_obstacle)));
+    all.map(|(node, reason)| Cause::Learner.remarks(format!("{node} does not vote: {reason}")))
+        .collect()
+}
