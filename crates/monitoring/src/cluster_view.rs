@@ -4,6 +4,7 @@
 
 use crate::cluster_status::third_vote::combined;
 use crate::cluster_status::{StatusCollector, overview};
+use crate::peer_monitor::{StaleFiles, UnreachablePeers};
 use hosts::{Projection, Revision};
 use proto::cluster::NodeStatus;
 use proto::peer::PeerStatus;
@@ -18,6 +19,10 @@ pub struct ClusterView {
     pub others: BTreeMap<u64, SeenNode>,
     /// Whether nodes had different states at one log index or revision.
     pub states_differ: bool,
+    /// The members that do not answer.
+    pub unreachable: UnreachablePeers,
+    /// The nodes with an outdated hosts file, including this node.
+    pub(crate) stale_files: StaleFiles,
 }
 
 /// Another node.
@@ -74,9 +79,9 @@ impl ClusterView {
 impl StatusCollector {
     /// How many more voters may fail before changes stop, as far as this node knows. 0 if they have stopped.
     pub fn spare_voters(&self) -> usize {
-        let voters = self.members.voters();
+        let voters = self.handles.members.voters();
         let own = self.own_status();
-        let view = self.view.borrow();
+        let view = self.board.view.borrow();
         let others = view.others.values().filter(|node| node.is_up);
         let nodes = others.filter_map(|node| node.status.clone()).chain([own]);
         let nodes: Vec<_> = nodes.collect();

@@ -40,6 +40,7 @@ use file_lateness::FileLateness;
 use hosts::Timestamp;
 use raft_store::histogram::Histogram;
 use std::sync::Arc;
+use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
 /// The parts of a node that the answers come from.
@@ -71,6 +72,8 @@ struct Node {
     sources: Sources,
     /// The address of the port, as configured.
     listen: String,
+    /// Receives why the port is not open.
+    port_problem: watch::Sender<String>,
     contact: LeaderContact,
     lateness: FileLateness,
     started: Timestamp,
@@ -79,17 +82,19 @@ struct Node {
 /// Answers requests at `listen`, `HOST:PORT`, until `stop`.
 ///
 /// # Errors
-/// None: a port that cannot be opened is reported in the status, and tried again.
+/// None: a port that cannot be opened is reported to `port_problem`, and tried again.
 pub async fn run(
     sources: Sources,
     network: Arc<dyn Network>,
     listen: String,
+    port_problem: watch::Sender<String>,
     stop: CancellationToken,
 ) -> PartResult {
     let node = Arc::new(Node {
-        started: sources.cluster.clock.now(),
+        started: sources.cluster.handles.clock.now(),
         sources,
         listen,
+        port_problem,
         contact: LeaderContact::default(),
         lateness: FileLateness::default(),
     });
@@ -97,7 +102,7 @@ pub async fn run(
     // Only `stop` ends one of them.
     tokio::select! {
         () = port::serve(&node, &*network) => {}
-        () = node.contact.follow(cluster) => {}
+        () = node.contact.follow(&cluster.handles) => {}
         () = node.lateness.follow(cluster) => {}
         () = stop.cancelled() => {}
     }

@@ -1,5 +1,6 @@
 //! How long this node has had no leader that works, and how often the leader has changed.
 
+use crate::Handles;
 use crate::cluster_status::StatusCollector;
 use cluster::raft::{WatchReceiver as _, known_leader, lease, led_term, quorum_silence};
 use parking_lot::{Mutex, MutexGuard};
@@ -36,12 +37,12 @@ impl Default for LeaderContact {
 
 impl LeaderContact {
     /// Records the leaders that this node follows. Never returns.
-    pub(crate) async fn follow(&self, cluster: &StatusCollector) {
-        let mut metrics = cluster.raft.server_metrics();
+    pub(crate) async fn follow(&self, Handles { raft, peers, .. }: &Handles) {
+        let mut metrics = raft.server_metrics();
         loop {
             let leader = metrics.borrow_watched().current_leader;
             self.note(leader, |last| {
-                let heard = cluster.peers.last_heard(last);
+                let heard = peers.last_heard(last);
                 heard.unwrap_or_else(Instant::now)
             });
             if metrics.changed().await.is_err() {
@@ -74,10 +75,10 @@ impl LeaderContact {
 
     /// For how long this node has heard no leader; zero while one works. A leader itself counts the time since a
     /// majority last answered it.
-    pub(crate) fn silence(&self, cluster: &StatusCollector) -> Duration {
-        let StatusCollector {
+    pub(crate) fn silence(&self, handles: &Handles) -> Duration {
+        let Handles {
             raft, peers, id, ..
-        } = cluster;
+        } = handles;
         let silence = match known_leader(raft) {
             Some(leader) if leader == *id => match led_term(raft) {
                 Some(_) => return Duration::ZERO,
@@ -96,9 +97,10 @@ impl LeaderContact {
 
     /// Whether changes can be committed, as far as this node knows: it hears a leader, and that one reaches a majority.
     pub(crate) fn has_quorum(&self, cluster: &StatusCollector) -> bool {
-        let (voters, leader) = (cluster.members.voters(), known_leader(&cluster.raft));
-        let is_heard = self.silence(cluster) == Duration::ZERO;
-        let view = cluster.view.borrow();
+        let voters = cluster.handles.members.voters();
+        let leader = known_leader(&cluster.handles.raft);
+        let is_heard = self.silence(&cluster.handles) == Duration::ZERO;
+        let view = cluster.board.view.borrow();
         let leader = leader.and_then(|leader| view.others.get(&leader));
         let status = leader.and_then(|leader| leader.status.as_ref());
         let reaches_majority = |NodeStatus { unreached, .. }: &NodeStatus| {

@@ -1,22 +1,25 @@
 //! What a node reports about itself and its cluster: the status, alarms, health checks and metrics.
 //!
 //! [`cluster_status`] collects the states of all nodes on request. [`peer_monitor`] polls them in the background, for
-//! the alarms and for the [`cluster_view`], from which [`http`] answers without a call to another node. The verdict
-//! and the alarms are both derived from the list in `problems`.
+//! the [`alarms`] and for the [`cluster_view`], from which [`http`] answers without a call to another node. The verdict
+//! and the alarms are both derived from the list in `problems`. The other parts of a node report on the
+//! [`StatusBoard`].
 #![forbid(unsafe_code)]
 
-mod alarms;
+pub mod alarms;
+mod board;
 pub mod cluster_status;
 pub mod cluster_view;
+mod handles;
 pub mod http;
 mod leader_contact;
 pub mod limits;
-pub mod notes;
 pub mod peer_monitor;
 mod problems;
 pub mod resolver;
 pub mod secondaries;
 pub mod watchers;
 
-pub use alarms::Outlook;
+pub use board::{NodeFacts, StatusBoard, WebState};
+pub use handles::Handles;
 pub use problems::SAVED_ON;

@@ -12,24 +12,23 @@ mod stale_files;
 mod unreachable;
 
 use idle_polls::IdlePolls;
-pub use stale_files::StaleFiles;
+pub(crate) use stale_files::StaleFiles;
 pub use unreachable::UnreachablePeers;
 
-use crate::cluster_status::StatusCollector;
-use crate::cluster_status::destinations::POLL_TIME;
+use crate::Handles;
+use crate::alarms::{Alarm, Outlook, POLL_TIME, derive};
+use crate::cluster_status::{StatusCollector, silent_status};
+use crate::cluster_view::ClusterView;
 use cluster::clock_skew::{ClockReading, Clocks};
 use cluster::divergence::{Diverged, Divergence};
 use cluster::leader::EditSessions;
 use cluster::leadership_transfer;
-use cluster::peers::Peers;
 use cluster::raft::WatchReceiver as _;
 use cluster::tasks::PartResult;
 use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
-use identity::clock::Clock;
 use proto::cluster::{NodeStatus, Role};
 use proto::peer::PeerStatus;
-use publish::hooks::alarms::Alarm;
 use slow_links::{Comparisons, LeaderLinks, Successor, is_witness};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -44,10 +43,12 @@ use tokio_util::sync::CancellationToken;
 pub struct PeerMonitor {
     /// Collects the states of the nodes.
     pub cluster: Arc<StatusCollector>,
-    /// The other nodes.
-    pub peers: Arc<Peers>,
-    /// This node's clock.
-    pub clock: Arc<dyn Clock>,
+    /// Raft, the peers and the clock.
+    pub handles: Handles,
+    /// Receives the result of each poll.
+    pub view: watch::Sender<ClusterView>,
+    /// Receives what the tasks of the destinations need of each poll.
+    pub outlook: watch::Sender<Outlook>,
     /// Receives the verdict about the clocks.
     pub clocks: watch::Sender<Clocks>,
     /// The edit sessions of this node while it leads.
@@ -82,33 +83,36 @@ impl PeerMonitor {
                 _ = ticks.tick() => {}
                 () = stop.cancelled() => return Ok(()),
             }
-            let applied = self.cluster.applied.borrow().index().unwrap_or(0);
+            let applied = self.handles.applied.borrow().index().unwrap_or(0);
             if idle_polls.leaves_out(applied, self.is_steady() && !comparisons.are_in_progress()) {
                 continue;
             }
             // Read the clock before the requests: a jump during them is detected at the next poll.
             let reading = self.clock_reading();
             let answers = self.ask().await;
-            let members = self.cluster.members.nodes().into_keys();
-            let silent = members.filter(|id| *id != self.cluster.id && !answers.contains_key(id));
-            self.cluster
-                .unreachable
-                .note(&silent.collect(), self.clock.now());
+            let Handles {
+                id, members, clock, ..
+            } = &self.handles;
+            let others = members.nodes().into_keys();
+            let silent = others.filter(|other| other != id && !answers.contains_key(other));
+            let (silent, now) = (silent.collect(), clock.now());
+            // The status of a leader lists the silent members, so they are recorded first.
+            self.view
+                .send_modify(|view| view.unreachable.note(&silent, now));
             let own = self.cluster.own_status();
             let nodes: Vec<NodeStatus> = answers
                 .values()
                 .filter_map(|(status, _)| status.node.clone())
                 .collect();
-            let all = nodes.iter().chain([&own]);
-            self.cluster.stale_files.note(all, self.clock.now());
-            idle_polls.note(&own, &nodes, self.cluster.members.nodes().len());
+            idle_polls.note(&own, &nodes, members.nodes().len());
             let seen = diverging(&own, &nodes);
             for alarm in seen.iter().filter(|alarm| !alarms.contains(*alarm)) {
                 tracing::error!(%alarm, "nodes hold different states");
             }
-            let members = self.cluster.members.nodes();
-            self.cluster.view.send_modify(|view| {
-                view.note(self.cluster.id, members, &answers);
+            let (members, now) = (members.nodes(), clock.now());
+            self.view.send_modify(|view| {
+                view.note(*id, members, &answers);
+                view.stale_files.note(nodes.iter().chain([&own]), now);
                 view.states_differ = !seen.is_empty();
             });
             alarms = seen;
@@ -134,24 +138,33 @@ impl PeerMonitor {
         }
     }
 
+    /// Derives the alarms and the outlook after a poll that the nodes in `others` have answered.
     fn note_alarms(&self, own: &NodeStatus, others: &[NodeStatus]) {
-        let before = self.alarms.borrow().clone();
-        let earlier = before.as_deref().unwrap_or_default();
-        let present = Some(self.cluster.find_alarms(own, others, earlier));
-        if before != present {
-            self.alarms.send_replace(present);
-        }
+        let members = self.handles.members.nodes();
+        let nodes = members.iter().map(|(&id, member)| {
+            let answer = others.iter().chain([own]).find(|node| node.id == id);
+            answer.map_or_else(|| silent_status(id, member, String::new()), Clone::clone)
+        });
+        let mut survey = self.cluster.survey(nodes.collect());
+        survey.confirmed = derive::reaching_majority(&survey);
+        let before = self.alarms.borrow().clone().unwrap_or_default();
+        let alarms = derive::alarms(self.handles.cluster, &survey, &before);
+        let hosts = &Arc::clone(&self.handles.applied.borrow()).projection;
+        let destinations = hosts.destinations().cloned().collect();
+        let outlook = derive::outlook(destinations, &survey, &alarms);
+        send_if_different(&self.outlook, outlook);
+        send_if_different(&self.alarms, Some(alarms));
     }
 
     /// Returns when this node knows the members of the cluster.
     async fn until_member(&self) {
-        let mut metrics = self.cluster.raft.metrics();
+        let mut metrics = self.handles.raft.metrics();
         loop {
             let membership = Arc::clone(&metrics.borrow_watched().membership_config);
             if membership.voter_ids().next().is_some() {
                 // The configuration may not name them.
                 for (id, member) in membership.nodes() {
-                    self.peers.add_member(*id, member);
+                    self.handles.peers.add_member(*id, member);
                 }
                 return;
             }
@@ -165,24 +178,26 @@ impl PeerMonitor {
     /// Whether this node's clock has not jumped, no call to another node has failed since the last poll, and the links
     /// are as fast as before.
     fn is_steady(&self) -> bool {
-        let members = self.cluster.members.nodes().into_keys();
-        let mut others = members.filter(|id| *id != self.cluster.id);
-        self.clocks.borrow().may_stamp(self.clock.now())
-            && others.all(|id| self.peers.has_reported(id) && self.peers.has_steady_link(id))
+        let members = self.handles.members.nodes().into_keys();
+        let mut others = members.filter(|id| *id != self.handles.id);
+        self.clocks.borrow().may_stamp(self.handles.clock.now())
+            && others.all(|id| {
+                self.handles.peers.has_reported(id) && self.handles.peers.has_steady_link(id)
+            })
     }
 
     /// Requests the status of all other nodes. Returns the answers by node id, each with how far that node's clock is
     /// ahead of this one, in milliseconds.
     async fn ask(&self) -> BTreeMap<u64, (PeerStatus, i64)> {
         let requests: FuturesUnordered<_> = self
-            .cluster
+            .handles
             .members
             .nodes()
             .into_iter()
-            .filter(|(id, _)| *id != self.cluster.id)
+            .filter(|(id, _)| *id != self.handles.id)
             .map(|(id, _)| async move {
-                let status = self.cluster.poll(id).await?;
-                let own = i64::try_from(self.clock.now().as_millis()).ok()?;
+                let status = self.cluster.notes.poll(id).await?;
+                let own = i64::try_from(self.handles.clock.now().as_millis()).ok()?;
                 let theirs = i64::try_from(status.clock_ms).ok()?;
                 Some((id, (status, theirs.saturating_sub(own))))
             })
@@ -192,16 +207,16 @@ impl PeerMonitor {
 
     fn clock_reading(&self) -> ClockReading {
         ClockReading {
-            shown: self.clock.now(),
+            shown: self.handles.clock.now(),
             at: Instant::now(),
         }
     }
 
     async fn judge_clocks(&self, ahead: &BTreeMap<u64, i64>, reading: ClockReading) {
         let before = self.clocks.borrow().clone();
-        let nodes = self.cluster.members.nodes();
-        let members = match self.cluster.third_vote.is_held() && ahead.is_empty() {
-            // This node continues alone: like that of a cluster of one, its clock needs no confirmation.
+        let nodes = self.handles.members.nodes();
+        let members = match self.handles.third_vote.is_held() && ahead.is_empty() {
+            // This node continues alone: as in a cluster of one, its clock needs no confirmation.
             true => 1,
             false => nodes.len(),
         };
@@ -219,8 +234,10 @@ impl PeerMonitor {
         }
         self.clocks.send_replace(now.clone());
         if now.own_off_ms.is_some() {
-            let StatusCollector { raft, id, .. } = &*self.cluster;
-            leadership_transfer::transfer_leadership(raft, &self.peers, *id, &now.others_off).await;
+            let Handles {
+                raft, peers, id, ..
+            } = &self.handles;
+            leadership_transfer::transfer_leadership(raft, peers, *id, &now.others_off).await;
         }
     }
 
@@ -261,13 +278,15 @@ impl PeerMonitor {
                 "transferring leadership to a node with much faster links"
             );
         }
-        let StatusCollector { raft, id, .. } = &*self.cluster;
-        leadership_transfer::transfer_to(raft, &self.peers, *id, to).await;
+        let Handles {
+            raft, peers, id, ..
+        } = &self.handles;
+        leadership_transfer::transfer_to(raft, peers, *id, to).await;
     }
 
     /// The links of this node and its possible successors, if it leads.
     fn leader_links(&self, own: &NodeStatus) -> Option<LeaderLinks> {
-        let metrics = self.cluster.raft.metrics().borrow_watched().clone();
+        let metrics = self.handles.raft.metrics().borrow_watched().clone();
         // Only a leader has these.
         let replicated = metrics.replication.as_ref()?;
         let others_off = self.clocks.borrow().others_off.clone();
@@ -279,12 +298,19 @@ impl PeerMonitor {
             last.is_some_and(|last| *last >= metrics.last_applied) && !others_off.contains(id)
         };
         Some(LeaderLinks {
-            id: self.cluster.id,
+            id: self.handles.id,
             candidates: voters.iter().copied().filter(is_candidate).collect(),
             voters,
-            round_trips: self.peers.round_trips(),
+            round_trips: self.handles.peers.round_trips(),
             flush_ms: own.flush_ms.unwrap_or(0),
         })
+    }
+}
+
+/// An equal value would wake the receivers for nothing.
+fn send_if_different<T: PartialEq>(sender: &watch::Sender<T>, value: T) {
+    if *sender.borrow() != value {
+        sender.send_replace(value);
     }
 }
 

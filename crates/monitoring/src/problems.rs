@@ -30,9 +30,9 @@ pub(crate) use leader::takes_part;
 pub use saved_hosts::SAVED_ON;
 pub(crate) use survey::Survey;
 
+use crate::alarms::AlarmKind;
 use identity::uri_name::ClusterId;
 use proto::cluster::{ListedProblem, Verdict};
-use publish::hooks::alarms::AlarmKind;
 
 /// Something that an operator should know.
 #[derive(Debug, PartialEq)]

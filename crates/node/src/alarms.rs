@@ -1,64 +1,60 @@
 //! Sends alarms and heartbeats to the destinations of the cluster, and stores the notes (ADR 47).
 //!
 //! ```text
-//! poll ──► Outlook ──► due ──► request ──► note ──► the other nodes, at their next poll
+//! poll ──► Outlook ──► Due ──► request ──► note ──► the other nodes, at their next poll
 //! ```
 //!
 //! Each destination has a task of its own on every node, so one that hangs delays no other. Without a destination, nothing
-//! has a timer.
+//! has a timer. [`Due`] decides what is sent; `hooks` is the task of the alarm hooks.
 
-mod due;
+pub(crate) mod hooks;
 mod request;
+mod text_file;
 mod url;
 
+pub use hooks::{AlarmHook, test_hook};
 pub(crate) use request::{ATTEMPT_TIME, Courier};
+pub(crate) use text_file::TextFile;
 pub use url::Url;
 
-use crate::data_dir::NOTES;
 use crate::probes::at;
 use cluster::tasks::PartResult;
-use due::{Due, Message};
 use futures::StreamExt as _;
 use futures::future::{join, join_all};
 use futures::stream::FuturesUnordered;
 use hosts::trust::Destination;
-use monitoring::cluster_status::StatusCollector;
-use monitoring::cluster_status::destinations::note_prefix;
-use monitoring::notes::NOTES_BYTES_MAX;
+use monitoring::Handles;
+use monitoring::alarms::destinations::{Due, body, test_message};
+use monitoring::alarms::notes::NOTES_BYTES_MAX;
+use monitoring::alarms::{Message, Next, Outlook, SharedNotes};
 use proto::cluster::Delivery;
-use raft_store::blocking::run_blocking;
-use raft_store::disk::{Disk, read_to_end, replace};
-use std::io;
-use std::path::PathBuf;
+use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
+use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 
 /// The part of a node that sends to destinations.
 #[derive(Debug)]
 pub struct Alarms {
-    pub(crate) cluster: Arc<StatusCollector>,
+    pub(crate) handles: Handles,
+    pub(crate) outlook: watch::Receiver<Outlook>,
+    pub(crate) notes: SharedNotes,
+    /// Why the last attempt has failed, by the name of the destination.
+    pub(crate) errors: watch::Sender<HashMap<String, String>>,
     pub(crate) courier: Courier,
-    pub(crate) disk: Arc<dyn Disk>,
-    pub(crate) directory: PathBuf,
+    /// Stores the notes.
+    pub(crate) file: TextFile,
 }
 
 impl Alarms {
     /// Reads the notes that this node had when it ended. Call it before the first poll.
     pub(crate) fn read_notes(&self) {
-        let (disk, path) = (&*self.disk, self.directory.join(NOTES));
-        let read = || {
-            disk.len(&path)?
-                .map(|_| read_to_end(disk, &path, NOTES_BYTES_MAX))
-                .transpose()
-        };
-        match read() {
-            Ok(bytes) => self
-                .cluster
-                .merge_notes(&String::from_utf8_lossy(&bytes.unwrap_or_default())),
+        match self.file.read(NOTES_BYTES_MAX) {
+            Ok(lines) => self.notes.merge(&lines),
             Err(cause) => {
-                tracing::warn!(path = %path.display(), %cause, "cannot read the notes: using those of the other nodes")
+                tracing::warn!(path = %self.file.path().display(), %cause, "cannot read the notes: using those of the other nodes")
             }
         }
     }
@@ -71,7 +67,7 @@ impl Alarms {
         self: Arc<Self>,
         stop: CancellationToken,
     ) -> impl Future<Output = PartResult> {
-        let mut notes = self.cluster.notes.subscribe();
+        let mut notes = self.notes.subscribe();
         async move {
             let store = async {
                 // A note that has risen is written before the stop.
@@ -87,19 +83,13 @@ impl Alarms {
     }
 
     async fn write_notes(&self, lines: String) {
-        let (disk, path) = (Arc::clone(&self.disk), self.directory.join(NOTES));
-        let write = move || replace(&*disk, &path, lines.as_bytes()).map(drop);
-        if let Err(cause) = run_blocking(self.cluster.work, write)
-            .await
-            .map_err(io::Error::from)
-            .flatten()
-        {
+        if let Err(cause) = self.file.write(lines).await {
             tracing::warn!(%cause, "cannot store the notes: a restart of all nodes may repeat alarms");
         }
     }
 
     async fn serve_all(&self) {
-        let mut outlook = self.cluster.outlook.subscribe();
+        let mut outlook = self.outlook.clone();
         let (mut served, mut running) = (Vec::new(), FuturesUnordered::new());
         loop {
             for destination in outlook.borrow_and_update().destinations.clone() {
@@ -110,14 +100,15 @@ impl Alarms {
             }
             tokio::select! {
                 Some(ended) = running.next() => served.retain(|it| *it != ended),
-                Ok(()) = outlook.changed() => {}
+                // The peer monitor ends only when the node stops.
+                changed = outlook.changed() => if changed.is_err() { return },
             }
         }
     }
 
     /// Sends to `destination` until it is removed or changed, and returns it then.
     async fn serve(&self, destination: Arc<Destination>) -> Arc<Destination> {
-        let mut outlook = self.cluster.outlook.subscribe();
+        let mut outlook = self.outlook.clone();
         let look_up = async {
             loop {
                 self.courier.warm_up(&destination).await;
@@ -126,62 +117,57 @@ impl Alarms {
         };
         tokio::select! {
             biased;
-            () = async { drop(outlook.wait_for(|now| !now.destinations.contains(&destination)).await) } => {}
+            true = async { outlook.wait_for(|now| !now.destinations.contains(&destination)).await.is_ok() } => {}
             () = self.send_due(&destination) => {}
             () = look_up => {}
         }
         if !self.has(&destination) {
-            self.cluster
-                .delivery_errors
-                .lock()
-                .remove(&destination.name);
+            self.forget_error(&destination.name);
         }
         destination
     }
 
     async fn send_due(&self, destination: &Destination) {
-        let cluster = &self.cluster;
-        let (mut outlook, mut notes) = (cluster.outlook.subscribe(), cluster.notes.subscribe());
-        let (mut due, mut is_fresh) = (Due::new(destination), false);
+        let (mut outlook, mut notes) = (self.outlook.clone(), self.notes.subscribe());
+        let (mut due, mut has_fetched) = (Due::new(destination), false);
         loop {
             let seen = outlook.borrow_and_update().clone();
             let next = due.next(&seen, &notes.borrow_and_update(), Instant::now());
-            match (next, is_fresh) {
-                // Another node may have sent it since the last poll.
-                (Ok(_), false) => cluster.fetch_notes().await,
-                (Ok(_), true) if !self.has(destination) => sleep(Duration::from_secs(1)).await,
-                (Ok(message), true) => {
-                    let is_sent = self.send(destination, &message).await.is_ok();
-                    if is_sent && message.counter > 0 {
-                        let key = note_prefix(destination) + &message.id;
-                        cluster.raise_note(&key, message.counter, &message.note);
-                    }
-                    due.tried(&message, is_sent, &notes.borrow(), Instant::now());
+            let are_notes_fresh = std::mem::take(&mut has_fetched);
+            match next {
+                // Another node may have sent the message since the last poll.
+                Next::Send(_) if !are_notes_fresh => {
+                    self.notes.fetch().await;
+                    has_fetched = true;
                 }
-                (Err(until), _) => {
-                    tokio::select! {
-                        () = at(until) => {}
-                        Ok(()) = outlook.changed() => {}
-                        Ok(()) = notes.changed() => {}
+                Next::Send(_) if !self.has(destination) => sleep(Duration::from_secs(1)).await,
+                Next::Send(post) => {
+                    let is_sent = self.send(destination, &post.message).await.is_ok();
+                    if is_sent && let Some((key, note)) = due.receipt(&post) {
+                        self.notes.raise(&key, &note);
                     }
-                    is_fresh = true;
+                    due.tried(&post, is_sent, &notes.borrow(), Instant::now());
                 }
+                Next::WaitUntil(_) | Next::Idle => tokio::select! {
+                    () = at(next.wake_at()) => {}
+                    Ok(()) = outlook.changed() => {}
+                    Ok(()) = notes.changed() => {}
+                },
             }
-            is_fresh = !is_fresh;
         }
     }
 
     /// Whether the newest state has `destination`, maybe with other options.
     fn has(&self, destination: &Destination) -> bool {
-        let hosts = &self.cluster.applied.borrow().projection;
+        let hosts = &self.handles.applied.borrow().projection;
         hosts.destinations().any(|it| it.key() == destination.key())
     }
 
     /// Sends a test to each of these destinations.
     pub(crate) async fn test(&self, destinations: &[Arc<Destination>]) -> Vec<Delivery> {
-        let node = &self.cluster.members.own.name;
+        let node = &self.handles.members.own.name;
         let tests = destinations.iter().map(|it| async move {
-            let sent = self.send(it, &Message::test(node, it.is_heartbeat)).await;
+            let sent = self.send(it, &test_message(node, it.is_heartbeat)).await;
             Delivery {
                 destination: it.name.clone(),
                 node: node.clone(),
@@ -192,22 +178,25 @@ impl Alarms {
     }
 
     async fn send(&self, destination: &Destination, message: &Message) -> Result<(), String> {
-        let (name, now) = (&destination.name, self.cluster.tls.borrow().now());
-        let body = message.to_json(&self.cluster.members.own.name);
+        let (name, now) = (&destination.name, self.handles.tls.borrow().now());
+        let body = body(message, &self.handles.members.own.name);
         let sent = self.courier.post(destination, &body, now).await;
-        let mut errors = self.cluster.delivery_errors.lock();
         match &sent {
             Ok(()) => {
-                tracing::debug!(destination = name, alarm = message.kind, "delivered");
-                errors.remove(name);
+                tracing::debug!(destination = name, alarm = message.alarm.kind, "delivered");
+                self.forget_error(name);
             }
-            Err(cause) if errors.get(name) != Some(cause) => {
-                tracing::warn!(destination = name, cause, "cannot send to a destination");
-                errors.insert(name.clone(), cause.clone());
-            }
-            Err(_) => {}
+            Err(cause) => self.errors.send_modify(|errors| {
+                if errors.insert(name.clone(), cause.clone()).as_ref() != Some(cause) {
+                    tracing::warn!(destination = name, cause, "cannot send to a destination");
+                }
+            }),
         }
         sent
+    }
+
+    fn forget_error(&self, destination: &str) {
+        self.errors.send_modify(|all| drop(all.remove(destination)));
     }
 }
 

@@ -5,6 +5,7 @@
 //! are relative to the directory of the file. A node that has joined its cluster with an invitation has its place there
 //! in the data directory ([`MemberFile`]), and not in the configuration.
 
+use crate::alarms::AlarmHook;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -21,7 +22,6 @@ use identity::TlsFiles;
 use identity::uri_name::ClusterId;
 use publish::Mode;
 use publish::hooks::Hook;
-use publish::hooks::alarms::AlarmHook;
 
 mod checks;
 mod dns;

@@ -13,7 +13,7 @@
 //! | `pki/` | certificate, key, authorities; on voters also their keys, and the certificate of the page | `setup`, `certificates`, `join::own_files`, `server::web` |
 //! | `saved-hosts-*` | hosts and records that the cluster lacks; `saved-hosts-on-*`: a former node has such a file | `server::saved_hosts`, `recovery::former_nodes` |
 //! | `TOLD` | hashes of the file that the hooks last ran for, and of the hooks | `publish::hooks` |
-//! | `ALARMS` | the alarms that hooks have reported as begun | `publish::hooks::alarms` |
+//! | `ALARMS` | the alarms that hooks have reported as begun | `alarms::hooks` |
 //! | `OBSERVED` | the notes: delivered alarms and the last backup, as all nodes know them | `alarms` |
 //! | `REPLACED/` | the data of a former node while it joins again | `setup::leaving` |
 //! | `ALONE` | the own verdicts, while the node decides alone | `probes::alone` |
@@ -82,6 +82,9 @@ pub(crate) const SITE: &str = "SITE";
 /// Name of the file with the notes.
 pub(crate) const NOTES: &str = "OBSERVED";
 
+/// Name of the file with the alarms that hooks have reported as begun.
+pub(crate) const ALARMS: &str = "ALARMS";
+
 /// Name of the directory with the data of a former node that joins again.
 pub(crate) const REPLACED: &str = "REPLACED";
 
@@ -100,7 +103,7 @@ pub(crate) const ENTRIES: [&str; 16] = [
     VOTE_FOLDER,
     WEB_KEY,
     "TOLD",
-    "ALARMS",
+    ALARMS,
     NOTES,
     ALONE,
     SITE,

@@ -19,5 +19,5 @@ mod tcp;
 mod udp;
 
 pub(crate) use notify::secondaries;
-pub(crate) use port::{Dnsmasq, Port};
+pub(crate) use port::{Dnsmasq, Inputs, Port, Reports};
 pub(crate) use signed::Signed;

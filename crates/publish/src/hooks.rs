@@ -30,7 +30,6 @@ use super::{FileHash, Published, reached};
 use crate::lease_file::LeaseFileState;
 use crate::limits;
 
-pub mod alarms;
 pub mod by_hand;
 mod last_notified;
 mod pending;
@@ -44,8 +43,8 @@ mod tests;
 pub use last_notified::LastNotified;
 use pending::{Due, NotifiedLeases, NotifiedState};
 pub use report::{HookReport, HookResult, HookRun};
-use run_once::run_once;
-pub use shell::{Ended, ExitKind, RealShell, Running, Shell};
+pub use run_once::run_once;
+pub use shell::{Ended, ExitKind, RealShell, Running, Shell, printable};
 
 /// A command of the operator.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -79,7 +78,7 @@ pub enum Event {
     Success,
     /// The file could not be written.
     Failure,
-    /// An alarm has begun or ended. These hooks have a runner of their own ([`alarms`]).
+    /// An alarm has begun or ended. The crate `node` has the task that runs these hooks.
     Alarm,
 }
 

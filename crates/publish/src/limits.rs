@@ -17,19 +17,6 @@ pub const HOOK_TIME_MAX: Duration = Duration::from_secs(600);
 /// Default timeout of a hook.
 pub const HOOK_TIME: Duration = Duration::from_secs(30);
 
-/// How long a problem lasts before it is an alarm: a node that restarts, and an election, are over by then.
-pub const ALARM_AFTER: Duration = Duration::from_secs(120);
-
-/// Longest such time that a hook may have. A message after more than a day would be of no use.
-pub const ALARM_AFTER_MAX: Duration = Duration::from_secs(24 * 60 * 60);
-
-/// How long a problem must be over before its alarm ends, unless the hook's alarms begin earlier: one that returns
-/// within seconds is the same.
-pub const ALARM_OVER: Duration = Duration::from_secs(30);
-
-/// Largest file with the alarms that hooks have reported, 1 MiB: some thousand alarms.
-pub(crate) const ALARM_FILE_BYTES_MAX: usize = 1024 * 1024;
-
 /// Shortest pause between two batches of hooks: dnsmasq answers no queries while it reads 100,000 lines, which takes
 /// 0.3 to 2 s.
 pub(crate) const HOOK_REST: Duration = Duration::from_secs(1);

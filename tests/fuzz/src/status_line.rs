@@ -1,7 +1,7 @@
 //! The beginning of the response to an HTTP probe: the result does not depend on how the bytes arrive, and only a
 //! status line has a code. The same bytes as the notes of another node: merging them again changes nothing.
 
-use monitoring::notes::Notes;
+use monitoring::alarms::notes::Notes;
 use node::probes::{StatusLine, status_line};
 
 /// Reads the input as a whole, and each of its first prefixes.

@@ -162,7 +162,7 @@ fn test_hooks(path: &std::path::Path, needs_one: bool) -> Result<Vec<String>, Fa
     let (mut hooks, mut failed) = (Vec::new(), Vec::new());
     client::command::in_one_thread(async {
         for hook in config.alarm_hooks.iter().map(|alarm| &alarm.hook) {
-            match publish::hooks::by_hand::test_alarm(hook, &config.name).await {
+            match node::alarms::test_hook(hook, &config.name).await {
                 Ok(()) => hooks.push(hook.name.clone()),
                 Err(why) => failed.push(format!("the hook `{}` failed: {why}", hook.name)),
             }

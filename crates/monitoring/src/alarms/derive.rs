@@ -1,27 +1,27 @@
 //! Derives the alarms from the problems of the last poll.
 //!
 //! Every node derives all of them from what it learns anyway: its own state, and the answers to the status requests of
-//! the peer monitor. The hooks of the leader report what another node cannot report itself. All else is reported by the
-//! node that has it, and a missing majority by every node that sees none. For a node without an alarm hook, the first
-//! one that has such a hook reports. [`publish::hooks::alarms`] decides when. Destinations have their own rules.
+//! the peer monitor. The hooks of the leader report what another node cannot report itself. Any other problem is reported
+//! by the node that has it, and a missing majority by every node that sees none. If the responsible node has no alarm
+//! hook, the first node with such a hook reports.
+//! [`super::hooks`] decides when a hook runs, and [`super::destinations`] which node sends to a destination.
 
+use super::{Alarm, AlarmKind};
 use crate::cluster_status::hooks::is_for_alarms;
-use crate::cluster_status::{StatusCollector, silent_status};
+use crate::limits::ALARM_AFTER;
 use crate::problems::{AlarmText, Reporter, Survey};
 use hosts::trust::Destination;
 use identity::uri_name::ClusterId;
 use proto::cluster::{NodeStatus, Role};
 use proto::convert::timestamp_to_wire;
-use publish::hooks::alarms::{Alarm, AlarmKind};
-use publish::limits::ALARM_AFTER;
 use std::sync::Arc;
 use third_vote::is_third_vote;
 use tokio::time::Instant;
 
-/// What a node knows after a poll, as far as it decides on messages to destinations.
+/// What a node needs of the last poll to decide on messages to destinations.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Outlook {
-    /// The destinations. Without one, the rest is empty.
+    /// The destinations. Without a destination, the other fields are empty.
     pub destinations: Vec<Arc<Destination>>,
     /// The problems that this node sees.
     pub alarms: Vec<Alarm>,
@@ -33,46 +33,18 @@ pub struct Outlook {
     pub rank: u32,
 }
 
-impl StatusCollector {
-    /// Returns the present alarms after a poll that the nodes in `others` have answered. `before` are those of the last
-    /// poll.
-    pub(crate) fn find_alarms(
-        &self,
-        own: &NodeStatus,
-        others: &[NodeStatus],
-        before: &[Alarm],
-    ) -> Vec<Alarm> {
-        let members = self.members.nodes();
-        let nodes = members.iter().map(|(&id, member)| {
-            let answer = others.iter().chain([own]).find(|node| node.id == id);
-            answer.map_or_else(|| silent_status(id, member, String::new()), Clone::clone)
-        });
-        let mut survey = self.survey(nodes.collect());
-        survey.confirmed = reaching_majority(&survey);
-        let alarms = alarms(self.cluster, &survey, before);
-        let destinations = self
-            .applied
-            .borrow()
-            .projection
-            .destinations()
-            .cloned()
-            .collect();
-        let now = outlook(destinations, &survey, &alarms);
-        if *self.outlook.borrow() != now {
-            self.outlook.send_replace(now);
-        }
-        alarms
-    }
-
-    /// The alarms of the status: those that have lasted for the default time of alarm hooks.
-    pub(crate) fn lasting_alarms(&self) -> Vec<proto::cluster::Alarm> {
-        let alarms = self.alarms.borrow();
-        let lasting = alarms.iter().flatten().filter(|alarm| has_lasted(alarm));
-        lasting.map(to_wire).collect()
-    }
+/// The alarms of the status: those that have lasted for the default time of alarm hooks.
+pub(crate) fn lasting(alarms: Option<&[Alarm]>) -> Vec<proto::cluster::Alarm> {
+    let lasting = alarms.into_iter().flatten().filter(|it| has_lasted(it));
+    lasting.map(to_wire).collect()
 }
 
-fn outlook(destinations: Vec<Arc<Destination>>, survey: &Survey, alarms: &[Alarm]) -> Outlook {
+/// The outlook after the poll that has found `alarms`.
+pub(crate) fn outlook(
+    destinations: Vec<Arc<Destination>>,
+    survey: &Survey,
+    alarms: &[Alarm],
+) -> Outlook {
     if destinations.is_empty() {
         return Outlook::default();
     }
@@ -132,8 +104,9 @@ fn to_wire(alarm: &Alarm) -> proto::cluster::Alarm {
     }
 }
 
-/// The ids of the leaders that reach a majority of the voters, by their own reports. A poll has no leader confirmed.
-fn reaching_majority(Survey { nodes, voters, .. }: &Survey) -> Vec<u64> {
+/// The ids of the leaders that reach a majority of the voters, by their own reports. Unlike the status, a poll asks
+/// no majority to confirm a leader.
+pub(crate) fn reaching_majority(Survey { nodes, voters, .. }: &Survey) -> Vec<u64> {
     let has_majority = |leader: &&NodeStatus| {
         let votes = |id: &&u64| match is_third_vote(**id) {
             true => {
@@ -149,7 +122,7 @@ fn reaching_majority(Survey { nodes, voters, .. }: &Survey) -> Vec<u64> {
 }
 
 /// Returns the present alarms. A problem that was there `before` keeps its beginning.
-fn alarms(cluster: ClusterId, survey: &Survey, before: &[Alarm]) -> Vec<Alarm> {
+pub(crate) fn alarms(cluster: ClusterId, survey: &Survey, before: &[Alarm]) -> Vec<Alarm> {
     let problems = survey.problems();
     let texts = problems.into_iter().filter_map(|one| one.alarm);
     let found = texts.map(|text| alarm(cluster, survey, text));
@@ -200,7 +173,7 @@ fn is_unknown(survey: &Survey, alarm: &Alarm) -> bool {
     }
 }
 
-/// Alarms that are kept: those of all nodes, and of a hundred failover names with their addresses.
+/// The most alarms that are kept: enough for all nodes, and for a hundred failover names with their addresses.
 const ALARMS_MAX: usize = 256;
 
 #[cfg(test)]

@@ -1,256 +1,261 @@
 //! Decides what a node sends to one destination next. It reads no clock and sends nothing.
 //!
-//! The note of an alarm is odd after its beginning was delivered, and even after its end. A beginning is due when this node
-//! and the leader have seen the problem for long enough, and an end when neither has seen it for a while. Each node waits
-//! 20 s for each node before it, which may have no route to the destination.
+//! The note of an alarm is open after the beginning was delivered, and closed after the end. A beginning is due when this
+//! node and the leader have seen the problem for long enough, and an end when neither has seen it for 30 s. A node waits
+//! 20 s for each node of a lower rank, which may have no route to the destination.
 
+use super::notes::{Note, Notes};
+use super::schedule::{RETRIES, Unsent};
+use super::{Alarm, Message, Next, OpenAlarm, Outlook, Phase};
+use crate::limits::ALARM_OVER;
 use hosts::trust::Destination;
-use monitoring::Outlook;
-use monitoring::cluster_status::destinations::note_prefix;
-use monitoring::notes::Notes;
-use publish::hooks::alarms::Alarm;
-use publish::limits::{ALARM_OVER, HOOK_REPEAT, HOOK_REPEAT_MAX};
 use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::time::Instant;
 
 /// A request to a destination.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Message {
-    pub(super) id: String,
-    pub(super) kind: String,
-    begins: bool,
-    node: String,
-    text: String,
-    /// The counter of its note after the delivery; 0 for a heartbeat or a test, which have none.
-    pub(super) counter: u64,
-    /// The text of that note: `KIND<tab>NODE<tab>TEXT OF THE END`, and empty after the end.
-    pub(super) note: String,
+pub struct Post {
+    /// What the destination is told.
+    pub message: Message,
+    /// The counter of the alarm's note after the delivery. A heartbeat has no note.
+    counter: Option<u64>,
 }
 
 /// What one node remembers about one destination.
-pub(super) struct Due<'a> {
+#[derive(Debug)]
+pub struct Due<'a> {
     destination: &'a Destination,
+    /// How the keys of the destination's notes begin.
     prefix: String,
-    /// By id and counter: since when a message has waited here, and when it has last failed.
-    waiting: BTreeMap<(String, u64), (Instant, Option<Instant>)>,
-    /// By id: the even counter and the text of the note, for a beginning that was due and not delivered.
-    owed: BTreeMap<String, (u64, String)>,
-    /// By id: the occurrence whose beginning was delivered.
+    waiting: BTreeMap<MessageKey, Attempt>,
+    /// The beginnings that were due and not delivered, by id. The end of such an alarm is sent all the same.
+    owed: BTreeMap<String, Owed>,
+    /// When the problem began whose beginning was delivered, by id. The same id returns with a later problem.
     begun: BTreeMap<String, Instant>,
-    /// The sum of the counters, and when another node has last raised it.
-    progress: (u64, Option<Instant>),
-    /// Nothing is sent before this.
-    pause: Option<Instant>,
-    failures: u32,
+    /// The sum of the counters of the destination's notes. It rises with each delivery.
+    deliveries: u64,
+    /// When this node last learned of a delivery by another node.
+    other_sent_at: Option<Instant>,
+    /// Nothing is sent before this moment.
+    paused_until: Option<Instant>,
+    /// The pause after the last failure; zero after a success.
+    backoff: Duration,
+}
+
+/// Identifies one beginning or one end of an alarm.
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct MessageKey {
+    id: String,
+    counter: Option<u64>,
+}
+
+/// The history of a message that this node has not delivered.
+#[derive(Clone, Copy, Debug)]
+struct Attempt {
+    waiting_since: Instant,
+    failed_at: Option<Instant>,
+}
+
+#[derive(Debug)]
+struct Owed {
+    alarm: OpenAlarm,
+    /// The counter of the closed note. Another counter means that a node has delivered a message since.
+    counter: u64,
+}
+
+/// When a message is due, before ranks and pauses.
+enum Earliest {
+    At(Instant),
+    /// After it has waited here for so long.
+    After(Duration),
 }
 
 impl<'a> Due<'a> {
-    pub(super) fn new(destination: &'a Destination) -> Self {
+    /// The state of a node that has sent nothing yet.
+    pub fn new(destination: &'a Destination) -> Self {
         Self {
             destination,
             prefix: note_prefix(destination),
             waiting: BTreeMap::new(),
             owed: BTreeMap::new(),
             begun: BTreeMap::new(),
-            progress: (0, None),
-            pause: None,
-            failures: 0,
+            deliveries: 0,
+            other_sent_at: None,
+            paused_until: None,
+            backoff: Duration::ZERO,
         }
     }
 
-    /// The message to send now, or when to ask again if nothing changes.
-    pub(super) fn next(
-        &mut self,
-        outlook: &Outlook,
-        notes: &Notes,
-        now: Instant,
-    ) -> Result<Message, Option<Instant>> {
+    /// The request to send now, or when to ask again if nothing changes.
+    pub fn next(&mut self, outlook: &Outlook, notes: &Notes, now: Instant) -> Next<Post> {
         if self.destination.is_heartbeat {
-            let leads = outlook.has_leader && outlook.rank == 0;
-            self.pause = self.pause.filter(|until| leads && now < *until);
-            return match self.pause {
-                None if leads => Ok(Message::test("", true)),
-                until => Err(until),
-            };
+            return self.next_heartbeat(outlook, now);
         }
-        let sum = self.sum(notes);
-        if sum != self.progress.0 {
-            self.progress = (sum, Some(now));
+        let deliveries = self.count_deliveries(notes);
+        if deliveries != self.deliveries {
+            (self.deliveries, self.other_sent_at) = (deliveries, Some(now));
         }
         let before = std::mem::take(&mut self.waiting);
         let mut all = Vec::new();
-        for (message, not_before, rest) in self.unsent(outlook, notes, now) {
-            let key = (message.id.clone(), message.counter);
-            let (since, failed) = before.get(&key).copied().unwrap_or((now, None));
-            self.waiting.insert(key, (since, failed));
-            let due = (since + rest).max(not_before.unwrap_or(since));
+        for (post, earliest) in self.unsent(outlook, notes, now) {
+            let attempt = before.get(&post.key()).copied().unwrap_or(Attempt {
+                waiting_since: now,
+                failed_at: None,
+            });
+            self.waiting.insert(post.key(), attempt);
+            let due = match earliest {
+                Earliest::At(moment) => moment.max(attempt.waiting_since),
+                Earliest::After(time) => attempt.waiting_since + time,
+            };
             // While another node sends, this one keeps waiting.
-            let turn = due.max(self.progress.1.unwrap_or(due)) + RANK_TIME * outlook.rank;
-            all.push((turn.max(self.pause.unwrap_or(turn)), failed, message));
+            let turn = due.max(self.other_sent_at.unwrap_or(due)) + RANK_TIME * outlook.rank;
+            all.push(Unsent {
+                message: post,
+                due_at: turn.max(self.paused_until.unwrap_or(turn)),
+                failed_at: attempt.failed_at,
+            });
         }
-        // A message that a service always rejects must not hold up the others.
-        let due = all.iter().filter(|(at, ..)| *at <= now);
-        match due.min_by_key(|(at, failed, _)| (*failed, *at)) {
-            Some((.., message)) => Ok(message.clone()),
-            None => Err(all.iter().map(|(at, ..)| *at).min()),
+        Next::among(all, now)
+    }
+
+    /// Only a leader with a majority sends heartbeats.
+    fn next_heartbeat(&mut self, outlook: &Outlook, now: Instant) -> Next<Post> {
+        let leads = outlook.has_leader && outlook.rank == 0;
+        self.paused_until = self.paused_until.filter(|until| leads && now < *until);
+        match self.paused_until {
+            Some(until) => Next::WaitUntil(until),
+            None if leads => Next::Send(Post {
+                message: test_message("", true),
+                counter: None,
+            }),
+            None => Next::Idle,
         }
     }
 
-    /// The messages that no node has delivered, each with its earliest time and how long it must have waited.
-    fn unsent(
-        &mut self,
-        outlook: &Outlook,
-        notes: &Notes,
-        now: Instant,
-    ) -> Vec<(Message, Option<Instant>, Duration)> {
+    /// The messages that no node has delivered.
+    fn unsent(&mut self, outlook: &Outlook, notes: &Notes, now: Instant) -> Vec<(Post, Earliest)> {
         let (prefix, after) = (&self.prefix, self.destination.after);
-        let counter = |id: &str| notes.get(&format!("{prefix}{id}")).0;
-        let open: Vec<_> = notes.below(prefix).filter(|(_, n, _)| n % 2 == 1).collect();
+        let note = |id: &str| notes.get(&format!("{prefix}{id}"));
+        let open = Vec::from_iter(notes.below(prefix).filter(|(_, note)| note.is_open()));
         let is_here = |id: &str| outlook.alarms.iter().any(|alarm| alarm.id == id);
         let is_confirmed = |id: &str| outlook.confirmed.iter().any(|one| one == id);
-        self.owed.retain(|id, (n, _)| counter(id) == *n);
+        self.owed.retain(|id, it| note(id).counter == it.counter);
         self.begun.retain(|id, _| is_here(id));
         let mut all = Vec::new();
         for alarm @ Alarm { id, began, .. } in &outlook.alarms {
-            let n = counter(id);
-            // A leader that does not see the problem of a node that it cannot reach ends the alarm.
+            // A leader that cannot reach this node does not see the problem and ends the alarm. It must not begin again.
             let is_repeated = !outlook.has_leader && self.begun.get(id) == Some(began);
-            if n % 2 == 1 {
+            if note(id).is_open() {
                 self.begun.insert(id.clone(), *began);
             } else if is_confirmed(id) && !is_repeated && open.len() < OPEN_MAX {
-                let (message, at) = (
-                    Message::beginning(alarm, n + 1),
-                    *began + alarm.kind.wait(after),
-                );
-                if at <= now {
-                    self.owed.insert(id.clone(), (n, message.note.clone()));
+                let message = Message::beginning(alarm, str::to_owned);
+                let (counter, due) = (note(id).counter, *began + alarm.kind.wait(after));
+                if due <= now {
+                    let alarm = message.alarm.clone();
+                    self.owed.insert(id.clone(), Owed { alarm, counter });
                 }
-                all.push((message, Some(at), Duration::ZERO));
+                all.push((Post::after(counter, message), Earliest::At(due)));
             }
         }
-        let owed = self
-            .owed
-            .iter()
-            .map(|(id, (n, note))| (&**id, n.saturating_add(1), &**note));
-        for (id, n, note) in open.into_iter().chain(owed) {
-            if outlook.has_leader && !is_here(id) && !is_confirmed(id) {
-                all.push((
-                    Message::end(id, n.saturating_add(1), note),
-                    None,
-                    ALARM_OVER.min(after),
-                ));
+        let stored = |(id, note): (&str, &Note)| (OpenAlarm::parse(id, &note.text), note.counter);
+        // An owed end skips the counter that its beginning would have had.
+        let skipping = |it: &Owed| (it.alarm.clone(), it.counter.saturating_add(1));
+        let owed = self.owed.values().map(skipping);
+        for (alarm, counter) in open.into_iter().map(stored).chain(owed) {
+            if outlook.has_leader && !is_here(&alarm.id) && !is_confirmed(&alarm.id) {
+                let earliest = Earliest::After(ALARM_OVER.min(after));
+                all.push((Post::after(counter, alarm.end()), earliest));
             }
         }
         all
     }
 
-    /// Records an attempt that has ended at `now`. `notes` have its result.
-    pub(super) fn tried(&mut self, message: &Message, is_sent: bool, notes: &Notes, now: Instant) {
+    /// The key and the note that tell the other nodes of the delivery of `post`; `None` for a heartbeat.
+    pub fn receipt(&self, Post { message, counter }: &Post) -> Option<(String, Note)> {
+        let counter = (*counter)?;
+        let text = match message.phase {
+            Phase::Begins(_) => message.alarm.to_string(),
+            Phase::Ends => String::new(),
+        };
+        let key = format!("{}{}", self.prefix, message.alarm.id);
+        Some((key, Note { counter, text }))
+    }
+
+    /// Records an attempt that has ended at `now`. After a delivery, `notes` have its [`Self::receipt`].
+    pub fn tried(&mut self, post: &Post, is_sent: bool, notes: &Notes, now: Instant) {
         let pause = match (is_sent, self.destination.is_heartbeat) {
             (true, true) => HEARTBEAT_INTERVAL,
             (true, false) => Duration::from_secs(1),
-            (false, _) => HOOK_REPEAT
-                .saturating_mul(1 << self.failures.min(16))
-                .min(HOOK_REPEAT_MAX),
+            (false, _) => RETRIES.after(self.backoff),
         };
-        self.pause = Some(now + pause);
-        self.failures = if is_sent {
-            0
-        } else {
-            self.failures.saturating_add(1)
-        };
+        self.paused_until = Some(now + pause);
+        self.backoff = if is_sent { Duration::ZERO } else { pause };
         if is_sent {
-            self.progress.0 = self.sum(notes);
-        } else if let Some((_, failed)) =
-            self.waiting.get_mut(&(message.id.clone(), message.counter))
-        {
-            *failed = Some(now);
+            self.deliveries = self.count_deliveries(notes);
+        } else if let Some(attempt) = self.waiting.get_mut(&post.key()) {
+            attempt.failed_at = Some(now);
         }
     }
 
-    fn sum(&self, notes: &Notes) -> u64 {
-        notes
-            .below(&self.prefix)
-            .fold(0, |sum, (_, n, _)| sum.wrapping_add(n))
+    fn count_deliveries(&self, notes: &Notes) -> u64 {
+        let counters = notes.below(&self.prefix).map(|(_, note)| note.counter);
+        counters.fold(0, u64::wrapping_add)
     }
 }
 
-impl Message {
-    fn beginning(alarm: &Alarm, counter: u64) -> Self {
-        let Alarm {
-            id,
-            node,
-            text,
-            text_at_end,
-            ..
-        } = alarm;
-        let kind = alarm.kind.as_str();
-        Self {
-            id: id.clone(),
-            kind: kind.to_owned(),
-            begins: true,
-            node: node.clone(),
-            text: text.clone(),
-            counter,
-            note: format!("{kind}\t{node}\t{text_at_end}"),
-        }
+impl Post {
+    /// The request that follows the note with this counter.
+    fn after(counter: u64, message: Message) -> Self {
+        let counter = Some(counter.saturating_add(1));
+        Self { message, counter }
     }
 
-    fn end(id: &str, counter: u64, note: &str) -> Self {
-        let mut parts = note.splitn(3, '\t');
-        let [kind, node, text] = [(); 3].map(|()| parts.next().unwrap_or_default().to_owned());
-        Self {
-            id: id.to_owned(),
-            kind,
-            begins: false,
-            node,
-            text,
-            counter,
-            note: String::new(),
-        }
-    }
-
-    /// A heartbeat, or the test of `node`.
-    pub(super) fn test(node: &str, is_heartbeat: bool) -> Self {
-        let (kind, text) = match is_heartbeat {
-            true => ("HEARTBEAT", "router-hosts is running.".to_owned()),
-            false => (
-                "TEST",
-                format!("{node} can send alarms to this destination."),
-            ),
-        };
-        Self {
-            begins: true,
-            ..Self::end(&"0".repeat(16), 0, &format!("{kind}\t{node}\t{text}"))
-        }
-    }
-
-    /// One body for all services: each reads one of `text`, `message` and `content`.
-    pub(super) fn to_json(&self, sender: &str) -> String {
-        let state = if self.begins { "begins" } else { "ends" };
-        let text = self
-            .text
-            .get(..self.text.floor_char_boundary(TEXT_BYTES_MAX));
-        let node = if self.node.is_empty() {
-            sender
-        } else {
-            &self.node
-        };
-        let body = serde_json::json!({
-            "alarm": self.kind, "state": state, "node": node, "id": self.id, "sender": sender,
-            "title": format!("{} {state}", self.kind), "text": text, "message": text, "content": text,
-        });
-        body.to_string()
+    fn key(&self) -> MessageKey {
+        let (id, counter) = (self.message.alarm.id.clone(), self.counter);
+        MessageKey { id, counter }
     }
 }
 
-/// How long a node waits for each node before it: longer than an attempt and a poll.
+/// A heartbeat, or the test of `node`.
+pub fn test_message(node: &str, is_heartbeat: bool) -> Message {
+    let (kind, text) = match is_heartbeat {
+        true => ("HEARTBEAT", "router-hosts is running.".to_owned()),
+        false => (
+            "TEST",
+            format!("{node} can send alarms to this destination."),
+        ),
+    };
+    Message::without_problem(kind, node, text)
+}
+
+/// The JSON of a request, one for all services: each reads one of `text`, `message` and `content`.
+pub fn body(message: &Message, sender: &str) -> String {
+    let (OpenAlarm { id, kind, node, .. }, state) = (&message.alarm, message.state());
+    let text = message.text();
+    let text = text.get(..text.floor_char_boundary(TEXT_BYTES_MAX));
+    let node = if node.is_empty() { sender } else { node };
+    let body = serde_json::json!({
+        "alarm": kind, "state": state, "node": node, "id": id, "sender": sender,
+        "title": format!("{kind} {state}"), "text": text, "message": text, "content": text,
+    });
+    body.to_string()
+}
+
+/// How the keys of the notes about a destination begin. The id of an alarm follows.
+pub(super) fn note_prefix(destination: &Destination) -> String {
+    format!("{SENT}{} ", destination.key())
+}
+
+/// How the keys of the notes about all destinations begin.
+pub(super) const SENT: &str = "sent ";
+
+/// How long a node waits for each node of a lower rank: longer than an attempt and a poll.
 const RANK_TIME: Duration = Duration::from_secs(20);
 
 const HEARTBEAT_INTERVAL: Duration = Duration::from_mins(5);
 
-/// Alarms of one destination that have begun and not ended. Those of all destinations fit into the notes.
+/// The most open alarms of one destination. With this limit, the open alarms of all destinations fit into the notes.
 const OPEN_MAX: usize = 60;
 
 /// Three copies of the text fit into the 4 KiB that ntfy takes as a message.

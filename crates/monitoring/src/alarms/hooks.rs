@@ -1,216 +1,136 @@
 //! Decides what an alarm hook reports next, from the present alarms, those that it has reported, and the time.
 //!
-//! Each alarm that a hook has reported as begun is reported as ended, once. Between the two, the hook runs for it only if
-//! it has failed.
+//! Each alarm that a hook has reported as begun is reported as ended, once. Between the two, the hook runs for the alarm
+//! only to repeat a failed run.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use publish::hooks::printable;
 use tokio::time::Instant;
 
-use super::super::shell::printable;
-use super::Alarm;
+use super::schedule::{RETRIES, Unsent};
+use super::{Alarm, Message, Next, OpenAlarm, Phase};
 use crate::limits;
 
 /// The alarms that one hook has reported.
 #[derive(Debug, Default)]
-pub(super) struct Reported {
-    /// The alarms whose beginning it has reported or tried to report, by id.
-    open: BTreeMap<String, OpenAlarm>,
+pub struct Reported {
+    /// The alarms whose beginning the hook has reported or tried to report, by id.
+    open: BTreeMap<String, Progress>,
     /// When the hook may run again, if it has failed.
     retry_at: Option<Instant>,
-    /// Failures since its last success.
-    failures: u32,
+    /// The pause after the last run; zero after a success.
+    backoff: Duration,
 }
 
+/// How far a hook has come with one alarm.
 #[derive(Debug)]
-struct OpenAlarm {
-    /// What the hook reports when the alarm is over.
-    end: Notice,
+struct Progress {
+    alarm: OpenAlarm,
     /// Whether the hook has succeeded for the beginning.
     is_reported: bool,
-    /// When the hook last failed for it, if it has not succeeded since.
+    /// When the hook last failed for the alarm, if it has not succeeded since.
     failed_at: Option<Instant>,
     /// Since when the problem is over.
     over_since: Option<Instant>,
 }
 
-/// What a run of a hook reports.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Notice {
-    pub(super) id: String,
-    pub(super) kind: String,
-    pub(super) state: State,
-    pub(super) node: String,
-    pub(super) text: String,
-    /// The text for the end of the alarm.
-    pub(super) text_at_end: String,
-}
-
-/// Whether an alarm begins or ends.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum State {
-    Begins,
-    Ends,
-}
-
-impl State {
-    /// The value of `ROUTER_HOSTS_ALARM_STATE`.
-    pub(super) fn as_str(self) -> &'static str {
-        match self {
-            Self::Begins => "begins",
-            Self::Ends => "ends",
-        }
-    }
-}
-
-/// What a hook does next.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Step {
-    /// It runs now.
-    Run(Notice),
-    /// It has nothing to report before this moment, unless the alarms change; `None`: nothing at all.
-    Wait(Option<Instant>),
-}
-
 impl Reported {
     /// Returns the next step of a hook whose alarms begin `after` this time. `current` are the present alarms.
-    pub(super) fn next(&mut self, current: &[Alarm], after: Duration, now: Instant) -> Step {
+    pub fn next(&mut self, current: &[Alarm], after: Duration, now: Instant) -> Next<Message> {
         for (id, open) in &mut self.open {
             let is_over = !current.iter().any(|alarm| alarm.id == *id);
             open.over_since = is_over.then(|| open.over_since.unwrap_or(now));
         }
         if let Some(retry_at) = self.retry_at.filter(|at| now < *at) {
-            return Step::Wait(Some(retry_at));
+            return Next::WaitUntil(retry_at);
         }
-        let unreported = |alarm: &&Alarm| match self.open.get(&alarm.id) {
-            Some(open) => !open.is_reported,
-            None => alarm.is_reported_here,
-        };
-        let begins = current.iter().filter(unreported);
-        let begins =
-            begins.map(|alarm| (alarm.began + alarm.kind.wait(after), Notice::begin(alarm)));
-        let over = limits::ALARM_OVER.min(after);
-        let ends = self.open.values();
-        let ends = ends.filter_map(|open| Some((open.over_since? + over, open.end.clone())));
-        let notices: Vec<(Instant, Notice)> = begins.chain(ends).collect();
-        let due = notices.iter().filter(|(at, _)| *at <= now);
-        // A message that a service always rejects must not hold up the others.
-        let next = due.min_by_key(|(at, notice)| {
-            let open = self.open.get(&notice.id);
-            (open.and_then(|open| open.failed_at), *at)
+        let beginnings = current.iter().filter_map(|alarm| {
+            let open = self.open.get(&alarm.id);
+            let is_unreported = open.map_or(alarm.is_reported_here, |open| !open.is_reported);
+            is_unreported.then(|| Unsent {
+                // Commands and the stored lines need texts of one line, without control characters.
+                message: Message::beginning(alarm, printable),
+                due_at: alarm.began + alarm.kind.wait(after),
+                failed_at: open.and_then(|open| open.failed_at),
+            })
         });
-        match next {
-            Some((_, notice)) => Step::Run(notice.clone()),
-            None => Step::Wait(notices.iter().map(|(at, _)| *at).min()),
-        }
+        let ends = self.open.values().filter_map(|open| {
+            Some(Unsent {
+                due_at: open.over_since? + limits::ALARM_OVER.min(after),
+                message: open.alarm.clone().end(),
+                failed_at: open.failed_at,
+            })
+        });
+        Next::among(beginnings.chain(ends).collect(), now)
     }
 
     /// Records a run of the hook that ended at `now`.
-    pub(super) fn note(&mut self, notice: Notice, succeeded: bool, now: Instant) {
+    pub fn tried(&mut self, Message { alarm, phase }: Message, succeeded: bool, now: Instant) {
         let failed_at = (!succeeded).then_some(now);
-        match notice.state {
-            State::Begins => {
-                let open = OpenAlarm {
-                    end: notice.end(),
-                    is_reported: succeeded,
-                    failed_at,
-                    over_since: None,
-                };
-                self.open.insert(notice.id, open);
-            }
-            State::Ends if succeeded => {
-                self.open.remove(&notice.id);
-            }
-            State::Ends => {
-                if let Some(open) = self.open.get_mut(&notice.id) {
+        match phase {
+            Phase::Begins(_) => self.begin(alarm, failed_at),
+            Phase::Ends if succeeded => drop(self.open.remove(&alarm.id)),
+            Phase::Ends => {
+                if let Some(open) = self.open.get_mut(&alarm.id) {
                     open.failed_at = failed_at;
                 }
             }
         }
-        if succeeded {
-            (self.retry_at, self.failures) = (None, 0);
-        } else {
-            let delay = limits::HOOK_REPEAT.saturating_mul(1 << self.failures.min(16));
-            self.retry_at = Some(now + delay.min(limits::HOOK_REPEAT_MAX));
-            self.failures += 1;
-        }
+        self.backoff = failed_at.map_or(Duration::ZERO, |_| RETRIES.after(self.backoff));
+        self.retry_at = failed_at.map(|at| at + self.backoff);
+    }
+
+    fn begin(&mut self, alarm: OpenAlarm, failed_at: Option<Instant>) {
+        let open = Progress {
+            alarm,
+            is_reported: failed_at.is_none(),
+            failed_at,
+            over_since: None,
+        };
+        self.open.insert(open.alarm.id.clone(), open);
     }
 
     /// The alarms that the hook called `hook` has reported, one line each, for [`Reported::restored`].
-    pub(super) fn lines(&self, hook: &str) -> String {
-        let reported = self.open.values().filter(|open| open.is_reported);
-        let line = |open: &OpenAlarm| {
-            let Notice {
-                id,
-                kind,
-                node,
-                text_at_end,
-                ..
-            } = &open.end;
-            format!("{hook}\t{id}\t{kind}\t{node}\t{text_at_end}\n")
-        };
-        reported.map(line).collect()
+    pub fn lines(&self, hook: &str) -> String {
+        let reported = self.open.iter().filter(|(_, open)| open.is_reported);
+        let lines = reported.map(|(id, open)| format!("{hook}\t{id}\t{}\n", open.alarm));
+        lines.collect()
     }
 
     /// The state of the hook called `hook` from the lines of all hooks. Other lines are ignored.
-    pub(super) fn restored(hook: &str, lines: &str) -> Self {
-        let open = lines.lines().filter_map(|line| {
-            let fields: Vec<&str> = line.split('\t').collect();
-            let &[name, id, kind, node, text] = fields.as_slice() else {
-                return None;
-            };
-            let end = Notice {
-                id: id.to_owned(),
-                kind: kind.to_owned(),
-                state: State::Ends,
-                node: node.to_owned(),
-                text: text.to_owned(),
-                text_at_end: text.to_owned(),
-            };
-            let open = OpenAlarm {
-                end,
-                is_reported: true,
-                failed_at: None,
-                over_since: None,
-            };
-            (name == hook).then(|| (id.to_owned(), open))
-        });
-        Self {
-            open: open.collect(),
-            ..Self::default()
+    pub fn restored(hook: &str, lines: &str) -> Self {
+        let mut reported = Self::default();
+        for line in lines.lines().filter(|it| it.split('\t').count() == FIELDS) {
+            if let Some((name, rest)) = line.split_once('\t')
+                && let Some((id, stored)) = rest.split_once('\t')
+                && name == hook
+            {
+                reported.begin(OpenAlarm::parse(id, stored), None);
+            }
         }
+        reported
     }
 }
 
-impl Notice {
-    /// Texts are one line without control characters, as commands and the stored lines need them.
-    fn begin(alarm: &Alarm) -> Self {
-        Self {
-            id: alarm.id.clone(),
-            kind: alarm.kind.as_str().to_owned(),
-            state: State::Begins,
-            node: printable(&alarm.node),
-            text: printable(&alarm.text),
-            text_at_end: printable(&alarm.text_at_end),
-        }
-    }
-
-    /// The end of the same alarm.
-    fn end(&self) -> Self {
-        Self {
-            state: State::Ends,
-            text: self.text_at_end.clone(),
-            ..self.clone()
-        }
-    }
+/// The beginning and the end of an alarm of `node` that is only a test.
+pub fn test_messages(node: &str) -> [Message; 2] {
+    let text = |verb| format!("A test of the alarms of {node} {verb}.");
+    let mut beginning = Message::without_problem("TEST", node, text("begins"));
+    beginning.alarm.text_at_end = text("is over");
+    [beginning.clone(), beginning.alarm.end()]
 }
+
+/// The fields of a stored line: the hook, the id, and the three of an [`OpenAlarm`].
+const FIELDS: usize = 5;
 
 #[cfg(test)]
 mod tests {
     use super::super::AlarmKind;
     use super::*;
     use hosts::Timestamp;
+    use publish::limits::{HOOK_REPEAT, HOOK_REPEAT_MAX};
 
     const SECOND: Duration = Duration::from_secs(1);
     const AFTER: Duration = limits::ALARM_AFTER;
@@ -229,13 +149,11 @@ mod tests {
     }
 
     /// The step as text, with the time until it in seconds.
-    fn shown(step: Step, now: Instant) -> String {
+    fn shown(step: Next<Message>, now: Instant) -> String {
         match step {
-            Step::Run(Notice {
-                node, state, text, ..
-            }) => format!("{node} {}: {text}", state.as_str()),
-            Step::Wait(None) => "wait".into(),
-            Step::Wait(Some(at)) => format!("wait {} s", (at - now).as_secs()),
+            Next::Send(it) => format!("{} {}: {}", it.alarm.node, it.state(), it.text()),
+            Next::Idle => "wait".into(),
+            Next::WaitUntil(at) => format!("wait {} s", (at - now).as_secs()),
         }
     }
 
@@ -260,10 +178,10 @@ mod tests {
         /// Takes the next step, which must be a run with this result.
         fn run(&mut self, current: &[Alarm], succeeds: bool) -> String {
             let step = self.reported.next(current, AFTER, self.now);
-            let Step::Run(notice) = step.clone() else {
+            let Next::Send(message) = step.clone() else {
                 panic!("it waits: {step:?}")
             };
-            self.reported.note(notice, succeeds, self.now);
+            self.reported.tried(message, succeeds, self.now);
             shown(step, self.now)
         }
     }
@@ -342,7 +260,7 @@ mod tests {
         lab.next(&[]);
         lab.now += limits::ALARM_OVER;
         assert_eq!(lab.run(&[], false), "n2 ends: n2 answers");
-        lab.now += limits::HOOK_REPEAT_MAX;
+        lab.now += HOOK_REPEAT_MAX;
         assert_eq!(lab.run(&[], true), "n2 ends: n2 answers");
         assert_eq!(lab.next(&[]), "wait");
     }
@@ -353,7 +271,7 @@ mod tests {
         let mut silent = vec![alarm("n2", lab.now), alarm("n3", lab.now)];
         lab.now += AFTER;
         assert_eq!(lab.run(&silent, false), "n2 begins: n2 is silent");
-        lab.now += limits::HOOK_REPEAT;
+        lab.now += HOOK_REPEAT;
         assert_eq!(lab.run(&silent, true), "n3 begins: n3 is silent");
         silent.remove(0);
         lab.next(&silent);

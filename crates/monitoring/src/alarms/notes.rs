@@ -9,9 +9,43 @@ use std::fmt;
 /// The notes of one node.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Notes {
-    all: BTreeMap<String, (u64, String)>,
+    all: BTreeMap<String, Note>,
     hash: u64,
 }
+
+/// The value of a key. Of two notes, the greater one is the newer one.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Note {
+    pub(crate) counter: u64,
+    pub(crate) text: String,
+}
+
+impl Note {
+    /// Whether an alarm or a failure has begun and not ended. The beginning and the end each raise the counter by one.
+    pub(crate) const fn is_open(&self) -> bool {
+        self.counter % 2 == 1
+    }
+
+    /// The line on the wire and in the file, without its line break.
+    pub(super) fn line(&self, key: &str) -> String {
+        format!("{}\t{key}\t{}", self.counter, self.text)
+    }
+
+    /// The key and the note in a line; `None` if the line is malformed.
+    fn parse(line: &str) -> Option<(&str, Self)> {
+        let line = line.get(..line.floor_char_boundary(LINE_BYTES_MAX))?;
+        let mut parts = line.trim_end_matches('\r').splitn(3, '\t');
+        let counter = parts.next()?.parse().ok().filter(|it| *it > 0)?;
+        let (key, text) = (parts.next()?, parts.next()?.to_owned());
+        Some((key, Self { counter, text }))
+    }
+}
+
+/// The value of a key without a note.
+static ABSENT: Note = Note {
+    counter: 0,
+    text: String::new(),
+};
 
 /// The most notes that are kept.
 pub const NOTES_MAX: usize = 512;
@@ -23,15 +57,18 @@ const LINE_BYTES_MAX: usize = 1536;
 pub const NOTES_BYTES_MAX: usize = NOTES_MAX * (LINE_BYTES_MAX + 1);
 
 impl Notes {
-    /// The counter and the text of a note; 0 and empty if there is none.
-    pub fn get(&self, key: &str) -> (u64, &str) {
-        self.all.get(key).map_or((0, ""), |(n, text)| (*n, text))
+    /// The note with this key. A missing note has the counter 0 and no text.
+    pub(crate) fn get(&self, key: &str) -> &Note {
+        self.all.get(key).unwrap_or(&ABSENT)
     }
 
     /// The notes whose keys begin with `prefix`, each with the rest of its key.
-    pub fn below<'a>(&'a self, prefix: &'a str) -> impl Iterator<Item = (&'a str, u64, &'a str)> {
+    pub(super) fn below<'a>(
+        &'a self,
+        prefix: &'a str,
+    ) -> impl Iterator<Item = (&'a str, &'a Note)> {
         let all = self.all.iter();
-        all.filter_map(move |(key, (n, text))| Some((key.strip_prefix(prefix)?, *n, &**text)))
+        all.filter_map(move |(key, note)| Some((key.strip_prefix(prefix)?, note)))
     }
 
     /// Equal for equal notes.
@@ -40,24 +77,16 @@ impl Notes {
     }
 
     /// Adds those of `lines` that are newer, and returns whether there was one. Malformed lines are ignored. Above the
-    /// limit, the notes go first whose keys are not `in_use`, and then those with an even counter.
+    /// limit, notes are dropped: first those whose keys are not `in_use`, and then those that are not open.
     pub fn merge(&mut self, lines: &str, in_use: &dyn Fn(&str) -> bool) -> bool {
         let before = self.all.clone();
-        for line in lines.lines().take(NOTES_MAX) {
-            let line = line
-                .get(..line.floor_char_boundary(LINE_BYTES_MAX))
-                .unwrap_or(line);
-            let mut parts = line.trim_end_matches('\r').splitn(3, '\t');
-            let counter = parts.next().and_then(|text| text.parse::<u64>().ok());
-            if let (Some(counter @ 1..), Some(key), Some(text)) =
-                (counter, parts.next(), parts.next())
-                && (counter, text) > self.get(key)
-            {
-                self.all.insert(key.to_owned(), (counter, text.to_owned()));
+        for (key, note) in lines.lines().take(NOTES_MAX).filter_map(Note::parse) {
+            if note > *self.get(key) {
+                self.all.insert(key.to_owned(), note);
             }
         }
         while self.all.len() > NOTES_MAX {
-            let worth = |(key, (n, _)): &(&String, &(u64, String))| (in_use(key), n % 2);
+            let worth = |(key, note): &(&String, &Note)| (in_use(key), note.is_open());
             let least = self
                 .all
                 .iter()
@@ -77,7 +106,7 @@ impl Notes {
 impl fmt::Display for Notes {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut all = self.all.iter();
-        all.try_for_each(|(key, (n, text))| writeln!(out, "{n}\t{key}\t{text}"))
+        all.try_for_each(|(key, note)| writeln!(out, "{}", note.line(key)))
     }
 }
 
@@ -112,7 +141,8 @@ mod tests {
     fn notes_of_removed_destinations_go_first_and_then_ended_ones() {
         let open: String = (2..NOTES_MAX).map(|n| format!("1\tk{n}\t\n")).collect();
         let mut texts = vec![&*open, "2\tended\t\n1\told\t", "1\ty\t"];
-        let counters = |texts: &[&str]| ["old", "ended", "y"].map(|key| merged(texts).get(key).0);
+        let counters =
+            |texts: &[&str]| ["old", "ended", "y"].map(|key| merged(texts).get(key).counter);
         assert_eq!(counters(&texts), [0, 2, 1]);
         texts.push("1\tz\t");
         assert_eq!(counters(&texts), [0, 0, 1]);

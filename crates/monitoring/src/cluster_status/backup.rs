@@ -1,56 +1,65 @@
 //! The last backup and the state of its schedule, from two notes (ADR 47).
 
 use super::StatusCollector;
+use crate::alarms::SharedNotes;
+use crate::alarms::notes::Note;
 use crate::cluster_view::changes_between;
 use hosts::trust::BackupSchedule;
 use hosts::{Actor, Projection, Revision, Timestamp};
 use proto::cluster::{BackupStatus, ReportBackupRequest};
 use proto::convert::timestamp_to_wire;
-use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// The counter is one above the revision of the last backup, and the text `MILLISECONDS<tab>CALLER`.
+/// The key of the note about the last backup. The counter is one above its revision; the text is `MILLISECONDS<tab>CALLER`.
 const LAST: &str = "backup";
 
-/// The counter is odd after a scheduled run has failed, and the text has the cause.
+/// The key of the note about scheduled runs. The note is open after a failed run, and its text has the cause.
 const RUN: &str = "backup run";
 
-/// The first change that the last backup lacks. The history may forget it, and the clock may be set back.
+/// The first change that the last backup lacks. It is remembered, because the history may drop the change and the clock
+/// may be set back.
 #[derive(Clone, Copy, Debug)]
-pub struct Unsaved {
+pub(super) struct Unsaved {
     backup: Revision,
     time: Timestamp,
     seen: Instant,
 }
 
-impl StatusCollector {
-    /// Notes the result of a backup of the caller `by`.
-    pub fn note_backup(&self, by: &Actor, report: &ReportBackupRequest) {
-        let hosts = &Arc::clone(&self.applied.borrow()).projection;
-        let ((last, _), (runs, _)) = (self.note(LAST), self.note(RUN));
-        if report.error.is_empty() && report.revision >= last {
-            let text = format!("{}\t{by}", self.clock.now().as_millis());
-            self.raise_note(LAST, report.revision.saturating_add(1), &text);
-        }
-        let schedule = hosts.backup_schedule();
-        if schedule.is_some_and(|it| it.by == *by && it.directory == report.directory)
-            && (runs % 2 == 0) != report.error.is_empty()
-        {
-            self.raise_note(RUN, runs.saturating_add(1), &report.error);
-        }
+/// Notes the result of a backup that the caller `by` reports at `now`.
+pub fn note_backup(
+    notes: &SharedNotes,
+    hosts: &Projection,
+    by: &Actor,
+    report: &ReportBackupRequest,
+    now: Timestamp,
+) {
+    let [last, run] = both(notes);
+    let has_failed = !report.error.is_empty();
+    if !has_failed && report.revision >= last.counter {
+        let counter = report.revision.saturating_add(1);
+        let text = format!("{}\t{by}", now.as_millis());
+        notes.raise(LAST, &Note { counter, text });
     }
+    let schedule = hosts.backup_schedule();
+    if schedule.is_some_and(|it| it.by == *by && it.directory == report.directory)
+        && run.is_open() != has_failed
+    {
+        let (counter, text) = (run.counter.saturating_add(1), report.error.clone());
+        notes.raise(RUN, &Note { counter, text });
+    }
+}
 
+impl StatusCollector {
     pub(crate) fn backup_status(&self, hosts: &Projection) -> BackupStatus {
-        let (counter, text) = self.note(LAST);
+        let [Note { counter, text }, run] = both(&self.notes);
         let revision = counter.saturating_sub(1);
         let (at, by) = text.split_once('\t').unwrap_or_default();
         let (last, schedule) = (Revision::new(revision), hosts.backup_schedule());
         let unsaved = self.unsaved(hosts, last);
-        let (runs, failure) = self.note(RUN);
         let problem = schedule.and_then(|schedule| {
             let late = unsaved.filter(|it| self.age(it) > schedule.within);
-            let failure = (runs % 2 == 1).then_some(&*failure);
+            let failure = run.is_open().then_some(&*run.text);
             let is_revoked = hosts.is_revoked(&schedule.by);
             problem(schedule, is_revoked, failure, late.map(|it| it.time))
         });
@@ -84,7 +93,10 @@ impl StatusCollector {
     }
 
     fn age(&self, unsaved: &Unsaved) -> Duration {
-        let (now, then) = (self.clock.now().as_millis(), unsaved.time.as_millis());
+        let (now, then) = (
+            self.handles.clock.now().as_millis(),
+            unsaved.time.as_millis(),
+        );
         Duration::from_millis(now.saturating_sub(then)).max(unsaved.seen.elapsed())
     }
 
@@ -100,6 +112,11 @@ impl StatusCollector {
         });
         *known
     }
+}
+
+/// The notes [`LAST`] and [`RUN`].
+fn both(notes: &SharedNotes) -> [Note; 2] {
+    [LAST, RUN].map(|key| notes.read().get(key).clone())
 }
 
 /// Why a schedule counts as ended, and the command that repairs it.

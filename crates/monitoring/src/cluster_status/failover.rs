@@ -13,12 +13,12 @@ const FAILING_MAX: usize = 8;
 impl StatusCollector {
     /// The state from which this node answers while `shared` is the applied one.
     pub fn served(&self, shared: &Arc<Projection>) -> Arc<Projection> {
-        let own = self.own_verdicts.borrow().clone();
+        let own = self.board.own_verdicts.borrow().clone();
         shared.served(&own)
     }
 
     pub(super) fn alone(&self, shared: &Arc<Projection>) -> Option<Alone> {
-        let (served, site) = (self.served(shared), self.site.as_ref());
+        let (served, site) = (self.served(shared), self.facts.site.as_ref());
         let since = Some(timestamp_to_wire(served.own_verdicts()?.since));
         let moves = served.moved_names(shared, site).into_iter().map(|name| {
             let answer = Answer::from(&served.select(name, site));
@@ -34,8 +34,8 @@ impl StatusCollector {
     }
 
     pub(super) fn failing_answers(&self, shared: &Projection) -> Vec<String> {
-        let failing = self.failing_targets.borrow().clone();
-        let Some(site) = self.site.as_ref().filter(|_| !failing.is_empty()) else {
+        let failing = self.board.failing_targets.borrow().clone();
+        let Some(site) = self.facts.site.as_ref().filter(|_| !failing.is_empty()) else {
             return Vec::new();
         };
         let mut found = Vec::new();

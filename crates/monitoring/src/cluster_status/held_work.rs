@@ -7,8 +7,8 @@ use hosts::{Projection, Timestamp};
 impl StatusCollector {
     /// A sentence about the work that waits; empty if none does, or unless this node `leads`.
     pub(super) fn held_work(&self, leads: bool, hosts: &Projection) -> String {
-        let now = self.clock.now();
-        let standing = self.clocks.borrow().standing(now);
+        let now = self.handles.clock.now();
+        let standing = self.board.clocks.borrow().standing(now);
         let (state, when, held_until) = match standing {
             Standing::New { until, .. } if leads => {
                 let until = until.to_string();
@@ -28,13 +28,13 @@ impl StatusCollector {
             1 => vec!["1 host is deleted".to_owned()],
             many => vec![format!("{many} hosts are deleted")],
         };
-        if (self.snapshot_every).is_some_and(|every| hosts.is_snapshot_due(every, now)) {
+        if (self.facts.snapshot_every).is_some_and(|every| hosts.is_snapshot_due(every, now)) {
             work.push("a scheduled snapshot is created".to_owned());
         }
         if work.is_empty() {
             return String::new();
         }
-        let (name, work) = (&self.members.own.name, work.join(" and "));
+        let (name, work) = (&self.handles.members.own.name, work.join(" and "));
         format!("the clock of {name} is {state}: {work} {when}")
     }
 }

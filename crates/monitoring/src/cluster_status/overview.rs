@@ -18,7 +18,7 @@ impl StatusCollector {
             silent_since,
             ..
         } = survey;
-        let applied = Arc::clone(&self.applied.borrow());
+        let applied = Arc::clone(&self.handles.applied.borrow());
         let (answering, silent): (Vec<_>, Vec<_>) = nodes.iter().partition(|node| node.reachable);
         let newest = answering.iter().map(|node| node.revision).max();
         let newest = Revision::new(newest.unwrap_or(0));
@@ -37,7 +37,7 @@ impl StatusCollector {
             },
             silent_since: silent.iter().filter_map(since).collect(),
             changes_behind: answering.iter().map(behind).collect(),
-            problems: listed(&survey.problems(), self.cluster),
+            problems: listed(&survey.problems(), self.handles.cluster),
             stamp_ahead_seconds: survey.stamp_ahead().unwrap_or_default().as_secs(),
         }
     }

@@ -47,12 +47,12 @@ impl fmt::Display for Check {
 /// when the majority is lost.
 pub(super) async fn live(node: &Node) -> Vec<Check> {
     let cluster = &node.sources.cluster;
-    let raft = match timeout(LIVE_TIME, cluster.raft.with_raft_state(|_| ())).await {
+    let raft = match timeout(LIVE_TIME, cluster.handles.raft.with_raft_state(|_| ())).await {
         Ok(Ok(())) => None,
         Ok(Err(error)) => Some(error.to_string()),
         Err(_) => Some(format!("no answer within {LIVE_TIME:?}")),
     };
-    let log = cluster.stats.check_log().err();
+    let log = cluster.board.stats.check_log().err();
     vec![
         Check::new("raft", raft),
         Check::new("log", log.map(|error| error.to_string())),
@@ -73,14 +73,14 @@ pub(super) async fn ready(node: &Node) -> Vec<Check> {
 /// limits the time without a leader.
 pub(super) fn names(node: &Node, query: &Query) -> Vec<Check> {
     let cluster = &node.sources.cluster;
-    let revision = cluster.applied.borrow().projection.revision().get();
-    let file = file_problem(&cluster.published.borrow(), revision);
+    let revision = cluster.handles.applied.borrow().projection.revision().get();
+    let file = file_problem(&cluster.board.published.borrow(), revision);
     let (late, behind) = (node.lateness.get(), query.behind.unwrap_or(BEHIND));
     let late = (late > behind).then(|| {
         let seconds = late.as_secs();
         format!("the hosts file has lacked a change for {seconds} s")
     });
-    let reports = cluster.hooks.borrow().clone();
+    let reports = cluster.board.hooks.borrow().clone();
     let failed = reports
         .iter()
         .filter(|report| report.event == Event::Success)
@@ -91,14 +91,14 @@ pub(super) fn names(node: &Node, query: &Query) -> Vec<Check> {
         Check::new("late", late),
         Check::new("hooks", (!failed.is_empty()).then(|| failed.join("; "))),
     ];
-    if let Some(resolver) = &cluster.resolver {
+    if let Some(resolver) = &cluster.board.resolver {
         checks.push(Check::new("resolver", resolver.borrow().problem()));
     }
-    if let Some(port) = &*cluster.dns_port.borrow() {
+    if let Some(port) = &*cluster.board.dns_port.borrow() {
         checks.push(Check::new("port", closed_port(port).map(str::to_owned)));
     }
     if let Some(limit) = query.contact {
-        let silence = node.contact.silence(cluster);
+        let silence = node.contact.silence(&cluster.handles);
         let problem = (silence > limit).then(|| {
             let seconds = silence.as_secs();
             format!("no leader for {seconds} s")

@@ -20,9 +20,9 @@ impl FileLateness {
     /// Compares the hosts file with the changes that this node has applied, or that others have reported. Never
     /// returns.
     pub(super) async fn follow(&self, cluster: &StatusCollector) {
-        let mut applied = cluster.applied.clone();
-        let mut published = cluster.published.clone();
-        let mut view = cluster.view.subscribe();
+        let mut applied = cluster.handles.applied.clone();
+        let mut published = cluster.board.published.clone();
+        let mut view = cluster.board.view.clone();
         loop {
             let own = applied.borrow_and_update().projection.revision();
             let known = own.max(view.borrow_and_update().newest_revision());
@@ -41,7 +41,7 @@ impl FileLateness {
         }
     }
 
-    /// Records the newest known revision and that in the file. Returns whether the file lacks a change.
+    /// Records the newest known revision and the revision in the file. Returns whether the file lacks a change.
     fn note(&self, known: Revision, in_file: Revision) -> bool {
         let mut goal = self.0.lock();
         if goal.is_some_and(|goal| in_file >= goal.revision) {

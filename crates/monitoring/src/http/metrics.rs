@@ -35,14 +35,14 @@ pub(super) async fn page(node: &Node) -> String {
     )
     .value(node.sources.router.forwarded());
     write_names(&mut page, node, &own);
-    let applied = node.sources.cluster.applied.borrow().clone();
+    let applied = node.sources.cluster.handles.applied.borrow().clone();
     let served = node.sources.cluster.served(&applied.projection);
     node.sources.checks.write(&mut page, &served);
     node.sources.dns.write(&mut page);
     write_leases(&mut page, &own);
     write_settings(&mut page, node, &own, &applied.projection);
-    write_hooks(&mut page, &node.sources.cluster.hooks.borrow());
-    let end = node.sources.cluster.tls.borrow().not_after();
+    write_hooks(&mut page, &node.sources.cluster.board.hooks.borrow());
+    let end = node.sources.cluster.handles.tls.borrow().not_after();
     page.gauge(
         "certificate_end_timestamp_seconds",
         "When the certificate of this node, or its CA, expires.",
@@ -60,7 +60,7 @@ pub(super) async fn page(node: &Node) -> String {
 
 fn write_cluster(page: &mut Page, node: &Node, own: &NodeStatus) {
     let cluster = &node.sources.cluster;
-    let differ = cluster.view.borrow().states_differ;
+    let differ = cluster.board.view.borrow().states_differ;
     page.gauge("has_quorum", "Whether changes can be committed.")
         .is(node.contact.has_quorum(cluster))
         .gauge("is_leader", "Whether this node leads.")
@@ -87,8 +87,8 @@ fn write_cluster(page: &mut Page, node: &Node, own: &NodeStatus) {
 /// Writes what the last comparison of the nodes has found about each of them.
 fn write_nodes(page: &mut Page, node: &Node, own: &NodeStatus) {
     let cluster = &node.sources.cluster;
-    let view = cluster.view.borrow().clone();
-    let applied = cluster.applied.borrow().clone();
+    let view = cluster.board.view.borrow().clone();
+    let applied = cluster.handles.applied.borrow().clone();
     let nodes = || view.others.values().map(|seen| (&*seen.name, seen));
     page.gauge("node_up", "Whether the node answers this one.")
         .sample(&[("node", &*own.name)], 1);
@@ -111,7 +111,7 @@ fn write_nodes(page: &mut Page, node: &Node, own: &NodeStatus) {
             page.sample(&[("node", name)], lacks(status));
         }
     }
-    let own_offset = cluster.clocks.borrow().own_off_ms.unwrap_or(0);
+    let own_offset = cluster.board.clocks.borrow().own_off_ms.unwrap_or(0);
     page.gauge(
         "clock_offset_seconds",
         "How far the clock of the node is ahead of this one; for this one, of the median.",
@@ -154,7 +154,7 @@ fn write_settings(page: &mut Page, node: &Node, own: &NodeStatus, hosts: &Projec
 }
 
 fn write_log(page: &mut Page, node: &Node, own: &NodeStatus) {
-    let stats = &node.sources.cluster.stats;
+    let stats = &node.sources.cluster.board.stats;
     let sizes = stats.sizes();
     page.gauge("log_index", "The last entry in the log.")
         .value(own.last_log_index)
@@ -175,7 +175,7 @@ fn write_log(page: &mut Page, node: &Node, own: &NodeStatus) {
 }
 
 fn write_names(page: &mut Page, node: &Node, own: &NodeStatus) {
-    let published = node.sources.cluster.published.borrow().clone();
+    let published = node.sources.cluster.board.published.borrow().clone();
     page.gauge("hosts", "Host records.")
         .value(own.hosts)
         .gauge(
@@ -205,7 +205,7 @@ fn write_names(page: &mut Page, node: &Node, own: &NodeStatus) {
             "How long successful writes of the hosts file took.",
         )
         .durations(&[], &node.sources.publications);
-    let resolver = node.sources.cluster.resolver.as_ref();
+    let resolver = node.sources.cluster.board.resolver.as_ref();
     let wrong = resolver.map(|state| state.borrow().wrong_for());
     page.gauge(
         "resolver_wrong_seconds",

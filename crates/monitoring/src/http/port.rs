@@ -47,7 +47,7 @@ pub(super) async fn serve(node: &Arc<Node>, network: &dyn Network) {
 
 /// Opens the port as soon as that is possible. Until then, the status of the node has the reason.
 async fn open(node: &Node, network: &dyn Network) -> Box<dyn Listener> {
-    let (address, problem) = (&node.listen, &node.sources.cluster.health_port_problem);
+    let (address, problem) = (&node.listen, &node.port_problem);
     loop {
         match network.listen(address).await {
             Ok(listener) => {

@@ -55,10 +55,10 @@ pub(super) const VERSION: &str = env!("CARGO_PKG_VERSION");
 pub(super) fn status(node: &Node) -> String {
     let cluster = &node.sources.cluster;
     let own = cluster.own_status();
-    let published = cluster.published.borrow().clone();
-    let others = cluster.view.borrow().others.clone().into_iter();
+    let published = cluster.board.published.borrow().clone();
+    let others = cluster.board.view.borrow().others.clone().into_iter();
     json(&Status {
-        cluster_id: cluster.cluster.to_string(),
+        cluster_id: cluster.handles.cluster.to_string(),
         id: own.id,
         role: match own.role() {
             Role::Leader => "leader",

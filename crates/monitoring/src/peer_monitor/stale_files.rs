@@ -7,36 +7,33 @@ use super::UnreachablePeers;
 use hosts::Timestamp;
 use proto::cluster::NodeStatus;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::atomic::AtomicU64;
-use std::sync::atomic::Ordering::Relaxed;
 
 /// Nodes whose hosts files lack changes that every file should have, each with the time of the first poll that found
 /// this, by this node's clock. Nodes that report a write error themselves are left out.
-#[derive(Debug, Default)]
-pub struct StaleFiles {
+#[derive(Clone, Debug, Default)]
+pub(crate) struct StaleFiles {
     since: UnreachablePeers,
     /// The revision that every file should have reached by the last poll.
-    goal: AtomicU64,
+    goal: u64,
 }
 
 impl StaleFiles {
     /// Records a poll at `now` that these nodes answered.
     pub(super) fn note<'a>(
-        &self,
+        &mut self,
         nodes: impl Iterator<Item = &'a NodeStatus> + Clone,
         now: Timestamp,
     ) {
-        let goal = self.goal.load(Relaxed);
         let lacks = |node: &&'a NodeStatus| {
             let file = node.published.as_ref();
-            file.is_some_and(|file| file.error.is_empty() && file.revision < goal)
+            file.is_some_and(|file| file.error.is_empty() && file.revision < self.goal)
         };
         let stale = nodes.clone().filter(lacks).map(|node| node.id);
         let stale: BTreeSet<u64> = stale.collect();
         if stale.is_empty() {
             // All files should have the newest revision by the next poll.
             let newest = nodes.map(|node| node.revision).max();
-            self.goal.store(newest.unwrap_or(goal), Relaxed);
+            self.goal = newest.unwrap_or(self.goal);
         }
         self.since.note(&stale, now);
     }
@@ -67,7 +64,7 @@ mod tests {
 
     #[test]
     fn only_a_file_that_stays_outdated_is_reported() {
-        let stale = StaleFiles::default();
+        let mut stale = StaleFiles::default();
         let at = |seconds: u64| Timestamp::from_millis(1000 * seconds);
         for second in 0..100 {
             // Each poll finds new changes in progress; those of the last poll have arrived.

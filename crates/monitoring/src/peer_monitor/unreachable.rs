@@ -1,27 +1,25 @@
 //! Peers that do not answer.
 
 use hosts::Timestamp;
-use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Members that do not answer, each with the time of the first unanswered poll, by this node's clock. Empty before the
 /// first poll.
-#[derive(Debug, Default)]
-pub struct UnreachablePeers(Mutex<BTreeMap<u64, Timestamp>>);
+#[derive(Clone, Debug, Default)]
+pub struct UnreachablePeers(BTreeMap<u64, Timestamp>);
 
 impl UnreachablePeers {
     /// Records a poll at `now` to which exactly the nodes in `silent` did not answer.
-    pub(super) fn note(&self, silent: &BTreeSet<u64>, now: Timestamp) {
-        let mut unreachable = self.0.lock();
-        unreachable.retain(|id, _| silent.contains(id));
+    pub(super) fn note(&mut self, silent: &BTreeSet<u64>, now: Timestamp) {
+        self.0.retain(|id, _| silent.contains(id));
         for id in silent {
-            unreachable.entry(*id).or_insert(now);
+            self.0.entry(*id).or_insert(now);
         }
     }
 
     /// Returns since when each of them has not answered, by id.
     pub fn since(&self) -> BTreeMap<u64, Timestamp> {
-        self.0.lock().clone()
+        self.0.clone()
     }
 }
 
@@ -31,7 +29,7 @@ mod tests {
 
     #[test]
     fn the_time_of_the_first_unanswered_poll_stays_until_an_answer() {
-        let unreachable = UnreachablePeers::default();
+        let mut unreachable = UnreachablePeers::default();
         let at = Timestamp::from_millis;
         unreachable.note(&[2, 3].into(), at(10));
         unreachable.note(&[2].into(), at(20));

@@ -43,7 +43,8 @@ impl AccessService for AccessApi {
         let (call, ListLoginsRequest { tokens }) = Call::open(request, Permission::Manage)?;
         let api = &self.trust.hosts;
         let view = api.view(&call.metadata, Consistency::Linearizable).await?;
-        let now = self.trust.tls.borrow().time_of_day(Timestamp::default());
+        let tls = &self.trust.handles.tls;
+        let now = tls.borrow().time_of_day(Timestamp::default());
         let all = view.projection.logins();
         let wanted = all.filter(|login| (login.kind() == LoginKind::Token) == tokens);
         let mut logins: Vec<_> = wanted.map(|login| login_to_wire(login, now)).collect();
@@ -55,7 +56,8 @@ impl AccessService for AccessApi {
         &self,
         request: Request<ChangeLoginRequest>,
     ) -> CallResult<ChangeLoginResponse> {
-        let now = self.trust.tls.borrow().time_of_day(Timestamp::default());
+        let tls = &self.trust.handles.tls;
+        let now = tls.borrow().time_of_day(Timestamp::default());
         // The leader's clock sets the end: that of this node may be wrong.
         let floor = time_if_set(&*self.trust.hosts.clock).map_or(now, |_| Timestamp::default());
         let command = login_command(request.get_ref(), floor);

@@ -12,7 +12,8 @@ use crate::join::{Enrolment, administrator, certificates, certified_names};
 use hosts::error_chain::chain;
 use hosts::trust::{TrustCommand, node_identity};
 use hosts::{Actor, Answer, Command};
-use identity::tls::{Tls, is_of_cluster};
+use identity::tls::is_of_cluster;
+use monitoring::Handles;
 use monitoring::cluster_status::StatusCollector;
 use proto::certificates::certificate_service_server::CertificateService;
 use proto::certificates::{
@@ -24,7 +25,6 @@ use proto::convert::{Consistency, timestamp_to_wire};
 use proto::metadata::CALLER;
 use raft_store::blocking::run_blocking;
 use std::sync::Arc;
-use tokio::sync::watch;
 use tonic::{Code, Request, Response, Status};
 
 /// The service of one node.
@@ -32,7 +32,7 @@ use tonic::{Code, Request, Response, Status};
 pub struct CertificateApi {
     /// Sends changes to the leader.
     pub(crate) hosts: HostsApi,
-    /// Knows the members.
+    /// Collects the states of the nodes.
     pub(crate) cluster: Arc<StatusCollector>,
     /// Adds the first authority, and has the one that signs.
     pub(crate) enrolment: Arc<Enrolment>,
@@ -42,8 +42,8 @@ pub struct CertificateApi {
     pub(crate) seen: Arc<SeenCertificates>,
     /// Whether `cluster init` or `cluster join` has set up this node. Others have certificates from outside.
     pub(crate) was_set_up: bool,
-    /// Tells the time that certificates are checked against.
-    pub(crate) tls: watch::Receiver<Arc<Tls>>,
+    /// Knows the members, and the time that certificates are checked against.
+    pub(crate) handles: Handles,
 }
 
 #[tonic::async_trait]
@@ -70,12 +70,12 @@ impl CertificateService for CertificateApi {
         caller(&request, Permission::Read)?;
         let hosts = &self.hosts.reads.local().projection;
         let authorities = certificates(hosts).into_iter();
-        let nodes = self.cluster.members.nodes().into_iter();
+        let nodes = self.handles.members.nodes().into_iter();
         let nodes = nodes.map(|(id, member)| Node {
             address: member.address,
             was_invited: hosts.pass(&node_identity(id)).is_some(),
         });
-        let tls = Arc::clone(&self.tls.borrow());
+        let tls = Arc::clone(&self.handles.tls.borrow());
         // The client will trust only these, and may know no other node.
         let mut open = tls.revocation().open_authorities();
         if tls.has_replaced_issuer() {
@@ -131,13 +131,13 @@ impl CertificateService for CertificateApi {
         }
         let names: Vec<String> = match node {
             Some(id) => {
-                let members = self.cluster.members.nodes();
+                let members = self.handles.members.nodes();
                 let member = members.get(&id).ok_or_else(|| grpc_status::removed(id))?;
                 certified_names(&member.address).into()
             }
             None => Vec::new(),
         };
-        let (keys, now) = (self.keys.clone(), self.tls.borrow().now());
+        let (keys, now) = (self.keys.clone(), self.handles.tls.borrow().now());
         let state = self.hosts.reads.local();
         check_certificate(connection, &state.projection)?;
         let open = authorities_after_rotation(&state.projection);
@@ -181,7 +181,7 @@ impl CertificateApi {
 
     /// Refuses a revocation that would lock out its caller or separate a member.
     fn check_revocable(&self, identity: &Actor, by: &Actor) -> Result<(), Status> {
-        let members = self.cluster.members.nodes();
+        let members = self.handles.members.nodes();
         let mut roots = members
             .iter()
             .filter(|(id, node)| administrator(&node.name, **id).as_ref() == Some(identity));

@@ -27,7 +27,8 @@ use hosts::{ActorName, Revision, Role, Sha256, Timestamp};
 use identity::join_token::SECRET_BYTES;
 use identity::uri_name::Caller;
 use identity::x509::Certificate;
-use monitoring::cluster_status::{StatusCollector, WebState};
+use monitoring::cluster_status::StatusCollector;
+use monitoring::{Handles, WebState};
 use proto::cluster::cluster_service_server::ClusterService;
 use proto::cluster::{
     BackupRequest, BackupResponse, ChangeSettingRequest, ChangeSettingResponse,
@@ -52,6 +53,8 @@ use tonic::{Code, Request, Response, Status};
 /// The service of one node.
 #[derive(Clone, Debug)]
 pub struct ClusterApi {
+    /// Raft, the members and the peers.
+    pub handles: Handles,
     /// Collects the states of the nodes.
     pub cluster: Arc<StatusCollector>,
     /// Provides views and the limits of open streams.
@@ -204,15 +207,15 @@ impl ClusterService for ClusterApi {
             ));
         }
         let no_page = |why: &str| {
-            let message = format!("{} serves no page{why}", self.cluster.members.own.name);
+            let message = format!("{} serves no page{why}", self.handles.members.own.name);
             grpc_status::refused(Code::FailedPrecondition, "NO_PAGE", message)
         };
-        let url = match self.cluster.web.borrow().clone() {
+        let url = match self.cluster.board().web.borrow().clone() {
             WebState::Open(url) => url,
             WebState::Off => return Err(no_page("")),
             WebState::Problem(problem) => return Err(no_page(&format!(": {problem}"))),
         };
-        let create = |sign_in| self.links.create(sign_in, self.cluster.clock.seed());
+        let create = |sign_in| self.links.create(sign_in, self.handles.clock.seed());
         let url = match request.get_ref().account.as_str() {
             "" => {
                 let certificate = auth::connection(&request)?.certificate.as_deref();
@@ -231,7 +234,7 @@ impl ClusterService for ClusterApi {
                 format!("{url}/#password={}&name={name}", create(account))
             }
         };
-        let now = self.cluster.tls.borrow().now().as_millis();
+        let now = self.handles.tls.borrow().now().as_millis();
         let end = Timestamp::from_millis(now + LINK_TIME.as_secs() * 1000);
         Ok(Response::new(CreateSignInLinkResponse {
             url,
@@ -392,7 +395,7 @@ impl ClusterApi {
         let why = self.cluster.own_status().vote_obstacle;
         let is_obstacle = !why.is_empty() && !self.membership.is_on_one_machine();
         is_obstacle.then(|| MembershipError::VoteFolder {
-            node: self.cluster.members.own.name.clone(),
+            node: self.handles.members.own.name.clone(),
             folder: "a folder".to_owned(),
             why,
         })

@@ -9,6 +9,7 @@ use crate::probes::Observers;
 use hosts::failover::{FailoverCommand, FailoverRejection, Mode, SetFailover, Site};
 use hosts::{Command, EditCounts, Hostname, Outcome, Projection};
 use leases::{Row, Source, Unused};
+use monitoring::Handles;
 use monitoring::cluster_status::StatusCollector;
 use proto::cluster::NodeStatus;
 use proto::convert::{Consistency, InvalidMessage, hostname, names_to_wire, optional_hostname};
@@ -26,6 +27,8 @@ use tonic::{Code, Request, Status};
 /// The service of one node.
 #[derive(Clone, Debug)]
 pub struct FailoverApi {
+    /// Knows the voters.
+    pub handles: Handles,
     /// Sends changes to the leader, and provides views.
     pub hosts: HostsApi,
     /// Collects the states of the nodes.
@@ -225,7 +228,7 @@ impl FailoverApi {
             (
                 probe.is_some()
                     && set.mode() != Mode::Autonomous
-                    && self.cluster.members.voters().len() == 2,
+                    && self.handles.members.voters().len() == 2,
                 "NO_THIRD_VOTE",
                 "the cluster has two voters, so no name moves while one of them is down: add a third vote or a witness, \
                  or use --autonomous",

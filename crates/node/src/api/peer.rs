@@ -28,13 +28,12 @@ use cluster::divergence::{Diverged, Divergence};
 use cluster::forward::Router;
 use cluster::leader::{Submission, WriteOperation, is_long};
 use cluster::leader_gone;
-use cluster::raft::{Raft, ReadIndexError, known_leader, read_index};
-use cluster::third_vote::ThirdVote;
+use cluster::raft::{ReadIndexError, known_leader, read_index};
 use futures::stream::{self, BoxStream, StreamExt as _};
 use hosts::error_chain::chain;
 use hosts::{Actor, Fingerprint, RequestId, Revision, Sha256};
-use identity::clock::Clock;
 use identity::issue::Authority;
+use monitoring::Handles;
 use monitoring::cluster_status::StatusCollector;
 use openraft::errors::RaftError;
 use proto::cluster::{Comparison, NodeStatus, PublishOutcome, TestDestinationsResponse};
@@ -47,7 +46,6 @@ use proto::peer::{
     UseVoteFolderRequest, UseVoteFolderResponse, WaitPublishedPeer, WatchChecksRequest,
 };
 use raft_store::blocking::{drop_on_thread, run_blocking};
-use raft_store::disk::Work;
 use raft_store::log::Log;
 use raft_store::raft::AppendEntriesRequest;
 use raft_store::record;
@@ -73,8 +71,8 @@ use tonic::{Code, Request, Response, Status, Streaming};
 pub struct PeerApi {
     /// The id of this node and its cluster.
     pub own: identity::uri_name::Peer,
-    /// The Raft instance.
-    pub raft: Raft,
+    /// Raft, the members and the peers.
+    pub handles: Handles,
     /// Executes forwarded commands.
     pub router: Arc<Router>,
     /// Has the memory and the permits for imports.
@@ -87,8 +85,6 @@ pub struct PeerApi {
     pub alarms: Arc<Alarms>,
     /// Knows which nodes were removed.
     pub membership: Arc<Membership>,
-    /// The third vote, as this node uses it.
-    pub third_vote: Arc<ThirdVote>,
     /// Whether this node belongs to a formed cluster.
     pub formation: Arc<Formation>,
     /// The Raft log.
@@ -99,12 +95,8 @@ pub struct PeerApi {
     pub snapshots: Snapshots,
     /// Number of snapshots that could not be stored since the last success.
     pub refused_snapshots: Arc<AtomicU32>,
-    /// Runs blocking work, such as writing and verifying snapshots.
-    pub work: Work,
     /// The newest record format that this node reads.
     pub newest_format: u32,
-    /// This node's clock.
-    pub clock: Arc<dyn Clock>,
     /// This node's keys of authorities.
     pub keys: AuthorityKeys,
     /// Has the opinions of this node on the targets of checks.
@@ -125,7 +117,7 @@ impl PeerService for PeerApi {
     ) -> Result<Response<BoxStream<'static, Result<Reply, Status>>>, Status> {
         let from = auth::peer(&request)?;
         let (reject, mut rejection) = oneshot::channel();
-        let open = self.cluster.peers.open_stream(from);
+        let open = self.handles.peers.open_stream(from);
         let requests = stream::unfold(
             (self.clone(), request.into_inner(), reject, None, open),
             move |(api, mut messages, reject, heartbeat, open)| async move {
@@ -146,7 +138,7 @@ impl PeerService for PeerApi {
         );
         // The stream has no end of its own and would block the shutdown of this node.
         let requests = requests.take_until(self.closing.clone().cancelled_owned());
-        let answers = self.raft.stream_append(requests).map(|answer| {
+        let answers = self.handles.raft.stream_append(requests).map(|answer| {
             let result = answer.map_err(|fatal| grpc_status::internal(chain(&fatal)))?;
             let body = record::encode_append_entries_response(&result.into());
             Ok(Reply { body })
@@ -161,7 +153,7 @@ impl PeerService for PeerApi {
     async fn vote(&self, request: Request<Envelope>) -> CallResult<Reply> {
         let body = self.raft_message(request).await?;
         let request = readable(record::decode_vote_request(&body))?;
-        let response = answered(self.raft.vote(request)).await?;
+        let response = answered(self.handles.raft.vote(request)).await?;
         reply(record::encode_vote_response(&response))
     }
 
@@ -169,11 +161,11 @@ impl PeerService for PeerApi {
         let body = self.raft_message(request).await?;
         let request = readable(record::decode_vote_request(&body))?;
         let (candidate, log) = (request.vote.leader_id.voted_for, request.last_log_id);
-        let mut response = answered(self.raft.pre_vote(request.clone())).await?;
-        response.vote_granted |= leader_gone::overrides(&self.cluster.peers, &request, &response);
+        let mut response = answered(self.handles.raft.pre_vote(request.clone())).await?;
+        response.vote_granted |= leader_gone::overrides(&self.handles.peers, &request, &response);
         if response.vote_granted && log == response.last_log_id {
-            let round = Duration::from_millis(self.raft.config().election_timeout_max);
-            response.vote_granted = self.cluster.peers.grants_pre_vote(candidate, round);
+            let round = Duration::from_millis(self.handles.raft.config().election_timeout_max);
+            response.vote_granted = self.handles.peers.grants_pre_vote(candidate, round);
         }
         reply(record::encode_vote_response(&response))
     }
@@ -181,7 +173,7 @@ impl PeerService for PeerApi {
     async fn transfer_leader(&self, request: Request<Envelope>) -> CallResult<Reply> {
         let body = self.raft_message(request).await?;
         let request = readable(record::decode_transfer_leader_request(&body))?;
-        let response = self.raft.handle_transfer_leader(request).await;
+        let response = self.handles.raft.handle_transfer_leader(request).await;
         let response = response.map_err(|fatal| grpc_status::internal(chain(&fatal)))?;
         reply(record::encode_transfer_leader_response(&response))
     }
@@ -245,14 +237,14 @@ impl PeerService for PeerApi {
         };
         let outcome = self.router.write_here(submission).await;
         if is_long(&command) {
-            drop_on_thread(self.work, (command, permit));
+            drop_on_thread(self.handles.work, (command, permit));
         }
         reply(record::encode_forward_outcome(&outcome))
     }
 
     async fn read_index(&self, request: Request<Envelope>) -> CallResult<ReadIndexReply> {
         self.envelope(request)?;
-        match read_index(&self.raft).await {
+        match read_index(&self.handles.raft).await {
             Ok(index) => Ok(Response::new(ReadIndexReply { index })),
             Err(error @ ReadIndexError::NotLeader) => Err(grpc_status::refused(
                 Code::FailedPrecondition,
@@ -287,18 +279,18 @@ impl PeerService for PeerApi {
             self.membership.note_address(from, &address);
         }
         if checks_vote_folder {
-            self.third_vote.check().await;
+            self.handles.third_vote.check().await;
         }
         let node = match without_file_hash {
             true => self.cluster.own_status(),
             false => self.cluster.own_status_with_hash().await,
         };
         let mut status = self.peer_status(node);
-        if notes_hash.is_some_and(|hash| hash != self.cluster.notes.borrow().hash()) {
-            status.notes = self.cluster.notes.borrow().to_string();
+        if notes_hash.is_some_and(|hash| hash != self.alarms.notes.read().hash()) {
+            status.notes = self.alarms.notes.read().to_string();
         }
         if with_passes {
-            let applied = Arc::clone(&self.cluster.applied.borrow());
+            let applied = Arc::clone(&self.handles.applied.borrow());
             status.passes = passes_to_wire(&applied.projection);
             let open = authorities_after_rotation(&applied.projection);
             status.open_authorities = open.iter().map(|der| der.to_vec().into()).collect();
@@ -340,7 +332,8 @@ impl PeerService for PeerApi {
         let ComparePeer { route, request } = request.into_inner();
         self.check(from, route.as_ref())?;
         let request = request.unwrap_or_default();
-        let compared = compare_here(&self.comparer, &self.cluster, &request, deadline);
+        let (comparer, handles) = (&self.comparer, &self.handles);
+        let compared = compare_here(comparer, handles, &self.cluster, &request, deadline);
         compared.await.map(Response::new)
     }
 
@@ -380,7 +373,7 @@ impl PeerService for PeerApi {
         let authority = Authority::from_der(self.own.cluster, &certificate, &key);
         let authority = authority.map_err(|error| grpc_status::invalid(&error))?;
         let keys = self.keys.clone();
-        let written = run_blocking(self.work, move || keys.write(&authority)).await;
+        let written = run_blocking(self.handles.work, move || keys.write(&authority)).await;
         let written = written.map_err(grpc_status::internal)?;
         written.map_err(|error| grpc_status::internal(chain(&error)))?;
         tracing::info!(from, "the key of an authority is stored");
@@ -395,7 +388,7 @@ impl PeerService for PeerApi {
         let connection = auth::connection(&request)?.clone();
         let FetchAuthorityRequest { route, certificate } = request.into_inner();
         self.check(from, route.as_ref())?;
-        let applied = Arc::clone(&self.cluster.applied.borrow());
+        let applied = Arc::clone(&self.handles.applied.borrow());
         if !applied.membership.voter_ids().any(|voter| voter == from) {
             let message = format!("node {from} does not vote, so it gets no keys");
             let code = Code::PermissionDenied;
@@ -406,7 +399,7 @@ impl PeerService for PeerApi {
         // The key of the next authority is here before the change that excludes a thief of the present one.
         let is_in_table = open_certificates(&applied.projection).contains(&wanted);
         let keys = self.keys.clone();
-        let read = run_blocking(self.work, move || keys.read(&wanted)).await;
+        let read = run_blocking(self.handles.work, move || keys.read(&wanted)).await;
         let read = read.map_err(grpc_status::internal)?;
         let read = read.map_err(|error| grpc_status::internal(chain(&error)))?;
         let authority = read.filter(|_| is_in_table).ok_or_else(|| {
@@ -428,7 +421,7 @@ impl PeerService for PeerApi {
         let deadline = metadata::deadline(request.metadata(), limits::CALL_TIME);
         let UseVoteFolderRequest { route, action } = request.into_inner();
         self.check(from, route.as_ref())?;
-        if known_leader(&self.raft).is_some_and(|leader| leader != from) {
+        if known_leader(&self.handles.raft).is_some_and(|leader| leader != from) {
             let message = format!("node {from} does not lead, so it cannot test this folder");
             let code = Code::FailedPrecondition;
             return Err(grpc_status::refused(code, "NO_LEADER", message));
@@ -463,7 +456,7 @@ impl PeerService for PeerApi {
             return Err(Status::unimplemented("this node has no table [leases]"));
         };
         // Without a lineage, the route says nothing about the cluster of the caller.
-        if self.cluster.peers.lineage().is_none() {
+        if self.handles.peers.lineage().is_none() {
             return Err(Status::failed_precondition("this node has no cluster yet"));
         }
         let answer = leases.answer(from, request.into_inner()).await?;
@@ -473,13 +466,13 @@ impl PeerService for PeerApi {
 
 impl PeerApi {
     fn peer_status(&self, node: NodeStatus) -> PeerStatus {
-        let round_trips = self.cluster.peers.round_trips().into_iter();
+        let round_trips = self.handles.peers.round_trips().into_iter();
         PeerStatus {
             node: Some(node),
             formed: self.formation.is_formed(),
             initialized: self.formation.is_initialized(),
-            leader: known_leader(&self.raft).unwrap_or(0),
-            clock_ms: self.clock.now().as_millis(),
+            leader: known_leader(&self.handles.raft).unwrap_or(0),
+            clock_ms: self.handles.clock.now().as_millis(),
             newest_format: self.newest_format,
             round_trips: round_trips
                 .map(|(node, ms)| RoundTrip { node, ms })
@@ -488,7 +481,7 @@ impl PeerApi {
             notes: String::new(),
             open_authorities: Vec::new(),
             accepts_lineage: true,
-            instance: self.cluster.peers.instance(),
+            instance: self.handles.peers.instance(),
             last_log_term: self.log.state().last.map(|last| last.term),
         }
     }
@@ -508,7 +501,7 @@ impl PeerApi {
             && envelope == Envelope::default()
         {
             self.check_instance(from, *instance).await?;
-            self.cluster.peers.note_raft_message(from);
+            self.handles.peers.note_raft_message(from);
             return Ok(heartbeat);
         }
         let instance = instance_of(envelope.route.as_ref());
@@ -534,7 +527,7 @@ impl PeerApi {
         let body = self.body(from, envelope)?;
         self.must_be_formed()?;
         self.check_instance(from, instance).await?;
-        self.cluster.peers.note_raft_message(from);
+        self.handles.peers.note_raft_message(from);
         Ok(body)
     }
 

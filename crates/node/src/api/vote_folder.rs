@@ -35,7 +35,7 @@ impl PeerApi {
             Action::Look(file_id) => {
                 let file_id = file_id.parse::<VoteFileId>();
                 let file_id = file_id.map_err(|error| grpc_status::invalid(&error))?;
-                match timeout_at(deadline, self.third_vote.look_for(file_id)).await {
+                match timeout_at(deadline, self.handles.third_vote.look_for(file_id)).await {
                     Ok(seen) => seen.map(drop).map_err(|error| folder_problem(&error)),
                     Err(_) => Err("it did not answer in time".to_owned()),
                 }
@@ -43,8 +43,8 @@ impl PeerApi {
             Action::Race(race) => {
                 let (token, rounds) = race_from_wire(&race)?;
                 let is_loopback = self.membership.is_on_one_machine();
-                let result = self
-                    .third_vote
+                let third_vote = &self.handles.third_vote;
+                let result = third_vote
                     .race(token, rounds, false, is_loopback, deadline)
                     .await;
                 result
@@ -53,7 +53,7 @@ impl PeerApi {
             }
         };
         answer.problem = done.err().unwrap_or_default();
-        let folder = self.third_vote.folder().unwrap_or_default();
+        let folder = self.handles.third_vote.folder().unwrap_or_default();
         answer.path = folder.display().to_string();
         Ok(answer)
     }

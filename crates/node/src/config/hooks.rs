@@ -9,7 +9,8 @@ use std::time::Duration;
 use serde::Deserialize;
 
 use super::{Check, ConfigError};
-use publish::hooks::alarms::AlarmHook;
+use crate::alarms::AlarmHook;
+use monitoring::limits::{ALARM_AFTER, ALARM_AFTER_MAX};
 use publish::hooks::{Event, Hook};
 use publish::limits;
 
@@ -96,8 +97,8 @@ impl Check<'_> {
                 timeout,
             };
             let hook = self.hook(key, Event::Alarm, table, default_timeout, &mut names)?;
-            let after = after.unwrap_or(limits::ALARM_AFTER);
-            if after > limits::ALARM_AFTER_MAX {
+            let after = after.unwrap_or(ALARM_AFTER);
+            if after > ALARM_AFTER_MAX {
                 let message = format!("`{}`: `after` must be at most 1day", hook.name);
                 return Err(self.invalid(key, message));
             }

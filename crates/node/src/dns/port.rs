@@ -8,9 +8,8 @@ use futures::future::{join, join_all, join4};
 use hosts::failover::{Own, Site};
 use hosts::{Address, Revision};
 use leases::Names;
-use monitoring::cluster_status::StatusCollector;
 use monitoring::http::DnsCounts;
-use monitoring::resolver::PORT_WAITING;
+use monitoring::resolver::{PORT_WAITING, ResolverState};
 use monitoring::secondaries::Secondaries;
 use parking_lot::Mutex;
 use proto::cluster::DnsPort;
@@ -64,9 +63,21 @@ struct Newest {
     view: Arc<View>,
     /// Dropped after the view, so that a large state is freed on another thread.
     applied: Arc<Applied>,
-    changes: watch::Receiver<Arc<Applied>>,
-    own: watch::Receiver<Own>,
-    leases: watch::Receiver<Arc<Names>>,
+    inputs: Inputs,
+}
+
+/// What the answers of the port are made of.
+pub(crate) struct Inputs {
+    pub(crate) applied: watch::Receiver<Arc<Applied>>,
+    pub(crate) own: watch::Receiver<Own>,
+    pub(crate) leases: watch::Receiver<Arc<Names>>,
+}
+
+/// Where the port reports.
+pub(crate) struct Reports {
+    pub(crate) status: watch::Sender<Option<DnsPort>>,
+    pub(crate) resolver: Option<watch::Sender<ResolverState>>,
+    pub(crate) counts: Arc<DnsCounts>,
 }
 
 /// The transfers that run at once. Each keeps one revision in memory.
@@ -86,14 +97,17 @@ impl Port {
     pub(crate) fn new(
         node: &Config,
         config: DnsConfig,
-        collector: &StatusCollector,
-        counts: Arc<DnsCounts>,
+        mut inputs: Inputs,
+        Reports {
+            status,
+            resolver,
+            counts,
+        }: Reports,
         signed: Signed,
-        mut leases: watch::Receiver<Arc<Names>>,
         dnsmasq: Dnsmasq,
     ) -> Self {
         let permitted = config.permitted.iter().flatten();
-        collector.dns_port.send_replace(Some(DnsPort {
+        status.send_replace(Some(DnsPort {
             zones: config.zones.iter().map(ToString::to_string).collect(),
             addresses: config.listen.iter().map(ToString::to_string).collect(),
             listening: Vec::new(),
@@ -104,9 +118,9 @@ impl Port {
             secondary_problems: Vec::new(),
         }));
         let applied = Arc::<Applied>::default();
-        let mut changes = collector.applied.clone();
-        changes.mark_changed();
-        leases.mark_changed();
+        let followed = inputs.applied.clone();
+        inputs.applied.mark_changed();
+        inputs.leases.mark_changed();
         let view = Arc::new(View::new(&applied.projection, None, config.zones.clone()));
         Self {
             counts,
@@ -115,23 +129,21 @@ impl Port {
             connections: Mutex::default(),
             secondaries: Mutex::new(Secondaries {
                 all: notify::secondaries(&config).collect(),
-                resolver: collector.resolver.clone(),
+                resolver,
                 are_the_resolver: node.resolver.is_none(),
-                dns_port: collector.dns_port.clone(),
+                dns_port: status.clone(),
             }),
             interim_serials: Mutex::default(),
             id: node.id,
             site: node.site.clone(),
-            applied: collector.applied.clone(),
-            status: collector.dns_port.clone(),
+            applied: followed,
+            status,
             addresses: watch::Sender::new(vec![None; config.listen.len()]),
             dnsmasq,
             newest: Mutex::new(Newest {
                 view,
                 applied,
-                changes,
-                own: collector.own_verdicts.clone(),
-                leases,
+                inputs,
             }),
             quiet_until: Mutex::new(Instant::now()),
             config,
@@ -159,20 +171,20 @@ impl Port {
     /// The view of the newest state that this node has applied, with its own verdicts and its newest leases.
     pub(super) fn view(&self) -> Arc<View> {
         let mut newest = self.newest.lock();
-        let has_decided = matches!(newest.own.has_changed(), Ok(true));
-        if has_decided || matches!(newest.changes.has_changed(), Ok(true)) {
-            let own = newest.own.borrow_and_update().clone();
-            let applied = Arc::clone(&newest.changes.borrow_and_update());
+        let has_decided = matches!(newest.inputs.own.has_changed(), Ok(true));
+        if has_decided || matches!(newest.inputs.applied.has_changed(), Ok(true)) {
+            let own = newest.inputs.own.borrow_and_update().clone();
+            let applied = Arc::clone(&newest.inputs.applied.borrow_and_update());
             if has_decided || !Arc::ptr_eq(&applied.projection, &newest.applied.projection) {
                 let zones = self.config.zones.clone();
                 let view = View::new(&applied.projection.served(&own), self.site.as_ref(), zones);
-                let leases = Arc::clone(&newest.leases.borrow());
+                let leases = Arc::clone(&newest.inputs.leases.borrow());
                 newest.view = Arc::new(view.with_leases(leases));
             }
             newest.applied = applied;
         }
-        if matches!(newest.leases.has_changed(), Ok(true)) {
-            let leases = Arc::clone(&newest.leases.borrow_and_update());
+        if matches!(newest.inputs.leases.has_changed(), Ok(true)) {
+            let leases = Arc::clone(&newest.inputs.leases.borrow_and_update());
             newest.view = Arc::new(View::clone(&newest.view).with_leases(leases));
         }
         Arc::clone(&newest.view)
@@ -237,7 +249,8 @@ impl Port {
 
     /// Reports each new serial and revision, at most every 100 ms. This also frees the state that an idle port has answered from.
     async fn follow(&self, serial: &watch::Sender<(u32, Revision)>) {
-        let (mut applied, mut own) = (self.applied.clone(), self.newest.lock().own.clone());
+        let mut applied = self.applied.clone();
+        let mut own = self.newest.lock().inputs.own.clone();
         loop {
             tokio::select! {
                 Ok(()) = applied.changed() => {}

@@ -18,8 +18,7 @@ use hosts::trust::node_identity;
 use hosts::{Outcome, Projection, RequestRow, Revision};
 use identity::clock::Clock;
 use identity::tls::{Tls, leads_to};
-use monitoring::SAVED_ON;
-use monitoring::cluster_status::StatusCollector;
+use monitoring::{Handles, SAVED_ON};
 use proto::join::join_service_client::JoinServiceClient;
 use proto::join::{SupersedeRequest, SupersedeResponse};
 use raft_store::blocking::run_blocking;
@@ -39,8 +38,9 @@ use tokio_util::sync::CancellationToken;
 pub(crate) struct FormerNodes {
     pub(crate) former: Former,
     pub(crate) network: Arc<dyn Network>,
-    /// Provides members, certificates and time, and gets the nodes that do not stop.
-    pub(crate) status: Arc<StatusCollector>,
+    pub(crate) handles: Handles,
+    /// Receives the former nodes that do not stop, for the status.
+    pub(crate) running: watch::Sender<Vec<String>>,
     pub(crate) store: raft_store::Seams,
     pub(crate) data_dir: PathBuf,
     /// The paths of saved hosts in the status, which include the notes.
@@ -80,14 +80,14 @@ impl FormerNodes {
 
     async fn call_all(&self) {
         // A recovery that was interrupted leaves the file beside the old state, whose nodes must go on.
-        let mut applied = self.status.applied.clone();
+        let mut applied = self.handles.applied.clone();
         let has_reached = |state: &Arc<Applied>| state.index() >= Some(self.former.index);
         if applied.wait_for(has_reached).await.is_err() {
             return;
         }
         let start = Instant::now();
-        while start.elapsed() < CALLING_TIME && !is_over(&self.former, &*self.status.clock) {
-            let members = self.status.members.nodes();
+        while start.elapsed() < CALLING_TIME && !is_over(&self.former, &*self.handles.clock) {
+            let members = self.handles.members.nodes();
             let nodes = self.former.nodes.iter();
             let nodes = nodes.filter(|node| members.values().all(|m| m.address != node.address));
             // Several recoveries may have left nodes with one address. The newest one comes first.
@@ -100,24 +100,24 @@ impl FormerNodes {
             });
             let running: Vec<_> = join_all(calls).await.into_iter().flatten().collect();
             let nodes = running.iter().map(|(node, _)| node.clone()).collect();
-            let known = self.status.former_nodes.send_replace(nodes);
+            let known = self.running.send_replace(nodes);
             for (node, cause) in running.iter().filter(|(node, _)| !known.contains(node)) {
                 tracing::warn!(node, cause, "a former node runs, and does not stop");
             }
             sleep(INTERVAL).await;
         }
-        self.status.former_nodes.send_replace(Vec::new());
+        self.running.send_replace(Vec::new());
     }
 
     /// Tells the former node at `address` to stop. Returns why it does not; `None` if it does, or none is there.
     async fn keeps_running(&self, name: &str, address: &str) -> Option<String> {
-        let tls: Arc<Tls> = Arc::clone(&self.status.tls.borrow());
+        let tls: Arc<Tls> = Arc::clone(&self.handles.tls.borrow());
         let server = AnyNode::connect(&*self.network, address, tls.join_client()).await;
         let server = server.ok()?;
         let peer = tls.node_of(server.certificates()).ok()?;
         // A member may have the same address under another name.
-        let is_member = self.status.members.nodes().contains_key(&peer.node);
-        if peer.cluster != self.status.cluster || is_member {
+        let is_member = self.handles.members.nodes().contains_key(&peer.node);
+        if peer.cluster != self.handles.cluster || is_member {
             return None;
         }
         let index = self.former.index;
@@ -133,7 +133,7 @@ impl FormerNodes {
                 if answer.last_change == 0 || !request.asks_first {
                     return Ok::<_, Box<dyn Error + Send + Sync>>(answer.stops);
                 }
-                let hosts = Arc::clone(&self.status.applied.borrow().projection);
+                let hosts = Arc::clone(&self.handles.applied.borrow().projection);
                 let is_known = has_change(&hosts, answer.last_change, &answer.last_request);
                 if !is_known {
                     self.note_saved(name).await;

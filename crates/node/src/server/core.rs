@@ -21,27 +21,22 @@ use cluster::peers::{Peers, Transport};
 use cluster::raft::Raft;
 use cluster::reads::{Reads, Rounds};
 use cluster::third_vote::{ThirdVote, ThirdVoteParts};
-use identity::tls::Tls;
 use identity::uri_name::{ClusterId, Peer};
-use raft_store::disk::Work;
+use monitoring::Handles;
 use raft_store::log::Log;
 use raft_store::raft::{Member, openraft_config};
 use raft_store::snapshot::Snapshots;
 use raft_store::state::StateFault;
-use raft_store::{Applied, Identity, MemoryLimit, Store, StoreCloser, StoreOptions, StoreStats};
+use raft_store::{Identity, MemoryLimit, Store, StoreCloser, StoreOptions, StoreStats};
 use std::sync::Arc;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
-/// The shared handles. A part takes those that it needs, and never the whole.
+/// What the parts share. A part takes those that it needs, and never the whole.
 pub(super) struct Core {
     pub(super) own: Peer,
-    pub(super) tls: watch::Receiver<Arc<Tls>>,
-    pub(super) raft: Raft,
-    pub(super) peers: Arc<Peers>,
-    pub(super) members: Members,
+    pub(super) handles: Handles,
     pub(super) formation: Arc<Formation>,
-    pub(super) applied: watch::Receiver<Arc<Applied>>,
     pub(super) log: Log,
     pub(super) snapshots: Snapshots,
     pub(super) stats: StoreStats,
@@ -50,9 +45,7 @@ pub(super) struct Core {
     pub(super) reads: Reads,
     pub(super) edits: EditSessions,
     pub(super) clocks: watch::Receiver<Clocks>,
-    pub(super) third_vote: Arc<ThirdVote>,
     pub(super) divergence: Arc<Divergence>,
-    pub(super) work: Work,
 }
 
 /// What is created with the [`Core`], and then belongs to one part each.
@@ -212,14 +205,22 @@ impl Core {
             transport,
             stopping: CancellationToken::new(),
         };
-        let core = Self {
-            own,
-            tls,
+        let handles = Handles {
+            cluster: config.cluster,
+            id: config.id,
             raft,
             peers,
             members,
-            formation,
             applied,
+            tls,
+            clock: Arc::clone(&seams.clock),
+            third_vote,
+            work,
+        };
+        let core = Self {
+            own,
+            handles,
+            formation,
             log: read_log,
             snapshots,
             stats,
@@ -228,9 +229,7 @@ impl Core {
             reads,
             edits,
             clocks,
-            third_vote,
             divergence,
-            work,
         };
         Ok((
             core,

@@ -3,40 +3,47 @@
 use super::core::Core;
 use super::hosts_file::HostsFile;
 use crate::config::Config;
-use crate::dns::{Dnsmasq, Port, Signed};
+use crate::dns::{Dnsmasq, Inputs, Port, Reports, Signed};
 use crate::join::Enrolment;
-use crate::seams::Seams;
 use cluster::tasks::Tasks;
 use leases::Names;
 use monitoring::http::Sources;
+use proto::cluster::DnsPort;
 use std::sync::Arc;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
-/// Builds the port, which reports to the status and the metrics of `sources`, and the token that closes it.
+/// Builds the port, which reports to `status` and to the metrics of `sources`, and the token that closes it.
 pub(super) fn build(
     core: &Core,
     config: &Config,
-    seams: &Seams,
     sources: &Sources,
     enrolment: &Enrolment,
     leases: watch::Receiver<Arc<Names>>,
     file: &HostsFile,
+    status: watch::Sender<Option<DnsPort>>,
 ) -> Option<(Port, CancellationToken)> {
     let (table, counts) = (config.dns.clone()?, Arc::clone(&sources.dns));
     let signed = Signed::new(
         Arc::clone(&core.router),
         core.reads.clone(),
         Arc::clone(&enrolment.authorities),
-        Arc::clone(&seams.clock),
+        Arc::clone(&core.handles.clock),
     );
     let port = Port::new(
         config,
         table,
-        &sources.cluster,
-        counts,
+        Inputs {
+            applied: core.handles.applied.clone(),
+            own: file.own.subscribe(),
+            leases,
+        },
+        Reports {
+            status,
+            resolver: file.resolver.clone(),
+            counts,
+        },
         signed,
-        leases,
         Dnsmasq {
             is_port_open: file.is_port_open.clone(),
             settings: file.settings.subscribe(),

@@ -6,7 +6,7 @@ use crate::config::Config;
 use crate::probes::{Alone, Judge, Observer, Observers, Prober, Report};
 use crate::seams::Seams;
 use cluster::tasks::Tasks;
-use hosts::failover::Own;
+use hosts::failover::{Own, Target};
 use monitoring::http::Sources;
 use std::sync::Arc;
 use std::time::Duration;
@@ -28,9 +28,10 @@ impl Checks {
         seams: &Seams,
         sources: &Sources,
         own: watch::Sender<Own>,
+        failing: watch::Sender<Vec<Target>>,
     ) -> Self {
         let (report, reported) = watch::channel(Arc::new(Report::of_site(config.site.clone())));
-        let observers = Observers::new(core.members.clone(), reported);
+        let observers = Observers::new(core.handles.members.clone(), reported);
         let restored = own.borrow().clone();
         let down = restored
             .iter()
@@ -48,23 +49,23 @@ impl Checks {
                 interval: Duration::from_secs(1).max(config.raft.election_max),
                 disk: Arc::clone(&seams.store.disk),
                 directory: config.data_dir.clone(),
-                work: core.work,
+                work: core.handles.work,
                 writing: Arc::default(),
             }),
             observer: Observer {
                 own: config.id,
                 prober: Prober::new(Arc::clone(&seams.network), config.checks.clone()),
-                applied: core.applied.clone(),
+                applied: core.handles.applied.clone(),
                 logged: core.log.state().last.map_or(0, |last| last.index),
                 found_down: down.map(|it| it.target.clone()).collect(),
-                failing: sources.cluster.failing_targets.clone(),
+                failing,
                 report,
                 counts: Arc::clone(&sources.checks),
             },
             judge: Judge {
                 changes: core.own_changes(seams),
                 observers,
-                applied: core.applied.clone(),
+                applied: core.handles.applied.clone(),
                 lease: config.raft.election_max,
                 counts: Arc::clone(&sources.checks),
             },

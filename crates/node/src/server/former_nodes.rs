@@ -1,5 +1,6 @@
 //! The part that stops the nodes that a recovery or a restore has left behind, and the end of such a node.
 
+use super::core::Core;
 use super::hosts_file::HostsFile;
 use super::saved_hosts::SavedHosts;
 use super::{Node, StopSignal};
@@ -11,20 +12,21 @@ use crate::seams::Seams;
 use cluster::peers::Exclusion;
 use cluster::tasks::Tasks;
 use hosts::error_chain::chain;
-use monitoring::http::Sources;
 use openraft::async_runtime::WatchReceiver as _;
 use raft_store::LogTail;
 use raft_store::blocking::run_blocking;
 use std::io;
 use std::sync::Arc;
+use tokio::sync::watch;
 use tokio::time::timeout;
 
 /// Builds the task, if this node has former ones.
 pub(super) fn build(
+    core: &Core,
     config: &Config,
     seams: &Seams,
-    sources: &Sources,
     file: &HostsFile,
+    running: watch::Sender<Vec<String>>,
 ) -> Result<Option<FormerNodes>, FormationError> {
     let former = Former::read(&*seams.store.disk, &config.data_dir);
     let former = former.map_err(|cause| FormationError::Marker {
@@ -36,7 +38,8 @@ pub(super) fn build(
     Ok(former.map(|former| FormerNodes {
         former,
         network: Arc::clone(&seams.network),
-        status: Arc::clone(&sources.cluster),
+        handles: core.handles.clone(),
+        running,
         store: seams.store.clone(),
         data_dir: config.data_dir.clone(),
         saved: file.saved_hosts.clone(),

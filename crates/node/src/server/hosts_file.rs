@@ -7,7 +7,10 @@
 use super::core::Core;
 use super::parking::{Parking, park};
 use super::saved_hosts::SavedHosts;
+use crate::alarms::TextFile;
+use crate::alarms::hooks::{self as alarm_hooks, AlarmOptions};
 use crate::config::Config;
+use crate::data_dir::ALARMS;
 use crate::limits;
 use crate::probes::read_own;
 use crate::server::Seams;
@@ -17,9 +20,9 @@ use cluster::tasks::Tasks;
 use futures::FutureExt as _;
 use hosts::error_chain::chain;
 use hosts::failover::Own;
+use monitoring::alarms::Alarm;
 use monitoring::resolver::ResolverState;
 use openraft::StorageHelper;
-use publish::hooks::alarms::{Alarm, AlarmFile, AlarmOptions};
 use publish::hooks::{self, Event, HookOptions, HookReport, LastNotified};
 use publish::lease_file::{LeaseFile, LeaseFileState};
 use publish::resolver_settings::{ResolverSettings, Search};
@@ -128,7 +131,7 @@ impl HostsFile {
             resolver: _,
         } = self;
         let (present, written) = (published.subscribe(), published.subscribe());
-        let (applied, reads) = (core.applied.clone(), core.reads.clone());
+        let (applied, reads) = (core.handles.applied.clone(), core.reads.clone());
         let (is_witness, files) = (config.is_witness, Arc::clone(&seams.files));
         let (parking, last) = (Parking::of(config, seams), published.subscribe());
         tasks.spawn("publish", |stop| async move {
@@ -149,7 +152,7 @@ impl HostsFile {
         });
         let (shell, options) = (Arc::clone(&seams.shell), alarm_options(config, seams));
         tasks.spawn("alarm-hooks", |stop| {
-            hooks::alarms::run(stop, alarms.subscribe(), alarm_hook_reports, shell, options).map(Ok)
+            alarm_hooks::run(stop, alarms.subscribe(), alarm_hook_reports, shell, options).map(Ok)
         });
         let (shell, options) = (
             Arc::clone(&seams.shell),
@@ -163,10 +166,10 @@ impl HostsFile {
             directory: config.data_dir.clone(),
         };
         tasks.spawn("saved-hosts", |stop| {
-            saved.watch(saved_hosts, core.work, stop)
+            saved.watch(saved_hosts, core.handles.work, stop)
         });
         if let Some(search) = settings_search(config, seams) {
-            let followed = search.follow(settings, core.work);
+            let followed = search.follow(settings, core.handles.work);
             tasks.spawn("resolver-settings", |stop| async move {
                 Ok(stop.run_until_cancelled(followed).await.unwrap_or(Ok(()))?)
             });
@@ -212,11 +215,7 @@ fn alarm_options(config: &Config, seams: &Seams) -> AlarmOptions {
     AlarmOptions {
         hooks: config.alarm_hooks.clone(),
         node: config.name.clone(),
-        file: AlarmFile {
-            disk: Arc::clone(&seams.store.disk),
-            directory: config.data_dir.clone(),
-            work: seams.store.work,
-        },
+        file: TextFile::new(config, seams, ALARMS),
     }
 }
 

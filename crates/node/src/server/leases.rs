@@ -6,7 +6,7 @@ use crate::config::Config;
 use crate::leases::{Leases, Outputs};
 use crate::seams::Seams;
 use cluster::tasks::Tasks;
-use monitoring::http::Sources;
+use proto::cluster::LeaseStatus;
 use publish::lease_file::{self, LeaseFile};
 use std::sync::Arc;
 use tokio::sync::watch;
@@ -25,16 +25,16 @@ impl LeaseParts {
         config: &Config,
         seams: &Seams,
         file: &HostsFile,
-        sources: &Sources,
+        status: watch::Sender<Option<LeaseStatus>>,
     ) -> Self {
-        let new = |own| Arc::new(Leases::new(own, config, seams, core.members.clone()));
-        let status = sources.cluster.leases.clone();
+        let members = &core.handles.members;
+        let new = |own| Arc::new(Leases::new(own, config, seams, members.clone()));
         status.send_replace(config.leases.as_ref().map(|_| Default::default()));
         Self {
             leases: config.leases.clone().map(new),
             file: file.second_file.clone(),
             outputs: Outputs {
-                applied: core.applied.clone(),
+                applied: core.handles.applied.clone(),
                 published: file.published.subscribe(),
                 text: watch::Sender::default(),
                 file: file.lease_file.clone(),

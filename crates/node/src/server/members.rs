@@ -16,37 +16,37 @@ pub(super) fn build(core: &Core, config: &Config, seams: &Seams) -> Arc<Enrolmen
     let authorities = Arc::new(Authorities {
         own: core.own,
         keys: AuthorityKeys::new(&config.data_dir, config.cluster),
-        peers: Arc::clone(&core.peers),
-        applied: core.applied.clone(),
-        third_vote: Arc::clone(&core.third_vote),
-        work: core.work,
+        peers: Arc::clone(&core.handles.peers),
+        applied: core.handles.applied.clone(),
+        third_vote: Arc::clone(&core.handles.third_vote),
+        work: core.handles.work,
     });
     let membership = Membership::new(MembershipParts {
         own: config.id,
         address: config.peer_address().to_owned(),
         data_dir: config.data_dir.clone(),
-        raft: core.raft.clone(),
-        peers: Arc::clone(&core.peers),
+        raft: core.handles.raft.clone(),
+        peers: Arc::clone(&core.handles.peers),
         clocks: core.clocks.clone(),
-        applied: core.applied.clone(),
+        applied: core.handles.applied.clone(),
         authorities: Arc::clone(&authorities),
-        third_vote: Arc::clone(&core.third_vote),
+        third_vote: Arc::clone(&core.handles.third_vote),
         clock: Arc::clone(&seams.clock),
-        work: core.work,
+        work: core.handles.work,
     });
     Arc::new(Enrolment {
         own: core.own,
         seen: Arc::new(SeenCertificates::open(&config.data_dir)),
         router: Arc::clone(&core.router),
         reads: core.reads.clone(),
-        members: core.members.clone(),
+        members: core.handles.members.clone(),
         membership: Arc::new(membership),
         authorities,
         ca: config.tls.ca.clone(),
         record: config.record.clone(),
         network: Arc::clone(&seams.network),
         clock: Arc::clone(&seams.clock),
-        work: core.work,
+        work: core.handles.work,
         founding: Mutex::new(None),
         prepares_rotation: Notify::new(),
         log: core.log.clone(),
@@ -64,12 +64,12 @@ pub(super) fn spawn_certificates(
     enrolment: &Arc<Enrolment>,
 ) {
     let passes = certificates.passes();
-    let own_files = OwnFiles::new(config, Arc::clone(&seams.reload), core.work);
+    let own_files = OwnFiles::new(config, Arc::clone(&seams.reload), core.handles.work);
     tasks.spawn("certificates", |stop| {
-        certificates.run(Arc::clone(&core.peers), stop)
+        certificates.run(Arc::clone(&core.handles.peers), stop)
     });
     tasks.spawn("own-files", |stop| {
-        own_files.run(core.applied.clone(), stop)
+        own_files.run(core.handles.applied.clone(), stop)
     });
     tasks.spawn("removed-nodes", |stop| {
         Arc::clone(enrolment).complete_removals(stop)
@@ -78,9 +78,11 @@ pub(super) fn spawn_certificates(
         Arc::clone(&enrolment.authorities).complete(stop)
     });
     tasks.spawn("seen-certificates", |stop| {
-        Arc::clone(&enrolment.seen).save(core.work, stop)
+        Arc::clone(&enrolment.seen).save(core.handles.work, stop)
     });
-    tasks.spawn("passes", |stop| passes.follow(core.applied.clone(), stop));
+    tasks.spawn("passes", |stop| {
+        passes.follow(core.handles.applied.clone(), stop)
+    });
     tasks.spawn("missing-passes", |stop| {
         let files = [
             Some(config.tls.cert.clone()),
@@ -97,7 +99,7 @@ pub(super) fn spawn_formation(
     config: &Config,
     new_lineage: ClusterId,
 ) {
-    let (formation, peers) = (Arc::clone(&core.formation), Arc::clone(&core.peers));
+    let (formation, peers) = (Arc::clone(&core.formation), Arc::clone(&core.handles.peers));
     let (own, initial, forms) = (core.own, config.initial.clone(), config.forms);
     tasks.spawn("formation", |stop| async move {
         let formed = async {

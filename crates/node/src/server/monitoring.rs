@@ -2,18 +2,39 @@
 
 use super::core::{Core, Owned};
 use super::hosts_file::HostsFile;
-use crate::alarms::{Alarms, Courier};
+use crate::alarms::{Alarms, Courier, TextFile};
 use crate::config::{Config, is_loopback};
+use crate::data_dir::NOTES;
 use crate::seams::Seams;
 use cluster::clock_skew::Clocks;
 use cluster::tasks::Tasks;
+use hosts::failover::Target;
+use monitoring::alarms::SharedNotes;
 use monitoring::cluster_status::StatusCollector;
+use monitoring::cluster_view::ClusterView;
 use monitoring::http::{self, Calls, Sources};
-use monitoring::peer_monitor::{PeerMonitor, StaleFiles, UnreachablePeers};
+use monitoring::peer_monitor::PeerMonitor;
 use monitoring::watchers::Watchers;
-use parking_lot::Mutex;
+use monitoring::{NodeFacts, StatusBoard, WebState};
+use proto::cluster::{DnsPort, LeaseStatus, VirtualAddress};
+use std::collections::HashMap;
 use std::sync::Arc;
 use tokio::sync::watch;
+use tokio::time::Instant;
+
+/// The senders of the [`StatusBoard`], besides those in [`HostsFile`]. Each moves to the part that writes its field.
+#[derive(Default)]
+pub(super) struct Senders {
+    pub(super) view: watch::Sender<ClusterView>,
+    pub(super) failing_targets: watch::Sender<Vec<Target>>,
+    pub(super) delivery_errors: watch::Sender<HashMap<String, String>>,
+    pub(super) vips: watch::Sender<Vec<(VirtualAddress, Instant)>>,
+    pub(super) dns_port: watch::Sender<Option<DnsPort>>,
+    pub(super) leases: watch::Sender<Option<LeaseStatus>>,
+    pub(super) web: watch::Sender<WebState>,
+    pub(super) health_port_problem: watch::Sender<String>,
+    pub(super) former_nodes: watch::Sender<Vec<String>>,
+}
 
 /// Builds the collector of the status, and the sources of health checks and metrics around it.
 pub(super) fn build(
@@ -22,54 +43,43 @@ pub(super) fn build(
     config: &Config,
     seams: &Seams,
     file: &HostsFile,
+    senders: &Senders,
+    notes: &SharedNotes,
 ) -> Sources {
     // A simulated disk is never in memory.
     let is_data_in_memory = seams.kernel_files.is_some() && config.data_is_in_memory();
-    let cluster = Arc::new(StatusCollector {
-        cluster: config.cluster,
-        id: config.id,
+    let facts = NodeFacts {
         site: config.site.clone(),
         newest_format: seams.newest_format,
-        members: core.members.clone(),
-        raft: core.raft.clone(),
-        peers: Arc::clone(&core.peers),
-        applied: core.applied.clone(),
-        own_verdicts: file.own.subscribe(),
-        failing_targets: watch::Sender::default(),
-        published: file.published.subscribe(),
-        hooks: file.hook_reports.subscribe(),
-        alarm_hooks: file.alarm_hook_reports.subscribe(),
-        alarms: file.alarms.subscribe(),
-        outlook: watch::Sender::default(),
-        delivery_errors: Mutex::default(),
-        notes: watch::Sender::default(),
-        unsaved: Mutex::default(),
-        vips: Mutex::default(),
-        resolver: file.resolver.clone(),
-        sinks: Watchers::default(),
-        stats: core.stats.clone(),
-        clock: Arc::clone(&seams.clock),
         memory_limit: core.memory.bytes(),
         is_data_in_memory,
         loses_data: is_data_in_memory && !config.expects_data_in_memory(),
-        tls: core.tls.clone(),
-        clocks: core.clocks.clone(),
         snapshot_every: config.snapshot_every,
-        unreachable: UnreachablePeers::default(),
-        stale_files: StaleFiles::default(),
-        view: watch::Sender::default(),
-        health_port_problem: watch::Sender::default(),
-        web: watch::Sender::default(),
-        led_since: watch::Sender::default(),
-        dns_port: watch::Sender::default(),
-        leases: watch::Sender::default(),
-        former_nodes: watch::Sender::default(),
+    };
+    let board = StatusBoard {
+        published: file.published.subscribe(),
+        hooks: file.hook_reports.subscribe(),
+        alarm_hooks: file.alarm_hook_reports.subscribe(),
+        own_verdicts: file.own.subscribe(),
+        failing_targets: senders.failing_targets.subscribe(),
+        view: senders.view.subscribe(),
+        alarms: file.alarms.subscribe(),
+        clocks: core.clocks.clone(),
+        delivery_errors: senders.delivery_errors.subscribe(),
+        vips: senders.vips.subscribe(),
+        resolver: file.resolver.as_ref().map(watch::Sender::subscribe),
+        dns_port: senders.dns_port.subscribe(),
+        leases: senders.leases.subscribe(),
+        web: senders.web.subscribe(),
+        health_port_problem: senders.health_port_problem.subscribe(),
         saved_hosts: file.saved_hosts.subscribe(),
-        third_vote: Arc::clone(&core.third_vote),
-        work: core.work,
-    });
+        former_nodes: senders.former_nodes.subscribe(),
+        sinks: Watchers::default(),
+        stats: core.stats.clone(),
+    };
+    let cluster = StatusCollector::new(core.handles.clone(), facts, board, notes.clone());
     Sources {
-        cluster,
+        cluster: Arc::new(cluster),
         reads: core.reads.clone(),
         edits: core.edits.clone(),
         router: Arc::clone(&core.router),
@@ -87,11 +97,13 @@ pub(super) fn peer_monitor(
     sources: &Sources,
     file: &HostsFile,
     clocks: watch::Sender<Clocks>,
+    view: watch::Sender<ClusterView>,
 ) -> PeerMonitor {
     PeerMonitor {
         cluster: Arc::clone(&sources.cluster),
-        peers: Arc::clone(&core.peers),
-        clock: Arc::clone(&sources.cluster.clock),
+        handles: core.handles.clone(),
+        view,
+        outlook: watch::Sender::default(),
         clocks,
         edits: core.edits.clone(),
         divergence: Arc::clone(&core.divergence),
@@ -100,27 +112,41 @@ pub(super) fn peer_monitor(
 }
 
 /// Builds the part that sends to destinations, and reads its notes.
-pub(super) fn alarms(config: &Config, seams: &Seams, sources: &Sources) -> Arc<Alarms> {
+pub(super) fn alarms(
+    config: &Config,
+    seams: &Seams,
+    monitor: &PeerMonitor,
+    notes: SharedNotes,
+    errors: watch::Sender<HashMap<String, String>>,
+) -> Arc<Alarms> {
     let alarms = Alarms {
-        cluster: Arc::clone(&sources.cluster),
+        handles: monitor.handles.clone(),
+        outlook: monitor.outlook.subscribe(),
+        notes,
+        errors,
         courier: Courier {
             network: Arc::clone(&seams.network),
             is_on_loopback: is_loopback(config.peer_address()),
-            work: sources.cluster.work,
+            work: seams.store.work,
         },
-        disk: Arc::clone(&seams.store.disk),
-        directory: config.data_dir.clone(),
+        file: TextFile::new(config, seams, NOTES),
     };
     alarms.read_notes();
     Arc::new(alarms)
 }
 
 /// Spawns the port for health checks and metrics, unless it is off.
-pub(super) fn spawn_http(tasks: &mut Tasks, config: &Config, seams: &Seams, sources: Sources) {
+pub(super) fn spawn_http(
+    tasks: &mut Tasks,
+    config: &Config,
+    seams: &Seams,
+    sources: Sources,
+    problem: watch::Sender<String>,
+) {
     if let Some(listen) = config.health.clone() {
         let network = Arc::clone(&seams.network);
         tasks.spawn("monitoring", |stop| {
-            http::run(sources, network, listen, stop)
+            http::run(sources, network, listen, problem, stop)
         });
     }
 }

@@ -91,9 +91,9 @@ impl Apis {
             clock: Arc::clone(&seams.clock),
             published: file.published.subscribe(),
             hooks: file.hook_reports.subscribe(),
-            work: core.work,
+            work: core.handles.work,
             closing: closing.clone(),
-            sinks: cluster.sinks.clone(),
+            sinks: cluster.board().sinks.clone(),
             memory: core.memory.bytes(),
         });
         Self {
@@ -105,14 +105,16 @@ impl Apis {
                 enrolment: Arc::clone(enrolment),
                 seen: Arc::clone(&enrolment.seen),
                 was_set_up: config.stage.is_some(),
-                tls: core.tls.clone(),
+                handles: core.handles.clone(),
             },
             failover: FailoverApi {
                 hosts: hosts.clone(),
                 cluster: Arc::clone(cluster),
+                handles: core.handles.clone(),
                 observers: checks.observers(),
             },
             cluster: ClusterApi {
+                handles: core.handles.clone(),
                 cluster: Arc::clone(cluster),
                 hosts: hosts.clone(),
                 membership: Arc::clone(membership),
@@ -127,7 +129,7 @@ impl Apis {
             peer: PeerApi {
                 own: core.own,
                 hosts,
-                raft: core.raft.clone(),
+                handles: core.handles.clone(),
                 router: Arc::clone(&core.router),
                 cluster: Arc::clone(cluster),
                 membership: Arc::clone(membership),
@@ -138,10 +140,7 @@ impl Apis {
                 divergence: Arc::clone(&core.divergence),
                 snapshots: core.snapshots.clone(),
                 refused_snapshots: Arc::default(),
-                work: core.work,
                 newest_format: seams.newest_format,
-                clock: Arc::clone(&seams.clock),
-                third_vote: Arc::clone(&core.third_vote),
                 keys: keys.clone(),
                 observers: checks.observers(),
                 leases: None,
@@ -207,7 +206,7 @@ impl Apis {
         core: &Core,
         listener: Box<dyn Listener>,
     ) -> (CancellationToken, watch::Receiver<bool>) {
-        let (closing, tls) = (self.closing.clone(), core.tls.clone());
+        let (closing, tls) = (self.closing.clone(), core.handles.tls.clone());
         let (closed, is_closed) = watch::channel(false);
         tasks.spawn("port", |stop| async move {
             tokio::select! {
@@ -235,7 +234,7 @@ impl Apis {
         tls: watch::Receiver<Arc<Tls>>,
     ) -> PartResult {
         let for_clients = self.client_routes();
-        let (stop, timing) = (self.closing, self.peer.cluster.peers.timing());
+        let (stop, timing) = (self.closing, self.peer.handles.peers.timing());
         let reflection = described_services()
             .build_v1()?
             .max_decoding_message_size(limits::SMALL_REQUEST_BYTES_MAX);

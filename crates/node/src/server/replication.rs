@@ -19,14 +19,14 @@ pub(super) fn spawn(
     config: &Config,
     fault: watch::Receiver<Option<StateFault>>,
 ) {
-    let raft = || core.raft.clone();
+    let raft = || core.handles.raft.clone();
     tasks.spawn("third-vote", |stop| {
-        Arc::clone(&core.third_vote).run(raft(), stop)
+        Arc::clone(&core.handles.third_vote).run(raft(), stop)
     });
     tasks.spawn("heartbeats", |stop| {
         heartbeats::run(
             raft(),
-            Arc::clone(&core.third_vote),
+            Arc::clone(&core.handles.third_vote),
             config.raft.heartbeat,
             stop,
         )
@@ -34,9 +34,9 @@ pub(super) fn spawn(
     let disk_watch = DiskWatch {
         own: config.id,
         raft: raft(),
-        peers: Arc::clone(&core.peers),
+        peers: Arc::clone(&core.handles.peers),
         clocks: core.clocks.clone(),
-        third_vote: Arc::clone(&core.third_vote),
+        third_vote: Arc::clone(&core.handles.third_vote),
         store: core.stats.clone(),
     };
     tasks.spawn("disk-watch", |stop| disk_watch.run(stop));

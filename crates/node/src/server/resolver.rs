@@ -42,7 +42,7 @@ pub(super) fn build(
         state: file.resolver.clone(),
         settings: file.settings.subscribe(),
         machine: rustix::system::uname().nodename().to_string_lossy().into(),
-        applied: core.applied.clone(),
+        applied: core.handles.applied.clone(),
         own: file.own.subscribe(),
         leases,
         site: config.site.clone(),
@@ -51,7 +51,7 @@ pub(super) fn build(
             records,
             has_second_file: config.leases.as_ref().is_some_and(|own| own.path.is_some()),
         },
-        work: core.work,
+        work: core.handles.work,
         queries: Queries::default(),
     });
     let state = config.resolver.and(file.resolver.clone());

@@ -24,7 +24,7 @@ pub(super) fn spawn(tasks: &mut Tasks, core: &Core, config: &Config, seams: &Sea
         clocks: core.clocks.clone(),
         snapshot_every: config.snapshot_every,
     };
-    let raft = core.raft.clone();
+    let raft = core.handles.raft.clone();
     tasks.spawn("schedule", |stop| async move {
         while_leading(&raft, stop, || schedule.run()).await;
         Ok(())

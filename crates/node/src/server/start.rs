@@ -8,6 +8,7 @@ use super::core::Core;
 use super::failover::Checks;
 use super::hosts_file::{self, HostsFile};
 use super::leases::LeaseParts;
+use super::monitoring::Senders;
 use super::port::Apis;
 use super::{
     Node, NodeError, NodeInternals, Serving, dns, former_nodes, members, monitoring, replication,
@@ -17,6 +18,7 @@ use crate::certificates::Certificates;
 use crate::config::Config;
 use crate::data_dir::refuse_removed;
 use crate::seams::Seams;
+use ::monitoring::alarms::SharedNotes;
 use cluster::tasks::Tasks;
 use hosts::memory::LIMIT_WITH_TABLES;
 use raft_store::MemoryLimit;
@@ -54,18 +56,21 @@ impl Node {
 
         let mut file = HostsFile::new(&config, &seams);
         resolver::add_state(&config, &mut file);
-        let sources = monitoring::build(&core, &owned, &config, &seams, &file);
-        let monitor = monitoring::peer_monitor(&core, &sources, &file, owned.clocks);
-        let alarms = monitoring::alarms(&config, &seams, &sources);
+        let (senders, notes) = (Senders::default(), SharedNotes::new(core.handles.clone()));
+        let sources = monitoring::build(&core, &owned, &config, &seams, &file, &senders, &notes);
+        let monitor = monitoring::peer_monitor(&core, &sources, &file, owned.clocks, senders.view);
+        let alarms = monitoring::alarms(&config, &seams, &monitor, notes, senders.delivery_errors);
         let enrolment = members::build(&core, &config, &seams);
         let membership = Arc::clone(&enrolment.membership);
-        let checks = Checks::new(&core, &config, &seams, &sources, file.own.clone());
-        let leases = LeaseParts::new(&core, &config, &seams, &file, &sources);
+        let (own, failing) = (file.own.clone(), senders.failing_targets);
+        let checks = Checks::new(&core, &config, &seams, &sources, own, failing);
+        let leases = LeaseParts::new(&core, &config, &seams, &file, senders.leases);
         let names = leases.outputs.names.subscribe();
         let (comparer, resolver_check) =
             resolver::build(&core, &config, &seams, &mut file, names.clone());
-        let dns_port = dns::build(&core, &config, &seams, &sources, &enrolment, names, &file);
-        let former = former_nodes::build(&config, &seams, &sources, &file)?;
+        let status = senders.dns_port;
+        let dns_port = dns::build(&core, &config, &sources, &enrolment, names, &file, status);
+        let former = former_nodes::build(&core, &config, &seams, &file, senders.former_nodes)?;
         let apis = Apis::new(
             &core,
             &config,
@@ -77,22 +82,22 @@ impl Node {
         )
         .with_leases(leases.leases.clone());
         #[cfg(feature = "web")]
-        let web = super::web::Page::new(&core, &config, &seams, &apis);
+        let web = super::web::Page::new(&core, &config, &seams, &apis, senders.web);
         #[cfg(not(feature = "web"))]
         if config.web.is_some() {
             let problem = "this program was built without the page: install a normal release, or delete the table [web]";
-            let state = ::monitoring::cluster_status::WebState::Problem(problem.into());
-            sources.cluster.web.send_replace(state);
+            let state = ::monitoring::WebState::Problem(problem.into());
+            senders.web.send_replace(state);
         }
         let internals = NodeInternals {
-            raft: core.raft.clone(),
+            raft: core.handles.raft.clone(),
             log: core.log.clone(),
-            applied: core.applied.clone(),
+            applied: core.handles.applied.clone(),
             router: Arc::clone(&core.router),
             published: file.published.subscribe(),
             own: file.own.subscribe(),
             membership: Arc::clone(&membership),
-            third_vote: Arc::clone(&core.third_vote),
+            third_vote: Arc::clone(&core.handles.third_vote),
         };
 
         // A new task comes last: with another order, the seeds of the simulation are other runs.
@@ -105,8 +110,8 @@ impl Node {
         tasks.spawn("peer-monitor", |stop| monitor.run(stop));
         tasks.spawn("membership", |stop| membership.run(stop));
         replication::spawn(&mut tasks, &core, &config, owned.fault);
-        let status = Arc::clone(&sources.cluster);
-        monitoring::spawn_http(&mut tasks, &config, &seams, sources);
+        let problem = senders.health_port_problem;
+        monitoring::spawn_http(&mut tasks, &config, &seams, sources, problem);
         members::spawn_formation(&mut tasks, &core, &config, owned.new_lineage);
         resolver::spawn(&mut tasks, resolver_check);
         checks.spawn(&mut tasks);
@@ -119,7 +124,7 @@ impl Node {
         leases.spawn(&mut tasks, &seams);
         former_nodes::spawn(&mut tasks, former);
         tasks.spawn("destinations", |stop| alarms.run(stop));
-        vip::spawn(&mut tasks, &config, &seams, status);
+        vip::spawn(&mut tasks, &config, &seams, senders.vips);
         let stopping = owned.leader_watch.stopping.clone();
         tasks.spawn("leader-watch", |stop| owned.leader_watch.run(stop));
 
@@ -137,12 +142,12 @@ impl Node {
             stopping,
             port,
             port_closed,
-            raft: core.raft,
-            peers: core.peers,
+            raft: core.handles.raft,
+            peers: core.handles.peers,
             clocks: core.clocks,
-            third_vote: core.third_vote,
+            third_vote: core.handles.third_vote,
             store: owned.closer,
-            work: core.work,
+            work: core.handles.work,
             disk: seams.store.disk,
             data_dir: config.data_dir,
             known_change: enrolment.known_change.subscribe(),

@@ -4,33 +4,31 @@ use crate::config::Config;
 use crate::seams::Seams;
 use crate::vip;
 use cluster::tasks::Tasks;
-use monitoring::cluster_status::StatusCollector;
 use proto::cluster::{VirtualAddress, virtual_address::State};
 use raft_store::blocking::run_blocking;
+use raft_store::disk::Work;
 use std::path::PathBuf;
-use std::sync::Arc;
 use std::time::Duration;
+use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
+
+/// Receives the virtual addresses, each with the beginning of its state.
+type Status = watch::Sender<Vec<(VirtualAddress, Instant)>>;
 
 const INTERVAL: Duration = Duration::from_secs(2);
 
 /// Spawns the task, unless the machine is simulated.
-pub(super) fn spawn(
-    tasks: &mut Tasks,
-    config: &Config,
-    seams: &Seams,
-    cluster: Arc<StatusCollector>,
-) {
-    let path = config.path.with_file_name(vip::FILE);
+pub(super) fn spawn(tasks: &mut Tasks, config: &Config, seams: &Seams, status: Status) {
+    let (path, work) = (config.path.with_file_name(vip::FILE), seams.store.work);
     if seams.kernel_files.is_some() {
         tasks.spawn("vip", |stop| async move {
-            stop.run_until_cancelled(follow(path, &cluster)).await;
+            stop.run_until_cancelled(follow(path, work, status)).await;
             Ok(())
         });
     }
 }
 
-async fn follow(path: PathBuf, cluster: &StatusCollector) {
+async fn follow(path: PathBuf, work: Work, status: Status) {
     loop {
         let path = path.clone();
         let look = move || match vip::read(&path) {
@@ -41,9 +39,8 @@ async fn follow(path: PathBuf, cluster: &StatusCollector) {
                 ..Default::default()
             }],
         };
-        match run_blocking(cluster.work, look).await {
-            Ok(now) => {
-                let mut known = cluster.vips.lock();
+        match run_blocking(work, look).await {
+            Ok(now) => status.send_modify(|known| {
                 let since = |it: &VirtualAddress| {
                     known
                         .iter()
@@ -51,7 +48,7 @@ async fn follow(path: PathBuf, cluster: &StatusCollector) {
                         .map_or_else(Instant::now, |(_, since)| *since)
                 };
                 *known = now.into_iter().map(|it| (it.clone(), since(&it))).collect();
-            }
+            }),
             Err(error) => tracing::warn!(%error, "cannot look at the virtual addresses"),
         }
         sleep(INTERVAL).await;

@@ -25,15 +25,16 @@ use futures::future::BoxFuture;
 use futures::{FutureExt as _, StreamExt as _, stream};
 use hosts::{Actor, Hostname, Projection, Sha256, Timestamp};
 use identity::uri_name::{Caller, Principal};
-use monitoring::cluster_status::{StatusCollector, WebState};
+use monitoring::cluster_status::StatusCollector;
 use monitoring::http::{CountCalls, CountedService};
+use monitoring::{Handles, WebState};
 use raft_store::blocking::run_blocking;
 use rustls::ServerConfig;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::Semaphore;
+use tokio::sync::{Semaphore, watch};
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 use tonic::service::Routes;
@@ -48,7 +49,9 @@ pub(super) struct Page {
     memory: Option<u64>,
     imports: Arc<Semaphore>,
     network: Arc<dyn Network>,
+    handles: Handles,
     cluster: Arc<StatusCollector>,
+    state: watch::Sender<WebState>,
     routes: CountedService<Routes>,
     links: Arc<SignInLinks>,
     reads: Reads,
@@ -62,12 +65,21 @@ const RETRY_INTERVAL: Duration = Duration::from_secs(5);
 
 impl Page {
     /// `None` without the table `[web]`.
-    pub(super) fn new(core: &Core, config: &Config, seams: &Seams, apis: &Apis) -> Option<Self> {
+    pub(super) fn new(
+        core: &Core,
+        config: &Config,
+        seams: &Seams,
+        apis: &Apis,
+        state: watch::Sender<WebState>,
+    ) -> Option<Self> {
         let web = config.web.clone()?;
-        let cluster = Arc::clone(&apis.cluster.cluster);
+        let (handles, cluster) = (core.handles.clone(), Arc::clone(&apis.cluster.cluster));
         let keys = apis.cluster.enrolment.authorities.keys.clone();
+        let directory = &config.data_dir;
         Some(Self {
-            certificate: PageCertificate::new(cluster, web.clone(), keys, &config.data_dir),
+            certificate: PageCertificate::new(handles, cluster, web.clone(), keys, directory),
+            handles: core.handles.clone(),
+            state,
             reads: core.reads.clone(),
             config: web,
             data_dir: config.data_dir.clone(),
@@ -120,7 +132,7 @@ impl Page {
                     let problem = format!("the page is not served: {why}");
                     let state = WebState::Problem(problem.clone());
                     // Logged once, not at every attempt.
-                    if self.cluster.web.send_replace(state.clone()) != state {
+                    if self.state.send_replace(state.clone()) != state {
                         tracing::warn!("{problem}");
                     }
                 }
@@ -131,8 +143,8 @@ impl Page {
 
     async fn try_to_open(&self) -> Result<(web::Settings, Box<dyn Listener>), String> {
         let (data_dir, token_file) = (self.data_dir.clone(), self.config.token_file.clone());
-        let clock = Arc::clone(&self.cluster.clock);
-        let read = run_blocking(self.cluster.work, move || {
+        let clock = Arc::clone(&self.handles.clock);
+        let read = run_blocking(self.handles.work, move || {
             let tokens = token_file.as_deref().map(secrets::tokens).transpose()?;
             let secret = secrets::cookie_key(&data_dir, &*clock)?;
             Ok::<_, String>((tokens.unwrap_or_default(), secret))
@@ -147,12 +159,12 @@ impl Page {
         let closed =
             |cause| format!("cannot listen on {listen}: {cause}; see `listen` in the table [web]");
         let listener = self.network.listen(listen).await.map_err(closed)?;
-        let own = &self.cluster.members.own;
+        let own = &self.handles.members.own;
         let url = url(listener.local_addr().map_err(closed)?, &own.address);
         tracing::info!(%url, "page open");
-        self.cluster.web.send_replace(WebState::Open(url));
+        self.state.send_replace(WebState::Open(url));
         let settings = web::Settings {
-            node_id: self.cluster.id,
+            node_id: self.handles.id,
             node_name: own.name.clone(),
             secret,
             tokens,
@@ -201,7 +213,7 @@ impl web::Node for Page {
     fn services(&self, caller: &web::Caller) -> web::Services {
         let connection = Connection {
             caller: Arc::new(Caller {
-                cluster: self.cluster.cluster,
+                cluster: self.handles.cluster,
                 principal: Principal::Client(caller.actor.clone()),
             }),
             certificate: None,
@@ -209,7 +221,7 @@ impl web::Node for Page {
             key: caller.key,
             issued_until: None,
             remote: caller.remote,
-            revocation: Arc::clone(self.cluster.tls.borrow().revocation()),
+            revocation: Arc::clone(self.handles.tls.borrow().revocation()),
             revoked_later: RevokedLater::default(),
         };
         let routes = self.routes.clone();
@@ -221,7 +233,7 @@ impl web::Node for Page {
     }
 
     fn counts(&self, actor: &Actor, key: Option<&Sha256>) -> bool {
-        let revocation = Arc::clone(self.cluster.tls.borrow().revocation());
+        let revocation = Arc::clone(self.handles.tls.borrow().revocation());
         !revocation.is_revoked(actor, key)
     }
 
@@ -259,7 +271,7 @@ impl web::Node for Page {
     }
 
     fn authority(&self) -> Sha256 {
-        let applied = Arc::clone(&self.cluster.applied.borrow());
+        let applied = Arc::clone(&self.handles.applied.borrow());
         // The first invitation replaces no authority: it stores that of `cluster init`, or adds one beside those made by hand.
         match applied.projection.authorities().next_back() {
             Some(signing)
@@ -267,16 +279,16 @@ impl web::Node for Page {
             {
                 Sha256::of(signing.certificate.as_der())
             }
-            _ => Sha256::of(self.cluster.cluster.to_string()),
+            _ => Sha256::of(self.handles.cluster.to_string()),
         }
     }
 
     fn now(&self) -> Timestamp {
-        self.cluster.tls.borrow().time_of_day(Timestamp::default())
+        self.handles.tls.borrow().time_of_day(Timestamp::default())
     }
 
     fn random(&self) -> u128 {
-        self.cluster.clock.seed()
+        self.handles.clock.seed()
     }
 }
 

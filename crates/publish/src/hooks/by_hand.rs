@@ -6,7 +6,7 @@ use hosts::Revision;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
-use super::{Due, Event, Facts, Hook, HookResult, RealShell, Shell, alarms, facts, run_once};
+use super::{Due, Event, Facts, Hook, HookResult, RealShell, Shell, facts, run_once};
 use crate::Published;
 use crate::limits::PARK_HOOKS_TIME;
 
@@ -60,18 +60,11 @@ pub async fn after_parking(
     result
 }
 
-/// Runs a hook for the beginning and for the end of the alarm `TEST`.
+/// Runs a hook once with these `facts`.
 ///
 /// # Errors
 /// As [`after_withdrawal`].
-pub async fn test_alarm(hook: &Hook, node: &str) -> Result<(), String> {
-    for facts in alarms::test_facts(node) {
-        run(&RealShell, hook, &facts).await?;
-    }
-    Ok(())
-}
-
-async fn run(shell: &dyn Shell, hook: &Hook, facts: &Facts) -> Result<(), String> {
+pub async fn run(shell: &dyn Shell, hook: &Hook, facts: &Facts) -> Result<(), String> {
     let never = CancellationToken::new();
     let run = run_once(&never, shell, hook, facts, Revision::default(), 0).await;
     match (&run.result, run.last_line.as_str()) {

@@ -62,7 +62,8 @@ pub enum HookResult {
 }
 
 impl HookReport {
-    pub(super) fn never_run(hook: &Hook) -> Self {
+    /// The report of a hook that has not run since this process started.
+    pub fn never_run(hook: &Hook) -> Self {
         Self {
             name: hook.name.clone(),
             event: hook.event,
@@ -74,7 +75,8 @@ impl HookReport {
         }
     }
 
-    pub(super) fn record(&mut self, run: HookRun) {
+    /// Counts `run`, and keeps it as the last run.
+    pub fn record(&mut self, run: HookRun) {
         self.runs += 1;
         self.failures += u64::from(run.has_failed());
         self.last = Some(run);

@@ -11,7 +11,7 @@ use super::{Ended, ExitKind, Facts, Hook, HookResult, HookRun, Running, Shell};
 use crate::limits;
 
 /// Runs `hook` for `revision`, which covers `coalesced` earlier writes, too. `stop` kills it.
-pub(super) async fn run_once(
+pub async fn run_once(
     stop: &CancellationToken,
     shell: &dyn Shell,
     hook: &Hook,

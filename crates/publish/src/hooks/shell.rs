@@ -234,7 +234,7 @@ impl Output {
 }
 
 /// The trimmed text with blanks instead of control characters.
-pub(super) fn printable(text: &str) -> String {
+pub fn printable(text: &str) -> String {
     let plain = |c: char| if c.is_control() { ' ' } else { c };
     text.trim().chars().map(plain).collect()
 }

@@ -1,6 +1,5 @@
 //! Tests of the hook runner with a scripted shell, on a paused clock.
 
-mod alarms;
 mod leases;
 mod scripted_shell;
 

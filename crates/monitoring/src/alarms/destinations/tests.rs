@@ -1,9 +1,9 @@
 //! Three nodes that follow the rules for one destination, second by second.
 
 use super::*;
+use crate::alarms::AlarmKind;
 use hosts::Timestamp;
 use hosts::trust::SecretUrl;
-use publish::hooks::alarms::AlarmKind;
 
 fn destination(is_heartbeat: bool) -> Destination {
     Destination {
@@ -86,22 +86,17 @@ impl<'a> Cluster<'a> {
             for (node, ((due, outlook), has_route)) in
                 self.nodes.iter_mut().zip(self.has_route).enumerate()
             {
-                let Ok(message) = due.next(outlook, &self.notes, now) else {
+                let Next::Send(post) = due.next(outlook, &self.notes, now) else {
                     continue;
                 };
-                let Message {
-                    id,
-                    counter,
-                    note,
-                    text,
-                    ..
-                } = &message;
                 if has_route {
-                    let line = format!("{counter}\t{}{id}\t{note}", note_prefix(self.destination));
-                    self.notes.merge(&line, &|_| true);
+                    if let Some((key, note)) = due.receipt(&post) {
+                        self.notes.merge(&note.line(&key), &|_| true);
+                    }
+                    let (id, text) = (&post.message.alarm.id, post.message.text());
                     arrived.push(format!("{} n{node} {id} {text}", self.seconds));
                 }
-                due.tried(&message, has_route, &self.notes, now);
+                due.tried(&post, has_route, &self.notes, now);
             }
             self.seconds += 1;
         }

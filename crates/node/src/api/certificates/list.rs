@@ -21,7 +21,7 @@ const ANSWER_TIME: Duration = Duration::from_secs(2);
 impl CertificateApi {
     pub(super) async fn list_of(&self, hosts: &Projection) -> ListResponse {
         let (status, mut ends) = join(self.cluster.status(false), self.seen_by_all()).await;
-        let now = self.tls.borrow().time_of_day(hosts.last_stamp());
+        let now = self.handles.tls.borrow().time_of_day(hosts.last_stamp());
         // The table is empty until the first invitation.
         let issues_all = match hosts.authorities().next() {
             Some(_) => hosts.issues_all_certificates(),
@@ -68,8 +68,8 @@ impl CertificateApi {
 
     /// The ends that this node has seen, and the others that answer.
     async fn seen_by_all(&self) -> Ends {
-        let members = self.cluster.members.nodes().into_keys();
-        let others = members.filter_map(|id| self.cluster.peers.get(id));
+        let members = self.handles.members.nodes().into_keys();
+        let others = members.filter_map(|id| self.handles.peers.get(id));
         let answers = others.map(|peer| async move {
             let mut service = CertificateServiceClient::new(peer.forwarded_calls());
             let answer = timeout(ANSWER_TIME, service.list_seen(ListSeenRequest {})).await;

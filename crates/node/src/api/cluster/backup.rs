@@ -107,7 +107,7 @@ impl ClusterApi {
             }
         };
         let lacks = |why: String| {
-            let message = format!("{} {why}", self.cluster.members.own.name);
+            let message = format!("{} {why}", self.handles.members.own.name);
             grpc_status::refused(Code::Unavailable, "NO_AUTHORITY_KEY", message)
         };
         for certificate in &certificates {

@@ -11,6 +11,7 @@ use dns::compare::NAMES_MAX;
 use dns::samples::Records;
 use futures::future::try_join_all;
 use hosts::{RecordName, Revision};
+use monitoring::Handles;
 use monitoring::cluster_status::StatusCollector;
 use proto::cluster::{CompareRequest, CompareResponse, Comparison};
 use std::time::Duration;
@@ -33,16 +34,16 @@ impl ClusterApi {
         let caller = metadata::deadline(&call.metadata, limits::CALL_TIME_MAX);
         let deadline = before(caller).min(Instant::now() + COMPARE_TIME);
         let _permit = self.hosts.stream_permit(&call).await?;
-        let (cluster, request) = (&self.cluster, &request);
-        let (members, silent) = (cluster.members.nodes(), cluster.unreachable.since());
-        let silent = &silent;
+        let (handles, cluster, request) = (&self.handles, &self.cluster, &request);
+        let members = handles.members.nodes();
+        let silent = &cluster.board().view.borrow().unreachable.since();
         let all = members.iter().map(|(&id, member)| async move {
-            let why = if id == cluster.id {
-                return compare_here(&self.comparer, cluster, request, deadline).await;
-            } else if silent.contains_key(&id) && !cluster.peers.answers(id) {
+            let why = if id == handles.id {
+                return compare_here(&self.comparer, handles, cluster, request, deadline).await;
+            } else if silent.contains_key(&id) && !handles.peers.answers(id) {
                 "it does not answer".to_owned()
             } else {
-                match cluster.peers.compare(id, request.clone(), deadline).await {
+                match handles.peers.compare(id, request.clone(), deadline).await {
                     Ok(Some(comparison)) => return Ok(comparison),
                     Ok(None) => "it has an earlier version".to_owned(),
                     Err(error) => error.to_string(),
@@ -63,22 +64,24 @@ impl ClusterApi {
 /// The comparison of this node. It ends in time for an answer before `deadline`.
 pub(in crate::api) async fn compare_here(
     comparer: &Comparer,
+    handles: &Handles,
     cluster: &StatusCollector,
     request: &CompareRequest,
     deadline: Instant,
 ) -> Result<Comparison, Status> {
     let (mut names, revision) = (names(request)?, Revision::new(request.revision));
     let mut comparison = Comparison {
-        id: cluster.id,
-        name: cluster.members.own.name.clone(),
+        id: handles.id,
+        name: handles.members.own.name.clone(),
         ..Comparison::default()
     };
-    let is_witness = cluster.published.borrow().path.as_os_str().is_empty();
+    let published = &cluster.board().published;
+    let is_witness = published.borrow().path.as_os_str().is_empty();
     let compared = async {
         if is_witness && comparer.paths.records == Records::None {
             return Ok(Err("it serves no names"));
         }
-        let mut applied = cluster.applied.clone();
+        let mut applied = handles.applied.clone();
         let reached = applied.wait_for(|now| now.projection.revision() >= revision);
         if !timeout_at(Instant::now() + REPEAT_TIME, reached)
             .await

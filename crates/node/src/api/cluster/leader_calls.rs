@@ -78,7 +78,7 @@ impl ClusterApi {
                 },
             };
             let leader = match &location {
-                LeaderLocation::Here => self.cluster.id,
+                LeaderLocation::Here => self.handles.id,
                 LeaderLocation::There { id, .. } => *id,
             };
             if let Some(answer) = at_once(self, &mut message, leader) {

@@ -34,7 +34,7 @@ impl ClusterApi {
     ) -> Result<RotateAuthorityResponse, Status> {
         let answering = self.enrolment.answering().await;
         if !check_only {
-            let tls = Arc::clone(&self.cluster.tls.borrow());
+            let tls = Arc::clone(&self.handles.tls.borrow());
             let rotated = self
                 .enrolment
                 .rotate(generation, by, &answering, &tls, deadline);
@@ -72,9 +72,9 @@ impl ClusterApi {
     /// Returns when node `id` applies the rule for the authority `signing`, and uses no certificate of a replaced one.
     async fn followed(&self, id: u64, signing: Option<&[u8]>) {
         loop {
-            let newest = match self.cluster.peers.get(id) {
-                _ if id == self.cluster.id => {
-                    let tls = Arc::clone(&self.cluster.tls.borrow());
+            let newest = match self.handles.peers.get(id) {
+                _ if id == self.handles.id => {
+                    let tls = Arc::clone(&self.handles.tls.borrow());
                     let newest = tls.revocation().open_authorities().pop();
                     newest
                         .filter(|_| !tls.has_replaced_issuer())

@@ -10,14 +10,16 @@ use hosts::trust::{
     BackupSchedule, Destination, SecretUrl, Setting, SettingChange, SettingRejection, TrustCommand,
 };
 use hosts::{Actor, Command, Rejection, Revision, Timestamp};
+use monitoring::Handles;
 use monitoring::cluster_status::destinations::to_wire;
+use monitoring::cluster_status::note_backup;
+use monitoring::limits::{ALARM_AFTER, ALARM_AFTER_MAX};
 use proto::cluster::change_setting_request::Change;
 use proto::cluster::{
     ChangeSettingRequest, ChangeSettingResponse, Delivery, NewDestination, NewSchedule,
     ReportBackupRequest, ReportBackupResponse, TestDestinationsRequest, TestDestinationsResponse,
 };
 use proto::convert::Consistency;
-use publish::limits::{ALARM_AFTER, ALARM_AFTER_MAX};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{Instant, timeout};
@@ -94,16 +96,16 @@ impl ClusterApi {
         let _permit = self.hosts.stream_permit(&call).await?;
         let (request, tested) = (&request, &select(&self.alarms, &request).await?);
         let deadline = Instant::now() + CATCH_UP_TIME + ATTEMPT_TIME + Duration::from_secs(1);
-        let members = self.cluster.members.nodes();
+        let members = self.handles.members.nodes();
         let all = members
             .iter()
             .filter(|_| !tested.is_empty())
             .map(|(&id, member)| async move {
-                if id == self.cluster.id {
+                if id == self.handles.id {
                     return self.alarms.test(tested).await;
                 }
                 match self
-                    .cluster
+                    .handles
                     .peers
                     .test_destinations(id, request.clone(), deadline)
                     .await
@@ -132,8 +134,10 @@ impl ClusterApi {
             .view_reaching(&call.metadata, Consistency::Local, revision)
             .await?;
         // This node may have joined a moment ago.
-        self.cluster.fetch_notes().await;
-        self.cluster.note_backup(&call.by, &report);
+        let (notes, Handles { applied, clock, .. }) = (&self.alarms.notes, &self.handles);
+        notes.fetch().await;
+        let newest = Arc::clone(&applied.borrow());
+        note_backup(notes, &newest.projection, &call.by, &report, clock.now());
         let hosts = &view.projection;
         Ok(Response::new(ReportBackupResponse {
             lacks_schedule: hosts
@@ -149,7 +153,7 @@ pub(in crate::api) async fn select(
     alarms: &Alarms,
     request: &TestDestinationsRequest,
 ) -> Result<Vec<Arc<Destination>>, Status> {
-    let mut applied = alarms.cluster.applied.clone();
+    let mut applied = alarms.handles.applied.clone();
     let reached = applied.wait_for(|now| now.projection.revision().get() >= request.revision);
     if timeout(CATCH_UP_TIME, reached).await.is_err() {
         return Err(Status::unavailable(

@@ -53,7 +53,7 @@ impl PeerApi {
             let Ok(Ok(permit)) = timeout_at(deadline, permit).await else {
                 return Ok(Err(ForwardOutcome::Busy));
             };
-            (self.work, Some(permit))
+            (self.handles.work, Some(permit))
         } else {
             (Work::Inline, None)
         };

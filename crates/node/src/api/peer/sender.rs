@@ -12,7 +12,7 @@ use tonic::{Code, Status};
 impl PeerApi {
     /// Checks that a message is for this node, and that a node with the same lineage sent it.
     pub(super) fn check(&self, certificate: u64, route: Option<&Route>) -> Result<(), Status> {
-        let lineage = self.cluster.peers.lineage();
+        let lineage = self.handles.peers.lineage();
         check_route(self.own, lineage, certificate, route)?;
         if lineage.is_none() && self.formation.is_formed() {
             // This node was added to a running cluster, whose members now call it. Others do not know its id.
@@ -28,7 +28,7 @@ impl PeerApi {
         route: Option<&Route>,
     ) -> Result<(), Status> {
         let has_log = self.formation.is_initialized();
-        let lineage = self.cluster.peers.lineage();
+        let lineage = self.handles.peers.lineage();
         let lineage = lineage.filter(|_| has_log && !is_newcomer(self.own, route));
         check_route(self.own, lineage, certificate, route)?;
         self.check_removal(certificate, route)
@@ -52,7 +52,7 @@ impl PeerApi {
 
     /// Checks that this node reaches no other process of node `from` than this `instance`.
     pub(super) async fn check_instance(&self, from: u64, instance: u64) -> Result<(), Status> {
-        if !self.cluster.peers.is_copy(from, instance).await {
+        if !self.handles.peers.is_copy(from, instance).await {
             return Ok(());
         }
         tracing::warn!(node = from, "a copy of a running node is refused");

@@ -49,20 +49,22 @@ impl PeerApi {
         tracing::info!(leader = from, bytes = offer.len, "snapshot received");
         let file = snapshot.clone();
         if let Err(error) = self.divergence.check_snapshot(&offer, &file) {
-            drop_on_thread(self.work, (snapshot, file));
+            drop_on_thread(self.handles.work, (snapshot, file));
             return Err(diverged(error));
         }
         let snapshot = RaftSnapshot {
             meta: offer.meta,
             snapshot,
         };
-        let installed = self.raft.install_full_snapshot(offer.vote, snapshot).await;
+        let raft = &self.handles.raft;
+        let installed = raft.install_full_snapshot(offer.vote, snapshot).await;
         // If Raft did not need it, its hosts and its file are removed now.
-        drop_on_thread(self.work, file);
+        drop_on_thread(self.handles.work, file);
         let response = installed.map_err(|fatal| grpc_status::internal(chain(&fatal)))?;
         // openraft answers at once if it knows the entries as committed, although they may not be flushed here (ADR 8).
         let log = self.log.clone();
-        let flushed = run_blocking(self.work, move || log.until_appends_are_durable()).await;
+        let flushed =
+            run_blocking(self.handles.work, move || log.until_appends_are_durable()).await;
         let flushed = flushed.map_err(grpc_status::internal)?;
         flushed.map_err(grpc_status::internal)?;
         reply(record::encode_snapshot_response(&response))
@@ -90,7 +92,7 @@ impl PeerApi {
         let head = Reply {
             body: record::encode_snapshot_offer(&offer),
         };
-        let work = self.work;
+        let work = self.handles.work;
         let pieces = stream::try_unfold(0, move |offset: u64| {
             let file = snapshot.clone();
             async move {
@@ -127,11 +129,11 @@ impl PeerApi {
                 return Err(grpc_status::refused(Code::Unavailable, "BEHIND", message));
             }
             // A snapshot cannot include an entry before it is applied.
-            if self.cluster.applied.borrow().index() >= Some(index) {
+            if self.handles.applied.borrow().index() >= Some(index) {
                 self.snapshots.require(index);
             }
             // Without effect while one is being built.
-            let begun = self.raft.trigger().snapshot().await;
+            let begun = self.handles.raft.trigger().snapshot().await;
             begun.map_err(|fatal| grpc_status::internal(chain(&fatal)))?;
             sleep(POLL_INTERVAL).await;
         }
@@ -143,7 +145,7 @@ impl PeerApi {
         &self,
         step: impl FnOnce() -> Result<T, SnapshotError> + Send + 'static,
     ) -> Result<T, Status> {
-        let done = run_blocking(self.work, step)
+        let done = run_blocking(self.handles.work, step)
             .await
             .map_err(grpc_status::internal)?;
         let error = match done {

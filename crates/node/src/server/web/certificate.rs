@@ -13,6 +13,7 @@ use hosts::{Address, Hostname, Projection, Timestamp};
 use identity::issue::{Authority, PAGE_VALID, cross_certificates, write_private};
 use identity::pem_files::{read_certificates, read_key};
 use identity::x509::Certificate;
+use monitoring::Handles;
 use monitoring::cluster_status::StatusCollector;
 use parking_lot::Mutex;
 use raft_store::blocking::run_blocking;
@@ -30,6 +31,8 @@ use tokio::time::{Instant, sleep, timeout};
 
 /// The certificate of the page of one node.
 pub(super) struct PageCertificate {
+    handles: Handles,
+    /// Has the virtual addresses.
     cluster: Arc<StatusCollector>,
     config: WebConfig,
     keys: AuthorityKeys,
@@ -77,12 +80,14 @@ const PAUSE: Duration = Duration::from_millis(200);
 
 impl PageCertificate {
     pub(super) fn new(
+        handles: Handles,
         cluster: Arc<StatusCollector>,
         config: WebConfig,
         keys: AuthorityKeys,
         data_dir: &Path,
     ) -> Arc<Self> {
         Arc::new(Self {
+            handles,
             cluster,
             config,
             keys,
@@ -94,12 +99,12 @@ impl PageCertificate {
 
     /// The configuration for a new connection.
     pub(super) fn server(&self) -> Arc<ServerConfig> {
-        let tls = Arc::clone(&self.cluster.tls.borrow());
+        let tls = Arc::clone(&self.handles.tls.borrow());
         let Some(chosen) = self.chosen() else {
             return tls.web_server();
         };
         let mut key = CertifiedKey::clone(&chosen.key);
-        let root = self.cluster.applied.borrow().projection.web_root().cloned();
+        let root = self.handles.applied.borrow().projection.web_root().cloned();
         if let (Some(root), Some(Ok(leaf))) = (root, key.cert.first().map(Certificate::parse)) {
             // Before the links to earlier authorities: OpenSSL tries only the first certificate of an issuer.
             let links = key.cert.split_off(1);
@@ -113,8 +118,8 @@ impl PageCertificate {
 
     /// Refreshes the certificate whenever its inputs change. It never returns.
     pub(super) async fn follow(self: &Arc<Self>) {
-        let (mut applied, mut last, mut problem) = (self.cluster.applied.clone(), None, None);
-        let mut own = self.cluster.tls.clone();
+        let (mut applied, mut last, mut problem) = (self.handles.applied.clone(), None, None);
+        let mut own = self.handles.tls.clone();
         loop {
             let state = Arc::clone(&applied.borrow_and_update());
             let (time, tls) = (self.time(), Arc::clone(&own.borrow_and_update()));
@@ -156,7 +161,7 @@ impl PageCertificate {
     /// Reads the configured files, or signs a certificate if that is possible and due.
     pub(super) async fn refresh(self: &Arc<Self>) -> Result<(), String> {
         let own = Arc::clone(self);
-        let chosen = run_blocking(self.cluster.work, move || match &own.config.certificate {
+        let chosen = run_blocking(self.handles.work, move || match &own.config.certificate {
             Some((cert, key)) => configured(cert, key).map(Some),
             None => own.signed(),
         });
@@ -167,12 +172,12 @@ impl PageCertificate {
 
     /// `None` if this node lacks the key of its issuer. Blocks on the disk.
     fn signed(&self) -> Result<Option<Chosen>, String> {
-        let tls = Arc::clone(&self.cluster.tls.borrow());
+        let tls = Arc::clone(&self.handles.tls.borrow());
         let issuer = self.keys.issuer_of(tls.certificate());
         let Some(authority) = issuer.map_err(|error| chain(&error))? else {
             return Ok(None);
         };
-        let state = Arc::clone(&self.cluster.applied.borrow());
+        let state = Arc::clone(&self.handles.applied.borrow());
         let own = self.own_hosts();
         let found = names_in(&state.projection, &own);
         let names = all_names(
@@ -200,20 +205,17 @@ impl PageCertificate {
         }))
     }
 
-    /// The hosts in the URL of the page: that of the node's address, and that of `listen`. Then the virtual addresses,
+    /// The hosts in the URL of the page: the host of the node's address, and the host of `listen`. Then the virtual addresses,
     /// whichever node holds them, so that a move signs no certificate.
     fn own_hosts(&self) -> Vec<String> {
-        let addresses = [&self.cluster.members.own.address, &self.config.listen];
+        let addresses = [&self.handles.members.own.address, &self.config.listen];
         let hosts = addresses.map(|address| {
             let [host, _] = certified_names(address);
             host.to_ascii_lowercase()
         });
         let is_any = |host: &String| host.parse().is_ok_and(|ip: IpAddr| ip.is_unspecified());
-        let shared = self
-            .cluster
-            .virtual_addresses()
-            .into_iter()
-            .filter(|ip| WebRoot::permits(ip));
+        let shared = self.cluster.board().virtual_addresses().into_iter();
+        let shared = shared.filter(|ip| WebRoot::permits(ip));
         hosts
             .into_iter()
             .filter(|host| !is_any(host))
@@ -222,9 +224,9 @@ impl PageCertificate {
     }
 
     fn time(&self) -> Time {
-        let clock = &self.cluster.clock;
+        let clock = &self.handles.clock;
         Time {
-            now: self.cluster.tls.borrow().now(),
+            now: self.handles.tls.borrow().now(),
             is_set: clock.now() >= clock.earliest(),
             is_starting: self.started.elapsed() < START_TIME,
         }

@@ -1,0 +1,21 @@
+//! Alarms: the problems of which the operator is told, and the rules for telling. `node` has the tasks that tell.
+//!
+//! ```text
+//!                            ┌─► hooks ─────────► a command, and a line in the file ALARMS
+//! poll ─► derive ─► Alarm ───┤
+//!                            └─► destinations ──► a request, and a note for the other nodes
+//! ```
+
+mod alarm;
+pub(crate) mod derive;
+pub mod destinations;
+pub mod hooks;
+pub mod notes;
+mod schedule;
+mod shared_notes;
+
+pub use alarm::{Alarm, AlarmKind, Message, OpenAlarm, Phase};
+pub use derive::Outlook;
+pub use schedule::Next;
+pub(crate) use shared_notes::POLL_TIME;
+pub use shared_notes::SharedNotes;

@@ -1,0 +1,98 @@
+//! The inputs of a node's status: the facts that never change, and what the parts of the node report.
+
+use crate::alarms::Alarm;
+use crate::cluster_view::ClusterView;
+use crate::resolver::ResolverState;
+use crate::watchers::Watchers;
+use cluster::clock_skew::Clocks;
+use hosts::failover::{Own, Site, Target};
+use proto::cluster::{DnsPort, LeaseStatus, VirtualAddress};
+use publish::Published;
+use publish::hooks::HookReport;
+use raft_store::StoreStats;
+use std::collections::HashMap;
+use std::time::Duration;
+use tokio::sync::watch;
+use tokio::time::Instant;
+
+/// What stays the same while a node runs.
+#[derive(Debug)]
+pub struct NodeFacts {
+    /// This node's site.
+    pub site: Option<Site>,
+    /// The newest record format that this node reads.
+    pub newest_format: u32,
+    /// The memory limit of this node in bytes, if it has one.
+    pub memory_limit: Option<u64>,
+    /// Whether a reboot of this machine deletes the node's data.
+    pub is_data_in_memory: bool,
+    /// Whether a reboot would leave the node without the data that it needs to start.
+    pub loses_data: bool,
+    /// The interval of scheduled snapshots while this node leads.
+    pub snapshot_every: Option<Duration>,
+}
+
+/// What the parts of a node report. The comment of a field begins with the part that has its sender.
+#[derive(Debug)]
+pub struct StatusBoard {
+    /// Publisher: the state of this node's hosts file.
+    pub published: watch::Receiver<Published>,
+    /// Hooks: their results for the hosts file.
+    pub hooks: watch::Receiver<Vec<HookReport>>,
+    /// Alarm hooks: their results.
+    pub alarm_hooks: watch::Receiver<Vec<HookReport>>,
+    /// The part that decides alone: the verdicts of this node while it has no majority.
+    pub own_verdicts: watch::Receiver<Own>,
+    /// Probes: the targets that fail for this node.
+    pub failing_targets: watch::Receiver<Vec<Target>>,
+    /// Peer monitor: the other nodes at the last poll, for reports that must cause no calls.
+    pub view: watch::Receiver<ClusterView>,
+    /// Peer monitor: the present alarms; `None` before the first poll.
+    pub alarms: watch::Receiver<Option<Vec<Alarm>>>,
+    /// Peer monitor: the skew between this node's clock and the clocks of its peers.
+    pub clocks: watch::Receiver<Clocks>,
+    /// Destinations: why the last attempt to send has failed, by the name of the destination.
+    pub delivery_errors: watch::Receiver<HashMap<String, String>>,
+    /// Virtual addresses: those of this machine, each with the beginning of its state.
+    pub vips: watch::Receiver<Vec<(VirtualAddress, Instant)>>,
+    /// Resolver check, comparison and DNS port: the state of the paths to the resolver. `None` without `[resolver]` and
+    /// without a secondary on this machine.
+    pub resolver: Option<watch::Receiver<ResolverState>>,
+    /// DNS port: its settings and its state; `None` without `[dns]`.
+    pub dns_port: watch::Receiver<Option<DnsPort>>,
+    /// Leases: their numbers and warnings; `None` without `[leases]`.
+    pub leases: watch::Receiver<Option<LeaseStatus>>,
+    /// Page: whether it and the JSON API are served.
+    pub web: watch::Receiver<WebState>,
+    /// Port for health checks and metrics: why it is not open; empty if it is open or off.
+    pub health_port_problem: watch::Receiver<String>,
+    /// Saved hosts and former nodes: the files with hosts that the cluster lacks.
+    pub saved_hosts: watch::Receiver<Vec<String>>,
+    /// Former nodes: those that a recovery or a restore has left behind, and that do not stop.
+    pub former_nodes: watch::Receiver<Vec<String>>,
+    /// Hosts API: the clients that watch this node.
+    pub sinks: Watchers,
+    /// Store: the sizes on this node's disk, and the duration of flushes.
+    pub stats: StoreStats,
+}
+
+impl StatusBoard {
+    /// The virtual addresses in the settings of this machine.
+    pub fn virtual_addresses(&self) -> Vec<String> {
+        let vips = self.vips.borrow();
+        let all = vips.iter().flat_map(|(it, _)| [&it.address, &it.ipv6]);
+        all.filter(|ip| !ip.is_empty()).cloned().collect()
+    }
+}
+
+/// Whether a node serves the page and the JSON API.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub enum WebState {
+    /// The node has no `[web]`, or is starting.
+    #[default]
+    Off,
+    /// The page is served at this URL.
+    Open(String),
+    /// The page cannot be served, for this reason.
+    Problem(String),
+}
