@@ -98,6 +98,8 @@ scenario('an address is edited in place, and a selection is changed as one', asy
   await button(selection, 'Delete').click();
   await sees(page, 'No name matches');
   await sees(page, '3 hosts deleted');
+  // *Undo* is where *Delete* was, so a second click at once would be dropped.
+  await page.mouse.move(0, 0);
   await button(page, 'Undo').click();
   await row(page, 'pc10.bulk.lan').waitFor();
 });
