@@ -7,8 +7,6 @@ pub(crate) mod alarm;
 pub(crate) mod backup;
 pub(crate) mod cert;
 pub(crate) mod cluster;
-#[cfg(feature = "node")]
-pub(crate) mod dns;
 pub(crate) mod dns_key;
 pub(crate) mod edit;
 pub(crate) mod errors;
@@ -20,6 +18,8 @@ pub(crate) mod host;
 mod host_ref;
 pub(crate) mod lease;
 pub(crate) mod login;
+#[cfg(feature = "node")]
+pub(crate) mod own_node;
 pub(crate) mod record;
 pub(crate) mod session;
 pub(crate) mod short_form;
@@ -201,14 +201,9 @@ pub(crate) enum Command {
 /// Subcommands of `router-hosts dns`.
 #[derive(Subcommand, Debug)]
 pub(crate) enum Dns {
-    /// Let the resolver of this machine answer the names
     #[cfg(feature = "node")]
-    #[command(after_help = dns::CONNECT_HELP)]
-    Connect(dns::Connect),
-    /// Keep dnsmasq from waiting for a node that was killed
-    #[cfg(feature = "node")]
-    #[command(after_help = dns::PARK_HELP)]
-    Park(dns::Park),
+    #[command(flatten)]
+    OwnNode(own_node::dns::Dns),
     /// Keys with which other programs update names (role admin)
     #[command(subcommand, after_help = "Example:\n  router-hosts dns key list")]
     Key(dns_key::Key),

@@ -6,11 +6,7 @@ mod cert;
 mod cluster;
 mod completion;
 mod config;
-#[cfg(feature = "node")]
-mod dns_connect;
 mod dns_key;
-#[cfg(feature = "node")]
-mod dns_park;
 mod edit;
 mod failover;
 mod health;
@@ -19,31 +15,27 @@ mod host;
 mod join;
 mod lease;
 mod login;
-#[cfg(feature = "node")]
-mod machine;
 mod man;
+#[cfg(feature = "node")]
+mod own_node;
 mod prompt;
 mod record;
 #[cfg(feature = "node")]
-pub(crate) mod serve;
+mod serve;
 mod session;
 mod snapshot;
 mod wait;
 
 use crate::args::cert::Cert;
-#[cfg(feature = "node")]
-use crate::args::cluster::SetupArgs;
-use crate::args::cluster::{Cluster, SetUp};
+use crate::args::cluster::Cluster;
 use crate::args::short_form::ShortForm;
 use crate::args::vip::Vip;
 use crate::args::{Cli, Command, Dns};
 use client::command::{ended, in_one_thread, log, output, output_without_settings, settings};
 use client::flags::Global;
 use client::output::Output;
-use client::{Client, RequestKey, signals};
+use client::{Client, RequestKey, settings::Settings, signals};
 use hosts::RequestId;
-#[cfg(feature = "node")]
-use machine::{leave, new_node, own_node, root_access};
 use reports::failure::{Exit, Failure, reasons};
 use reports::status::Vips;
 use std::pin::Pin;
@@ -72,14 +64,9 @@ pub(crate) fn run(Cli { global, command }: Cli) -> ExitCode {
             ended(&output, man::run(&directory, &output))
         }
         Command::Alarm(command) => alarm::run(command, &global),
-        Command::Config(command) => {
-            let settings = settings(&global);
-            let output = output(&global, &settings);
-            ended(
-                &output,
-                settings.and_then(|settings| config::run(&command, &settings, &output)),
-            )
-        }
+        Command::Config(command) => with_settings(&global, |settings, output| {
+            config::run(&command, settings, output)
+        }),
         Command::Host(command) => with_client(&global, is_read, async |client, output| {
             host::run(*command, client, output).await
         }),
@@ -131,14 +118,7 @@ pub(crate) fn run(Cli { global, command }: Cli) -> ExitCode {
         Command::Token(command) => with_client(&global, is_read, async |client, output| {
             login::token(command, client, output).await
         }),
-        Command::Cert(Cert::Show) => {
-            let settings = settings(&global);
-            let output = output(&global, &settings);
-            ended(
-                &output,
-                settings.and_then(|settings| cert::show(&settings, &output)),
-            )
-        }
+        Command::Cert(Cert::Show) => with_settings(&global, cert::show),
         Command::Cert(Cert::List { all }) => {
             with_client(&global, is_read, async |client, output| {
                 cert::list(client, &output.wide(all)).await
@@ -153,10 +133,9 @@ pub(crate) fn run(Cli { global, command }: Cli) -> ExitCode {
             output.report(&Vips::of(&client.status_without_hashes().await?.nodes))
         }),
         #[cfg(feature = "node")]
-        Command::Vip(command) => {
-            let output = output_without_settings(&global);
-            ended(&output, machine::vip::run(command, &global, &output))
-        }
+        Command::Vip(Vip::Change(command)) => own_node::vip::change(command, &global),
+        #[cfg(feature = "node")]
+        Command::Vip(Vip::Keepalived(command)) => own_node::vip::keepalived(command, &global),
         Command::Health(args) => {
             log(&global);
             let output = output_without_settings(&global);
@@ -164,21 +143,7 @@ pub(crate) fn run(Cli { global, command }: Cli) -> ExitCode {
             ended(&output, checked)
         }
         #[cfg(feature = "node")]
-        Command::Dns(Dns::Connect(arguments)) => {
-            log(&global);
-            signals::listen();
-            let output = output_without_settings(&global);
-            ended(
-                &output,
-                in_one_thread(dns_connect::connect(&arguments, &output)),
-            )
-        }
-        #[cfg(feature = "node")]
-        Command::Dns(Dns::Park(arguments)) => {
-            log(&global);
-            let output = output_without_settings(&global);
-            ended(&output, in_one_thread(dns_park::run(&arguments, &output)))
-        }
+        Command::Dns(Dns::OwnNode(command)) => own_node::dns(command, &global),
         Command::Dns(Dns::Key(command)) => with_client(&global, is_read, async |client, output| {
             dns_key::run(command, client, output).await
         }),
@@ -186,7 +151,13 @@ pub(crate) fn run(Cli { global, command }: Cli) -> ExitCode {
             let command = Command::Cluster(command);
             run(Cli { global, command })
         }
-        Command::Cluster(Cluster::SetUp(command)) => set_up(&global, &command),
+        #[cfg(feature = "node")]
+        Command::Cluster(Cluster::Init(arguments)) => own_node::init(arguments, &global),
+        Command::Cluster(Cluster::Join(arguments)) => {
+            set_up(&global, async |output| join::run(arguments, output).await)
+        }
+        #[cfg(feature = "node")]
+        Command::Cluster(Cluster::OwnNode(command)) => own_node::existing(command, &global),
         Command::Cluster(Cluster::Manage(command)) => {
             with_client(&global, is_read, async |client, output| {
                 cluster::run(&command, &global, client, output).await
@@ -195,46 +166,22 @@ pub(crate) fn run(Cli { global, command }: Cli) -> ExitCode {
     }
 }
 
+/// Runs a command that reads the settings, and calls no cluster.
+fn with_settings(
+    global: &Global,
+    command: impl FnOnce(&Settings, &Output) -> Result<(), Failure>,
+) -> ExitCode {
+    let settings = settings(global);
+    let output = output(global, &settings);
+    ended(&output, settings.and_then(|it| command(&it, &output)))
+}
+
 /// Runs a command that sets up this machine as a node or a client.
-fn set_up(global: &Global, command: &SetUp) -> ExitCode {
+fn set_up(global: &Global, command: impl AsyncFnOnce(&Output) -> Result<(), Failure>) -> ExitCode {
     log(global);
     signals::listen();
     let output = output_without_settings(global);
-    let result = in_one_thread(async {
-        match command {
-            SetUp::Join {
-                invitation,
-                mode,
-                setup,
-            } => join::run(invitation, *mode, setup, &output).await,
-            #[cfg(feature = "node")]
-            SetUp::Init {
-                setup,
-                restore,
-                recovery_key_file: key,
-            } => match restore {
-                Some(file) => {
-                    backup::refuse_key_flag(global, key.as_deref())?;
-                    new_node::restore::run(setup, file, key.as_deref(), &output).await
-                }
-                None => new_node::init(setup, &output).await,
-            },
-            #[cfg(feature = "node")]
-            SetUp::Leave(arguments) => leave::run(arguments, &output).await,
-            #[cfg(feature = "node")]
-            SetUp::Recover(arguments) => new_node::recover::run(arguments, &output).await,
-            #[cfg(feature = "node")]
-            SetUp::Rejoin { dir, no_service } => {
-                let setup = SetupArgs {
-                    dir: dir.clone(),
-                    no_service: *no_service,
-                    ..SetupArgs::default()
-                };
-                new_node::rejoin(&setup, &output).await
-            }
-        }
-    });
-    ended(&output, result)
+    ended(&output, in_one_thread(command(&output)))
 }
 
 /// Runs a command that calls a cluster. `is_read`: with `--consistency local`, one node alone could answer it.
@@ -272,17 +219,15 @@ fn run_with_client(
     log(global);
     signals::listen();
     #[cfg(feature = "node")]
-    root_access::restore_missing(global);
+    own_node::root_access::prepare(global);
     let settings = settings(global);
     let output = output(global, &settings);
     let result = settings.and_then(|settings| {
-        #[cfg(feature = "node")]
-        root_access::renew(&settings);
         let mut client = Client::new(&settings, global.timeout)?;
         client.enter(settings.session);
         client.add_learned_nodes();
         #[cfg(feature = "node")]
-        root_access::add_members(&settings, &mut client);
+        machine::setup::root_access::add_members(&settings, &mut client);
         let result = in_one_thread(async {
             client.renew_ended_certificate(&settings).await;
             let result = command.run(&mut client, &output).await;
@@ -296,9 +241,7 @@ fn run_with_client(
             result
         });
         #[cfg(feature = "node")]
-        let result = result.map_err(|failure| {
-            own_node::explain(root_access::restore_refused(failure, &settings), &settings)
-        });
+        let result = result.map_err(|failure| own_node::root_access::after(failure, &settings));
         // Only the leader has an edit session.
         match is_read && client.session().is_none() {
             true => result.map_err(suggest_local_read),

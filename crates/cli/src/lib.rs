@@ -40,7 +40,14 @@ fn parse(mut definition: clap::Command, arguments: &[OsString]) -> Result<Cli, c
     let matches = definition.try_get_matches_from_mut(arguments)?;
     let cli = Cli::from_arg_matches(&matches).map_err(|error| error.format(&mut definition))?;
     errors::check_new_host(&cli, arguments)?;
+    // A clap definition cannot express this rule.
     #[cfg(feature = "testbed")]
-    let cli = errors::check_conflicts(cli, &mut definition)?;
+    if matches!(&cli.command, args::Command::Bench(bench) if bench.contradicts()) {
+        return Err(definition.error(
+            clap::error::ErrorKind::ArgumentConflict,
+            "the flags of a load test (--writers, --for, …) cannot be used with a subcommand of bench; \
+             write flags of the subcommand after it",
+        ));
+    }
     Ok(cli)
 }

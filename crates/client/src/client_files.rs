@@ -3,16 +3,19 @@
 
 use crate::endpoint::Endpoint;
 use crate::settings::Settings;
+use crate::{Client, flags::Global};
 use hosts::Actor;
 use identity::issue::{OwnKey, write_private};
 use identity::pem_files::read_certificates;
 use identity::uri_name::{Caller, Principal};
 use identity::x509::Certificate;
-use reports::failure::{Failure, chain, reasons};
+use reports::failure::{Failure, chain, escaped, reasons};
+use reports::status::Status;
 use std::fs::{self, DirBuilder};
 use std::io;
 use std::os::unix::fs::DirBuilderExt as _;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 use toml::Value;
 
 /// The files of one client. All functions block on the disk.
@@ -32,6 +35,48 @@ impl ClientFiles {
     /// The configuration. It is written last.
     pub fn config(&self) -> PathBuf {
         self.directory.join("client.toml")
+    }
+
+    /// The settings in these files, whatever the environment says. `nodes` replace the configured ones, unless empty.
+    ///
+    /// # Errors
+    /// The configuration is missing or not valid.
+    pub fn settings(&self, nodes: Vec<String>) -> Result<Settings, Failure> {
+        let flags = Global {
+            config: Some(self.config()),
+            server: nodes,
+            ..Global::default()
+        };
+        Settings::load(&flags, &|_| None)
+            .map_err(|error| Failure::of(reasons::CONFIG, chain(&error)))
+    }
+
+    /// A client with these [settings](Self::settings). It renews a certificate that has ended.
+    ///
+    /// # Errors
+    /// A file cannot be used.
+    pub async fn client(
+        &self,
+        nodes: Vec<String>,
+        timeout: Option<Duration>,
+    ) -> Result<Client, Failure> {
+        let settings = self.settings(nodes)?;
+        let mut client = Client::new(&settings, timeout)?;
+        client.renew_ended_certificate(&settings).await;
+        Ok(client)
+    }
+
+    /// The status of the cluster, without hashes, from a new [client](Self::client).
+    ///
+    /// # Errors
+    /// A file cannot be used, or the call fails.
+    pub async fn status(
+        &self,
+        nodes: Vec<String>,
+        timeout: Option<Duration>,
+    ) -> Result<Status, Failure> {
+        let mut client = self.client(nodes, timeout).await?;
+        client.status_without_hashes().await
     }
 
     /// The client that has a certificate here, if there is one.
@@ -218,7 +263,16 @@ const CERTIFICATE: &str = "client/cert.pem";
 const KEY: &str = "client/key.pem";
 const AUTHORITIES: &str = "client/ca.pem";
 
-fn unusable(path: &Path, cause: &dyn std::error::Error) -> Failure {
+/// The path from the root, which also is valid in another directory.
+pub fn absolute(path: &Path) -> Result<PathBuf, Failure> {
+    std::path::absolute(path).map_err(|cause| {
+        let path = escaped(&path.to_string_lossy());
+        Failure::usage(format!("cannot use the directory {path}: {cause}"))
+    })
+}
+
+/// The failure for a file of a setup that cannot be read or written.
+pub fn unusable(path: &Path, cause: &dyn std::error::Error) -> Failure {
     let path = path.display();
     Failure::of(
         reasons::SETUP_DISK,
@@ -229,8 +283,6 @@ fn unusable(path: &Path, cause: &dyn std::error::Error) -> Failure {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::flags::Global;
-    use crate::settings::Settings;
 
     #[test]
     fn the_written_files_are_the_settings_of_a_client() {
@@ -241,11 +293,7 @@ mod tests {
         let servers = ["10.0.0.1:50051", "[fd00::1]:50051"];
         let written = files.write(servers.map(str::to_owned), "certificate", "authorities");
         written.unwrap();
-        let flags = Global {
-            config: Some(files.config()),
-            ..Global::default()
-        };
-        let settings = Settings::load(&flags, &|_| None).unwrap();
+        let settings = files.settings(Vec::new()).unwrap();
         let found: Vec<_> = settings
             .server
             .value

@@ -105,4 +105,4 @@ pub fn log(global: &Global) {
 }
 
 /// Log targets of the crates whose messages `-v` shows.
-const TARGETS: [&str; 3] = ["router_hosts", "client", "testbed"];
+const TARGETS: [&str; 4] = ["router_hosts", "client", "machine", "testbed"];

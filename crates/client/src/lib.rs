@@ -15,6 +15,7 @@ mod discovery;
 pub mod endpoint;
 pub mod flags;
 pub mod join;
+pub mod joined;
 mod known_nodes;
 mod learned;
 mod lookup;

@@ -1,114 +1,88 @@
-//! Runs `dns connect`: connects the resolver of this machine to its node (ADR 34).
+//! Connects the resolver of this machine to its node (ADR 34).
 //!
 //! ```text
-//! resolver (finds it) ──► plan (the missing steps) ──► additions (their three places) ──► switch (restarts, or restores)
+//! find (the resolver) ──► plan (the missing steps) ──► additions (their places) ──► switch (restarts, or restores)
 //! ```
+//!
+//! `openwrt`, `pihole` and `unbound` read and change the settings of one resolver each.
 
 mod additions;
-mod leases;
-mod offer;
+mod files;
+pub(crate) mod find;
+pub(crate) mod leases;
+pub(crate) mod offer;
+pub(crate) mod openwrt;
+mod park;
+mod pihole;
 mod plan;
-pub(super) mod resolver;
+mod report;
 mod switch;
 mod unbound;
 mod upstream;
+pub(crate) mod withdraw;
 
-pub(super) use leases::{first_table, permit_reading};
-pub(super) use offer::offer;
+pub use find::Kind;
+pub use park::{park, report::Parked};
+pub use plan::{Connect, port::DNS_PORT};
+pub use report::Connection;
 
-use super::machine::leave::{reload_resolver, withdraw_leases};
-use super::machine::service::Service;
-use crate::args::dns::Connect;
-use crate::output::{Connection, ConnectionState};
+use crate::User;
+use crate::system::own_node::{OwnNode, config_path, load};
+use crate::system::{Service, require_root};
 use additions::Additions;
-use client::output::Output;
-use client::settings::SYSTEM_DIRECTORY;
-use node::config::Config;
+use find::Resolver;
 use plan::Plan;
 use publish::resolver_settings as settings;
-use reports::failure::{Failure, chain, reasons};
-use resolver::{Kind, Resolver};
-use std::path::{Path, PathBuf};
+use report::ConnectionState;
+use reports::failure::{Failure, reasons};
 use switch::Switch;
+use withdraw::{reload_resolver, withdraw_leases};
 
-pub(super) async fn connect(arguments: &Connect, output: &Output) -> Result<(), Failure> {
-    if !rustix::process::geteuid().is_root() {
-        return Err(Failure::usage(
-            "only root can read and change the settings of the node: run the command with sudo",
-        ));
-    }
+const ONLY_ROOT: &str =
+    "only root can read and change the settings of the node: run the command with sudo";
+
+/// Lists the steps that connect the resolver, and performs them if `arguments` say so.
+pub async fn connect(arguments: &Connect) -> Result<Connection, Failure> {
+    require_root(ONLY_ROOT)?;
     let node = OwnNode::find()?;
-    if arguments.undo {
-        let mut undone = undo(&node).await?;
-        let leases = load(&node.path)?.leases;
-        if node.config.leases.is_some() && leases.is_none() {
-            undone.notes.push(format!(
-                "The block had the table [leases], so this node no longer has or shares the names of DHCP devices. To \
-                 keep them, add the line `[leases]` to {}, and restart the node.",
-                node.path.display()
-            ));
-        }
-        // The dnsmasq of OpenWrt would go on reading a second file that no node writes any more.
-        let has_second_file = leases.is_some_and(|leases| leases.path.is_some());
-        if !has_second_file && withdraw_leases(&node.config)? && Kind::OpenWrt.runs() {
-            reload_resolver(&node.config, &node.config.name, output).await?;
-        }
-        return output.report(&undone);
-    }
     let resolver = Resolver::find(arguments.resolver).ok_or_else(not_found)?;
     let plan = Plan::new(&node, resolver, arguments).await?;
-    output.report(&match arguments.apply {
-        true => apply(&node, &plan).await?,
-        false => plan.report(),
-    })
+    match arguments.apply {
+        true => apply(&node, &plan).await,
+        false => Ok(plan.report()),
+    }
 }
 
-/// Removes what `dns connect` has added, for a node that leaves its cluster. Its own unit may be gone from `service`.
-pub(super) async fn disconnect(service: Service) -> Result<(), Failure> {
+/// Removes everything that [`connect`] has added. The node keeps running.
+pub async fn undo(user: &impl User) -> Result<Connection, Failure> {
+    require_root(ONLY_ROOT)?;
+    let node = OwnNode::find()?;
+    let mut undone = remove_additions(&node).await?;
+    let leases = load(&node.path)?.leases;
+    if node.config.leases.is_some() && leases.is_none() {
+        undone.notes.push(format!(
+            "The block had the table [leases], so this node no longer has or shares the names of DHCP devices. To \
+             keep them, add the line `[leases]` to {}, and restart the node.",
+            node.path.display()
+        ));
+    }
+    // The dnsmasq of OpenWrt would go on reading a second file that no node writes any more.
+    let has_second_file = leases.is_some_and(|leases| leases.path.is_some());
+    if !has_second_file && withdraw_leases(&node.config)? && Kind::OpenWrt.runs() {
+        reload_resolver(&node.config, &node.config.name, user).await?;
+    }
+    Ok(undone)
+}
+
+/// Removes what `dns connect` has added, for a node that leaves its cluster. The unit of the node may be gone already.
+pub(crate) async fn disconnect(service: Service) -> Result<(), Failure> {
     let (_, additions) = Additions::read(&config_path())?.without();
     if !additions.is_empty() {
-        let service = Some(service);
-        undo(&OwnNode {
-            service,
-            ..OwnNode::find()?
-        })
-        .await?;
+        let mut node = OwnNode::find()?;
+        node.service = Some(service);
+        remove_additions(&node).await?;
     }
     Ok(())
-}
-
-/// The node in the directories of the system.
-struct OwnNode {
-    /// The file of its configuration.
-    path: PathBuf,
-    config: Config,
-    /// `None`: no service manager runs it.
-    service: Option<Service>,
-}
-
-impl OwnNode {
-    fn find() -> Result<Self, Failure> {
-        let path = config_path();
-        if !path.exists() {
-            return Err(Failure::usage(format!(
-                "this machine is no node, because {} does not exist: run `router-hosts cluster init` or `cluster join`",
-                path.display()
-            )));
-        }
-        Ok(Self {
-            config: load(&path)?,
-            service: Service::find()?.filter(|service| service.is_installed()),
-            path,
-        })
-    }
-}
-
-fn config_path() -> PathBuf {
-    Path::new(SYSTEM_DIRECTORY).join("node.toml")
-}
-
-fn load(path: &Path) -> Result<Config, Failure> {
-    Config::load(path).map_err(|error| Failure::of(reasons::NODE_CONFIG, chain(&error)))
 }
 
 fn not_found() -> Failure {
@@ -132,7 +106,7 @@ async fn apply(node: &OwnNode, plan: &Plan) -> Result<Connection, Failure> {
     })
 }
 
-async fn undo(node: &OwnNode) -> Result<Connection, Failure> {
+async fn remove_additions(node: &OwnNode) -> Result<Connection, Failure> {
     let before = Additions::read(&node.path)?;
     let (after, steps) = before.without();
     Ok(Connection {

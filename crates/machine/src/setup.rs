@@ -1,8 +1,20 @@
-//! The node on this machine: its setup, its service, its removal, and the access of root to it.
+//! The life of the node on this machine: init, join, restore, recover and leave, and the access of root to the node.
 
-pub(super) mod leave;
-pub(super) mod new_node;
-pub(super) mod own_node;
-pub(super) mod root_access;
-pub(super) mod service;
-pub(super) mod vip;
+mod leave;
+mod machine;
+mod new_node;
+mod open_port;
+mod options;
+mod own_address;
+pub mod own_node;
+mod recover;
+mod removed;
+mod restore;
+pub mod root_access;
+mod running;
+
+pub use leave::{leave, report::Left};
+pub use new_node::{IN_MEMORY, init, join, rejoin, renew_ended, return_to};
+pub use options::Options;
+pub use recover::recover;
+pub use restore::restore;

@@ -1,56 +1,31 @@
-//! Runs the commands of `vip` that change this machine, and the script of keepalived. None needs a node or a majority.
+//! The virtual addresses of this machine, which keepalived holds. Nothing here needs a node or a majority.
 
 mod admission;
 mod keepalived;
+mod report;
+mod service;
 
-use super::new_node::unusable;
-use super::service::Service;
-use crate::args::vip::{Add, Place, Vip as Command};
-use crate::commands::dns_connect::resolver::{Kind, Resolver, is_openwrt};
-use crate::commands::join::{absolute, client_of};
-use crate::output::{VipAdded, VipRemoved};
-use client::client_files::ClientFiles;
-use client::command::{in_one_thread, log};
-use client::flags::Global;
-use client::output::Output;
+pub use keepalived::run;
+pub use report::{VipAdded, VipRemoved};
+
+use crate::resolver::find::{Kind, Resolver};
+use crate::system::{Service, is_openwrt, require_root};
+use client::client_files::{ClientFiles, absolute, unusable};
+use client::command::in_one_thread;
 use client::settings::SYSTEM_DIRECTORY;
 use client::{Client, atomic_file};
 use node::vip::{self, Interfaces, Vip};
 use reports::failure::{Failure, reasons};
 use reports::status::NodeStatus;
 use std::fs;
-use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::num::NonZeroU8;
 use std::path::{Path, PathBuf};
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
-pub(in crate::commands) fn run(
-    command: Command,
-    global: &Global,
-    output: &Output,
-) -> Result<(), Failure> {
-    match command {
-        Command::Check {
-            address,
-            beside,
-            pihole,
-        } => check(address, beside, pihole),
-        Command::Run { config, clean_up } => keepalived::run(&config, clean_up),
-        Command::Add(arguments) => {
-            log(global);
-            output.report(&add(&arguments, output)?)
-        }
-        Command::Remove {
-            address,
-            force,
-            place,
-        } => output.report(&remove(address, force, &place)?),
-        Command::List => Err(Failure::usage("`vip list` needs a client")),
-    }
-}
-
-fn check(mut address: SocketAddr, beside: bool, pihole: bool) -> Result<(), Failure> {
+/// Asks the resolver at `address`; with `beside`, at the address that this machine has in the same network.
+pub fn check(mut address: SocketAddr, beside: bool, pihole: bool) -> Result<(), Failure> {
     if let (IpAddr::V4(ip), true) = (address.ip(), beside) {
         address.set_ip(lan_of(&Interfaces::list(), ip)?.1.into());
     }
@@ -77,25 +52,22 @@ fn lan_of(interfaces: &Interfaces, ip: Ipv4Addr) -> Result<(String, Ipv4Addr), F
     })
 }
 
-/// The settings of this machine.
-struct Settings {
+/// The virtual addresses of this machine, and the service manager that runs keepalived.
+pub struct Settings {
     path: PathBuf,
     all: Vec<Vip>,
     service: Option<Service>,
 }
 
 impl Settings {
-    fn of(Place { dir, no_service }: &Place) -> Result<Self, Failure> {
-        if !rustix::process::geteuid().is_root() {
-            return Err(Failure::usage(
-                "only root can change the addresses of this machine: run the command with sudo",
-            ));
-        }
-        let service = if *no_service { None } else { Service::find()? };
-        Self::read(
-            &absolute(dir.as_deref().unwrap_or(Path::new(SYSTEM_DIRECTORY)))?,
-            service,
-        )
+    /// Reads the settings in `dir`, or else in the directory of the system. Only root may change them.
+    pub fn of(dir: Option<&Path>, no_service: bool) -> Result<Self, Failure> {
+        require_root(
+            "only root can change the addresses of this machine: run the command with sudo",
+        )?;
+        let service = if no_service { None } else { Service::find()? };
+        let directory = absolute(dir.unwrap_or(Path::new(SYSTEM_DIRECTORY)))?;
+        Self::read(&directory, service)
     }
 
     fn read(directory: &Path, service: Option<Service>) -> Result<Self, Failure> {
@@ -110,9 +82,8 @@ impl Settings {
     /// A client of the cluster, with the nodes; `None` if no node answers.
     async fn cluster(&self) -> Option<(Client, Vec<NodeStatus>)> {
         let files = ClientFiles::new(atomic_file::directory(&self.path));
-        let mut client = client_of(&files, Vec::new(), Some(Duration::from_secs(4)))
-            .await
-            .ok()?;
+        let limit = Some(Duration::from_secs(4));
+        let mut client = files.client(Vec::new(), limit).await.ok()?;
         let nodes = client.status_without_hashes().await.ok()?.nodes;
         Some((client, nodes))
     }
@@ -121,7 +92,7 @@ impl Settings {
     fn replace(&self, new: &[Vip]) -> Result<(), Failure> {
         let text = vip::text(new).map_err(Failure::usage)?;
         if let Some(service) = self.service.filter(|_| !self.all.is_empty()) {
-            service.stop_vip()?;
+            service::stop(service)?;
             keepalived::release(&self.all)?;
         }
         let written = match new.is_empty() {
@@ -132,7 +103,7 @@ impl Settings {
         written.map_err(|cause| unusable(&self.path, &cause))?;
         self.service
             .filter(|_| !new.is_empty())
-            .map_or(Ok(()), Service::start_vip)
+            .map_or(Ok(()), service::start)
     }
 
     fn without(&self, address: Ipv4Addr) -> Vec<Vip> {
@@ -151,25 +122,34 @@ fn read(path: &Path) -> Result<Vec<Vip>, Failure> {
     })
 }
 
-fn add(arguments: &Add, output: &Output) -> Result<VipAdded, Failure> {
-    let (settings, interfaces, address) = (
-        Settings::of(&arguments.place)?,
-        Interfaces::list(),
-        arguments.address,
-    );
+/// An address to share.
+#[derive(Debug)]
+pub struct Add {
+    /// A free address in a network of this machine.
+    pub address: Ipv4Addr,
+    /// Whether this machine takes the address back when it is fit again.
+    pub prefer: bool,
+    /// A second address that moves with the first.
+    pub ipv6: Option<Ipv6Addr>,
+    /// The id of VRRP; `None`: the last byte of the address.
+    pub router_id: Option<NonZeroU8>,
+}
+
+/// Tests an address, and shares it. `progress` is called before the slow steps, and its result is dropped after them.
+pub fn add<P>(
+    settings: Settings,
+    arguments: &Add,
+    progress: impl FnOnce() -> P,
+) -> Result<VipAdded, Failure> {
+    let (interfaces, address) = (Interfaces::list(), arguments.address);
     let before = settings.all.iter().find(|it| it.address == address);
     let is_own = |ip: &IpAddr| {
         interfaces.have(*ip) && before.is_none_or(|it| it.addresses().all(|known| known != *ip))
     };
-    if let Some(ip) = [address.into()]
-        .into_iter()
-        .chain(arguments.ipv6.map(IpAddr::V6))
-        .find(is_own)
-    {
-        return Err(Failure::of(
-            reasons::VIP_IN_USE,
-            format!("{ip} is an address of this machine"),
-        ));
+    let wanted = [Some(address.into()), arguments.ipv6.map(IpAddr::V6)];
+    if let Some(ip) = wanted.into_iter().flatten().find(is_own) {
+        let message = format!("{ip} is an address of this machine");
+        return Err(Failure::of(reasons::VIP_IN_USE, message));
     }
     let ((interface, own), resolver) = (lan_of(&interfaces, address)?, Resolver::find(None));
     let [.., last] = address.octets();
@@ -187,19 +167,13 @@ fn add(arguments: &Add, output: &Output) -> Result<VipAdded, Failure> {
     let all = [settings.without(address), vec![new.clone()]].concat();
     vip::text(&all).map_err(Failure::usage)?;
     keepalived::check()?;
-    let bar = output.waiting("testing the address");
+    let bar = progress();
     let is_here = interfaces.have(address.into());
-    let mut nodes = Vec::new();
-    in_one_thread(async {
-        nodes = admission::check_free(&new, is_here, resolver.as_ref(), &settings).await?;
-        Ok(())
-    })?;
+    let free = admission::check_free(&new, is_here, resolver.as_ref(), &settings);
+    let nodes = in_one_thread(free)?;
     admission::try_resolver(&new, own, is_here, resolver.as_ref())?;
     settings.replace(&all)?;
-    let is_held_elsewhere = !is_here
-        && nodes
-            .iter()
-            .any(|node| state_on(node, address) == Some("holds"));
+    let is_held_elsewhere = !is_here && is_held(&nodes, address);
     let is_started = || {
         vip::is_running()
             && (is_held_elsewhere
@@ -250,41 +224,37 @@ fn state_on(node: &NodeStatus, address: Ipv4Addr) -> Option<&'static str> {
         .map(|it| it.state)
 }
 
+fn is_held(nodes: &[NodeStatus], address: Ipv4Addr) -> bool {
+    nodes
+        .iter()
+        .any(|it| state_on(it, address) == Some("holds"))
+}
+
 fn is_own_node(node: &NodeStatus, interfaces: &Interfaces) -> bool {
     node.address
         .parse()
         .is_ok_and(|it: SocketAddr| interfaces.have(it.ip()))
 }
 
-fn remove(address: Ipv4Addr, force: bool, place: &Place) -> Result<VipRemoved, Failure> {
-    let settings = Settings::of(place)?;
+/// Hands an address over, and stops sharing it. Without `force`, another node must be able to take it.
+pub fn remove(settings: &Settings, address: Ipv4Addr, force: bool) -> Result<VipRemoved, Failure> {
     let rest = settings.without(address);
     if rest.len() == settings.all.len() {
         let message = format!("{address} is no virtual address of this machine");
         return Err(Failure::of(reasons::NOT_FOUND, message).hint("see `router-hosts vip list`"));
     }
-    in_one_thread(async {
-        let interfaces = Interfaces::list();
-        let can_take = |node: &NodeStatus| {
-            matches!(state_on(node, address), Some("holds" | "standby"))
-                && !is_own_node(node, &interfaces)
-        };
-        match force
-            || settings
-                .cluster()
-                .await
-                .is_some_and(|(_, nodes)| nodes.iter().any(can_take))
-        {
-            true => Ok(()),
-            false => Err(Failure::of(
-                reasons::LAST_ADDRESS,
-                format!(
-                    "no other node is known to take {address}, so devices would get no answers"
-                ),
-            )
-            .hint("give the devices other DNS servers first, then add --force")),
-        }
-    })?;
+    let interfaces = Interfaces::list();
+    let can_take = |node: &NodeStatus| {
+        matches!(state_on(node, address), Some("holds" | "standby"))
+            && !is_own_node(node, &interfaces)
+    };
+    let nodes = async { Ok(settings.cluster().await.unzip().1.unwrap_or_default()) };
+    if !force && !in_one_thread(nodes)?.iter().any(can_take) {
+        let message =
+            format!("no other node is known to take {address}, so devices would get no answers");
+        return Err(Failure::of(reasons::LAST_ADDRESS, message)
+            .hint("give the devices other DNS servers first, then add --force"));
+    }
     settings.replace(&rest)?;
     Ok(VipRemoved {
         removed: address,
@@ -293,7 +263,7 @@ fn remove(address: Ipv4Addr, force: bool, place: &Place) -> Result<VipRemoved, F
 }
 
 /// Hands over all addresses of the machine whose node has its files in `directory`, and returns them.
-pub(super) fn remove_all(directory: &Path, service: Option<Service>) -> Result<Vec<Vip>, Failure> {
+pub(crate) fn remove_all(directory: &Path, service: Option<Service>) -> Result<Vec<Vip>, Failure> {
     let settings = Settings::read(directory, service)?;
     if !settings.all.is_empty() {
         settings.replace(&[])?;

@@ -7,91 +7,30 @@ use std::path::PathBuf;
 /// Subcommands of `router-hosts cluster`.
 #[derive(Subcommand, Debug)]
 pub(crate) enum Cluster {
+    /// Create a cluster, with this machine as its first node
+    #[cfg(feature = "node")]
+    #[command(after_help = super::own_node::INIT_HELP)]
+    Init(super::own_node::Init),
+    /// Join a cluster with an invitation, as a node or a client
+    #[command(after_help = JOIN_HELP)]
+    Join(Join),
+    #[cfg(feature = "node")]
     #[command(flatten)]
-    SetUp(SetUp),
+    OwnNode(super::own_node::Existing),
     #[command(flatten)]
     Manage(Manage),
 }
 
-/// Commands that set up this machine.
-#[derive(Subcommand, Debug)]
-pub(crate) enum SetUp {
-    /// Create a cluster, with this machine as its first node
-    #[cfg(feature = "node")]
-    #[command(after_help = INIT_HELP)]
-    Init {
-        #[command(flatten)]
-        setup: SetupArgs,
-        /// Begin with the data of this backup; see `backup create`
-        #[arg(long, value_name = "FILE")]
-        restore: Option<PathBuf>,
-        /// File with the recovery key, which keeps the access of clients
-        #[arg(long, value_name = "FILE", requires = "restore")]
-        recovery_key_file: Option<PathBuf>,
-    },
-    /// Join a cluster with an invitation, as a node or a client
-    #[command(after_help = JOIN_HELP)]
-    Join {
-        /// The invitation; without it or with `-`, it is read from standard input
-        #[arg(value_name = "INVITATION")]
-        invitation: Vec<String>,
-        #[command(flatten)]
-        mode: NodeMode,
-        #[command(flatten)]
-        setup: SetupArgs,
-    },
-    /// Join again on a node that has lost its data
-    #[cfg(feature = "node")]
-    #[command(after_help = REJOIN_HELP)]
-    Rejoin {
-        /// Directory of the node [default: that of the system]
-        #[arg(long, value_name = "DIR")]
-        dir: Option<PathBuf>,
-        /// Install and start no service: run the node with `serve`
-        #[arg(long)]
-        no_service: bool,
-    },
-    /// Continue with this node alone, after the loss of the majority
-    #[cfg(feature = "node")]
-    #[command(after_help = RECOVER_HELP)]
-    Recover(Recover),
-    /// Leave the cluster, and delete the node on this machine
-    #[cfg(feature = "node")]
-    #[command(after_help = LEAVE_HELP)]
-    Leave(Leave),
-}
-
-/// Arguments of `cluster recover`.
-#[cfg(feature = "node")]
+/// Arguments of `cluster join`.
 #[derive(Args, Debug)]
-pub(crate) struct Recover {
-    /// Directory of the node, with its node.toml [default: that of the system]
-    #[arg(long, value_name = "DIR")]
-    pub(crate) dir: Option<PathBuf>,
-    /// Stop and start no service: stop the node first, and run it with `serve`
-    #[arg(long)]
-    pub(crate) no_service: bool,
-    /// Do not ask
-    #[arg(long, short)]
-    pub(crate) yes: bool,
-}
-
-/// Arguments of `cluster leave`.
-#[cfg(feature = "node")]
-#[derive(Args, Debug)]
-pub(crate) struct Leave {
-    /// Directory of the node [default: that of the system]
-    #[arg(long, value_name = "DIR")]
-    pub(crate) dir: Option<PathBuf>,
-    /// Stop no service, as with --dir
-    #[arg(long)]
-    pub(crate) no_service: bool,
-    /// Do not tell the other nodes, because they are gone
-    #[arg(long)]
-    pub(crate) force: bool,
-    /// Do not ask
-    #[arg(long, short)]
-    pub(crate) yes: bool,
+pub(crate) struct Join {
+    /// The invitation; without it or with `-`, it is read from standard input
+    #[arg(value_name = "INVITATION")]
+    pub(crate) invitation: Vec<String>,
+    #[command(flatten)]
+    pub(crate) mode: NodeMode,
+    #[command(flatten)]
+    pub(crate) setup: SetupArgs,
 }
 
 /// Commands that call a cluster.
@@ -154,7 +93,7 @@ pub(crate) struct NodeMode {
 }
 
 /// The place of a new node or client on this machine.
-#[derive(Args, Clone, Debug, Default)]
+#[derive(Args, Debug)]
 pub(crate) struct SetupArgs {
     /// Directory of all files [default: that of the system; for a client, that of the user]
     #[arg(long, value_name = "DIR")]
@@ -162,30 +101,9 @@ pub(crate) struct SetupArgs {
     /// Name of this machine in the cluster [default: its host name]
     #[arg(long)]
     pub(crate) name: Option<String>,
-    /// Address of this machine for other nodes and for clients [default: found, with port 50051]
     #[cfg(feature = "node")]
-    #[arg(long, value_name = "HOST[:PORT]", value_parser = client::endpoint::Endpoint::of_machine)]
-    pub(crate) address: Option<client::endpoint::Endpoint>,
-    /// The hosts file that the node writes [default: `hosts` in --dir, else that of the system]
-    #[cfg(feature = "node")]
-    #[arg(long, value_name = "FILE")]
-    pub(crate) hosts: Option<PathBuf>,
-    /// Install and start no service: run the node with `serve`
-    #[cfg(feature = "node")]
-    #[arg(long)]
-    pub(crate) no_service: bool,
-    /// Folder on a third machine, such as a NAS, for the third vote of two nodes
-    #[cfg(feature = "node")]
-    #[arg(long, value_name = "DIR")]
-    pub(crate) vote: Option<PathBuf>,
-    /// Connect the resolver of this machine without a question; see `dns connect`
-    #[cfg(feature = "node")]
-    #[arg(long, conflicts_with_all = ["dir", "no_service", "no_connect"])]
-    pub(crate) connect: bool,
-    /// Leave the resolver as it is, without a question
-    #[cfg(feature = "node")]
-    #[arg(long)]
-    pub(crate) no_connect: bool,
+    #[command(flatten)]
+    pub(crate) node: super::own_node::NodeArgs,
 }
 
 /// Arguments of `cluster invite`.
@@ -219,30 +137,6 @@ pub(crate) enum ClientRole {
     Admin,
 }
 
-#[cfg(feature = "node")]
-const INIT_HELP: &str = "\
-As root, the command also installs and starts the service, and prints an invitation for
-the next node. Without systemd or procd, it prints the command that starts the node.
-Afterwards, root needs no settings on this machine. The command can be repeated after an
-error.
-
-If a resolver runs on this machine, the command asks whether to connect it.
-
-With --dir and --no-service it needs no privileges. It then writes DIR/node.toml for
-`serve` and DIR/client.toml for `--config`.
-
-With --vote on both of two nodes, either of them may fail: they need no third node.
-
-With --restore and the recovery key, the node continues the cluster of the backup, and
-stops its old nodes. Without the key, it begins a separate cluster with the same data.
-ROUTER_HOSTS_RECOVERY_KEY can hold the key; in a terminal, the command asks for it.
-
-Examples:
-  router-hosts cluster init
-  router-hosts cluster init --vote /mnt/nas/home
-  router-hosts cluster init --restore home.backup --recovery-key-file key.json
-  router-hosts cluster init --dir attic --address 127.0.0.1:50051 --no-service";
-
 const INVITE_HELP: &str = "\
 The invitation admits one machine within 15 minutes. It is a secret: send it over a
 private channel.
@@ -265,35 +159,6 @@ Examples:
   router-hosts cluster join
   router-hosts cluster join rh1-04g0820c20a1
   router-hosts cluster join rh1-04g0820c20a1 --dir cellar --no-service";
-
-#[cfg(feature = "node")]
-const REJOIN_HELP: &str = "\
-A node that has lost its data must not start again as it was: it could vote twice. This
-command uses its certificate as the invitation. The node gets a new id, and the cluster
-removes the old one. Without its certificate, use `cluster invite --replaces`.
-
-A node whose certificate has ended while it was off gets a new one, and keeps its data.
-
-Example:
-  router-hosts cluster rejoin";
-
-#[cfg(feature = "node")]
-const LEAVE_HELP: &str = "\
-The command undoes `cluster init` and `cluster join`. It asks, has the cluster remove this
-node, and stops the service. Then it deletes the data and keys of the node, and its names
-in the hosts file. With the only node, all hosts are lost: export them first.
-
-Example:
-  router-hosts cluster leave";
-
-#[cfg(feature = "node")]
-const RECOVER_HELP: &str = "\
-Use it if the other nodes are lost for good. It says what may be lost, asks, and makes this
-node the only member. History, snapshots and clients stay; the other nodes stop if they
-return. It refuses while a majority answers, or another voter has a newer log.
-
-Example:
-  router-hosts cluster recover";
 
 const REMOVE_HELP: &str = "\
 A node that does not answer can be removed, too. One that runs keeps its hosts file,

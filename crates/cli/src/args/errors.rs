@@ -143,23 +143,6 @@ pub(crate) fn check_new_host(cli: &Cli, arguments: &[OsString]) -> Result<(), cl
     Err(clap::Error::raw(ErrorKind::ValueValidation, problem))
 }
 
-/// Checks a rule that a clap definition cannot express: the flags of a load test are not valid with a subcommand of
-/// `bench`.
-#[cfg(feature = "testbed")]
-pub(crate) fn check_conflicts(
-    cli: Cli,
-    definition: &mut clap::Command,
-) -> Result<Cli, clap::Error> {
-    match &cli.command {
-        Command::Bench(args) if args.contradicts() => Err(definition.error(
-            ErrorKind::ArgumentConflict,
-            "the flags of a load test (--writers, --for, …) cannot be used with a subcommand of bench; \
-             write flags of the subcommand after it",
-        )),
-        _ => Ok(cli),
-    }
-}
-
 /// The value after `--wait` without an equals sign, which clap reads as another argument.
 fn wait_without_equals(arguments: &[OsString]) -> Option<&str> {
     arguments.windows(2).find_map(|pair| match pair {

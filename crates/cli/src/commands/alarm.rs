@@ -22,13 +22,13 @@ pub(super) fn run(command: Alarm, global: &Global) -> ExitCode {
         let own = settings
             .as_ref()
             .ok()
-            .and_then(super::machine::own_node::config_path);
+            .and_then(machine::setup::own_node::config_path);
         // A node that was set up by hand may have no client.
         let has_client = settings.as_ref().is_ok_and(|it| it.cert.value.is_some());
         hooks = node
             .clone()
             .or(own)
-            .map(|path| test_hooks(&path, node.is_some() || !has_client));
+            .map(|path| super::own_node::alarm_hooks::test(&path, node.is_some() || !has_client));
         if let Some(hooks) = hooks.take_if(|_| node.is_some() || !has_client) {
             let output = output(global, &settings);
             let report = |hooks| {
@@ -146,31 +146,5 @@ fn report(tested: &Tested, output: &Output) -> Result<(), Failure> {
             reasons::NOT_DELIVERED,
             format!("no node has reached {names}"),
         )),
-    }
-}
-
-/// Runs all alarm hooks of the node with the configuration at `path`, and returns their names.
-#[cfg(feature = "node")]
-fn test_hooks(path: &std::path::Path, needs_one: bool) -> Result<Vec<String>, Failure> {
-    let config = super::config::node_file::load(path)?;
-    if needs_one && config.alarm_hooks.is_empty() {
-        let path = path.display();
-        return Err(Failure::usage(format!(
-            "{path} has no alarm hook: add a table [[hooks.on_alarm]]"
-        )));
-    }
-    let (mut hooks, mut failed) = (Vec::new(), Vec::new());
-    client::command::in_one_thread(async {
-        for hook in config.alarm_hooks.iter().map(|alarm| &alarm.hook) {
-            match node::alarms::test_hook(hook, &config.name).await {
-                Ok(()) => hooks.push(hook.name.clone()),
-                Err(why) => failed.push(format!("the hook `{}` failed: {why}", hook.name)),
-            }
-        }
-        Ok(())
-    })?;
-    match failed.is_empty() {
-        true => Ok(hooks),
-        false => Err(Failure::of(reasons::HOOK_FAILED, failed.join("; "))),
     }
 }

@@ -3,11 +3,11 @@
 use super::cert;
 use super::prompt::{self, Confirmation};
 use crate::args::cluster::{ClientRole, Invite, Manage, Vote};
-use crate::output::{Invited, LeaderView, NodeRemoved, VoteAdded, VoteChecked, VoteRemoved};
+use crate::output::{LeaderView, NodeRemoved, VoteAdded, VoteChecked, VoteRemoved};
 use client::flags::Global;
 use client::output::Output;
 use client::signals::Interrupt;
-use client::{Client, Invitee};
+use client::{Client, Invitee, joined::Invited};
 use hosts::Role;
 use identity::clock::{Clock as _, SystemClock};
 use reports::failure::{Failure, reasons};
@@ -31,7 +31,7 @@ pub(super) async fn run(
         Manage::Status { wide } => {
             let status = client.status().await?;
             #[cfg(feature = "node")]
-            super::machine::own_node::explain_status(&status, global, output);
+            super::own_node::root_access::explain_status(&status, global, output);
             match *wide || !io::stdout().is_terminal() {
                 true => output.report(&status),
                 false => output.report(&Brief {

@@ -1,8 +1,5 @@
 //! Runs `router-hosts config`: shows and checks settings.
 
-#[cfg(feature = "node")]
-pub(super) mod node_file;
-
 use crate::args::Config;
 use crate::output::{Checked, Shown};
 use client::load_tls;
@@ -15,8 +12,11 @@ pub(super) fn run(command: &Config, settings: &Settings, output: &Output) -> Res
     match command {
         Config::Show => output.report(&shown(settings)),
         #[cfg(feature = "node")]
-        Config::Check { node: Some(path) } => output.report(&node_file::check(path, output)?),
-        Config::Check { .. } => check(settings, output),
+        Config::Check { node } => {
+            super::own_node::node_file::run(node.as_deref(), settings, output)
+        }
+        #[cfg(not(feature = "node"))]
+        Config::Check {} => check(settings, None, output),
     }
 }
 
@@ -50,14 +50,12 @@ fn shown(settings: &Settings) -> Shown {
     shown
 }
 
-/// Checks all files that a call needs, without a call, and those of the node on this machine.
-fn check(settings: &Settings, output: &Output) -> Result<(), Failure> {
-    #[cfg(feature = "node")]
-    let node_config = super::machine::own_node::config_path(settings)
-        .map(|path| node_file::check(&path, output).map(|_| text(path)))
-        .transpose()?;
-    #[cfg(not(feature = "node"))]
-    let node_config = None;
+/// Checks all files that a call needs, without a call. `node_config` is the configuration of a node that was checked.
+pub(super) fn check(
+    settings: &Settings,
+    node_config: Option<String>,
+    output: &Output,
+) -> Result<(), Failure> {
     if settings.server.value.is_empty() {
         return Err(settings.no_server());
     }
@@ -100,6 +98,6 @@ fn nodes(server: &Sourced<Vec<client::endpoint::Endpoint>>) -> Vec<String> {
     server.value.iter().map(ToString::to_string).collect()
 }
 
-fn text(path: impl AsRef<Path>) -> String {
+pub(super) fn text(path: impl AsRef<Path>) -> String {
     path.as_ref().display().to_string()
 }

@@ -1,31 +1,26 @@
 //! Runs `cluster join`: with the invitation of a client it writes a `client.toml`, with that of a node it sets up a
 //! node.
 
-#[cfg(feature = "node")]
-use super::machine::new_node;
 use super::prompt;
-use crate::args::cluster::{NodeMode, SetupArgs};
-use crate::output::Joined;
-use client::Client;
-use client::client_files::ClientFiles;
-use client::flags::Global;
+use crate::args::cluster::{Join, SetupArgs};
+use client::client_files::{ClientFiles, absolute};
 use client::join::{Applicant, JoinTarget, enrol, greet};
+use client::joined::Joined;
 use client::output::Output;
-use client::settings::{Settings, usual_directory};
+use client::settings::usual_directory;
 use client::signals::Interrupt;
 use identity::join_token::{InvalidJoinToken, Invitee, JoinToken};
-use reports::failure::{Failure, chain, escaped, reasons};
+use reports::failure::{Failure, reasons};
 use std::env;
 use std::io::{self, IsTerminal as _};
-use std::path::{Path, PathBuf};
-use std::time::Duration;
+use std::path::PathBuf;
 
-pub(super) async fn run(
-    invitation: &[String],
-    mode: NodeMode,
-    setup: &SetupArgs,
-    output: &Output,
-) -> Result<(), Failure> {
+pub(super) async fn run(arguments: Join, output: &Output) -> Result<(), Failure> {
+    let Join {
+        invitation,
+        mode,
+        setup,
+    } = arguments;
     let token = match invitation.join(" ").as_str() {
         "-" => ask().await?,
         _ if invitation.is_empty() => ask().await?,
@@ -37,20 +32,12 @@ pub(super) async fn run(
             "--witness and --in-memory are for a node, and this invitation is for a client",
         )),
         #[cfg(feature = "node")]
-        Invitee::Client if setup.vote.is_some() => Err(Failure::usage(
-            "--vote is for a node, and this invitation is for a client",
-        )),
-        #[cfg(feature = "node")]
-        Invitee::Client if setup.connect => Err(Failure::usage(
-            "--connect is for a node, and this invitation is for a client",
-        )),
-        Invitee::Client => join(setup, &token, output).await,
-        #[cfg(feature = "node")]
-        invitee => {
-            let witness = mode.witness || invitee == Invitee::Witness;
-            new_node::join(setup, &token, NodeMode { witness, ..mode }, output).await
+        invitee
+            if invitee != Invitee::Client || setup.node.vote.is_some() || setup.node.connect =>
+        {
+            super::own_node::join(setup, &token, mode, output).await
         }
-        #[cfg(not(feature = "node"))]
+        Invitee::Client => join(&setup, &token, output).await,
         Invitee::Node | Invitee::Witness => Err(Failure::of(
             reasons::NEEDS_NODE,
             "this invitation is for a node, and this program has only the client",
@@ -88,34 +75,11 @@ async fn ask() -> Result<Result<JoinToken, InvalidJoinToken>, Failure> {
 /// Lines of standard input that are searched for an invitation.
 const LINES_MAX: usize = 100;
 
-/// The client with these files, whatever the environment says. It calls `nodes`, or else those of its configuration.
-pub(super) async fn client_of(
-    files: &ClientFiles,
-    nodes: Vec<String>,
-    timeout: Option<Duration>,
-) -> Result<Client, Failure> {
-    let flags = Global {
-        config: Some(files.config()),
-        server: nodes,
-        ..Global::default()
-    };
-    let settings = Settings::load(&flags, &|_| None);
-    let settings = settings.map_err(|error| Failure::of(reasons::CONFIG, chain(&error)))?;
-    let mut client = Client::new(&settings, timeout)?;
-    client.renew_ended_certificate(&settings).await;
-    Ok(client)
-}
-
 /// Whether this client has joined a cluster, and its access has ended.
 async fn has_lost_access(files: &ClientFiles) -> bool {
-    let ask = async || {
-        client_of(files, Vec::new(), None)
-            .await?
-            .status_without_hashes()
-            .await
-    };
+    let is_refused = |failure: Failure| failure.is_end_of_access();
     files.are_in_use()
-        && (!files.are_complete() || ask().await.is_err_and(|failure| failure.is_end_of_access()))
+        && (!files.are_complete() || files.status(Vec::new(), None).await.is_err_and(is_refused))
 }
 
 /// Joins as a client.
@@ -134,7 +98,7 @@ async fn join(setup: &SetupArgs, token: &JoinToken, output: &Output) -> Result<(
     let key = files.key()?;
     let applicant = Applicant {
         key: &key,
-        name: &name(setup),
+        name: &setup.name.clone().unwrap_or_else(host_name),
         node: None,
     };
     let enrolled = enrol(&target, greeted, &applicant).await?;
@@ -143,20 +107,9 @@ async fn join(setup: &SetupArgs, token: &JoinToken, output: &Output) -> Result<(
     output.report(&Joined {
         identity: enrolled.identity.to_string(),
         name: enrolled.name,
-        address: None,
-        taken: None,
         client: config,
-        config: None,
         finds_client: setup.dir.is_none(),
-        is_running: false,
-        has_page: false,
-        hosts: None,
-        nodes: 0,
-        has_vote_folder: false,
-        is_in_memory: false,
-        third_vote: None,
-        next: None,
-        restored: None,
+        ..Joined::default()
     })
 }
 
@@ -169,20 +122,9 @@ fn client_directory(setup: &SetupArgs) -> Result<PathBuf, Failure> {
     directory.ok_or_else(|| Failure::usage("HOME is not set: name a directory with --dir"))
 }
 
-/// The path from the root, which also is valid in another directory.
-pub(super) fn absolute(path: &Path) -> Result<PathBuf, Failure> {
-    std::path::absolute(path).map_err(|cause| {
-        let path = escaped(&path.to_string_lossy());
-        Failure::usage(format!("cannot use the directory {path}: {cause}"))
-    })
-}
-
-/// The name that this machine wants: the first part of its host name, if none is typed.
-pub(super) fn name(setup: &SetupArgs) -> String {
-    setup.name.clone().unwrap_or_else(|| {
-        let host = rustix::system::uname();
-        short(&host.nodename().to_string_lossy())
-    })
+/// The name that this machine wants if none is typed: the first part of its host name.
+pub(super) fn host_name() -> String {
+    short(&rustix::system::uname().nodename().to_string_lossy())
 }
 
 /// The first part of a host name, without characters that a certificate cannot have.

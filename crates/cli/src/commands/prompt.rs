@@ -128,14 +128,6 @@ pub(super) async fn affirms(question: &str, interrupt: &mut Interrupt) -> Result
     Ok(matches!(answer.as_str(), "y" | "yes"))
 }
 
-/// Asks a question; an empty line means yes, and the end of standard input no.
-#[cfg(feature = "node")]
-pub(super) async fn agrees(question: &str, interrupt: &mut Interrupt) -> Result<bool, Failure> {
-    let answer = line(&format!("{question} [Y/n] "), interrupt).await?;
-    let word = answer.trim().to_ascii_lowercase();
-    Ok(!answer.is_empty() && matches!(word.as_str(), "" | "y" | "yes"))
-}
-
 /// Reads a line of text, after a question if there is a terminal. It is empty at the end of standard input.
 pub(super) async fn line(question: &str, interrupt: &mut Interrupt) -> Result<String, Failure> {
     if io::stdin().is_terminal() {

@@ -6,12 +6,13 @@
 #[cfg(feature = "testbed")]
 mod dev;
 mod panics;
-mod procd;
 
-use super::machine::new_node;
+use super::own_node::terminal::Terminal;
 use client::command::in_one_thread;
 use client::output::Output;
 use hosts::error_chain::chain;
+use machine::setup::{self, IN_MEMORY, own_node::foreign_address};
+use machine::system::procd;
 use node::config::Config;
 use node::setup::ticket;
 use node::{NodeError, Seams, logging};
@@ -38,8 +39,12 @@ const LEFTOVER_TIME: Duration = Duration::from_secs(1);
 /// Runs the node of the configuration at `path`. `output` is for a failure before the log starts.
 pub(crate) fn run(path: &Path, output: &Output) -> ExitCode {
     let status = serve(path, output);
-    if status == BAD_CONFIGURATION {
-        procd::end_service();
+    if status == BAD_CONFIGURATION
+        && let Err(error) = procd::end_service()
+    {
+        client::output::to_stderr(&format!(
+            "router-hosts: cannot end the service with ubus: {error}\n"
+        ));
     }
     ExitCode::from(status)
 }
@@ -50,7 +55,7 @@ fn serve(path: &Path, output: &Output) -> u8 {
         Ok(false) => {}
         Ok(true) => {
             // The data were in memory, and a reboot has deleted them.
-            if let Err(failure) = in_one_thread(new_node::return_to(path, output)) {
+            if let Err(failure) = in_one_thread(setup::return_to(path, &Terminal(output))) {
                 output.failure(&failure);
                 return match failure.exit {
                     // The cluster has removed this node.
@@ -81,7 +86,7 @@ fn serve(path: &Path, output: &Output) -> u8 {
         let data_dir = config.data_dir.display();
         tracing::warn!(%data_dir, "{IN_MEMORY}");
     }
-    if let Some(warning) = super::machine::own_node::foreign_address(&config, path) {
+    if let Some(warning) = foreign_address(&config, path) {
         tracing::warn!("{warning}");
     }
     #[cfg(feature = "testbed")]
@@ -110,17 +115,13 @@ fn serve(path: &Path, output: &Output) -> u8 {
 
 /// Renews the certificate of a node that was off for too long to do it in time. The service manager starts the node again.
 fn renew_certificate(path: &Path) {
-    match in_one_thread(new_node::renew_ended(path)) {
+    match in_one_thread(setup::renew_ended(path)) {
         Ok(()) => tracing::info!(
             "the certificate has ended and is renewed: the next start uses the new one"
         ),
         Err(Failure { message, .. }) => tracing::warn!("cannot renew the certificate: {message}"),
     }
 }
-
-/// The warning about a data directory that does not survive a reboot.
-pub(crate) const IN_MEMORY: &str = "the data directory is in memory (tmpfs, or an overlay on it): after a reboot, this node \
-     loses its data and cannot start; use a directory on a disk or flash storage";
 
 /// The exit status of a failed node. 64 tells the service manager not to restart it. An expired certificate gives 1,
 /// because the clock may be set a moment later.

@@ -1,5 +1,6 @@
 //! Reports of commands about the third vote of two nodes.
 
+use client::joined::raced;
 use client::{FolderTest, NodeFolder};
 use reports::status::ThirdVote;
 use reports::table::records;
@@ -77,57 +78,6 @@ impl Report for VoteRemoved {
     }
 }
 
-/// The result of the race, as a line.
-pub(super) fn raced(test: &FolderTest) -> String {
-    let (folders, rounds) = (&test.folders, test.rounds);
-    let (average_ms, slowest_ms) = (test.average_ms, test.slowest_ms);
-    let names: Vec<&str> = folders.iter().map(|folder| &*folder.node).collect();
-    let paths = match folders.as_slice() {
-        [one, others @ ..] if others.iter().all(|other| other.path == one.path) => one.path.clone(),
-        _ => {
-            let paths = folders.iter();
-            let paths = paths.map(|NodeFolder { node, path }| format!("{path} of {node}"));
-            paths.collect::<Vec<_>>().join(" and ")
-        }
-    };
-    format!(
-        "{} raced {rounds} times for a file in {paths}: one winner each time, {average_ms} ms on average, \
-         {slowest_ms} ms at most.\n",
-        names.join(" and ")
-    )
-}
-
 fn rows(folders: &[NodeFolder]) -> Vec<Vec<String>> {
     records(&["node", "path"], folders)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_race_names_each_folder_once() {
-        let test = |other: &str| {
-            let folder = |node: &str, path: &str| NodeFolder {
-                node: node.into(),
-                path: path.into(),
-            };
-            raced(&FolderTest {
-                folders: vec![folder("attic", "/mnt/nas"), folder("cellar", other)],
-                rounds: 200,
-                average_ms: 14,
-                slowest_ms: 31,
-            })
-        };
-        let result = "one winner each time, 14 ms on average, 31 ms at most.";
-        for (other, folders) in [
-            ("/mnt/nas", "/mnt/nas"),
-            ("/nas", "/mnt/nas of attic and /nas of cellar"),
-        ] {
-            assert_eq!(
-                test(other),
-                format!("attic and cellar raced 200 times for a file in {folders}: {result}\n")
-            );
-        }
-    }
 }

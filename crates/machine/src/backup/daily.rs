@@ -2,18 +2,19 @@
 //!
 //! dist/purge.sh knows these paths and the mark, too.
 
-use super::{Service, escaped, run, write};
+use crate::system::service::{escaped, write};
+use crate::system::{Service, remove_file, run};
 use client::atomic_file;
 use reports::failure::{Failure, reasons};
 use std::path::Path;
 use std::{fs, io};
 
 /// The command of the daily backup. No word has a control character.
-pub(in crate::commands) struct DailyBackup {
+pub struct DailyBackup {
     /// The program and its arguments.
-    pub(in crate::commands) words: Vec<String>,
+    pub words: Vec<String>,
     /// The directory of the backups.
-    pub(in crate::commands) directory: String,
+    pub directory: String,
 }
 
 const UNIT: &str = "/etc/systemd/system/router-hosts-backup.service";
@@ -40,7 +41,7 @@ WantedBy=timers.target
 
 impl DailyBackup {
     /// The line for a crontab. Errors go to the system log, because a router sends no mail.
-    pub(in crate::commands) fn crontab_line(&self) -> String {
+    pub fn crontab_line(&self) -> String {
         let words: Vec<_> = self.words.iter().map(|word| for_cron(word)).collect();
         format!(
             "17 3 * * * {} 2>&1 >/dev/null | logger -t router-hosts {MARK}",
@@ -70,13 +71,13 @@ impl DailyBackup {
     }
 }
 
-/// Whether a timer or the crontab makes backups; with `directory`, in that one.
-pub(in crate::commands) fn is_scheduled(directory: Option<&str>) -> bool {
+/// Whether a timer or the crontab makes backups; with `directory`, only backups into that directory count.
+pub fn is_scheduled(directory: Option<&str>) -> bool {
     scheduled_options(directory).is_some()
 }
 
 /// The number after `--keep` in the daily command for this directory.
-pub(in crate::commands) fn scheduled_keep(directory: &str) -> Option<u32> {
+pub fn scheduled_keep(directory: &str) -> Option<u32> {
     let options = scheduled_options(Some(directory))?.replace('"', "");
     let (number, _) = options.strip_prefix("--keep ")?.split_once(' ')?;
     number.parse().ok()
@@ -94,7 +95,7 @@ fn scheduled_options(directory: Option<&str>) -> Option<String> {
     find(UNIT, "ExecStart=", quoted).or_else(|| find(CRONTAB, MARK, directory.map(for_cron)))
 }
 
-/// Quotes a word for the shell of cron. Most crons end the command at `%`, and remove the backslash of `\%`; that of
+/// Quotes a word for the shell of cron. Most crons end the command at `%`, and remove the backslash of `\%`; the cron of
 /// busybox does neither. Outside of quotes, `\%` is right for both.
 fn for_cron(word: &str) -> String {
     match word
@@ -108,10 +109,7 @@ fn for_cron(word: &str) -> String {
 
 impl Service {
     /// Installs the daily backup in place of an earlier one. Returns the file that has the schedule.
-    pub(in crate::commands) fn schedule_backup(
-        self,
-        daily: &DailyBackup,
-    ) -> Result<&'static str, Failure> {
+    pub fn schedule_backup(self, daily: &DailyBackup) -> Result<&'static str, Failure> {
         let installed = match self {
             Self::Systemd => install_timer(daily).map(|()| TIMER),
             Self::Procd => set_line(Some(&daily.crontab_line()))
@@ -124,7 +122,7 @@ impl Service {
     }
 
     /// Removes the daily backup, and returns whether there was one.
-    pub(in crate::commands) fn unschedule_backup(self) -> Result<bool, Failure> {
+    pub fn unschedule_backup(self) -> Result<bool, Failure> {
         let removed = match self {
             Self::Systemd if !Path::new(TIMER).exists() => Ok(false),
             Self::Systemd => remove_timer().map(|()| true),
@@ -136,23 +134,18 @@ impl Service {
 
 fn install_timer(daily: &DailyBackup) -> Result<(), Failure> {
     for (path, text) in [(UNIT, daily.unit().as_str()), (TIMER, TIMER_TEXT)] {
-        write(Path::new(path), text, 0o644).map_err(|(_, cause)| unchanged(path, &cause))?;
+        write(Path::new(path), text, 0o644).map_err(|cause| unchanged(path, &cause))?;
     }
-    run(&["systemctl", "daemon-reload"])?;
+    Service::Systemd.reload()?;
     run(&["systemctl", "enable", "--now", TIMER_NAME])
 }
 
 fn remove_timer() -> Result<(), Failure> {
-    run(&["systemctl", "disable", "--now", TIMER_NAME])?;
+    Service::Systemd.disable(TIMER_NAME)?;
     for path in [UNIT, TIMER] {
-        match fs::remove_file(path) {
-            Err(cause) if cause.kind() != io::ErrorKind::NotFound => {
-                return Err(unchanged(path, &cause));
-            }
-            _ => {}
-        }
+        remove_file(path).map_err(|cause| unchanged(path, &cause))?;
     }
-    run(&["systemctl", "daemon-reload"])
+    Service::Systemd.reload()
 }
 
 /// Replaces or removes the marked line of the crontab, and returns whether there was one.
@@ -169,7 +162,7 @@ fn set_line(line: Option<&str>) -> Result<bool, Failure> {
         atomic_file::replace(path, &new)
             .and_then(|flushed| flushed)
             .map_err(failed)?;
-        // It does not run while there is no crontab.
+        // cron does not run while there is no crontab.
         run(&["/etc/init.d/cron", "restart"])?;
     }
     Ok(had_one)
@@ -231,7 +224,7 @@ mod tests {
 
     #[test]
     fn a_purge_knows_what_is_installed() {
-        let script = include_str!("../../../../../../dist/purge.sh");
+        let script = include_str!("../../../../dist/purge.sh");
         for text in [UNIT, TIMER, CRONTAB, MARK] {
             assert!(script.contains(text), "{text}");
         }

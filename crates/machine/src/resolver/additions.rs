@@ -5,19 +5,15 @@
 //! the block record which ones this command has added. Steps only append, also to the lists in `[dns]`, so edited values
 //! stay.
 
-mod lists;
 mod table;
 
-pub(super) use lists::is_in_uci;
-
-use super::resolver::Kind;
-use super::unbound;
-use crate::output::ConnectionStep;
-use publish::{Files as _, Overwrite, RealFiles};
-use reports::failure::{Failure, reasons};
-use std::fmt::Display;
+use super::files::{read, unusable, write};
+use super::find::Kind;
+use super::report::ConnectionStep;
+use super::{openwrt, pihole, unbound};
+use crate::system::own_node::config_path;
+use reports::failure::Failure;
 use std::fs;
-use std::io::ErrorKind;
 use std::ops::Range;
 use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _, chown};
 use std::path::{Path, PathBuf};
@@ -86,7 +82,7 @@ pub(super) struct Changed {
 
 impl Step {
     pub(super) fn shown(&self, kind: Kind) -> ConnectionStep {
-        let config = super::config_path().display().to_string();
+        let config = config_path().display().to_string();
         let (place, change) = match self {
             Self::Table { what, .. } => (config, what.clone()),
             Self::Key { table, key, value } => (config, format!("{key} = {value} in [{table}]")),
@@ -230,6 +226,7 @@ impl Additions {
 
     /// Writes these texts in place of `old`. A line among the settings of a resolver exists only while the block records it.
     pub(super) fn replace(&self, old: &Self) -> Result<Changed, Failure> {
+        let put = |path: &str, text: &Option<String>| write(Path::new(path), text.as_deref());
         let mut changed = Changed::default();
         let mut note = |kind, is_changed: bool| {
             if is_changed && !changed.resolvers.contains(&kind) {
@@ -239,25 +236,19 @@ impl Additions {
         for (kind, comment) in RECORDED {
             let (mut gone, kept) = (old.recorded(comment), self.recorded(comment));
             gone.retain(|line| !kept.contains(line));
-            note(kind, lists::set(kind, &gone, false)?);
+            note(kind, set_lines(kind, &gone, false)?);
         }
         let servers = match (&self.servers, &old.servers) {
             (Some(text), None) => create_servers_file(text, &self.path)?,
-            (None, Some(_)) => write(Path::new(SERVERS_FILE), None)?,
+            (None, Some(_)) => put(SERVERS_FILE, &None)?,
             _ => false,
         };
-        note(
-            Kind::Unbound,
-            write(Path::new(unbound::FILE), self.unbound.as_deref())?,
-        );
+        note(Kind::Unbound, put(unbound::FILE, &self.unbound)?);
         let config = write(&self.path, Some(&self.config))?;
-        let unit = write(Path::new(DROP_IN), self.drop_in.as_deref())?;
-        note(
-            Kind::Dnsmasq,
-            write(Path::new(DNSMASQ_FILE), self.dnsmasq.as_deref())?,
-        );
+        let unit = put(DROP_IN, &self.drop_in)?;
+        note(Kind::Dnsmasq, put(DNSMASQ_FILE, &self.dnsmasq)?);
         for (kind, comment) in RECORDED {
-            note(kind, lists::set(kind, &self.recorded(comment), true)?);
+            note(kind, set_lines(kind, &self.recorded(comment), true)?);
         }
         changed.node = config || unit || servers;
         Ok(changed)
@@ -294,6 +285,15 @@ fn new_block(text: &str) -> String {
     format!("\n{BEGIN}\n{HEAD}\n{text}{END}\n")
 }
 
+/// Makes these lines present or absent in the settings of a resolver, and returns whether that has changed anything.
+fn set_lines(kind: Kind, lines: &[&str], is_present: bool) -> Result<bool, Failure> {
+    match kind {
+        _ if lines.is_empty() => Ok(false),
+        Kind::OpenWrt => openwrt::set_lines(lines, is_present),
+        _ => pihole::set_lines(lines, is_present),
+    }
+}
+
 fn place_of_lines(kind: Kind) -> &'static str {
     match kind {
         Kind::OpenWrt => "/etc/config/dhcp",
@@ -328,32 +328,6 @@ fn append(text: &mut String, line: &str) {
     }
 }
 
-fn read(path: &Path) -> Result<Option<String>, Failure> {
-    match fs::read_to_string(path) {
-        Err(cause) if cause.kind() == ErrorKind::NotFound => Ok(None),
-        read => read.map(Some).map_err(|cause| unusable(path, cause)),
-    }
-}
-
-/// Gives a file this text in one step, with its owner and mode, or removes it. Returns whether it has changed.
-fn write(path: &Path, text: Option<&str>) -> Result<bool, Failure> {
-    if read(path)?.as_deref() == text {
-        return Ok(false);
-    }
-    let Some(text) = text else {
-        return fs::remove_file(path)
-            .map(|()| true)
-            .map_err(|cause| unusable(path, cause));
-    };
-    if let Some(directory) = path.parent() {
-        fs::create_dir_all(directory).map_err(|cause| unusable(directory, cause))?;
-    }
-    let replaced = RealFiles::new().replace(path, &[text.as_bytes()], Overwrite::Anything);
-    replaced
-        .map(|_| true)
-        .map_err(|cause| unusable(path, reports::failure::chain(&cause)))
-}
-
 /// Creates the file for the user of the node, who owns its configuration, and for dnsmasq to read.
 fn create_servers_file(text: &str, config: &Path) -> Result<bool, Failure> {
     let path = Path::new(SERVERS_FILE);
@@ -363,13 +337,6 @@ fn create_servers_file(text: &str, config: &Path) -> Result<bool, Failure> {
         .and_then(|()| chown(path, Some(owner.uid()), Some(owner.gid())))
         .map_err(|cause| unusable(path, cause))?;
     Ok(true)
-}
-
-fn unusable(path: &Path, cause: impl Display) -> Failure {
-    Failure::of(
-        reasons::RESOLVER_SETUP,
-        format!("cannot change {}: {cause}", path.display()),
-    )
 }
 
 #[cfg(test)]

@@ -1,8 +1,8 @@
 //! Finds the resolver that runs on this machine.
 
+use super::openwrt::Dnsmasq;
 use super::settings;
-use crate::args::dns::ResolverName;
-use crate::commands::machine::new_node::dnsmasq::Dnsmasq;
+use crate::system::{has_procd, in_sbin, is_openwrt};
 use dns::dnsmasq::Settings;
 use publish::hooks::reload::{DNSMASQ, PIHOLE};
 use std::fmt;
@@ -11,31 +11,36 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 /// A resolver that runs.
-pub(in crate::commands) struct Resolver {
-    pub(in crate::commands) kind: Kind,
-    /// Those of its dnsmasq; empty if it has none.
-    pub(in crate::commands) settings: Settings,
+pub(crate) struct Resolver {
+    pub(crate) kind: Kind,
+    /// The settings of its dnsmasq; empty if it contains no dnsmasq.
+    pub(crate) settings: Settings,
     /// Whether it has its own process ids, and so its own files.
     pub(super) is_in_container: bool,
 }
 
+/// The resolvers that this crate knows.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(in crate::commands) enum Kind {
+pub enum Kind {
+    /// Pi-hole, which contains a dnsmasq.
     PiHole,
     /// The dnsmasq of OpenWrt.
     OpenWrt,
+    /// dnsmasq on other systems.
     Dnsmasq,
+    /// AdGuard Home.
     AdGuard,
+    /// Unbound.
     Unbound,
     /// One that the command neither finds nor changes.
     Other,
 }
 
 impl Resolver {
-    /// The resolver with this name, or else the first one that runs, one in a container last. Unbound is often the
-    /// upstream server of another one, and a dnsmasq with `port=0` serves only DHCP.
-    pub(in crate::commands) fn find(name: Option<ResolverName>) -> Option<Self> {
-        let kinds: &[Kind] = match name {
+    /// The `wanted` resolver, or else the first one that runs; containers come last. Unbound is often the upstream
+    /// server of another resolver, and a dnsmasq with `port=0` serves only DHCP.
+    pub(crate) fn find(wanted: Option<Kind>) -> Option<Self> {
+        let kinds: &[Kind] = match wanted {
             None => &[
                 Kind::PiHole,
                 Kind::OpenWrt,
@@ -43,11 +48,8 @@ impl Resolver {
                 Kind::AdGuard,
                 Kind::Unbound,
             ],
-            Some(ResolverName::Dnsmasq) => &[Kind::OpenWrt, Kind::Dnsmasq],
-            Some(ResolverName::Pihole) => &[Kind::PiHole],
-            Some(ResolverName::Adguard) => &[Kind::AdGuard],
-            Some(ResolverName::Unbound) => &[Kind::Unbound],
-            Some(ResolverName::Other) => &[Kind::Other],
+            Some(Kind::Dnsmasq) => &[Kind::OpenWrt, Kind::Dnsmasq],
+            Some(_) => wanted.as_slice(),
         };
         let here = kinds.iter().filter_map(|&kind| {
             Some(Self {
@@ -84,7 +86,7 @@ impl Kind {
     fn settings(self) -> Option<Settings> {
         match self {
             Self::OpenWrt => is_openwrt().then(Dnsmasq::find)?.settings(),
-            // Those of libvirt and NetworkManager have other files, and do not serve the network.
+            // The instances of libvirt and NetworkManager have other pid files, and do not serve the network.
             Self::Dnsmasq => Some(settings::of_process(&self.process_in(DNSMASQ.pid_file)?)),
             Self::PiHole => self
                 .process_in(PIHOLE.pid_file)
@@ -133,21 +135,14 @@ impl Kind {
     }
 }
 
-pub(in crate::commands) fn is_openwrt() -> bool {
-    Path::new("/etc/openwrt_release").exists()
-}
-
-/// Without a login shell, root has no `sbin` in its path.
 pub(super) fn dnsmasq_program() -> &'static str {
-    let program = Some("/usr/sbin/dnsmasq").filter(|path| Path::new(path).exists());
-    program.unwrap_or("dnsmasq")
+    in_sbin("/usr/sbin/dnsmasq")
 }
 
-/// Whether a process has other process ids than this one. The jails of OpenWrt's services have, too, and are no containers.
+/// Whether a process is in another pid namespace. The jails of procd are such namespaces, but no containers.
 fn is_contained(process: &Path) -> bool {
     let ids = |process: &Path| fs::read_link(process.join("ns/pid")).ok();
-    !Path::new("/sbin/procd").exists()
-        && ids(process).is_some_and(|theirs| Some(theirs) != ids(Path::new("/proc/self")))
+    !has_procd() && ids(process).is_some_and(|theirs| Some(theirs) != ids(Path::new("/proc/self")))
 }
 
 impl fmt::Display for Kind {

@@ -1,8 +1,8 @@
 //! What a node needs for the names of DHCP devices: the table `[leases]`, and the groups that may read the lease files.
 
 use super::additions::{Additions, DROP_IN, Step, in_block};
-use super::resolver::Kind;
-use super::{config_path, settings};
+use super::{find::Kind, settings};
+use crate::system::own_node::config_path;
 use dns::dnsmasq::Settings;
 use hosts::Hostname;
 use node::config::{Config, usual_lease_files};
@@ -18,7 +18,7 @@ pub(super) type Key = (&'static str, String);
 
 /// The table of a new node in the directories of the system, in the block of `dns connect`. `hosts` is its hosts file,
 /// unless it is a witness. `dnsmasq` has the settings of OpenWrt; on other systems, none.
-pub(in crate::commands) fn first_table(hosts: Option<&Path>, dnsmasq: &Settings) -> String {
+pub(crate) fn first_table(hosts: Option<&Path>, dnsmasq: &Settings) -> String {
     let mut keys = keys_for(dnsmasq, true);
     keys.extend(hosts.and_then(no_file_on_disk));
     in_block(&table(&keys))
@@ -59,7 +59,7 @@ pub(super) fn keys_for(dnsmasq: &Settings, on_openwrt: bool) -> Vec<Key> {
 }
 
 /// Lets the service of a new node read its lease files, before systemd starts it.
-pub(in crate::commands) fn permit_reading(config: &Config) -> Result<(), Failure> {
+pub(crate) fn permit_reading(config: &Config) -> Result<(), Failure> {
     let Some(step) = config.leases.as_ref().and_then(|_| groups(config)) else {
         return Ok(());
     };

@@ -1,18 +1,13 @@
 //! The question of `cluster init` and `cluster join`: whether to connect the resolver of the new node.
 
-use super::plan::Plan;
-use super::resolver::Resolver;
-use super::{OwnNode, apply, not_found};
-use crate::args::cluster::SetupArgs;
-use crate::args::dns::Connect;
-use crate::commands::join::client_of;
-use crate::commands::prompt::{self, Confirmation};
+use super::find::Resolver;
+use super::plan::{Connect, Plan};
+use super::{apply, not_found};
+use crate::User;
+use crate::system::own_node::OwnNode;
 use client::client_files::ClientFiles;
-use client::output::{Output, to_stderr};
-use client::signals::Interrupt;
 use node::config::Config;
 use reports::failure::Failure;
-use reports::harmless;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
@@ -22,33 +17,29 @@ const PUBLISH_TIME: Duration = Duration::from_secs(30);
 /// Pause between two requests for the status.
 const PAUSE: Duration = Duration::from_millis(200);
 
-/// Connects the resolver of a node whose service was just started, if the flags or the user say so. Otherwise it prints
-/// the command.
+/// Connects the resolver of a node whose service was just started, if that `is_ordered` or the user agrees. Otherwise
+/// a note names the command.
 ///
 /// # Errors
 /// The resolver was to be connected, and is not. The node runs all the same.
-pub(in crate::commands) async fn offer(
-    setup: &SetupArgs,
+pub(crate) async fn offer(
+    is_ordered: bool,
     config: &Config,
     client: &ClientFiles,
-    output: &Output,
+    user: &impl User,
 ) -> Result<(), Failure> {
-    if config.is_witness || setup.no_connect || (config.resolver.is_some() && !setup.connect) {
+    if config.is_witness || (config.resolver.is_some() && !is_ordered) {
         return Ok(());
     }
     let Some(resolver) = Resolver::find(None) else {
-        return if setup.connect {
-            Err(not_found())
-        } else {
-            Ok(())
-        };
+        return is_ordered.then(not_found).map_or(Ok(()), Err);
     };
     let kind = resolver.kind;
     let command = format!(
         "{kind} runs on this machine. Connect it to the node:\n  router-hosts dns connect --apply"
     );
-    if !setup.connect && !Confirmation::given().has_terminal() {
-        output.note(&command);
+    if !is_ordered && !user.is_present() {
+        user.note(&command);
         return Ok(());
     }
     let node = OwnNode::find()?;
@@ -57,21 +48,21 @@ pub(in crate::commands) async fn offer(
     }
     let plan = Plan::new(&node, resolver, &Connect::default()).await?;
     let mut report = plan.report();
-    if !setup.connect {
+    if !is_ordered {
         if plan.obstacle.is_some() {
-            to_stderr(&report.summary());
+            user.tell(&report.summary());
             return Ok(());
         }
         let question = format!("{kind} runs here. Connect it? It restarts once.");
-        if !prompt::agrees(&question, &mut Interrupt::watch()).await? {
-            output.note(&command);
+        if !user.agrees(&question).await? {
+            user.note(&command);
             return Ok(());
         }
         // The question has named it.
         report.resolver = None;
     }
-    output.note(report.summary().trim_end());
-    output.note(&harmless(&apply(&node, &plan).await?.result()));
+    user.note(report.summary().trim_end());
+    user.note(&apply(&node, &plan).await?.result());
     Ok(())
 }
 
@@ -81,13 +72,7 @@ async fn until_published(config: &Config, files: &ClientFiles) {
     let deadline = Instant::now() + PUBLISH_TIME;
     let mut wanted = None;
     while Instant::now() < deadline {
-        let status = async {
-            client_of(files, Vec::new(), None)
-                .await?
-                .status_without_hashes()
-                .await
-        };
-        if let Ok(status) = status.await {
+        if let Ok(status) = files.status(Vec::new(), None).await {
             let mut nodes = status.nodes.iter();
             // Revisions before the first host need no write.
             let newest = nodes

@@ -1,16 +1,19 @@
-//! The dnsmasq of OpenWrt: the hook that reloads it, and settings with which it does not serve the hosts file.
+//! The dnsmasq of OpenWrt: its settings in `uci`, and the hook that reloads it.
 
+use super::files::unusable;
+use crate::system::run;
 use client::output::shell_word;
 use dns::dnsmasq::Settings;
 use publish::resolver_settings::of_openwrt;
+use reports::failure::Failure;
 use std::path::Path;
 use std::process::Command;
 
 /// The hosts file of a node. dnsmasq reads all files in its directory.
-pub(super) const HOSTS: &str = "/tmp/hosts/router-hosts";
+pub(crate) const HOSTS: &str = "/tmp/hosts/router-hosts";
 
 /// The state of dnsmasq on this machine.
-pub(in crate::commands) enum Dnsmasq {
+pub(crate) enum Dnsmasq {
     /// It is not installed or does not start with the machine, as on many access points.
     Disabled,
     /// It starts with the machine.
@@ -22,7 +25,7 @@ pub(in crate::commands) enum Dnsmasq {
 
 impl Dnsmasq {
     /// Asks its service script and `uci`.
-    pub(in crate::commands) fn find() -> Self {
+    pub(crate) fn find() -> Self {
         let enabled = Command::new("/etc/init.d/dnsmasq").arg("enabled").output();
         if !enabled.is_ok_and(|ended| ended.status.success()) {
             return Self::Disabled;
@@ -36,7 +39,7 @@ impl Dnsmasq {
     }
 
     /// The settings of its first instance; `None` unless that has started.
-    pub(in crate::commands) fn settings(&self) -> Option<Settings> {
+    pub(crate) fn settings(&self) -> Option<Settings> {
         let Self::Enabled { settings } = self else {
             return None;
         };
@@ -45,16 +48,16 @@ impl Dnsmasq {
     }
 
     /// The hook for a new configuration. It would always fail while dnsmasq is disabled.
-    pub(super) const fn hook(&self) -> &'static str {
+    pub(crate) const fn hook(&self) -> &'static str {
         match self {
             Self::Disabled => "",
             Self::Enabled { .. } => RELOAD,
         }
     }
 
-    /// Why dnsmasq does not serve the file `hosts`, with the next step. Another file than the usual one is for a
-    /// resolver that the user connects.
-    pub(super) fn warnings(&self, hosts: &Path) -> Vec<String> {
+    /// Why dnsmasq does not serve the file `hosts`, with the next step. A file in another directory gets no warning:
+    /// the user connects a resolver to it.
+    pub(crate) fn warnings(&self, hosts: &Path) -> Vec<String> {
         if hosts.parent() != Path::new(HOSTS).parent() {
             return Vec::new();
         }
@@ -87,11 +90,59 @@ fn ignoring_instances(settings: &str) -> impl Iterator<Item = &str> {
         .map(|(instance, _)| instance)
 }
 
+/// The options of `uci` for those of dnsmasq, and whether each is a list. `local` has one value there; the list `server`
+/// has many, and means the same to dnsmasq.
+const UCI_OPTIONS: [(&str, &str, bool); 5] = [
+    ("local=", "server", true),
+    ("server=", "server", true),
+    ("rebind-domain-ok=", "rebind_domain", true),
+    ("servers-file=", "serversfile", false),
+    ("domain=", "domain", false),
+];
+
+/// Whether `uci` has an option for this line.
+pub(crate) fn is_in_uci(line: &str) -> bool {
+    UCI_OPTIONS
+        .iter()
+        .any(|(prefix, ..)| line.starts_with(prefix))
+}
+
+/// Makes these lines present or absent, and returns whether that has changed anything.
+pub(super) fn set_lines(lines: &[&str], is_present: bool) -> Result<bool, Failure> {
+    let mut is_changed = false;
+    for (prefix, option, is_list) in UCI_OPTIONS {
+        let option = format!("dhcp.@dnsmasq[0].{option}");
+        for value in lines.iter().filter_map(|line| line.strip_prefix(prefix)) {
+            // `uci get` fails if there is no value.
+            let listed = Command::new("uci").args(["-q", "get", &option]).output();
+            let listed = listed.map_err(|cause| unusable(Path::new("/etc/config/dhcp"), cause))?;
+            let listed = String::from_utf8_lossy(&listed.stdout);
+            let setting = format!("{option}={value}");
+            match (is_present, is_list) {
+                _ if listed.split_whitespace().any(|other| other == value) == is_present => {
+                    continue;
+                }
+                // Another program has taken the option since.
+                (true, false) if !listed.trim().is_empty() => continue,
+                (true, true) => run(&["uci", "add_list", &setting]),
+                (false, true) => run(&["uci", "del_list", &setting]),
+                (true, false) => run(&["uci", "set", &setting]),
+                (false, false) => run(&["uci", "delete", &option]),
+            }?;
+            is_changed = true;
+        }
+    }
+    if is_changed {
+        run(&["uci", "commit", "dhcp"])?;
+    }
+    Ok(is_changed)
+}
+
 /// The words for true in the settings of OpenWrt.
 const UCI_TRUE: [&str; 5] = ["1", "on", "true", "yes", "enabled"];
 
 /// procd sends SIGHUP to each instance. `killall` would also end a running `/etc/init.d/dnsmasq`, which has the same name.
-pub(in crate::commands) const RELOAD: &str = r#"
+pub(crate) const RELOAD: &str = r#"
 [[hooks.on_success]]
 name = "reload-dnsmasq"
 command = "ubus call service signal '{\"name\":\"dnsmasq\"}'"
@@ -112,8 +163,8 @@ mod tests {
     fn the_hook_is_that_of_the_example_and_the_manual() {
         let hook = enabled("").hook();
         assert!(hook.contains("ubus call service signal"));
-        assert!(include_str!("../../../../../../deploy/openwrt/node.toml").contains(hook));
-        assert!(include_str!("../../../../../../docs/resolvers.md").contains(hook));
+        assert!(include_str!("../../../../deploy/openwrt/node.toml").contains(hook));
+        assert!(include_str!("../../../../docs/resolvers.md").contains(hook));
     }
 
     #[test]

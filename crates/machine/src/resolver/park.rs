@@ -1,14 +1,16 @@
 //! Runs `dns park`: does for a killed node what a node does before its DNS port closes.
 
-use super::config::node_file::load;
-use crate::args::dns::Park;
-use crate::output::Parked;
-use client::output::Output;
-use node::{ParkError, Parking, Seams};
-use reports::failure::{Failure, reasons};
+pub(super) mod report;
 
-pub(super) async fn run(arguments: &Park, output: &Output) -> Result<(), Failure> {
-    let parking = Parking::of(&load(&arguments.config)?, &Seams::real());
+use crate::system::load;
+use node::{ParkError, Parking, Seams};
+use report::Parked;
+use reports::failure::{Failure, reasons};
+use std::path::Path;
+
+/// Parks the servers file of the node with the configuration at `config`.
+pub async fn park(config: &Path) -> Result<Parked, Failure> {
+    let parking = Parking::of(&load(config)?, &Seams::real());
     let changed = match &parking {
         Some(parking) => parking.park(None).await.map_err(|error| match error {
             ParkError::NodeRuns => Failure::of(reasons::NODE_RUNS, error),
@@ -20,7 +22,7 @@ pub(super) async fn run(arguments: &Park, output: &Output) -> Result<(), Failure
         None => false,
     };
     let servers_file = parking.map(|parking| parking.path);
-    output.report(&Parked {
+    Ok(Parked {
         servers_file,
         changed,
     })

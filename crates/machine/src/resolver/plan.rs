@@ -2,15 +2,14 @@
 
 mod cluster;
 mod leases;
-mod port;
+pub(super) mod port;
 
-use super::additions::{DNSMASQ_FILE, DROP_IN, Step, is_in_uci};
-use super::resolver::{Kind, Resolver, is_openwrt};
-use super::{OwnNode, settings, unbound, upstream};
-use crate::args::dns::Connect;
-use crate::commands::machine::new_node::dnsmasq::RELOAD;
-use crate::commands::machine::service::Service;
-use crate::output::{Connection, ConnectionState};
+use super::additions::{DNSMASQ_FILE, DROP_IN, Step};
+use super::find::{Kind, Resolver};
+use super::openwrt::{RELOAD, is_in_uci};
+use super::report::{Connection, ConnectionState};
+use super::{settings, unbound, upstream};
+use crate::system::{Service, is_openwrt, own_node::OwnNode};
 use dns::Zone;
 use dns::dnsmasq::{OPENWRT_HOSTS, SYSTEM_HOSTS, Settings};
 use dns::local_domain::{self, Safety};
@@ -24,6 +23,25 @@ use std::io::ErrorKind;
 use std::mem;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::Path;
+
+/// What the user wants from `dns connect`.
+#[derive(Default, Debug)]
+pub struct Connect {
+    /// `None`: the resolver that runs.
+    pub resolver: Option<Kind>,
+    /// Whether to perform the steps.
+    pub apply: bool,
+    /// Where the node asks the resolver; `None`: as the settings of the resolver say.
+    pub address: Option<SocketAddr>,
+    /// Domains that get `local=`, beside those for which it is safe.
+    pub local: Vec<Hostname>,
+    /// Whether no domain gets `local=`.
+    pub no_local: bool,
+    /// Further zones of the node's DNS port.
+    pub zone: Vec<Hostname>,
+    /// Further addresses of the node's DNS port.
+    pub listen: Vec<SocketAddr>,
+}
 
 /// The steps for one resolver.
 pub(super) struct Plan {
@@ -52,7 +70,7 @@ pub(super) struct Sample {
 }
 
 /// The lines of a unit that let its hooks send signals.
-const SIGNALS: &str = include_str!("../../../../../deploy/systemd/signal-resolver.conf");
+const SIGNALS: &str = include_str!("../../../../deploy/systemd/signal-resolver.conf");
 
 const ADGUARD_SERVICE: &str = "/etc/init.d/adguardhome";
 
@@ -322,7 +340,7 @@ pub(super) fn published(path: &Path) -> Result<Vec<HostFields>, Failure> {
     Ok(parsed.rows.into_iter().map(|row| row.host).collect())
 }
 
-/// The address in the configuration, else the typed one, else that in the settings of the resolver.
+/// The resolver's address: from the node's configuration, else as typed, else from the resolver's settings.
 fn address(
     node: &OwnNode,
     resolver: &Resolver,

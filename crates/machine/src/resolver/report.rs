@@ -6,7 +6,7 @@ use serde::Serialize;
 
 /// What connects a resolver to the node, or has done so.
 #[derive(Serialize, Clone, PartialEq, Eq, Debug)]
-pub(crate) struct Connection {
+pub struct Connection {
     pub(crate) state: ConnectionState,
     /// Its name; `None` after `--undo`, and for `other`.
     pub(crate) resolver: Option<String>,

@@ -4,11 +4,11 @@
 //! restarted once more. Ctrl-C waits for the end.
 
 use super::additions::{Additions, Changed};
-use super::plan::{Plan, Sample, published};
-use super::resolver::{Kind, dnsmasq_program};
-use super::{OwnNode, load, settings, unbound};
-use crate::commands::machine::new_node::readers;
-use crate::commands::machine::service::{Service, run};
+use super::find::{Kind, dnsmasq_program};
+use super::plan::{Plan, published};
+use super::{settings, unbound};
+use crate::system::own_node::{OwnNode, load};
+use crate::system::{Service, readers, run, service::NODE};
 use client::signals::Interrupt;
 use dns::PORT_SAMPLE_ADDRESS;
 use dns::check::mismatch;
@@ -75,9 +75,8 @@ impl<'a> Switch<'a> {
         let tried = async {
             let mut changed = self.to.replace(self.from)?;
             changed.resolvers.retain(|kind| kind.runs());
-            if changed.node && self.node.service == Some(Service::Systemd) {
-                run(&["systemctl", "daemon-reload"])?;
-            }
+            let service = self.node.service.filter(|_| changed.node);
+            service.map_or(Ok(()), Service::reload)?;
             changed.node &= is_open(&self.node.config.listen).await;
             self.restart(changed).await
         };
@@ -99,25 +98,18 @@ impl<'a> Switch<'a> {
         let Some(service) = self.node.service else {
             return Ok(());
         };
-        // The restart blocks this thread, and a node that stops waits 5 s for open connections. So those of this
-        // command must close first.
+        // The restart blocks this thread, and a node that stops waits 5 s for open connections. So the connections
+        // of this command must close first.
         sleep(PAUSE).await;
         for unit in resolvers.into_iter().map(Some).chain(node.then_some(None)) {
             self.restarted.push(unit);
             restart(service, unit)?;
         }
-        let deadline = Instant::now() + START_TIME;
-        while node && !is_open(&config.listen).await {
-            if Instant::now() >= deadline {
-                let message = format!(
-                    "the node has not opened {} after its restart",
-                    config.listen
-                );
-                return Err(Failure::of(reasons::RESOLVER_SETUP, message));
-            }
-            sleep(PAUSE).await;
+        let what = format!("{} after its restart", config.listen);
+        match node {
+            true => until_open(&config.listen, Instant::now() + START_TIME, &what).await,
+            false => Ok(()),
         }
-        Ok(())
     }
 
     /// Returns to the earlier additions, and adds the result to the message of the failure.
@@ -148,21 +140,13 @@ impl<'a> Switch<'a> {
 /// Restarts a resolver, or with `None` the node.
 fn restart(service: Service, unit: Option<Kind>) -> Result<(), Failure> {
     let name = match unit {
-        None => "router-hosts",
+        None => service.reload().map(|()| NODE)?,
         // It has restarted itself when its lines were written.
         Some(Kind::PiHole) => return Ok(()),
         Some(Kind::Unbound) => "unbound",
         Some(_) => "dnsmasq",
     };
-    match service {
-        Service::Procd => run(&[&format!("/etc/init.d/{name}"), "restart"]),
-        Service::Systemd => {
-            if unit.is_none() {
-                run(&["systemctl", "daemon-reload"])?;
-            }
-            run(&["systemctl", "restart", name])
-        }
-    }
+    service.tell("restart", name)
 }
 
 /// Has dnsmasq check its files, with the filters of Debian's service. The arguments of the running process are not used:
@@ -177,11 +161,8 @@ async fn is_open(listen: &str) -> bool {
     let ipv4 = listen
         .strip_prefix("[::]")
         .map(|port| format!("127.0.0.1{port}"));
-    let connected = timeout(
-        CONNECT_TIME,
-        TcpStream::connect(ipv4.as_deref().unwrap_or(listen)),
-    );
-    matches!(connected.await, Ok(Ok(_)))
+    let connecting = TcpStream::connect(ipv4.as_deref().unwrap_or(listen));
+    matches!(timeout(CONNECT_TIME, connecting).await, Ok(Ok(_)))
 }
 
 /// Waits until the node has opened each address of `[dns]`.
@@ -189,13 +170,20 @@ async fn until_port_is_open(config: &Path) -> Result<(), Failure> {
     let deadline = Instant::now() + ANSWER_TIME;
     let addresses = load(config)?.dns.into_iter().flat_map(|dns| dns.listen);
     for address in addresses.filter(|address| address.port() != 0) {
-        while !is_open(&address.to_string()).await {
-            if Instant::now() >= deadline {
-                let message = format!("the node has not opened its DNS port {address}");
-                return Err(Failure::of(reasons::RESOLVER_SETUP, message));
-            }
-            sleep(PAUSE).await;
+        let what = format!("its DNS port {address}");
+        until_open(&address.to_string(), deadline, &what).await?;
+    }
+    Ok(())
+}
+
+/// Waits until the node accepts connections at `address`. `what` names that address in the failure.
+async fn until_open(address: &str, deadline: Instant, what: &str) -> Result<(), Failure> {
+    while !is_open(address).await {
+        if Instant::now() >= deadline {
+            let message = format!("the node has not opened {what}");
+            return Err(Failure::of(reasons::RESOLVER_SETUP, message));
         }
+        sleep(PAUSE).await;
     }
     Ok(())
 }
@@ -223,20 +211,16 @@ async fn until_answered(node: &OwnNode, plan: &Plan) -> Result<String, Failure> 
 /// Asks for the name that only the DNS port has, and returns the result as a further sentence. A wrong answer restores
 /// nothing: the hosts resolve, and the user may have yet to add a rule.
 async fn port_answer(plan: &Plan) -> String {
-    let Some(Sample {
-        name,
-        address,
-        remedy,
-    }) = &plan.sample
-    else {
+    let Some(sample) = &plan.sample else {
         return String::new();
     };
+    let (name, address, remedy) = (&sample.name, sample.address, sample.remedy);
     // Only dnsmasq waits for a file of the node.
     let time = ANSWER_TIME * u32::from(plan.resolver.kind.is_dnsmasq());
     let deadline = Instant::now() + time;
     let data = Data::Address(Address::new(PORT_SAMPLE_ADDRESS.into()));
     loop {
-        match ask(*address, Some((name, &data))).await {
+        match ask(address, Some((name, &data))).await {
             Ok(_) => return format!(" {address} asks the node for records."),
             Err(wrong) if Instant::now() >= deadline => {
                 return format!(
@@ -270,7 +254,7 @@ async fn ask_for_host(hosts: &Path, plan: &Plan) -> Result<Result<String, String
     Ok(ask(plan.address, host.map(|host| (&host.hostname, &host.data))).await)
 }
 
-/// Asks for a name that must have these data. The result says what the resolver does, if that is right or wrong.
+/// Asks for a name that must have these data. Both `Ok` and `Err` describe what the resolver does.
 async fn ask(address: SocketAddr, expected: Option<(&Hostname, &Data)>) -> Result<String, String> {
     let network = Seams::real().network;
     let Some((name, data)) = expected else {

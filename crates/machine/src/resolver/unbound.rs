@@ -1,7 +1,7 @@
 //! The settings with which Unbound is a secondary of the node (unbound.conf(5)), as Debian installs it.
 
 use super::settings::text;
-use crate::commands::machine::service::run;
+use crate::system::{in_sbin, run};
 use dns::Zone;
 use reports::failure::{Failure, reasons};
 use std::fs;
@@ -25,7 +25,7 @@ pub(super) fn would_read() -> bool {
     text(Path::new(CONFIG)).lines().any(is_include)
 }
 
-/// Its port; that of DNS if its own program does not tell.
+/// The port of Unbound; 53 if `unbound-checkconf` prints none.
 pub(super) fn port() -> u16 {
     let printed = Command::new(checker()).args(["-o", "port"]).output().ok();
     let port =
@@ -38,10 +38,8 @@ pub(super) fn test() -> Result<(), Failure> {
     run(&[checker()])
 }
 
-/// Without a login shell, root has no `sbin` in its path.
 fn checker() -> &'static str {
-    let program = Some("/usr/sbin/unbound-checkconf").filter(|path| Path::new(path).exists());
-    program.unwrap_or("unbound-checkconf")
+    in_sbin("/usr/sbin/unbound-checkconf")
 }
 
 /// Whether [`FILE`] has this zone.
@@ -77,10 +75,8 @@ pub(super) fn remove_copies() -> Result<(), Failure> {
         let name = entry.file_name().to_string_lossy().into_owned();
         if name.starts_with(COPY_PREFIX) && name.ends_with(".zone") {
             fs::remove_file(entry.path()).map_err(|cause| {
-                Failure::of(
-                    reasons::RESOLVER_SETUP,
-                    format!("cannot remove {COPIES}/{name}: {cause}"),
-                )
+                let message = format!("cannot remove {COPIES}/{name}: {cause}");
+                Failure::of(reasons::RESOLVER_SETUP, message)
             })?;
         }
     }

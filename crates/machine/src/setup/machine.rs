@@ -1,16 +1,16 @@
 //! Where the files of a new node are on this machine.
 
-use super::dnsmasq::{self, Dnsmasq};
-use crate::args::cluster::SetupArgs;
-use crate::commands::dns_connect::first_table;
-use crate::commands::join::{absolute, name};
-use crate::commands::machine::service::Service;
-use client::client_files::ClientFiles;
+use super::Options;
+use crate::resolver::leases::first_table;
+use crate::resolver::openwrt::{self, Dnsmasq};
+use crate::system::{Service, is_openwrt};
+use client::client_files::{ClientFiles, absolute};
 use client::settings::SYSTEM_DIRECTORY;
 use node::config::Config;
 use node::join::is_administrator;
-use node::setup::{NewNode, SetupOptions};
-use reports::failure::{Failure, reasons};
+use node::setup::{NewNode, SetupError, SetupOptions};
+use node::vip::{self, Vip};
+use reports::failure::{Failure, chain, reasons};
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
@@ -35,7 +35,7 @@ impl Machine {
     ///
     /// # Errors
     /// This user cannot install the service.
-    pub(super) fn of(setup: &SetupArgs) -> Result<Self, Failure> {
+    pub(super) fn of(setup: &Options) -> Result<Self, Failure> {
         let service = match (setup.no_service, &setup.dir) {
             (true, _) => None,
             (false, Some(_)) => {
@@ -48,10 +48,10 @@ impl Machine {
         let typed = setup.hosts.as_deref().map(absolute).transpose()?;
         let (directory, data_dir, hosts, dnsmasq) = match &setup.dir {
             Some(directory) => (absolute(directory)?, "data", "hosts", None),
-            None if Path::new("/etc/openwrt_release").exists() => (
+            None if is_openwrt() => (
                 SYSTEM_DIRECTORY.into(),
                 "/etc/router-hosts/data",
-                dnsmasq::HOSTS,
+                openwrt::HOSTS,
                 Some(Dnsmasq::find()),
             ),
             None => (
@@ -86,7 +86,7 @@ impl Machine {
     /// has joined with the same directory.
     pub(super) fn plan(
         &self,
-        setup: &SetupArgs,
+        setup: &Options,
         address: &str,
         is_witness: bool,
     ) -> Result<NewNode, Failure> {
@@ -96,13 +96,14 @@ impl Machine {
                 format!("no machine can connect to {address}: name an address of this one");
             return Err(Failure::usage(message));
         }
-        let shared = node::vip::read(&self.config.with_file_name(node::vip::FILE))
-            .map_err(Failure::usage)?;
-        if address.parse().is_ok_and(|it: SocketAddr| {
+        let shared = vip::read(&self.config.with_file_name(vip::FILE)).map_err(Failure::usage)?;
+        let is_shared = |it: SocketAddr| {
             shared
                 .iter()
-                .any(|vip| vip.addresses().any(|ip| ip == it.ip()))
-        }) {
+                .flat_map(Vip::addresses)
+                .any(|ip| ip == it.ip())
+        };
+        if address.parse().is_ok_and(is_shared) {
             return Err(Failure::usage(format!(
                 "{address} is a virtual address, which moves: name a permanent one"
             )));
@@ -126,11 +127,11 @@ impl Machine {
             data_dir: self.data_dir,
             hosts,
             more: &format!("{}{leases}", dnsmasq.map_or("", Dnsmasq::hook)),
-            name: &name(setup),
+            name: setup.name.as_ref().unwrap_or(&setup.host_name),
             address,
             vote: vote.as_deref(),
         })
-        .map_err(super::refused)?;
+        .map_err(refused)?;
         let hosts = &new.config().hosts_path;
         if setup.hosts.is_some() && !is_witness && *hosts != self.hosts {
             return Err(Failure::usage(format!(
@@ -150,6 +151,16 @@ impl Machine {
         let dnsmasq = self.dnsmasq.as_ref().filter(|_| !config.is_witness);
         dnsmasq.map_or_else(Vec::new, |dnsmasq| dnsmasq.warnings(&config.hosts_path))
     }
+}
+
+/// The failure for a machine that cannot become a node.
+pub(super) fn refused(error: impl Into<SetupError>) -> Failure {
+    let error = error.into();
+    let row = match &error {
+        SetupError::Disk { .. } | SetupError::Write(_) | SetupError::Key(_) => reasons::SETUP_DISK,
+        _ => reasons::SETUP,
+    };
+    Failure::of(row, chain(&error))
 }
 
 /// A node in a directory of the user reads no lease file of the machine.

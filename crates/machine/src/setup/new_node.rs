@@ -1,23 +1,15 @@
 //! Sets up this machine as a node: `cluster init`, `cluster join` with the invitation of a node, and `cluster rejoin`.
 
-pub(in crate::commands) mod dnsmasq;
-mod machine;
-mod open_port;
-mod own_address;
-pub(in crate::commands) mod readers;
-pub(in crate::commands) mod recover;
-mod removed;
-pub(in crate::commands) mod restore;
-mod running;
-
+use super::machine::{Machine, refused};
+use super::open_port::OpenPort;
 use super::own_node::foreign_address;
-use super::service::Service;
-use crate::args::cluster::{NodeMode, SetupArgs};
-use crate::commands::serve::IN_MEMORY;
-use crate::output::{Joined, Restored, nodes_usual};
-use client::client_files::ClientFiles;
+use super::{Options, own_address, removed, running};
+use crate::User;
+use crate::resolver::{leases::permit_reading, offer::offer};
+use crate::system::{Service, readers};
+use client::client_files::{ClientFiles, unusable};
 use client::join::{self, Applicant, Enrolled, Greeted, JoinTarget, Known, enrol, greet};
-use client::output::Output;
+use client::joined::{Joined, Restored, nodes_usual};
 use hosts::{Role, Sha256};
 use identity::clock::{Clock as _, SystemClock};
 use identity::issue::{OwnKey, write_private};
@@ -25,26 +17,20 @@ use identity::join_token::{JoinToken, SECRET_BYTES};
 use identity::pem_files::{read_certificates, read_key};
 use identity::uri_name::ClusterId;
 use identity::x509::Certificate;
-use machine::Machine;
 use node::Seams;
 use node::config::{Config, ConfigError, InitialMember, MemberFile, Stage};
 use node::join::{AuthorityKeys, certified_names};
-use node::setup::{NewNode, SetupError, ticket};
-use open_port::OpenPort;
+use node::setup::{NewNode, ticket};
 use reports::failure::{Exit, Failure, chain, reasons};
-use reports::harmless;
-use std::error::Error;
+use reports::web::SignInLink;
 use std::fs;
 use std::io::ErrorKind;
 use std::path::Path;
 
-/// Creates a cluster.
-pub(in crate::commands) async fn init(setup: &SetupArgs, output: &Output) -> Result<(), Failure> {
+/// Creates a cluster. Returns a link to its page, if `setup` wants one.
+pub async fn init(setup: &Options, user: &impl User) -> Result<Option<SignInLink>, Failure> {
     let machine = Machine::of(setup)?;
-    let address = match &setup.address {
-        Some(typed) => typed.to_string(),
-        None => own_address::find(None)?.to_string(),
-    };
+    let address = own_address::find(setup.address.as_ref(), None)?;
     let new = machine.plan(setup, &address, false)?;
     // Finds out early whether the node could start.
     let port = OpenPort::new(&Seams::real(), &new.config().listen).await?;
@@ -54,81 +40,68 @@ pub(in crate::commands) async fn init(setup: &SetupArgs, output: &Output) -> Res
     let founded = new.found(&key, &SystemClock).map_err(refused)?;
     let address = new.config().peer_address().to_owned();
     let (certificate, authorities) = (&founded.administrator_certificate, &founded.authorities);
-    write_client(&machine, [address], certificate, authorities, output)?;
+    write_client(&machine, [address], certificate, authorities, user)?;
     let config = new.finish(&founded.member).map_err(refused)?;
-    let (client, is_running) = (machine.client.config(), machine.service.is_some());
-    start(machine, setup, &config, None, output).await?;
-    if is_running && config.web.is_some() {
-        running::show_link(&client, output).await?;
-    }
-    Ok(())
+    start_first(&machine, setup, &config, None, user).await
 }
 
 /// Joins a cluster.
-pub(in crate::commands) async fn join(
-    setup: &SetupArgs,
-    token: &JoinToken,
-    mode: NodeMode,
-    output: &Output,
-) -> Result<(), Failure> {
+pub async fn join(setup: &Options, token: &JoinToken, user: &impl User) -> Result<(), Failure> {
     let mut machine = Machine::of(setup)?;
-    if mode.in_memory {
+    if setup.in_memory {
         machine.keep_in_memory();
     }
     let target = JoinTarget::from(token);
     let greeted = greet(&target).await?;
     let mut setup = setup.clone();
-    let earlier = removed::set_aside(&machine.config, &mut setup, mode.yes).await?;
+    let earlier = removed::set_aside(&machine.config, &mut setup, user).await?;
     let setup = &setup;
     let enrolled = async {
-        let address = match &setup.address {
-            Some(typed) => typed.to_string(),
-            None => own_address::find(Some(greeted.own_address))?.to_string(),
-        };
-        let new = machine.plan(setup, &address, mode.witness)?;
+        let address = own_address::find(setup.address.as_ref(), Some(greeted.own_address))?;
+        let new = machine.plan(setup, &address, setup.witness)?;
         readers::create_directory(&machine.config, &new.config().hosts_path)?;
-        enrol_here(&machine, new, &target, greeted, output).await
+        enrol_here(&machine, new, &target, greeted, user).await
     };
     let (mut config, taken) = removed::settle(earlier, enrolled.await)?;
-    if mode.in_memory || config.has_ticket {
+    if setup.in_memory || config.has_ticket {
         ticket::save(&machine.config, &config.data_dir).map_err(refused)?;
         config.has_ticket = true;
     }
-    start(machine, setup, &config, taken, output).await
+    start(&machine, setup, &config, taken, None, user).await
 }
 
 /// Joins again before the start of a node that keeps its data in memory, after a reboot has deleted them.
-pub(in crate::commands) async fn return_to(path: &Path, output: &Output) -> Result<(), Failure> {
-    let setup = SetupArgs {
-        // That of a file name without a directory is empty.
+pub async fn return_to(path: &Path, user: &impl User) -> Result<(), Failure> {
+    let setup = Options {
+        // The parent of a bare file name is empty.
         dir: Some(Path::new(".").join(path.parent().unwrap_or(path))),
         no_service: true,
-        ..SetupArgs::default()
+        ..Options::default()
     };
     let mut machine = Machine::of(&setup)?;
     path.clone_into(&mut machine.config);
-    let config = Config::load(path).map_err(|error| refused(error.into()))?;
+    let config = Config::load(path).map_err(refused)?;
     let target = rejoin_target(&config)?;
-    let (config, _) = join_again(&machine, config, target, output).await?;
+    let (config, _) = join_again(&machine, config, target, user).await?;
     ticket::save(path, &config.data_dir).map_err(refused)
 }
 
-/// Joins again with the certificate of a node that has lost its data. A node that has them and was off for long only
-/// gets a new certificate.
-pub(in crate::commands) async fn rejoin(setup: &SetupArgs, output: &Output) -> Result<(), Failure> {
+/// Joins again with the certificate of a node that has lost its data. A node that still has its data, but whose
+/// certificate has ended, only gets a new certificate.
+pub async fn rejoin(setup: &Options, user: &impl User) -> Result<(), Failure> {
     let machine = Machine::of(setup)?;
     let config = Config::load(&machine.config).map_err(cannot_rejoin)?;
     let target = rejoin_target(&config)?;
     if has_ended(&config.tls.cert) && NewNode::has_data(&config).map_err(refused)? {
         renew(&config, target).await?;
-        return start(machine, setup, &config, None, output).await;
+        return start(&machine, setup, &config, None, None, user).await;
     }
-    let joined = join_again(&machine, config, target, output).await;
+    let joined = join_again(&machine, config, target, user).await;
     let (config, taken) = joined.map_err(|failure| match failure.exit {
         Exit::Unavailable => failure.hint(NO_MAJORITY),
         _ => failure,
     })?;
-    start(machine, setup, &config, taken, output).await
+    start(&machine, setup, &config, taken, None, user).await
 }
 
 /// The hint if the cluster does not admit a node again.
@@ -142,7 +115,7 @@ fn cannot_rejoin(error: ConfigError) -> Failure {
         ConfigError::Invalid { key, .. } => *key == "cluster",
         _ => false,
     };
-    let failure = refused(error.into());
+    let failure = refused(error);
     match is_lost {
         true => failure.hint(
             "without its certificate, a node needs an invitation: run `router-hosts cluster invite --replaces NAME` on \
@@ -153,18 +126,15 @@ fn cannot_rejoin(error: ConfigError) -> Failure {
 }
 
 /// Renews the certificate of a node that was off until after its end, if the cluster has issued it.
-pub(in crate::commands) async fn renew_ended(path: &Path) -> Result<(), Failure> {
-    let config = Config::load(path).map_err(|error| refused(error.into()))?;
+pub async fn renew_ended(path: &Path) -> Result<(), Failure> {
+    let config = Config::load(path).map_err(refused)?;
     let target = rejoin_target(&config)?;
     renew(&config, target).await
 }
 
 /// Gets a new key and certificate for root on the node with the configuration at `path`.
-pub(in crate::commands) async fn certify_root(
-    path: &Path,
-    files: &ClientFiles,
-) -> Result<(), Failure> {
-    let config = Config::load(path).map_err(|error| refused(error.into()))?;
+pub(crate) async fn certify_root(path: &Path, files: &ClientFiles) -> Result<(), Failure> {
+    let config = Config::load(path).map_err(refused)?;
     if config.stage.is_none() {
         return Err(Failure::usage(
             "a node that was set up by hand has no client",
@@ -182,8 +152,8 @@ pub(in crate::commands) async fn certify_root(
     Ok(())
 }
 
-/// Renews the certificate of the node of `config`, which may have ended. If no other node answers, because there is none
-/// or all were off for as long, this one signs it.
+/// Renews the certificate of the node of `config`, which may have ended. If no other node answers, this node signs
+/// the certificate itself: it may be the only node, or all certificates may have ended.
 async fn renew(config: &Config, mut target: JoinTarget) -> Result<(), Failure> {
     let tls = &config.tls;
     let key = fs::read_to_string(&tls.key).map_err(|cause| unusable(&tls.key, &cause))?;
@@ -215,21 +185,21 @@ async fn join_again(
     machine: &Machine,
     config: Config,
     mut target: JoinTarget,
-    output: &Output,
+    user: &impl User,
 ) -> Result<(Config, Option<String>), Failure> {
     let new = NewNode::again(&machine.config, config).map_err(refused)?;
     let (tls, data_dir) = (&new.config().tls, &new.config().data_dir);
     // The same key has the same secret, so a repeated request finds its invitation.
     let hash = Sha256::of(new.key().map_err(refused)?.pem());
     if new.config().has_ticket {
-        // The cluster is about to replace the certificate in it.
+        // The cluster is about to replace the certificate in the ticket.
         ticket::save(&machine.config, data_dir).map_err(refused)?;
     }
     target
         .secret
         .copy_from_slice(hash.as_bytes().split_at(SECRET_BYTES).0);
     let greeted = greet_again(&mut target, &tls.cert, [tls.key.as_path(), new.key_file()]).await?;
-    enrol_here(machine, new, &target, greeted, output).await
+    enrol_here(machine, new, &target, greeted, user).await
 }
 
 /// How a node finds the others of its cluster.
@@ -237,13 +207,12 @@ fn rejoin_target(config: &Config) -> Result<JoinTarget, Failure> {
     let tls = &config.tls;
     let read = |path: &Path| read_certificates(path).map_err(|error| unusable(path, &error));
     let mut authorities = read(&tls.ca)?;
-    // That file also has replaced authorities. A node that has joined has all others in its CA file.
+    // `more_cas` also has replaced authorities. A node that has joined has all current ones in its CA file.
     let more = tls.more_cas.iter().filter(|_| config.stage.is_none());
     for path in more.filter(|path| path.exists()) {
         authorities.extend(read(path)?);
     }
-    let formed = config.formed_cluster();
-    let formed = formed.map_err(|error| refused(error.into()))?;
+    let formed = config.formed_cluster().map_err(refused)?;
     let mut members = config.initial.clone();
     if let Some(formed) = formed {
         authorities.extend(formed.authorities);
@@ -260,15 +229,10 @@ fn rejoin_target(config: &Config) -> Result<JoinTarget, Failure> {
 }
 
 /// Whether the certificate in this file has ended, by the clock of this machine.
-pub(in crate::commands) fn has_ended(path: &Path) -> bool {
+pub(crate) fn has_ended(path: &Path) -> bool {
     let own = read_certificates(path).ok();
     let own = own.and_then(|chain| Certificate::parse(chain.first()?).ok());
     own.is_some_and(|own| own.not_after < SystemClock.now())
-}
-
-pub(in crate::commands) fn unusable(path: &Path, cause: &dyn Error) -> Failure {
-    let message = format!("cannot use {}: {}", path.display(), chain(cause));
-    Failure::of(reasons::SETUP_DISK, message)
 }
 
 /// Finds the cluster with a certificate and the first of `keys` that fits, else without. An interrupted attempt may
@@ -296,13 +260,13 @@ async fn greet_again(
 }
 
 /// Has the cluster admit this machine as a node, and writes its files. Returns the configuration of the node, and the name
-/// that it wanted if another one has that.
+/// that it wanted if another node has that name.
 async fn enrol_here(
     machine: &Machine,
     new: NewNode,
     target: &JoinTarget,
     greeted: Greeted,
-    output: &Output,
+    user: &impl User,
 ) -> Result<(Config, Option<String>), Failure> {
     let (key, administrator) = (new.key().map_err(refused)?, machine.client.key()?);
     let (seams, config) = (Seams::real(), new.config());
@@ -325,12 +289,12 @@ async fn enrol_here(
     let authorities = &enrolled.authorities;
     new.certify(&enrolled.certificate, authorities)
         .map_err(refused)?;
-    // The nodes that answer already come after this one: it is the nearest.
+    // The client tries this node first, because it is the nearest.
     let own = member.members.iter().filter(|one| one.id == member.id);
     let others = member.members.iter().filter(|one| one.id != member.id);
     let nodes = own.chain(others).map(|one| one.address.clone());
     let certificate = &enrolled.administrator_certificate;
-    write_client(machine, nodes, certificate, authorities, output)?;
+    write_client(machine, nodes, certificate, authorities, user)?;
     let wanted = new.config().name.clone();
     let config = new.finish(&member).map_err(refused)?;
     let taken = is_taken(&wanted, &config.name).then_some(wanted);
@@ -338,22 +302,22 @@ async fn enrol_here(
 }
 
 /// Writes the files of the administrator, and says so if a configuration that the user has made got a new name.
-fn write_client(
+pub(super) fn write_client(
     machine: &Machine,
     nodes: impl IntoIterator<Item = String>,
     certificate: &str,
     authorities: &str,
-    output: &Output,
+    user: &impl User,
 ) -> Result<(), Failure> {
     if let Some(renamed) = machine.client.write(nodes, certificate, authorities)? {
         let (config, renamed) = (machine.client.config(), renamed.display());
         let note = format!("the earlier {} is now {renamed}", config.display());
-        output.note(&harmless(&note));
+        user.note(&note);
     }
     Ok(())
 }
 
-/// Whether the cluster has added a number to the name that this machine wanted, because another node has that.
+/// Whether the cluster has added a number to the name that this machine wanted, because the name was taken.
 fn is_taken(wanted: &str, name: &str) -> bool {
     let number = name.strip_prefix(wanted);
     let number = number.and_then(|rest| rest.strip_prefix('-'));
@@ -363,14 +327,14 @@ fn is_taken(wanted: &str, name: &str) -> bool {
 /// The place of this node in its cluster.
 fn member(cluster: ClusterId, enrolled: &Enrolled) -> Result<MemberFile, Failure> {
     let id = enrolled.identity.name.as_str().parse().ok();
-    let id: u64 = id
-        .filter(|_| enrolled.identity.role == Role::Node)
-        .ok_or_else(|| {
-            Failure::of(
-                reasons::MALFORMED_ANSWER,
-                "the cluster gave this node no id",
-            )
-        })?;
+    let no_id = || {
+        Failure::of(
+            reasons::MALFORMED_ANSWER,
+            "the cluster gave this node no id",
+        )
+    };
+    let is_node = enrolled.identity.role == Role::Node;
+    let id: u64 = id.filter(|_| is_node).ok_or_else(no_id)?;
     let members = enrolled.members.iter();
     let members = members.map(|member| InitialMember {
         id: member.id,
@@ -385,73 +349,77 @@ fn member(cluster: ClusterId, enrolled: &Enrolled) -> Result<MemberFile, Failure
     })
 }
 
+/// Starts the first node of a cluster, and returns a link to its page if `setup` wants one.
+pub(super) async fn start_first(
+    machine: &Machine,
+    setup: &Options,
+    config: &Config,
+    restored: Option<Restored>,
+    user: &impl User,
+) -> Result<Option<SignInLink>, Failure> {
+    start(machine, setup, config, None, restored, user).await?;
+    match setup.wants_link && machine.service.is_some() && config.web.is_some() {
+        true => Ok(running::link(&machine.client, user).await),
+        false => Ok(None),
+    }
+}
+
 /// Starts the service, if there is one, and reports what to do next. `taken` is the name that this machine wanted, if
 /// another node has it.
 async fn start(
-    machine: Machine,
-    setup: &SetupArgs,
-    config: &Config,
-    taken: Option<String>,
-    output: &Output,
-) -> Result<(), Failure> {
-    start_with(machine, setup, config, taken, None, output).await
-}
-
-/// As [`start`], for a node that may be `restored` from a backup.
-async fn start_with(
-    machine: Machine,
-    setup: &SetupArgs,
+    machine: &Machine,
+    setup: &Options,
     config: &Config,
     taken: Option<String>,
     restored: Option<Restored>,
-    output: &Output,
+    user: &impl User,
 ) -> Result<(), Failure> {
-    let client = machine.client.config();
+    let client = &machine.client;
     let nodes = config.initial.len();
     if machine.service == Some(Service::Systemd) {
-        crate::commands::dns_connect::permit_reading(config)?;
+        permit_reading(config)?;
     }
     if let Some(service) = machine.service {
         service.start(config)?;
     }
     for warning in machine.warnings(config) {
-        output.note(&harmless(&format!("warning: {warning}")));
+        user.warn(&warning);
     }
     let is_running = machine.service.is_some();
-    let connected = match is_running || setup.connect {
-        true => crate::commands::dns_connect::offer(setup, config, &machine.client, output).await,
+    let connected = match setup.connect.unwrap_or(is_running) {
+        true => offer(setup.connect.is_some(), config, client, user).await,
         false => Ok(()),
     };
     let has_vote_folder = config.vote_folder.is_some();
     let next = match is_running && nodes < nodes_usual(has_vote_folder) {
-        true => running::next_invitation(&client, config, output).await,
+        true => running::next_invitation(client, config, user).await,
         false => None,
     };
     let is_in_memory = config.data_is_in_memory();
     if is_in_memory && !config.has_ticket {
-        output.note(&format!("warning: {IN_MEMORY}"));
+        user.warn(IN_MEMORY);
     }
     let tested = match is_running && has_vote_folder && nodes == 2 && !is_in_memory {
-        true => Some(running::add_third_vote(&client, output).await),
+        true => Some(running::add_third_vote(client, user).await),
         false => None,
     };
     let tested = tested.transpose();
     let foreign = foreign_address(config, &machine.config).map(|text| format!("warning: {text}"));
     let closed = readers::warning(&config.hosts_path).filter(|_| !config.is_witness);
     for warning in foreign.iter().chain(&closed) {
-        output.note(&harmless(warning));
+        user.note(warning);
     }
     let schedule = match restored {
         Some(_) => Some(NO_SCHEDULE.to_owned()),
-        None => running::ended_schedule(&machine.client, config).await,
+        None => running::ended_schedule(client, config).await,
     };
-    output.report(&Joined {
+    user.report(&Joined {
         address: Some(config.peer_address().to_owned()),
         identity: format!("node:{}", config.id),
         name: config.name.clone(),
         taken,
-        config: Some(machine.config),
-        client,
+        config: Some(machine.config.clone()),
+        client: client.config(),
         finds_client: machine.is_system,
         is_running,
         has_page: config.web.is_some(),
@@ -464,7 +432,7 @@ async fn start_with(
         restored,
     })?;
     if let Some(problem) = schedule {
-        output.note(&harmless(&format!("warning: {problem}")));
+        user.warn(&problem);
     }
     tested?;
     connected.map_err(|failure| {
@@ -473,17 +441,12 @@ async fn start_with(
     })
 }
 
+/// The warning about a data directory that does not survive a reboot.
+pub const IN_MEMORY: &str = "the data directory is in memory (tmpfs, or an overlay on it): after a reboot, this node \
+     loses its data and cannot start; use a directory on a disk or flash storage";
+
 const NO_SCHEDULE: &str =
     "the restored cluster has no daily backup: run `router-hosts backup schedule DIR` on a node";
-
-/// The failure for a machine that cannot become a node.
-pub(in crate::commands) fn refused(error: SetupError) -> Failure {
-    let row = match &error {
-        SetupError::Disk { .. } | SetupError::Write(_) | SetupError::Key(_) => reasons::SETUP_DISK,
-        _ => reasons::SETUP,
-    };
-    Failure::of(row, chain(&error))
-}
 
 #[cfg(test)]
 mod tests {

@@ -17,10 +17,8 @@ impl OpenPort {
     pub(super) async fn new(seams: &Seams, address: &str) -> Result<Self, Failure> {
         let bound = seams.network.listen(address).await;
         let mut listener = bound.map_err(|cause| {
-            Failure::of(
-                reasons::ADDRESS_IN_USE,
-                format!("cannot listen on {address}: {cause}"),
-            )
+            let message = format!("cannot listen on {address}: {cause}");
+            Failure::of(reasons::ADDRESS_IN_USE, message)
         })?;
         let mut accepting = JoinSet::<()>::new();
         accepting.spawn(async move {

@@ -1,17 +1,20 @@
 //! Finds the address of this machine for other nodes.
 
-use client::endpoint::PORT;
+use client::endpoint::{Endpoint, PORT};
 use reports::failure::Failure;
 use std::net::{IpAddr, SocketAddr};
 
 /// An address of this machine, and the name of its interface.
 type Local = (IpAddr, String);
 
-/// The address of this machine. `used` is the one with which it has reached the cluster, if there is one.
+/// The address of this machine, unless the user has `typed` one. `used` is the address from which it reached the cluster.
 ///
 /// # Errors
 /// There is none, or there are several. The message lists them.
-pub(super) fn find(used: Option<IpAddr>) -> Result<SocketAddr, Failure> {
+pub(super) fn find(typed: Option<&Endpoint>, used: Option<IpAddr>) -> Result<String, Failure> {
+    if let Some(typed) = typed {
+        return Ok(typed.to_string());
+    }
     let interfaces = node::vip::Interfaces::list();
     // A virtual address moves to other machines.
     let all = interfaces
@@ -20,7 +23,7 @@ pub(super) fn find(used: Option<IpAddr>) -> Result<SocketAddr, Failure> {
     let all = all.map(|(ip, name)| (ip, name.to_owned()));
     let used = used.filter(|ip| !interfaces.is_virtual(*ip));
     let chosen = choose(all.collect(), used).map_err(Failure::usage)?;
-    Ok(SocketAddr::new(chosen, PORT))
+    Ok(SocketAddr::new(chosen, PORT).to_string())
 }
 
 /// Takes `used`, else the only private IPv4 address, because a router also has a public one, else the only IPv4 address.

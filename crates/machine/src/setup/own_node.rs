@@ -1,14 +1,9 @@
 //! The node on this machine, as the commands of its client see it.
 
-use client::command::settings;
-use client::flags::Global;
-use client::output::Output;
 use client::settings::{SYSTEM_DIRECTORY, Settings, usual_directory};
 use node::config::Config;
 use node::setup::LeavingNode;
 use reports::failure::{Exit, Failure};
-use reports::harmless;
-use reports::status::Status;
 use rustix::process::geteuid;
 use std::io::ErrorKind;
 use std::net::{SocketAddr, UdpSocket};
@@ -16,9 +11,9 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use std::{env, fs};
 
-/// The configuration of this user's node: beside that of the client, else that of the system, unless the user has named
-/// another client.
-pub(in crate::commands) fn config_path(settings: &Settings) -> Option<PathBuf> {
+/// The configuration of this user's node: node.toml beside the client's configuration, else in the directory of the
+/// system. The second does not count if the user has named another client.
+pub fn config_path(settings: &Settings) -> Option<PathBuf> {
     let file = settings.file.as_deref();
     let usual = usual_directory(&|name| env::var(name).ok());
     let is_usual = file.is_none_or(|file| file.parent() == usual.as_deref());
@@ -32,7 +27,7 @@ pub(in crate::commands) fn config_path(settings: &Settings) -> Option<PathBuf> {
 
 /// A warning if the node has an IP address that is not one of this machine. That can be right: behind a forwarded port,
 /// as in a container. Only for nodes from `cluster init` and `cluster join`.
-pub(in crate::commands) fn foreign_address(config: &Config, path: &Path) -> Option<String> {
+pub fn foreign_address(config: &Config, path: &Path) -> Option<String> {
     config.stage?;
     let address: SocketAddr = config.peer_address().parse().ok()?;
     // The service may not list the interfaces.
@@ -49,23 +44,14 @@ pub(in crate::commands) fn foreign_address(config: &Config, path: &Path) -> Opti
 }
 
 /// As [`foreign_address`], for the node that belongs to these settings.
-fn has_moved(settings: &Settings) -> Option<String> {
+pub fn has_moved(settings: &Settings) -> Option<String> {
     let path = config_path(settings)?;
     // `config check` reports a configuration that is not valid.
     foreign_address(&Config::load(&path).ok()?, &path)
 }
 
-/// Warns if a node does not answer, and the one on this machine has lost its address.
-pub(in crate::commands) fn explain_status(status: &Status, global: &Global, output: &Output) {
-    if status.nodes.iter().any(|node| !node.reachable)
-        && let Some(warning) = settings(global).ok().as_ref().and_then(has_moved)
-    {
-        output.note(&harmless(&format!("warning: {warning}")));
-    }
-}
-
 /// Says so if the node on this machine was removed, or if no node answers and this one has lost its address.
-pub(in crate::commands) fn explain(mut failure: Failure, settings: &Settings) -> Failure {
+pub fn explain(mut failure: Failure, settings: &Settings) -> Failure {
     let is_removed = || {
         LeavingNode::find(&config_path(settings)?)
             .ok()

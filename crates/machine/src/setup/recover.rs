@@ -1,29 +1,24 @@
 //! Runs `cluster recover`: stops the node of this machine, lets it continue as the only member, and starts it again.
 
-use super::machine::Machine;
-use super::{refused, running, unusable};
-use crate::args::cluster::{Recover, SetupArgs};
-use crate::commands::join::client_of;
-use crate::commands::machine::service::Service;
-use crate::commands::prompt::{self, Confirmation};
-use crate::output::Recovered;
-use client::output::Output;
+mod report;
+
+use super::machine::{Machine, refused};
+use super::{Options, running};
+use crate::{User, system::Service};
+use client::client_files::unusable;
 use client::signals::Interrupt;
 use node::Seams;
 use node::config::Config;
 use node::data_dir::{is_in_use, return_to_owner};
 use node::recover::{RecoverError, Refusal, Survivor};
+use report::Recovered;
 use reports::failure::{Failure, chain, reasons};
-use reports::harmless;
 use std::time::Duration;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::{Instant, sleep};
 
 /// How long a running node has for its status.
 const STATUS_TIME: Duration = Duration::from_secs(5);
-
-/// How long a node may take to stop.
-const STOP_TIME: Duration = Duration::from_secs(60);
 
 /// How long a node may take to start.
 const START_TIME: Duration = Duration::from_secs(30);
@@ -34,12 +29,9 @@ const LOCK_PAUSE: Duration = Duration::from_secs(2);
 /// Pause between two looks at the node.
 const PAUSE: Duration = Duration::from_millis(100);
 
-pub(in crate::commands) async fn run(arguments: &Recover, output: &Output) -> Result<(), Failure> {
-    let machine = Machine::of(&SetupArgs {
-        dir: arguments.dir.clone(),
-        no_service: arguments.no_service,
-        ..SetupArgs::default()
-    })?;
+/// Makes the node the only member of its cluster, and reports that.
+pub async fn recover(arguments: &Options, user: &impl User) -> Result<(), Failure> {
+    let machine = Machine::of(arguments)?;
     if matches!(machine.config.try_exists(), Ok(false)) {
         let message = format!(
             "this machine is no node, because {} does not exist",
@@ -50,7 +42,7 @@ pub(in crate::commands) async fn run(arguments: &Recover, output: &Output) -> Re
              with `router-hosts cluster init --restore FILE`",
         ));
     }
-    let config = Config::load(&machine.config).map_err(|error| refused(error.into()))?;
+    let config = Config::load(&machine.config).map_err(refused)?;
     let service = machine.service.filter(|service| service.is_installed());
     let was_running = is_running(&config)?;
     // A cluster that works is not disturbed. The full check follows after the stop.
@@ -61,18 +53,18 @@ pub(in crate::commands) async fn run(arguments: &Recover, output: &Output) -> Re
         );
         return Err(Failure::of(reasons::MAJORITY_EXISTS, message));
     }
-    // From here on, neither Ctrl-C nor a lost terminal may leave the service stopped. The latter ends the question.
+    // From here on, neither Ctrl-C nor a lost terminal may leave the service stopped. A lost terminal answers no.
     let _hangup =
         signal(SignalKind::hangup()).map_err(|cause| Failure::of(reasons::RECOVERY, cause))?;
     let mut interrupt = Interrupt::watch();
     let stopped = service.filter(|_| was_running);
     if stopped.is_some() {
-        progress("stopping the node", output);
-        // The stop blocks this thread, and the node waits 5 s for open connections. So that of this command closes first.
+        progress("stopping the node", user);
+        // The stop blocks this thread, and the node waits 5 s for open connections. So this command's connection closes first.
         sleep(PAUSE).await;
     }
     let result = match stop(stopped, &config).await {
-        Ok(()) => recover(&machine, &config, arguments.yes, &mut interrupt, output).await,
+        Ok(()) => continue_alone(&machine, &config, arguments.yes, &mut interrupt, user).await,
         Err(failure) => Err(failure),
     };
     drop(interrupt);
@@ -82,7 +74,7 @@ pub(in crate::commands) async fn run(arguments: &Recover, output: &Output) -> Re
         .map_err(|cause| unusable(&config.data_dir, &cause))
         .and_then(|()| to_start.map_or(Ok(()), Service::restart));
     if let (Err(_), Err(failure)) = (&result, &started) {
-        output.note(&harmless(&format!("warning: {}", failure.message)));
+        user.warn(&failure.message);
     }
     let mut report = result?;
     let started = match started {
@@ -92,51 +84,49 @@ pub(in crate::commands) async fn run(arguments: &Recover, output: &Output) -> Re
     report.is_running = service.is_some() && started.is_ok();
     // An invitation would add an authority to a cluster whose certificates are made by hand.
     if report.is_running && config.stage.is_some() {
-        report.next = running::next_invitation(&machine.client.config(), &config, output).await;
+        report.next = running::next_invitation(&machine.client, &config, user).await;
     }
-    output.report(&report)?;
+    user.report(&report)?;
     if report.is_running
         && let Some(problem) = running::schedule_problem(&machine.client, Vec::new()).await
     {
-        output.note(&harmless(&format!("warning: {problem}")));
+        user.warn(&problem);
     }
     started
 }
 
 /// Examines the stopped node, asks, and recovers it.
-async fn recover(
+async fn continue_alone(
     machine: &Machine,
     config: &Config,
     yes: bool,
     interrupt: &mut Interrupt,
-    output: &Output,
+    user: &impl User,
 ) -> Result<Recovered, Failure> {
     let unchanged = || Failure::of(reasons::INTERRUPTED, "the cluster is not recovered");
     let seams = Seams::real();
-    progress("reading the log, and asking the other nodes", output);
+    progress("reading the log, and asking the other nodes", user);
     let survivor = tokio::select! {
         biased;
         () = interrupt.comes() => return Err(unchanged()),
         survivor = Survivor::examine(config, &seams) => survivor.map_err(failure)?,
     };
     let (name, loss) = (config.name.clone(), survivor.loss.to_string());
-    let confirmation = Confirmation::new(yes).map_err(|_| {
+    let asks = user.must_confirm(yes).map_err(|_| {
         Failure::of(reasons::NO_TERMINAL, loss.replace('\n', " ")).hint(format!(
             "nothing was changed: add --yes to continue with {name} alone"
         ))
     })?;
-    let question = harmless(&format!("{loss} Continue with {name} alone?"));
-    if !confirmation.is_interactive() {
-        output.note(&harmless(&loss));
-    } else if !prompt::affirms(&question, interrupt).await? {
+    let question = format!("{loss} Continue with {name} alone?");
+    if !asks {
+        user.note(&loss);
+    } else if !user.affirms(&question, interrupt).await? {
         return Err(unchanged());
     }
     let (removed, complete) = (survivor.loss.removed.clone(), survivor.loss.is_complete);
     let recovered = survivor.recover().await.map_err(failure)?;
     if let Some(why) = recovered.vote_file_problem {
-        output.note(&harmless(&format!(
-            "warning: the file of the third vote stays: {why}"
-        )));
+        user.warn(&format!("the file of the third vote stays: {why}"));
     }
     Ok(Recovered {
         identity: format!("node:{}", config.id),
@@ -153,7 +143,8 @@ async fn recover(
     })
 }
 
-/// Waits until the node of the service accepts changes. One that was set up by hand has no client, so only its lock shows.
+/// Waits until the node of the service accepts changes. A node that was set up by hand has no client, so its lock
+/// is the only evidence.
 async fn until_running(machine: &Machine, config: &Config) -> Result<(), Failure> {
     let deadline = Instant::now() + START_TIME;
     while Instant::now() < deadline {
@@ -179,32 +170,22 @@ async fn until_running(machine: &Machine, config: &Config) -> Result<(), Failure
 /// Whether the node of this machine answers its own client, and has a majority.
 async fn accepts_changes(machine: &Machine, config: &Config) -> bool {
     let own = vec![config.peer_address().to_owned()];
-    let Ok(mut client) = client_of(&machine.client, own, Some(STATUS_TIME)).await else {
-        return false;
-    };
-    let status = client.status_without_hashes().await;
+    let status = machine.client.status(own, Some(STATUS_TIME)).await;
     status.is_ok_and(|status| ["healthy", "degraded"].contains(&status.verdict))
 }
 
 /// Names a step that takes seconds, if a user waits for it.
-fn progress(step: &str, output: &Output) {
-    if Confirmation::given().has_terminal() {
-        output.note(step);
+fn progress(step: &str, user: &impl User) {
+    if user.is_present() {
+        user.note(step);
     }
 }
 
 /// Stops the service, if there is one, and checks that no node runs on the data directory then.
 async fn stop(service: Option<Service>, config: &Config) -> Result<(), Failure> {
-    let deadline = Instant::now() + service.map_or(Duration::ZERO, |_| STOP_TIME);
+    let deadline = Instant::now() + service.map_or(Duration::ZERO, |_| running::STOP_TIME);
     service.map_or(Ok(()), Service::stop)?;
-    while is_running(config)? {
-        if Instant::now() >= deadline {
-            let message = format!("the node still runs on {}", config.data_dir.display());
-            return Err(Failure::of(reasons::NODE_RUNS, message));
-        }
-        sleep(PAUSE).await;
-    }
-    Ok(())
+    running::until_stopped(config, deadline, || is_running(config)).await
 }
 
 fn is_running(config: &Config) -> Result<bool, Failure> {

@@ -1,14 +1,12 @@
 //! Lets a removed node join again. Its settings, hooks, timer and saved hosts stay, and its data until the admission.
 
-use super::{refused, unusable};
-use crate::args::cluster::SetupArgs;
-use crate::commands::machine::leave::{STOP_TIME, wait_for_end};
-use crate::commands::prompt::{self, Confirmation};
-use client::signals::Interrupt;
+use super::leave::{confirm, wait_for_end};
+use super::{Options, machine::refused, running::STOP_TIME};
+use crate::User;
+use client::client_files::unusable;
 use node::data_dir::return_to_owner;
 use node::setup::LeavingNode;
 use reports::failure::{Failure, reasons};
-use reports::harmless;
 use std::net::{SocketAddr, UdpSocket};
 use std::path::Path;
 
@@ -16,8 +14,8 @@ use std::path::Path;
 /// the node with the configuration at `path`, if it is no member.
 pub(super) async fn set_aside(
     path: &Path,
-    setup: &mut SetupArgs,
-    yes: bool,
+    setup: &mut Options,
+    user: &impl User,
 ) -> Result<Option<LeavingNode>, Failure> {
     // The setup reports a configuration that cannot be used.
     let node = match LeavingNode::find(path) {
@@ -31,15 +29,12 @@ pub(super) async fn set_aside(
     );
     let facts =
         format!("{name} was removed from its cluster, and joining replaces its data in {data}");
-    let confirmation = Confirmation::new(yes).map_err(|_| {
+    let asks = user.must_confirm(setup.yes).map_err(|_| {
         Failure::of(reasons::NO_TERMINAL, &facts).hint("add --yes; its settings and hooks stay")
     })?;
-    let question = harmless(&format!(
-        "{facts}. Its settings, hooks and saved hosts stay. Join again?"
-    ));
-    if confirmation.is_interactive() && !prompt::affirms(&question, &mut Interrupt::watch()).await?
-    {
-        return Err(Failure::of(reasons::INTERRUPTED, "nothing was changed"));
+    if asks {
+        let question = format!("{facts}. Its settings, hooks and saved hosts stay. Join again?");
+        confirm(&question, user).await?;
     }
     if let Some(own) = node.own() {
         setup.name.get_or_insert_with(|| own.name.clone());

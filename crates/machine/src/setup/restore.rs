@@ -1,13 +1,10 @@
 //! `cluster init --restore`: creates a cluster with the state of a backup.
 
-use super::machine::Machine;
-use super::open_port::OpenPort;
-use super::{own_address, readers, refused, running, start_with, write_client};
-use crate::args::cluster::SetupArgs;
-use crate::commands::{backup, prompt};
-use crate::output::Restored;
-use client::output::Output;
-use client::signals::Interrupt;
+use super::machine::{Machine, refused};
+use super::new_node::{start_first, write_client};
+use super::{Options, open_port::OpenPort, own_address};
+use crate::{User, system::readers};
+use client::joined::Restored;
 use hosts::trust::{KeyName, Proof};
 use hosts::{Projection, Role};
 use identity::clock::SystemClock;
@@ -17,35 +14,28 @@ use node::config::InitialMember;
 use node::join::is_administrator;
 use node::setup::Restore;
 use reports::failure::{Failure, reasons};
-use reports::harmless;
-use std::io::{IsTerminal as _, stderr, stdin};
-use std::path::Path;
+use reports::web::SignInLink;
 
-/// Restores the backup in `file`. Every refusal comes before the first write.
-pub(in crate::commands) async fn run(
-    setup: &SetupArgs,
-    file: &Path,
-    key_file: Option<&Path>,
-    output: &Output,
-) -> Result<(), Failure> {
+/// Restores the backup that `open` loads: with the recovery key in a typed line, or else with a configured key.
+/// Every refusal comes before the first write. Returns a link to the page, if `setup` wants one.
+pub async fn restore(
+    setup: &Options,
+    open: impl Fn(Option<&str>) -> Result<Backup, Failure>,
+    user: &impl User,
+) -> Result<Option<SignInLink>, Failure> {
     let machine = Machine::of(setup)?;
-    let address = match &setup.address {
-        Some(typed) => typed.to_string(),
-        None => own_address::find(None)?.to_string(),
-    };
-    let mut backup = backup::open(file, backup::recovery_key(key_file)?.as_ref())?;
+    let address = own_address::find(setup.address.as_ref(), None)?;
+    let mut backup = open(None)?;
     let new = machine.plan(setup, &address, false)?;
-    let can_ask = stdin().is_terminal() && stderr().is_terminal();
-    if backup.authority.is_none() && backup.trailer.has_authority_key() && can_ask {
-        let line = prompt::secret(QUESTION, &mut Interrupt::watch()).await?;
+    if backup.authority.is_none() && backup.trailer.has_authority_key() && user.is_present() {
+        let line = user.secret(QUESTION).await?;
         if line.is_empty() {
             return Err(Failure::of(reasons::INTERRUPTED, "interrupted"));
         }
         if !line.trim().is_empty() {
-            let key = backup::parse_key(line.as_bytes(), "the typed line")?;
             // Two copies of the hosts may not fit into the memory.
             drop(backup);
-            backup = backup::open(file, Some(&key))?;
+            backup = open(Some(&line))?;
         }
     }
     let mut lines = describe(&backup)?;
@@ -68,7 +58,7 @@ pub(in crate::commands) async fn run(
         lines.extend(describe_former(restore.former(), &address));
     }
     for line in lines {
-        output.note(&harmless(&line));
+        user.note(&line);
     }
 
     readers::create_directory(&machine.config, &restore.config().hosts_path)?;
@@ -81,16 +71,11 @@ pub(in crate::commands) async fn run(
         &machine.client.key()?,
         |founded| {
             let (certificate, ca) = (&founded.administrator_certificate, &founded.authorities);
-            write_client(&machine, [address], certificate, ca, output)
+            write_client(&machine, [address], certificate, ca, user)
         },
         refused,
     )?;
-    let (client, is_running) = (machine.client.config(), machine.service.is_some());
-    start_with(machine, setup, &config, None, Some(restored), output).await?;
-    if is_running && config.web.is_some() {
-        running::show_link(&client, output).await?;
-    }
-    Ok(())
+    start_first(&machine, setup, &config, Some(restored), user).await
 }
 
 const QUESTION: &str = "With the recovery key, clients keep their access, and the old nodes are stopped. Without it, \
@@ -113,7 +98,7 @@ fn describe(backup: &Backup) -> Result<Vec<String>, Failure> {
     let access = access(&backup.state.projection);
     let heading = match &backup.authority {
         Some(authority) => {
-            let created = authority.created().map_err(|cause| refused(cause.into()))?;
+            let created = authority.created().map_err(refused)?;
             lines.push(format!(
                 "Its certificate authority is that of {created}. If it was replaced since, run `router-hosts cluster \
                  rotate-ca` again, and invite the clients that were used since."

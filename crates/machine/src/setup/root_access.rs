@@ -9,9 +9,7 @@ use super::new_node::{self, has_ended};
 use super::own_node::config_path;
 use client::Client;
 use client::client_files::ClientFiles;
-use client::command::{in_one_thread, settings};
-use client::flags::Global;
-use client::output::to_stderr;
+use client::command::in_one_thread;
 use client::settings::Settings;
 use identity::clock::{Clock as _, SystemClock};
 use identity::issue::write_private;
@@ -21,17 +19,13 @@ use identity::uri_name::{Caller, Principal};
 use identity::x509::Certificate;
 use node::config::Config;
 use node::join::{AuthorityKeys, administrator, is_administrator};
-use reports::failure::{Failure, chain};
+use reports::failure::chain;
 use std::error::Error;
-use std::os::unix::fs::FileTypeExt as _;
-use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
-use std::process::Command;
-use std::{env, fs};
 
 /// Lets the client try all members that the node beside its configuration knows. They may have joined after the last
 /// command, and this node may be down now.
-pub(in crate::commands) fn add_members(settings: &Settings, client: &mut Client) {
+pub fn add_members(settings: &Settings, client: &mut Client) {
     match node_beside(settings).map(|node| Config::load(&node)) {
         Some(Ok(config)) => {
             let members = config.initial.iter();
@@ -46,38 +40,10 @@ pub(in crate::commands) fn add_members(settings: &Settings, client: &mut Client)
     }
 }
 
-/// Gets new files for root if one is missing.
-pub(in crate::commands) fn restore_missing(global: &Global) {
-    if let Some((node, files)) = settings(global).ok().as_ref().and_then(files_of_root)
-        && !(files.are_complete() && files.config().exists())
-    {
-        restore(&node, &files);
-    }
+/// Whether these settings are those of root on a node, and one of its files is missing.
+pub fn is_incomplete(settings: &Settings) -> bool {
+    files_of_root(settings).is_some_and(|(_, it)| !(it.are_complete() && it.config().exists()))
 }
-
-/// Gets new files for root if the nodes have refused its certificate, and runs the command again. Returns the failure
-/// to show otherwise.
-pub(in crate::commands) fn restore_refused(failure: Failure, settings: &Settings) -> Failure {
-    let is_first = failure.is_end_of_access() && env::var_os(RESTORED).is_none();
-    let own = is_first.then(|| files_of_root(settings)).flatten();
-    if !own.is_some_and(|(node, files)| restore(&node, &files)) {
-        return failure;
-    }
-    // The command may have read from a pipe or a file, which it cannot read again.
-    if fs::metadata("/dev/stdin").is_ok_and(|it| it.file_type().is_char_device())
-        && let Ok(program) = env::current_exe()
-    {
-        let error = Command::new(program)
-            .args(env::args_os().skip(1))
-            .env(RESTORED, "1")
-            .exec();
-        tracing::info!(%error, "cannot run the command again");
-    }
-    failure.hint("root on this node has a new certificate now: run the command again")
-}
-
-/// Marks the second run of a command.
-const RESTORED: &str = "RH_ACCESS_RESTORED";
 
 /// The configuration of this user's node and the files of root on it, unless the settings are those of another client.
 fn files_of_root(settings: &Settings) -> Option<(PathBuf, ClientFiles)> {
@@ -90,19 +56,17 @@ fn files_of_root(settings: &Settings) -> Option<(PathBuf, ClientFiles)> {
     (is_used && files.identity().is_none_or(|it| is_administrator(&it))).then_some((node, files))
 }
 
-/// Returns whether root has new files. A failure is only logged: the command reports what is missing or refused.
-fn restore(node: &Path, files: &ClientFiles) -> bool {
-    let restored = in_one_thread(new_node::certify_root(node, files));
-    match &restored {
-        Ok(()) => to_stderr("root on this node has a new certificate\n"),
-        Err(failure) => {
-            tracing::info!(error = failure.message, "cannot get a certificate for root")
-        }
-    }
-    restored.is_ok()
+/// Gets new files if these settings are those of root on a node, and returns whether it did. A failure is only logged:
+/// the command reports what is missing or refused.
+pub fn restore(settings: &Settings) -> bool {
+    files_of_root(settings).is_some_and(|(node, files)| {
+        in_one_thread(new_node::certify_root(&node, &files))
+            .map_err(|it| tracing::info!(error = it.message, "cannot get a certificate for root"))
+            .is_ok()
+    })
 }
 
-/// The configuration of a node in the directory of that of the client.
+/// The node.toml beside the client's configuration, if it exists.
 fn node_beside(settings: &Settings) -> Option<PathBuf> {
     let node = settings.file.as_ref()?.with_file_name("node.toml");
     node.exists().then_some(node)
@@ -110,7 +74,7 @@ fn node_beside(settings: &Settings) -> Option<PathBuf> {
 
 /// Renews the certificate of `settings` if the cluster would not do it any more, and the configuration of a node is
 /// beside theirs. A failure is only logged: the next call reports that the certificate has ended.
-pub(in crate::commands) fn renew(settings: &Settings) {
+pub fn renew(settings: &Settings) {
     let (Some(node), Some(certificate)) = (node_beside(settings), &settings.cert.value) else {
         return;
     };

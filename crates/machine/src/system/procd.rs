@@ -3,7 +3,7 @@
 
 use node::logging::Streams;
 use std::env;
-use std::io::{self, Write as _};
+use std::io;
 use std::os::unix::process::CommandExt as _;
 use std::process::Command;
 
@@ -11,7 +11,7 @@ use std::process::Command;
 const SERVICE: &str = "ROUTER_HOSTS_PROCD_SERVICE";
 
 /// Where this process writes its log.
-pub(super) fn log_streams() -> Streams {
+pub fn log_streams() -> Streams {
     match env::var_os(SERVICE) {
         Some(_) => Streams::ByLevel,
         None => Streams::StandardError,
@@ -22,17 +22,11 @@ pub(super) fn log_streams() -> Streams {
 /// started this process.
 ///
 /// The `stop` of the service script would wait for a `restart` that runs at the same time, and then end the new node.
-pub(super) fn end_service() {
+pub fn end_service() -> io::Result<()> {
     let Ok(service) = env::var(SERVICE) else {
-        return;
+        return Ok(());
     };
     let service = format!("{{\"name\":\"{service}\"}}");
-    let error = Command::new("ubus")
-        .args(["call", "service", "delete", &service])
-        .exec();
-    // If standard error is closed, the error cannot be reported.
-    let _closed = writeln!(
-        io::stderr(),
-        "router-hosts: cannot end the service with ubus: {error}"
-    );
+    let words = ["call", "service", "delete", &service];
+    Err(Command::new("ubus").args(words).exec())
 }

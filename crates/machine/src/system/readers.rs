@@ -1,14 +1,15 @@
 //! Lets a resolver with a user of its own read the hosts file of a new node.
 
+use client::client_files::unusable;
 use client::output::shell_word;
 use reports::failure::Failure;
 use std::fs::{self, Permissions};
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 
-/// Creates the directory of `config` for all users to enter, if it is missing and the hosts file is in it. Its other files
-/// and directories are closed each by itself.
-pub(super) fn create_directory(config: &Path, hosts: &Path) -> Result<(), Failure> {
+/// Creates the directory of `config` for all users to enter, if it is missing and the hosts file is in it. The other files
+/// and directories there have their own strict modes.
+pub(crate) fn create_directory(config: &Path, hosts: &Path) -> Result<(), Failure> {
     let directory = config
         .parent()
         .filter(|directory| hosts.starts_with(directory));
@@ -18,12 +19,12 @@ pub(super) fn create_directory(config: &Path, hosts: &Path) -> Result<(), Failur
         // Whatever the umask is.
         fs::create_dir_all(path)
             .and_then(|()| fs::set_permissions(path, Permissions::from_mode(0o755)))
-            .map_err(|cause| super::unusable(path, &cause))
+            .map_err(|cause| unusable(path, &cause))
     })
 }
 
 /// A warning if other users cannot enter a directory above the hosts file.
-pub(in crate::commands) fn warning(hosts: &Path) -> Option<String> {
+pub(crate) fn warning(hosts: &Path) -> Option<String> {
     let is_closed = |path: &&Path| {
         fs::metadata(path).is_ok_and(|found| found.permissions().mode() & 0o001 == 0)
     };

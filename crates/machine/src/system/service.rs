@@ -1,33 +1,34 @@
 //! Installs and starts the service of a node, with systemd or with procd of OpenWrt.
 
-mod daily_backup;
 mod hosts_file;
 mod removal;
-mod vip;
 
-pub(in crate::commands) use daily_backup::{DailyBackup, is_scheduled, scheduled_keep};
-
+use super::{has_procd, require_root, run};
 use node::config::Config;
 use reports::failure::{Failure, reasons};
 use std::fs::{self, Permissions};
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 use std::{env, io};
 
 /// The service manager of this machine.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(in crate::commands) enum Service {
+pub enum Service {
+    /// systemd, as on Debian.
     Systemd,
+    /// procd of OpenWrt.
     Procd,
 }
+
+/// The name of the node's service.
+pub(crate) const NODE: &str = "router-hosts";
 
 /// The path of the program in the files of `deploy`.
 const PROGRAM: &str = "/usr/bin/router-hosts";
 
-const UNIT: &str = include_str!("../../../../../deploy/systemd/router-hosts.service");
-const INIT_SCRIPT: &str = include_str!("../../../../../deploy/openwrt/router-hosts.init");
-const SYSUPGRADE_SCRIPT: &str = include_str!("../../../../../deploy/openwrt/sysupgrade.sh");
+const UNIT: &str = include_str!("../../../../deploy/systemd/router-hosts.service");
+const INIT_SCRIPT: &str = include_str!("../../../../deploy/openwrt/router-hosts.init");
+const SYSUPGRADE_SCRIPT: &str = include_str!("../../../../deploy/openwrt/sysupgrade.sh");
 
 /// The first line of a unit that no package has installed. dist/own-unit.sh recognizes it.
 const OWN_UNIT: &str = "\
@@ -55,16 +56,14 @@ impl Service {
     ///
     /// # Errors
     /// This user may not install a service.
-    pub(in crate::commands) fn find() -> Result<Option<Self>, Failure> {
-        if !rustix::process::geteuid().is_root() {
-            return Err(Failure::usage(
-                "only root can set up this machine: run the command with sudo, or add `--dir DIR --no-service` and run \
-                 the node yourself",
-            ));
-        }
+    pub fn find() -> Result<Option<Self>, Failure> {
+        require_root(
+            "only root can set up this machine: run the command with sudo, or add `--dir DIR --no-service` and run \
+             the node yourself",
+        )?;
         if Path::new("/run/systemd/system").is_dir() {
             Ok(Some(Self::Systemd))
-        } else if Path::new("/sbin/procd").exists() {
+        } else if has_procd() {
             Ok(Some(Self::Procd))
         } else {
             Ok(None)
@@ -75,7 +74,7 @@ impl Service {
     ///
     /// # Errors
     /// It cannot. The message names the next step.
-    pub(in crate::commands) fn check(self, config: &Config) -> Result<(), Failure> {
+    pub(crate) fn check(self, config: &Config) -> Result<(), Failure> {
         // procd starts a node with all permissions of root.
         match self == Self::Systemd && !config.is_witness {
             true => hosts_file::check(&config.hosts_path),
@@ -87,66 +86,82 @@ impl Service {
     ///
     /// # Errors
     /// A file cannot be written, or the service does not start. The node is set up then, all the same.
-    pub(in crate::commands) fn start(self, config: &Config) -> Result<(), Failure> {
-        let installed = match self {
-            Self::Systemd => install_unit(config),
-            Self::Procd => install_scripts(),
-        };
-        installed.map_err(|(path, cause)| {
-            let path = path.display();
-            Failure::of(reasons::SERVICE, format!("cannot write {path}: {cause}"))
-        })?;
-        let commands: &[&[&str]] = match self {
-            Self::Systemd => &[
-                &["systemctl", "daemon-reload"],
-                &["systemctl", "enable", "router-hosts"],
-                &["systemctl", "restart", "router-hosts"],
-            ],
-            Self::Procd => &[
-                &["/etc/init.d/router-hosts", "enable"],
-                &["/etc/init.d/router-hosts", "restart"],
-            ],
-        };
-        commands.iter().try_for_each(|words| run(words))
+    pub(crate) fn start(self, config: &Config) -> Result<(), Failure> {
+        match self {
+            Self::Systemd => install_unit(config)?,
+            Self::Procd => install_scripts()?,
+        }
+        self.enable(NODE)
+    }
+
+    /// Restarts the service `name` with its present files, and lets it start with the machine.
+    pub(crate) fn enable(self, name: &str) -> Result<(), Failure> {
+        self.reload()?;
+        self.tell("enable", name)?;
+        self.tell("restart", name)
+    }
+
+    /// Stops the service `name`, which no longer starts with the machine.
+    pub(crate) fn disable(self, name: &str) -> Result<(), Failure> {
+        match self {
+            Self::Systemd => run(&["systemctl", "disable", "--now", name]),
+            Self::Procd => self
+                .tell("disable", name)
+                .and_then(|()| self.tell("stop", name)),
+        }
+    }
+
+    /// Has systemd read its units again. procd runs the present script at each call.
+    pub(crate) fn reload(self) -> Result<(), Failure> {
+        match self {
+            Self::Systemd => run(&["systemctl", "daemon-reload"]),
+            Self::Procd => Ok(()),
+        }
+    }
+
+    /// Applies a verb that both managers know, such as `restart`, to the service `name`.
+    pub(crate) fn tell(self, verb: &str, name: &str) -> Result<(), Failure> {
+        match self {
+            Self::Systemd => run(&["systemctl", verb, name]),
+            Self::Procd => run(&[&format!("/etc/init.d/{name}"), verb]),
+        }
     }
 }
 
-type Unwritten = (PathBuf, io::Error);
-
 /// Installs the unit, unless there is one, and the permission to write the hosts file and the folder of the third vote.
-fn install_unit(config: &Config) -> Result<(), Unwritten> {
+fn install_unit(config: &Config) -> Result<(), Failure> {
     let [own, ..] = UNITS;
-    let unit = |directory: &str| Path::new(directory).join("router-hosts.service");
-    if !UNITS.iter().any(|directory| unit(directory).exists()) {
+    if !Service::Systemd.is_installed() {
         let text = format!("{OWN_UNIT}{}", with_this_program(UNIT));
-        write(&unit(own), &text, 0o644)?;
+        install(&unit(own), &text, 0o644)?;
     }
     let hosts = config.hosts_path.parent();
     let hosts = hosts.filter(|_| !config.is_witness);
     let hosts = hosts.map_or_else(String::new, may_write_hosts);
-    // Only the owner of a file such as /etc/hosts can replace it. The mode is that of /etc/router-hosts: systemd reports
-    // a difference at each start.
+    // Only the owner of a file such as /etc/hosts can replace it. The mode must match /etc/router-hosts, or
+    // systemd reports the difference at each start.
     let more =
         format!("[Service]\nUser=root\nGroup=root\nConfigurationDirectoryMode=0700\n{hosts}");
     let directory = unit(own).with_extension("service.d");
-    fs::create_dir_all(&directory).map_err(|cause| (directory.clone(), cause))?;
-    write(&directory.join("hosts-file.conf"), &more, 0o644)?;
+    fs::create_dir_all(&directory).map_err(|cause| unwritten(&directory, &cause))?;
+    install(&directory.join("hosts-file.conf"), &more, 0o644)?;
     if config.has_ticket {
-        write(&directory.join("in-memory.conf"), IN_MEMORY, 0o644)?;
+        install(&directory.join("in-memory.conf"), IN_MEMORY, 0o644)?;
     }
     match &config.vote_folder {
         Some(folder) => {
             let mounts = fs::read_to_string("/proc/mounts").unwrap_or_default();
             let more = format!("[Service]\n{}", may_write(above_mount(folder, &mounts)));
-            write(&directory.join("vote-folder.conf"), &more, 0o644)
+            install(&directory.join("vote-folder.conf"), &more, 0o644)
         }
         None => Ok(()),
     }
 }
 
-/// The lines of a unit that permit the service to write in the directory of the hosts file. After a boot, one below /tmp
-/// or /run is missing. It is created first: one that is created after the start is often read-only for the service.
-pub(in crate::commands) fn may_write_hosts(directory: &Path) -> String {
+/// The lines of a unit that permit the service to write in the directory of the hosts file. After a boot, a directory
+/// below /tmp or /run is missing. systemd creates it first: a directory that appears later is often read-only for the
+/// service.
+pub(crate) fn may_write_hosts(directory: &Path) -> String {
     let allowed = may_write(directory);
     // `$` begins a variable in a command.
     let path = escaped(directory).replace('$', "$$");
@@ -160,7 +175,7 @@ fn may_write(directory: &Path) -> String {
 }
 
 /// A path for a unit, to be put in quotes: systemd.syntax(7) explains these, and systemd.unit(5) specifiers such as `%h`.
-fn escaped(path: &Path) -> String {
+pub(crate) fn escaped(path: &Path) -> String {
     let path = path.to_string_lossy();
     let path = path.replace('\\', r"\\").replace('"', "\\\"");
     path.replace('%', "%%")
@@ -185,57 +200,44 @@ fn above_mount<'a>(folder: &'a Path, mounts: &str) -> &'a Path {
 }
 
 /// Installs the script of the service, and the one that keeps the node at an upgrade of the firmware, unless they exist.
-fn install_scripts() -> Result<(), Unwritten> {
+fn install_scripts() -> Result<(), Failure> {
     for (path, text, mode) in [
         ("/etc/init.d/router-hosts", INIT_SCRIPT, 0o755),
         ("/lib/upgrade/router-hosts.sh", SYSUPGRADE_SCRIPT, 0o644),
     ] {
         let path = Path::new(path);
         if !path.exists() {
-            write(path, &with_this_program(text), mode)?;
+            install(path, &with_this_program(text), mode)?;
         }
     }
     Ok(())
 }
 
-fn write(path: &Path, text: &str, mode: u32) -> Result<(), Unwritten> {
-    fs::write(path, text)
-        .and_then(|()| fs::set_permissions(path, Permissions::from_mode(mode)))
-        .map_err(|cause| (path.to_owned(), cause))
+fn unit(directory: &str) -> PathBuf {
+    Path::new(directory).join("router-hosts.service")
+}
+
+/// Writes a file of a service.
+pub(crate) fn install(path: &Path, text: &str, mode: u32) -> Result<(), Failure> {
+    write(path, text, mode).map_err(|cause| unwritten(path, &cause))
+}
+
+pub(crate) fn write(path: &Path, text: &str, mode: u32) -> io::Result<()> {
+    fs::write(path, text).and_then(|()| fs::set_permissions(path, Permissions::from_mode(mode)))
+}
+
+fn unwritten(path: &Path, cause: &io::Error) -> Failure {
+    let path = path.display();
+    Failure::of(reasons::SERVICE, format!("cannot write {path}: {cause}"))
 }
 
 /// The text with the path of the running program.
-fn with_this_program(text: &str) -> String {
+pub(crate) fn with_this_program(text: &str) -> String {
     match env::current_exe() {
         Ok(program) => text.replace(PROGRAM, &program.to_string_lossy()),
         // The usual path is the best guess.
         Err(_) => text.to_owned(),
     }
-}
-
-pub(in crate::commands) fn run(words: &[&str]) -> Result<(), Failure> {
-    let Some((program, arguments)) = words.split_first() else {
-        return Ok(());
-    };
-    let ended = Command::new(program).args(arguments).output();
-    let why = match ended {
-        Ok(ended) if ended.status.success() => return Ok(()),
-        Ok(ended) => {
-            // Pi-hole prints its reason on standard output.
-            let printed = [ended.stderr, ended.stdout].concat();
-            let printed = String::from_utf8_lossy(&printed).trim().to_owned();
-            match printed.is_empty() {
-                true => ended.status.to_string(),
-                false => printed,
-            }
-        }
-        Err(cause) => cause.to_string(),
-    };
-    let command = words.join(" ");
-    Err(Failure::of(
-        reasons::SERVICE,
-        format!("`{command}` failed: {why}"),
-    ))
 }
 
 #[cfg(test)]
@@ -257,7 +259,7 @@ mod tests {
 
     #[test]
     fn a_package_recognizes_the_unit_that_it_replaces() {
-        let script = include_str!("../../../../../dist/own-unit.sh");
+        let script = include_str!("../../../../dist/own-unit.sh");
         let pattern = script.split("grep -qs '^").nth(1).unwrap();
         let pattern = pattern.split('\'').next().unwrap();
         assert!(!pattern.is_empty() && OWN_UNIT.starts_with(pattern));

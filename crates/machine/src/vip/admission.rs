@@ -1,8 +1,8 @@
 //! Tests an address before `vip add` stores it: nothing else has it, and the resolver answers there.
 
-use super::{Settings, state_on};
-use crate::commands::dns_connect::resolver::{Kind, Resolver};
-use crate::commands::machine::service::run;
+use super::{Settings, is_held, state_on};
+use crate::resolver::find::{Kind, Resolver};
+use crate::system::run;
 use client::{Client, View};
 use node::vip::{self, Vip};
 use proto::convert::Consistency;
@@ -66,11 +66,7 @@ pub(super) async fn check_free(
         {
             return taken(&format!("{name} has it"));
         }
-        if !is_answered
-            || nodes
-                .iter()
-                .any(|node| state_on(node, address) == Some("holds"))
-        {
+        if !is_answered || is_held(&nodes, address) {
             return Ok(nodes);
         }
         if Instant::now() > end {

@@ -1,9 +1,8 @@
 //! Configures and starts an instance of keepalived that has only the virtual addresses. ADR 49 has the reason for each line.
 
 use super::read;
-use crate::commands::dns_connect::resolver::is_openwrt;
-use crate::commands::machine::new_node::unusable;
-use crate::commands::machine::service;
+use crate::system::{self, is_openwrt};
+use client::client_files::unusable;
 use node::config::Config;
 use node::vip::{self, Interfaces, RUNTIME_DIRECTORY, Vip};
 use reports::failure::{Failure, reasons};
@@ -14,7 +13,7 @@ use std::process::Command;
 use std::{env, fs};
 
 /// Runs `vip run`, which returns only after an error or with `clean_up`.
-pub(super) fn run(path: &Path, clean_up: bool) -> Result<(), Failure> {
+pub fn run(path: &Path, clean_up: bool) -> Result<(), Failure> {
     let all = read(path)?;
     if vip::is_running() {
         return Err(Failure::of(
@@ -61,15 +60,11 @@ pub(super) fn release(all: &[Vip]) -> Result<(), Failure> {
         for ip in vip.addresses().filter(|ip| interfaces.have(*ip)) {
             // With this length, the command matches no permanent address.
             let address = format!("{ip}/{}", if ip.is_ipv4() { 32 } else { 128 });
-            let removed = service::run(&["ip", "address", "del", &address, "dev", &vip.interface]);
+            let removed = system::run(&["ip", "address", "del", &address, "dev", &vip.interface]);
             // A keepalived that is ending may have been faster.
-            removed.or_else(|failure| {
-                if Interfaces::list().have(ip) {
-                    Err(failure)
-                } else {
-                    Ok(())
-                }
-            })?;
+            if removed.is_err() && Interfaces::list().have(ip) {
+                return removed;
+            }
         }
     }
     Ok(())

@@ -8,7 +8,7 @@ use std::path::PathBuf;
 
 /// An address that this machine shares now.
 #[derive(Serialize, Debug)]
-pub(crate) struct VipAdded {
+pub struct VipAdded {
     pub(crate) address: Ipv4Addr,
     pub(crate) interface: String,
     /// The resolver that has answered at the address.
@@ -60,7 +60,7 @@ impl Report for VipAdded {
 
 /// An address that this machine shares no longer.
 #[derive(Serialize, Debug)]
-pub(crate) struct VipRemoved {
+pub struct VipRemoved {
     pub(crate) removed: Ipv4Addr,
     /// Whether a service has handed the address over.
     pub(crate) is_stopped: bool,

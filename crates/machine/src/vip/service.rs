@@ -1,55 +1,40 @@
 //! Installs, starts and stops the service that runs keepalived for the virtual addresses.
 
-use super::{Service, run, with_this_program, write};
-use reports::failure::{Failure, reasons};
+use crate::system::service::{Service, install, with_this_program};
+use reports::failure::Failure;
 use std::path::Path;
 
 const UNIT: (&str, &str) = (
     "/etc/systemd/system/router-hosts-vip.service",
-    include_str!("../../../../../../deploy/systemd/router-hosts-vip.service"),
+    include_str!("../../../../deploy/systemd/router-hosts-vip.service"),
 );
 const INIT_SCRIPT: (&str, &str) = (
     "/etc/init.d/router-hosts-vip",
-    include_str!("../../../../../../deploy/openwrt/router-hosts-vip.init"),
+    include_str!("../../../../deploy/openwrt/router-hosts-vip.init"),
 );
 
 const NAME: &str = "router-hosts-vip";
 
-impl Service {
-    /// Installs and starts the service. It also starts with the machine.
-    pub(in crate::commands) fn start_vip(self) -> Result<(), Failure> {
-        let ((path, text), mode, commands): (_, _, &[&[&str]]) = match self {
-            Self::Systemd => (
-                UNIT,
-                0o644,
-                &[
-                    &["systemctl", "daemon-reload"],
-                    &["systemctl", "enable", NAME],
-                    &["systemctl", "restart", NAME],
-                ],
-            ),
-            Self::Procd => (
-                INIT_SCRIPT,
-                0o755,
-                &[&[INIT_SCRIPT.0, "enable"], &[INIT_SCRIPT.0, "restart"]],
-            ),
-        };
-        write(Path::new(path), &with_this_program(text), mode).map_err(|(_, cause)| {
-            Failure::of(reasons::SERVICE, format!("cannot write {path}: {cause}"))
-        })?;
-        commands.iter().try_for_each(|words| run(words))
-    }
+/// Installs and starts the service. It also starts with the machine.
+pub(super) fn start(service: Service) -> Result<(), Failure> {
+    let ((path, text), mode) = file(service);
+    install(Path::new(path), &with_this_program(text), mode)?;
+    service.enable(NAME)
+}
 
-    /// Stops the service, if it is installed. It no longer starts with the machine.
-    pub(in crate::commands) fn stop_vip(self) -> Result<(), Failure> {
-        match self {
-            Self::Systemd if Path::new(UNIT.0).exists() => {
-                run(&["systemctl", "disable", "--now", NAME])
-            }
-            Self::Procd if Path::new(INIT_SCRIPT.0).exists() => {
-                run(&[INIT_SCRIPT.0, "disable"]).and_then(|()| run(&[INIT_SCRIPT.0, "stop"]))
-            }
-            _ => Ok(()),
-        }
+/// Stops the service, if it is installed. It no longer starts with the machine.
+pub(super) fn stop(service: Service) -> Result<(), Failure> {
+    let ((path, _), _) = file(service);
+    match Path::new(path).exists() {
+        true => service.disable(NAME),
+        false => Ok(()),
+    }
+}
+
+/// The path and text of the service's file, and its mode.
+const fn file(service: Service) -> ((&'static str, &'static str), u32) {
+    match service {
+        Service::Systemd => (UNIT, 0o644),
+        Service::Procd => (INIT_SCRIPT, 0o755),
     }
 }

@@ -1,12 +1,29 @@
 //! Arguments of `router-hosts dns connect` and `dns park`.
 
-use clap::{Args, ValueEnum};
+use clap::{Args, Subcommand, ValueEnum};
 use hosts::Hostname;
-use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use machine::resolver::DNS_PORT;
+use std::net::SocketAddr;
 use std::path::PathBuf;
 
+/// The subcommands of `router-hosts dns` that work on this machine.
+#[derive(Subcommand, Debug)]
+pub(crate) enum Dns {
+    /// Let the resolver of this machine answer the names
+    #[command(after_help = CONNECT_HELP)]
+    Connect(Connect),
+    /// Keep dnsmasq from waiting for a node that was killed
+    #[command(after_help = PARK_HELP)]
+    Park {
+        /// The node's configuration
+        #[arg(id = "config", long, short, value_name = "FILE")]
+        #[arg(default_value = "/etc/router-hosts/node.toml")]
+        config: PathBuf,
+    },
+}
+
 /// Arguments of `dns connect`.
-#[derive(Args, Default, Debug)]
+#[derive(Args, Debug)]
 pub(crate) struct Connect {
     /// The resolver [default: the one that runs]
     #[arg(value_enum, conflicts_with = "undo")]
@@ -34,21 +51,7 @@ pub(crate) struct Connect {
     pub(crate) listen: Vec<SocketAddr>,
 }
 
-/// Arguments of `dns park`.
-#[derive(Args, Debug)]
-pub(crate) struct Park {
-    /// The node's configuration
-    #[arg(
-        id = "config",
-        long,
-        short,
-        value_name = "FILE",
-        default_value = "/etc/router-hosts/node.toml"
-    )]
-    pub(crate) config: PathBuf,
-}
-
-pub(super) const PARK_HELP: &str = "\
+const PARK_HELP: &str = "\
 dnsmasq asks the node for wildcards and other records. A node that stops parks these
 lines of its servers file: dnsmasq then refuses such queries at once, and a device asks
 its other resolver. Hosts keep their answers. The next start restores the lines.
@@ -58,9 +61,6 @@ service runs it after each stop. It needs the rights of the node.
 
 Example:
   router-hosts dns park";
-
-/// The default address of the node's DNS port.
-pub(crate) const DNS_PORT: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), 5300);
 
 fn listen_address(text: &str) -> Result<SocketAddr, String> {
     let parsed = text
@@ -81,7 +81,7 @@ pub(crate) enum ResolverName {
     Other,
 }
 
-pub(super) const CONNECT_HELP: &str = "\
+const CONNECT_HELP: &str = "\
 The command finds the resolver, and shows the steps that connect it to the node: a hook
 that reloads it, the check of its answers, and `local=` for private domains. With that,
 names resolve at once without the Internet. It needs root.

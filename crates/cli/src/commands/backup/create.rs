@@ -4,9 +4,9 @@
 
 use super::file::{check, check_new_rows};
 use super::retention;
-use crate::commands::join::absolute;
 use crate::output::BackupFile;
 use client::Client;
+use client::client_files::absolute;
 use client::output::{Output, to_stderr};
 use hosts::backup::{BACKUP_BYTES_MAX, FileName, InvalidBackup, Trailer};
 use identity::new_file::{NewFile, directory};
@@ -144,7 +144,7 @@ async fn number_to_keep(
     client: &mut Client,
 ) -> Result<Option<u32>, Failure> {
     let timer = cfg_select! {
-        feature = "node" => crate::commands::machine::service::scheduled_keep(&directory.to_string_lossy()),
+        feature = "node" => machine::backup::scheduled_keep(&directory.to_string_lossy()),
         _ => None,
     };
     match keep {

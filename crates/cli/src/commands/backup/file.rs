@@ -6,7 +6,7 @@ use client::output::Output;
 use hosts::backup::{self, Checked, FileName, InvalidBackup};
 use identity::recovery_key::RecoveryKey;
 #[cfg(feature = "node")]
-use node::backup::{Backup, BackupError, BackupFault};
+use machine::backup::check_rows;
 use reports::failure::{Failure, reasons};
 use std::fs::{self, File};
 use std::io::Read as _;
@@ -61,15 +61,8 @@ pub(crate) fn parse_key(bytes: &[u8], source: &str) -> Result<RecoveryKey, Failu
     })
 }
 
-/// Loads a backup within the memory of this machine.
-#[cfg(feature = "node")]
-pub(crate) fn open(path: &Path, key: Option<&RecoveryKey>) -> Result<Backup, Failure> {
-    refuse_directory(path)?;
-    node::backup::open(path, key, memory_bytes()).map_err(|error| refused(&error))
-}
-
 /// Refuses a directory, such as that of the schedule, and names the last backup in it.
-fn refuse_directory(path: &Path) -> Result<(), Failure> {
+pub(crate) fn refuse_directory(path: &Path) -> Result<(), Failure> {
     if !path.is_dir() {
         return Ok(());
     }
@@ -86,20 +79,6 @@ fn refuse_directory(path: &Path) -> Result<(), Failure> {
     Err(Failure::of(reasons::INVALID_BACKUP, message))
 }
 
-#[cfg(feature = "node")]
-fn memory_bytes() -> Option<u64> {
-    node::memory_limit::memory_limit(None, Some(Path::new("/")))
-}
-
-#[cfg(feature = "node")]
-fn refused(error: &BackupError) -> Failure {
-    let row = match error.fault {
-        BackupFault::NoAuthority | BackupFault::WrongKey => reasons::RECOVERY_KEY,
-        _ => reasons::INVALID_BACKUP,
-    };
-    Failure::of(row, reports::failure::chain(error))
-}
-
 /// Checks the hash of a backup. Also returns its size in bytes.
 pub(super) fn check(path: &Path) -> Result<(Checked, u64), InvalidBackup> {
     let metadata = fs::metadata(path)?;
@@ -110,31 +89,22 @@ pub(super) fn check(path: &Path) -> Result<(Checked, u64), InvalidBackup> {
     Ok((backup::check(&mut File::open(path)?)?, metadata.len()))
 }
 
-/// Loads the rows of a new backup whose hash matches. A client may be older or smaller than its cluster, and must get
-/// its backup all the same.
-#[cfg(feature = "node")]
+/// Loads the rows of a new backup whose hash matches, or says why they stay unchecked.
 pub(super) fn check_new_rows(path: &Path, output: &Output) -> Result<(), Failure> {
-    // A node may run on this machine, too.
-    let memory = memory_bytes().map(|bytes| bytes / 2);
-    match node::backup::open(path, None, memory) {
-        Ok(_) => Ok(()),
-        Err(BackupError {
-            fault: fault @ (BackupFault::Newer(_) | BackupFault::Memory(_)),
-            ..
-        }) => {
-            output.note(&format!(
-                "only the checksum of the backup is verified, because {fault}"
-            ));
-            Ok(())
-        }
-        Err(error) => Err(refused(&error)),
-    }
+    check_rows(path, true).map(|why| note_unchecked(why, output))
 }
 
 #[cfg(not(feature = "node"))]
-pub(super) fn check_new_rows(_: &Path, output: &Output) -> Result<(), Failure> {
-    output.note("only the checksum of the backup is verified, because this build has no node");
-    Ok(())
+fn check_rows(_: &Path, _is_new: bool) -> Result<Option<String>, Failure> {
+    Ok(Some("this build has no node".to_owned()))
+}
+
+fn note_unchecked(why: Option<String>, output: &Output) {
+    if let Some(why) = why {
+        output.note(&format!(
+            "only the checksum of the backup is verified, because {why}"
+        ));
+    }
 }
 
 pub(super) fn verify(path: &Path, key_file: Option<&Path>, output: &Output) -> Result<(), Failure> {
@@ -155,11 +125,9 @@ pub(super) fn verify(path: &Path, key_file: Option<&Path>, output: &Output) -> R
             format!("cannot use {name}: {cause}"),
         )
     })?;
-    #[cfg(feature = "node")]
-    open(path, None)?;
+    let unchecked = check_rows(path, false)?;
     drop(bar);
-    #[cfg(not(feature = "node"))]
-    check_new_rows(path, output)?;
+    note_unchecked(unchecked, output);
     let key_matches = key.map(|key| {
         let parts = trailer
             .authority

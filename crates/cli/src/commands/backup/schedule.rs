@@ -2,17 +2,19 @@
 
 use super::create::{self, Keep};
 use super::retention;
-use crate::args::backup::Schedule;
-use crate::commands::join::absolute;
-use crate::commands::machine::service::{DailyBackup, Service, is_scheduled, scheduled_keep};
+use crate::args::own_node::backup::Schedule;
 use crate::commands::{new_request, with_client};
-use crate::output::{BackupFile, BackupScheduled, BackupUnscheduled};
+use crate::output::BackupFile;
+use crate::output::backup::schedule::{BackupScheduled, BackupUnscheduled};
 use client::Client;
+use client::client_files::absolute;
 use client::command::{ended, in_one_thread, output_without_settings, settings};
 use client::flags::Global;
 use client::output::{Notes, Output};
 use client::settings::{Settings, Source};
 use hosts::backup::FileName;
+use machine::backup::{DailyBackup, is_scheduled, scheduled_keep};
+use machine::system::Service;
 use proto::cluster::NewSchedule;
 use proto::cluster::change_setting_request::Change;
 use proto::convert::Consistency;

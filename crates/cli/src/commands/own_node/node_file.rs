@@ -1,20 +1,33 @@
 //! Checks the configuration of a node.
 
-use super::text;
-use crate::commands::machine::own_node::foreign_address;
-use crate::commands::serve::IN_MEMORY;
+use crate::commands::config::{self, text};
 use crate::output::Checked;
-use client::output::Output;
+use client::{output::Output, settings::Settings};
 use identity::tls::{Tls, TlsError};
 use identity::x509::Certificate;
+use machine::setup::IN_MEMORY;
+use machine::setup::own_node::{config_path, foreign_address};
 use node::config::{Config, LeasesConfig};
 use reports::failure::{Failure, chain, reasons};
 use reports::harmless;
 use std::path::Path;
 
+/// Runs `config check`: for the configuration `named`, or else for the client and the node of this user.
+pub(in crate::commands) fn run(
+    named: Option<&Path>,
+    settings: &Settings,
+    output: &Output,
+) -> Result<(), Failure> {
+    if let Some(path) = named {
+        return output.report(&check(path, output)?);
+    }
+    let own = config_path(settings).map(|path| check(&path, output).map(|_| text(path)));
+    config::check(settings, own.transpose()?, output)
+}
+
 /// Checks what `serve` would check at its start.
-pub(super) fn check(path: &Path, output: &Output) -> Result<Checked, Failure> {
-    let config = load(path)?;
+fn check(path: &Path, output: &Output) -> Result<Checked, Failure> {
+    let config = machine::system::load(path)?;
     let unusable = |error: &TlsError| {
         let row = match error {
             TlsError::NotYetValid { .. } => reasons::NODE_NOT_YET_VALID,
@@ -121,8 +134,4 @@ fn check_address(config: &Config, tls: &Tls) -> Result<Option<String>, Failure> 
         }
         _ => Err(Failure::of(reasons::NODE_WRONG_NAME, chain(&error))),
     }
-}
-
-pub(crate) fn load(path: &Path) -> Result<Config, Failure> {
-    Config::load(path).map_err(|error| Failure::of(reasons::NODE_CONFIG, chain(&error)))
 }

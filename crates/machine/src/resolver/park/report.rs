@@ -6,7 +6,7 @@ use std::path::PathBuf;
 
 /// A servers file without lines to the node's port.
 #[derive(Serialize)]
-pub(crate) struct Parked {
+pub struct Parked {
     /// `None` if the node has none.
     pub(crate) servers_file: Option<PathBuf>,
     /// Whether the file had such lines.

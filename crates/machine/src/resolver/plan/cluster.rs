@@ -1,9 +1,8 @@
 //! What the steps need to know about the cluster.
 
-use crate::commands::join::client_of;
+use client::View;
 use client::client_files::ClientFiles;
 use client::settings::SYSTEM_DIRECTORY;
-use client::{Client, View};
 use dns::Zone;
 use hosts::RecordType;
 use node::config::Config;
@@ -12,22 +11,14 @@ use reports::status::NodeStatus;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-/// For each call: the command is of use without these answers.
+/// The timeout of each call. It is short, because the command also works without these answers.
 const CALL_TIME: Duration = Duration::from_secs(5);
 
-async fn client() -> Result<Client, Failure> {
-    client_of(
-        &ClientFiles::new(SYSTEM_DIRECTORY),
-        Vec::new(),
-        Some(CALL_TIME),
-    )
-    .await
-}
-
-/// The names of the records that lead to addresses, short ones first. That of a wildcard is its domain.
+/// The names of the records that lead to addresses, short ones first. A wildcard counts as its domain.
 pub(super) async fn record_domains() -> Result<Vec<Zone>, Failure> {
-    let mut records = client()
-        .await?
+    let files = ClientFiles::new(SYSTEM_DIRECTORY);
+    let mut client = files.client(Vec::new(), Some(CALL_TIME)).await?;
+    let mut records = client
         .list_records(None, None, View::default())
         .await?
         .value;
@@ -48,7 +39,8 @@ pub(super) async fn primaries(config: &Config, listen: &[SocketAddr]) -> Option<
         return None;
     }
     // Without the status, this node alone is a right answer, too.
-    if let Ok(status) = async { client().await?.status_without_hashes().await }.await {
+    let files = ClientFiles::new(SYSTEM_DIRECTORY);
+    if let Ok(status) = files.status(Vec::new(), Some(CALL_TIME)).await {
         let site = config.site.as_ref().map(ToString::to_string);
         addresses.extend(others_of_site(&status.nodes, config.id, site.as_deref()));
     }
@@ -75,7 +67,7 @@ fn others_of_site(nodes: &[NodeStatus], own: u64, site: Option<&str>) -> Vec<Soc
     others.flat_map(of_node).collect()
 }
 
-/// The addresses for other machines. An unspecified one stands for that of the node, `peer`.
+/// The addresses for other machines. An unspecified address is replaced by the IP address in `peer`.
 fn reachable(
     listen: impl Iterator<Item = SocketAddr>,
     peer: &str,

@@ -1,12 +1,11 @@
 //! The steps for the names of DHCP devices: the table `[leases]`, and the second file, which dnsmasq reads.
 
-use super::super::additions::{Additions, DROP_IN, Step};
-use super::super::leases::{Key, groups, keys_for, no_file_on_disk, table};
-use super::super::resolver::Kind;
-use super::super::{OwnNode, settings};
 use super::{Plan, addn_hosts};
-use crate::commands::machine::new_node::unusable;
-use crate::commands::machine::service::{Service, may_write_hosts};
+use crate::resolver::additions::{Additions, DROP_IN, Step};
+use crate::resolver::leases::{Key, groups, keys_for, no_file_on_disk, table};
+use crate::resolver::{Kind, settings};
+use crate::system::{Service, own_node::OwnNode, service::may_write_hosts};
+use client::client_files::unusable;
 use reports::failure::Failure;
 use std::fs;
 use std::os::unix::fs::MetadataExt as _;

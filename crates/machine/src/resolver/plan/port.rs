@@ -2,12 +2,10 @@
 //!
 //! dnsmasq asks the port only for the names in the node's servers file, so hosts resolve while the node is stopped.
 
-use super::super::additions::{Additions, DROP_IN, SERVERS_FILE, Step};
-use super::super::resolver::Kind;
-use super::super::{OwnNode, settings, unbound};
-use super::{Plan, Sample, cluster};
-use crate::args::dns::{Connect, DNS_PORT};
-use crate::commands::machine::service::Service;
+use super::{Connect, Plan, Sample, cluster};
+use crate::resolver::additions::{Additions, DROP_IN, SERVERS_FILE, Step};
+use crate::resolver::{Kind, settings, unbound};
+use crate::system::{Service, own_node::OwnNode};
 use dns::check::port_sample;
 use dns::dnsmasq::Settings;
 use dns::{Zone, Zones, local_domain};
@@ -16,8 +14,11 @@ use node::config::{DNS_ZONES_MAX, DnsConfig};
 use reports::failure::Failure;
 use reports::json_line;
 use std::fmt::Display;
-use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener, UdpSocket};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener, UdpSocket};
 use std::path::{Path, PathBuf};
+
+/// The default address of the node's DNS port.
+pub const DNS_PORT: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), 5300);
 
 /// The keys of `[dns]` that the command sets.
 #[derive(Clone, Default)]
@@ -420,7 +421,7 @@ impl Table {
         })
     }
 
-    /// The keys that have a value, with that as TOML.
+    /// The keys that have a value, each with its value as TOML.
     fn keys(&self) -> impl Iterator<Item = (&'static str, String)> {
         let path = |path: &PathBuf| json_line(&path.to_string_lossy()).trim_end().to_owned();
         let keys = [

@@ -7,7 +7,7 @@ use std::path::PathBuf;
 
 /// A node that is deleted from this machine.
 #[derive(Serialize, Clone, PartialEq, Eq, Debug)]
-pub(crate) struct Left {
+pub struct Left {
     pub(crate) name: String,
     /// Whether other nodes may still count it.
     pub(crate) is_still_member: bool,

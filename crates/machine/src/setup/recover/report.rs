@@ -1,6 +1,6 @@
 //! Report of `cluster recover`.
 
-use super::Invited;
+use client::joined::Invited;
 use client::output::shell_word;
 use reports::{Csv, Page, Report, harmless};
 use serde::Serialize;

@@ -1,10 +1,10 @@
-//! Stops the service of a node: for a recovery, or when it leaves. Then it also removes what its setup has installed.
+//! Stops the service of a node: for a recovery, or when the node leaves. Leaving also removes the files of the setup.
 
-use super::{OWN_UNIT, Service, UNITS, run};
+use super::{NODE, OWN_UNIT, Service, UNITS, unit};
+use crate::system::remove_file;
 use reports::failure::{Failure, reasons};
 use std::fs;
-use std::io::ErrorKind;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 const INIT_SCRIPT: &str = "/etc/init.d/router-hosts";
 
@@ -18,7 +18,7 @@ const DROP_INS: [&str; 4] = [
 
 impl Service {
     /// Whether this service manager knows the service.
-    pub(in crate::commands) fn is_installed(self) -> bool {
+    pub(crate) fn is_installed(self) -> bool {
         match self {
             Self::Systemd => UNITS.iter().any(|directory| unit(directory).exists()),
             Self::Procd => Path::new(INIT_SCRIPT).exists(),
@@ -29,8 +29,8 @@ impl Service {
     ///
     /// # Errors
     /// It does not stop.
-    pub(in crate::commands) fn stop(self) -> Result<(), Failure> {
-        let stopped = self.tell("stop");
+    pub(crate) fn stop(self) -> Result<(), Failure> {
+        let stopped = self.tell("stop", NODE);
         stopped.map_err(|failure| failure.hint("correct that, then run the command again"))
     }
 
@@ -38,53 +38,36 @@ impl Service {
     ///
     /// # Errors
     /// It does not start.
-    pub(in crate::commands) fn restart(self) -> Result<(), Failure> {
-        self.tell("restart")
-    }
-
-    fn tell(self, verb: &str) -> Result<(), Failure> {
-        match self {
-            Self::Systemd => run(&["systemctl", verb, "router-hosts"]),
-            Self::Procd => run(&[INIT_SCRIPT, verb]),
-        }
+    pub(crate) fn restart(self) -> Result<(), Failure> {
+        self.tell("restart", NODE)
     }
 
     /// Stops the service, which no longer starts with the machine. The files of a package stay.
     ///
     /// # Errors
     /// It does not stop, or a file cannot be removed.
-    pub(in crate::commands) fn remove(self) -> Result<(), Failure> {
-        let removed = match self {
+    pub(crate) fn remove(self) -> Result<(), Failure> {
+        let removed = self.disable(NODE).and_then(|()| match self {
             Self::Systemd => remove_unit(),
-            Self::Procd => {
-                run(&[INIT_SCRIPT, "disable"]).and_then(|()| run(&[INIT_SCRIPT, "stop"]))
-            }
-        };
+            Self::Procd => Ok(()),
+        });
         removed.map_err(|failure| failure.hint("correct that, then run the command again"))
     }
 }
 
 fn remove_unit() -> Result<(), Failure> {
-    run(&["systemctl", "disable", "--now", "router-hosts"])?;
     let [own, ..] = UNITS.map(unit);
     let directory = own.with_extension("service.d");
     let is_own = fs::read_to_string(&own).is_ok_and(|text| text.starts_with(OWN_UNIT));
     let drop_ins = DROP_INS.iter().map(|name| directory.join(name));
     for path in drop_ins.chain(is_own.then_some(own)) {
-        match fs::remove_file(&path) {
-            Err(cause) if cause.kind() != ErrorKind::NotFound => {
-                let message = format!("cannot remove {}: {cause}", path.display());
-                return Err(Failure::of(reasons::SERVICE, message));
-            }
-            _ => {}
-        }
+        remove_file(&path).map_err(|cause| {
+            let message = format!("cannot remove {}: {cause}", path.display());
+            Failure::of(reasons::SERVICE, message)
+        })?;
     }
     if let Err(cause) = fs::remove_dir(&directory) {
         tracing::debug!(%cause, "the directory of drop-ins stays");
     }
-    run(&["systemctl", "daemon-reload"])
-}
-
-fn unit(directory: &str) -> PathBuf {
-    Path::new(directory).join("router-hosts.service")
+    Service::Systemd.reload()
 }

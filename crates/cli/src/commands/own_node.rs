@@ -1,0 +1,142 @@
+//! Runs the commands for the node on this machine: turns arguments into the values of [`machine`], and prints its reports.
+
+pub(super) mod alarm_hooks;
+pub(super) mod node_file;
+pub(super) mod root_access;
+pub(super) mod terminal;
+pub(super) mod vip;
+
+use super::{backup, join::host_name, set_up};
+use crate::args::cluster::{NodeMode, SetupArgs};
+use crate::args::own_node::dns::{Dns, ResolverName};
+use crate::args::own_node::{Existing, Init};
+use client::command::{ended, in_one_thread, log, output_without_settings};
+use client::flags::Global;
+use client::output::{Format, Output};
+use identity::join_token::{Invitee, JoinToken};
+use machine::resolver::{self, Connect, Kind};
+use machine::setup::{self, Options};
+use reports::failure::Failure;
+use std::io::{IsTerminal as _, stdout};
+use std::process::ExitCode;
+use terminal::Terminal;
+
+pub(super) fn init(arguments: Init, global: &Global) -> ExitCode {
+    set_up(global, async |output| {
+        let mut options = options(arguments.setup, NodeMode::default());
+        // The link is a secret, and other output than a terminal may end in a log.
+        options.wants_link = stdout().is_terminal() && output.format() == Format::Table;
+        let key_file = arguments.recovery_key_file.as_deref();
+        let link = match &arguments.restore {
+            Some(file) => {
+                backup::refuse_key_flag(global, key_file)?;
+                let open = |typed: Option<&str>| {
+                    let key = match typed {
+                        Some(line) => Some(backup::parse_key(line.as_bytes(), "the typed line")?),
+                        None => backup::recovery_key(key_file)?,
+                    };
+                    backup::refuse_directory(file)?;
+                    machine::backup::open(file, key.as_ref())
+                };
+                setup::restore(&options, open, &Terminal(output)).await?
+            }
+            None => setup::init(&options, &Terminal(output)).await?,
+        };
+        let text = link.map(|link| format!("\n{}", output.text(&link)));
+        text.map_or(Ok(()), |text| client::output::bytes(text.as_bytes()))
+    })
+}
+
+/// Joins as a node. Fails if the invitation is for a client.
+pub(super) async fn join(
+    setup: SetupArgs,
+    token: &JoinToken,
+    mode: NodeMode,
+    output: &Output,
+) -> Result<(), Failure> {
+    let mut options = options(setup, mode);
+    if token.invitee() == Invitee::Client {
+        let flag = options.vote.map_or("--connect", |_| "--vote");
+        let message = format!("{flag} is for a node, and this invitation is for a client");
+        return Err(Failure::usage(message));
+    }
+    options.witness |= token.invitee() == Invitee::Witness;
+    setup::join(&options, token, &Terminal(output)).await
+}
+
+fn options(SetupArgs { dir, name, node }: SetupArgs, mode: NodeMode) -> Options {
+    Options {
+        dir,
+        no_service: node.no_service,
+        yes: mode.yes,
+        name,
+        host_name: host_name(),
+        address: node.address,
+        hosts: node.hosts,
+        vote: node.vote,
+        connect: (node.connect || node.no_connect).then_some(node.connect),
+        witness: mode.witness,
+        in_memory: mode.in_memory,
+        wants_link: false,
+    }
+}
+
+pub(super) fn existing(command: Existing, global: &Global) -> ExitCode {
+    let at = |dir, no_service, yes| Options {
+        dir,
+        no_service,
+        yes,
+        ..Options::default()
+    };
+    set_up(global, async |output| {
+        let user = &Terminal(output);
+        match command {
+            Existing::Rejoin { dir, no_service } => {
+                setup::rejoin(&at(dir, no_service, false), user).await
+            }
+            Existing::Recover {
+                dir,
+                no_service,
+                yes,
+            } => setup::recover(&at(dir, no_service, yes), user).await,
+            Existing::Leave {
+                dir,
+                no_service,
+                force,
+                yes,
+            } => output.report(&setup::leave(&at(dir, no_service, yes), force, user).await?),
+        }
+    })
+}
+
+pub(super) fn dns(command: Dns, global: &Global) -> ExitCode {
+    match command {
+        Dns::Connect(arguments) if arguments.undo => set_up(global, async |output| {
+            output.report(&resolver::undo(&Terminal(output)).await?)
+        }),
+        Dns::Connect(arguments) => set_up(global, async |output| {
+            let wanted = Connect {
+                resolver: arguments.resolver.map(|name| match name {
+                    ResolverName::Dnsmasq => Kind::Dnsmasq,
+                    ResolverName::Pihole => Kind::PiHole,
+                    ResolverName::Adguard => Kind::AdGuard,
+                    ResolverName::Unbound => Kind::Unbound,
+                    ResolverName::Other => Kind::Other,
+                }),
+                apply: arguments.apply,
+                address: arguments.address,
+                local: arguments.local,
+                no_local: arguments.no_local,
+                zone: arguments.zone,
+                listen: arguments.listen,
+            };
+            output.report(&resolver::connect(&wanted).await?)
+        }),
+        Dns::Park { config } => {
+            log(global);
+            let output = output_without_settings(global);
+            let parked = in_one_thread(resolver::park(&config));
+            ended(&output, parked.and_then(|parked| output.report(&parked)))
+        }
+    }
+}

@@ -1,0 +1,50 @@
+//! Runs the `vip` commands that work on this machine.
+
+use crate::args::own_node::vip::{Change, Keepalived, Place};
+use client::command::{ended, log, output_without_settings};
+use client::flags::Global;
+use machine::vip::{self, Add, Settings};
+use std::process::ExitCode;
+
+pub(in crate::commands) fn change(command: Change, global: &Global) -> ExitCode {
+    let output = output_without_settings(global);
+    let settings = |place: Place| Settings::of(place.dir.as_deref(), place.no_service);
+    let result = match command {
+        Change::Add {
+            address,
+            prefer,
+            ipv6,
+            router_id,
+            place,
+        } => {
+            log(global);
+            let new = Add {
+                address,
+                prefer,
+                ipv6,
+                router_id,
+            };
+            settings(place)
+                .and_then(|all| vip::add(all, &new, || output.waiting("testing the address")))
+                .and_then(|added| output.report(&added))
+        }
+        Change::Remove {
+            address,
+            force,
+            place,
+        } => settings(place).and_then(|all| output.report(&vip::remove(&all, address, force)?)),
+    };
+    ended(&output, result)
+}
+
+pub(in crate::commands) fn keepalived(command: Keepalived, global: &Global) -> ExitCode {
+    let result = match command {
+        Keepalived::Run { config, clean_up } => vip::run(&config, clean_up),
+        Keepalived::Check {
+            address,
+            beside,
+            pihole,
+        } => vip::check(address, beside, pihole),
+    };
+    ended(&output_without_settings(global), result)
+}

@@ -1,0 +1,452 @@
+//! Reports of a machine that has joined a cluster, and of an invitation. Clients and the setup of nodes share them.
+
+use crate::{FolderTest, Invitee, NodeFolder, output::shell_word};
+use reports::members::{ClusterNode, Invitation};
+use reports::{Csv, Page, Report, harmless, table::with_header};
+use serde::Serialize;
+use std::path::{Path, PathBuf};
+
+/// Report of `cluster init`, `join` and `rejoin`.
+#[derive(Serialize, Clone, PartialEq, Eq, Debug, Default)]
+pub struct Joined {
+    /// `node:41` or `editor:alice`.
+    pub identity: String,
+    /// The name of the node or client.
+    pub name: String,
+    /// The address of a node for other nodes and clients.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub address: Option<String>,
+    /// The name that this machine wanted, if another node has it.
+    #[serde(skip)]
+    pub taken: Option<String>,
+    /// The configuration of a node, for `serve`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub config: Option<PathBuf>,
+    /// The configuration of the client on this machine.
+    pub client: PathBuf,
+    /// Whether commands on this machine find that configuration without `--config`.
+    #[serde(skip)]
+    pub finds_client: bool,
+    /// Whether the service of the node runs.
+    #[serde(skip)]
+    pub is_running: bool,
+    /// Whether the node serves the page.
+    #[serde(skip)]
+    pub has_page: bool,
+    /// The hosts file of the node; `None`: a witness, or a client.
+    #[serde(skip)]
+    pub hosts: Option<PathBuf>,
+    /// The number of nodes in the cluster, for a node.
+    #[serde(skip)]
+    pub nodes: usize,
+    /// Whether the node has a folder for a third vote.
+    #[serde(skip)]
+    pub has_vote_folder: bool,
+    /// Whether a reboot deletes the data of the node.
+    #[serde(skip)]
+    pub is_in_memory: bool,
+    /// The test of the folder, if the third vote was created.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub third_vote: Option<FolderTest>,
+    /// The invitation for the next node, if one was created.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub next: Option<Invited>,
+    /// What `cluster init --restore` adds.
+    #[serde(flatten)]
+    pub restored: Option<Restored>,
+}
+
+/// The result of a restore.
+#[derive(Serialize, Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Restored {
+    /// The revision of the restore.
+    pub revision: u64,
+    /// The last revision in the backup.
+    pub backup_revision: u64,
+    /// Whether the cluster continues the cluster of the backup, so its clients keep their access.
+    pub clients_kept: bool,
+}
+
+impl Joined {
+    /// A command that uses the configuration of the client, on a line of its own.
+    fn command(&self, words: &str) -> String {
+        match self.finds_client {
+            true => format!("  router-hosts {words}\n"),
+            false => format!(
+                "  router-hosts {words} --config {}\n",
+                shell_word(&self.client.to_string_lossy())
+            ),
+        }
+    }
+
+    /// Which failures the cluster survives. Only a third vote was tested; all else names its condition, because other
+    /// nodes may be down or have no vote.
+    const fn tolerance(&self) -> &'static str {
+        match (self.nodes, self.has_vote_folder) {
+            _ if self.third_vote.is_some() => "Either of the two nodes may fail now.\n",
+            (1, _) if self.is_in_memory => "Its data is in memory: a reboot deletes the cluster.\n",
+            _ if self.is_in_memory => {
+                "Its data is in memory, so it does not vote: it cannot stand in for a node that fails.\n"
+            }
+            (1, true) => "With one more node, either of the two may fail.\n",
+            (1, false) => "With two more nodes, any one of the three may fail.\n",
+            (2, true) => {
+                "Changes need both nodes until `cluster status` shows that the third vote is free.\n"
+            }
+            (2, false) => "Changes need both nodes. With a third one, any one of them may fail.\n",
+            (3, _) => {
+                "When `cluster status` shows that all three nodes vote, any one of them may fail.\n"
+            }
+            (4, _) => {
+                "It is in reserve: it votes when another node has left, or a fifth one has joined.\n"
+            }
+            _ => "",
+        }
+    }
+
+    fn node_text(&self, config: &Path, page: Page) -> String {
+        let mut text = match (self.restored, self.nodes) {
+            (Some(restored), _) => format!(
+                "{} is the first node of {}, at revision {}.",
+                self.name,
+                match restored.clients_kept {
+                    true => "the restored cluster",
+                    false => "a new cluster with the data of the backup",
+                },
+                restored.revision
+            ),
+            (None, 1) => format!("{} is the first node of a new cluster.", self.name),
+            (None, nodes) => format!("{} is one of the {nodes} nodes of the cluster.", self.name),
+        };
+        text += &match &self.hosts {
+            Some(hosts) => harmless(&format!(
+                " It writes the host names into {}.\n",
+                hosts.display()
+            )),
+            None if self.is_in_memory => " It writes no hosts file.\n".to_owned(),
+            None => " It votes, and writes no hosts file.\n".to_owned(),
+        };
+        if let Some(address) = &self.address {
+            text += &format!("Its address is {address}.\n");
+        }
+        if let Some(taken) = &self.taken {
+            text += &format!(
+                "Another node is called {taken}, so this one is {}.\n",
+                self.name
+            );
+        }
+        if self.is_running {
+            text += "Its service runs, and starts with this machine.\n";
+        }
+        if let Some(test) = &self.third_vote {
+            text += &raced(test);
+        }
+        text += self.tolerance();
+        if !self.is_running {
+            let config = shell_word(&config.to_string_lossy());
+            text += &format!("\nStart it:\n  router-hosts serve --config {config}\n");
+            text += "\nThen, in another terminal:\n";
+            text += &self.command("cluster status");
+            if self.nodes < nodes_usual(self.has_vote_folder) {
+                text += &self.command("cluster invite");
+            }
+        }
+        match &self.next {
+            Some(next) => {
+                text += "\n";
+                text += &next.table(page);
+            }
+            None if !self.is_running => {}
+            None if self.nodes < nodes_usual(self.has_vote_folder) => {
+                text += "\nInvite the next machine:\n";
+                text += &self.command("cluster invite");
+            }
+            None => {
+                text += "\nAdd a host, and show all nodes:\n";
+                text += &self.command("host add camera.lan 192.168.1.20");
+                text += &self.command("status");
+                if self.has_page {
+                    text += "\nOpen the page:\n";
+                    text += &self.command("web");
+                }
+            }
+        }
+        text
+    }
+}
+
+/// With this many nodes, one may fail. Until then, each new node prints an invitation for the next one.
+pub const fn nodes_usual(has_vote_folder: bool) -> usize {
+    match has_vote_folder {
+        true => 2,
+        false => 3,
+    }
+}
+
+impl Report for Joined {
+    fn done(&self) -> Option<String> {
+        Some(format!("{} belongs to the cluster", self.name))
+    }
+
+    fn table(&self, page: Page) -> String {
+        match &self.config {
+            Some(config) => self.node_text(config, page),
+            None => format!(
+                "{} has access to the cluster. Try it:\n{}",
+                self.name,
+                self.command("host list")
+            ),
+        }
+    }
+
+    fn csv(&self) -> Vec<Vec<String>> {
+        let config = self.config.as_ref().unwrap_or(&self.client);
+        let config = config.display().to_string();
+        let row = vec![self.identity.clone(), self.name.clone(), config];
+        with_header(&["identity", "name", "config"], [row])
+    }
+}
+
+/// Report of `cluster invite`.
+#[derive(Serialize, Clone, PartialEq, Eq, Debug)]
+pub struct Invited {
+    /// The token and its end.
+    #[serde(flatten)]
+    pub invitation: Invitation,
+    /// What it is for.
+    #[serde(skip)]
+    pub invitee: Invitee,
+    /// The folder of the third vote, if the new node will be the second one.
+    #[serde(skip)]
+    pub vote_folder: Option<String>,
+}
+
+impl Report for Invited {
+    const CSV: Csv = Csv::Keys(&["token", "ends_at"]);
+
+    fn done(&self) -> Option<String> {
+        Some("the invitation exists".to_owned())
+    }
+
+    fn table(&self, _: Page) -> String {
+        let token = &self.invitation.token;
+        let (machine, leaves) = match &self.invitee {
+            Invitee::Node { replaces, .. } => ("new machine, as root", replaces.as_ref()),
+            Invitee::Client(_) => ("computer that is to have access", None),
+        };
+        let leaves = leaves.map(|ClusterNode { name, .. }| {
+            format!("{name} leaves the cluster, and can never come back as it was.\n")
+        });
+        let folder = self.vote_folder.as_deref();
+        let (option, remark) = match folder {
+            Some(folder) => (
+                format!(" --vote {}", shell_word(folder)),
+                "The folder of --vote is that of the other node: change it if this machine has another path.\n",
+            ),
+            None => (String::new(), ""),
+        };
+        format!(
+            "Run this on the {machine}, within 15 minutes. It works once:\n  router-hosts cluster join {token}{option}\n\
+             {remark}{}",
+            leaves.unwrap_or_default()
+        )
+    }
+}
+
+/// The result of the race for the folder of the third vote, as a line.
+pub fn raced(test: &FolderTest) -> String {
+    let (folders, rounds) = (&test.folders, test.rounds);
+    let (average_ms, slowest_ms) = (test.average_ms, test.slowest_ms);
+    let names: Vec<&str> = folders.iter().map(|folder| &*folder.node).collect();
+    let paths = match folders.as_slice() {
+        [one, others @ ..] if others.iter().all(|other| other.path == one.path) => one.path.clone(),
+        _ => {
+            let paths = folders.iter();
+            let paths = paths.map(|NodeFolder { node, path }| format!("{path} of {node}"));
+            paths.collect::<Vec<_>>().join(" and ")
+        }
+    };
+    format!(
+        "{} raced {rounds} times for a file in {paths}: one winner each time, {average_ms} ms on average, \
+         {slowest_ms} ms at most.\n",
+        names.join(" and ")
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const PAGE: Page = Page {
+        width: None,
+        color: false,
+    };
+
+    fn invited(replaces: Option<&str>) -> Invited {
+        Invited {
+            invitation: Invitation {
+                token: "rh1-04g0820c20a1".into(),
+                ends_at: None,
+            },
+            invitee: Invitee::Node {
+                is_witness: false,
+                replaces: replaces.map(|name| ClusterNode {
+                    id: 2,
+                    name: name.into(),
+                }),
+            },
+            vote_folder: None,
+        }
+    }
+
+    fn joined(nodes: usize, is_running: bool) -> Joined {
+        Joined {
+            identity: "node:1".into(),
+            name: "attic".into(),
+            address: None,
+            taken: None,
+            config: Some("/x/node.toml".into()),
+            client: "/x/client.toml".into(),
+            finds_client: is_running,
+            is_running,
+            has_page: true,
+            hosts: Some("/etc/hosts".into()),
+            nodes,
+            has_vote_folder: false,
+            is_in_memory: false,
+            third_vote: None,
+            restored: None,
+            next: (is_running && nodes < nodes_usual(false)).then(|| invited(None)),
+        }
+    }
+
+    #[test]
+    fn a_new_node_names_the_next_steps() {
+        let first = "\
+attic is the first node of a new cluster. It writes the host names into /etc/hosts.
+Its service runs, and starts with this machine.
+With two more nodes, any one of the three may fail.
+
+Run this on the new machine, as root, within 15 minutes. It works once:
+  router-hosts cluster join rh1-04g0820c20a1
+";
+        assert_eq!(joined(1, true).table(PAGE), first);
+        let last = "\
+attic is one of the 3 nodes of the cluster. It writes the host names into /etc/hosts.
+When `cluster status` shows that all three nodes vote, any one of them may fail.
+
+Start it:
+  router-hosts serve --config /x/node.toml
+
+Then, in another terminal:
+  router-hosts cluster status --config /x/client.toml
+";
+        assert_eq!(joined(3, false).table(PAGE), last);
+    }
+
+    #[test]
+    fn every_node_whose_service_runs_has_a_next_step() {
+        let third = "\
+openwrt-2 is one of the 3 nodes of the cluster. It writes the host names into /etc/hosts.
+Another node is called openwrt, so this one is openwrt-2.
+Its service runs, and starts with this machine.
+When `cluster status` shows that all three nodes vote, any one of them may fail.
+
+Add a host, and show all nodes:
+  router-hosts host add camera.lan 192.168.1.20
+  router-hosts status
+
+Open the page:
+  router-hosts web
+";
+        let renamed = Joined {
+            name: "openwrt-2".into(),
+            taken: Some("openwrt".into()),
+            ..joined(3, true)
+        };
+        assert_eq!(renamed.table(PAGE), third);
+        let without_invitation = Joined {
+            next: None,
+            ..joined(1, true)
+        };
+        let text = without_invitation.table(PAGE);
+        let next = "\nInvite the next machine:\n  router-hosts cluster invite\n";
+        assert!(text.ends_with(next), "{text}");
+    }
+
+    #[test]
+    fn a_node_with_its_data_in_memory_promises_nothing() {
+        for nodes in 1..=4 {
+            let in_memory = Joined {
+                is_in_memory: true,
+                ..joined(nodes, true)
+            };
+            let text = in_memory.table(PAGE);
+            assert!(
+                text.contains("Its data is in memory") && !text.contains("may fail"),
+                "{text}"
+            );
+        }
+    }
+
+    #[test]
+    fn with_a_third_vote_two_nodes_are_enough() {
+        let with_vote = |nodes| Joined {
+            has_vote_folder: true,
+            ..joined(nodes, false)
+        };
+        let (first, second) = (with_vote(1).table(PAGE), with_vote(2).table(PAGE));
+        assert!(
+            first.contains("\nWith one more node, either of the two may fail.\n")
+                && first.contains("cluster invite"),
+            "{first}"
+        );
+        assert!(
+            second.contains("\nChanges need both nodes until ")
+                && !second.contains("may fail")
+                && !second.contains("cluster invite"),
+            "{second}"
+        );
+        for (folder, word) in [("/mnt/nas", "/mnt/nas"), ("/mnt/my nas", "'/mnt/my nas'")] {
+            let invited = Invited {
+                vote_folder: Some(folder.into()),
+                ..invited(None)
+            };
+            let text = invited.table(PAGE);
+            let command = format!("  router-hosts cluster join rh1-04g0820c20a1 --vote {word}\n");
+            assert!(text.contains(&command), "{text}");
+        }
+    }
+
+    #[test]
+    fn an_invitation_names_the_node_that_leaves() {
+        let text = invited(Some("cellar")).table(PAGE);
+        assert!(text.contains("cellar leaves the cluster,"), "{text}");
+    }
+
+    #[test]
+    fn the_race_names_each_folder_once() {
+        let test = |other: &str| {
+            let folder = |node: &str, path: &str| NodeFolder {
+                node: node.into(),
+                path: path.into(),
+            };
+            raced(&FolderTest {
+                folders: vec![folder("attic", "/mnt/nas"), folder("cellar", other)],
+                rounds: 200,
+                average_ms: 14,
+                slowest_ms: 31,
+            })
+        };
+        let result = "one winner each time, 14 ms on average, 31 ms at most.";
+        for (other, folders) in [
+            ("/mnt/nas", "/mnt/nas"),
+            ("/nas", "/mnt/nas of attic and /nas of cellar"),
+        ] {
+            assert_eq!(
+                test(other),
+                format!("attic and cellar raced 200 times for a file in {folders}: {result}\n")
+            );
+        }
+    }
+}

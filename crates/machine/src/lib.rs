@@ -1,0 +1,20 @@
+//! Changes this machine: the only crate that operates systemd, procd and uci.
+//!
+//! ```text
+//! setup ──► vip ──► resolver ──► system
+//!   └─────► backup ────────────────┘
+//! ```
+//!
+//! A module uses only those to its right. Functions take plain values and return reports; questions and notes go through
+//! [`User`].
+
+#![forbid(unsafe_code)]
+
+pub mod backup;
+pub mod resolver;
+pub mod setup;
+pub mod system;
+mod user;
+pub mod vip;
+
+pub use user::User;

@@ -1,0 +1,37 @@
+//! Reads and replaces the files that `dns connect` changes.
+
+use crate::system::remove_file;
+use publish::{Files as _, Overwrite, RealFiles};
+use reports::failure::{Failure, reasons};
+use std::fmt::Display;
+use std::path::Path;
+use std::{fs, io::ErrorKind};
+
+pub(super) fn read(path: &Path) -> Result<Option<String>, Failure> {
+    match fs::read_to_string(path) {
+        Err(cause) if cause.kind() == ErrorKind::NotFound => Ok(None),
+        read => read.map(Some).map_err(|cause| unusable(path, cause)),
+    }
+}
+
+/// Gives a file this text in one step, with its owner and mode, or removes it. Returns whether it has changed.
+pub(super) fn write(path: &Path, text: Option<&str>) -> Result<bool, Failure> {
+    if read(path)?.as_deref() == text {
+        return Ok(false);
+    }
+    let Some(text) = text else {
+        return remove_file(path).map_err(|cause| unusable(path, cause));
+    };
+    if let Some(directory) = path.parent() {
+        fs::create_dir_all(directory).map_err(|cause| unusable(directory, cause))?;
+    }
+    let replaced = RealFiles::new().replace(path, &[text.as_bytes()], Overwrite::Anything);
+    replaced
+        .map(|_| true)
+        .map_err(|cause| unusable(path, reports::failure::chain(&cause)))
+}
+
+pub(super) fn unusable(path: &Path, cause: impl Display) -> Failure {
+    let message = format!("cannot change {}: {cause}", path.display());
+    Failure::of(reasons::RESOLVER_SETUP, message)
+}

@@ -1,0 +1,33 @@
+//! The choices of the user for the node on this machine.
+
+use client::endpoint::Endpoint;
+use std::path::PathBuf;
+
+/// The choices of a setup. For an existing node, only `dir`, `no_service` and `yes` count.
+#[derive(Clone, Default, Debug)]
+pub struct Options {
+    /// The directory of all files; `None`: the directories of the system.
+    pub dir: Option<PathBuf>,
+    /// Whether the user runs the node, and no service manager.
+    pub no_service: bool,
+    /// Whether data may be deleted without a question.
+    pub yes: bool,
+    /// The name of the node; `None`: its earlier name, or else `host_name`.
+    pub name: Option<String>,
+    /// The short name of this machine.
+    pub host_name: String,
+    /// The address for other nodes and clients; `None`: the setup finds it.
+    pub address: Option<Endpoint>,
+    /// The hosts file; `None`: the usual one.
+    pub hosts: Option<PathBuf>,
+    /// The folder of the third vote.
+    pub vote: Option<PathBuf>,
+    /// Whether to connect the resolver; `None`: the user is asked.
+    pub connect: Option<bool>,
+    /// Whether a joining node only votes.
+    pub witness: bool,
+    /// Whether a joining node keeps its data in memory.
+    pub in_memory: bool,
+    /// Whether the first node returns a link to its page.
+    pub wants_link: bool,
+}

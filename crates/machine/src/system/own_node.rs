@@ -1,0 +1,42 @@
+//! The node that is installed in the directories of the system.
+
+use super::Service;
+use client::settings::SYSTEM_DIRECTORY;
+use node::config::Config;
+use reports::failure::{Failure, chain, reasons};
+use std::path::{Path, PathBuf};
+
+/// The node in the directories of the system.
+pub(crate) struct OwnNode {
+    /// The file of its configuration.
+    pub(crate) path: PathBuf,
+    pub(crate) config: Config,
+    /// `None`: no service manager runs it.
+    pub(crate) service: Option<Service>,
+}
+
+impl OwnNode {
+    pub(crate) fn find() -> Result<Self, Failure> {
+        let path = config_path();
+        if !path.exists() {
+            return Err(Failure::usage(format!(
+                "this machine is no node, because {} does not exist: run `router-hosts cluster init` or `cluster join`",
+                path.display()
+            )));
+        }
+        Ok(Self {
+            config: load(&path)?,
+            service: Service::find()?.filter(|service| service.is_installed()),
+            path,
+        })
+    }
+}
+
+pub(crate) fn config_path() -> PathBuf {
+    Path::new(SYSTEM_DIRECTORY).join("node.toml")
+}
+
+/// Loads the configuration of a node.
+pub fn load(path: &Path) -> Result<Config, Failure> {
+    Config::load(path).map_err(|error| Failure::of(reasons::NODE_CONFIG, chain(&error)))
+}

@@ -1,0 +1,50 @@
+//! The user of a command that changes this machine.
+
+use client::Client;
+use client::signals::Interrupt;
+use reports::Report;
+use reports::failure::Failure;
+use reports::members::ClusterNode;
+
+/// Reads notes and answers questions. The command line implements it, and escapes control characters in all texts.
+#[expect(async_fn_in_trait, reason = "a command runs on one thread")]
+pub trait User {
+    /// Shows a line, unless the user wants only errors.
+    fn note(&self, text: &str);
+
+    /// Shows complete lines, even if the user wants only errors.
+    fn tell(&self, lines: &str);
+
+    /// Shows the report of a command that can still warn or fail afterwards.
+    fn report(&self, report: &impl Report) -> Result<(), Failure>;
+
+    /// Whether to ask before a change: not with `yes`. Fails if there is neither `yes` nor a terminal.
+    fn must_confirm(&self, yes: bool) -> Result<bool, Failure>;
+
+    /// Asks a question whose default answer is no.
+    async fn affirms(&self, question: &str, interrupt: &mut Interrupt) -> Result<bool, Failure>;
+
+    /// Asks a question whose default answer is yes.
+    async fn agrees(&self, question: &str) -> Result<bool, Failure>;
+
+    /// Asks for a line without showing it. The line is empty at the end of the input.
+    async fn secret(&self, question: &str) -> Result<String, Failure>;
+
+    /// Has the cluster remove a node. Without `yes`, asks first if no further node may fail then.
+    async fn remove(
+        &self,
+        client: &mut Client,
+        node: &ClusterNode,
+        yes: bool,
+    ) -> Result<u32, Failure>;
+
+    /// Shows a warning, unless the user wants only errors.
+    fn warn(&self, text: &str) {
+        self.note(&format!("warning: {text}"));
+    }
+
+    /// Whether the user can answer questions.
+    fn is_present(&self) -> bool {
+        self.must_confirm(false).is_ok()
+    }
+}
