@@ -194,6 +194,17 @@ fn the_configurations_of_a_release_are_taken() {
     }
 }
 
+#[test]
+fn the_virtual_address_of_a_release_keeps_its_settings() {
+    for release in releases_with("vip") {
+        let all = node::vip::read(&release.join("vip/vip.toml")).unwrap();
+        let then = serde_json::json!([{
+            "address": "192.168.7.53", "interface": "lan", "router_id": 7, "prefer": true, "ipv6": "fd42:7a10::53",
+        }]);
+        same("", &serde_json::to_value(all).unwrap(), &then).unwrap();
+    }
+}
+
 /// The folders of all releases with data directories.
 fn releases() -> Vec<PathBuf> {
     releases_with("dev")

@@ -1,7 +1,7 @@
 #!/bin/sh
 # sh tests/released/make.sh BINARY REVISION
 # Writes to tests/released/REVISION what that version, of which BINARY is the program, leaves on disk, and what it
-# answers about that. README.md says more. Needs curl, git, jq, openssl and python3.
+# answers about that. README.md says more. Needs root, curl, dnsmasq, git, jq, keepalived, openssl and python3.
 set -eu
 umask 077
 
@@ -210,6 +210,13 @@ HTTPServer(("127.0.39.31", 19080), Accept).serve_forever()' &
     until test "$(router-hosts failover show | jq '[.names[].candidates[] | select(.check) | .verdict] | all(. == "down")')" = true; do
         sleep 0.1
     done
+    # Only its hold keeps this name on the second address.
+    router-hosts failover set held.home.arpa --to 192.168.7.75 --to 192.168.7.76 --stay
+    router-hosts failover drain 192.168.7.75
+    router-hosts failover resume 192.168.7.75
+    # The last backup is a note.
+    mkdir -p "$work/backups"
+    router-hosts backup schedule "$work/backups" --no-service --keep 90 --within 10years
 }
 
 questions_newest() {
@@ -217,6 +224,8 @@ questions_newest() {
     ask host list --filter name:own.home.arpa
     cut='map({name, after_seconds})'
     ask alarm list
+    cut='{last, schedule}'
+    ask backup schedule
 }
 
 # prolong DIRECTORY: signs its certificates again, with the same keys and names, valid from 2000 to 2200.
@@ -272,6 +281,7 @@ prolong "$pair"
 
 # A backup, with its recovery key.
 sh "$here/make_backup.sh" "$work/bin/router-hosts" "$2"
+sh "$here/make_vip.sh" "$work/bin/router-hosts" "$2"
 
 # The store makes this again from snapshot and log, as ARCHITECTURE.md says; the first node of each cluster keeps it.
 rm -r "$dev"/n[23]/data/raft/state "$joined/cellar/data/raft/state" "$joined/shed/data/raft/state"
