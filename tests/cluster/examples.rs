@@ -3,6 +3,8 @@
 //! A block that cannot run here has `<!-- not run: WHY -->` on the line above. The blocks of one document run in order,
 //! in a directory with the files that the documents mention. In the command reference each line stands alone: there a
 //! command may also fail because a host exists or is missing.
+//!
+//! The cluster and the blocks run in namespaces, so a block that lacks its mark reaches no network and changes nothing.
 
 use std::fmt::Write as _;
 use std::fs;
@@ -11,7 +13,9 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
-use crate::support::{Cluster, CommandOutput, output_within};
+use test_support::{namespaces, needs};
+
+use crate::support::{Cluster, ClusterPermit, CommandOutput, output_within};
 
 const REPOSITORY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
 
@@ -33,6 +37,28 @@ const OTHERS: &[(&str, &str)] = &[
     ("man", "test -f \"$2\""),
 ];
 
+/// Runs its arguments without privileges, with only loopback, without the sockets in /run and the machine's devices, and
+/// with only `$TMPDIR` writable.
+const CONFINE: &str = r#"
+ip link set lo up
+for place in $(cut -d' ' -f5 /proc/self/mountinfo); do
+    place=$(printf "$place")
+    mount -o remount,bind,ro "$place" 2>/dev/null || test ! -w "$place"
+done
+mount --bind "$TMPDIR" "$TMPDIR"
+mount -o remount,bind,rw "$TMPDIR"
+mount -t tmpfs tmpfs /run
+mkdir /run/dev
+for device in null zero random urandom; do
+    touch /run/dev/$device
+    mount --bind /dev/$device /run/dev/$device
+done
+ln -s /proc/self/fd /run/dev/fd
+mount --rbind /run/dev /dev
+# Not `exec`: the shell reaps orphans.
+setpriv --bounding-set -all --inh-caps -all --no-new-privs "$@"
+exit"#;
+
 /// A code block and its line number.
 struct Block {
     line: usize,
@@ -42,6 +68,29 @@ struct Block {
 
 #[test]
 fn every_example_in_the_documents_works() {
+    if namespaces::inside().is_some() {
+        return run_all_examples();
+    }
+    let _permit = ClusterPermit::take();
+    let dir = tempfile::tempdir().unwrap();
+    let confined = || {
+        let mut unshare = Command::new("unshare");
+        if !rustix::process::geteuid().is_root() {
+            unshare.arg("--map-root-user");
+        }
+        unshare.args(["--mount", "--net", "--uts", "--ipc", "--pid"]);
+        unshare.args(["--kill-child", "--mount-proc", "sh", "-euc", CONFINE, "sh"]);
+        unshare.env("TMPDIR", dir.path());
+        unshare
+    };
+    let tried = confined().arg("true").status();
+    if needs::met(tried.is_ok_and(|it| it.success()), "namespaces and ip") {
+        let test = "examples::every_example_in_the_documents_works";
+        namespaces::run_again(test, confined(), dir.path()).unwrap();
+    }
+}
+
+fn run_all_examples() {
     let cluster = Cluster::under_chaos(3);
     cluster.until_healthy();
     let tools = cluster.scratch("tools");
@@ -50,6 +99,11 @@ fn every_example_in_the_documents_works() {
     for (name, line) in OTHERS {
         script(&tools.join(name), line);
     }
+    let confinement = format!(
+        "test -z \"$(ip route)\" && test ! -w '{REPOSITORY}' && test ! -w /etc && test ! -w /proc/sys/kernel/hostname \
+         && test ! -e /run/systemd && grep -q 'CapEff:.0*$' /proc/self/status"
+    );
+    assert_eq!(run(&confinement, &cluster.scratch(""), &tools).status, 0);
     let load = "router-hosts bench --writers 1 --for 200ms --acked acked.txt";
     run(load, &cluster.scratch(""), &tools);
     let mut failed = String::new();
