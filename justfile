@@ -10,11 +10,11 @@ check:
 # Format and machine fixes.
 fix:
     cargo fmt --all
-    cargo clippy --workspace --all-targets --fix --allow-dirty --allow-staged
+    cargo clippy --workspace --all-features --all-targets --fix --allow-dirty --allow-staged
 
 # The fast tests: rules, store, node.
 test:
-    cargo test --workspace --lib --bins
+    cargo test --workspace --all-features --lib --bins
 
 # All tests, real clusters included: the README's test command.
 test-all:
@@ -22,7 +22,7 @@ test-all:
 
 # Real clusters alone.
 cluster *FILTER:
-    cargo test -p router-hosts --test cluster {{FILTER}}
+    cargo test --workspace --all-features --test cluster {{FILTER}}
 
 # Nodes that fail at named places of their code, in random order.
 failpoints TRIALS="100":
@@ -30,15 +30,15 @@ failpoints TRIALS="100":
 
 # Real clusters under load and real faults, as root: `just trials 42`, `just trials 20 "power cut"`.
 trials COUNT="25" FAULT="":
-    ROUTER_HOSTS_SEED={{seed}} ROUTER_HOSTS_TRIALS={{COUNT}} ROUTER_HOSTS_FAULT={{quote(FAULT)}} cargo test -p router-hosts --test trials -- --nocapture
+    ROUTER_HOSTS_SEED={{seed}} ROUTER_HOSTS_TRIALS={{COUNT}} ROUTER_HOSTS_FAULT={{quote(FAULT)}} cargo test --workspace --all-features --test trials -- --nocapture
 
 # Simulated clusters: so many seeds from a first one, each a minute of three or five nodes.
 sim SEEDS="200" FROM="1":
-    cargo run -p sim -- --seeds {{SEEDS}} --from {{FROM}}
+    cargo run --all-features --bin sim -- --seeds {{SEEDS}} --from {{FROM}}
 
 # The same with two nodes and a third vote.
 sim-two-boxes SEEDS="200" FROM="1":
-    cargo run -p sim -- --two-boxes --seeds {{SEEDS}} --from {{FROM}}
+    cargo run --all-features --bin sim -- --two-boxes --seeds {{SEEDS}} --from {{FROM}}
 
 # All interleavings of two nodes and their third vote, up to so many terms, log entries and renames.
 model BOUNDS="3,4,4":
@@ -69,7 +69,7 @@ fuzz SECONDS *TARGETS:
 
 # Load on a cluster for some minutes: memory and disk must reach a plateau.
 soak PERIODS="18":
-    cargo run -p router-hosts -- dev --run sh tests/soak.sh {{PERIODS}}
+    cargo run --all-features --bin router-hosts -- dev --run sh tests/soak.sh {{PERIODS}}
 
 # Benchmarks: the core, the store, then a cluster, with etcd beside it where that is installed.
 bench *SECTION:

@@ -41,6 +41,16 @@ uses_not router-hosts web --no-default-features --features node
 uses_not router-hosts test-support --all-features
 for provider in aws-lc-rs openssl-sys; do uses_not router-hosts "$provider"; done
 
+# Running and testing share one build only if both give each dependency the same features.
+features() {
+    cargo tree --offline --all-features --prefix none --format '{p} {f}' "$@" | sed 's/ (\*)$//' | LC_ALL=C sort -u
+}
+of_tests=$(features --workspace -e normal,dev,no-proc-macro)
+if features -p router-hosts -e normal,no-proc-macro | grep -vxF "$of_tests"; then
+    echo "the tests add features to these crates: add them to \`like-tests\` in crates/cli/Cargo.toml" >&2
+    exit 1
+fi
+
 # only CODE FILE...: fails unless CODE is in these files, given in sorted order, and in no other file of the server.
 only() {
     code=$1

@@ -1,29 +1,62 @@
-//! Limits concurrent test clusters. Tests are threads of one process; each cluster has up to four processes.
+//! Limits concurrent test clusters by the number of cores: on an overloaded machine, elections would be late.
+//!
+//! Tests are threads of one process; each cluster has up to four processes.
+
+use std::thread;
 
 use parking_lot::{Condvar, Mutex};
 
-/// Permission to run a cluster, released when dropped.
-pub(crate) struct ClusterPermit;
+/// Permission to run a cluster, released when dropped. It holds the shares that the cluster uses.
+pub(crate) struct ClusterPermit(usize);
 
-/// Two clusters keep two cores busy; with more, elections would be late.
-const CLUSTERS_MAX: usize = 2;
+/// The shares of one core, all of which a cluster under load uses.
+const CORE: usize = 3;
 
-static RUNNING: Mutex<usize> = Mutex::new(0);
+/// The shares of a cluster whose test mostly waits.
+const WAITING: usize = 2;
+
+/// The modules whose tests put a cluster under load.
+const LOADED: &[&str] = &[
+    "assertion",
+    "chaos",
+    "copies",
+    "disk",
+    "failpoints",
+    "kill",
+    "large",
+    "overload",
+    "pause",
+    "power_cut",
+    "small_node",
+    "two_boxes",
+    "write",
+];
+
+static USED: Mutex<usize> = Mutex::new(0);
 static RELEASED: Condvar = Condvar::new();
 
 impl ClusterPermit {
-    /// Waits for a free slot.
+    /// Waits until enough shares are free for the calling test.
     pub(crate) fn take() -> Self {
-        let mut running = RUNNING.lock();
-        RELEASED.wait_while(&mut running, |running| *running >= CLUSTERS_MAX);
-        *running += 1;
-        Self
+        // The harness names the thread after the test.
+        let test = thread::current();
+        let module = test.name().and_then(|name| name.split_once("::"));
+        let shares = match module {
+            Some((module, _)) if !LOADED.contains(&module) => WAITING,
+            _ => CORE,
+        };
+        // Some tests have two clusters.
+        let all = CORE * thread::available_parallelism().map_or(2, |cores| cores.get().max(2));
+        let mut used = USED.lock();
+        RELEASED.wait_while(&mut used, |used| *used + shares > all);
+        *used += shares;
+        Self(shares)
     }
 }
 
 impl Drop for ClusterPermit {
     fn drop(&mut self) {
-        *RUNNING.lock() -= 1;
-        RELEASED.notify_one();
+        *USED.lock() -= self.0;
+        RELEASED.notify_all();
     }
 }

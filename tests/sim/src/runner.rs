@@ -180,7 +180,7 @@ impl Summary {
     fn print_repeat_command(&self, seed: u64) {
         let cluster: String = self.flags.iter().flat_map(|flag| [" ", flag]).collect();
         eprintln!(
-            "  repeat with: cargo run -p sim -- --seed {seed}{cluster} --trace target/{seed}.txt"
+            "  repeat with: cargo run --all-features --bin sim -- --seed {seed}{cluster} --trace target/{seed}.txt"
         );
     }
 
