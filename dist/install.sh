@@ -2,12 +2,16 @@
 # Installs router-hosts from this folder, as root:
 #
 #   ./install.sh            installs or upgrades it; configuration and data stay
-#   ./install.sh remove     removes it; configuration and data stay
+#   ./install.sh remove     removes it, and its names from the resolver; configuration and data stay
 #   ./install.sh purge      also deletes configuration and data
 set -eu
 umask 022
 cd "$(dirname "$0")"
 program=/usr/bin/router-hosts
+# A removal has disabled the service, and the next installation enables it again.
+was_enabled=/etc/router-hosts/was-enabled
+# shellcheck source=/dev/null
+. ./withdraw.sh
 
 if [ -e /etc/openwrt_release ]; then
     system=openwrt
@@ -95,6 +99,8 @@ install_files() {
         systemd-tmpfiles --create router-hosts.conf
         systemctl daemon-reload
     fi
+    restore_settings "$program"
+    if [ -e "$was_enabled" ]; then service enable && rm "$was_enabled"; fi
     # The node transfers leadership before it stops.
     if has_service; then service restart; fi
     [ ! -e /etc/router-hosts/vip.toml ] || service start -vip || true
@@ -107,7 +113,10 @@ remove_files() {
     if has_service; then
         service stop
         service disable
+        [ ! -e /etc/router-hosts/node.toml ] || touch "$was_enabled"
     fi
+    # The installed program may be older, or gone.
+    withdraw_names files/usr/bin/router-hosts
     (cd files && find . -type f) | while read -r file; do
         ! is_for_here "${file#./}" || rm -f "/${file#./}"
     done

@@ -112,6 +112,7 @@ pack_tar_gz() {
     install -m 755 dist/signal-hook.sh "$work/tar/signal-hook.sh"
     install -m 755 dist/purge.sh "$work/tar/purge.sh"
     install -m 644 dist/openwrt/old-hook.sh "$work/tar/old-hook.sh"
+    install -m 644 dist/withdraw.sh "$work/tar/withdraw.sh"
     cp -a "$tree" "$work/tar/files"
     archive "$work/tar" --transform="s,^\.,$name," | compressed >"$out/$name.tar.gz"
 }
@@ -155,7 +156,8 @@ Description: $short_summary
 END
     for script in postinst prerm postrm; do install -m 755 "dist/debian/$script" "$deb/DEBIAN/$script"; done
     # The unit has to be gone before the service starts again.
-    { cat dist/own-unit.sh && sed 1d dist/signal-hook.sh && sed 1d dist/debian/postinst; } >"$deb/DEBIAN/postinst"
+    { cat dist/own-unit.sh && tail -qn +2 dist/signal-hook.sh dist/withdraw.sh dist/debian/postinst; } >"$deb/DEBIAN/postinst"
+    sed '1r dist/withdraw.sh' dist/debian/prerm >"$deb/DEBIAN/prerm"
     # dpkg runs it when the files of the package are gone, so it has to contain this.
     sed 1d dist/purge.sh >>"$deb/DEBIAN/postrm"
     (cd "$deb" && find usr -type f -exec md5sum {} + | LC_ALL=C sort -k 2) >"$deb/DEBIAN/md5sums"
@@ -181,7 +183,8 @@ Section: net
 Description: $summary
 END
     install -m 755 dist/openwrt/postinst dist/openwrt/prerm "$ipk/control"
-    sed '1r dist/openwrt/old-hook.sh' dist/openwrt/postinst >"$ipk/control/postinst"
+    sed -e '1r dist/openwrt/old-hook.sh' -e '1r dist/withdraw.sh' dist/openwrt/postinst >"$ipk/control/postinst"
+    sed '1r dist/withdraw.sh' dist/openwrt/prerm >"$ipk/control/prerm"
     echo 2.0 >"$ipk/package/debian-binary"
     for half in control data; do archive "$ipk/$half" | compressed >"$ipk/package/$half.tar.gz"; done
     archive "$ipk/package" | compressed >"$out/router-hosts_${version}_openwrt_$arch.ipk"

@@ -4,8 +4,7 @@
 set -eu
 if [ -e /etc/router-hosts/node.toml ]; then
     echo "The node of this machine is deleted, and can never come back as it was. If its cluster has other nodes, remove it"
-    echo "there: \`router-hosts cluster remove\`. A resolver answers its names until it is restarted, as with"
-    echo "\`service dnsmasq restart\`."
+    echo "there: \`router-hosts cluster remove\`."
 fi
 rm -rf /etc/router-hosts /var/lib/router-hosts
 # `router-hosts cluster init` and `join` write these.
@@ -20,7 +19,7 @@ rm -f /etc/systemd/system/timers.target.wants/router-hosts-backup.timer
 [ ! -e /etc/crontabs/root ] || sed -i '/# router-hosts backup schedule$/d' /etc/crontabs/root
 # `router-hosts vip add` writes these.
 rm -f /etc/systemd/system/router-hosts-vip.service /etc/systemd/system/multi-user.target.wants/router-hosts-vip.service
-# `router-hosts dns connect` writes these.
+# `router-hosts dns connect` and the node write these. Most are left only if `dns withdraw` has failed.
 rm -f /etc/dnsmasq.d/router-hosts-connect.conf /etc/dnsmasq.router-hosts
 rm -f /etc/unbound/unbound.conf.d/router-hosts-connect.conf /var/lib/unbound/router-hosts-*.zone
 rm -rf /tmp/hosts/router-hosts-leases /run/router-hosts-leases

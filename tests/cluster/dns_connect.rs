@@ -4,6 +4,7 @@
 
 mod pihole;
 mod records;
+mod removal;
 
 use crate::support::namespaces::Machine;
 
@@ -445,10 +446,6 @@ cat >/etc/init.d/dnsmasq <<'END'
 sed 's,^servers-file=.*,servers-file=/etc/jailed,; /^conf-file=/d' /var/etc/dnsmasq.conf.cfg01411c >/etc/dnsmasq.d/generated
 exec systemctl "$1" dnsmasq
 END
-cat >/run/tools/ubus <<'END'
-#!/bin/sh
-[ "$*" = 'call service signal {"name":"dnsmasq"}' ] && kill -HUP "$(cat /run/dnsmasq/dnsmasq.pid)"
-END
 cat >/run/tools/uci <<'END'
 #!/bin/sh
 section='dhcp.@dnsmasq[0]'
@@ -464,7 +461,7 @@ case $* in
 *) exit 1 ;;
 esac
 END
-chmod +x /etc/init.d/router-hosts /etc/init.d/dnsmasq /run/tools/ubus /run/tools/uci
+chmod +x /etc/init.d/router-hosts /etc/init.d/dnsmasq /run/tools/uci
 echo /corp/127.0.0.9 >/run/server
 /etc/init.d/dnsmasq restart"#;
 
@@ -492,13 +489,14 @@ fn openwrt_gets_options_and_the_safe_hook() {
     // The rule in the included file keeps `local=` from this domain.
     machine.run("echo server=/internal/127.0.0.9 >/etc/dnsmasq.conf; router-hosts host add tv.internal 192.168.1.7 --wait");
     machine.run(
-        "sed -i 's/^command = .*/command = \"killall -HUP dnsmasq\"/' /etc/router-hosts/node.toml",
+        r#"sed -zi "s/command = '''.*'''/command = OLD/" /etc/router-hosts/node.toml
+        sed -i "s/= OLD/= \"ubus call service signal '{\\\\\"name\\\\\":\\\\\"dnsmasq\\\\\"}'\"/" /etc/router-hosts/node.toml"#,
     );
 
     has(
         &machine.run(APPLY),
         &[
-            "instead of `killall",
+            "instead of `ubus call",
             "internal gets no local=, because a rule forwards it to 127.0.0.9",
             "Restarted dnsmasq and router-hosts.",
         ],

@@ -34,6 +34,7 @@ umount "$root/usr/bin"
 
 on /tmp/router-hosts-1.1.0-linux-amd64/install.sh remove
 is_gone /usr/bin/router-hosts /usr/share/man/man1/router-hosts.1.gz
+! grep nas.lan "$root/etc/hosts" || fail "the removal left the names"
 [ -e "$root/var/lib/router-hosts/MEMBER" ] || fail "the removal deleted the data"
 # As in a container.
 mount --bind "$root/etc/hosts" "$root/etc/hosts"

@@ -62,15 +62,15 @@ fi
 
 on apt-get remove -qy router-hosts >"$work/apt" 2>&1 || fail "$(cat "$work/apt")"
 is_gone /usr/bin/router-hosts /run/node
+! grep tv.lan "$root/etc/hosts" || fail "the removal left the names"
 [ -e "$root$daily.timer" ] || fail "the removal deleted the timer"
 cmp "$root/mnt/my nas"/*.backup "$work/daily.backup" || fail "the removal deleted the backup"
 [ -e "$root/var/lib/router-hosts/MEMBER" ] || fail "the removal deleted the data"
 install_version 1.1.0
-wait_for on router-hosts host get tv.lan
+serves /etc/hosts tv.lan
 
 on apt-get purge -qy router-hosts >"$work/apt" 2>&1 || fail "$(cat "$work/apt")"
 grep -q "cluster remove" "$work/apt" || fail "the purge did not say what it deletes"
-grep -q "dnsmasq restart" "$work/apt" || fail "the purge did not say that the resolver keeps the names"
 is_gone /run/node /etc/router-hosts /var/lib/router-hosts /etc/systemd/system/router-hosts.service.d \
     /usr/share/doc/router-hosts
 [ "$(cat "$root/etc/hosts")" = "127.0.0.1 localhost" ] || fail "/etc/hosts has: $(cat "$root/etc/hosts")"

@@ -31,10 +31,9 @@ for process in /proc/[0-9]*; do
 done
 [ -n "$found" ]
 END
-# procd ends the process of a deleted service, and kills it after 5 s. /tmp/signals has a line for each signal to dnsmasq.
+# procd ends the process of a deleted service, and kills it after 5 s.
 cat >"$root/bin/ubus" <<'END'
 #!/bin/sh
-if [ "$*" = 'call service signal {"name":"dnsmasq"}' ] && /etc/init.d/dnsmasq enabled; then exec echo HUP >>/tmp/signals; fi
 if [ "$*" != 'call service delete {"name":"router-hosts"}' ] || [ ! -e /tmp/node ]; then exit 4; fi
 node=$(cat /tmp/node)
 rm /tmp/node
@@ -90,6 +89,10 @@ wait_for sh -c "$machine router-hosts cluster status | grep -q '\"verdict\": *\"
 on /etc/init.d/router-hosts stop
 rm -r "$root/etc/router-hosts" "$root/tmp/hosts/router-hosts"
 touch "$root/etc/rc.d/S19dnsmasq"
+# In place of dnsmasq, a shell with that name notes each signal in /tmp/signals.
+mkdir "$root/opt"
+cp "$root/bin/busybox" "$root/opt/dnsmasq"
+$machine sh -c 'exec -a sh /opt/dnsmasq -c "trap \"echo HUP >>/tmp/signals\" HUP; while :; do /bin/sleep 0.2; done"' &
 
 # As if only the program had been copied to the router.
 rm "$root/etc/init.d/router-hosts" "$root/lib/upgrade/router-hosts.sh"
@@ -114,9 +117,13 @@ rm "$root/mnt/it's 50%"/*.backup
 on sh -c "logger() { cat; }; $(sed -n '2s/^\([^ ]* \)\{5\}//p' "$crontab")"
 cp "$root/mnt/it's 50%"/*.backup "$work/daily.backup" || fail "the line in the crontab made no backup"
 
-# The configuration of version 0.1.
+# use_old_hook: the configuration of version 0.1.
+use_old_hook() {
+    sed -i "/^command = /,/^'''/c command = \"killall -HUP dnsmasq\"" "$config"
+}
+
 cp "$config" "$work/config"
-sed -i 's/^command = .*/command = "killall -HUP dnsmasq"/' "$config"
+use_old_hook
 : >"$root/tmp/log"
 
 # The stop takes longer than procd waits.
@@ -152,15 +159,22 @@ wait_for on router-hosts host get nas.lan
 grep -q "backup create" "$crontab" || fail "an upgrade removed the daily backup"
 on /tmp/control/prerm remove
 grep -q "backup create" "$crontab" || fail "the removal deleted the daily backup"
-is_gone /tmp/node /etc/rc.d/S95router-hosts /etc/rc.d/K10router-hosts
+is_gone /tmp/node /tmp/hosts/router-hosts /etc/rc.d/S95router-hosts /etc/rc.d/K10router-hosts
 [ -e "$root/etc/router-hosts/data/MEMBER" ] || fail "the removal deleted the data"
 
 # The archive for other systems replaces the old hook, too.
-sed -i 's/^command = .*/command = "killall -HUP dnsmasq"/' "$config"
+use_old_hook
 VERSION=1.1.0 "$here/../../dist/pack.sh" "$program" amd64 "$work/1.1.0" tar.gz
 tar -xzf "$work/1.1.0/router-hosts-1.1.0-linux-amd64.tar.gz" -C "$root/tmp"
 on /tmp/router-hosts-1.1.0-linux-amd64/install.sh >/dev/null
 cmp "$config" "$work/config" || fail "install.sh did not replace the old hook"
+on /etc/init.d/router-hosts enable
+on /etc/init.d/router-hosts start
+serves /tmp/hosts/router-hosts nas.lan
+on /tmp/router-hosts-1.1.0-linux-amd64/install.sh remove >/dev/null
+is_gone /tmp/node /tmp/hosts/router-hosts
+on /tmp/router-hosts-1.1.0-linux-amd64/install.sh >/dev/null
+serves /tmp/hosts/router-hosts nas.lan
 on /tmp/router-hosts-1.1.0-linux-amd64/install.sh purge >/dev/null
 is_gone /etc/router-hosts /lib/upgrade/router-hosts-kept.sh
 [ "$(cat "$crontab")" = "0 4 * * * reboot" ] || fail "after the purge, the crontab has: $(cat "$crontab")"

@@ -457,6 +457,7 @@ fn the_packages_are_complete_and_the_same_input_gives_the_same_bytes() {
         "own-unit.sh",
         "purge.sh",
         "signal-hook.sh",
+        "withdraw.sh",
         "files/usr/bin/router-hosts",
         "files/usr/lib/systemd/system/router-hosts.service",
         "files/usr/share/bash-completion/completions/router-hosts",
@@ -495,7 +496,7 @@ fn each_package_has_the_name_and_version_that_its_installer_expects() {
 
 #[cfg(target_os = "linux")]
 #[test]
-fn an_upgrade_on_openwrt_replaces_only_the_old_default_hook() {
+fn an_upgrade_on_openwrt_replaces_only_the_old_default_hooks() {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("node.toml");
     let upgraded = |text: &str| {
@@ -506,12 +507,14 @@ fn an_upgrade_on_openwrt_replaces_only_the_old_default_hook() {
         (fs::read_to_string(path.to_string()).unwrap(), warns)
     };
     let example = fs::read_to_string(deploy().join("openwrt/node.toml")).unwrap();
-    let line = example.lines().find(|line| line.starts_with("command = "));
-    let new = line.unwrap().strip_prefix("command = ").unwrap();
+    let new = &format!("'''{}'''", example.split("'''").nth(1).unwrap());
     let released = deploy().join("../tests/released/2f7a35b/deploy/openwrt/node.toml");
     let released = fs::read_to_string(released).unwrap();
     let old = "\"killall -HUP dnsmasq\"";
-    assert_ne!(old, new);
+    let later = deploy().join("../tests/released/959a55c1/deploy/openwrt/node.toml");
+    let later = fs::read_to_string(later).unwrap();
+    let procd = r#""ubus call service signal '{\"name\":\"dnsmasq\"}'""#;
+    assert_eq!(upgraded(&later), (later.replace(procd, new), false));
     assert_eq!(upgraded(&released), (released.replace(old, new), false));
     assert_eq!(
         upgraded("\tcommand='killall -HUP dnsmasq' # mine\r\n"),

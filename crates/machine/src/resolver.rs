@@ -38,7 +38,7 @@ use reports::failure::{Failure, reasons};
 use switch::Switch;
 use withdraw::{reload_resolver, withdraw_leases};
 
-const ONLY_ROOT: &str =
+pub(crate) const ONLY_ROOT: &str =
     "only root can read and change the settings of the node: run the command with sudo";
 
 /// Lists the steps that connect the resolver, and performs them if `arguments` say so.
@@ -107,10 +107,39 @@ async fn apply(node: &OwnNode, plan: &Plan) -> Result<Connection, Failure> {
 }
 
 async fn remove_additions(node: &OwnNode) -> Result<Connection, Failure> {
+    change_additions(node, Additions::without, ConnectionState::Undone).await
+}
+
+/// Takes the lines of [`connect`] out of the settings of the resolver, and keeps them in the configuration.
+pub(crate) async fn withdraw_settings() -> Result<Connection, Failure> {
+    // The files of the service may be gone already.
+    let node = OwnNode {
+        service: Service::find()?,
+        ..OwnNode::find()?
+    };
+    change_additions(&node, Additions::withdrawn, ConnectionState::Withdrawn).await
+}
+
+/// Gives the resolver the lines again that `dns withdraw` has taken.
+pub async fn restore_settings() -> Result<Connection, Failure> {
+    require_root(ONLY_ROOT)?;
+    change_additions(
+        &OwnNode::find()?,
+        Additions::restored,
+        ConnectionState::Restored,
+    )
+    .await
+}
+
+async fn change_additions(
+    node: &OwnNode,
+    change: fn(&Additions) -> (Additions, Vec<report::ConnectionStep>),
+    state: ConnectionState,
+) -> Result<Connection, Failure> {
     let before = Additions::read(&node.path)?;
-    let (after, steps) = before.without();
+    let (after, steps) = change(&before);
     Ok(Connection {
-        state: ConnectionState::Undone,
+        state,
         resolver: None,
         steps,
         notes: Vec::new(),

@@ -284,3 +284,19 @@ fn the_check_stays_below_the_rate_limit_of_pi_hole_and_names_a_refusal() {
         router-hosts host add n$$.lan 192.168.1.8; {STATUS} | grep REFUSED"
     ));
 }
+
+#[test]
+fn pi_hole_has_no_line_of_a_removed_package() {
+    let Some(machine) = connected() else {
+        return;
+    };
+    let lines = machine.run(LINES);
+    super::removal::debian(&machine, "remove");
+    assert!(!machine.run(LINES).contains('='));
+    machine.until(&format!(
+        "{ANSWERS}; ! dig @127.0.0.1 +short tv.lan | grep 192"
+    ));
+    super::removal::debian(&machine, "configure");
+    assert_eq!(machine.run(LINES), lines);
+    serves_wildcards(&machine);
+}

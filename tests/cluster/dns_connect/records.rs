@@ -115,6 +115,12 @@ fn unbound_follows_the_zones_by_transfer() {
     follows_changes(&machine);
     serves_wildcards(&machine);
 
+    super::removal::debian(&machine, "remove");
+    let left = "find /etc/unbound /var/lib/unbound -name '*router-hosts*'; dig @127.0.0.1 +short tv.home.arpa";
+    assert_eq!(machine.run(left), "");
+    super::removal::debian(&machine, "configure");
+    machine.until("dig @127.0.0.1 +short tv.home.arpa | grep -x 192.168.1.7");
+
     // As after a boot, before the node runs.
     machine.until("grep -q apps /var/lib/unbound/router-hosts-lan.zone");
     machine.run("systemctl disable router-hosts; systemctl restart unbound");

@@ -56,6 +56,7 @@ const NOT_RUN: &[(&str, &str)] = &[
     ("router-hosts vip remove", MOVES),
     ("router-hosts vip run", MOVES),
     ("router-hosts dns connect", CONNECTS),
+    ("router-hosts dns withdraw", CONNECTS),
     (
         "router-hosts dns park",
         "it needs a killed node; tests/cluster/routes.rs runs it",

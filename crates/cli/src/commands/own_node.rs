@@ -132,6 +132,12 @@ pub(super) fn dns(command: Dns, global: &Global) -> ExitCode {
             };
             output.report(&resolver::connect(&wanted).await?)
         }),
+        Dns::Withdraw { undo } => set_up(global, async |output| {
+            output.report(&match undo {
+                true => resolver::restore_settings().await?,
+                false => setup::withdraw(&Terminal(output)).await?,
+            })
+        }),
         Dns::Park { config } => {
             log(global);
             let output = output_without_settings(global);

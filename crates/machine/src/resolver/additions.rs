@@ -6,6 +6,7 @@
 //! stay.
 
 mod table;
+mod withdrawn;
 
 use super::files::{read, unusable, write};
 use super::find::Kind;
@@ -168,7 +169,7 @@ impl Additions {
                     let replaced = |line: &str| match line.trim_start().starts_with('#') {
                         true => line.to_owned(),
                         false => line
-                            .replace(&format!("\"{old}\""), value)
+                            .replace(&format!("{old:?}"), value)
                             .replace(&format!("'{old}'"), value),
                     };
                     new.config = new.config.split_inclusive('\n').map(replaced).collect();

@@ -48,10 +48,13 @@ impl Dnsmasq {
     }
 
     /// The hook for a new configuration. It would always fail while dnsmasq is disabled.
-    pub(crate) const fn hook(&self) -> &'static str {
+    pub(crate) fn hook(&self) -> String {
         match self {
-            Self::Disabled => "",
-            Self::Enabled { .. } => RELOAD,
+            Self::Disabled => String::new(),
+            Self::Enabled { .. } => format!(
+                "\n[[hooks.on_success]]\nname = \"reload-dnsmasq\"\ncommand = {}\ntimeout = \"10s\"\n",
+                publish::hooks::reload::OPENWRT
+            ),
         }
     }
 
@@ -141,14 +144,6 @@ pub(super) fn set_lines(lines: &[&str], is_present: bool) -> Result<bool, Failur
 /// The words for true in the settings of OpenWrt.
 const UCI_TRUE: [&str; 5] = ["1", "on", "true", "yes", "enabled"];
 
-/// procd sends SIGHUP to each instance. `killall` would also end a running `/etc/init.d/dnsmasq`, which has the same name.
-pub(crate) const RELOAD: &str = r#"
-[[hooks.on_success]]
-name = "reload-dnsmasq"
-command = "ubus call service signal '{\"name\":\"dnsmasq\"}'"
-timeout = "10s"
-"#;
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -161,8 +156,8 @@ mod tests {
 
     #[test]
     fn the_hook_is_that_of_the_example_and_the_manual() {
-        let hook = enabled("").hook();
-        assert!(hook.contains("ubus call service signal"));
+        let hook = &enabled("").hook();
+        assert!(hook.contains("kill -HUP"));
         assert!(include_str!("../../../../deploy/openwrt/node.toml").contains(hook));
         assert!(include_str!("../../../../docs/resolvers.md").contains(hook));
     }

@@ -6,7 +6,7 @@ pub(super) mod port;
 
 use super::additions::{DNSMASQ_FILE, DROP_IN, Step};
 use super::find::{Kind, Resolver};
-use super::openwrt::{RELOAD, is_in_uci};
+use super::openwrt::is_in_uci;
 use super::report::{Connection, ConnectionState};
 use super::{settings, unbound, upstream};
 use crate::system::{Service, is_openwrt, own_node::OwnNode};
@@ -176,14 +176,12 @@ impl Plan {
             Kind::PiHole => ("reload-pihole", reload::PIHOLE),
             _ => ("reload-dnsmasq", reload::DNSMASQ),
         };
-        let (sign, command) = match (
-            kind,
-            RELOAD
-                .lines()
-                .find_map(|line| line.strip_prefix("command = ")),
-        ) {
-            (Kind::OpenWrt, Some(command)) => ("ubus call service signal", command.to_owned()),
-            _ => (signalled.pid_file, signalled.command()),
+        let (signs, command) = match kind {
+            Kind::OpenWrt => (
+                vec!["pidof dnsmasq", "ubus call service signal"],
+                reload::OPENWRT.to_owned(),
+            ),
+            _ => (vec![signalled.pid_file], signalled.command()),
         };
         let mut reloads = !kind.is_dnsmasq();
         let first = self.steps.len();
@@ -195,8 +193,8 @@ impl Plan {
                 let old = mem::replace(&mut present, new.clone());
                 self.steps.push(Step::ReplaceHook { old, new });
             }
-            reloads |=
-                hook.event == Event::Success && (hook.name == name || present.contains(sign));
+            reloads |= hook.event == Event::Success
+                && (hook.name == name || signs.iter().any(|sign| present.contains(sign)));
         }
         if !kind.is_dnsmasq() && self.steps.len() == first {
             return;

@@ -28,6 +28,10 @@ pub(crate) enum ConnectionState {
     Manual,
     Connected,
     Undone,
+    /// The resolver has no names or lines of the node.
+    Withdrawn,
+    /// It has its lines again.
+    Restored,
 }
 
 /// A change of one file or setting.
@@ -68,6 +72,10 @@ impl Report for Connection {
             }
             (ConnectionState::Planned | ConnectionState::Connected, true) => "No step is missing.",
             (ConnectionState::Undone, true) => "`dns connect` has added nothing on this machine.",
+            (ConnectionState::Withdrawn, _) => {
+                "The names of the node are withdrawn; its configuration and data stay."
+            }
+            (ConnectionState::Restored, true) => "No setting of the resolver was withdrawn.",
             _ => "",
         };
         let last = format!("{state} {}", self.result());

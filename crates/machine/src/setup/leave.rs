@@ -211,7 +211,7 @@ pub(super) async fn wait_for_end(node: &LeavingNode, limit: Duration) -> Result<
 
 /// Removes the names from the hosts file, the second file and the servers file, and lets the hooks tell the resolver. Returns the hosts
 /// file if it had any.
-async fn withdraw_names(
+pub(super) async fn withdraw_names(
     node: &LeavingNode,
     name: &str,
     user: &impl User,

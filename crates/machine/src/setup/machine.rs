@@ -126,7 +126,7 @@ impl Machine {
             config: &self.config,
             data_dir: self.data_dir,
             hosts,
-            more: &format!("{}{leases}", dnsmasq.map_or("", Dnsmasq::hook)),
+            more: &format!("{}{leases}", dnsmasq.map(Dnsmasq::hook).unwrap_or_default()),
             name: setup.name.as_ref().unwrap_or(&setup.host_name),
             address,
             vote: vote.as_deref(),

@@ -82,6 +82,22 @@ impl LeavingNode {
         })
     }
 
+    /// As [`Self::find`], also for a node that was set up by hand.
+    ///
+    /// # Errors
+    /// There is none, or its files cannot be read.
+    pub fn find_any(path: &Path) -> Result<Self, SetupError> {
+        match Self::find(path) {
+            Err(SetupError::LeavesByHand { config: path }) => Ok(Self {
+                config: Config::load(&path)?,
+                path,
+                member: None,
+                is_removed: false,
+            }),
+            found => found,
+        }
+    }
+
     /// This node among the last known members.
     pub fn own(&self) -> Option<&InitialMember> {
         let member = self.member.as_ref()?;

@@ -38,10 +38,26 @@ if grep -q "^SigCgt:.*[13579bdf]$" "/proc/$pid/status"; then kill -HUP "$pid"; f
     }
 }
 
+/// The command for OpenWrt, as a TOML value. `dist/openwrt/old-hook.sh` writes the same text.
+///
+/// The service script and the jail of dnsmasq have its name, too, and a signal can end them. So only the program itself
+/// gets one, and as in [`Signalled::command`] only while it has a handler. Its children ignore the signal, and may end.
+pub const OPENWRT: &str = r#"'''
+pids=$(pidof dnsmasq) || { echo "dnsmasq is stopped"; exit 1; }
+for pid in $pids; do
+  readlink "/proc/$pid/exe" | grep -q /dnsmasq || continue
+  grep -qs "^SigCgt:.*[13579bdf]$" "/proc/$pid/status" || continue
+  kill -HUP "$pid" || [ ! -e "/proc/$pid" ] || exit 1
+done
+'''"#;
+
 /// Whether an earlier version has written or recommended exactly this command, which can stop a resolver.
 pub fn is_outdated(command: &str) -> bool {
-    // `killall` also ends a running `/etc/init.d/dnsmasq` of OpenWrt, which has the same name.
-    command == "killall -HUP dnsmasq" || signalled_blindly(command).is_some()
+    let of_openwrt = [
+        "killall -HUP dnsmasq",
+        r#"ubus call service signal '{"name":"dnsmasq"}'"#,
+    ];
+    of_openwrt.contains(&command) || signalled_blindly(command).is_some()
 }
 
 /// The resolver for which this is the command of earlier versions, which signals any process with that id.

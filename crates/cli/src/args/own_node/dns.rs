@@ -20,6 +20,13 @@ pub(crate) enum Dns {
         #[arg(default_value = "/etc/router-hosts/node.toml")]
         config: PathBuf,
     },
+    /// Take the names and settings of a stopped node away from the resolver
+    #[command(after_help = WITHDRAW_HELP)]
+    Withdraw {
+        /// Restore the settings; the node writes its names when it starts
+        #[arg(long)]
+        undo: bool,
+    },
 }
 
 /// Arguments of `dns connect`.
@@ -61,6 +68,17 @@ service runs it after each stop. It needs the rights of the node.
 
 Example:
   router-hosts dns park";
+
+const WITHDRAW_HELP: &str = "\
+The command empties the files that the node has written for the resolver, takes the
+lines of `dns connect` out of the resolver's settings, and restarts the resolver. The
+configuration keeps these lines as comments, and the data stays. It needs root.
+
+A package runs it at its removal, and with --undo at the next installation.
+
+Examples:
+  router-hosts dns withdraw
+  router-hosts dns withdraw --undo";
 
 fn listen_address(text: &str) -> Result<SocketAddr, String> {
     let parsed = text

@@ -1,0 +1,23 @@
+//! Runs `dns withdraw`: takes the names and settings of a stopped node away from the resolver, and deletes no data.
+
+use super::leave::{wait_for_end, withdraw_names};
+use super::machine::refused;
+use crate::User;
+use crate::resolver::{Connection, ONLY_ROOT, withdraw_settings};
+use crate::system::{own_node::config_path, require_root};
+use node::setup::LeavingNode;
+use reports::failure::Failure;
+use std::time::Duration;
+
+/// The next start of the node writes the names again.
+pub async fn withdraw(user: &impl User) -> Result<Connection, Failure> {
+    require_root(ONLY_ROOT)?;
+    let node = LeavingNode::find_any(&config_path()).map_err(refused)?;
+    let ended = wait_for_end(&node, Duration::ZERO).await;
+    ended.map_err(|failure| failure.hint("stop the node, then run the command again"))?;
+    let name = node.own().map_or(&node.config.name, |own| &own.name);
+    // The settings do not depend on a hosts file that cannot be changed.
+    let names = withdraw_names(&node, name, user).await;
+    let settings = withdraw_settings().await;
+    names.and(settings)
+}

@@ -1,0 +1,20 @@
+# shellcheck shell=sh
+# What a removal does for the resolver, and the next installation reverses. The packages contain these lines, and
+# install.sh reads them. Neither function fails: a broken node must not keep its package from being removed or installed.
+
+# withdraw_names PROGRAM: after the node has stopped.
+withdraw_names() {
+    [ -e /etc/router-hosts/node.toml ] || return 0
+    "$1" dns withdraw --format table ||
+        echo "warning: the resolver may keep names and settings of router-hosts: install the package again, correct" \
+            "the error above, and repeat the removal" >&2
+    [ ! -e /etc/router-hosts/vip.toml ] ||
+        echo "This machine no longer takes the virtual addresses. If no other one does, give the devices another DNS server."
+}
+
+# restore_settings PROGRAM: before the node starts. An upgrade finds nothing to restore.
+restore_settings() {
+    grep -qs '^# Withdrawn from ' /etc/router-hosts/node.toml || return 0
+    "$1" dns withdraw --undo --format table ||
+        echo "warning: the resolver lacks its settings: correct the error above, and run \`router-hosts dns withdraw --undo\`" >&2
+}
