@@ -27,6 +27,7 @@ use crate::support::{
     Cli, ClusterPermit, CommandOutput, binary, free_ports, output_within, replace_in, wait_for,
 };
 
+mod former;
 mod leaving;
 mod page;
 mod recovery;

@@ -11,7 +11,7 @@ use crate::support::{
 };
 use crate::two_boxes::{TwoNodes, add_soon};
 
-fn recover(dir: &Path, more: &[&str]) -> CommandOutput {
+pub(super) fn recover(dir: &Path, more: &[&str]) -> CommandOutput {
     let mut command = binary(["cluster", "recover", "--no-service", "-f", "json", "--dir"]);
     CommandOutput::of(output_within(command.arg(dir).args(more), LIMIT))
 }
@@ -156,6 +156,7 @@ fn one_of_two_continues_without_its_vote_file() {
     let old = cluster.serve("n2");
     assert!(old.status == 64 && !old.stderr.contains("saved"), "{old:?}");
     assert!(!dir.join("data/saved-hosts-on-n2").exists());
+    assert!(cluster.node_dir("n2").join("data/REMOVED").exists());
 }
 
 #[test]
@@ -233,7 +234,7 @@ fn a_cluster_from_invitations_keeps_its_clients_and_takes_a_new_node() {
 }
 
 #[test]
-fn the_service_runs_again_after_a_no_and_after_a_recovery() {
+fn the_service_stops_only_after_a_yes_and_runs_again_after_the_recovery() {
     let Some(machine) = namespaces::Machine::boot() else {
         return;
     };
@@ -255,6 +256,10 @@ fn the_service_runs_again_after_a_no_and_after_a_recovery() {
 
     machine.run("kill -9 $(cat /run/disk/pid)");
     machine.until("router-hosts cluster status | grep 'no quorum'");
+    machine.fails(
+        "router-hosts cluster recover",
+        &["cellar does not answer", "attic has 1 host", "add --yes"],
+    );
     let shown =
         machine.run("echo n | script -qec 'router-hosts cluster recover' /dev/null || true");
     for words in [
@@ -264,12 +269,14 @@ fn the_service_runs_again_after_a_no_and_after_a_recovery() {
     ] {
         assert!(shown.contains(words), "{shown}");
     }
-    assert_eq!(machine.restarts(), "router-hosts");
+    assert_eq!(machine.restarts(), "");
     machine.until("router-hosts cluster status | grep 'no quorum'");
 
     machine.run("chown nobody /var/lib/router-hosts");
-    let report = machine.json("router-hosts cluster recover --yes");
-    assert!(report["next"]["token"].is_string(), "{report}");
+    let shown =
+        machine.run("echo y | script -qec 'router-hosts cluster recover -f json' /dev/null");
+    assert_eq!(shown.matches("[y/N]").count(), 1, "{shown}");
+    assert!(shown.contains("\"rh1-"), "{shown}");
     assert_eq!(machine.restarts(), "router-hosts");
     assert_eq!(
         machine.run("stat -c %U /var/lib/router-hosts/FORMER"),

@@ -17,7 +17,7 @@ use crate::support::{
 };
 
 /// A backup, and its recovery key.
-struct Saved {
+pub(super) struct Saved {
     file: String,
     key_file: String,
     key: String,
@@ -25,7 +25,7 @@ struct Saved {
 }
 
 impl Saved {
-    fn of(home: &TempDir, client: &Cli) -> Self {
+    pub(super) fn of(home: &TempDir, client: &Cli) -> Self {
         let path = |name| home.path().join(name).to_str().unwrap().to_owned();
         let (file, key_file) = (path("b.backup"), path("key.json"));
         let created = client.run(&["backup", "create", &file]).json();
@@ -39,7 +39,7 @@ impl Saved {
         }
     }
 
-    fn with_key(&self) -> [&str; 5] {
+    pub(super) fn with_key(&self) -> [&str; 5] {
         let Self { file, key_file, .. } = self;
         ["init", "--restore", file, "--recovery-key-file", key_file]
     }

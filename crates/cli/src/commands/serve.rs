@@ -108,7 +108,8 @@ fn serve(path: &Path, output: &Output) -> u8 {
             if has_issued_certificate && error.is_expiry() {
                 renew_certificate(path);
             }
-            fail(status_of(&error), &error)
+            let advice = setup::own_node::for_directory(&chain(&error), path);
+            fail(status_of(&error), &io::Error::other(advice))
         }
     }
 }

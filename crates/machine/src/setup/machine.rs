@@ -79,6 +79,12 @@ impl Machine {
         }
     }
 
+    /// Adds the directory of this node to the commands in the message of a failure.
+    pub(super) fn advise(&self, mut failure: Failure) -> Failure {
+        failure.message = super::own_node::for_directory(&failure.message, &self.config);
+        failure
+    }
+
     /// Checks that this machine can become a node at `address`.
     ///
     /// # Errors
@@ -131,7 +137,7 @@ impl Machine {
             address,
             vote: vote.as_deref(),
         })
-        .map_err(refused)?;
+        .map_err(|error| self.advise(refused(error)))?;
         let hosts = &new.config().hosts_path;
         if setup.hosts.is_some() && !is_witness && *hosts != self.hosts {
             return Err(Failure::usage(format!(

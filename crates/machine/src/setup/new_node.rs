@@ -54,7 +54,7 @@ pub async fn join(setup: &Options, token: &JoinToken, user: &impl User) -> Resul
     let target = JoinTarget::from(token);
     let greeted = greet(&target).await?;
     let mut setup = setup.clone();
-    let earlier = removed::set_aside(&machine.config, &mut setup, user).await?;
+    let earlier = removed::set_aside(&machine, &mut setup, token, &greeted, user).await?;
     let setup = &setup;
     let enrolled = async {
         let address = own_address::find(setup.address.as_ref(), Some(greeted.own_address))?;
@@ -187,7 +187,8 @@ async fn join_again(
     mut target: JoinTarget,
     user: &impl User,
 ) -> Result<(Config, Option<String>), Failure> {
-    let new = NewNode::again(&machine.config, config).map_err(refused)?;
+    let new = NewNode::again(&machine.config, config);
+    let new = new.map_err(|error| machine.advise(refused(error)))?;
     let (tls, data_dir) = (&new.config().tls, &new.config().data_dir);
     // The same key has the same secret, so a repeated request finds its invitation.
     let hash = Sha256::of(new.key().map_err(refused)?.pem());

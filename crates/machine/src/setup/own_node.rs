@@ -1,9 +1,12 @@
 //! The node on this machine, as the commands of its client see it.
 
+use client::client_files::ClientFiles;
+use client::output::shell_word;
 use client::settings::{SYSTEM_DIRECTORY, Settings, usual_directory};
 use node::config::Config;
+use node::join::is_administrator;
 use node::setup::LeavingNode;
-use reports::failure::{Exit, Failure};
+use reports::failure::{Exit, Failure, reasons};
 use rustix::process::geteuid;
 use std::io::ErrorKind;
 use std::net::{SocketAddr, UdpSocket};
@@ -50,23 +53,50 @@ pub fn has_moved(settings: &Settings) -> Option<String> {
     foreign_address(&Config::load(&path).ok()?, &path)
 }
 
+/// Completes the commands in `advice` that change the node with the configuration at `path`. Without its directory, they
+/// would use that of the system.
+pub fn for_directory(advice: &str, path: &Path) -> String {
+    let path = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
+    let is_named = |it: &&Path| path.ends_with("node.toml") && *it != Path::new(SYSTEM_DIRECTORY);
+    let Some(directory) = path.parent().filter(is_named) else {
+        return advice.to_owned();
+    };
+    let flags = format!(
+        "--dir {} --no-service",
+        shell_word(&directory.to_string_lossy())
+    );
+    let complete = |advice: String, command| {
+        advice.replace(
+            &format!("cluster {command}`"),
+            &format!("cluster {command} {flags}`"),
+        )
+    };
+    ["join INVITATION", "leave", "rejoin"]
+        .into_iter()
+        .fold(advice.to_owned(), complete)
+}
+
 /// Says so if the node on this machine was removed, or if no node answers and this one has lost its address.
 pub fn explain(mut failure: Failure, settings: &Settings) -> Failure {
-    let is_removed = || {
-        LeavingNode::find(&config_path(settings)?)
-            .ok()
-            .map(|node| node.is_removed)
+    let is_unreached = failure.exit == Exit::Unavailable || failure.reason.starts_with("TLS_");
+    // A node that was off has not seen its removal. Root on a member would have got a new certificate.
+    let is_revoked = |path: &Path| {
+        let files = ClientFiles::new(path.parent().unwrap_or(path));
+        failure.is_end_of_access()
+            && failure.reason == reasons::TLS_OWN_REVOKED.reason()
+            && settings.file.as_ref() == Some(&files.config())
+            && files.identity().is_some_and(|it| is_administrator(&it))
     };
-    if (failure.exit == Exit::Unavailable || failure.reason.starts_with("TLS_"))
-        && is_removed() == Some(true)
-    {
+    let is_former = |path: &PathBuf| {
+        LeavingNode::find(path).is_ok_and(|node| node.is_removed || is_revoked(path))
+    };
+    if is_unreached && let Some(path) = config_path(settings).filter(is_former) {
         failure.message = format!(
             "this node was removed from its cluster: {}",
             failure.message
         );
-        return failure.hint(
-            "run `router-hosts cluster invite` on a node, and here the `router-hosts cluster join` that it prints",
-        );
+        let hint = "run `router-hosts cluster invite` on a node, and `router-hosts cluster join INVITATION` here";
+        return failure.hint(for_directory(hint, &path));
     }
     let moved = (failure.exit == Exit::Unavailable).then(|| has_moved(settings));
     match moved.flatten() {

@@ -7,12 +7,14 @@ use super::{Options, running};
 use crate::{User, system::Service};
 use client::client_files::unusable;
 use client::signals::Interrupt;
+use hosts::Revision;
 use node::Seams;
 use node::config::Config;
 use node::data_dir::{is_in_use, return_to_owner};
-use node::recover::{RecoverError, Refusal, Survivor};
+use node::recover::{Loss, RecoverError, Refusal, Survivor};
 use report::Recovered;
 use reports::failure::{Failure, chain, reasons};
+use reports::status::Status;
 use std::time::Duration;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::{Instant, sleep};
@@ -46,7 +48,11 @@ pub async fn recover(arguments: &Options, user: &impl User) -> Result<(), Failur
     let service = machine.service.filter(|service| service.is_installed());
     let was_running = is_running(&config)?;
     // A cluster that works is not disturbed. The full check follows after the stop.
-    if was_running && accepts_changes(&machine, &config).await {
+    let status = match was_running {
+        true => own_status(&machine, &config).await,
+        false => None,
+    };
+    if status.as_ref().is_some_and(accepts_changes) {
         let message = format!(
             "{} needs no recovery: its cluster accepts changes",
             config.name
@@ -58,13 +64,36 @@ pub async fn recover(arguments: &Options, user: &impl User) -> Result<(), Failur
         signal(SignalKind::hangup()).map_err(|cause| Failure::of(reasons::RECOVERY, cause))?;
     let mut interrupt = Interrupt::watch();
     let stopped = service.filter(|_| was_running);
+    // The node answers DNS queries, so the question comes before its stop.
+    let mut agreed = None;
+    if stopped.is_some() && !arguments.yes {
+        agreed = status.and_then(|status| expected_loss(&config, &status));
+        let loss = agreed.as_ref().map_or_else(
+            || "What may be lost shows only after a stop.".to_owned(),
+            Loss::to_string,
+        );
+        let facts = format!(
+            "{loss} If you continue, the node stops, and answers no DNS query until it runs again."
+        );
+        ask(&facts, &config.name, &mut interrupt, user).await?;
+    }
     if stopped.is_some() {
         progress("stopping the node", user);
         // The stop blocks this thread, and the node waits 5 s for open connections. So this command's connection closes first.
         sleep(PAUSE).await;
     }
     let result = match stop(stopped, &config).await {
-        Ok(()) => continue_alone(&machine, &config, arguments.yes, &mut interrupt, user).await,
+        Ok(()) => {
+            continue_alone(
+                &machine,
+                &config,
+                arguments.yes,
+                agreed,
+                &mut interrupt,
+                user,
+            )
+            .await
+        }
         Err(failure) => Err(failure),
     };
     drop(interrupt);
@@ -95,33 +124,81 @@ pub async fn recover(arguments: &Options, user: &impl User) -> Result<(), Failur
     started
 }
 
-/// Examines the stopped node, asks, and recovers it.
+/// The loss by the status of the running node; `None` if the status shows no silent node.
+fn expected_loss(config: &Config, status: &Status) -> Option<Loss> {
+    let own = status
+        .nodes
+        .iter()
+        .find(|it| it.id == config.id && it.role != "learner")?;
+    let others = status.nodes.iter().filter(|it| it.id != own.id);
+    let silent: Vec<_> = others
+        .clone()
+        .filter(|it| !it.reachable)
+        .map(|it| it.name.clone())
+        .collect();
+    // A silent node may vote.
+    let voters = others.clone().filter(|it| it.role != "learner").count();
+    let is_complete = voters <= 1 && status.third_vote.is_none();
+    let removed = others.map(|it| it.name.clone()).collect();
+    let (hosts, revision) = (
+        usize::try_from(own.hosts).ok()?,
+        Revision::new(own.revision),
+    );
+    (!silent.is_empty()).then(|| {
+        Loss::expected(
+            own.name.clone(),
+            removed,
+            silent,
+            is_complete,
+            hosts,
+            revision,
+        )
+    })
+}
+
+/// Asks whether the node `name` continues alone despite these `facts`. Fails unless the user agrees.
+async fn ask(
+    facts: &str,
+    name: &str,
+    interrupt: &mut Interrupt,
+    user: &impl User,
+) -> Result<(), Failure> {
+    user.must_confirm(false).map_err(|_| {
+        Failure::of(reasons::NO_TERMINAL, facts.replace('\n', " ")).hint(format!(
+            "nothing was changed: add --yes to continue with {name} alone"
+        ))
+    })?;
+    let question = format!("{facts} Continue with {name} alone?");
+    match user.affirms(&question, interrupt).await? {
+        true => Ok(()),
+        false => Err(unchanged()),
+    }
+}
+
+fn unchanged() -> Failure {
+    Failure::of(reasons::INTERRUPTED, "the cluster is not recovered")
+}
+
+/// Examines the stopped node, and recovers it. Without `yes`, asks if it loses more than the user has `agreed` to.
 async fn continue_alone(
     machine: &Machine,
     config: &Config,
     yes: bool,
+    agreed: Option<Loss>,
     interrupt: &mut Interrupt,
     user: &impl User,
 ) -> Result<Recovered, Failure> {
-    let unchanged = || Failure::of(reasons::INTERRUPTED, "the cluster is not recovered");
     let seams = Seams::real();
     progress("reading the log, and asking the other nodes", user);
     let survivor = tokio::select! {
         biased;
         () = interrupt.comes() => return Err(unchanged()),
-        survivor = Survivor::examine(config, &seams) => survivor.map_err(failure)?,
+        survivor = Survivor::examine(config, &seams) => survivor.map_err(|error| machine.advise(failure(error)))?,
     };
     let (name, loss) = (config.name.clone(), survivor.loss.to_string());
-    let asks = user.must_confirm(yes).map_err(|_| {
-        Failure::of(reasons::NO_TERMINAL, loss.replace('\n', " ")).hint(format!(
-            "nothing was changed: add --yes to continue with {name} alone"
-        ))
-    })?;
-    let question = format!("{loss} Continue with {name} alone?");
-    if !asks {
-        user.note(&loss);
-    } else if !user.affirms(&question, interrupt).await? {
-        return Err(unchanged());
+    match yes || agreed.is_some_and(|agreed| survivor.loss.is_within(&agreed)) {
+        true => user.note(&loss),
+        false => ask(&loss, &name, interrupt, user).await?,
     }
     let (removed, complete) = (survivor.loss.removed.clone(), survivor.loss.is_complete);
     let recovered = survivor.recover().await.map_err(failure)?;
@@ -150,7 +227,10 @@ async fn until_running(machine: &Machine, config: &Config) -> Result<(), Failure
     while Instant::now() < deadline {
         // A look at the lock takes it for a moment, in which the node could not start.
         let runs = match config.stage {
-            Some(_) => accepts_changes(machine, config).await,
+            Some(_) => own_status(machine, config)
+                .await
+                .as_ref()
+                .is_some_and(accepts_changes),
             None => {
                 sleep(LOCK_PAUSE).await;
                 is_running(config)?
@@ -167,11 +247,14 @@ async fn until_running(machine: &Machine, config: &Config) -> Result<(), Failure
         .hint("see the log of its service, and start that again"))
 }
 
-/// Whether the node of this machine answers its own client, and has a majority.
-async fn accepts_changes(machine: &Machine, config: &Config) -> bool {
+/// The status that the node of this machine gives its own client, if it answers.
+async fn own_status(machine: &Machine, config: &Config) -> Option<Status> {
     let own = vec![config.peer_address().to_owned()];
-    let status = machine.client.status(own, Some(STATUS_TIME)).await;
-    status.is_ok_and(|status| ["healthy", "degraded"].contains(&status.verdict))
+    machine.client.status(own, Some(STATUS_TIME)).await.ok()
+}
+
+fn accepts_changes(status: &Status) -> bool {
+    ["healthy", "degraded"].contains(&status.verdict)
 }
 
 /// Names a step that takes seconds, if a user waits for it.

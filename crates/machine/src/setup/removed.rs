@@ -1,32 +1,71 @@
-//! Lets a removed node join again. Its settings, hooks, timer and saved hosts stay, and its data until the admission.
+//! Lets a former node join again. Its settings, hooks, timer and saved hosts stay, and its data until the admission.
+//!
+//! A node that was off does not know that it is a former one, so the cluster of the invitation decides.
 
 use super::leave::{confirm, wait_for_end};
-use super::{Options, machine::refused, running::STOP_TIME};
-use crate::User;
+use super::machine::{Machine, refused};
+use super::{Options, running::STOP_TIME};
+use crate::{User, system::Service};
 use client::client_files::unusable;
+use client::join::{Greeted, JoinTarget, check_node, is_revoked};
+use client::output::shell_word;
+use identity::join_token::JoinToken;
+use identity::pem_files::{read_certificates, read_key};
+use node::config::MemberFile;
 use node::data_dir::return_to_owner;
 use node::setup::LeavingNode;
+use proto::join::CheckNodeRequest;
 use reports::failure::{Failure, reasons};
 use std::net::{SocketAddr, UdpSocket};
-use std::path::Path;
+use std::time::Duration;
 
-/// Asks, and moves the data of a removed node out of the way. Its name and address become the defaults of `setup`. Returns
-/// the node with the configuration at `path`, if it is no member.
+/// How long a node without a service may take to stop by itself after the cluster has refused it.
+const REFUSED_TIME: Duration = Duration::from_secs(10);
+
+/// The node that this machine was.
+pub(super) struct Earlier {
+    node: LeavingNode,
+    /// Its service, if this command has stopped that.
+    stopped: Option<Service>,
+}
+
+/// Asks, saves the changes that the cluster lacks, and moves the data of a former node out of the way. Its name and address
+/// become the defaults of `setup`. Returns the node of this machine, if it is no member.
 pub(super) async fn set_aside(
-    path: &Path,
+    machine: &Machine,
     setup: &mut Options,
+    token: &JoinToken,
+    greeted: &Greeted,
     user: &impl User,
-) -> Result<Option<LeavingNode>, Failure> {
-    // The setup reports a configuration that cannot be used.
-    let node = match LeavingNode::find(path) {
-        Ok(node) if node.is_removed => node,
-        // An earlier attempt may have been interrupted.
-        other => return Ok(other.ok().filter(|node| node.member.is_none())),
+) -> Result<Option<Earlier>, Failure> {
+    // The setup reports a configuration that cannot be used, and refuses a member.
+    let Ok(node) = LeavingNode::find(&machine.config) else {
+        return Ok(None);
     };
-    let (name, data) = (
-        node.own().map_or("this node", |own| &own.name),
-        node.config.data_dir.display(),
-    );
+    let name = node.own().map_or("this node", |own| &own.name);
+    match &node.member {
+        _ if node.is_removed => {}
+        // An earlier attempt may have been interrupted.
+        None => {
+            return Ok(Some(Earlier {
+                node,
+                stopped: None,
+            }));
+        }
+        Some(_) if !node.has_place() => return Ok(None),
+        Some(member) if member.cluster != greeted.cluster => {
+            let message = format!(
+                "this machine is the node {name} of cluster {} already, and the invitation is for another cluster, so \
+                 nothing was changed: to give up this node and its hosts, run `router-hosts cluster leave`, and join \
+                 again (docs/recovery.md, Former nodes)",
+                member.cluster
+            );
+            return Err(machine.advise(Failure::of(reasons::SETUP, message)));
+        }
+        Some(member) if is_former(&node, member, token, greeted).await? => {}
+        Some(_) => return Ok(None),
+    }
+    let data = node.config.data_dir.display();
     let facts =
         format!("{name} was removed from its cluster, and joining replaces its data in {data}");
     let asks = user.must_confirm(setup.yes).map_err(|_| {
@@ -44,24 +83,104 @@ pub(super) async fn set_aside(
             setup.address = own.address.parse().ok();
         }
     }
-    wait_for_end(&node, STOP_TIME).await?;
-    node.set_aside().map_err(refused)?;
-    Ok(Some(node))
+    let runs = node.is_running().map_err(refused)?;
+    let stopped = machine.service.filter(|it| runs && it.is_installed());
+    stopped.map_or(Ok(()), Service::stop)?;
+    let ends = stopped.is_some() || node.is_removed;
+    wait_for_end(&node, if ends { STOP_TIME } else { REFUSED_TIME }).await?;
+    let earlier = Earlier { node, stopped };
+    if let Err(failure) = save_changes(&earlier.node, token, greeted, user).await {
+        earlier.resume()?;
+        return Err(failure);
+    }
+    earlier.node.set_aside().map_err(refused)?;
+    Ok(Some(earlier))
+}
+
+/// Whether the cluster lacks this node, or has revoked its certificate.
+async fn is_former(
+    node: &LeavingNode,
+    member: &MemberFile,
+    token: &JoinToken,
+    greeted: &Greeted,
+) -> Result<bool, Failure> {
+    let mut target = JoinTarget::from(token);
+    let request = CheckNodeRequest {
+        node: member.id,
+        ..CheckNodeRequest::default()
+    };
+    if check_node(&target, request)
+        .await?
+        .is_some_and(|it| !it.is_member)
+    {
+        return Ok(true);
+    }
+    // Without its files, the node shows no certificate, so none is refused.
+    let tls = &node.config.tls;
+    target.own = read_certificates(&tls.cert)
+        .ok()
+        .zip(read_key(&tls.key).ok());
+    Ok(is_revoked(greeted.endpoint.clone(), &target).await)
+}
+
+/// Saves the hosts and records of a stopped node, unless its cluster has its last change.
+async fn save_changes(
+    node: &LeavingNode,
+    token: &JoinToken,
+    greeted: &Greeted,
+    user: &impl User,
+) -> Result<(), Failure> {
+    let Some(member) = node
+        .member
+        .as_ref()
+        .filter(|it| it.cluster == greeted.cluster)
+    else {
+        return Ok(());
+    };
+    let Some(state) = node.last_state().map_err(refused)? else {
+        return Ok(());
+    };
+    let request = CheckNodeRequest {
+        node: member.id,
+        last_change: state.last_change.answer.revision.get(),
+        last_request: state.last_change.request.as_str().to_owned(),
+    };
+    let checked = check_node(&JoinTarget::from(token), request).await?;
+    // If the cluster cannot tell, only a node that has seen its removal has had the chance to save its changes.
+    if checked.map_or(node.is_removed, |it| it.has_change) {
+        return Ok(());
+    }
+    let file = shell_word(&state.save().map_err(refused)?.to_string_lossy());
+    user.warn(&format!(
+        "this node may have changes that the cluster lacks, so its hosts and records are saved: after it has joined, \
+         compare them with `router-hosts import --dry-run {file}`, import what you need, and delete the file"
+    ));
+    Ok(())
 }
 
 /// Deletes the earlier data after an admission, and puts it back after a refusal.
 pub(super) fn settle<T>(
-    earlier: Option<LeavingNode>,
+    earlier: Option<Earlier>,
     joined: Result<T, Failure>,
 ) -> Result<T, Failure> {
     // The cluster may have admitted the new key, which the next attempt needs.
     let is_open = joined
         .as_ref()
         .is_err_and(|failure| failure.reason == reasons::JOIN_UNANSWERED.reason());
-    if let Some(node) = earlier.filter(|node| !is_open && node.config.data_dir.exists()) {
-        node.settle().map_err(refused)?;
-        let data_dir = &node.config.data_dir;
-        return_to_owner(data_dir).map_err(|cause| unusable(data_dir, &cause))?;
+    if let Some(mut earlier) = earlier.filter(|it| !is_open && it.node.config.data_dir.exists()) {
+        earlier.node.settle().map_err(refused)?;
+        // The setup starts the service of a new node.
+        earlier.stopped = earlier.stopped.filter(|_| joined.is_err());
+        earlier.resume()?;
     }
     joined
+}
+
+impl Earlier {
+    /// Gives the files back to the user of the node, and starts a service that was stopped.
+    fn resume(&self) -> Result<(), Failure> {
+        let data_dir = &self.node.config.data_dir;
+        return_to_owner(data_dir).map_err(|cause| unusable(data_dir, &cause))?;
+        self.stopped.map_or(Ok(()), Service::restart)
+    }
 }
