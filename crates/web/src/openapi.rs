@@ -65,7 +65,7 @@ fn the_committed_openapi_document_is_that_of_the_handlers() {
     }
     assert!(
         generated == OPENAPI,
-        "docs/openapi.json is outdated: run `ROUTER_HOSTS_WRITE=1 cargo test -p web openapi`"
+        "docs/openapi.json is outdated: run `ROUTER_HOSTS_WRITE=1 cargo test --workspace --all-features --lib openapi`"
     );
 }
 

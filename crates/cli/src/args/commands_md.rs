@@ -134,6 +134,6 @@ fn commands_md_equals_the_help() {
     assert!(
         there == reference,
         "docs/commands.md differs from the help: generate it with\n  \
-         ROUTER_HOSTS_WRITE=1 cargo test -p router-hosts --lib commands_md"
+         ROUTER_HOSTS_WRITE=1 cargo test --workspace --all-features --lib commands_md"
     );
 }
