@@ -39,6 +39,6 @@ jobs:
             python3-dnspython python3-pip python3-pytest python3-venv qemu-system-x86 qemu-user-static sshfs unbound
           PIPX_BIN_DIR=/usr/local/bin pipx install schemathesis
           pip install --break-system-packages grpcio-tools
-          cargo install --debug --locked --git "file://$PWD" --rev 959a55c1 --root /opt/released router-hosts
+          cargo install --debug --locked --git "file://$PWD" --rev 69fd3dc1 --root /opt/released router-hosts
       # These runners have only control groups of version 2.
       - run: ROUTER_HOSTS_RELEASED=/opt/released/bin/router-hosts tests/nightly.sh 120 --without-cgroups
