@@ -35,7 +35,9 @@ for other in identity raft-store cluster monitoring node client testbed router-h
 for other in identity raft-store cluster node client clap indicatif terminal_size; do uses_not reports "$other"; done
 for other in raft-store monitoring node testbed router-hosts openraft sled; do uses_not client "$other"; done
 for other in raft-store node router-hosts openraft sled; do uses_not testbed "$other" --all-features; done
-for other in node raft-store openraft sled; do uses_not router-hosts "$other" --no-default-features; done
+for other in web testbed router-hosts; do uses_not machine "$other"; done
+uses_not machine clap --depth 1 # only `client` may bring it
+for other in machine node raft-store openraft sled; do uses_not router-hosts "$other" --no-default-features; done
 uses_not router-hosts testbed --no-default-features --features web
 uses_not router-hosts web --no-default-features --features node
 uses_not router-hosts test-support --all-features
@@ -67,6 +69,11 @@ only 'EncodedProposal::of_change(' crates/cluster/src/leader.rs
 # The second file changes a copy, which a node saves before it gives up its log.
 only 'projection.apply(' crates/raft-store/src/state_machine/applier.rs crates/raft-store/src/state_machine/log_tail.rs
 only 'append_membership(' crates/node/src/membership.rs
+
+if grep -rnE 'Output|to_stderr|std(in|out|err)\(\)' crates/machine/src; then
+    echo "machine must ask and print through its trait \`User\`" >&2
+    exit 1
+fi
 
 # Without this configuration, proptest draws a new seed for each run.
 if grep -rn -A1 --include='*.rs' 'proptest! {' crates proto | grep -E '^[^:]+\.rs-[0-9]+-' | grep -v 'test_support::cases('; then
