@@ -26,6 +26,9 @@ use std::process::ExitCode;
 /// How many backups a new schedule keeps without `--keep`.
 const KEEP: u32 = 14;
 
+/// The first record format in which a schedule has its number of backups.
+const KEEP_FORMAT: u32 = 14;
+
 pub(super) fn run(arguments: &Schedule, global: &Global) -> ExitCode {
     let Some(directory) = &arguments.directory else {
         return match arguments.off {
@@ -135,7 +138,15 @@ pub(super) async fn store_timer(
         old.as_ref().and_then(|it| it.keep),
         scheduled_keep(&directory),
     );
-    if lacks_schedule || (old.is_some() && known.is_none() && timer.is_some()) {
+    // Before the upgrade, the timers of two machines would take the schedule from each other every day.
+    let can_add_number = old.is_some()
+        && known.is_none()
+        && timer.is_some()
+        && match client.require_format(KEEP_FORMAT, "numbers").await {
+            Err(failure) if is_of_old_node(&failure) => false,
+            checked => checked.map(|()| true)?,
+        };
+    if lacks_schedule || can_add_number {
         let within = old.map(|it| it.within_seconds);
         store(directory, within, known.max(timer), client, output).await?;
     }
