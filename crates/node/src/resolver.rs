@@ -24,6 +24,7 @@ use futures::future::{join, join_all, try_join};
 use hosts::{Hostname, RecordType, Revision};
 use monitoring::resolver::{ResolverState, Wrong};
 use publish::Written;
+use publish::hooks::{Event, HookReport, HookResult};
 use publish::limits::{HOOK_REPEAT, HOOK_REPEAT_MAX};
 use raft_store::blocking::run_blocking;
 use std::collections::{BTreeMap, BTreeSet};
@@ -61,6 +62,7 @@ pub(crate) struct ResolverCheck {
     pub(crate) state: watch::Sender<ResolverState>,
     /// Makes the hooks for a written file run again.
     pub(crate) run_hooks: Arc<Notify>,
+    pub(crate) hook_reports: watch::Receiver<Vec<HookReport>>,
 }
 
 /// The state of the task between its attempts.
@@ -143,6 +145,14 @@ impl ResolverCheck {
         while connect(&*self.comparer.network, address).await.is_ok() {
             sleep(LIVENESS).await;
         }
+    }
+
+    /// Whether the last run of a hook for a written file has failed.
+    fn has_failed_hook(&self) -> bool {
+        let reports = self.hook_reports.borrow();
+        let for_files = reports.iter().filter(|it| it.event == Event::Success);
+        let mut last_runs = for_files.filter_map(|it| it.last.as_ref());
+        last_runs.any(|run| run.result != HookResult::Succeeded)
     }
 
     /// The names that cannot stand for the hosts file, because the resolver has them from elsewhere.
@@ -305,6 +315,12 @@ impl Rounds<'_> {
                 earlier.map(|(_, since)| *since).min().unwrap_or(began),
             )
         };
+        let is_back =
+            self.failing.contains_key(&Path::Resolver) && !wrong.contains_key(&Path::Resolver);
+        if is_back && self.task.has_failed_hook() {
+            // The hook has probably failed for lack of the resolver, and its own next run may be minutes away.
+            self.task.run_hooks.notify_one();
+        }
         self.failing = wrong.keys().map(since).collect();
         *self.task.comparer.queries.failing.lock() = wrong.keys().copied().collect();
         let (mut is_repaired, mut is_reported) = (false, false);

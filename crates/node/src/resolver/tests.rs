@@ -7,6 +7,7 @@ use dns::{Asker, Transport, View, Zones};
 use futures::future::BoxFuture;
 use hosts::{Command, Decision, HostFields, Names, Projection, Stamp, Timestamp, decide};
 use publish::Work;
+use publish::hooks::HookRun;
 use publish::resolver_settings::ResolverSettings;
 use raft_store::Applied;
 use std::io;
@@ -112,6 +113,7 @@ struct Lab {
     settings: watch::Sender<Option<Arc<ResolverSettings>>>,
     state: watch::Receiver<ResolverState>,
     run_hooks: Arc<Notify>,
+    hook_reports: watch::Sender<Vec<HookReport>>,
 }
 
 const DB: &str = "db.lan A 10.0.0.7";
@@ -127,6 +129,7 @@ impl Lab {
             settings: watch::Sender::default(),
             state: state.subscribe(),
             run_hooks: Arc::default(),
+            hook_reports: watch::Sender::default(),
         };
         let comparer = Comparer {
             own: watch::channel(None).1,
@@ -150,6 +153,7 @@ impl Lab {
             written: lab.written.subscribe(),
             state,
             run_hooks: Arc::clone(&lab.run_hooks),
+            hook_reports: lab.hook_reports.subscribe(),
         };
         let test = async {
             lab.answer(DB);
@@ -217,6 +221,42 @@ async fn a_wrong_answer_is_reported_after_five_seconds_and_repeats_the_hooks() {
         assert_eq!((seconds, state.answered), (5, Some(Revision::new(2))));
     })
     .await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_failed_hook_runs_again_as_soon_as_the_resolver_is_back() {
+    for (result, runs) in [
+        (HookResult::Exited(1), true),
+        (HookResult::Succeeded, false),
+    ] {
+        Lab::run(async |lab| {
+            lab.hook_reports.send_replace(vec![HookReport {
+                name: "reload".into(),
+                event: Event::Success,
+                last: Some(HookRun {
+                    revision: Revision::new(1),
+                    result,
+                    left_behind: false,
+                    last_line: String::new(),
+                    took: Duration::ZERO,
+                    coalesced: 0,
+                }),
+                has_succeeded_before: false,
+                is_outdated: false,
+                runs: 1,
+                failures: runs.into(),
+            }]);
+            lab.set(Behaviour::Stopped);
+            // After the third repetition, the next one is 40 s away.
+            for _ in 0..3 {
+                lab.run_hooks.notified().await;
+            }
+            lab.answer(DB);
+            let again = tokio::time::timeout(Duration::from_secs(6), lab.run_hooks.notified());
+            assert_eq!(again.await.is_ok(), runs);
+        })
+        .await;
+    }
 }
 
 #[tokio::test(start_paused = true)]

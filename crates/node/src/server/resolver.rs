@@ -63,6 +63,7 @@ pub(super) fn build(
             written,
             state,
             run_hooks: Arc::clone(&file.run_hooks),
+            hook_reports: file.hook_reports.subscribe(),
         }
     });
     (comparer, check)
