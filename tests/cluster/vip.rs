@@ -1,5 +1,6 @@
 //! Virtual addresses. This file has `vip check`, the script of keepalived, without any node.
 
+mod mistakes;
 mod moves;
 
 use std::net::{SocketAddr, UdpSocket};

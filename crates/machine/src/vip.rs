@@ -1,20 +1,24 @@
 //! The virtual addresses of this machine, which keepalived holds. Nothing here needs a node or a majority.
 
 mod admission;
+mod dhcp;
 mod keepalived;
+mod mistakes;
 mod report;
 mod service;
 
 pub use keepalived::run;
 pub use report::{VipAdded, VipRemoved};
 
+use crate::User;
 use crate::resolver::find::{Kind, Resolver};
-use crate::system::{Service, is_openwrt, require_root};
+use crate::system::{Service, require_root};
 use client::client_files::{ClientFiles, absolute, unusable};
 use client::command::in_one_thread;
 use client::settings::SYSTEM_DIRECTORY;
+use client::signals::Interrupt;
 use client::{Client, atomic_file};
-use node::vip::{self, Interfaces, Vip};
+use node::vip::{self, Interfaces, Vip, vrrp::Listener};
 use reports::failure::{Failure, reasons};
 use reports::status::NodeStatus;
 use std::fs;
@@ -79,6 +83,10 @@ impl Settings {
         })
     }
 
+    fn has_node(&self) -> bool {
+        self.path.with_file_name("node.toml").exists()
+    }
+
     /// A client of the cluster, with the nodes; `None` if no node answers.
     async fn cluster(&self) -> Option<(Client, Vec<NodeStatus>)> {
         let files = ClientFiles::new(atomic_file::directory(&self.path));
@@ -139,7 +147,8 @@ pub struct Add {
 pub fn add<P>(
     settings: Settings,
     arguments: &Add,
-    progress: impl FnOnce() -> P,
+    user: &impl User,
+    progress: impl Fn() -> P,
 ) -> Result<VipAdded, Failure> {
     let (interfaces, address) = (Interfaces::list(), arguments.address);
     let before = settings.all.iter().find(|it| it.address == address);
@@ -166,12 +175,39 @@ pub fn add<P>(
     };
     let all = [settings.without(address), vec![new.clone()]].concat();
     vip::text(&all).map_err(Failure::usage)?;
-    keepalived::check()?;
-    let bar = progress();
+    let mut warnings = Vec::from_iter(keepalived::age_warning(&keepalived::check()?.0));
+    let (bar, listener) = (progress(), Listener::open(own));
     let is_here = interfaces.have(address.into());
     let free = admission::check_free(&new, is_here, resolver.as_ref(), &settings);
     let nodes = in_one_thread(free)?;
     admission::try_resolver(&new, own, is_here, resolver.as_ref())?;
+    match listener.and_then(Listener::heard) {
+        Ok(mut heard) => {
+            heard.retain(|it| interfaces.lan_of(it.from).is_some_and(|it| it.1.ip == own));
+            warnings.extend(mistakes::check_id(&new, before.is_some(), &heard)?);
+        }
+        Err(cause) => warnings.push(format!(
+            "cannot test whether the id of VRRP is free: {cause}"
+        )),
+    }
+    let others = Vec::from_iter(nodes.iter().filter(|it| !is_own_node(it, &interfaces)));
+    warnings.extend(mistakes::of_ipv6(&new, &others, &interfaces));
+    if nodes.is_empty() && !settings.has_node() {
+        warnings.push(format!(
+            "this machine is no node, so no other one can share the address: {SET_UP}"
+        ));
+    }
+    drop(bar);
+    warnings.iter().for_each(|it| user.warn(it));
+    let other_address = mistakes::other_address(&new, &nodes, &interfaces);
+    if let Some((other, node)) = other_address {
+        confirm_second(
+            address,
+            &format!("{node} has {other} in this network"),
+            user,
+        )?;
+    }
+    let bar = progress();
     settings.replace(&all)?;
     let is_held_elsewhere = !is_here && is_held(&nodes, address);
     let is_started = || {
@@ -192,27 +228,43 @@ pub fn add<P>(
     }
     drop(bar);
     let lacks = |node: &&NodeStatus| {
-        node.resolver.is_some()
-            && state_on(node, address).is_none()
-            && !is_own_node(node, &interfaces)
+        other_address.is_none() && node.resolver.is_some() && state_on(node, address).is_none()
     };
+    let (dhcp_setting, dhcp_commands) = dhcp::advice(&new, resolver.as_ref());
     Ok(VipAdded {
         address,
         interface: new.interface,
         resolver: resolver.map_or(Kind::Other, |it| it.kind).to_string(),
         is_running: settings.service.is_some(),
-        missing_on: nodes
-            .iter()
+        missing_on: others
+            .into_iter()
             .filter(lacks)
             .map(|node| node.name.clone())
             .collect(),
-        dhcp_setting: match is_openwrt() {
-            true => format!("uci add_list dhcp.lan.dhcp_option=6,{address}"),
-            false => format!("dhcp-option=option:dns-server,{address}"),
-        },
+        dhcp_setting,
+        dhcp_commands,
         config: settings.path,
     })
 }
+
+/// Asks about a second address in one network, which is probably a typo. A script gets a warning.
+fn confirm_second(address: Ipv4Addr, fact: &str, user: &impl User) -> Result<(), Failure> {
+    if user.must_confirm(false).is_err() {
+        user.warn(&format!(
+            "{fact}: if {address} is a typo, run `router-hosts vip remove {address} --force`"
+        ));
+        return Ok(());
+    }
+    let question = format!("{fact}. Add {address} as a second address?");
+    match in_one_thread(async { user.affirms(&question, &mut Interrupt::watch()).await })? {
+        true => Ok(()),
+        false => Err(Failure::of(reasons::INTERRUPTED, "nothing was changed")),
+    }
+}
+
+/// The advice for a machine that is no node.
+const SET_UP: &str =
+    "run `router-hosts cluster init` on the first machine, and `cluster join` on the others";
 
 /// How long keepalived may take to start, and a machine to take the address.
 const START_TIME: Duration = Duration::from_secs(15);

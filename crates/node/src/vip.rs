@@ -2,6 +2,8 @@
 //!
 //! keepalived moves the addresses. The node only reports on them. All functions block.
 
+pub mod vrrp;
+
 use if_addrs::{IfAddr, Ifv4Addr};
 use proto::cluster::{VirtualAddress, virtual_address::State};
 use rustix::io::Errno;
@@ -10,9 +12,9 @@ use serde::{Deserialize, Serialize};
 use std::io::{self, ErrorKind, Read as _};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
 use std::num::NonZeroU8;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
-use std::{fs, thread};
+use std::{env, fs, thread};
 
 /// The name of the file beside `node.toml`.
 pub const FILE: &str = "vip.toml";
@@ -139,10 +141,11 @@ impl Vip {
 
     fn state(&self, interfaces: &Interfaces, is_running: bool) -> (State, String) {
         if !is_running {
-            return (
-                State::Stopped,
-                "the service router-hosts-vip does not run".to_owned(),
-            );
+            let cause = match keepalived() {
+                Some(_) => "the service router-hosts-vip does not run",
+                None => "keepalived is not installed",
+            };
+            return (State::Stopped, cause.to_owned());
         }
         let Some((_, own)) = interfaces.lan_of(self.address) else {
             return (
@@ -180,6 +183,14 @@ pub fn states(all: &[Vip]) -> Vec<VirtualAddress> {
         }
     };
     all.iter().map(state).collect()
+}
+
+/// The path of keepalived, if it is installed.
+pub fn keepalived() -> Option<PathBuf> {
+    let path = env::var_os("PATH").unwrap_or_default();
+    let directories = env::split_paths(&path).chain(["/usr/sbin".into()]);
+    let mut paths = directories.map(|it| it.join("keepalived"));
+    paths.find(|it| it.is_file())
 }
 
 /// Whether the keepalived of `vip run` runs.

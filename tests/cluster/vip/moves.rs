@@ -9,7 +9,7 @@ use serde_json::json;
 use crate::support::namespaces::Machine;
 use crate::support::{Switch, wait_for};
 
-const ADD: &str = "router-hosts vip add 192.168.1.53";
+pub(super) const ADD: &str = "router-hosts vip add 192.168.1.53";
 const HOLDS: &str = "ip -4 address show | grep -q 192.168.1.53/32";
 
 /// Appends the time and the text of each answer to /tmp/answers.
@@ -28,7 +28,7 @@ while True:
 ' >>/tmp/answers 2>&1 </dev/null &"#;
 
 /// A machine whose dnsmasq answers `who.test` with the last digit of `number`, and has no upstream server.
-fn with_resolver(switch: &Switch, number: u8) -> Machine {
+pub(super) fn with_resolver(switch: &Switch, number: u8) -> Machine {
     let machine = switch.add_machine(number);
     machine.run(&format!(
         "echo n{number} >/proc/sys/kernel/hostname; mkdir /var/lib/misc

@@ -34,6 +34,7 @@ pub mod sessions;
 pub mod snapshot;
 pub mod status_line;
 pub mod urls;
+pub mod vrrp;
 pub mod wire_messages;
 
 /// A fuzz target.
@@ -83,6 +84,7 @@ pub const TARGETS: &[Target] = &[
     target("tokens", files::tokens::run),
     target("urls", urls::run),
     target("vip_file", files::vip_file::run),
+    target("vrrp", vrrp::run),
     target("wire_messages", wire_messages::run),
 ];
 

@@ -1,6 +1,6 @@
 //! Tests an address before `vip add` stores it: nothing else has it, and the resolver answers there.
 
-use super::{Settings, is_held, state_on};
+use super::{SET_UP, Settings, is_held, state_on};
 use crate::resolver::find::{Kind, Resolver};
 use crate::system::run;
 use client::{Client, View};
@@ -68,6 +68,12 @@ pub(super) async fn check_free(
         }
         if !is_answered || is_held(&nodes, address) {
             return Ok(nodes);
+        }
+        if nodes.is_empty() && !settings.has_node() {
+            let message = format!(
+                "{address} is in use, maybe by the machine that is to share it: this machine is no node, so it cannot tell"
+            );
+            return Err(Failure::of(reasons::VIP_IN_USE, message).hint(SET_UP));
         }
         if Instant::now() > end {
             return taken("a device answers for it, and no node that answers holds it");
@@ -181,7 +187,10 @@ pub(super) fn try_resolver(
             new.address
         ),
         _ if has("bind-interfaces") => "replace `bind-interfaces` by `bind-dynamic`".to_owned(),
-        _ => "let the resolver listen at all addresses".to_owned(),
+        _ => format!(
+            "let the resolver listen at all addresses (Knot Resolver: `net.listen('{}', 53, {{freebind=true}})`)",
+            new.address
+        ),
     };
     answer.map_err(|_| {
         silent(

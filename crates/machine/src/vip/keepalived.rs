@@ -72,17 +72,12 @@ pub(super) fn release(all: &[Vip]) -> Result<(), Failure> {
 
 /// The paths of keepalived and of this program.
 pub(super) fn check() -> Result<(PathBuf, String), Failure> {
-    let path = env::var_os("PATH").unwrap_or_default();
-    let directories = env::split_paths(&path).chain(["/usr/sbin".into()]);
-    let keepalived = directories
-        .map(|it| it.join("keepalived"))
-        .find(|it| it.is_file());
-    let install = if is_openwrt() {
-        "opkg install keepalived"
-    } else {
-        "apt install keepalived"
+    let install = match is_openwrt() {
+        true if Path::new("/bin/opkg").exists() => "opkg update && opkg install keepalived",
+        true => "apk update && apk add keepalived",
+        false => "apt install keepalived",
     };
-    let keepalived = keepalived.ok_or_else(|| {
+    let keepalived = vip::keepalived().ok_or_else(|| {
         Failure::of(reasons::VIP, "keepalived is not installed")
             .hint(format!("run `{install}`, and this command again"))
     })?;
@@ -101,6 +96,18 @@ pub(super) fn check() -> Result<(PathBuf, String), Failure> {
             "keepalived cannot run this program at its path: install it in /usr/bin",
         )),
     }
+}
+
+/// A warning if this keepalived is older than 2.1, which may lack keywords of the configuration.
+pub(super) fn age_warning(keepalived: &Path) -> Option<String> {
+    let shown = Command::new(keepalived).arg("--version").output().ok()?;
+    let shown = String::from_utf8_lossy(&shown.stderr);
+    let (version, _) = shown.strip_prefix("Keepalived v")?.split_once(' ')?;
+    (version.starts_with("1.") || version.starts_with("2.0.")).then(|| {
+        format!(
+            "keepalived {version} may ignore a part of its settings: install version 2.1 or newer"
+        )
+    })
 }
 
 fn configuration(all: &[Vip], program: &str, health: Option<SocketAddr>) -> String {

@@ -18,6 +18,8 @@ pub struct VipAdded {
     /// The other nodes with a resolver that lack the address.
     pub(crate) missing_on: Vec<String>,
     pub(crate) dhcp_setting: String,
+    /// The commands that follow that setting on this machine.
+    pub(crate) dhcp_commands: Vec<String>,
     pub(crate) config: PathBuf,
 }
 
@@ -52,9 +54,17 @@ impl Report for VipAdded {
                 self.missing_on.join(" and ")
             );
         }
-        harmless(&format!(
-            "{text}Give devices only this DNS server, in the settings of the DHCP server:\n  {dhcp_setting}\n"
-        ))
+        text += &format!(
+            "Give devices only this DNS server, in the settings of the DHCP server:\n  {dhcp_setting}\n"
+        );
+        text += &match self.dhcp_commands.is_empty() {
+            true => {
+                "Then restart that server. Let the router announce no other DNS server for IPv6.\n"
+                    .to_owned()
+            }
+            false => format!("  {}\n", self.dhcp_commands.join("\n  ")),
+        };
+        harmless(&text)
     }
 }
 

@@ -14,6 +14,8 @@ pub struct Vip {
     pub address: String,
     /// Its interface.
     pub interface: String,
+    /// The second address, which moves with the first.
+    pub ipv6: Option<String>,
     /// `holds`, `standby`, `unfit`, `stopped` or `unknown`.
     pub state: &'static str,
     /// Why the machine is unfit or stopped.
@@ -32,6 +34,7 @@ impl From<pb::VirtualAddress> for Vip {
             },
             address: message.address,
             interface: message.interface,
+            ipv6: some(message.ipv6),
             cause: some(message.cause),
         }
     }

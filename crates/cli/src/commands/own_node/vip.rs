@@ -1,5 +1,6 @@
 //! Runs the `vip` commands that work on this machine.
 
+use super::terminal::Terminal;
 use crate::args::own_node::vip::{Change, Keepalived, Place};
 use client::command::{ended, log, output_without_settings};
 use client::flags::Global;
@@ -25,7 +26,11 @@ pub(in crate::commands) fn change(command: Change, global: &Global) -> ExitCode 
                 router_id,
             };
             settings(place)
-                .and_then(|all| vip::add(all, &new, || output.waiting("testing the address")))
+                .and_then(|all| {
+                    vip::add(all, &new, &Terminal(&output), || {
+                        output.waiting("testing the address")
+                    })
+                })
                 .and_then(|added| output.report(&added))
         }
         Change::Remove {

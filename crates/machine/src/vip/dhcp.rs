@@ -1,0 +1,102 @@
+//! The settings with which a DHCP server gives a virtual address to the devices of its network.
+
+use crate::resolver::find::Resolver;
+use crate::system::is_openwrt;
+use node::vip::Vip;
+use std::process::Command;
+
+/// The setting, and the commands after it. They are only printed.
+pub(super) fn advice(vip: &Vip, resolver: Option<&Resolver>) -> (String, Vec<String>) {
+    let of_uci = is_openwrt().then(|| of_openwrt(vip, &uci_show("network"), &uci_show("dhcp")));
+    of_uci.flatten().unwrap_or_else(|| {
+        // dnsmasq tags a request with the name of its interface. A DHCP server on another machine has other names.
+        let tag = match resolver.is_some_and(|it| it.settings.has("dhcp-range")) && !is_openwrt() {
+            true => format!("tag:{},", vip.interface),
+            false => String::new(),
+        };
+        let setting = format!("dhcp-option={tag}option:dns-server,{}", vip.address);
+        (setting, Vec::new())
+    })
+}
+
+/// The settings of a package; empty if `uci` cannot show them, which leads to the general advice.
+fn uci_show(package: &str) -> String {
+    let shown = Command::new("uci").args(["-X", "show", package]).output();
+    String::from_utf8_lossy(&shown.map(|it| it.stdout).unwrap_or_default()).into_owned()
+}
+
+/// The advice from the output of `uci show`; `None` if this router serves no DHCP on the interface.
+fn of_openwrt(vip: &Vip, network: &str, dhcp: &str) -> Option<(String, Vec<String>)> {
+    let (address, interface) = (vip.address, &*vip.interface);
+    // Before version 21, a network has `ifname`, and its bridge is named after the network.
+    let networks = ["device", "ifname"].map(|option| sections(network, option, interface));
+    let mut networks = networks
+        .concat()
+        .into_iter()
+        .chain(interface.strip_prefix("br-"));
+    let section = networks.find_map(|name| sections(dhcp, "interface", name).pop())?;
+    let has = |option, value| sections(dhcp, option, value).contains(&section);
+    if has("ignore", "1") {
+        return None;
+    }
+    // odhcpd announces the router itself as the DNS server for IPv6, unless its list `dns` has another one.
+    let announces = has("ra", "server") || has("dhcpv6", "server");
+    let for_ipv6 = announces.then(|| match vip.ipv6 {
+        Some(ip) => format!("uci add_list dhcp.{section}.dns={ip}"),
+        None => format!("uci set dhcp.{section}.dns_service=0"),
+    });
+    let mut commands = Vec::from_iter(for_ipv6);
+    commands.extend(["uci commit dhcp", "/etc/init.d/dnsmasq restart"].map(str::to_owned));
+    commands.extend(announces.then(|| "/etc/init.d/odhcpd restart".to_owned()));
+    let setting = format!("uci add_list dhcp.{section}.dhcp_option=6,{address}");
+    Some((setting, commands))
+}
+
+/// The names of the sections in which `option` has `value`. `uci` permits only letters, digits and `_` in a name.
+fn sections<'t>(shown: &'t str, option: &str, value: &str) -> Vec<&'t str> {
+    let end = format!(".{option}='{value}'");
+    let name = |line: &'t str| Some(line.strip_suffix(&end)?.split_once('.')?.1);
+    shown.lines().filter_map(name).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const NETWORK: &str =
+        "network.lan.device='br-lan'\nnetwork.visitors.device='eth0.20'\nnetwork.ap.device='eth1'";
+    const DHCP: &str = "dhcp.lan.interface='lan'\ndhcp.lan.ra='server'\ndhcp.cfg04fe.interface='visitors'\n\
+        dhcp.ap.interface='ap'\ndhcp.ap.ignore='1'\ndhcp.old.interface='old'";
+
+    fn lines(interface: &str, ipv6: &str) -> Option<String> {
+        let text = format!(
+            "[[vip]]\naddress = '10.0.0.53'\nrouter_id = 1\ninterface = '{interface}'\n{ipv6}"
+        );
+        let vip = node::vip::parse(&text).unwrap().remove(0);
+        let (setting, commands) = of_openwrt(&vip, NETWORK, DHCP)?;
+        Some(format!("{setting}; {}", commands.join("; ")))
+    }
+
+    #[test]
+    fn the_advice_for_openwrt_changes_only_the_network_of_the_address() {
+        assert_eq!(
+            lines("eth0.20", "").unwrap(),
+            "uci add_list dhcp.cfg04fe.dhcp_option=6,10.0.0.53; uci commit dhcp; /etc/init.d/dnsmasq restart"
+        );
+        assert!(
+            lines("br-old", "")
+                .unwrap()
+                .contains(" dhcp.old.dhcp_option")
+        );
+        assert_eq!((lines("eth1", ""), lines("eth2", "")), (None, None));
+    }
+
+    #[test]
+    fn a_router_that_announces_itself_for_ipv6_is_told_to_stop() {
+        let alone = lines("br-lan", "").unwrap();
+        assert!(alone.contains("; uci set dhcp.lan.dns_service=0; uci commit"));
+        assert!(alone.ends_with("odhcpd restart"));
+        let second = lines("br-lan", "ipv6 = 'fd00::53'").unwrap();
+        assert!(second.contains("; uci add_list dhcp.lan.dns=fd00::53; uci commit"));
+    }
+}

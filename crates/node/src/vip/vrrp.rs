@@ -1,0 +1,90 @@
+//! Listens to the advertisements of VRRP groups (RFC 3768 and RFC 9568, section 5 of each). It sends none.
+
+use rustix::net::{AddressFamily, Protocol, SocketFlags, SocketType, socket_with};
+use std::io::{self, ErrorKind};
+use std::net::{Ipv4Addr, UdpSocket};
+use std::num::NonZeroU32;
+use std::time::{Duration, Instant};
+
+/// What the holder of a group announces.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Advertisement {
+    /// The holder.
+    pub from: Ipv4Addr,
+    /// The version of VRRP: 2 or 3.
+    pub version: u8,
+    /// The id of the group.
+    pub router_id: u8,
+    /// The addresses of the group.
+    pub addresses: Vec<Ipv4Addr>,
+}
+
+impl Advertisement {
+    /// Reads an IPv4 packet with its header; `None` if it is no complete advertisement.
+    pub fn parse(packet: &[u8]) -> Option<Self> {
+        let from = *packet.get(12..)?.first_chunk::<4>()?;
+        let body = packet.get(usize::from(packet.first()? & 0x0f) * 4..)?;
+        let (&[kind, router_id, _, count, ..], rest) = body.split_first_chunk::<8>()?;
+        let addresses = rest.as_chunks::<4>().0.get(..count.into())?;
+        matches!(kind, 0x21 | 0x31).then(|| Self {
+            from: from.into(),
+            version: kind >> 4,
+            router_id,
+            addresses: addresses.iter().copied().map(Ipv4Addr::from).collect(),
+        })
+    }
+}
+
+/// A socket in which the kernel collects advertisements.
+#[derive(Debug)]
+pub struct Listener {
+    /// A raw socket; this type only lends it its methods.
+    socket: UdpSocket,
+    end: Instant,
+}
+
+impl Listener {
+    /// Begins to listen on the interface with the address `own`.
+    ///
+    /// # Errors
+    /// The process may not open raw sockets.
+    pub fn open(own: Ipv4Addr) -> io::Result<Self> {
+        let protocol = NonZeroU32::new(PROTOCOL).map(Protocol::from_raw);
+        let (family, kind) = (AddressFamily::INET, SocketType::RAW);
+        let socket = UdpSocket::from(socket_with(family, kind, SocketFlags::CLOEXEC, protocol)?);
+        socket.join_multicast_v4(&GROUP, &own)?;
+        socket.set_read_timeout(Some(Duration::from_millis(50)))?;
+        let end = Instant::now() + LISTEN_TIME;
+        Ok(Self { socket, end })
+    }
+
+    /// Waits for the end of the time to listen, and returns the different advertisements. Some may be of other interfaces.
+    ///
+    /// # Errors
+    /// The socket cannot be read.
+    pub fn heard(self) -> io::Result<Vec<Advertisement>> {
+        let (mut all, mut packet) = (Vec::new(), [0; 1500]);
+        for _ in 0..READS_MAX {
+            match self.socket.recv(&mut packet) {
+                Ok(length) => {
+                    let read = packet.get(..length).and_then(Advertisement::parse);
+                    let new = read.filter(|it| !all.contains(it));
+                    all.extend(new);
+                }
+                Err(cause) if cause.kind() != ErrorKind::WouldBlock => return Err(cause),
+                Err(_) if Instant::now() >= self.end => break,
+                Err(_) => {}
+            }
+        }
+        Ok(all)
+    }
+}
+
+const PROTOCOL: u32 = 112;
+const GROUP: Ipv4Addr = Ipv4Addr::new(224, 0, 0, 18);
+
+/// A group advertises once a second by default, and one advertisement may be lost.
+const LISTEN_TIME: Duration = Duration::from_millis(2200);
+
+/// Ends the listening in a network that is never quiet: each read takes at most 50 ms.
+const READS_MAX: usize = 500;
