@@ -1,4 +1,4 @@
-//! Alarms: the problems of which the operator is told, and the rules for telling. `node` has the tasks that tell.
+//! Alarms: the problems that are sent to the operator, and the rules for sending them. `node` has the tasks.
 //!
 //! ```text
 //!                            ┌─► hooks ─────────► a command, and a line in the file ALARMS

@@ -95,7 +95,7 @@ impl AlarmKind {
         }
     }
 
-    /// How long such a problem lasts before a hook or a destination with this `after` is told. Clients notice a moved
+    /// How long such a problem lasts before it is sent to a hook or destination with this `after`. Clients notice a moved
     /// name at once, and a majority has confirmed its verdict. A schedule of backups has a time limit of its own.
     pub const fn wait(self, after: Duration) -> Duration {
         match self {
@@ -147,7 +147,7 @@ impl fmt::Display for OpenAlarm {
     }
 }
 
-/// What a hook or a destination is told.
+/// The message for a hook or a destination.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Message {
     /// The alarm that the message is about.

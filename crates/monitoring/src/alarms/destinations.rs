@@ -16,7 +16,7 @@ use tokio::time::Instant;
 /// A request to a destination.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Post {
-    /// What the destination is told.
+    /// The message for the destination.
     pub message: Message,
     /// The counter of the alarm's note after the delivery. A heartbeat has no note.
     counter: Option<u64>,

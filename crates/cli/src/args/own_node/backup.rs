@@ -8,10 +8,10 @@ pub(crate) struct Schedule {
     /// An existing directory, best on another machine [default: show the schedule]
     #[arg(value_name = "DIR")]
     pub(crate) directory: Option<PathBuf>,
-    /// Raise an alarm if a change has no backup for so long [default: as before, or 2d]
+    /// Raise an alarm if a change has no backup for so long [default: unchanged, or 2d]
     #[arg(long, value_name = "TIME", requires = "directory", value_parser = client::flags::parse_duration)]
     pub(crate) within: Option<std::time::Duration>,
-    /// Backups of this cluster to keep [default: as before, or 14]
+    /// Backups of this cluster to keep [default: unchanged, or 14]
     #[arg(long, value_name = "N", requires = "directory", value_parser = clap::value_parser!(u32).range(1..))]
     pub(crate) keep: Option<u32>,
     /// Install nothing; print a line for a crontab
