@@ -133,9 +133,11 @@ scenario('the card of DNS servers has the nodes with a resolver, or else their v
   await signIn(page, 'nodes');
   const card = page.locator('.card', { has: page.getByRole('heading', { name: 'DNS servers' }) });
   await sees(card, /give devices 192\.168\.1\.11 and 192\.168\.1\.12\. .*vip add/);
-  vips = [[{ ...vip, state: 'holds' }], [{ ...vip, state: 'unfit', cause: 'its resolver does not answer' }]];
+  vips = [[{ ...vip, state: 'holds', rank: 220 }], [{ ...vip, state: 'unfit', cause: 'its resolver does not answer' }]];
   await sees(card, /give devices 192\.168\.1\.53\.$/);
-  assert.deepEqual(await card.getByRole('cell').allInnerTexts(), ['n1', 'eth0', 'Holds it', 'n2', 'eth0', 'Its resolver does not answer']);
+  assert.deepEqual(await card.getByRole('cell').allInnerTexts(), ['n1', 'eth0', '220', 'Holds it', 'n2', 'eth0', '–', 'Its resolver does not answer']);
+  vips[1] = [{ ...vip, state: 'standby', unanswered: true }];
+  await sees(card.getByRole('cell').last(), /Gets no answers from the address/);
 });
 
 scenario('each problem has one line, the worst first, with links instead of commands and without long numbers', async (test) => {

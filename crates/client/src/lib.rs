@@ -14,6 +14,7 @@ mod connect;
 mod discovery;
 pub mod endpoint;
 pub mod flags;
+pub mod health_port;
 pub mod join;
 pub mod joined;
 mod known_nodes;

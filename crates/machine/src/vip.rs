@@ -4,10 +4,13 @@ mod admission;
 mod dhcp;
 mod keepalived;
 mod mistakes;
+mod questions;
+mod rank;
 mod report;
+mod rounds;
 mod service;
 
-pub use keepalived::run;
+pub use keepalived::{become_keepalived, run};
 pub use report::{VipAdded, VipRemoved};
 
 use crate::User;
@@ -15,10 +18,12 @@ use crate::resolver::find::{Kind, Resolver};
 use crate::system::{Service, require_root};
 use client::client_files::{ClientFiles, absolute, unusable};
 use client::command::in_one_thread;
+use client::output::shell_word;
 use client::settings::SYSTEM_DIRECTORY;
 use client::signals::Interrupt;
 use client::{Client, atomic_file};
 use node::vip::{self, Interfaces, Vip, vrrp::Listener};
+use questions::Asker;
 use reports::failure::{Failure, reasons};
 use reports::status::NodeStatus;
 use std::fs;
@@ -33,9 +38,17 @@ pub fn check(mut address: SocketAddr, beside: bool, pihole: bool) -> Result<(), 
     if let (IpAddr::V4(ip), true) = (address.ip(), beside) {
         address.set_ip(lan_of(&Interfaces::list(), ip)?.1.into());
     }
-    vip::ask(address, None, pihole).map_err(|cause| {
-        let message = format!("the resolver at {address} does not answer: {cause}");
-        Failure::of(reasons::RESOLVER_SILENT, message)
+    ask(address, None, pihole)
+}
+
+/// Asks the resolver at `address` once, maybe `from` an address.
+fn ask(address: SocketAddr, from: Option<IpAddr>, pihole: bool) -> Result<(), Failure> {
+    in_one_thread(async {
+        let answer = Asker::once(pihole).ask(address, from).await;
+        answer.map_err(|cause| {
+            let message = format!("the resolver at {address} does not answer: {cause}");
+            Failure::of(reasons::RESOLVER_SILENT, message)
+        })
     })
 }
 
@@ -135,12 +148,14 @@ fn read(path: &Path) -> Result<Vec<Vip>, Failure> {
 pub struct Add {
     /// A free address in a network of this machine.
     pub address: Ipv4Addr,
-    /// Whether this machine takes the address back when it is fit again.
+    /// Whether this machine takes the address back from a machine that is no better.
     pub prefer: bool,
     /// A second address that moves with the first.
     pub ipv6: Option<Ipv6Addr>,
     /// The id of VRRP; `None`: the last byte of the address.
     pub router_id: Option<NonZeroU8>,
+    /// Whether the rank ignores the upstream server.
+    pub no_upstream_check: bool,
 }
 
 /// Tests an address, and shares it. `progress` is called before the slow steps, and its result is dropped after them.
@@ -172,10 +187,11 @@ pub fn add<P>(
         prefer: arguments.prefer,
         pihole: resolver.as_ref().is_some_and(|it| it.kind == Kind::PiHole),
         ipv6: arguments.ipv6,
+        no_upstream_check: arguments.no_upstream_check,
     };
     let all = [settings.without(address), vec![new.clone()]].concat();
     vip::text(&all).map_err(Failure::usage)?;
-    let mut warnings = Vec::from_iter(keepalived::age_warning(&keepalived::check()?.0));
+    let mut warnings = Vec::from_iter(keepalived::age_warning(&keepalived::find()?));
     let (bar, listener) = (progress(), Listener::open(own));
     let is_here = interfaces.have(address.into());
     let free = admission::check_free(&new, is_here, resolver.as_ref(), &settings);
@@ -201,11 +217,8 @@ pub fn add<P>(
     warnings.iter().for_each(|it| user.warn(it));
     let other_address = mistakes::other_address(&new, &nodes, &interfaces);
     if let Some((other, node)) = other_address {
-        confirm_second(
-            address,
-            &format!("{node} has {other} in this network"),
-            user,
-        )?;
+        let fact = format!("{node} has {other} in this network");
+        confirm_second(address, &fact, &settings, user)?;
     }
     let bar = progress();
     settings.replace(&all)?;
@@ -248,10 +261,21 @@ pub fn add<P>(
 }
 
 /// Asks about a second address in one network, which is probably a typo. A script gets a warning.
-fn confirm_second(address: Ipv4Addr, fact: &str, user: &impl User) -> Result<(), Failure> {
+fn confirm_second(
+    address: Ipv4Addr,
+    fact: &str,
+    settings: &Settings,
+    user: &impl User,
+) -> Result<(), Failure> {
     if user.must_confirm(false).is_err() {
+        let directory = shell_word(&atomic_file::directory(&settings.path).to_string_lossy());
+        let place = settings
+            .service
+            .map_or(format!(" --no-service --dir {directory}"), |_| {
+                String::new()
+            });
         user.warn(&format!(
-            "{fact}: if {address} is a typo, run `router-hosts vip remove {address} --force`"
+            "{fact}: if {address} is a typo, run `router-hosts vip remove {address} --force{place}`"
         ));
         return Ok(());
     }

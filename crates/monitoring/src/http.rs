@@ -1,8 +1,8 @@
 //! Health checks and metrics of a node, over HTTP/1.1 on a port of their own.
 //!
 //! The port is for programs on the same machine: it has no TLS and no sign-in, and listens on loopback by default. No
-//! request changes anything. Only `/readyz` makes a call to another node; everything else is answered from what the
-//! node knows. A port that cannot be opened is reported and retried, and never stops the node.
+//! request changes anything. Only `/readyz` and `?current` make a call to another node; everything else is answered
+//! from what the node knows. A port that cannot be opened is reported and retried, and never stops the node.
 //!
 //! ```text
 //! port ──► answer ──► host_header   is the request meant for this node?
@@ -13,6 +13,7 @@
 
 mod answer;
 mod calls;
+mod catch_up;
 mod checks;
 mod dns;
 mod exposition;
@@ -76,6 +77,7 @@ struct Node {
     port_problem: watch::Sender<String>,
     contact: LeaderContact,
     lateness: FileLateness,
+    catch_up: catch_up::CatchUp,
     started: Timestamp,
 }
 
@@ -97,6 +99,7 @@ pub async fn run(
         port_problem,
         contact: LeaderContact::default(),
         lateness: FileLateness::default(),
+        catch_up: catch_up::CatchUp::default(),
     });
     let cluster = &node.sources.cluster;
     // Only `stop` ends one of them.

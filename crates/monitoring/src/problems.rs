@@ -29,6 +29,7 @@ pub(crate) use failover::Outages;
 pub(crate) use leader::takes_part;
 pub use saved_hosts::SAVED_ON;
 pub(crate) use survey::Survey;
+pub use vip::CLAIMED_RANK;
 
 use crate::alarms::AlarmKind;
 use identity::uri_name::ClusterId;
@@ -85,7 +86,10 @@ enum Cause {
     DecidesAlone,
     AnswerFails,
     VipHolders,
+    VipUnanswered,
+    VipClaimed,
     VipUnfit,
+    VipUpstream,
     VipAlone,
     BackupMissing,
     DestinationFails,

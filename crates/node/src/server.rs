@@ -228,6 +228,7 @@ struct Node {
     tasks: Tasks,
     /// Ends the elections that this node starts when its leader is gone.
     stopping: CancellationToken,
+    hand_over: vip::HandOver,
     /// Closes the port, before the other parts stop.
     port: CancellationToken,
     port_closed: watch::Receiver<bool>,

@@ -1,25 +1,26 @@
 //! Virtual addresses: the file `vip.toml`, and their state on this machine (ADR 49).
 //!
-//! keepalived moves the addresses. The node only reports on them. All functions block.
+//! `vip run` ranks the machine, and keepalived moves the addresses. The node only reports on them. All functions block.
 
+pub mod findings;
 pub mod vrrp;
 
+use findings::{Finding, Findings};
 use if_addrs::{IfAddr, Ifv4Addr};
 use proto::cluster::{VirtualAddress, virtual_address::State};
 use rustix::io::Errno;
 use rustix::process::{Pid, test_kill_process};
 use serde::{Deserialize, Serialize};
-use std::io::{self, ErrorKind, Read as _};
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
+use std::io::{ErrorKind, Read as _};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::num::NonZeroU8;
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
-use std::{env, fs, thread};
+use std::{env, fs};
 
 /// The name of the file beside `node.toml`.
 pub const FILE: &str = "vip.toml";
 
-/// The directory with the configuration and the process ids of keepalived. OpenWrt has no `/run` before version 21.
+/// The directory with the files of `vip run` and of keepalived. OpenWrt has no `/run` before version 21.
 pub const RUNTIME_DIRECTORY: &str = "/var/run/router-hosts-vip";
 
 /// The addresses of one machine, such as one for each VLAN.
@@ -43,6 +44,9 @@ pub struct Vip {
     pub pihole: bool,
     /// A second address that moves with the first.
     pub ipv6: Option<Ipv6Addr>,
+    /// Whether the rank ignores the upstream server. Version 0.3 refuses a file with this key.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub no_upstream_check: bool,
 }
 
 #[derive(Deserialize, Serialize)]
@@ -139,27 +143,22 @@ impl Vip {
             .chain(self.ipv6.map(IpAddr::V6))
     }
 
-    fn state(&self, interfaces: &Interfaces, is_running: bool) -> (State, String) {
-        if !is_running {
-            let cause = match keepalived() {
-                Some(_) => "the service router-hosts-vip does not run",
-                None => "keepalived is not installed",
-            };
-            return (State::Stopped, cause.to_owned());
-        }
+    fn state(&self, interfaces: &Interfaces, found: Option<&Finding>) -> (State, String) {
         let Some((_, own)) = interfaces.lan_of(self.address) else {
-            return (
-                State::Unfit,
-                format!("{} has no address in that network", self.interface),
-            );
+            let cause = format!("{} has no address in that network", self.interface);
+            return (State::Unfit, cause);
         };
-        match ask((own.ip, 53).into(), None, self.pihole) {
-            Err(_) => (
-                State::Unfit,
-                format!("the resolver does not answer at {}:53", own.ip),
-            ),
-            Ok(()) if interfaces.have(self.address.into()) => (State::Holds, String::new()),
-            Ok(()) => (State::Standby, String::new()),
+        match found {
+            None => {
+                let cause = "the service router-hosts-vip runs with earlier settings or an earlier version: restart it";
+                (State::Unspecified, cause.to_owned())
+            }
+            Some(found) if found.rank == findings::SILENT => {
+                let cause = format!("the resolver does not answer at {}:53", own.ip);
+                (State::Unfit, cause)
+            }
+            Some(_) if interfaces.have(self.address.into()) => (State::Holds, String::new()),
+            Some(_) => (State::Standby, String::new()),
         }
     }
 }
@@ -169,9 +168,19 @@ pub fn states(all: &[Vip]) -> Vec<VirtualAddress> {
     if all.is_empty() {
         return Vec::new();
     }
-    let (interfaces, is_running) = (Interfaces::list(), is_running());
+    let (interfaces, findings) = (Interfaces::list(), is_running().then(Findings::read));
     let state = |vip: &Vip| {
-        let (state, cause) = vip.state(&interfaces, is_running);
+        let found = findings.as_ref().and_then(|it| it.0.get(&vip.address));
+        let (state, cause) = match findings {
+            Some(_) => vip.state(&interfaces, found),
+            None if keepalived().is_none() => {
+                (State::Stopped, "keepalived is not installed".into())
+            }
+            None => (
+                State::Stopped,
+                "the service router-hosts-vip does not run".into(),
+            ),
+        };
         VirtualAddress {
             address: vip.address.to_string(),
             interface: vip.interface.clone(),
@@ -180,6 +189,9 @@ pub fn states(all: &[Vip]) -> Vec<VirtualAddress> {
             state: state.into(),
             cause,
             seconds: 0,
+            rank: found.map_or(0, |it| it.rank.into()),
+            unanswered: found.is_some_and(|it| it.unanswered),
+            upstream_answers: found.and_then(|it| it.upstream_answers),
         }
     };
     all.iter().map(state).collect()
@@ -232,6 +244,12 @@ impl Interfaces {
         self.all().any(|(own, _)| own == ip)
     }
 
+    /// Whether the interface with this name is up, and has a carrier.
+    pub fn is_up(&self, name: &str) -> bool {
+        let mut up = self.0.iter().filter(|it| it.is_oper_up());
+        up.any(|it| it.name.split(':').next() == Some(name))
+    }
+
     /// The interface whose network has `ip` as the address of a device, with the machine's own address there.
     pub fn lan_of(&self, ip: Ipv4Addr) -> Option<(&str, &Ifv4Addr)> {
         self.0.iter().find_map(|it| {
@@ -256,54 +274,3 @@ impl Interfaces {
             .any(|it| matches!(&it.addr, IfAddr::V4(own) if is_it(own)))
     }
 }
-
-/// Sends a query that no resolver forwards to `address`, maybe `from` an address, until any response arrives.
-///
-/// # Errors
-/// None has arrived after three attempts, which end within the second in which keepalived repeats its script.
-pub fn ask(address: SocketAddr, from: Option<IpAddr>, pihole: bool) -> io::Result<()> {
-    let any: IpAddr = match address {
-        SocketAddr::V4(_) => Ipv4Addr::UNSPECIFIED.into(),
-        SocketAddr::V6(_) => Ipv6Addr::UNSPECIFIED.into(),
-    };
-    let socket = UdpSocket::bind(SocketAddr::new(from.unwrap_or(any), 0))?;
-    // Devices drop a response from another address, and so does a connected socket.
-    socket.connect(address)?;
-    socket.set_read_timeout(Some(ATTEMPT_TIME))?;
-    let query = [HEADER, if pihole { PI_HOLE } else { VERSION }].concat();
-    for _ in 0..2 {
-        let end = Instant::now() + ATTEMPT_TIME;
-        if attempt(&socket, &query).is_ok() {
-            return Ok(());
-        }
-        // A resolver that restarts refuses at once, and is back some milliseconds later.
-        thread::sleep(end.saturating_duration_since(Instant::now()));
-    }
-    attempt(&socket, &query)
-}
-
-fn attempt(socket: &UdpSocket, query: &[u8]) -> io::Result<()> {
-    socket.send(query)?;
-    let mut header = [0; HEADER.len()];
-    match socket.recv(&mut header) {
-        // The id of the query, and the bit QR.
-        Ok(length)
-            if length == header.len() && HEADER.starts_with(&header[..2]) && header[2] >= 0x80 =>
-        {
-            Ok(())
-        }
-        Ok(_) => Err(io::Error::other("the reply is no DNS response")),
-        Err(error) if error.kind() == ErrorKind::WouldBlock => Err(ErrorKind::TimedOut.into()),
-        Err(error) => Err(error),
-    }
-}
-
-const ATTEMPT_TIME: Duration = Duration::from_millis(250);
-
-/// The header of a query with one question and the bit RD (RFC 1035, section 4.1.1). The new port of each socket
-/// separates the runs, so the id is constant.
-const HEADER: &[u8] = b"rh\x01\0\0\x01\0\0\0\0\0\0";
-/// `version.bind CH TXT`, which dnsmasq and Unbound never forward.
-const VERSION: &[u8] = b"\x07version\x04bind\0\0\x10\0\x03";
-/// `pi.hole IN A`.
-const PI_HOLE: &[u8] = b"\x02pi\x04hole\0\0\x01\0\x01";

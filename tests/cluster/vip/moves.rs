@@ -10,10 +10,10 @@ use crate::support::namespaces::Machine;
 use crate::support::{Switch, wait_for};
 
 pub(super) const ADD: &str = "router-hosts vip add 192.168.1.53";
-const HOLDS: &str = "ip -4 address show | grep -q 192.168.1.53/32";
+pub(super) const HOLDS: &str = "ip -4 address show | grep -q 192.168.1.53/32";
 
-/// Appends the time and the text of each answer to /tmp/answers.
-const DEVICE: &str = r#"python3 -uc '
+/// Appends the time and the last byte of each answer to /tmp/answers.
+pub(super) const DEVICE: &str = r#"python3 -uc '
 import select, socket, time
 query = b"id\1\0\0\1\0\0\0\0\0\0\3who\4test\0\0\20\0\1"
 own = socket.socket(type=socket.SOCK_DGRAM)
@@ -37,6 +37,11 @@ pub(super) fn with_resolver(switch: &Switch, number: u8) -> Machine {
     machine
 }
 
+/// A script that succeeds if the machine has this rank.
+pub(super) fn has_rank(rank: u8) -> String {
+    format!("grep -qx 'rank = {rank}' /run/router-hosts-vip/findings.toml")
+}
+
 /// Waits until exactly one of the machines has the address, and returns its place.
 #[track_caller]
 fn holder(machines: &[Machine; 2]) -> usize {
@@ -52,7 +57,7 @@ fn holder(machines: &[Machine; 2]) -> usize {
 
 /// Waits until the device gets its answers from the machine at `place`, and returns the longest gap since the last call.
 #[track_caller]
-fn gap_until(device: &Machine, place: usize) -> f64 {
+pub(super) fn gap_until(device: &Machine, place: usize) -> f64 {
     device.until(&format!(
         "[ \"$(tail -n 15 /tmp/answers | grep -c ' {}$')\" = 15 ]",
         place + 1
@@ -124,9 +129,10 @@ fn the_address_moves_to_the_machine_that_answers() {
             gap_until(&device, old);
             machines[old].run(fault);
             longest = longest.max(gap_until(&device, 1 - old));
-            machines[old].run(&format!(": >/var/lib/log; {repair}"));
-            machines[old]
-                .until("grep -q 'Entering BACKUP' /var/lib/log && router-hosts health && sleep 2");
+            machines[old].run(repair);
+            // Neither machine has an upstream server.
+            machines.iter().for_each(|it| it.until(&has_rank(156)));
+            machines[old].run("sleep 2");
         }
         eprintln!("{name}: longest gap {longest:.2} s in {runs} runs");
     }
@@ -169,17 +175,24 @@ fn the_address_moves_to_the_machine_that_answers() {
         options.replace("--prefer", "")
     ));
 
-    // Without nodes, both fail the check of their names. A killed keepalived leaves the address behind.
+    // The address needs no node. A killed keepalived leaves it behind, and no keepalived outlives its `vip run`.
     for machine in &machines {
-        machine.run(": >/var/lib/log; systemctl stop router-hosts");
+        machine.run("systemctl stop router-hosts");
+        machine.until(&has_rank(100));
     }
-    first.until("grep -q 'Changing effective priority from 100 to 50' /var/lib/log");
-    let old = holder(&machines);
-    machines[old]
-        .run("kill -KILL $(cat /run/router-hosts-vip/*.pid); rm /run/router-hosts-vip.pid");
-    machines[1 - old].until(HOLDS);
-    machines[old].run("systemctl restart router-hosts-vip");
-    gap_until(&device, holder(&machines));
+    for processes in ["/run/router-hosts-vip/*.pid", "/run/router-hosts-vip.pid"] {
+        let old = holder(&machines);
+        machines[old].run(&format!(
+            "kill -KILL $(cat {processes}); rm /run/router-hosts-vip.pid"
+        ));
+        machines[1 - old].until(HOLDS);
+        machines[old].until(&format!(
+            "! {HOLDS} && ! grep -qs 'router-hosts\\|keepalived' /proc/*/comm"
+        ));
+        machines[old].run("systemctl restart router-hosts-vip");
+        machines[old].until(&has_rank(100));
+        gap_until(&device, holder(&machines));
+    }
 
     // The address returns to an interface that was created again.
     first.run("systemctl restart router-hosts; router-hosts vip remove 192.168.1.53 --force");

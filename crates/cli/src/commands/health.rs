@@ -2,23 +2,16 @@
 
 use crate::args::health::{Health, Kind};
 use crate::output::{Check, Checks};
+use client::health_port::{ADDRESS, ask};
 use client::output::Output;
 use reports::failure::reasons::FailureReason;
 use reports::failure::{Failure, escaped, reasons};
 use std::io;
 use std::time::Duration;
-use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
-use tokio::net::TcpStream;
 use tokio::time::timeout;
 
 /// Longer than a node needs to find that one of its parts hangs.
 const ANSWER_TIME: Duration = Duration::from_secs(12);
-
-/// The answer has a line for each check.
-const ANSWER_BYTES_MAX: u64 = 64 * 1024;
-
-/// The port that nodes have by default.
-const ADDRESS: &str = "127.0.0.1:8054";
 
 pub(super) async fn run(
     Health { check, address }: &Health,
@@ -78,7 +71,7 @@ async fn of_nodes(
 }
 
 async fn of_node(address: &str, path: &str, limit: Duration) -> Result<Checks, Failure> {
-    let answer = timeout(limit, ask(address, path)).await;
+    let answer = timeout(limit, ask(address, &format!("{path}?verbose"))).await;
     let answer = answer.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()));
     let answer = answer.map_err(|cause| {
         let message = format!("no answer to a health check from {address}: {cause}");
@@ -102,17 +95,6 @@ fn verdict(checks: &Checks, reason: FailureReason) -> Result<(), Failure> {
     });
     let failed: Vec<_> = failed.collect();
     Err(Failure::of(reason, failed.join("; ")))
-}
-
-/// Requests a path with HTTP/1.1, and returns the whole answer.
-async fn ask(address: &str, path: &str) -> io::Result<String> {
-    let mut node = TcpStream::connect(address).await?;
-    let request =
-        format!("GET {path}?verbose HTTP/1.1\r\nHost: {address}\r\nConnection: close\r\n\r\n");
-    node.write_all(request.as_bytes()).await?;
-    let mut answer = Vec::new();
-    node.take(ANSWER_BYTES_MAX).read_to_end(&mut answer).await?;
-    Ok(String::from_utf8_lossy(&answer).into_owned())
 }
 
 /// Reads an answer with a line for each check, such as `file ok` or `hooks failed: exit status 1`.

@@ -4,7 +4,7 @@ use super::{SET_UP, Settings, is_held, state_on};
 use crate::resolver::find::{Kind, Resolver};
 use crate::system::run;
 use client::{Client, View};
-use node::vip::{self, Vip};
+use node::vip::Vip;
 use proto::convert::Consistency;
 use reports::failure::{Failure, reasons};
 use reports::status::NodeStatus;
@@ -157,7 +157,7 @@ pub(super) fn try_resolver(
     resolver: Option<&Resolver>,
 ) -> Result<(), Failure> {
     // From the own address: a resolver that replies from another address would otherwise pass.
-    let ask = |ip: Ipv4Addr| vip::ask((ip, 53).into(), Some(own.into()), new.pihole);
+    let ask = |ip: Ipv4Addr| super::ask((ip, 53).into(), Some(own.into()), new.pihole);
     let silent = |ip, remedy: &str| {
         let name = resolver.map_or(Kind::Other, |it| it.kind);
         Failure::of(
@@ -169,7 +169,7 @@ pub(super) fn try_resolver(
     ask(own).map_err(|_| {
         silent(
             own,
-            "start a resolver that answers the devices at that address",
+            "start a resolver that answers the devices at that address, and refuses none of them",
         )
     })?;
     let answer = match is_here {

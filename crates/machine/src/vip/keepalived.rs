@@ -1,18 +1,20 @@
-//! Configures and starts an instance of keepalived that has only the virtual addresses. ADR 49 has the reason for each line.
+//! Configures and supervises an instance of keepalived that has only the virtual addresses. ADR 49 has the reason for each line.
 
 use super::read;
+use super::rounds::{Rounds, rank_file};
 use crate::system::{self, is_openwrt};
 use client::client_files::unusable;
-use node::config::Config;
-use node::vip::{self, Interfaces, RUNTIME_DIRECTORY, Vip};
+use client::command::in_one_thread;
+use node::vip::{self, Interfaces, RUNTIME_DIRECTORY, Vip, findings::Findings};
 use reports::failure::{Failure, reasons};
-use std::net::{Ipv4Addr, SocketAddr};
+use rustix::process::{Pid, Signal, getppid, kill_process};
 use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
-use std::process::Command;
-use std::{env, fs};
+use std::process::{self, Command};
+use std::{env, fs, io};
+use tokio::signal::unix::{SignalKind, signal};
 
-/// Runs `vip run`, which returns only after an error or with `clean_up`.
+/// Runs `vip run` until SIGTERM or SIGINT; with `clean_up`, only removes the addresses.
 pub fn run(path: &Path, clean_up: bool) -> Result<(), Failure> {
     let all = read(path)?;
     if vip::is_running() {
@@ -31,26 +33,70 @@ pub fn run(path: &Path, clean_up: bool) -> Result<(), Failure> {
             path.display()
         )));
     }
-    let (keepalived, program) = check()?;
-    // A node whose configuration is not valid does not run, so the check fails at any address.
-    let node = Config::load(&path.with_file_name("node.toml")).ok();
-    let health = node.and_then(|node| node.health?.parse().ok());
-    let directory = Path::new(RUNTIME_DIRECTORY);
-    let [file, own, child] =
-        ["keepalived.conf", "keepalived.pid", "vrrp.pid"].map(|name| directory.join(name));
-    let written = fs::create_dir_all(directory)
-        .and_then(|()| fs::write(&file, configuration(&all, &program, health)));
+    let text = configuration(&all, old_version(&find()?).is_some());
+    let file = runtime_file(CONFIGURATION);
+    let written = fs::create_dir_all(RUNTIME_DIRECTORY).and_then(|()| fs::write(&file, text));
     written.map_err(|cause| unusable(&file, &cause))?;
+    let ended = in_one_thread(supervise(&Rounds::new(&all, path)?));
+    let removed = fs::remove_file(Findings::path());
+    ended.and(release(&all))?;
+    removed.map_err(|cause| unusable(&Findings::path(), &cause))
+}
+
+/// Runs keepalived beside the rounds. If one of them ends, so does the other: a rank that nobody updates is wrong.
+async fn supervise(rounds: &Rounds<'_>) -> Result<(), Failure> {
+    let failed =
+        |cause: io::Error| Failure::of(reasons::VIP, format!("cannot run keepalived: {cause}"));
+    let mut terminate = signal(SignalKind::terminate()).map_err(failed)?;
+    let mut interrupt = signal(SignalKind::interrupt()).map_err(failed)?;
+    let mut command = tokio::process::Command::new(env::current_exe().map_err(failed)?);
+    command.args(["vip", "keepalived", &process::id().to_string()]);
+    // In its own group, keepalived gets no Ctrl-C.
+    let mut child = command.process_group(0).spawn().map_err(failed)?;
+    let ended = tokio::select! {
+        _ = terminate.recv() => Ok(()),
+        _ = interrupt.recv() => Ok(()),
+        ended = rounds.run() => ended,
+        status = child.wait() => {
+            let message = format!("keepalived has ended: {}", status.map_err(failed)?);
+            return Err(Failure::of(reasons::VIP, message));
+        }
+    };
+    if let Some(id) = child.id().and_then(|id| Pid::from_raw(id.try_into().ok()?)) {
+        kill_process(id, Signal::TERM).map_err(|cause| failed(cause.into()))?;
+    }
+    child.wait().await.map_err(failed)?;
+    ended
+}
+
+/// Replaces this process by a keepalived that ends with the process `parent`, also after `kill -9`. Only a process itself
+/// can ask the kernel for that, and code between fork and exec would be unsafe.
+pub fn become_keepalived(parent: i32) -> Result<(), Failure> {
+    let keepalived = find()?;
+    #[cfg(target_os = "linux")]
+    rustix::process::set_parent_process_death_signal(Some(Signal::TERM))
+        .map_err(|cause| unusable(&keepalived, &io::Error::from(cause)))?;
+    if Pid::as_raw(getppid()) != parent {
+        return Err(Failure::usage(
+            "only `router-hosts vip run` starts this command",
+        ));
+    }
     let mut command = Command::new(&keepalived);
     command.args(["--dont-fork", "--vrrp", "--log-console", "--no-syslog"]);
-    command
-        .arg("--use-file")
-        .arg(file)
-        .arg("--pid")
-        .arg(own)
-        .arg("--vrrp_pid")
-        .arg(child);
+    for (flag, name) in [
+        ("--use-file", CONFIGURATION),
+        ("--pid", "keepalived.pid"),
+        ("--vrrp_pid", "vrrp.pid"),
+    ] {
+        command.arg(flag).arg(runtime_file(name));
+    }
     Err(unusable(&keepalived, &command.exec()))
+}
+
+const CONFIGURATION: &str = "keepalived.conf";
+
+fn runtime_file(name: &str) -> PathBuf {
+    Path::new(RUNTIME_DIRECTORY).join(name)
 }
 
 /// Removes those of the addresses that this machine has. keepalived leaves them after `kill -9`, also after its next start.
@@ -70,114 +116,77 @@ pub(super) fn release(all: &[Vip]) -> Result<(), Failure> {
     Ok(())
 }
 
-/// The paths of keepalived and of this program.
-pub(super) fn check() -> Result<(PathBuf, String), Failure> {
+/// The path of keepalived.
+pub(super) fn find() -> Result<PathBuf, Failure> {
     let install = match is_openwrt() {
         true if Path::new("/bin/opkg").exists() => "opkg update && opkg install keepalived",
         true => "apk update && apk add keepalived",
         false => "apt install keepalived",
     };
-    let keepalived = vip::keepalived().ok_or_else(|| {
+    vip::keepalived().ok_or_else(|| {
         Failure::of(reasons::VIP, "keepalived is not installed")
             .hint(format!("run `{install}`, and this command again"))
-    })?;
-    let program = env::current_exe()
-        .unwrap_or_default()
-        .to_string_lossy()
-        .into_owned();
-    match program.starts_with('/')
-        && program
-            .bytes()
-            .all(|byte| byte.is_ascii_alphanumeric() || b"/-_.".contains(&byte))
-    {
-        true => Ok((keepalived, program)),
-        false => Err(Failure::of(
-            reasons::VIP,
-            "keepalived cannot run this program at its path: install it in /usr/bin",
-        )),
-    }
+    })
 }
 
 /// A warning if this keepalived is older than 2.1, which may lack keywords of the configuration.
 pub(super) fn age_warning(keepalived: &Path) -> Option<String> {
+    let version = old_version(keepalived)?;
+    Some(format!(
+        "keepalived {version} may ignore a part of its settings: install version 2.1 or newer"
+    ))
+}
+
+/// The version of this keepalived, if it is older than 2.1.
+fn old_version(keepalived: &Path) -> Option<String> {
     let shown = Command::new(keepalived).arg("--version").output().ok()?;
     let shown = String::from_utf8_lossy(&shown.stderr);
     let (version, _) = shown.strip_prefix("Keepalived v")?.split_once(' ')?;
-    (version.starts_with("1.") || version.starts_with("2.0.")).then(|| {
-        format!(
-            "keepalived {version} may ignore a part of its settings: install version 2.1 or newer"
-        )
-    })
+    (version.starts_with("1.") || version.starts_with("2.0.")).then(|| version.to_owned())
 }
 
-fn configuration(all: &[Vip], program: &str, health: Option<SocketAddr>) -> String {
-    let health = health.map_or_else(String::new, |mut address| {
-        if address.ip().is_unspecified() {
-            address.set_ip(Ipv4Addr::LOCALHOST.into());
-        }
-        format!(" --address {address}")
-    });
-    let mut text = format!(
-        "global_defs {{
+fn configuration(all: &[Vip], is_old: bool) -> String {
+    let track_file = if is_old {
+        "vrrp_track_file"
+    } else {
+        "track_file"
+    };
+    let mut text = "global_defs {
   vrrp_version 3
-  script_user root
   dynamic_interfaces
   max_auto_priority -1
   vrrp_higher_prio_send_advert
   vrrp_garp_master_delay 1
   vrrp_garp_lower_prio_delay 1
   vrrp_garp_master_refresh 5
-}}
-vrrp_script names {{
-  script \"{program} health{health}\"
-  interval 2
-  fall 2
-  weight -50
-}}
+}
 "
-    );
-    for (
-        n,
-        Vip {
-            address,
-            interface,
-            router_id,
-            prefer,
-            pihole,
-            ipv6,
-        },
-    ) in all.iter().enumerate()
-    {
-        let (priority, flag) = (
-            if *prefer { 110 } else { 100 },
-            if *pihole { " --pihole" } else { "" },
-        );
-        let second = ipv6.map(|ip| {
+    .to_owned();
+    for (n, vip) in all.iter().enumerate() {
+        let (address, interface, router_id) = (vip.address, &vip.interface, vip.router_id);
+        let second = vip.ipv6.map(|ip| {
             format!("  virtual_ipaddress_excluded {{\n    {ip}/128 preferred_lft 0\n  }}\n")
         });
         text += &format!(
-            "vrrp_script resolver{n} {{
-  script \"{program} vip check {address} --beside{flag}\"
-  interval 1
-  fall 1
-  rise 2
-  init_fail
+            "{track_file} rank{n} {{
+  file {}
+  weight 1
 }}
 vrrp_instance vip{n} {{
   state BACKUP
   interface {interface}
   virtual_router_id {router_id}
-  priority {priority}
+  priority 1
   advert_int 0.2
   virtual_ipaddress {{
     {address}/32
   }}
-{}  track_script {{
-    resolver{n}
-    names
+{}  track_file {{
+    rank{n}
   }}
 }}
 ",
+            rank_file(address).display(),
             second.unwrap_or_default()
         );
     }

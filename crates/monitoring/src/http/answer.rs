@@ -37,7 +37,7 @@ pub(super) async fn answer(node: &Node, head: Parts) -> Answer {
     match head.uri.path() {
         "/livez" => checked(&query, checks::live(node).await),
         "/readyz" => checked(&query, checks::ready(node).await),
-        "/healthz" => checked(&query, checks::names(node, &query)),
+        "/healthz" => checked(&query, checks::names(node, &query).await),
         "/status" => answer_with(StatusCode::OK, JSON, status::status(node)),
         "/version" => answer_with(StatusCode::OK, JSON, status::version()),
         "/metrics" => answer_with(StatusCode::OK, EXPOSITION, metrics::page(node).await),

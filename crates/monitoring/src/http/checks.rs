@@ -70,9 +70,13 @@ pub(super) async fn ready(node: &Node) -> Vec<Check> {
 }
 
 /// Whether devices that ask this machine get the right names. It does not depend on a majority, unless the request
-/// limits the time without a leader.
-pub(super) fn names(node: &Node, query: &Query) -> Vec<Check> {
+/// limits the time without a leader, or asks for current names.
+pub(super) async fn names(node: &Node, query: &Query) -> Vec<Check> {
     let cluster = &node.sources.cluster;
+    let current = match query.current {
+        true => Some(Check::new("current", node.catch_up.problem(node).await)),
+        false => None,
+    };
     let revision = cluster.handles.applied.borrow().projection.revision().get();
     let file = file_problem(&cluster.board.published.borrow(), revision);
     let (late, behind) = (node.lateness.get(), query.behind.unwrap_or(BEHIND));
@@ -105,6 +109,7 @@ pub(super) fn names(node: &Node, query: &Query) -> Vec<Check> {
         });
         checks.push(Check::new("contact", problem));
     }
+    checks.extend(current);
     checks
 }
 

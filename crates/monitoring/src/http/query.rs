@@ -13,6 +13,8 @@ pub struct Query {
     pub(super) behind: Option<Duration>,
     /// How long the node may be without a leader.
     pub(super) contact: Option<Duration>,
+    /// Whether the resolver must have caught up with the cluster.
+    pub(super) current: bool,
 }
 
 impl Query {
@@ -24,12 +26,13 @@ impl Query {
             let (name, value) = parameter.split_once('=').unwrap_or((parameter, ""));
             match name {
                 "verbose" => query.verbose = true,
+                "current" => query.current = true,
                 "exclude" => query.exclude.push(value.to_owned()),
                 "behind" => query.behind = Some(duration(parameter, value)?),
                 "contact" => query.contact = Some(duration(parameter, value)?),
                 _ => {
                     return Err(format!(
-                        "`{name}` is unknown: the parameters are verbose, exclude, behind and contact"
+                        "`{name}` is unknown: the parameters are verbose, exclude, behind, contact and current"
                     ));
                 }
             }
@@ -50,9 +53,11 @@ mod tests {
     #[test]
     fn parameters_are_read_in_any_order() {
         assert_eq!(Query::parse(""), Ok(Query::default()));
-        let query = Query::parse("verbose&exclude=hooks&behind=30s&exclude=late&contact=10min");
+        let query =
+            Query::parse("verbose&current&exclude=hooks&behind=30s&exclude=late&contact=10min");
         let expected = Query {
             verbose: true,
+            current: true,
             exclude: vec!["hooks".into(), "late".into()],
             behind: Some(Duration::from_secs(30)),
             contact: Some(Duration::from_secs(600)),

@@ -205,6 +205,14 @@ fn vips(survey: &mut Survey, states: &[State]) {
     }
 }
 
+/// n1 has held the address and got answers from upstream for `seconds`. n2 gets none.
+fn upstreams(survey: &mut Survey, seconds: u64) {
+    vips(survey, &[State::Holds, State::Standby]);
+    let holder = &mut node(survey, 1).vips[0];
+    (holder.upstream_answers, holder.seconds) = (Some(true), seconds);
+    node(survey, 2).vips[0].upstream_answers = Some(false);
+}
+
 /// The time of all surveys: 2026-11-20, 18:00.
 pub(crate) const NOW: Timestamp = Timestamp::from_millis(1_795_197_600_000);
 

@@ -8,8 +8,18 @@ use std::collections::BTreeMap;
 /// How long a state lasts before it counts: a move, and the start of keepalived, are over by then.
 const SETTLED_SECONDS: u64 = 10;
 
+/// How long only the holder must get answers from upstream. When the Internet returns, the other machines notice that at
+/// their next query, within 20 s.
+const UPSTREAM_SECONDS: u64 = 25;
+
+/// The lowest rank of a machine that claims an address, because the address did not answer.
+pub const CLAIMED_RANK: u8 = 240;
+
+/// A node with its report on one address.
+type Machine<'a> = (&'a str, &'a VirtualAddress);
+
 pub(super) fn problems(nodes: &[NodeStatus]) -> Vec<Problem<'_>> {
-    let mut groups: BTreeMap<_, Vec<(&str, &VirtualAddress)>> = BTreeMap::new();
+    let mut groups: BTreeMap<_, Vec<Machine<'_>>> = BTreeMap::new();
     for node in nodes {
         for vip in &node.vips {
             groups
@@ -35,6 +45,8 @@ pub(super) fn problems(nodes: &[NodeStatus]) -> Vec<Problem<'_>> {
         let is_known = all_answer && !address.is_empty() && settled().count() == machines.len();
         if holders.len() > 1 || (holders.is_empty() && is_known) {
             all.push(wrong_holders(address, &holders));
+        } else if let Some(problem) = unanswered(address, &machines) {
+            all.push(problem);
         } else if let ([(node, _)], true) = (&*machines, is_known) {
             all.push(Cause::VipAlone.remarks(format!(
                 "only {node} can take {address}: run `router-hosts vip add {address}` on another node"
@@ -44,7 +56,74 @@ pub(super) fn problems(nodes: &[NodeStatus]) -> Vec<Problem<'_>> {
             settled().filter(|(_, it)| matches!(it.state(), State::Unfit | State::Stopped));
         all.extend(unable.map(|(node, vip)| unfit(node, vip)));
     }
+    all.extend(nodes.iter().filter_map(|node| upstream(node, nodes)));
     all
+}
+
+/// The address does not answer a standby, or did not, so that the standby has claimed it. Both have the alarm of the
+/// address, which so stays open while two machines take turns.
+fn unanswered<'a>(address: &'a str, machines: &[Machine<'a>]) -> Option<Problem<'a>> {
+    let find = |test: &dyn Fn(&VirtualAddress) -> bool| {
+        let found = machines.iter().find(|(_, it)| test(it));
+        found.map(|(node, _)| *node)
+    };
+    let advice = |node| format!("check the firewall and the listening addresses of {node}");
+    let claims = |it: &VirtualAddress| it.rank >= CLAIMED_RANK.into();
+    let asks_in_vain = |it: &VirtualAddress| it.unanswered && it.seconds >= SETTLED_SECONDS;
+    let problem = if let Some(node) = find(&asks_in_vain) {
+        let holder = find(&|it| it.is_here).unwrap_or("its holder");
+        Cause::VipUnanswered.degrades(format!(
+            "{address} does not answer {node}: {}",
+            advice(holder)
+        ))
+    } else {
+        let node = find(&|it| claims(it) && it.is_here).or_else(|| find(&claims))?;
+        let other = match machines {
+            [(first, _), (second, _)] => {
+                if *first == node {
+                    second
+                } else {
+                    first
+                }
+            }
+            _ => "the earlier holder",
+        };
+        Cause::VipClaimed.degrades(format!(
+            "{node} took {address} because {other} did not answer there: {}, then restart the service router-hosts-vip on {node}",
+            advice(other)
+        ))
+    };
+    let ends = format!("{address} has one holder, and no machine misses its answers.");
+    let alarm = (AlarmKind::Vip, "", Reporter::Leader);
+    Some(problem.announces(alarm, ends).about(address))
+}
+
+/// The resolver of `node` gets no answers from upstream. That is its own fault only if a holder at its site gets some:
+/// a standby asks too rarely to be evidence.
+fn upstream<'a>(node: &'a NodeStatus, nodes: &[NodeStatus]) -> Option<Problem<'a>> {
+    let fails = |it: &VirtualAddress| it.upstream_answers == Some(false);
+    node.vips.iter().any(fails).then_some(())?;
+    let name = &*node.name;
+    let sentence = format!("the resolver of {name} gets no answers from its upstream server");
+    let at_site = nodes.iter().filter(|it| it.site == node.site);
+    let is_evidence = |it: &VirtualAddress| {
+        it.is_here && it.upstream_answers == Some(true) && it.seconds >= UPSTREAM_SECONDS
+    };
+    if !at_site.flat_map(|it| &it.vips).any(is_evidence) {
+        return Some(Cause::VipUpstream.remarks(format!("{sentence}: the Internet may be down")));
+    }
+    let problem =
+        Cause::VipUpstream.degrades(format!("{sentence}: check its settings and its route"));
+    let ends = format!(
+        "The resolver of {name} gets answers from its upstream server again, or no other resolver is known to get any."
+    );
+    let alarm = (AlarmKind::Vip, name, Reporter::Leader);
+    Some(
+        problem
+            .announces(alarm, ends)
+            .capitalized()
+            .about("upstream"),
+    )
 }
 
 /// No node holds `address`, or several do.
@@ -70,7 +149,13 @@ fn unfit<'a>(node: &'a str, vip: &'a VirtualAddress) -> Problem<'a> {
     } else {
         &vip.address
     };
-    let sentence = format!("{node} cannot take {address}: {}", vip.cause);
+    let sentence = match vip.is_here && vip.state() == State::Unfit {
+        true => format!(
+            "{node} holds {address}, but {}, and no machine is better",
+            vip.cause
+        ),
+        false => format!("{node} cannot take {address}: {}", vip.cause),
+    };
     let alarm = (AlarmKind::Vip, node, Reporter::Node);
     let ends = format!("{node} can take {address} again.");
     let problem = Cause::VipUnfit.degrades(sentence);

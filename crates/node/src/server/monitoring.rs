@@ -21,6 +21,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use tokio::sync::watch;
 use tokio::time::Instant;
+use tokio_util::sync::CancellationToken;
 
 /// The senders of the [`StatusBoard`], besides those in [`HostsFile`]. Each moves to the part that writes its field.
 #[derive(Default)]
@@ -135,18 +136,20 @@ pub(super) fn alarms(
     Arc::new(alarms)
 }
 
-/// Spawns the port for health checks and metrics, unless it is off.
+/// Spawns the port for health checks and metrics, unless it is off. `close` ends it before the other parts.
 pub(super) fn spawn_http(
     tasks: &mut Tasks,
     config: &Config,
     seams: &Seams,
     sources: Sources,
     problem: watch::Sender<String>,
+    close: CancellationToken,
 ) {
     if let Some(listen) = config.health.clone() {
         let network = Arc::clone(&seams.network);
-        tasks.spawn("monitoring", |stop| {
-            http::run(sources, network, listen, problem, stop)
+        tasks.spawn("monitoring", |stop| async move {
+            let port = http::run(sources, network, listen, problem, stop);
+            close.run_until_cancelled(port).await.unwrap_or(Ok(()))
         });
     }
 }

@@ -111,7 +111,9 @@ impl Node {
         tasks.spawn("membership", |stop| membership.run(stop));
         replication::spawn(&mut tasks, &core, &config, owned.fault);
         let problem = senders.health_port_problem;
-        monitoring::spawn_http(&mut tasks, &config, &seams, sources, problem);
+        let hand_over = vip::HandOver::new(&senders.vips);
+        let close = hand_over.health_port.clone();
+        monitoring::spawn_http(&mut tasks, &config, &seams, sources, problem, close);
         members::spawn_formation(&mut tasks, &core, &config, owned.new_lineage);
         resolver::spawn(&mut tasks, resolver_check);
         checks.spawn(&mut tasks);
@@ -140,6 +142,7 @@ impl Node {
             divergence: core.divergence,
             tasks,
             stopping,
+            hand_over,
             port,
             port_closed,
             raft: core.handles.raft,

@@ -18,8 +18,12 @@ pub struct Vip {
     pub ipv6: Option<String>,
     /// `holds`, `standby`, `unfit`, `stopped` or `unknown`.
     pub state: &'static str,
-    /// Why the machine is unfit or stopped.
+    /// Why the machine is unfit or stopped, or why its state is unknown.
     pub cause: Option<String>,
+    /// The machine with the highest rank holds the address: 10 without a resolver, 100 to 224 with one, 240 or 250 by a claim.
+    pub rank: Option<u32>,
+    /// Whether the machine stands by, and gets no answers from the address.
+    pub unanswered: bool,
 }
 
 impl From<pb::VirtualAddress> for Vip {
@@ -36,6 +40,8 @@ impl From<pb::VirtualAddress> for Vip {
             interface: message.interface,
             ipv6: some(message.ipv6),
             cause: some(message.cause),
+            rank: Some(message.rank).filter(|rank| *rank > 0),
+            unanswered: message.unanswered,
         }
     }
 }
@@ -90,12 +96,27 @@ impl Report for Vips<'_> {
         if self.0.is_empty() {
             return "no node that answers has a virtual address: run `router-hosts vip add IP` on each\n".to_owned();
         }
-        Table::of(&self.0)
+        let is_alone = |one: &&OnNode<'_>| {
+            let same = self.0.iter().filter(|it| it.vip.address == one.vip.address);
+            one.vip.state == "holds" && same.count() == 1
+        };
+        let untested = self.0.iter().filter(is_alone).map(|it| {
+            format!(
+                "Only one node reports {}, so no standby is known to test it from outside.\n",
+                it.vip.address
+            )
+        });
+        let table = Table::of(&self.0)
             .fixed("ADDRESS", |it| &it.vip.address)
             .fixed("NODE", |it| it.node)
             .fixed("INTERFACE", |it| &it.vip.interface)
             .fixed("STATE", |it| it.vip.state)
-            .flowing("NOTE", |it| or(it.vip.cause.as_ref(), ""))
-            .text(page)
+            .fixed("RANK", |it| or(it.vip.rank.as_ref(), "-"))
+            .flowing("NOTE", |it| match it.vip.unanswered {
+                true => "gets no answers from the address".to_owned(),
+                false => or(it.vip.cause.as_ref(), ""),
+            })
+            .text(page);
+        table + &crate::harmless(&untested.collect::<String>())
     }
 }

@@ -13,7 +13,7 @@ pub(crate) enum Change {
         /// A free address in a network of this machine, the same on each machine
         #[arg(value_name = "IP")]
         address: Ipv4Addr,
-        /// Take the address back when this machine is fit again
+        /// Take the address back from a machine that is no better
         #[arg(long)]
         prefer: bool,
         /// A second address that moves with the first
@@ -22,6 +22,9 @@ pub(crate) enum Change {
         /// The id of VRRP, the same on each machine [default: the last byte of the address]
         #[arg(long, value_name = "1..255")]
         router_id: Option<NonZeroU8>,
+        /// Send no queries for example.com, and ignore whether the upstream server answers
+        #[arg(long)]
+        no_upstream_check: bool,
         #[command(flatten)]
         place: Place,
     },
@@ -39,10 +42,10 @@ pub(crate) enum Change {
     },
 }
 
-/// The commands that the service and keepalived run.
+/// The commands that the service runs.
 #[derive(Subcommand, Debug)]
 pub(crate) enum Keepalived {
-    /// Run keepalived for the addresses, as the service does
+    /// Rank this machine and run keepalived for the addresses, as the service does
     #[command(after_help = "Example:\n  router-hosts vip run --config /etc/router-hosts/vip.toml")]
     Run {
         /// The file that `vip add` has written
@@ -51,6 +54,17 @@ pub(crate) enum Keepalived {
         /// Only remove addresses that a killed keepalived has left
         #[arg(long)]
         clean_up: bool,
+    },
+    /// Become the keepalived of `vip run`, which ends with that process
+    #[command(
+        hide = true,
+        after_help = "Example:\n  router-hosts vip keepalived 4711"
+    )]
+    #[command(name = "keepalived")]
+    Child {
+        /// The id of the parent process
+        #[arg(value_name = "PID")]
+        parent: i32,
     },
     /// Check that the resolver of this machine answers, by exit status
     #[command(
@@ -81,8 +95,9 @@ pub(crate) struct Place {
 }
 
 const ADD_HELP: &str = "\
-Run it on each machine that has a resolver. keepalived then keeps the address on one whose
-resolver answers. The command tests the address first, and changes no DHCP server or resolver.
+Run it on each machine that has a resolver. keepalived then keeps the address on the best one:
+its resolver answers, its upstream server works, and its names are right and current. The command
+tests the address first, and changes no DHCP server or resolver.
 
 Examples:
   router-hosts vip add 192.168.1.53

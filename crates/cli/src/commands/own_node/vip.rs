@@ -16,6 +16,7 @@ pub(in crate::commands) fn change(command: Change, global: &Global) -> ExitCode 
             prefer,
             ipv6,
             router_id,
+            no_upstream_check,
             place,
         } => {
             log(global);
@@ -24,6 +25,7 @@ pub(in crate::commands) fn change(command: Change, global: &Global) -> ExitCode 
                 prefer,
                 ipv6,
                 router_id,
+                no_upstream_check,
             };
             settings(place)
                 .and_then(|all| {
@@ -45,6 +47,7 @@ pub(in crate::commands) fn change(command: Change, global: &Global) -> ExitCode 
 pub(in crate::commands) fn keepalived(command: Keepalived, global: &Global) -> ExitCode {
     let result = match command {
         Keepalived::Run { config, clean_up } => vip::run(&config, clean_up),
+        Keepalived::Child { parent } => vip::become_keepalived(parent),
         Keepalived::Check {
             address,
             beside,

@@ -52,6 +52,51 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &["VIP n2 by Node"],
     },
     Row {
+        problem: "VipUnfit",
+        cause: |s| {
+            vips(s, &[State::Unfit, State::Standby]);
+            node(s, 1).vips[0].is_here = true;
+        },
+        verdict: "degraded",
+        explanation: "n1 holds 10.0.0.53, but why, and no machine is better",
+        alarms: &["VIP n1 by Node"],
+    },
+    Row {
+        problem: "VipUnanswered",
+        cause: |s| {
+            vips(s, &[State::Holds, State::Standby]);
+            node(s, 2).vips[0].unanswered = true;
+        },
+        verdict: "degraded",
+        explanation: "10.0.0.53 does not answer n2: check the firewall and the listening addresses of n1",
+        alarms: &["VIP by Leader"],
+    },
+    Row {
+        problem: "VipClaimed",
+        cause: |s| {
+            vips(s, &[State::Standby, State::Holds]);
+            node(s, 2).vips[0].rank = 240;
+        },
+        verdict: "degraded",
+        explanation: "n2 took 10.0.0.53 because n1 did not answer there: check the firewall and the listening addresses of n1, \
+            then restart the service router-hosts-vip on n2",
+        alarms: &["VIP by Leader"],
+    },
+    Row {
+        problem: "VipUpstream",
+        cause: |s| upstreams(s, 25),
+        verdict: "degraded",
+        explanation: "the resolver of n2 gets no answers from its upstream server: check its settings and its route",
+        alarms: &["VIP n2 by Leader"],
+    },
+    Row {
+        problem: "VipUpstream",
+        cause: |s| upstreams(s, 24),
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; the resolver of n2 gets no answers from its upstream server: the Internet may be down",
+        alarms: &[],
+    },
+    Row {
         problem: "VipAlone",
         cause: |s| vips(s, &[State::Holds]),
         verdict: "healthy",

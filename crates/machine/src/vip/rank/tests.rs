@@ -1,0 +1,214 @@
+//! Machines with the rule, in a model of VRRP whose time is counted in seconds.
+
+use super::*;
+use proptest::prelude::*;
+use proptest::test_runner::RngSeed;
+
+/// The faults of a machine.
+#[derive(Clone, Copy, Debug, Default)]
+struct Faults {
+    resolver: bool,
+    /// Its firewall drops the queries of other machines.
+    firewall: bool,
+    upstream: bool,
+    /// How many of "is current", "has right names" and "runs" its node lacks.
+    node: u8,
+}
+
+struct Lan {
+    now: Instant,
+    machines: Vec<(Ranking, Faults)>,
+    holder: usize,
+    upstream_queries: usize,
+}
+
+impl Lan {
+    /// Machines without faults that have run for a minute. The first one holds the address.
+    fn of(prefers: &[bool]) -> Self {
+        let ranking = |&prefers| Ranking {
+            prefers,
+            upstream: Some(Upstream::default()),
+            ..Ranking::default()
+        };
+        let machines = prefers
+            .iter()
+            .map(|it| (ranking(it), Faults::default()))
+            .collect();
+        let mut lan = Self {
+            now: Instant::now(),
+            machines,
+            holder: 0,
+            upstream_queries: 0,
+        };
+        lan.run(60);
+        lan
+    }
+
+    fn faults(&mut self, machine: usize) -> &mut Faults {
+        &mut self.machines[machine].1
+    }
+
+    fn rank(&self, machine: usize) -> u8 {
+        self.machines[machine].0.finding(self.now).rank
+    }
+
+    fn answers(&self) -> bool {
+        let faults = self.machines[self.holder].1;
+        !faults.resolver && !faults.firewall
+    }
+
+    /// Returns the seconds in which the address has moved.
+    fn run(&mut self, seconds: usize) -> Vec<usize> {
+        (1..=seconds).filter(|_| self.moves_in_a_second()).collect()
+    }
+
+    fn moves_in_a_second(&mut self) -> bool {
+        self.now += Duration::from_secs(1);
+        let (now, old, answers) = (self.now, self.holder, self.answers());
+        for (n, (ranking, faults)) in self.machines.iter_mut().enumerate() {
+            let [is_current, has_right_names, runs] = [1, 2, 3].map(|it| faults.node < it);
+            ranking.note_node(
+                now,
+                NodeHealth {
+                    is_expected: true,
+                    runs,
+                    has_right_names,
+                    is_current,
+                },
+            );
+            let (holds, resolver_answers) = (n == old, !faults.resolver);
+            let address_answers = (!holds).then_some(answers);
+            ranking.note_round(
+                now,
+                Round {
+                    holds,
+                    resolver_answers,
+                    address_answers,
+                },
+            );
+            if ranking.is_upstream_due(now) {
+                ranking.note_upstream(now, !faults.upstream);
+                self.upstream_queries += 1;
+            }
+        }
+        // Of equal ranks, the holder's wins, and then the highest address.
+        let best = (0..self.machines.len()).max_by_key(|n| (self.rank(*n), *n == old));
+        self.holder = best.unwrap();
+        self.holder != old
+    }
+}
+
+#[test]
+fn each_fault_outweighs_all_lesser_ones() {
+    let none = Faults::default();
+    for (faults, rank) in [
+        (none, 224),
+        (Faults { node: 1, ..none }, 216),
+        (Faults { node: 2, ..none }, 200),
+        (Faults { node: 3, ..none }, 164),
+        (
+            Faults {
+                upstream: true,
+                ..none
+            },
+            160,
+        ),
+        (
+            Faults {
+                resolver: true,
+                ..none
+            },
+            10,
+        ),
+    ] {
+        let mut lan = Lan::of(&[true]);
+        *lan.faults(0) = faults;
+        lan.run(25);
+        assert_eq!(lan.rank(0), rank, "{faults:?}");
+    }
+}
+
+#[test]
+fn a_preference_counts_after_the_names_were_current_once() {
+    let mut lan = Lan::of(&[true]);
+    let ranks = [3, 1, 0, 1].map(|node| {
+        lan.faults(0).node = node;
+        lan.run(1);
+        lan.rank(0)
+    });
+    assert_eq!(ranks, [164, 212, 224, 216]);
+}
+
+#[test]
+fn a_claim_beats_a_preference_and_is_repeated_at_once_after_its_hour() {
+    let mut lan = Lan::of(&[true, false]);
+    lan.faults(0).firewall = true;
+    assert_eq!(lan.run(3700), [4, 3604, 3608]);
+    assert_eq!((lan.holder, lan.rank(1)), (1, 240));
+}
+
+#[test]
+fn two_deaf_machines_take_turns_once_a_minute() {
+    let mut lan = Lan::of(&[false, false]);
+    (lan.faults(0).firewall, lan.faults(1).firewall) = (true, true);
+    assert_eq!(lan.run(200), [4, 65, 126, 187]);
+}
+
+#[test]
+fn an_outage_of_all_upstream_servers_moves_the_address_at_most_once_each_way() {
+    let mut lan = Lan::of(&[false, false]);
+    for is_down in [true, false] {
+        (lan.faults(0).upstream, lan.faults(1).upstream) = (is_down, is_down);
+        assert!(lan.run(600).len() <= 1);
+        let found = lan
+            .machines
+            .iter()
+            .map(|it| it.0.finding(lan.now).upstream_answers);
+        assert_eq!(Vec::from_iter(found), [Some(!is_down); 2]);
+    }
+}
+
+#[test]
+fn a_standby_asks_its_upstream_server_every_five_minutes() {
+    let mut lan = Lan::of(&[false, false]);
+    lan.upstream_queries = 0;
+    lan.run(600);
+    assert_eq!(lan.upstream_queries, 30 + 2);
+}
+
+fn any_faults() -> impl Strategy<Value = Faults> {
+    let fault = || prop::bool::weighted(0.3);
+    (fault(), fault(), fault(), 0..4_u8).prop_map(|(resolver, firewall, upstream, node)| Faults {
+        resolver,
+        firewall,
+        upstream,
+        node,
+    })
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig { cases: 2000, rng_seed: RngSeed::Fixed(49), ..ProptestConfig::default() })]
+
+    #[test]
+    fn after_the_last_fault_a_machine_that_answers_holds_the_address(
+        prefers in prop::collection::vec(any::<bool>(), 2..4),
+        steps in prop::collection::vec((0..3_usize, any_faults(), 0..70_usize), 1..12),
+    ) {
+        let mut lan = Lan::of(&prefers);
+        for (machine, faults, seconds) in steps {
+            *lan.faults(machine % prefers.len()) = faults;
+            lan.run(seconds);
+        }
+        // A standby notices its dead upstream server after 5 minutes. A machine may wait a minute for its claim.
+        lan.run(300 + 2 * 65);
+        let moves = lan.run(300);
+        let faults = Vec::from_iter(lan.machines.iter().map(|it| it.1));
+        if faults.iter().any(|it| !it.resolver && !it.firewall) {
+            prop_assert!(lan.answers() && moves.is_empty(), "{moves:?}");
+            let best = lan.machines.iter().map(|it| it.0.own_rank()).max();
+            prop_assert!(Some(lan.rank(lan.holder)) >= best);
+        } else {
+            prop_assert!(moves.len() <= 5 * (faults.len() - 1), "{moves:?}");
+        }
+    }
+}
