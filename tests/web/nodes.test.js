@@ -1,8 +1,6 @@
 // Failover and Nodes.
 
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
-import { createServer } from 'node:http';
 import { act, button, editStatus, errorAt, field, link, open, row, scenario, screenshot, sees, signIn, slowScenario } from './browser.js';
 import { api, cli, failoverTargets, members, untilProbed } from './cluster.js';
 
@@ -74,34 +72,6 @@ slowScenario('a name that stays is returned to its recovered primary', async ({ 
   await api('DELETE', '/failover/mail.move.lan');
 });
 
-scenario('a destination is added, tested and removed, and a downloaded backup is the last one', async ({ page, allow }) => {
-  allow(/status of 400.*destinations/);
-  let received = 0;
-  const receiver = createServer((_, response) => response.end(String(++received))).listen(0, '127.0.0.1').unref();
-  await once(receiver, 'listening');
-  await signIn(page, 'nodes');
-  await button(page, 'Add destination').click();
-  await field(page, 'URL').fill('ntfy.sh/hush');
-  await button(page, 'Add and test').click();
-  await sees(page, /does not begin with https/);
-  await field(page, 'URL').fill(`http://127.0.0.1:${receiver.address().port}/hush`);
-  await field(page, 'Name').fill('phone');
-  await button(page, 'Add and test').click();
-  await sees(page.getByRole('dialog').getByRole('row', { name: /^n3/ }), 'Delivered');
-  await button(page, 'Done').click();
-  await act(page, 'phone', 'Test');
-  await button(page, 'Done').click();
-  assert.equal(received, 6);
-  assert.doesNotMatch(await page.content(), /hush/);
-  const [download] = await Promise.all([page.waitForEvent('download'), link(page, 'Download a backup').click()]);
-  await download.path();
-  await sees(page, /^0 changes$/);
-  await screenshot(page, 'alarms and backups');
-  await act(page, 'phone', 'Remove');
-  await button(page.getByRole('dialog'), 'Remove').click();
-  await sees(page, /No destination yet/);
-});
-
 scenario('leadership is transferred, and the removal of the last spare voter warns at once', async ({ page }) => {
   const { followers: [next] } = await members();
   await signIn(page, 'nodes');
@@ -121,23 +91,6 @@ scenario('leadership is transferred, and the removal of the last spare voter war
   await page.getByRole('checkbox', { name: 'Remove it all the same' }).check();
   await button(page.getByRole('dialog'), 'Remove').click();
   await sees(page, 'n3 removed');
-});
-
-scenario('the card of DNS servers has the nodes with a resolver, or else their virtual address', async (test) => {
-  const { page } = test;
-  const vip = { address: '192.168.1.53', interface: 'eth0', cause: null };
-  let vips = [];
-  await editStatus(test, ({ nodes }) => nodes.slice(0, 2).forEach((node, index) => Object.assign(node, {
-    address: `192.168.1.${11 + index}:50051`, resolver: { state: 'right', problem: null }, vips: vips[index],
-  })));
-  await signIn(page, 'nodes');
-  const card = page.locator('.card', { has: page.getByRole('heading', { name: 'DNS servers' }) });
-  await sees(card, /give devices 192\.168\.1\.11 and 192\.168\.1\.12\. .*vip add/);
-  vips = [[{ ...vip, state: 'holds', rank: 220 }], [{ ...vip, state: 'unfit', cause: 'its resolver does not answer' }]];
-  await sees(card, /give devices 192\.168\.1\.53\.$/);
-  assert.deepEqual(await card.getByRole('cell').allInnerTexts(), ['n1', 'eth0', '220', 'Holds it', 'n2', 'eth0', '–', 'Its resolver does not answer']);
-  vips[1] = [{ ...vip, state: 'standby', unanswered: true }];
-  await sees(card.getByRole('cell').last(), /Gets no answers from the address/);
 });
 
 scenario('each problem has one line, the worst first, with links instead of commands and without long numbers', async (test) => {

@@ -67,4 +67,4 @@ export function Notices() {
     </div>`;
 }
 
-const TABS = [['names', 'names'], ['failover', 'failover'], ['nodes', 'nodes'], ['history', 'history'], ['access', 'key']];
+const TABS = [['names', 'names'], ['failover', 'failover'], ['nodes', 'nodes'], ['setup', 'shield'], ['history', 'history'], ['access', 'key']];

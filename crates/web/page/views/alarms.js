@@ -1,4 +1,4 @@
-// The cards of Nodes that outlive a box: the destinations of alarms, and the backups.
+// The cards of Setup that outlive a box: the destinations of alarms, and the backups.
 
 import { API, changeOnce, url } from '../api.js';
 import { ago, author, count, duration } from '../format.js';

@@ -8,7 +8,6 @@ import { Check, closeDialog, Dialog, Field, invalid, openDialog, useForm } from 
 import { may, obstacle, ownNode, state } from '../state.js';
 import { attempt, say } from '../toast.js';
 import { Action, Card, Head, html, Icon, Menu, Missing, Notice, Prose, State, Table } from '../ui.js';
-import { Alarms, Backups } from './alarms.js';
 import { Invitations, Invite } from './invitations.js';
 
 /** @import { ComponentChildren } from 'preact' */
@@ -30,7 +29,6 @@ export default function Nodes() {
       <${Picture} status=${status} />
       <div class="card"><${Table} columns=${['Node', 'Version', 'Memory', 'Disk write', 'Hosts', 'Leases', 'Hooks', 'Certificate', '']} rows=${nodes.map(facts)} /></div>
       ${may('admin') && html`<${Invitations} />`}
-      <${Addresses} nodes=${nodes} /><${Alarms} status=${status} /><${Backups} status=${status} />
       <${Hooks} nodes=${nodes} /><${Sinks} nodes=${nodes} />
     </section>`;
 }
@@ -159,22 +157,6 @@ function facts(node) {
       <${Action} needs="admin" icon="trash" onClick=${() => openDialog(html`<${Remove} name=${name} />`)}>Remove<//>
     <//>`;
   return { key: name, cells: [name, ...cells.map((cell) => (reachable && cell) || '–'), menu] };
-}
-
-/** @param {{ nodes: Member[] }} props */
-function Addresses({ nodes }) {
-  const shared = nodes.flatMap((node) => (node.vips ?? []).map((vip) => ({ node: node.name, ...vip })));
-  const rows = shared.map(({ node, address, interface: port, state: role, cause, rank, unanswered }) => {
-    const problem = cause ? capital(cause) : unanswered && 'Gets no answers from the address';
-    const state = html`<${State} tone=${problem ? 'warn' : role === 'holds' ? 'ok' : 'wait'}>${problem || (role === 'holds' ? 'Holds it' : 'Stands by')}<//>`;
-    return { key: node + address, cells: [address || '–', node, port, String(rank ?? '–'), state] };
-  });
-  const servers = shared.length ? [...new Set(shared.map((it) => it.address).filter(Boolean))] : nodes.filter((node) => node.resolver).map((node) => node.address.replace(/:\d+$/, ''));
-  const advice = shared.length ? '' : ' With one address from `router-hosts vip add IP`, no device waits for a machine that is off.';
-  return servers.length > 0 && html`
-    <${Card} title="DNS servers" about=${html`<${Prose} text="In the settings of the DHCP server, give devices ${listed(servers)}.${advice}" />`}>
-      ${rows.length > 0 && html`<${Table} columns=${['Address', 'Node', 'Interface', 'Rank', 'State']} long="State" rows=${rows} />`}
-    <//>`;
 }
 
 /** @param {{ nodes: Member[] }} props */
