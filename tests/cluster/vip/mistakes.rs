@@ -6,7 +6,7 @@ use crate::support::Switch;
 /// A group of the user with the id that `vip add 192.168.1.53` takes by default.
 const OWN_GROUP: &str = "printf 'global_defs {\\nvrrp_version 3\\n}\\nvrrp_instance own {\\ninterface eth0
 virtual_router_id 53\\nadvert_int 0.5\\nvirtual_ipaddress {\\n192.168.1.200/32\\n}\\n}\\n' >/tmp/own.conf
-keepalived --vrrp --use-file /tmp/own.conf --pid /tmp/own.pid --vrrp_pid /tmp/vrrp.pid >/dev/null 2>&1 </dev/null";
+keepalived --dont-fork --vrrp --use-file /tmp/own.conf --pid /tmp/own.pid --vrrp_pid /tmp/vrrp.pid >/dev/null 2>&1 </dev/null &";
 
 #[test]
 fn mistakes_that_other_machines_show_are_refused_or_get_a_warning() {
