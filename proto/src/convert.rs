@@ -9,6 +9,7 @@ mod edits;
 mod failover;
 mod host;
 mod import;
+mod machine;
 mod policy;
 mod read;
 mod record;
@@ -27,6 +28,7 @@ pub use failover::{FailoverFilter, hostname, names_to_wire, optional_hostname};
 pub use import::{
     ImportOptions, ImportScope, change_messages, conflict_mode_name, file_format, import_line,
 };
+pub use machine::{machine_from_wire, machine_to_wire, reported_machine};
 pub use read::{Consistency, Get, List, Search};
 pub use record::{ListRecords, records_from_wire};
 pub use session::{SessionUse, edit_token, has_token};

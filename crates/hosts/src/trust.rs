@@ -10,6 +10,7 @@ mod decide;
 mod dns_key;
 mod invitation;
 mod login;
+mod machine;
 mod pass;
 mod rejection;
 mod setting;
@@ -30,6 +31,7 @@ pub use login::{
     InvalidLoginName, Login, LoginAction, LoginChanged, LoginCommand, LoginKind, LoginName,
     LoginRejection, LoginVerb, NewToken, PasswordHash, Proof, token_text,
 };
+pub use machine::{Machine, MachineAddress};
 pub use pass::{Pass, PassId};
 pub use rejection::TrustRejection;
 pub use setting::{

@@ -53,8 +53,8 @@ pub struct StatusBoard {
     pub clocks: watch::Receiver<Clocks>,
     /// Destinations: why the last attempt to send has failed, by the name of the destination.
     pub delivery_errors: watch::Receiver<HashMap<String, String>>,
-    /// Virtual addresses: those of this machine, each with the beginning of its state.
-    pub vips: watch::Receiver<Vec<(VirtualAddress, Instant)>>,
+    /// Virtual addresses: those of this machine, each with the beginning of its state; `None` until they are read.
+    pub vips: watch::Receiver<Option<Vec<(VirtualAddress, Instant)>>>,
     /// Resolver check, comparison and DNS port: the state of the paths to the resolver. `None` without `[resolver]` and
     /// without a secondary on this machine.
     pub resolver: Option<watch::Receiver<ResolverState>>,
@@ -80,7 +80,10 @@ impl StatusBoard {
     /// The virtual addresses in the settings of this machine.
     pub fn virtual_addresses(&self) -> Vec<String> {
         let vips = self.vips.borrow();
-        let all = vips.iter().flat_map(|(it, _)| [&it.address, &it.ipv6]);
+        let all = vips
+            .iter()
+            .flatten()
+            .flat_map(|(it, _)| [&it.address, &it.ipv6]);
         all.filter(|ip| !ip.is_empty()).cloned().collect()
     }
 }

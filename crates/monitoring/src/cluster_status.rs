@@ -24,6 +24,7 @@ pub mod destinations;
 mod failover;
 mod held_work;
 pub mod hooks;
+mod machines;
 pub(crate) mod overview;
 mod own;
 mod published;
@@ -116,6 +117,7 @@ impl StatusCollector {
             cluster_id: self.handles.cluster.to_string(),
             verdict: verdict.into(),
             explanation,
+            machines: machines::to_wire(hosts, &survey.nodes),
             nodes: survey.nodes,
             destinations: survey.destinations,
             answered_by: self.handles.id,

@@ -192,6 +192,9 @@ pub fn states(all: &[Vip]) -> Vec<VirtualAddress> {
             rank: found.map_or(0, |it| it.rank.into()),
             unanswered: found.is_some_and(|it| it.unanswered),
             upstream_answers: found.and_then(|it| it.upstream_answers),
+            router_id: vip.router_id.get().into(),
+            prefer: vip.prefer,
+            no_upstream_check: vip.no_upstream_check,
         }
     };
     all.iter().map(state).collect()

@@ -72,9 +72,9 @@ pub struct LogOptions {
     pub cache_bytes: usize,
     /// Bytes read from a segment in one call: 1 MiB by default.
     pub read_bytes_max: usize,
-    /// How long the committed log id waits for another write before it is flushed alone: 10 minutes
-    /// by default. Such a flush wears flash as much as a change. A node that starts alone after a
-    /// power cut knows only from this id which entries it may apply.
+    /// How long after the last write the committed log id is flushed alone: 4 s by default. Such a
+    /// flush wears flash as much as a change. A node that starts alone after a power cut knows only
+    /// from this id which entries it may apply.
     pub commit_delay: Duration,
     /// Whether a missing log is an error, because this node had one before: false by default.
     pub must_exist: bool,
@@ -86,7 +86,7 @@ impl Default for LogOptions {
             segment_bytes: 4 << 20,
             cache_bytes: 2 << 20,
             read_bytes_max: 1 << 20,
-            commit_delay: Duration::from_mins(10),
+            commit_delay: Duration::from_secs(4),
             must_exist: false,
         }
     }

@@ -128,8 +128,8 @@ pub const SITES: u32 = FormatLevel::SITES;
 /// Adds the settings of the cluster.
 pub const SETTINGS: u32 = 13;
 
-/// Adds the number of backups that a schedule keeps.
-const RETENTION: u32 = 14;
+/// Adds the rows of machines, the number of backups that a schedule keeps, and destinations that get summaries.
+const MACHINES: u32 = FormatLevel::MACHINES;
 
 /// What a node reads that does not say it: versions before the level.
 pub const UNREPORTED: u32 = LINES;

@@ -12,6 +12,7 @@ mod brief;
 mod dns_port;
 mod hook;
 mod leases;
+mod machine;
 mod resolver;
 mod settings;
 mod sink;
@@ -23,6 +24,7 @@ pub use brief::{Brief, Overview};
 pub use dns_port::DnsPort;
 pub use hook::{Hook, HookState};
 pub use leases::NodeLeases;
+pub use machine::{Machine, MachineAddress};
 pub use resolver::{Resolver, ResolverState};
 pub use settings::{
     Backups, Delivery, Destination, DestinationRemoved, Destinations, LastBackup, Schedule, Tested,
@@ -69,6 +71,9 @@ pub struct Status {
     /// The last backup and its schedule; absent if there is neither.
     #[serde(skip_serializing_if = "Backups::is_absent")]
     pub backup: Option<Backups>,
+    /// What the cluster remembers of its machines, also of those that have left; by node id.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub machines: Vec<Machine>,
     /// The numbers of the short table; absent if the answering node does not know them.
     #[serde(skip)]
     pub overview: Option<Overview>,
@@ -338,6 +343,7 @@ impl From<pb::StatusResponse> for Status {
                 .map(Destination::from)
                 .collect(),
             backup: message.backup.map(Backups::from),
+            machines: message.machines.into_iter().map(Machine::from).collect(),
             alarms: message.alarms.into_iter().map(Alarm::from).collect(),
             nodes: nodes.into_iter().map(node).map(complete).collect(),
             overview,

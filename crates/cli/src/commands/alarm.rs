@@ -56,6 +56,7 @@ pub(super) fn run(command: Alarm, global: &Global) -> ExitCode {
                 name: name.unwrap_or_default(),
                 after_seconds: after.map(|time| u32::try_from(time.as_secs()).unwrap_or(u32::MAX)),
                 heartbeat,
+                summary: false,
             };
             add(new, client, output).await
         }

@@ -11,7 +11,7 @@ use crate::digest::Canon;
 use crate::history::HistoryUnavailable;
 use crate::projection::Projection;
 use crate::projection::format_level::FormatLevel;
-use crate::trust::{self, Trust, TrustEvent, node_identity};
+use crate::trust::{self, TrustEvent, node_identity};
 use crate::value::{Actor, Reading, RequestId, Revision, Role, Stamp, Timestamp};
 
 /// Where the state comes from that a node continues with.
@@ -49,7 +49,7 @@ pub struct Recovery {
     pub now: Option<Timestamp>,
     /// The identities to revoke, besides all other nodes that have a pass.
     pub revoked: Vec<Actor>,
-    /// If false, the trust table is emptied first.
+    /// If false, the trust table is emptied first, except for the rows of machines.
     pub keeps_trust: bool,
     /// Further changes of the trust table, which are applied last.
     pub trust_events: Vec<TrustEvent>,
@@ -70,7 +70,7 @@ impl Recovery {
     /// The revision is not above that of `state`, or the trust table does not take the events.
     pub fn apply_to(&self, mut state: Projection) -> Result<Projection, Rejection> {
         if !self.keeps_trust {
-            *state.trust_mut() = Trust::default();
+            *state.trust_mut() = state.trust().only_machines();
         }
         let change = self.change(&state);
         state.apply(self.revision, &change)?;

@@ -40,6 +40,9 @@ impl FormatLevel {
     /// The first format in which an update can have new data of a record, or a lifetime.
     pub const UPDATES: u32 = 13;
 
+    /// The first format with the rows of machines, and with destinations that get summaries.
+    pub const MACHINES: u32 = 14;
+
     /// The level after a change at `now` has raised it to `format`. It never decreases.
     pub(crate) fn raised(before: Option<Self>, format: u32, now: Timestamp) -> Self {
         let Self { format: old, since } = before.unwrap_or(Self { format, since: now });

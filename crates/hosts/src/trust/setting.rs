@@ -1,4 +1,5 @@
-//! Settings of the whole cluster, which outlive every node: the destinations of alarms, and the schedule of backups (ADR 47).
+//! Settings of the whole cluster, which outlive every node: the destinations of alarms, the schedule of backups
+//! (ADR 47), and the rows of machines.
 
 use std::fmt;
 use std::sync::Arc;
@@ -8,19 +9,22 @@ use thiserror::Error;
 
 use super::canonical::add_actor;
 use super::decide::TrustDraft;
+use super::machine::{self, Machine};
 use super::{TrustEvent, TrustOutcome, TrustRejection, TrustReply};
 use crate::digest::{Canon, Sha256};
 use crate::limits::DESTINATIONS_MAX;
 use crate::projection::Projection;
 use crate::value::{Actor, Timestamp};
 
-/// A row of the trust table that only admins change, and that undo and rollback leave alone.
+/// A row of the trust table that only admins and nodes change, and that undo and rollback leave alone.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Setting {
     /// A destination of alarms.
     Destination(Arc<Destination>),
     /// The schedule of backups.
     Schedule(Arc<BackupSchedule>),
+    /// What a machine has in its own files.
+    Machine(Arc<Machine>),
 }
 
 /// A URL to which the nodes send alarms.
@@ -36,6 +40,8 @@ pub struct Destination {
     pub after: Duration,
     /// Whether it gets heartbeats instead of alarms.
     pub is_heartbeat: bool,
+    /// Whether it gets a summary instead of many alarms about names. Needs format 14.
+    pub summary: bool,
     /// The stamp of the change that has added it. The leader sets it.
     pub added: Timestamp,
 }
@@ -60,7 +66,7 @@ pub struct BackupSchedule {
 /// A change of one setting, as a command and as an event.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum SettingChange {
-    /// Adds a setting, or replaces the schedule or a destination with the same name and URL.
+    /// Adds a setting, or replaces the schedule, the row of a machine, or a destination with the same name and URL.
     Put(Setting),
     /// Deletes the setting with this [name](Setting::name).
     Remove(String),
@@ -90,11 +96,12 @@ pub enum SettingRejection {
 }
 
 impl Setting {
-    /// The name of a destination; empty for the schedule.
-    pub fn name(&self) -> &str {
+    /// The name of a destination; empty for the schedule; `machine NAME (node ID)` for a machine.
+    pub fn name(&self) -> String {
         match self {
-            Self::Destination(destination) => &destination.name,
-            Self::Schedule(_) => "",
+            Self::Destination(destination) => destination.name.clone(),
+            Self::Schedule(_) => String::new(),
+            Self::Machine(machine) => machine.setting_name(),
         }
     }
 
@@ -107,9 +114,11 @@ impl Setting {
                     origin,
                     after,
                     is_heartbeat,
+                    summary,
                     added,
                 } = &**destination;
-                let canon = canon.byte(1).text(name).text(&url.0).text(origin);
+                let canon = canon.byte(if *summary { 5 } else { 1 });
+                let canon = canon.text(name).text(&url.0).text(origin);
                 let canon = canon.number(after.as_secs()).byte((*is_heartbeat).into());
                 canon.number(added.as_millis())
             }
@@ -127,6 +136,7 @@ impl Setting {
                 let canon = add_actor(canon, by);
                 canon.text(directory).number(within.as_secs())
             }
+            Self::Machine(machine) => machine.add_to(canon.byte(6)),
         }
     }
 }
@@ -148,7 +158,7 @@ impl SettingChange {
     /// Its answer.
     pub fn changed(&self) -> SettingChanged {
         let (name, is_removed) = match self {
-            Self::Put(setting) => (setting.name().to_owned(), false),
+            Self::Put(setting) => (setting.name(), false),
             Self::Remove(name) => (name.clone(), true),
         };
         SettingChanged { name, is_removed }
@@ -162,7 +172,7 @@ impl SettingChange {
             {
                 Err(SettingRejection::Taken(new.name.clone()))
             }
-            (Self::Remove(name), None) if !name.is_empty() => {
+            (Self::Remove(name), None) if !name.is_empty() && !self.changed().is_machine() => {
                 Err(SettingRejection::Unknown(name.clone()))
             }
             _ => Ok(()),
@@ -178,8 +188,15 @@ impl SettingChange {
 }
 
 impl SettingChanged {
+    /// Whether the setting is the row of a machine.
+    pub fn is_machine(&self) -> bool {
+        self.name.starts_with(machine::PREFIX)
+    }
+
     pub(super) fn action(&self) -> &'static str {
         match (self.name.is_empty(), self.is_removed) {
+            (_, false) if self.is_machine() => "remember machine",
+            (_, true) if self.is_machine() => "forget machine",
             (false, false) => "add destination",
             (false, true) => "remove destination",
             (true, false) => "schedule backups",
@@ -208,7 +225,7 @@ impl Projection {
     pub fn backup_schedule(&self) -> Option<&Arc<BackupSchedule>> {
         match self.trust().setting("")? {
             Setting::Schedule(schedule) => Some(schedule),
-            Setting::Destination(_) => None,
+            Setting::Destination(_) | Setting::Machine(_) => None,
         }
     }
 }

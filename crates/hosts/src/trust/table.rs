@@ -79,7 +79,7 @@ impl TrustRow {
             Self::Authority(authority) => TrustKey::Authority(authority.generation),
             Self::Login(login) => TrustKey::Login(login.key()),
             Self::WebRoot(_) => TrustKey::WebRoot,
-            Self::Setting(one) => TrustKey::Setting(setting::key(one.name())),
+            Self::Setting(one) => TrustKey::Setting(setting::key(&one.name())),
             Self::Invitation(invitation) => TrustKey::Invitation(invitation.id),
             Self::Pass(pass) => TrustKey::Pass(pass.id()),
         }
@@ -189,10 +189,24 @@ impl Trust {
         self.settings.get(&setting::key(name))
     }
 
+    pub(super) fn settings(&self) -> impl Iterator<Item = &Setting> {
+        self.settings.values()
+    }
+
+    /// A table with only the rows of machines.
+    pub(crate) fn only_machines(&self) -> Self {
+        let mut kept = Self::default();
+        let rows = self
+            .settings()
+            .filter(|it| matches!(it, Setting::Machine(_)));
+        rows.for_each(|row| kept.put(TrustRow::Setting(row.clone())));
+        kept
+    }
+
     pub(super) fn destinations(&self) -> impl Iterator<Item = &Arc<Destination>> {
         self.settings.values().filter_map(|setting| match setting {
             Setting::Destination(destination) => Some(destination),
-            Setting::Schedule(_) => None,
+            Setting::Schedule(_) | Setting::Machine(_) => None,
         })
     }
 
@@ -249,7 +263,7 @@ impl Trust {
             }
             TrustRow::Login(login) => self.logins.insert(login.key(), login).map(TrustRow::Login),
             TrustRow::Setting(one) => {
-                let replaced = self.settings.insert(setting::key(one.name()), one);
+                let replaced = self.settings.insert(setting::key(&one.name()), one);
                 replaced.map(TrustRow::Setting)
             }
             TrustRow::WebRoot(root) => self.web_root.replace(root).map(TrustRow::WebRoot),

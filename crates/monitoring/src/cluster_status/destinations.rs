@@ -17,6 +17,7 @@ pub fn to_wire(destination: &Destination, nodes: &[NodeStatus]) -> wire::Destina
         origin: destination.origin.clone(),
         after_seconds: u32::try_from(destination.after.as_secs()).unwrap_or(u32::MAX),
         heartbeat: destination.is_heartbeat,
+        summary: destination.summary,
         fails_everywhere: error.is_some() && answering.all(|node| error_of(node).is_some()),
         error: error.unwrap_or_default(),
     }

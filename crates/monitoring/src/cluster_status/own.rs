@@ -64,6 +64,7 @@ impl StatusCollector {
             WebState::Problem(problem) => (String::new(), problem),
         };
         let leads = metrics.state == ServerState::Leader;
+        let vips = self.vips_to_wire();
         NodeStatus {
             web_url,
             web_problem,
@@ -135,7 +136,10 @@ impl StatusCollector {
             held_work: self.held_work(leads, &applied.projection),
             loses_data: self.facts.loses_data,
             alarm_ids: if leads { self.alarm_ids() } else { Vec::new() },
-            vips: self.vips_to_wire(),
+            has_read_vips: vips
+                .as_ref()
+                .is_some_and(|all| all.iter().all(|it| !it.address.is_empty())),
+            vips: vips.unwrap_or_default(),
             delivery_errors: self.board.delivery_errors.borrow().clone(),
             alone: self.alone(&applied.projection),
             failing_answers: self.failing_answers(&applied.projection),
@@ -168,12 +172,16 @@ impl StatusCollector {
         alarms.iter().flatten().map(|it| it.id.clone()).collect()
     }
 
-    fn vips_to_wire(&self) -> Vec<wire::VirtualAddress> {
+    fn vips_to_wire(&self) -> Option<Vec<wire::VirtualAddress>> {
         let vips = self.board.vips.borrow();
-        Vec::from_iter(vips.iter().map(|(it, since)| wire::VirtualAddress {
-            seconds: since.elapsed().as_secs(),
-            ..it.clone()
-        }))
+        let all = vips
+            .as_ref()?
+            .iter()
+            .map(|(it, since)| wire::VirtualAddress {
+                seconds: since.elapsed().as_secs(),
+                ..it.clone()
+            });
+        Some(all.collect())
     }
 
     /// Since when this node leads in `term`. The peer monitor asks for the status within 2 s after an election.

@@ -29,7 +29,7 @@ pub(super) struct Senders {
     pub(super) view: watch::Sender<ClusterView>,
     pub(super) failing_targets: watch::Sender<Vec<Target>>,
     pub(super) delivery_errors: watch::Sender<HashMap<String, String>>,
-    pub(super) vips: watch::Sender<Vec<(VirtualAddress, Instant)>>,
+    pub(super) vips: watch::Sender<Option<Vec<(VirtualAddress, Instant)>>>,
     pub(super) dns_port: watch::Sender<Option<DnsPort>>,
     pub(super) leases: watch::Sender<Option<LeaseStatus>>,
     pub(super) web: watch::Sender<WebState>,

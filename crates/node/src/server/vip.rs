@@ -14,7 +14,7 @@ use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 
 /// Receives the virtual addresses, each with the beginning of its state.
-type Status = watch::Sender<Vec<(VirtualAddress, Instant)>>;
+type Status = watch::Sender<Option<Vec<(VirtualAddress, Instant)>>>;
 
 const INTERVAL: Duration = Duration::from_secs(2);
 
@@ -23,7 +23,7 @@ const HAND_OVER_TIME: Duration = Duration::from_secs(2);
 
 /// Lets the addresses move while the DNS port is still open.
 pub(super) struct HandOver {
-    known: watch::Receiver<Vec<(VirtualAddress, Instant)>>,
+    known: watch::Receiver<Option<Vec<(VirtualAddress, Instant)>>>,
     /// Closes the port for health checks. `vip run` then lowers the rank.
     pub(super) health_port: CancellationToken,
 }
@@ -38,7 +38,7 @@ impl HandOver {
 
     /// Lowers the rank, and waits until this machine has no virtual address, for [`HAND_OVER_TIME`] at most.
     pub(super) async fn run(&self) {
-        let known = self.known.borrow().clone();
+        let known = self.known.borrow().clone().unwrap_or_default();
         let ranked = known.iter().filter(|(it, _)| it.rank > 0);
         let all = Vec::from_iter(ranked.filter_map(|(it, _)| it.address.parse().ok()));
         let holds = || all.iter().any(|ip| vip::Interfaces::list().have(*ip));
@@ -81,10 +81,11 @@ async fn follow(path: PathBuf, work: Work, status: Status) {
                 let since = |it: &VirtualAddress| {
                     known
                         .iter()
+                        .flatten()
                         .find(|(old, _)| unranked(old) == unranked(it))
                         .map_or_else(Instant::now, |(_, since)| *since)
                 };
-                *known = now.into_iter().map(|it| (it.clone(), since(&it))).collect();
+                *known = Some(now.into_iter().map(|it| (it.clone(), since(&it))).collect());
             }),
             Err(error) => tracing::warn!(%error, "cannot look at the virtual addresses"),
         }

@@ -3,7 +3,8 @@
 //! The domain types check the form of texts again, so a damaged name is rejected. The permitted
 //! characters are not checked, because versions may differ in them.
 
-use std::net::IpAddr;
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
+use std::num::NonZeroU8;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -42,6 +43,7 @@ values! {
     usize as u64:
         |count| u64::try_from(*count).expect("a count fits into 64 bits"),
         |count| count.try_into()?;
+    NonZeroU8 as u32: |number| number.get().into(), |number| u8::try_from(number)?.try_into()?;
     Revision as u64: |revision| revision.get(), |number| Self::new(number);
     Timestamp as u64: |time| time.as_millis(), |millis| Self::from_millis(millis);
     Duration as u64:
@@ -74,6 +76,8 @@ values! {
     InvitationId as Bytes: |id| id_bytes(id.as_u128()), |bytes| Self::from_u128(id_from(&bytes)?);
     SnapshotId as Bytes: |id| id_bytes(id.as_u128()), |bytes| Self::from_u128(id_from(&bytes)?);
     Address as Bytes: |address| ip_bytes(address.ip()), |bytes| Self::new(ip_from(&bytes)?);
+    Ipv4Addr as Bytes: |ip| copy(&ip.octets()), |bytes| exact::<4>(&bytes)?.into();
+    Ipv6Addr as Bytes: |ip| copy(&ip.octets()), |bytes| exact::<16>(&bytes)?.into();
     AuthorityCertificate as Bytes: |it| copy(it.as_der()), |der| Self::from_der(&der)?;
     Digest as Bytes: |hash| copy(hash.as_bytes()), |bytes| Self::from_bytes(exact(&bytes)?);
     Fingerprint as Bytes: |hash| copy(hash.as_bytes()), |bytes| Self::from_bytes(exact(&bytes)?);

@@ -1,7 +1,7 @@
 //! The log entries after the last applied change, for a node that gives up its log (ADR 30).
 //!
-//! The commit index is flushed only with the next write. After a crash, the last changes that the
-//! node has acknowledged are thus in its log, but not in its state.
+//! The commit index is flushed with the next write, or seconds later. After a crash, the last changes
+//! that the node has acknowledged may thus be in its log, but not in its state.
 
 use std::io;
 

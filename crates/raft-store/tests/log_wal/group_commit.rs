@@ -157,11 +157,12 @@ fn the_committed_id_is_flushed_with_the_next_call() {
 }
 
 #[test]
-fn the_committed_id_is_flushed_after_a_delay_without_other_calls() {
-    let disk = MemoryDisk::new();
+fn the_committed_id_is_flushed_once_within_five_seconds_without_other_calls() {
+    let (disk, options) = (MemoryDisk::new(), LogOptions::default());
+    assert!(options.commit_delay < Duration::from_secs(5));
     let options = LogOptions {
-        commit_delay: Duration::from_millis(100),
-        ..LogOptions::default()
+        commit_delay: Duration::from_millis(20),
+        ..options
     };
     let shared = Arc::new(disk.clone());
     let log = Log::open(shared, Path::new(DIR), IDENTITY, options, Work::Threads).unwrap();
@@ -177,6 +178,9 @@ fn the_committed_id_is_flushed_after_a_delay_without_other_calls() {
         assert!(started.elapsed() < Duration::from_secs(60));
         thread::sleep(Duration::from_millis(100));
     }
+    let syncs = disk.counts().of(Operation::Sync);
+    thread::sleep(options.commit_delay * 10);
+    assert_eq!(disk.counts().of(Operation::Sync), syncs, "an idle log");
 }
 
 #[test]

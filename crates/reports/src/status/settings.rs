@@ -21,6 +21,8 @@ pub struct Destination {
     pub after_seconds: u32,
     /// Whether it gets heartbeats instead of alarms.
     pub heartbeat: bool,
+    /// Whether it gets a summary instead of many alarms about names.
+    pub summary: bool,
     /// The first node whose last attempt has failed, and why.
     pub error: Option<String>,
 }
@@ -92,6 +94,7 @@ impl From<pb::Destination> for Destination {
             origin: message.origin,
             after_seconds: message.after_seconds,
             heartbeat: message.heartbeat,
+            summary: message.summary,
             error: some(message.error),
         }
     }

@@ -49,6 +49,7 @@ pub(crate) async fn add_destination(
         name: new.name.unwrap_or_default(),
         after_seconds: new.after_seconds,
         heartbeat: new.heartbeat,
+        summary: false,
     }));
     let request = call.change(ChangeSettingRequest { change });
     let (answer, response, _) = call.cluster().change_setting(request).await?.into_parts();

@@ -72,6 +72,7 @@ impl ClusterService for Service {
         let since = timestamp_to_wire(Timestamp::from_millis(900_000));
         Ok(Response::new(pb::StatusResponse {
             backup: None,
+            machines: Vec::new(),
             destinations: Vec::new(),
             overview: None,
             usable_format: 0,

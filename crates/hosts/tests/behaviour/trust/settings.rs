@@ -1,7 +1,7 @@
-//! Destinations of alarms.
+//! Destinations of alarms, and the rows of machines.
 
 use hosts::limits::DESTINATIONS_MAX;
-use hosts::trust::{Destination, SecretUrl, Setting, SettingChange};
+use hosts::trust::{Destination, Machine, SecretUrl, Setting, SettingChange};
 
 use super::*;
 
@@ -12,6 +12,7 @@ fn add(name: &str, url: &str) -> TrustCommand {
         origin: String::new(),
         after: Duration::ZERO,
         is_heartbeat: false,
+        summary: false,
         added: Timestamp::default(),
     };
     TrustCommand::Configure(SettingChange::Put(Setting::Destination(Arc::new(
@@ -49,4 +50,46 @@ fn only_an_admin_adds_destinations_up_to_the_limit() {
     );
     cluster.by = actor("editor:bob");
     assert_eq!(reason(cluster.run(&add("0", "url"))), "PERMISSION_DENIED");
+}
+
+#[test]
+fn the_row_of_a_machine_is_replaced_removed_and_kept_by_a_restore_without_the_key() {
+    let mut cluster = Cluster::new();
+    let before = cluster.world.hosts.trust_digest();
+    let row = |site: &str| Machine {
+        node: 7,
+        name: "attic".into(),
+        site: hosts::failover::Site::parse(site).ok(),
+        checks_resolver: false,
+        addresses: Vec::new(),
+    };
+    let put =
+        |site| TrustCommand::Configure(SettingChange::Put(Setting::Machine(row(site).into())));
+    cluster.run(&put("paris")).unwrap();
+    let in_paris = cluster.world.hosts.trust_digest();
+    cluster.run(&put("berlin")).unwrap();
+    assert_ne!(cluster.world.hosts.trust_digest(), in_paris);
+    assert_eq!(cluster.world.hosts.machines(), [&Arc::new(row("berlin"))]);
+
+    let restore = hosts::Recovery {
+        kind: hosts::RecoveryKind::Restore,
+        revision: Revision::new(1_000_000),
+        certain: cluster.world.hosts.revision(),
+        node: 1,
+        now: None,
+        revoked: Vec::new(),
+        keeps_trust: false,
+        trust_events: Vec::new(),
+    };
+    let restored = restore.apply_to(cluster.world.hosts.clone()).unwrap();
+    assert_eq!(restored.machines(), cluster.world.hosts.machines());
+    assert_eq!(restored.authorities().count(), 0);
+
+    let remove = TrustCommand::Configure(row("").removal());
+    cluster.run(&remove).unwrap();
+    assert_eq!(cluster.world.hosts.trust_digest(), before);
+    assert!(matches!(
+        cluster.decide(&remove),
+        Ok(Decision::Unchanged(_))
+    ));
 }

@@ -12,6 +12,7 @@ fn destination(is_heartbeat: bool) -> Destination {
         origin: String::new(),
         after: Duration::from_secs(120),
         is_heartbeat,
+        summary: false,
         added: Timestamp::default(),
     }
 }

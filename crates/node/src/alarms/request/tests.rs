@@ -61,6 +61,7 @@ async fn post(
         origin: String::new(),
         after: Duration::ZERO,
         is_heartbeat: false,
+        summary: false,
         added: Timestamp::default(),
     };
     let serve = async {

@@ -1,4 +1,4 @@
-//! The calls about destinations of alarms, and about the schedule and the results of backups.
+//! The calls about destinations of alarms, the schedule and the results of backups, and vacant rows.
 
 use super::{ClusterApi, invalid};
 use crate::alarms::{ATTEMPT_TIME, Alarms, Url};
@@ -52,6 +52,19 @@ impl ClusterApi {
                 SettingChange::Put(Setting::Schedule(schedule(new, &call.by)?))
             }
             Change::Unschedule(_) => SettingChange::Remove(String::new()),
+            Change::ForgetMachine(node) => {
+                if self.handles.members.nodes().contains_key(&node) {
+                    return Err(invalid("the node is a member, so its row is not vacant"));
+                }
+                let view = self
+                    .hosts
+                    .view_reaching(&call.metadata, Consistency::Local, None);
+                let hosts = Arc::clone(&view.await?.projection);
+                match hosts.machines().into_iter().find(|row| row.node == node) {
+                    Some(row) => row.removal(),
+                    None => return Ok(self.hosts.respond_at(response, hosts.revision())),
+                }
+            }
         };
         leader_proxy::describe(&call.connection, call.metadata.as_mut());
         let command = Command::Trust(TrustCommand::Configure(change));
@@ -82,6 +95,7 @@ impl ClusterApi {
             },
             origin: url.origin(),
             is_heartbeat: new.heartbeat || url.host == "hc-ping.com",
+            summary: new.summary,
             url: SecretUrl(new.url),
             after,
             added: Timestamp::default(),

@@ -1,18 +1,20 @@
 //! Settings of the cluster: their rows, changes and answers.
 
 use hosts::trust::{
-    BackupSchedule, Destination, SecretUrl, Setting, SettingChange, SettingChanged,
-    SettingRejection,
+    BackupSchedule, Destination, Machine, MachineAddress, SecretUrl, Setting, SettingChange,
+    SettingChanged, SettingRejection,
 };
 
 use crate::record::stored::Stored;
 use crate::record::wire::FieldError;
-use crate::record::{RETENTION, SETTINGS};
+use crate::record::{MACHINES, SETTINGS};
 
 /// The oldest format that supports a change of a setting.
 pub(crate) fn setting_format(change: &SettingChange) -> u32 {
     match change {
-        SettingChange::Put(Setting::Schedule(schedule)) if schedule.keep.is_some() => RETENTION,
+        SettingChange::Put(Setting::Schedule(schedule)) if schedule.keep.is_some() => MACHINES,
+        SettingChange::Put(Setting::Destination(it)) if it.summary => MACHINES,
+        _ if change.changed().is_machine() => MACHINES,
         _ => SETTINGS,
     }
 }
@@ -21,6 +23,7 @@ oneof! {
     SettingShape { kind: SettingKind } for Setting {
         1 Destination(_) as "destination": message(DestinationShape),
         2 Schedule(_) as "schedule": message(ScheduleShape),
+        3 Machine(_) as "machine": message(MachineShape),
     }
 }
 
@@ -33,6 +36,27 @@ message! {
         4 after: uint64,
         5 is_heartbeat: bool,
         6 added: uint64,
+        7 summary: bool,
+    }
+}
+
+message! {
+    MachineShape for Machine {
+        1 node: uint64,
+        2 name: string,
+        3 site: string,
+        4 checks_resolver: bool,
+        5 addresses: repeated message(MachineAddressShape),
+    }
+}
+
+message! {
+    MachineAddressShape for MachineAddress {
+        1 address: bytes,
+        2 router_id: uint32,
+        3 prefer: bool,
+        4 ipv6: optional bytes,
+        5 no_upstream_check: bool,
     }
 }
 

@@ -1,11 +1,11 @@
-//! Frozen bytes of the destinations of alarms, and of the schedule of backups.
+//! Frozen bytes of the destinations of alarms, the schedule of backups, and the rows of machines.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use hosts::trust::{
-    BackupSchedule, Destination, SecretUrl, Setting, SettingChange, SettingRejection, TrustCommand,
-    TrustEvent, TrustOutcome, TrustReply, TrustRow,
+    BackupSchedule, Destination, Machine, MachineAddress, SecretUrl, Setting, SettingChange,
+    SettingRejection, TrustCommand, TrustEvent, TrustOutcome, TrustReply, TrustRow,
 };
 use hosts::{
     Answer, Change, Command, Event, Outcome, Rejection, Reply, Revision, Sha256, Timestamp,
@@ -16,17 +16,19 @@ use super::frozen;
 use super::samples::change;
 
 fn settings() -> [Setting; 2] {
-    [
-        Setting::Destination(Arc::new(Destination {
-            name: "phone".into(),
-            url: SecretUrl("https://push.example/secret".into()),
-            origin: "https://push.example".into(),
-            after: Duration::from_secs(120),
-            is_heartbeat: true,
-            added: Timestamp::from_millis(1_795_197_600_000),
-        })),
-        schedule(None),
-    ]
+    [destination(false), schedule(None)]
+}
+
+fn destination(summary: bool) -> Setting {
+    Setting::Destination(Arc::new(Destination {
+        name: "phone".into(),
+        url: SecretUrl("https://push.example/secret".into()),
+        origin: "https://push.example".into(),
+        after: Duration::from_secs(120),
+        is_heartbeat: true,
+        summary,
+        added: Timestamp::from_millis(1_795_197_600_000),
+    }))
 }
 
 fn schedule(keep: Option<u32>) -> Setting {
@@ -39,18 +41,39 @@ fn schedule(keep: Option<u32>) -> Setting {
 }
 
 #[test]
-fn a_schedule_with_a_number_of_backups_needs_format_14() {
-    let (encode, decode) = (record::encode_trust_row, record::decode_trust_row);
-    let row = TrustRow::Setting(schedule(Some(90)));
-    frozen("row_trust_schedule_with_keep", &row, encode, decode);
-    let put = SettingChange::Put(schedule(Some(90)));
-    let command = Command::Trust(TrustCommand::Configure(put.clone()));
-    assert_eq!(record::command_format(&command), 14);
-    let change = Change {
-        events: vec![Event::Trust(TrustEvent::Configured(put))],
-        ..change()
+fn newer_settings_keep_their_bytes_and_need_format_14() {
+    let machine = Machine {
+        node: 7,
+        name: "attic".into(),
+        site: hosts::failover::Site::parse("berlin").ok(),
+        checks_resolver: true,
+        addresses: vec![MachineAddress {
+            address: [192, 168, 1, 53].into(),
+            router_id: 54.try_into().unwrap(),
+            prefer: true,
+            ipv6: "fd00::53".parse().ok(),
+            no_upstream_check: true,
+        }],
     };
-    assert_eq!(record::change_format(&change), 14);
+    let mut changes = vec![machine.removal()];
+    for (name, setting) in [
+        ("row_trust_schedule_with_keep", schedule(Some(90))),
+        ("row_trust_destination_with_summary", destination(true)),
+        ("row_trust_machine", Setting::Machine(machine.into())),
+    ] {
+        let (encode, decode) = (record::encode_trust_row, record::decode_trust_row);
+        frozen(name, &TrustRow::Setting(setting.clone()), encode, decode);
+        changes.push(SettingChange::Put(setting));
+    }
+    for one in changes {
+        let command = Command::Trust(TrustCommand::Configure(one.clone()));
+        assert_eq!(record::command_format(&command), 14);
+        let change = Change {
+            events: vec![Event::Trust(TrustEvent::Configured(one))],
+            ..change()
+        };
+        assert_eq!(record::change_format(&change), 14);
+    }
 }
 
 #[test]

@@ -1,0 +1,104 @@
+//! What the cluster remembers of the files of each machine (ADR 54). A row starts nothing: the files stay authoritative.
+
+use std::net::{Ipv4Addr, Ipv6Addr};
+use std::num::NonZeroU8;
+use std::sync::Arc;
+
+use super::{Setting, SettingChange};
+use crate::digest::Canon;
+use crate::failover::Site;
+use crate::projection::Projection;
+
+/// The row of the machine of one node. It is *vacant* if that node is no member any more.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Machine {
+    /// The id of the node.
+    pub node: u64,
+    /// The name of the node.
+    pub name: String,
+    /// The site of the node.
+    pub site: Option<Site>,
+    /// Whether the node checks a resolver.
+    pub checks_resolver: bool,
+    /// The virtual addresses, in ascending order.
+    pub addresses: Vec<MachineAddress>,
+}
+
+/// A virtual address with the options of `vip add`. It has no interface, because interfaces differ between machines.
+#[derive(Copy, Clone, PartialEq, Eq, Debug)]
+pub struct MachineAddress {
+    /// The address.
+    pub address: Ipv4Addr,
+    /// The id of VRRP.
+    pub router_id: NonZeroU8,
+    /// Whether the address returns to this machine.
+    pub prefer: bool,
+    /// A second address that moves with the first.
+    pub ipv6: Option<Ipv6Addr>,
+    /// Whether the rank ignores the upstream server.
+    pub no_upstream_check: bool,
+}
+
+/// How the name of the setting begins. The name of a destination has no space.
+pub(super) const PREFIX: &str = "machine ";
+
+impl Machine {
+    /// Whether the row has nothing that another machine could take over.
+    pub const fn is_empty(&self) -> bool {
+        self.site.is_none() && !self.checks_resolver && self.addresses.is_empty()
+    }
+
+    /// Whether the machine has this virtual address.
+    pub fn has(&self, address: Ipv4Addr) -> bool {
+        self.addresses.iter().any(|it| it.address == address)
+    }
+
+    /// The change that deletes the row.
+    pub fn removal(&self) -> SettingChange {
+        SettingChange::Remove(self.setting_name())
+    }
+
+    pub(super) fn setting_name(&self) -> String {
+        format!("{PREFIX}{} (node {})", self.name, self.node)
+    }
+
+    pub(super) fn add_to<'c>(&self, canon: &'c mut Canon) -> &'c mut Canon {
+        let Self {
+            node,
+            name,
+            site,
+            checks_resolver,
+            addresses,
+        } = self;
+        canon.number(*node).text(name);
+        canon.text(&Site::text_of(site.as_ref()));
+        canon.byte((*checks_resolver).into());
+        canon.number(addresses.len() as u64);
+        for &MachineAddress {
+            address,
+            router_id,
+            prefer,
+            ipv6,
+            no_upstream_check,
+        } in addresses
+        {
+            canon.number(address.to_bits().into()).byte(router_id.get());
+            canon.text(&ipv6.map(|ip| ip.to_string()).unwrap_or_default());
+            canon.byte(prefer.into()).byte(no_upstream_check.into());
+        }
+        canon
+    }
+}
+
+impl Projection {
+    /// The rows of all machines, by node id: the oldest first.
+    pub fn machines(&self) -> Vec<&Arc<Machine>> {
+        let rows = self.trust().settings().filter_map(|setting| match setting {
+            Setting::Machine(machine) => Some(machine),
+            Setting::Destination(_) | Setting::Schedule(_) => None,
+        });
+        let mut rows = Vec::from_iter(rows);
+        crate::sort::by_key(&mut rows, |row| row.node);
+        rows
+    }
+}
