@@ -27,6 +27,7 @@ mod disk;
 mod dns_connect;
 mod dns_port;
 mod dns_updates;
+mod doctor;
 mod edit;
 mod examples;
 mod failover;

@@ -66,6 +66,13 @@ Exit status: 0 done, 1 failed, 2 invalid input, 3 conflict, 4 not found,
 5 unavailable, 6 not permitted or TLS refused, 7 outcome unknown,
 130 interrupted, 64 configuration or data needs repair (serve only).";
 
+const DOCTOR_HELP: &str = "\
+It changes nothing, and needs no majority. A node that does not answer counts as failed.
+The exit status is 1 if the failure of one node would end changes or DNS.
+
+Example:
+  router-hosts doctor";
+
 /// All commands; the help lists them in [`help::GROUPS`]. Those that start nodes need the feature `node`, and those for tests `testbed`.
 #[derive(Subcommand, Debug)]
 pub(crate) enum Command {
@@ -152,6 +159,9 @@ pub(crate) enum Command {
     Dns(Dns),
     /// Check the node on this machine, by exit status
     Health(health::Health),
+    /// Show what the next failure would cost, and what to do
+    #[command(after_help = DOCTOR_HELP)]
+    Doctor,
     /// Give devices one DNS address that moves between the machines
     #[command(subcommand, after_help = "Example:\n  router-hosts vip list")]
     Vip(vip::Vip),
@@ -170,7 +180,7 @@ pub(crate) enum Command {
     /// Show and revoke certificates
     #[command(subcommand, after_help = "Example:\n  router-hosts cert show")]
     Cert(cert::Cert),
-    /// Show and check the client's configuration
+    /// Show and check the configuration; set the site or address of a node
     #[command(subcommand, after_help = "Example:\n  router-hosts config show")]
     Config(Config),
     /// Run a load test and report latencies
@@ -252,23 +262,13 @@ pub(crate) enum Config {
     /// Show the active settings and their sources
     #[command(after_help = "Example:\n  router-hosts config show --server attic.lan:50051")]
     Show,
-    /// Check settings and certificates, on a node also its own, without a connection
-    #[cfg_attr(
-        feature = "node",
-        command(after_help = "Examples:
-  router-hosts config check
-  router-hosts config check --node node.toml")
-    )]
-    #[cfg_attr(
-        not(feature = "node"),
-        command(after_help = "Example:\n  router-hosts config check")
-    )]
-    Check {
-        /// Check this node configuration instead
-        #[cfg(feature = "node")]
-        #[arg(long, value_name = "FILE")]
-        node: Option<PathBuf>,
-    },
+    #[cfg(feature = "node")]
+    #[command(flatten)]
+    OwnNode(own_node::config::Config),
+    /// Check settings and certificates, without a connection
+    #[cfg(not(feature = "node"))]
+    #[command(after_help = "Example:\n  router-hosts config check")]
+    Check,
 }
 
 #[cfg(all(test, feature = "node", feature = "testbed"))]

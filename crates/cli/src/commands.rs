@@ -7,6 +7,7 @@ mod cluster;
 mod completion;
 mod config;
 mod dns_key;
+mod doctor;
 mod edit;
 mod failover;
 mod health;
@@ -64,9 +65,8 @@ pub(crate) fn run(Cli { global, command }: Cli) -> ExitCode {
             ended(&output, man::run(&directory, &output))
         }
         Command::Alarm(command) => alarm::run(command, &global),
-        Command::Config(command) => with_settings(&global, |settings, output| {
-            config::run(&command, settings, output)
-        }),
+        Command::Config(command) => config::run(command, &global),
+        Command::Doctor => with_client(&global, is_read, doctor::run),
         Command::Host(command) => with_client(&global, is_read, async |client, output| {
             host::run(*command, client, output).await
         }),

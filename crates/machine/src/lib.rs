@@ -3,6 +3,7 @@
 //! ```text
 //! setup ──► vip ──► resolver ──► system
 //!   └─────► backup ────────────────┘
+//! config ─────────► resolver
 //! ```
 //!
 //! A module uses only those to its right. Functions take plain values and return reports; questions and notes go through
@@ -11,6 +12,7 @@
 #![forbid(unsafe_code)]
 
 pub mod backup;
+pub mod config;
 pub mod resolver;
 pub mod setup;
 pub mod system;

@@ -7,7 +7,7 @@
 //! `openwrt`, `pihole` and `unbound` read and change the settings of one resolver each.
 
 mod additions;
-mod files;
+pub(crate) mod files;
 pub(crate) mod find;
 pub(crate) mod leases;
 pub(crate) mod offer;
@@ -16,7 +16,7 @@ mod park;
 mod pihole;
 mod plan;
 mod report;
-mod switch;
+pub(crate) mod switch;
 mod unbound;
 mod upstream;
 pub(crate) mod withdraw;

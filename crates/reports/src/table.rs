@@ -13,7 +13,7 @@ use std::fmt::Display;
 #[must_use]
 pub struct Table<'a, T> {
     items: &'a [T],
-    columns: Vec<(&'static str, Width)>,
+    columns: Vec<(&'a str, Width)>,
     rows: Vec<Vec<String>>,
 }
 
@@ -36,21 +36,21 @@ impl<'a, T> Table<'a, T> {
     }
 
     /// Adds a column whose text wraps only if the other measures are not enough.
-    pub fn fixed<C: Display>(self, title: &'static str, cell: impl Fn(&'a T) -> C) -> Self {
+    pub fn fixed<C: Display>(self, title: &'a str, cell: impl Fn(&'a T) -> C) -> Self {
         self.column(title, Width::Fixed, &|item| cell(item).to_string())
     }
 
     /// Adds a column whose text wraps first.
-    pub fn flowing<C: Display>(self, title: &'static str, cell: impl Fn(&'a T) -> C) -> Self {
+    pub fn flowing<C: Display>(self, title: &'a str, cell: impl Fn(&'a T) -> C) -> Self {
         self.column(title, Width::Flowing, &|item| cell(item).to_string())
     }
 
     /// Adds a column that is hidden if wrapping is not enough.
-    pub fn spare<C: Display>(self, title: &'static str, cell: impl Fn(&'a T) -> C) -> Self {
+    pub fn spare<C: Display>(self, title: &'a str, cell: impl Fn(&'a T) -> C) -> Self {
         self.column(title, Width::Spare, &|item| cell(item).to_string())
     }
 
-    fn column(mut self, title: &'static str, width: Width, cell: &dyn Fn(&'a T) -> String) -> Self {
+    fn column(mut self, title: &'a str, width: Width, cell: &dyn Fn(&'a T) -> String) -> Self {
         self.columns.push((title, width));
         for (row, item) in self.rows.iter_mut().zip(self.items) {
             row.push(cell(item));

@@ -109,6 +109,7 @@ routes! {
     EDITOR snapshots::roll_back,
     ADMIN export::download_backup,
     VIEWER cluster::status,
+    VIEWER cluster::doctor,
     ADMIN cluster::transfer_leader,
     ADMIN cluster::remove_node,
     VIEWER alarms::list_destinations,

@@ -147,6 +147,10 @@ fn bodies_equal_the_json_of_the_commands() {
     ] {
         assert_eq!(web.get(path).json(200), run(line), "{path}");
     }
+    let doctor = cli.line("doctor");
+    assert_eq!(doctor.status, 1, "{doctor:?}");
+    let doctor: Value = serde_json::from_str(&doctor.stdout).unwrap();
+    assert_eq!(web.get("/doctor").json(200)["failures"], doctor["failures"]);
     let status = web.get("/cluster").json(200);
     assert_eq!(keys(&status), keys(&run("cluster status")));
     assert_eq!(

@@ -37,6 +37,12 @@ const NOT_RUN: &[(&str, &str)] = &[
         "router-hosts health",
         "it checks the node of this machine; tests/cluster/monitoring.rs runs it",
     ),
+    ("router-hosts doctor", DOCTOR),
+    ("router-hosts config set", RESTARTS),
+    ("router-hosts config set site", RESTARTS),
+    ("router-hosts config set address", RESTARTS),
+    ("router-hosts config unset", RESTARTS),
+    ("router-hosts config unset site", RESTARTS),
     ("router-hosts cluster init", SETS_UP),
     ("router-hosts cluster join", SETS_UP),
     ("router-hosts cluster rejoin", SETS_UP),
@@ -68,6 +74,8 @@ const NOT_RUN: &[(&str, &str)] = &[
 ];
 
 const SETS_UP: &str = "tests/cluster/joining.rs sets up machines";
+const DOCTOR: &str = "its exit status depends on the cluster; tests/cluster/doctor.rs runs it";
+const RESTARTS: &str = "it restarts a service; tests/cluster/doctor.rs runs it";
 const BACKS_UP: &str = "it needs a share or a saved key; tests/cluster/backup.rs runs it";
 const CONNECTS: &str = "it changes services; tests/cluster/dns_connect.rs runs it";
 const DEV_DNS: &str = "it needs a cluster of its own; tests/cluster/dev_dns.rs runs it";

@@ -15,7 +15,10 @@ pub(super) const GROUPS: &[Group] = &[
     Group::named("Changes", &["edit", "log", "undo", "snapshot"]),
     Group::named("Resolving", &["explain", "failover", "lease", "dns", "vip"]),
     Group::named("Access", &["user", "token", "cert"]),
-    Group::named("Operation", &["backup", "alarm", "health", "config"]),
+    Group::named(
+        "Operation",
+        &["doctor", "backup", "alarm", "health", "config"],
+    ),
     Group::named(
         "Scripts",
         &["session", "watch", "completion", "man", "serve"],

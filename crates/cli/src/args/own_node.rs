@@ -1,6 +1,7 @@
 //! Arguments of the commands for the node on this machine. A program without the feature `node` lacks them.
 
 pub(crate) mod backup;
+pub(crate) mod config;
 pub(crate) mod dns;
 pub(crate) mod vip;
 

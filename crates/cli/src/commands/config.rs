@@ -1,22 +1,23 @@
 //! Runs `router-hosts config`: shows and checks settings.
 
+use super::with_settings;
 use crate::args::Config;
 use crate::output::{Checked, Shown};
+use client::flags::Global;
 use client::load_tls;
 use client::output::Output;
 use client::settings::{Settings, Sourced};
 use reports::failure::{Failure, reasons};
 use std::path::Path;
+use std::process::ExitCode;
 
-pub(super) fn run(command: &Config, settings: &Settings, output: &Output) -> Result<(), Failure> {
+pub(super) fn run(command: Config, global: &Global) -> ExitCode {
     match command {
-        Config::Show => output.report(&shown(settings)),
+        Config::Show => with_settings(global, |settings, output| output.report(&shown(settings))),
         #[cfg(feature = "node")]
-        Config::Check { node } => {
-            super::own_node::node_file::run(node.as_deref(), settings, output)
-        }
+        Config::OwnNode(command) => super::own_node::config::run(command, global),
         #[cfg(not(feature = "node"))]
-        Config::Check {} => check(settings, None, output),
+        Config::Check => with_settings(global, |settings, output| check(settings, None, output)),
     }
 }
 

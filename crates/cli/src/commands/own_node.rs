@@ -1,7 +1,8 @@
 //! Runs the commands for the node on this machine: turns arguments into the values of [`machine`], and prints its reports.
 
 pub(super) mod alarm_hooks;
-pub(super) mod node_file;
+pub(super) mod config;
+mod node_file;
 pub(super) mod root_access;
 pub(super) mod terminal;
 pub(super) mod vip;

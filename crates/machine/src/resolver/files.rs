@@ -1,4 +1,4 @@
-//! Reads and replaces the files that `dns connect` changes.
+//! Reads and replaces the files that `dns connect` and `config set` change.
 
 use crate::system::remove_file;
 use publish::{Files as _, Overwrite, RealFiles};
@@ -7,7 +7,7 @@ use std::fmt::Display;
 use std::path::Path;
 use std::{fs, io::ErrorKind};
 
-pub(super) fn read(path: &Path) -> Result<Option<String>, Failure> {
+pub(crate) fn read(path: &Path) -> Result<Option<String>, Failure> {
     match fs::read_to_string(path) {
         Err(cause) if cause.kind() == ErrorKind::NotFound => Ok(None),
         read => read.map(Some).map_err(|cause| unusable(path, cause)),
@@ -15,7 +15,7 @@ pub(super) fn read(path: &Path) -> Result<Option<String>, Failure> {
 }
 
 /// Gives a file this text in one step, with its owner and mode, or removes it. Returns whether it has changed.
-pub(super) fn write(path: &Path, text: Option<&str>) -> Result<bool, Failure> {
+pub(crate) fn write(path: &Path, text: Option<&str>) -> Result<bool, Failure> {
     if read(path)?.as_deref() == text {
         return Ok(false);
     }

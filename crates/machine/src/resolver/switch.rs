@@ -105,9 +105,8 @@ impl<'a> Switch<'a> {
             self.restarted.push(unit);
             restart(service, unit)?;
         }
-        let what = format!("{} after its restart", config.listen);
         match node {
-            true => until_open(&config.listen, Instant::now() + START_TIME, &what).await,
+            true => until_started(&config.listen).await,
             false => Ok(()),
         }
     }
@@ -163,6 +162,12 @@ async fn is_open(listen: &str) -> bool {
         .map(|port| format!("127.0.0.1{port}"));
     let connecting = TcpStream::connect(ipv4.as_deref().unwrap_or(listen));
     matches!(timeout(CONNECT_TIME, connecting).await, Ok(Ok(_)))
+}
+
+/// Waits until a node that was restarted accepts connections at `listen`.
+pub(crate) async fn until_started(listen: &str) -> Result<(), Failure> {
+    let what = format!("{listen} after its restart");
+    until_open(listen, Instant::now() + START_TIME, &what).await
 }
 
 /// Waits until the node has opened each address of `[dns]`.

@@ -209,6 +209,8 @@ reasons! {
     UNKNOWN_SUFFIX = "INVALID_ARGUMENT": Usage,
         "name the format with --to hosts, --to json or --to csv";
     UNHEALTHY: Failed, "`router-hosts cluster status` shows the whole cluster";
+    /// `doctor` has found a node whose failure would end changes or DNS.
+    AT_RISK: Failed, "follow the list of things to do";
     /// The port of a node for health checks does not answer.
     NO_HEALTH_PORT = "UNAVAILABLE": Unavailable,
         "check that the node runs, and name `listen` in its table `[health]` with --address";
@@ -314,6 +316,8 @@ reasons! {
     VIP_IN_USE: Conflict, "choose an address that no device has, outside of the range of the DHCP server";
     /// A step of `vip` failed. The message names the next step.
     VIP: Failed, "";
+    /// A step of `config set` failed.
+    NOT_SET: Failed, "correct that, then run the command again; the log of the node may say more";
     NO_RESOLVER: NotFound, "install dnsmasq, or start the resolver, then run the command again";
     /// `dns connect` cannot connect this resolver. The message names the next step.
     RESOLVER_MANUAL: Failed, "";

@@ -5,6 +5,8 @@ use crate::error::ApiError;
 use crate::extract::{Json, NoOptions, Path, Query, ReadOptions};
 use crate::reply::Reply;
 use proto::cluster as pb;
+use reports::doctor::Doctor;
+use reports::failover::Names;
 use reports::members::{ClusterNode, find};
 use reports::status::Status;
 use serde::{Deserialize, Serialize};
@@ -18,6 +20,23 @@ use utoipa::{IntoParams, ToSchema};
 pub(crate) async fn status(call: Call, _: Query<ReadOptions>) -> Result<Reply, ApiError> {
     let answer = call.cluster().status(pb::StatusRequest::default()).await?;
     Ok(Reply::json(&Status::from(answer.into_inner())))
+}
+
+/// Show what the next failure would cost
+///
+/// It needs no majority, with either consistency.
+#[utoipa::path(get, path = "/doctor", tag = "cluster", params(ReadOptions),
+    responses((status = 200, description = "As `doctor`, also if a node is critical.", body = Doctor)))]
+pub(crate) async fn doctor(call: Call, _: Query<ReadOptions>) -> Result<Reply, ApiError> {
+    let status = status_without_hashes(&call).await?;
+    let message = proto::failover::ShowFailoverRequest {
+        name: String::new(),
+        consistency: proto::v1::Consistency::Local.into(),
+    };
+    // A suspended node has no names. The answer then calls them unknown, and has the cause among its problems.
+    let shown = call.failover().show_failover(message).await.ok();
+    let names = shown.map(|it| Names::from(it.into_inner()).names);
+    Ok(Reply::json(&Doctor::of(&status, names.as_deref())))
 }
 
 /// The next leader.
@@ -100,9 +119,12 @@ pub(crate) async fn node_id(call: &Call, name: Option<String>) -> Result<u64, Ap
 }
 
 async fn find_node(call: &Call, name: &str) -> Result<ClusterNode, ApiError> {
+    Ok(find(&status_without_hashes(call).await?.nodes, name)?)
+}
+
+async fn status_without_hashes(call: &Call) -> Result<Status, ApiError> {
     let message = pb::StatusRequest {
         without_file_hash: true,
     };
-    let status = Status::from(call.cluster().status(message).await?.into_inner());
-    Ok(find(&status.nodes, name)?)
+    Ok(call.cluster().status(message).await?.into_inner().into())
 }

@@ -1,0 +1,24 @@
+//! Runs `router-hosts doctor`.
+
+use client::{Client, output::Output};
+use proto::convert::Consistency;
+use reports::doctor::Doctor;
+use reports::failure::{Exit, Failure, reasons};
+use reports::harmless;
+
+pub(super) async fn run(client: &mut Client, output: &Output) -> Result<(), Failure> {
+    let status = client.status_without_hashes().await?;
+    let names = match client.show_failover(None, Consistency::Local).await {
+        Ok(shown) => Some(shown.names),
+        Err(failure) if failure.exit == Exit::Interrupted => return Err(failure),
+        Err(Failure { message, .. }) => {
+            let warning = format!("warning: the failover names are unknown: {message}");
+            output.note(&harmless(&warning));
+            None
+        }
+    };
+    let doctor = Doctor::of(&status, names.as_deref());
+    output.report(&doctor)?;
+    let failure = doctor.danger().map(|it| Failure::of(reasons::AT_RISK, it));
+    failure.map_or(Ok(()), Err)
+}

@@ -1,0 +1,132 @@
+//! `config set`: changes a setting in node.toml and restarts the node. After a failure, the file has its earlier text.
+
+mod address;
+mod text;
+
+pub use address::NewAddress;
+
+use crate::User;
+use crate::resolver::files;
+use crate::resolver::switch::until_started;
+use crate::system::own_node::OwnNode;
+use crate::system::{Service, load};
+use client::signals::Interrupt;
+use hosts::failover::Site;
+use reports::failure::{Failure, reasons};
+use reports::{Csv, Page, Report, harmless};
+use serde::Serialize;
+use std::path::Path;
+
+/// A setting with its new value.
+#[derive(Debug)]
+pub enum Setting {
+    /// The site; `None` removes it.
+    Site(Option<Site>),
+    /// The address for other nodes and for clients.
+    Address {
+        /// The new address.
+        address: NewAddress,
+        /// Whether the machine need not have the address.
+        forwarded: bool,
+    },
+}
+
+/// The report of [`set`].
+#[derive(Serialize, Debug)]
+pub struct Changed {
+    key: &'static str,
+    value: Option<String>,
+    config: String,
+    restarted: bool,
+}
+
+/// Changes the node in `dir`, or else that of the system. Only the second has a service.
+///
+/// # Errors
+/// The value does not fit this machine, or the node does not start with it. The file is unchanged then.
+pub async fn set(
+    setting: &Setting,
+    dir: Option<&Path>,
+    no_service: bool,
+    user: &impl User,
+) -> Result<Changed, Failure> {
+    let (path, service) = match dir {
+        Some(dir) => (dir.join("node.toml"), None),
+        None => OwnNode::find().map(|it| (it.path, it.service.filter(|_| !no_service)))?,
+    };
+    let config = load(&path)?;
+    let failed = |message| Failure::of(reasons::NOT_SET, message);
+    let old = files::read(&path).map_err(|it| failed(it.message))?;
+    let old = old.unwrap_or_default();
+    let (key, value, keys) = match setting {
+        Setting::Site(site) => {
+            let value = site.as_ref().map(Site::to_string);
+            (
+                "site",
+                value.clone(),
+                vec![("site", value.unwrap_or_default())],
+            )
+        }
+        Setting::Address { address, forwarded } => {
+            let address = address.checked(&config, *forwarded)?;
+            let keys = address::keys(config.peer_address(), &config.listen, address);
+            ("address", Some(address.to_string()), keys)
+        }
+    };
+    let edit = |text: String, (key, value): &(&str, String)| text::with_value(&text, key, value);
+    let new = keys.iter().try_fold(old.clone(), edit).ok_or_else(|| {
+        let path = path.display();
+        failed(format!("cannot change {path}: it has no line `[node]`"))
+    })?;
+    // Ctrl-C waits until the node runs with one of the two texts.
+    let _interrupt = Interrupt::watch();
+    files::write(&path, Some(&new)).map_err(|it| failed(it.message))?;
+    if let Err(Failure { message, .. }) = restart(&path, service).await {
+        let restored = async {
+            files::write(&path, Some(&old))?;
+            restart(&path, service).await
+        };
+        return Err(failed(match restored.await {
+            Ok(()) => format!("{message}; the earlier setting is restored"),
+            Err(second) => format!(
+                "{message}; the return to the earlier setting failed, too: {}",
+                second.message
+            ),
+        }));
+    }
+    if let Some(warning) = address::leftover(config.peer_address(), &load(&path)?, &new) {
+        user.warn(&warning);
+    }
+    Ok(Changed {
+        key,
+        value,
+        config: path.display().to_string(),
+        restarted: service.is_some(),
+    })
+}
+
+/// Checks the file, and has the node run with it.
+async fn restart(path: &Path, service: Option<Service>) -> Result<(), Failure> {
+    let config = load(path)?;
+    let Some(service) = service else {
+        return Ok(());
+    };
+    service.restart()?;
+    until_started(&config.listen).await
+}
+
+impl Report for Changed {
+    const CSV: Csv = Csv::Keys(&["key", "value", "config", "restarted"]);
+
+    fn table(&self, _: Page) -> String {
+        let Self { key, config, .. } = self;
+        let setting = match &self.value {
+            Some(value) => format!("the {key} {value}"),
+            None => format!("no {key}"),
+        };
+        harmless(&match self.restarted {
+            true => format!("The node has restarted with {setting}.\n"),
+            false => format!("{config} now has {setting}. Restart the node to use that.\n"),
+        })
+    }
+}

@@ -1,0 +1,119 @@
+//! A new address of the node: whether it fits this machine, and the keys that change with it.
+
+use client::endpoint::PORT;
+use node::config::Config;
+use node::vip::Interfaces;
+use reports::failure::Failure;
+use std::net::{IpAddr, SocketAddr, UdpSocket};
+use std::str::FromStr;
+
+/// An IP address of one machine, with or without a port.
+#[derive(Clone, Copy, Debug)]
+pub struct NewAddress {
+    ip: IpAddr,
+    port: Option<u16>,
+}
+
+impl FromStr for NewAddress {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        let with_port = text
+            .parse()
+            .map(|it: SocketAddr| (it.ip(), Some(it.port())));
+        let parsed = with_port.or_else(|_| text.parse().map(|ip| (ip, None)));
+        let (ip, port) = parsed.map_err(|_| "expected an IP address, such as 192.168.1.12")?;
+        match ip.is_unspecified() || ip.is_multicast() || port == Some(0) {
+            true => Err("other nodes cannot connect to this address"),
+            false => Ok(Self { ip, port }),
+        }
+    }
+}
+
+impl NewAddress {
+    /// The address with its port, unless other nodes would not find the node of `config` there.
+    pub(super) fn checked(self, config: &Config, forwarded: bool) -> Result<SocketAddr, Failure> {
+        let (Self { ip, port }, old) = (self, config.peer_address());
+        let refusal = if config.stage.is_none() {
+            "this node was set up by hand: change its address in `initial` on all nodes, and in its certificate".to_owned()
+        } else if ip.is_loopback() && !ip_of(old).is_some_and(|it| it.is_loopback()) {
+            format!("other machines do not reach {ip}: name an address in their network")
+        } else if Interfaces::list().is_virtual(ip) {
+            format!("{ip} is a virtual address, which moves: name the machine's own address")
+        } else if !forwarded && !is_here(ip) {
+            format!(
+                "this machine does not have {ip}: give it the address first, or add --forwarded"
+            )
+        } else {
+            return Ok(SocketAddr::new(ip, port.or(port_of(old)).unwrap_or(PORT)));
+        };
+        Err(Failure::usage(refusal))
+    }
+}
+
+/// The keys of `[node]` for a move from `old` to `new`. `listen` follows in what it shares with the old address.
+pub(super) fn keys(old: &str, listen: &str, new: SocketAddr) -> Vec<(&'static str, String)> {
+    let mut keys = vec![("advertise", new.to_string())];
+    if let Ok(present) = listen.parse::<SocketAddr>() {
+        let mut wanted = present;
+        if ip_of(old) == Some(present.ip()) && is_here(new.ip()) {
+            wanted.set_ip(new.ip());
+        }
+        if port_of(old) == Some(present.port()) {
+            wanted.set_port(new.port());
+        }
+        keys.extend((wanted != present).then(|| ("listen", wanted.to_string())));
+    }
+    keys
+}
+
+/// A warning on what remains of the address `old`. `text` is the file of `config`.
+pub(super) fn leftover(old: &str, config: &Config, text: &str) -> Option<String> {
+    let ip = ip_of(old).filter(|ip| Some(*ip) != ip_of(config.peer_address()))?;
+    let is_everywhere = ip_of(&config.listen).is_some_and(|it| it.is_unspecified());
+    if is_here(ip) {
+        return (is_everywhere && port_of(old) == port_of(&config.listen)).then(|| {
+            format!("this machine still has {ip}: the other nodes keep that address while the node answers there")
+        });
+    }
+    let settings = text.lines().filter(|it| !it.trim_start().starts_with('#'));
+    let mut words = settings.flat_map(|line| line.split(['"', '\'']));
+    words
+        .any(|word| ip_of(word).or_else(|| word.parse().ok()) == Some(ip))
+        .then(|| {
+            format!(
+                "another setting in {} still has {ip}",
+                config.path.display()
+            )
+        })
+}
+
+fn is_here(ip: IpAddr) -> bool {
+    UdpSocket::bind((ip, 0)).is_ok()
+}
+
+fn ip_of(address: &str) -> Option<IpAddr> {
+    address.parse().ok().map(|it: SocketAddr| it.ip())
+}
+
+fn port_of(address: &str) -> Option<u16> {
+    address.rsplit_once(':')?.1.parse().ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_listening_address_follows_in_what_it_shares_with_the_old_one() {
+        for (listen, expected) in [
+            ("[::]:1", Some("[::]:2")),
+            ("10.0.0.1:1", Some("127.0.0.1:2")),
+            ("10.0.0.1:7", Some("127.0.0.1:7")),
+            ("[::]:7", None),
+        ] {
+            let keys = keys("10.0.0.1:1", listen, "127.0.0.1:2".parse().unwrap());
+            assert_eq!(keys.get(1).map(|(_, value)| &**value), expected, "{listen}");
+        }
+    }
+}

@@ -1,0 +1,160 @@
+//! The list of things to do: the problems of the status, and then what the setup lacks.
+
+use super::machines::{DnsGroup, Machine};
+use super::{Advice, Level};
+use crate::status::{ListedProblem, Status};
+
+pub(super) fn all(
+    status: &Status,
+    machines: &[Machine<'_>],
+    groups: &[DnsGroup<'_>],
+) -> Vec<Advice> {
+    let problems = status.problems.iter().filter(|it| !is_repeated(it));
+    let mut all: Vec<_> = problems.map(|it| problem(status, it)).collect();
+    all.extend(vote(status));
+    all.extend(resolvers(machines));
+    all.extend(groups.iter().filter_map(|it| address(status, machines, it)));
+    let has_destination = |beats| status.destinations.iter().any(|it| it.heartbeat == beats);
+    let has_schedule = status.backup.iter().any(|it| it.schedule.is_some());
+    for (exists, text, command) in [
+        (
+            has_destination(false),
+            "No destination gets alarms",
+            "router-hosts alarm add URL --summary",
+        ),
+        (
+            has_destination(true),
+            "No service notices if all nodes fail",
+            "router-hosts alarm add URL --heartbeat",
+        ),
+        (
+            has_schedule,
+            "No node makes a daily backup",
+            "sudo router-hosts backup schedule DIR",
+        ),
+    ] {
+        all.extend((!exists).then(|| advice(Level::Risk, text, command, &[])));
+    }
+    let is_unused = groups.iter().all(|it| it.address.is_none());
+    let shared = groups.iter().find(|it| is_unused && it.machines.len() > 1);
+    all.extend(shared.map(|group| {
+        let text = "With one virtual address, no device waits for a resolver that is off";
+        let command = "sudo router-hosts vip add IP";
+        advice(Level::Suggestion, text, command, &group.machines)
+    }));
+    hosts::sort::by_key(&mut all, |it| it.level as u8);
+    all
+}
+
+/// Whether [`resolvers`] or [`address`] says the same as this warning, and more exactly.
+fn is_repeated(ListedProblem { text, degrades, .. }: &ListedProblem) -> bool {
+    let is_alone = text.starts_with("only ") && text.contains("router-hosts vip add");
+    !degrades && (is_alone || text.starts_with("no resolver is checked on "))
+}
+
+/// The text of an alarm has the next step, so it replaces the sentence of its problem.
+fn problem(status: &Status, problem: &ListedProblem) -> Advice {
+    let mut alarms = status.alarms.iter();
+    let alarm = alarms.find(|it| Some(&it.id) == problem.alarm.as_ref());
+    Advice {
+        level: match problem.degrades {
+            true => Level::Problem,
+            false => Level::Warning,
+        },
+        text: alarm.map_or(&problem.text, |it| &it.text).clone(),
+        command: None,
+        on: Vec::new(),
+    }
+}
+
+/// A cluster that is too small for a spare vote. In a larger one, a problem says why a vote is missing.
+fn vote(status: &Status) -> Option<Advice> {
+    let (text, command) = match (&status.nodes[..], &status.third_vote) {
+        ([only], _) => (
+            format!(
+                "Only {} has the hosts. Add two nodes, or one and a vote file",
+                only.name
+            ),
+            "router-hosts invite",
+        ),
+        ([_, _], None) => (
+            "Changes need both nodes. Add a third one, or a vote file on a NAS".to_owned(),
+            "router-hosts cluster vote add FOLDER",
+        ),
+        _ => return None,
+    };
+    Some(advice(Level::Risk, &text, command, &[]))
+}
+
+fn resolvers(machines: &[Machine<'_>]) -> Option<Advice> {
+    let lacks = |it: &&Machine<'_>| it.publishes() && !it.has_resolver;
+    let lacking: Vec<_> = machines.iter().filter(lacks).collect();
+    let command = "sudo router-hosts dns connect --apply";
+    let text = "A node has no connected resolver";
+    (!lacking.is_empty()).then(|| advice(Level::Risk, text, command, &lacking))
+}
+
+/// A virtual address that has one machine, or that a resolver of its sites lacks.
+fn address(status: &Status, machines: &[Machine<'_>], group: &DnsGroup<'_>) -> Option<Advice> {
+    let address = group.address?;
+    let lacks = |it: &&Machine<'_>| {
+        it.node.reachable
+            && it.has_resolver
+            && group.is_at(it.site)
+            && group.machines.iter().all(|one| one.node.id != it.node.id)
+    };
+    let lacking: Vec<_> = machines.iter().filter(lacks).collect();
+    let (level, text) = match (&group.machines[..], lacking.is_empty()) {
+        ([_], _) if machines.iter().any(|it| !it.is_known) => return None,
+        ([only], false) => (
+            Level::Risk,
+            format!("Only {} can hold {address}", only.name()),
+        ),
+        ([only], true) => (
+            Level::Risk,
+            format!(
+                "Only {} can hold {address}. Add it on another node with a resolver in that network",
+                only.name()
+            ),
+        ),
+        (_, false) => (
+            Level::Suggestion,
+            format!("A further node could hold {address}, if it is in that network"),
+        ),
+        (_, true) => return None,
+    };
+    Some(advice(level, &text, &add(status, group, address), &lacking))
+}
+
+/// `vip add` with the options of the other machines. `--prefer` is left out: it is a property of one machine. Until a
+/// machine has a row, only its second address is known; `vip add` then names the id of VRRP itself.
+fn add(status: &Status, group: &DnsGroup<'_>, address: &str) -> String {
+    let is_member = |id| group.machines.iter().any(|it| it.node.id == id);
+    let rows = status.machines.iter().filter(|it| is_member(it.node));
+    let mut stored = rows.flat_map(|it| &it.addresses);
+    let stored = stored.find(|it| it.address == address);
+    let reported = group.machines.iter().flat_map(|it| &it.node.vips);
+    let mut reported = reported.filter(|it| it.address == address);
+    let ipv6 = reported.next().map(|it| &it.ipv6);
+    let mut command = format!("sudo router-hosts vip add {address}");
+    if let Some(Some(ipv6)) = ipv6.or(stored.map(|it| &it.ipv6)) {
+        command += &format!(" --ipv6 {ipv6}");
+    }
+    let is_default = |id: u32| address.ends_with(&format!(".{id}"));
+    if let Some(id) = stored.map(|it| it.router_id).filter(|id| !is_default(*id)) {
+        command += &format!(" --router-id {id}");
+    }
+    if stored.is_some_and(|it| it.no_upstream_check) {
+        command += " --no-upstream-check";
+    }
+    command
+}
+
+fn advice(level: Level, text: &str, command: &str, on: &[&Machine<'_>]) -> Advice {
+    Advice {
+        level,
+        text: text.to_owned(),
+        command: Some(command.to_owned()),
+        on: on.iter().map(|it| it.name().to_owned()).collect(),
+    }
+}

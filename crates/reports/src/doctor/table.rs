@@ -1,0 +1,88 @@
+//! The table of failures, and the list below it.
+
+use super::{Advice, Cost, DnsOutcome, Doctor, Level, Outcome, Part};
+use crate::table::Table;
+use crate::{Page, Report, harmless};
+
+impl Report for Doctor {
+    fn table(&self, page: Page) -> String {
+        let titles = self.dns_titles();
+        let todo: String = self.todo.iter().map(Advice::lines).collect();
+        let todo = match todo.is_empty() {
+            true => "Nothing to do.\n".to_owned(),
+            false => format!("To do\n{}", harmless(&todo)),
+        };
+        format!("{}\n{todo}", self.grid(&titles).text_or_blocks(page))
+    }
+
+    fn csv(&self) -> Vec<Vec<String>> {
+        self.grid(&self.dns_titles()).csv()
+    }
+}
+
+impl Doctor {
+    fn dns_titles(&self) -> Vec<String> {
+        let title = |DnsOutcome { address, site, .. }: &DnsOutcome| {
+            let at = address.iter().map(|it| format!(" AT {it}"));
+            let place: String = at
+                .chain(site.iter().map(|it| format!(" IN {it}")))
+                .collect();
+            format!("DNS{place}")
+        };
+        let first = self.failures.iter().take(1);
+        first.flat_map(|it| &it.dns).map(title).collect()
+    }
+
+    fn grid<'a>(&'a self, dns_titles: &'a [String]) -> Table<'a, Cost> {
+        let mut table = Table::of(&self.failures)
+            .fixed("IF THIS FAILS", Cost::label)
+            .fixed("CHANGES", |it| word(Some(it.changes), "continue", "end"));
+        for (index, title) in dns_titles.iter().enumerate() {
+            let outcome = |it: &Cost| it.dns.get(index).map(|dns| dns.outcome);
+            table = table.fixed(title, |it| word(outcome(it), "stays", "ends"));
+        }
+        table
+            .fixed("FAILOVER NAMES", |it| word(it.failover, "move", "freeze"))
+            .fixed("BACKUPS", |it| word(it.backups, "continue", "end"))
+            .without_empty_columns()
+    }
+}
+
+fn word(outcome: Option<Outcome>, continues: &'static str, ends: &'static str) -> &'static str {
+    match outcome {
+        None => "",
+        Some(Outcome::Continues) => continues,
+        Some(Outcome::Partly) => "some move",
+        Some(Outcome::Ends) => ends,
+        Some(Outcome::Unknown) => "unknown",
+    }
+}
+
+impl Cost {
+    fn label(&self) -> String {
+        let (name, state) = (&self.name, if self.is_down { " (down)" } else { "" });
+        match self.part {
+            Part::Node => format!("{name}{state}"),
+            Part::Site => format!("site {name}{state}"),
+            Part::VoteFile => format!("vote file{state}"),
+        }
+    }
+}
+
+impl Advice {
+    /// The command has a line of its own, to be copied.
+    fn lines(&self) -> String {
+        let level = match self.level {
+            Level::Problem => "Problem: ",
+            Level::Warning => "Warning: ",
+            Level::Risk => "",
+            Level::Suggestion => "Optional: ",
+        };
+        let (text, on) = (&self.text, self.on.join(", "));
+        match &self.command {
+            None => format!("  {level}{text}\n"),
+            Some(command) if on.is_empty() => format!("  {level}{text}:\n      {command}\n"),
+            Some(command) => format!("  {level}{text}. On {on}:\n      {command}\n"),
+        }
+    }
+}

@@ -1,0 +1,300 @@
+use super::*;
+use crate::status::{
+    Backups, Destination, ListedProblem, Machine as Row, MachineAddress, NodeStatus, Schedule,
+};
+use crate::{Page, Report as _};
+use proto::cluster::{self as pb, virtual_address::State};
+
+const VIP: &str = "192.168.1.53";
+
+/// A voter with a connected resolver.
+fn node(name: &str, site: &str, vip: Option<State>) -> pb::NodeStatus {
+    let vip = vip.map(|state| pb::VirtualAddress {
+        address: VIP.into(),
+        state: state.into(),
+        ..Default::default()
+    });
+    let mut node = pb::NodeStatus {
+        id: name.bytes().map(u64::from).sum(),
+        name: name.into(),
+        site: site.into(),
+        role: pb::Role::Voter.into(),
+        reachable: true,
+        vips: vip.into_iter().collect(),
+        ..Default::default()
+    };
+    node.published.get_or_insert_default().path = "/etc/hosts".into();
+    let check = node.resolver.get_or_insert_default();
+    check.set_state(pb::resolver_check::State::Right);
+    node
+}
+
+fn plain(name: &str) -> pb::NodeStatus {
+    node(name, "", None)
+}
+
+fn silent(name: &str) -> pb::NodeStatus {
+    pb::NodeStatus {
+        id: plain(name).id,
+        name: name.into(),
+        ..Default::default()
+    }
+}
+
+/// A cluster with alarms and a heartbeat, whose node `a` makes the backups.
+fn status(spare: u32, nodes: Vec<pb::NodeStatus>, vote: Option<pb::ThirdVote>) -> Status {
+    let destination = |heartbeat| Destination {
+        heartbeat,
+        ..pb::Destination::default().into()
+    };
+    let schedule = Schedule {
+        node: Some("a".into()),
+        by: String::new(),
+        directory: "/mnt/nas".into(),
+        within_seconds: 0,
+        keep: None,
+    };
+    let answer = pb::StatusResponse {
+        verdict: pb::Verdict::Healthy.into(),
+        third_vote: vote,
+        usable_format: 14,
+        nodes,
+        ..Default::default()
+    };
+    Status {
+        spare_voters: Some(spare),
+        destinations: [false, true].map(destination).into(),
+        backup: Some(Backups {
+            schedule: Some(schedule),
+            ..Backups::default()
+        }),
+        ..answer.into()
+    }
+}
+
+fn row(name: &str, site: Option<&str>) -> Row {
+    let address = MachineAddress {
+        address: VIP.into(),
+        ipv6: Some("fd00::53".into()),
+        router_id: 7,
+        prefer: true,
+        no_upstream_check: true,
+    };
+    Row {
+        node: plain(name).id,
+        name: name.into(),
+        site: site.map(Into::into),
+        checks_resolver: true,
+        addresses: vec![address],
+        ..Row::default()
+    }
+}
+
+fn name(site: &str, mode: &'static str) -> Name {
+    let mut name = Name::from(proto::failover::Name {
+        site: site.into(),
+        candidates: vec![Default::default()],
+        ..Default::default()
+    });
+    name.candidates[0].check = Some("tcp:443".into());
+    name.candidates[0].mode = Some(mode);
+    name
+}
+
+fn doctor(status: &Status) -> Doctor {
+    Doctor::of(status, Some(&[]))
+}
+
+/// The table with its titles, with commas between the cells.
+fn cells(doctor: &Doctor) -> Vec<String> {
+    doctor.csv().iter().map(|row| row.join(",")).collect()
+}
+
+/// The commands without the name of the program, each with its nodes.
+fn commands(doctor: &Doctor) -> Vec<String> {
+    let command = |it: &Advice| {
+        let (_, words) = it.command.as_ref()?.split_once("router-hosts ")?;
+        Some(format!("{words} {:?}", it.on).replace('"', ""))
+    };
+    doctor.todo.iter().filter_map(command).collect()
+}
+
+#[test]
+fn one_new_box_lacks_everything_and_the_problems_come_first() {
+    let mut only = plain("a");
+    only.resolver = None;
+    let mut status = status(0, vec![only], None);
+    (status.destinations, status.backup) = (Vec::new(), None);
+    let problem = |text: &str, degrades| ListedProblem {
+        text: text.into(),
+        degrades,
+        alarm: None,
+    };
+    status.problems = vec![problem("late\x1b", false), problem("full", true)];
+    let doctor = doctor(&status);
+    let page = Page {
+        width: None,
+        color: false,
+    };
+    let expected = "\
+IF THIS FAILS  CHANGES
+a              end
+
+To do
+  Problem: full
+  Warning: late\\u{1b}
+  Only a has the hosts. Add two nodes, or one and a vote file:
+      router-hosts invite
+  A node has no connected resolver. On a:
+      sudo router-hosts dns connect --apply
+  No destination gets alarms:
+      router-hosts alarm add URL --summary
+  No service notices if all nodes fail:
+      router-hosts alarm add URL --heartbeat
+  No node makes a daily backup:
+      sudo router-hosts backup schedule DIR
+";
+    assert_eq!(doctor.table(page), expected);
+    assert_eq!(doctor.danger().unwrap(), "changes or DNS end if a fails");
+}
+
+#[test]
+fn two_boxes_need_a_vote_file_which_helps_only_its_holder() {
+    let pair = || vec![plain("a"), plain("b")];
+    let without = doctor(&status(0, pair(), None));
+    assert_eq!(without.critical, ["a", "b"]);
+    assert_eq!(
+        commands(&without),
+        ["cluster vote add FOLDER []", "vip add IP [a, b]"]
+    );
+    let with = |spare, vote| cells(&doctor(&status(spare, pair(), Some(vote))));
+    let mut vote = pb::ThirdVote::default();
+    let expected = [
+        "IF THIS FAILS,CHANGES,DNS,BACKUPS",
+        "a,continue,stays,end",
+        "b,continue,stays,continue",
+        "vote file,continue,stays,unknown",
+    ];
+    assert_eq!(with(1, vote.clone()), expected);
+    vote.held_by = plain("a").id;
+    let held = with(0, vote.clone());
+    assert_eq!(held[1..3], ["a,end,stays,end", expected[2]]);
+    (vote.held_by, vote.problem) = (0, "not mounted".into());
+    assert_eq!(
+        with(0, vote)[2..],
+        [
+            "b,end,stays,continue",
+            "vote file (down),continue,stays,unknown"
+        ]
+    );
+}
+
+#[test]
+fn an_address_on_one_of_three_boxes_gets_a_command_with_its_options() {
+    let mut holder = node("a", "", Some(State::Holds));
+    holder.vips[0].ipv6 = "fd00::53".into();
+    let mut status = status(1, vec![holder, plain("b"), plain("c")], None);
+    status.machines = vec![row("a", None)];
+    let alone = doctor(&status);
+    assert_eq!(alone.critical, ["a"]);
+    let add = "vip add 192.168.1.53 --ipv6 fd00::53 --router-id 7 --no-upstream-check";
+    assert_eq!(commands(&alone), [format!("{add} [b, c]")]);
+    assert_eq!(alone.todo[0].level, Level::Risk);
+
+    for (state, outcome) in [
+        (State::Standby, Outcome::Continues),
+        (State::Unfit, Outcome::Ends),
+        (State::Unspecified, Outcome::Unknown),
+    ] {
+        status.nodes[1] = crate::status::node(node("b", "", Some(state)));
+        let shared = doctor(&status);
+        assert_eq!(shared.failures[0].dns[0].outcome, outcome);
+        assert_eq!(shared.danger().is_some(), outcome == Outcome::Ends);
+        assert_eq!(commands(&shared), [format!("{add} [c]")]);
+        assert_eq!(shared.todo[0].level, Level::Suggestion);
+    }
+}
+
+#[test]
+fn a_witness_votes_and_needs_no_resolver_and_a_learner_costs_no_vote() {
+    let (mut witness, mut learner) = (plain("w"), plain("l"));
+    (witness.resolver, witness.published) = (None, Some(Default::default()));
+    learner.set_role(pb::Role::Learner);
+    let mut status = status(1, vec![plain("a"), witness, plain("b"), learner], None);
+    assert_eq!(doctor(&status).danger(), None);
+    assert_eq!(commands(&doctor(&status)), ["vip add IP [a, b, l]"]);
+    status.nodes[2] = crate::status::node(silent("b"));
+    status.spare_voters = Some(0);
+    assert_eq!(doctor(&status).critical, ["a", "w"]);
+}
+
+#[test]
+fn a_silent_box_has_failed_already_and_keeps_its_row() {
+    let nodes = vec![silent("a"), node("b", "", Some(State::Holds)), plain("c")];
+    let mut status = status(0, nodes, None);
+    status.machines = vec![row("a", None)];
+    let expected = [
+        "IF THIS FAILS,CHANGES,DNS AT 192.168.1.53,FAILOVER NAMES,BACKUPS",
+        "a (down),continue,stays,unknown,end",
+        "b,end,ends,unknown,end",
+        "c,end,stays,unknown,end",
+    ];
+    assert_eq!(cells(&Doctor::of(&status, None)), expected);
+    assert_eq!(doctor(&status).todo[0].level, Level::Suggestion);
+
+    // Before format 14, the silent box may have the address.
+    (status.machines, status.usable_format) = (Vec::new(), 13);
+    assert_eq!(doctor(&status).todo, []);
+    status.nodes[2] = NodeStatus::default();
+    status.verdict = "no quorum";
+    let danger = doctor(&status).danger();
+    assert_eq!(danger.unwrap(), "changes or DNS have ended already");
+}
+
+#[test]
+fn an_address_that_only_a_former_box_had_has_ended() {
+    let mut status = status(1, vec![plain("a"), plain("b"), plain("c")], None);
+    status.machines = vec![Row {
+        vacant: true,
+        ..row("d", None)
+    }];
+    let doctor = doctor(&status);
+    assert_eq!(cells(&doctor)[1], "a,continue,ends,stays,end");
+    assert_eq!(
+        doctor.danger().unwrap(),
+        "changes or DNS have ended already"
+    );
+}
+
+#[test]
+fn each_of_two_sites_has_its_own_dns_and_its_own_lists() {
+    let nodes = |in_paris| {
+        vec![
+            node("a", "berlin", Some(State::Holds)),
+            node("b", "berlin", Some(State::Standby)),
+            node("c", "paris", in_paris),
+        ]
+    };
+    let apart = status(1, nodes(Some(State::Holds)), None);
+    let mut names = vec![name("berlin", "stay"), name("paris", "autonomous")];
+    let expected = [
+        "IF THIS FAILS,CHANGES,DNS AT 192.168.1.53 IN berlin,DNS AT 192.168.1.53 IN paris,FAILOVER NAMES,BACKUPS",
+        "a,continue,stays,stays,move,end",
+        "b,continue,stays,stays,move,continue",
+        "c,continue,stays,ends,move,continue",
+        "site berlin,end,ends,stays,move,end",
+        "site paris,continue,stays,ends,move,continue",
+    ];
+    assert_eq!(cells(&Doctor::of(&apart, Some(&names))), expected);
+    let without_berlin = |names: &[Name]| Doctor::of(&apart, Some(names)).failures[3].failover;
+    names.push(name("", "failback"));
+    assert_eq!(without_berlin(&names), Some(Outcome::Partly));
+    assert_eq!(without_berlin(&names[2..]), Some(Outcome::Ends));
+
+    let one_lan = doctor(&status(1, nodes(Some(State::Standby)), None));
+    assert_eq!((one_lan.danger(), one_lan.todo), (None, Vec::new()));
+    let own_address = doctor(&status(1, nodes(None), None));
+    let titles = "IF THIS FAILS,CHANGES,DNS AT 192.168.1.53,DNS IN paris,BACKUPS";
+    assert_eq!(cells(&own_address)[0], titles);
+    assert_eq!(own_address.todo, []);
+}
