@@ -2,7 +2,7 @@
 //!
 //! ```text
 //!                            ┌─► hooks ─────────► a command, and a line in the file ALARMS
-//! poll ─► derive ─► Alarm ───┤
+//! poll ─► derive ─► Seen ────┤
 //!                            └─► destinations ──► a request, and a note for the other nodes
 //! ```
 
@@ -12,10 +12,13 @@ pub mod destinations;
 pub mod hooks;
 pub mod notes;
 mod schedule;
+mod seen;
 mod shared_notes;
 
 pub use alarm::{Alarm, AlarmKind, Message, OpenAlarm, Phase};
 pub use derive::Outlook;
 pub use schedule::Next;
+pub use seen::Seen;
+pub(crate) use seen::{DECIDED_ALONE, SUMMARY};
 pub(crate) use shared_notes::POLL_TIME;
 pub use shared_notes::SharedNotes;

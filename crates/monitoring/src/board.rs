@@ -1,6 +1,6 @@
 //! The inputs of a node's status: the facts that never change, and what the parts of the node report.
 
-use crate::alarms::Alarm;
+use crate::alarms::Seen;
 use crate::cluster_view::ClusterView;
 use crate::resolver::ResolverState;
 use crate::watchers::Watchers;
@@ -11,6 +11,7 @@ use publish::Published;
 use publish::hooks::HookReport;
 use raft_store::StoreStats;
 use std::collections::HashMap;
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::Instant;
@@ -48,7 +49,7 @@ pub struct StatusBoard {
     /// Peer monitor: the other nodes at the last poll, for reports that must cause no calls.
     pub view: watch::Receiver<ClusterView>,
     /// Peer monitor: the present alarms; `None` before the first poll.
-    pub alarms: watch::Receiver<Option<Vec<Alarm>>>,
+    pub alarms: watch::Receiver<Option<Arc<Seen>>>,
     /// Peer monitor: the skew between this node's clock and the clocks of its peers.
     pub clocks: watch::Receiver<Clocks>,
     /// Destinations: why the last attempt to send has failed, by the name of the destination.

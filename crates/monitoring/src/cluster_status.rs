@@ -146,6 +146,7 @@ impl StatusCollector {
             destinations: destinations::all_to_wire(&applied.projection, &nodes),
             own: self.handles.id,
             confirmed: Vec::new(),
+            starting: Vec::new(),
             followed: known_leader(&self.handles.raft),
             third_vote: self.collect_third_vote(&nodes, &voters),
             silent_since,

@@ -15,6 +15,9 @@ pub(crate) const SINKS_MAX: usize = WATCHERS_MAX;
 /// Sinks that a status lists; it counts the rest. Nodes request the status of each other every few seconds.
 pub(crate) const SINKS_LISTED: usize = 50;
 
+/// The failing answers that a status lists.
+pub(crate) const FAILING_MAX: usize = 8;
+
 /// How long before its expiry a certificate appears in every status, 14 days: two weekends for the renewal.
 pub(crate) const CERTIFICATE_ENDS_SOON: Duration = Duration::from_secs(14 * 24 * 60 * 60);
 

@@ -9,6 +9,7 @@
 mod idle_polls;
 mod slow_links;
 mod stale_files;
+mod starts;
 mod unreachable;
 
 use idle_polls::IdlePolls;
@@ -16,7 +17,7 @@ pub(crate) use stale_files::StaleFiles;
 pub use unreachable::UnreachablePeers;
 
 use crate::Handles;
-use crate::alarms::{Alarm, Outlook, POLL_TIME, derive};
+use crate::alarms::{Outlook, POLL_TIME, Seen, derive};
 use crate::cluster_status::{StatusCollector, silent_status};
 use crate::cluster_view::ClusterView;
 use cluster::clock_skew::{ClockReading, Clocks};
@@ -30,6 +31,7 @@ use futures::stream::FuturesUnordered;
 use proto::cluster::{NodeStatus, Role};
 use proto::peer::PeerStatus;
 use slow_links::{Comparisons, LeaderLinks, Successor, is_witness};
+use starts::Starts;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
@@ -56,7 +58,7 @@ pub struct PeerMonitor {
     /// Receives a difference between the state of this node and the leader's.
     pub divergence: Arc<Divergence>,
     /// Receives the present alarms after each poll; `None` before the first.
-    pub alarms: watch::Sender<Option<Vec<Alarm>>>,
+    pub alarms: watch::Sender<Option<Arc<Seen>>>,
 }
 
 /// Time between two polls: an alarm comes within seconds, and the traffic is small.
@@ -78,6 +80,7 @@ impl PeerMonitor {
         let mut alarms = Vec::new();
         let mut comparisons = Comparisons::default();
         let mut idle_polls = IdlePolls::default();
+        let mut starts = Starts::default();
         loop {
             tokio::select! {
                 _ = ticks.tick() => {}
@@ -117,7 +120,11 @@ impl PeerMonitor {
             });
             alarms = seen;
             self.compare_with_leader(&own, &nodes);
-            self.note_alarms(&own, &nodes);
+            let instances = answers
+                .iter()
+                .map(|(id, (status, _))| (*id, status.instance));
+            let starting = starts.note(instances.chain([(*id, 0)]), Instant::now());
+            self.note_alarms(&own, &nodes, starting);
             let ahead = answers.iter().map(|(&id, (_, ahead))| (id, *ahead));
             self.judge_clocks(&ahead.collect(), reading).await;
             self.compare_links(&mut comparisons, &own, &answers).await;
@@ -139,7 +146,7 @@ impl PeerMonitor {
     }
 
     /// Derives the alarms and the outlook after a poll that the nodes in `others` have answered.
-    fn note_alarms(&self, own: &NodeStatus, others: &[NodeStatus]) {
+    fn note_alarms(&self, own: &NodeStatus, others: &[NodeStatus], starting: Vec<u64>) {
         let members = self.handles.members.nodes();
         let nodes = members.iter().map(|(&id, member)| {
             let answer = others.iter().chain([own]).find(|node| node.id == id);
@@ -147,13 +154,21 @@ impl PeerMonitor {
         });
         let mut survey = self.cluster.survey(nodes.collect());
         survey.confirmed = derive::reaching_majority(&survey);
-        let before = self.alarms.borrow().clone().unwrap_or_default();
-        let alarms = derive::alarms(self.handles.cluster, &survey, &before);
+        survey.starting = starting;
+        let (survey, before) = (
+            Arc::new(survey),
+            self.alarms.borrow().clone().unwrap_or_default(),
+        );
+        let seen = Arc::new(derive::seen(
+            self.handles.cluster,
+            Arc::clone(&survey),
+            &before.alarms,
+        ));
         let hosts = &Arc::clone(&self.handles.applied.borrow()).projection;
         let destinations = hosts.destinations().cloned().collect();
-        let outlook = derive::outlook(destinations, &survey, &alarms);
-        send_if_different(&self.outlook, outlook);
-        send_if_different(&self.alarms, Some(alarms));
+        self.outlook
+            .send_replace(derive::outlook(destinations, &survey, &seen));
+        self.alarms.send_replace(Some(seen));
     }
 
     /// Returns when this node knows the members of the cluster.
@@ -175,12 +190,14 @@ impl PeerMonitor {
         }
     }
 
-    /// Whether this node's clock has not jumped, no call to another node has failed since the last poll, and the links
-    /// are as fast as before.
+    /// Whether this node's clock has not jumped, no call to another node has failed since the last poll, the links
+    /// are as fast as before, and no alarm waits for the evidence of its end.
     fn is_steady(&self) -> bool {
         let members = self.handles.members.nodes().into_keys();
         let mut others = members.filter(|id| *id != self.handles.id);
+        let seen = self.alarms.borrow().clone().unwrap_or_default();
         self.clocks.borrow().may_stamp(self.handles.clock.now())
+            && seen.alarms.iter().all(|alarm| alarm.is_present)
             && others.all(|id| {
                 self.handles.peers.has_reported(id) && self.handles.peers.has_steady_link(id)
             })
@@ -304,13 +321,6 @@ impl PeerMonitor {
             round_trips: self.handles.peers.round_trips(),
             flush_ms: own.flush_ms.unwrap_or(0),
         })
-    }
-}
-
-/// An equal value would wake the receivers for nothing.
-fn send_if_different<T: PartialEq>(sender: &watch::Sender<T>, value: T) {
-    if *sender.borrow() != value {
-        sender.send_replace(value);
     }
 }
 

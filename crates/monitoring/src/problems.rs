@@ -6,11 +6,12 @@
 //!
 //! Each subject has a file, in which one function has both the condition and the words of a problem. A new problem is
 //! such a function, a [`Cause`], and a line in [`Survey::problems`]. The tests then demand a row in their table, and one
-//! in `docs/monitoring.md`.
+//! in `docs/monitoring.md`. `ends` has the evidence that a problem is over.
 
 mod certificates;
 mod clocks;
 mod data;
+mod ends;
 mod failover;
 mod files;
 mod leader;
@@ -125,12 +126,15 @@ pub(crate) struct AlarmText<'a> {
 }
 
 impl AlarmText<'_> {
-    /// The id of the alarm, equal on all nodes. It is a hash, because names may have characters that are not valid in a URL or a file name.
     pub(crate) fn id(&self, cluster: ClusterId) -> String {
-        let (kind, node, object) = (self.kind.as_str(), self.node, self.object);
-        let hash = hosts::sha256(format!("{cluster} {kind} {node} {object}"));
-        hosts::hex(&hash).chars().take(ID_DIGITS).collect()
+        alarm_id(cluster, self.kind.as_str(), self.node, self.object)
     }
+}
+
+/// The id of an alarm, equal on all nodes. It is a hash, because names may have characters that are not valid in a URL or a file name.
+pub(crate) fn alarm_id(cluster: ClusterId, kind: &str, node: &str, object: &str) -> String {
+    let hash = hosts::sha256(format!("{cluster} {kind} {node} {object}"));
+    hosts::hex(&hash).chars().take(ID_DIGITS).collect()
 }
 
 /// The nodes whose hooks run for an alarm.
@@ -254,6 +258,14 @@ impl<'a> Problem<'a> {
     fn capitalized(mut self) -> Self {
         if let Some(first) = self.alarm.as_mut().and_then(|it| it.begins.get_mut(..1)) {
             first.make_ascii_uppercase();
+        }
+        self
+    }
+
+    /// Adds the `cause` of the problem to the text of the alarm.
+    fn because(mut self, cause: Option<String>) -> Self {
+        if let Some((alarm, cause)) = self.alarm.as_mut().zip(cause) {
+            alarm.begins = format!("{}; {cause}.", alarm.begins.trim_end_matches('.'));
         }
         self
     }

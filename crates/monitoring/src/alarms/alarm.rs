@@ -14,9 +14,11 @@ pub struct Alarm {
     pub kind: AlarmKind,
     /// The node that has the problem. For a problem of the whole cluster, this node.
     pub node: String,
+    /// The name, address or hook that the alarm is about; empty if kind and node say it all.
+    pub object: String,
     /// One sentence with the problem and the next step.
     pub text: String,
-    /// One sentence for the time when it is over.
+    /// One sentence for the time when it is over, unless the poll at that time has a better one.
     pub text_at_end: String,
     /// When this node first saw the problem, by its wall clock.
     pub since: Timestamp,
@@ -24,6 +26,20 @@ pub struct Alarm {
     pub began: Instant,
     /// Whether the hooks of this node report the beginning. The leader reports other nodes, each node itself.
     pub is_reported_here: bool,
+    /// Whether the last poll has found the problem. If not, it has found no evidence of an end either.
+    pub is_present: bool,
+}
+
+impl Alarm {
+    /// What is stored of the alarm. `clean` adapts the texts to the receiver.
+    pub(super) fn stored(&self, clean: fn(&str) -> String) -> OpenAlarm {
+        OpenAlarm {
+            id: self.id.clone(),
+            kind: self.kind.as_str().to_owned(),
+            node: clean(&self.node),
+            text_at_end: clean(&self.text_at_end),
+        }
+    }
 }
 
 /// The kinds of problems.
@@ -95,6 +111,38 @@ impl AlarmKind {
         }
     }
 
+    /// The kind with this [`Self::as_str`]; `None` for a kind of a later version.
+    pub(crate) fn parse(text: &str) -> Option<Self> {
+        use AlarmKind::*;
+        let all = [
+            NodeSilent,
+            NoQuorum,
+            FileLate,
+            HookFails,
+            ResolverWrong,
+            CertificateEnds,
+            StatesDiffer,
+            SlowDisk,
+            HostsSaved,
+            ThirdVote,
+            ClockWrong,
+            DataInMemory,
+            SlowLinks,
+            NameMoved,
+            NameDown,
+            AddressDown,
+            FormerNode,
+            BackupMissing,
+            Vip,
+        ];
+        all.into_iter().find(|kind| kind.as_str() == text)
+    }
+
+    /// Whether the alarm is about a failover name or its address. One fault can cause hundreds of those.
+    pub(crate) const fn is_about_names(self) -> bool {
+        matches!(self, Self::NameMoved | Self::NameDown | Self::AddressDown)
+    }
+
     /// How long such a problem lasts before it is sent to a hook or destination with this `after`. Clients notice a moved
     /// name at once, and a majority has confirmed its verdict. A schedule of backups has a time limit of its own.
     pub const fn wait(self, after: Duration) -> Duration {
@@ -131,12 +179,44 @@ impl OpenAlarm {
         }
     }
 
-    /// The message that the alarm is over.
-    pub(super) fn end(self) -> Message {
+    /// The message that the alarm is over, with this text.
+    pub(super) fn end(&self, text_at_end: String) -> Message {
         Message {
-            alarm: self,
+            alarm: Self {
+                text_at_end,
+                ..self.clone()
+            },
             phase: Phase::Ends,
         }
+    }
+}
+
+/// A beginning that was due and was not delivered.
+#[derive(Clone, Debug)]
+pub(super) struct Missed {
+    text: String,
+    began: Instant,
+    /// When the problem was last present.
+    pub(super) seen_at: Instant,
+}
+
+impl Missed {
+    pub(super) fn new(alarm: &Alarm, now: Instant) -> Self {
+        Self {
+            text: alarm.text.clone(),
+            began: alarm.began,
+            seen_at: now,
+        }
+    }
+
+    /// Adds what has happened to the text of the `end`.
+    pub(super) fn explain(&self, end: &str) -> String {
+        let seconds = (self.seen_at - self.began).as_secs().max(1);
+        let lasted = humantime::format_duration(Duration::from_secs(seconds));
+        format!(
+            "{end} This alarm had lasted for {lasted}, and was not delivered: {}",
+            self.text
+        )
     }
 }
 
@@ -169,12 +249,7 @@ impl Message {
     /// The beginning of `alarm`. `clean` adapts the texts to the receiver.
     pub(super) fn beginning(alarm: &Alarm, clean: fn(&str) -> String) -> Self {
         Self {
-            alarm: OpenAlarm {
-                id: alarm.id.clone(),
-                kind: alarm.kind.as_str().to_owned(),
-                node: clean(&alarm.node),
-                text_at_end: clean(&alarm.text_at_end),
-            },
+            alarm: alarm.stored(clean),
             phase: Phase::Begins(clean(&alarm.text)),
         }
     }

@@ -6,65 +6,85 @@
 //! hook, the first node with such a hook reports.
 //! [`super::hooks`] decides when a hook runs, and [`super::destinations`] which node sends to a destination.
 
-use super::{Alarm, AlarmKind};
+use super::{Alarm, AlarmKind, Seen};
 use crate::cluster_status::hooks::is_for_alarms;
 use crate::limits::ALARM_AFTER;
-use crate::problems::{AlarmText, Reporter, Survey};
+use crate::problems::{AlarmText, Reporter, Survey, takes_part};
 use hosts::trust::Destination;
 use identity::uri_name::ClusterId;
 use proto::cluster::{NodeStatus, Role};
 use proto::convert::timestamp_to_wire;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use third_vote::is_third_vote;
 use tokio::time::Instant;
 
 /// What a node needs of the last poll to decide on messages to destinations.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default)]
 pub struct Outlook {
     /// The destinations. Without a destination, the other fields are empty.
     pub destinations: Vec<Arc<Destination>>,
     /// The problems that this node sees.
-    pub alarms: Vec<Alarm>,
+    pub seen: Arc<Seen>,
     /// Whether a leader with a majority answers.
     pub has_leader: bool,
     /// The ids of the problems that the leader sees. Without a leader: the missing majority, and this node's own problems.
-    pub confirmed: Vec<String>,
+    pub confirmed: BTreeSet<String>,
     /// The place of this node among those that answer: the leader has 0, and the others follow by id.
     pub rank: u32,
+    /// The names of the destinations to which all nodes of a lower rank have failed to send.
+    pub turns: Vec<String>,
 }
 
 /// The alarms of the status: those that have lasted for the default time of alarm hooks.
-pub(crate) fn lasting(alarms: Option<&[Alarm]>) -> Vec<proto::cluster::Alarm> {
-    let lasting = alarms.into_iter().flatten().filter(|it| has_lasted(it));
-    lasting.map(to_wire).collect()
+pub(crate) fn lasting(seen: Option<&Seen>) -> Vec<proto::cluster::Alarm> {
+    let lasting = seen
+        .into_iter()
+        .flat_map(|it| &it.alarms)
+        .filter(|it| has_lasted(it));
+    lasting.take(LISTED_MAX).map(to_wire).collect()
 }
 
-/// The outlook after the poll that has found `alarms`.
+/// The ids that the node with this `name` tells the others: all if it `leads`, and otherwise those of its own problems.
+pub(crate) fn told_ids(seen: &Seen, name: &str, leads: bool) -> Vec<String> {
+    seen.ids(|alarm| leads || (alarm.is_present && alarm.node == name && alarm.is_reported_here))
+}
+
+/// The outlook after the poll that has found `seen`.
 pub(crate) fn outlook(
     destinations: Vec<Arc<Destination>>,
     survey: &Survey,
-    alarms: &[Alarm],
+    seen: &Arc<Seen>,
 ) -> Outlook {
     if destinations.is_empty() {
         return Outlook::default();
     }
     let leader = survey.leader().ok();
     let place = |id| (leader.is_none_or(|leader| leader.id != id), id);
-    let before = survey
-        .nodes
-        .iter()
-        .filter(|node| node.reachable && place(node.id) < place(survey.own));
-    let own = alarms.iter().filter(|alarm| {
-        leader.is_some() || (alarm.node == survey.own_name() && alarm.is_reported_here)
-    });
+    let before = survey.nodes.iter();
+    let before = before.filter(|node| takes_part(node) && place(node.id) < place(survey.own));
+    let with_leader = before
+        .clone()
+        .filter(|node| leader.is_some_and(|it| !it.unreached.contains(&node.id)));
+    let is_turn = |name: &String| {
+        with_leader
+            .clone()
+            .all(|node| node.delivery_errors.contains_key(name))
+    };
+    let confirmed = match leader.filter(|leader| leader.id != survey.own) {
+        Some(leader) => leader.alarm_ids.clone(),
+        None => told_ids(seen, survey.own_name(), leader.is_some()),
+    };
     Outlook {
+        turns: destinations
+            .iter()
+            .map(|it| it.name.clone())
+            .filter(is_turn)
+            .collect(),
         destinations,
-        alarms: alarms.to_vec(),
+        seen: Arc::clone(seen),
         has_leader: leader.is_some(),
-        confirmed: match leader.filter(|leader| leader.id != survey.own) {
-            Some(leader) => leader.alarm_ids.clone(),
-            None => own.map(|alarm| alarm.id.clone()).collect(),
-        },
+        confirmed: confirmed.into_iter().collect(),
         rank: before.map(|_| 1).sum(),
     }
 }
@@ -121,22 +141,30 @@ pub(crate) fn reaching_majority(Survey { nodes, voters, .. }: &Survey) -> Vec<u6
     leaders.filter(has_majority).map(|node| node.id).collect()
 }
 
-/// Returns the present alarms. A problem that was there `before` keeps its beginning.
-pub(crate) fn alarms(cluster: ClusterId, survey: &Survey, before: &[Alarm]) -> Vec<Alarm> {
-    let problems = survey.problems();
-    let texts = problems.into_iter().filter_map(|one| one.alarm);
-    let found = texts.map(|text| alarm(cluster, survey, text));
-    let unknown = before.iter().filter(|earlier| is_unknown(survey, earlier));
-    let mut alarms: Vec<Alarm> = Vec::new();
-    for mut alarm in found.chain(unknown.cloned()) {
-        if let Some(earlier) = before.iter().find(|earlier| earlier.id == alarm.id) {
+/// Returns the alarms of a poll. A problem that was there `before` keeps its beginning, and stays until it is known to be
+/// over. Silence and a missing majority never stay: this node sees them itself.
+pub(crate) fn seen(cluster: ClusterId, survey: Arc<Survey>, before: &[Alarm]) -> Seen {
+    let mut before = BTreeMap::from_iter(before.iter().map(|it| (&*it.id, it)));
+    let (mut alarms, mut ids) = (Vec::new(), BTreeSet::new());
+    for text in survey.problems().into_iter().filter_map(|one| one.alarm) {
+        let mut alarm = alarm(cluster, &survey, text);
+        if let Some(earlier) = before.remove(&*alarm.id) {
             (alarm.since, alarm.began) = (earlier.since, earlier.began);
         }
-        if alarms.len() < ALARMS_MAX && alarms.iter().all(|other| other.id != alarm.id) {
+        if ids.insert(alarm.id.clone()) {
             alarms.push(alarm);
         }
     }
-    alarms
+    let unknown = before.into_values().filter(|it| {
+        !matches!(it.kind, AlarmKind::NodeSilent | AlarmKind::NoQuorum)
+            && survey.end(cluster, &it.stored(str::to_owned)).is_none()
+    });
+    alarms.extend(unknown.map(|it| Alarm {
+        is_present: false,
+        ..it.clone()
+    }));
+    hosts::sort::by_key(&mut alarms, |it| it.kind.is_about_names());
+    Seen::new(cluster, alarms, move |open| survey.end(cluster, open))
 }
 
 /// An alarm that begins now.
@@ -146,35 +174,18 @@ fn alarm(cluster: ClusterId, survey: &Survey, text: AlarmText<'_>) -> Alarm {
         id: text.id(cluster),
         kind: text.kind,
         node: if node.is_empty() { own } else { node }.to_owned(),
+        object: text.object.to_owned(),
         text: text.begins,
         text_at_end: text.ends,
         since: survey.now,
         began: Instant::now(),
         is_reported_here: is_reported_here(survey, text.reporter, node),
+        is_present: true,
     }
 }
 
-/// Whether this poll cannot tell if the problem is over: a silent node may still have it, and states can only be
-/// compared at the same revision.
-fn is_unknown(survey: &Survey, alarm: &Alarm) -> bool {
-    let silent = survey.silent_names();
-    match alarm.kind {
-        AlarmKind::NodeSilent | AlarmKind::NoQuorum => false,
-        AlarmKind::StatesDiffer => {
-            let own = survey.nodes.iter().find(|node| node.id == survey.own);
-            let is_compared = |node: &NodeStatus| {
-                own.is_some_and(|own| node.applied == own.applied || node.revision == own.revision)
-            };
-            !silent.is_empty() || !survey.nodes.iter().all(is_compared)
-        }
-        AlarmKind::ThirdVote => !silent.is_empty(),
-        AlarmKind::SlowLinks => survey.leader().is_err(),
-        _ => silent.contains(&alarm.node.as_str()),
-    }
-}
-
-/// The most alarms that are kept: enough for all nodes, and for a hundred failover names with their addresses.
-const ALARMS_MAX: usize = 256;
+/// The most alarms that a status lists: enough for all nodes, and for a hundred failover names with their addresses.
+const LISTED_MAX: usize = 256;
 
 #[cfg(test)]
 mod tests {
@@ -190,7 +201,7 @@ mod tests {
             ..survey(fault)
         };
         survey.confirmed = reaching_majority(&survey);
-        alarms(ClusterId::from_u128(7), &survey, before)
+        seen(ClusterId::from_u128(7), Arc::new(survey), before).alarms
     }
 
     /// Neither the leader nor this node reaches the nodes with these ids.
@@ -365,13 +376,39 @@ mod tests {
     }
 
     #[test]
+    fn a_node_has_its_turn_for_heartbeats_while_all_before_it_report_a_failure() {
+        let turns = |failing: &[u64], unreached: &[u64]| {
+            let mut survey = survey(|s| node(s, 1).unreached = unreached.to_vec());
+            for id in failing {
+                node(&mut survey, *id).delivery_errors =
+                    [("phone".into(), "no route".into())].into();
+            }
+            let all = vec![Arc::new(super::super::destinations::tests::destination(
+                true,
+            ))];
+            [1, 2, 3].map(|own| {
+                survey.own = own;
+                outlook(all.clone(), &survey, &Arc::default()).turns == ["phone"]
+            })
+        };
+        assert_eq!(turns(&[], &[]), [true, false, false]);
+        assert_eq!(turns(&[2], &[]), [true, false, false]);
+        assert_eq!(turns(&[1], &[]), [true, true, false]);
+        assert_eq!(turns(&[1, 2], &[]), [true, true, true]);
+        assert!(turns(&[1], &[2])[2], "n2 has no leader");
+    }
+
+    #[test]
     fn different_states_are_over_only_after_a_comparison() {
         let differ =
             |s: &mut Survey| (node(s, 1).digest, node(s, 2).digest) = ("a".into(), "b".into());
         let before = poll(1, differ, &[]);
         assert_eq!(shown(&before), ["STATES_DIFFER n1!"]);
         let ahead = |s: &mut Survey| (node(s, 2).applied, node(s, 2).revision) = (6, 6);
-        assert_eq!(poll(1, ahead, &before), before);
+        let [unknown] = &poll(1, ahead, &before)[..] else {
+            panic!("not one alarm");
+        };
+        assert_eq!((&unknown.id, unknown.is_present), (&before[0].id, false));
         assert_eq!(poll(1, |_| {}, &before), []);
     }
 }

@@ -1,12 +1,14 @@
 //! Decides what a node sends to one destination next. It reads no clock and sends nothing.
 //!
 //! The note of an alarm is open after the beginning was delivered, and closed after the end. A beginning is due when this
-//! node and the leader have seen the problem for long enough, and an end when neither has seen it for 30 s. A node waits
-//! 20 s for each node of a lower rank, which may have no route to the destination.
+//! node and the leader have seen the problem for long enough, and an end after 30 s of evidence that it is over. A node
+//! waits 20 s for each node of a lower rank, which may have no route to the destination.
 
-use super::notes::{Note, Notes};
+use super::alarm::Missed;
+use super::notes::{Note, Notes, SENT};
 use super::schedule::{RETRIES, Unsent};
-use super::{Alarm, Message, Next, OpenAlarm, Outlook, Phase};
+use super::seen::{Finding, Receiver};
+use super::{Alarm, AlarmKind, Message, Next, OpenAlarm, Outlook, Phase};
 use crate::limits::ALARM_OVER;
 use hosts::trust::Destination;
 use std::collections::BTreeMap;
@@ -31,8 +33,11 @@ pub struct Due<'a> {
     waiting: BTreeMap<MessageKey, Attempt>,
     /// The beginnings that were due and not delivered, by id. The end of such an alarm is sent all the same.
     owed: BTreeMap<String, Owed>,
-    /// When the problem began whose beginning was delivered, by id. The same id returns with a later problem.
-    begun: BTreeMap<String, Instant>,
+    /// The counter of the open note of `NO_QUORUM` at a time when this node had a leader. The sender of that alarm may
+    /// never return to end it, and the next loss of the majority must be sent all the same.
+    outlived: Option<u64>,
+    /// [`Notes::next_end`].
+    next_end: u64,
     /// The sum of the counters of the destination's notes. It rises with each delivery.
     deliveries: u64,
     /// When this node last learned of a delivery by another node.
@@ -60,7 +65,8 @@ struct Attempt {
 #[derive(Debug)]
 struct Owed {
     alarm: OpenAlarm,
-    /// The counter of the closed note. Another counter means that a node has delivered a message since.
+    missed: Missed,
+    /// The counter of the note. Another counter means that a node has delivered a message since.
     counter: u64,
 }
 
@@ -79,7 +85,8 @@ impl<'a> Due<'a> {
             prefix: note_prefix(destination),
             waiting: BTreeMap::new(),
             owed: BTreeMap::new(),
-            begun: BTreeMap::new(),
+            outlived: None,
+            next_end: 0,
             deliveries: 0,
             other_sent_at: None,
             paused_until: None,
@@ -96,6 +103,7 @@ impl<'a> Due<'a> {
         if deliveries != self.deliveries {
             (self.deliveries, self.other_sent_at) = (deliveries, Some(now));
         }
+        self.next_end = notes.next_end();
         let before = std::mem::take(&mut self.waiting);
         let mut all = Vec::new();
         for (post, earliest) in self.unsent(outlook, notes, now) {
@@ -119,13 +127,13 @@ impl<'a> Due<'a> {
         Next::among(all, now)
     }
 
-    /// Only a leader with a majority sends heartbeats.
+    /// The leader sends heartbeats, and another node while all before it fail. A node without a leader sends none.
     fn next_heartbeat(&mut self, outlook: &Outlook, now: Instant) -> Next<Post> {
-        let leads = outlook.has_leader && outlook.rank == 0;
-        self.paused_until = self.paused_until.filter(|until| leads && now < *until);
+        let is_turn = outlook.has_leader && outlook.turns.contains(&self.destination.name);
+        self.paused_until = self.paused_until.filter(|until| is_turn && now < *until);
         match self.paused_until {
             Some(until) => Next::WaitUntil(until),
-            None if leads => Next::Send(Post {
+            None if is_turn => Next::Send(Post {
                 message: test_message("", true),
                 counter: None,
             }),
@@ -137,35 +145,60 @@ impl<'a> Due<'a> {
     fn unsent(&mut self, outlook: &Outlook, notes: &Notes, now: Instant) -> Vec<(Post, Earliest)> {
         let (prefix, after) = (&self.prefix, self.destination.after);
         let note = |id: &str| notes.get(&format!("{prefix}{id}"));
-        let open = Vec::from_iter(notes.below(prefix).filter(|(_, note)| note.is_open()));
-        let is_here = |id: &str| outlook.alarms.iter().any(|alarm| alarm.id == id);
-        let is_confirmed = |id: &str| outlook.confirmed.iter().any(|one| one == id);
-        self.owed.retain(|id, it| note(id).counter == it.counter);
-        self.begun.retain(|id, _| is_here(id));
+        let open = notes.below(prefix).filter(|(_, note)| note.is_open());
+        let open =
+            Vec::from_iter(open.map(|(id, note)| (OpenAlarm::parse(id, &note.text), note.counter)));
+        let is_no_quorum = |alarm: &OpenAlarm| alarm.kind == AlarmKind::NoQuorum.as_str();
+        let no_quorum = open
+            .iter()
+            .find(|(alarm, _)| is_no_quorum(alarm))
+            .map(|(_, counter)| *counter);
+        self.outlived = no_quorum.filter(|it| outlook.has_leader || self.outlived == Some(*it));
+        let known = open
+            .iter()
+            .filter(|(it, _)| !is_no_quorum(it) || self.outlived.is_none());
+        let receiver = Receiver {
+            open: known.map(|(it, _)| (&*it.id, it)).collect(),
+            names_max: if self.destination.summary {
+                0
+            } else {
+                NAMES_MAX
+            },
+            after,
+        };
+        self.owed.retain(|id, it| {
+            // The loop below adds a present alarm again, unless a summary stands for it now.
+            let is_present = outlook.seen.finding(&receiver, &it.alarm) == Finding::Present;
+            note(id).counter == it.counter && !(is_present && outlook.confirmed.contains(id))
+        });
+        let is_confirmed = |alarm: &Alarm| outlook.confirmed.contains(&alarm.id);
         let mut all = Vec::new();
-        for alarm @ Alarm { id, began, .. } in &outlook.alarms {
-            // A leader that cannot reach this node does not see the problem and ends the alarm. It must not begin again.
-            let is_repeated = !outlook.has_leader && self.begun.get(id) == Some(began);
-            if note(id).is_open() {
-                self.begun.insert(id.clone(), *began);
-            } else if is_confirmed(id) && !is_repeated && open.len() < OPEN_MAX {
-                let message = Message::beginning(alarm, str::to_owned);
-                let (counter, due) = (note(id).counter, *began + alarm.kind.wait(after));
-                if due <= now {
-                    let alarm = message.alarm.clone();
-                    self.owed.insert(id.clone(), Owed { alarm, counter });
-                }
-                all.push((Post::after(counter, message), Earliest::At(due)));
+        for (due, alarm) in outlook.seen.beginnings(&receiver, &is_confirmed, now) {
+            let message = Message::beginning(&alarm, str::to_owned);
+            let counter = note(&alarm.id).counter;
+            if due + RANK_TIME * outlook.rank <= now {
+                let (missed, alarm) = (Missed::new(&alarm, now), message.alarm.clone());
+                self.owed.insert(
+                    alarm.id.clone(),
+                    Owed {
+                        alarm,
+                        missed,
+                        counter,
+                    },
+                );
             }
+            all.push((Post::after(counter, message), Earliest::At(due)));
         }
-        let stored = |(id, note): (&str, &Note)| (OpenAlarm::parse(id, &note.text), note.counter);
-        // An owed end skips the counter that its beginning would have had.
-        let skipping = |it: &Owed| (it.alarm.clone(), it.counter.saturating_add(1));
-        let owed = self.owed.values().map(skipping);
-        for (alarm, counter) in open.into_iter().map(stored).chain(owed) {
-            if outlook.has_leader && !is_here(&alarm.id) && !is_confirmed(&alarm.id) {
+        let told = open.iter().map(|(alarm, counter)| (alarm, *counter, None));
+        let owed = self
+            .owed
+            .values()
+            .map(|it| (&it.alarm, it.counter, Some(&it.missed)));
+        for (alarm, counter, missed) in told.chain(owed) {
+            if let Finding::Over(text) = outlook.seen.finding(&receiver, alarm) {
+                let text = missed.map(|it| it.explain(&text)).unwrap_or(text);
                 let earliest = Earliest::After(ALARM_OVER.min(after));
-                all.push((Post::after(counter, alarm.end()), earliest));
+                all.push((Post::after(counter, alarm.end(text)), earliest));
             }
         }
         all
@@ -176,7 +209,7 @@ impl<'a> Due<'a> {
         let counter = (*counter)?;
         let text = match message.phase {
             Phase::Begins(_) => message.alarm.to_string(),
-            Phase::Ends => String::new(),
+            Phase::Ends => self.next_end.to_string(),
         };
         let key = format!("{}{}", self.prefix, message.alarm.id);
         Some((key, Note { counter, text }))
@@ -193,6 +226,7 @@ impl<'a> Due<'a> {
         self.backoff = if is_sent { Duration::ZERO } else { pause };
         if is_sent {
             self.deliveries = self.count_deliveries(notes);
+            self.waiting.values_mut().for_each(|it| it.failed_at = None);
         } else if let Some(attempt) = self.waiting.get_mut(&post.key()) {
             attempt.failed_at = Some(now);
         }
@@ -204,10 +238,20 @@ impl<'a> Due<'a> {
     }
 }
 
+impl AsRef<Message> for Post {
+    fn as_ref(&self) -> &Message {
+        &self.message
+    }
+}
+
 impl Post {
-    /// The request that follows the note with this counter.
+    /// The request that follows the note with this counter. A beginning has the next odd counter, and an end the next
+    /// even one.
     fn after(counter: u64, message: Message) -> Self {
-        let counter = Some(counter.saturating_add(1));
+        let counter = Some(match message.phase {
+            Phase::Begins(_) => counter.saturating_add(1) | 1,
+            Phase::Ends => (counter | 1).saturating_add(1),
+        });
         Self { message, counter }
     }
 
@@ -247,19 +291,16 @@ pub(super) fn note_prefix(destination: &Destination) -> String {
     format!("{SENT}{} ", destination.key())
 }
 
-/// How the keys of the notes about all destinations begin.
-pub(super) const SENT: &str = "sent ";
-
 /// How long a node waits for each node of a lower rank: longer than an attempt and a poll.
 const RANK_TIME: Duration = Duration::from_secs(20);
 
 const HEARTBEAT_INTERVAL: Duration = Duration::from_mins(5);
 
-/// The most open alarms of one destination. With this limit, the open alarms of all destinations fit into the notes.
-const OPEN_MAX: usize = 60;
+/// The most open alarms about names of a destination without `summary`: they take a minute to send.
+const NAMES_MAX: usize = 60;
 
 /// Three copies of the text fit into the 4 KiB that ntfy takes as a message.
 const TEXT_BYTES_MAX: usize = 1000;
 
 #[cfg(test)]
-mod tests;
+pub(super) mod tests;

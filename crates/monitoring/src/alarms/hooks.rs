@@ -9,8 +9,10 @@ use std::time::Duration;
 use publish::hooks::printable;
 use tokio::time::Instant;
 
+use super::alarm::Missed;
 use super::schedule::{RETRIES, Unsent};
-use super::{Alarm, Message, Next, OpenAlarm, Phase};
+use super::seen::{Finding, Receiver};
+use super::{Alarm, Message, Next, OpenAlarm, Phase, Seen};
 use crate::limits;
 
 /// The alarms that one hook has reported.
@@ -30,40 +32,55 @@ struct Progress {
     alarm: OpenAlarm,
     /// Whether the hook has succeeded for the beginning.
     is_reported: bool,
-    /// When the hook last failed for the alarm, if it has not succeeded since.
+    /// The beginning, while the hook has not succeeded for it.
+    missed: Option<Missed>,
+    /// When the hook last failed for the alarm, if no run has succeeded since.
     failed_at: Option<Instant>,
     /// Since when the problem is over.
     over_since: Option<Instant>,
 }
 
 impl Reported {
-    /// Returns the next step of a hook whose alarms begin `after` this time. `current` are the present alarms.
-    pub fn next(&mut self, current: &[Alarm], after: Duration, now: Instant) -> Next<Message> {
-        for (id, open) in &mut self.open {
-            let is_over = !current.iter().any(|alarm| alarm.id == *id);
-            open.over_since = is_over.then(|| open.over_since.unwrap_or(now));
+    /// Returns the next step of a hook whose alarms begin `after` this time.
+    pub fn next(&mut self, seen: &Seen, after: Duration, now: Instant) -> Next<Message> {
+        let reported = self.open.values().filter(|open| open.is_reported);
+        let reported = Vec::from_iter(reported.map(|open| open.alarm.clone()));
+        let receiver = Receiver {
+            open: reported.iter().map(|it| (&*it.id, it)).collect(),
+            names_max: NAMES_MAX,
+            after,
+        };
+        let may_send = |alarm: &Alarm| alarm.is_reported_here || self.open.contains_key(&alarm.id);
+        let mut all = Vec::new();
+        for (due_at, alarm) in seen.beginnings(&receiver, &may_send, now) {
+            let failed_at = self.open.get_mut(&alarm.id).and_then(|open| {
+                open.missed = Some(Missed::new(&alarm, now));
+                open.failed_at
+            });
+            // Commands and the stored lines need texts of one line, without control characters.
+            let message = Message::beginning(&alarm, printable);
+            all.push(Unsent {
+                message,
+                due_at,
+                failed_at,
+            });
         }
-        if let Some(retry_at) = self.retry_at.filter(|at| now < *at) {
-            return Next::WaitUntil(retry_at);
-        }
-        let beginnings = current.iter().filter_map(|alarm| {
-            let open = self.open.get(&alarm.id);
-            let is_unreported = open.map_or(alarm.is_reported_here, |open| !open.is_reported);
-            is_unreported.then(|| Unsent {
-                // Commands and the stored lines need texts of one line, without control characters.
-                message: Message::beginning(alarm, printable),
-                due_at: alarm.began + alarm.kind.wait(after),
-                failed_at: open.and_then(|open| open.failed_at),
-            })
-        });
-        let ends = self.open.values().filter_map(|open| {
-            Some(Unsent {
-                due_at: open.over_since? + limits::ALARM_OVER.min(after),
-                message: open.alarm.clone().end(),
+        for open in self.open.values_mut() {
+            let Finding::Over(text) = seen.finding(&receiver, &open.alarm) else {
+                open.over_since = None;
+                continue;
+            };
+            let explained = open.missed.as_ref().map(|missed| missed.explain(&text));
+            all.push(Unsent {
+                due_at: *open.over_since.get_or_insert(now) + limits::ALARM_OVER.min(after),
+                message: open.alarm.end(printable(&explained.unwrap_or(text))),
                 failed_at: open.failed_at,
-            })
-        });
-        Next::among(beginnings.chain(ends).collect(), now)
+            });
+        }
+        match self.retry_at.filter(|at| now < *at) {
+            Some(retry_at) => Next::WaitUntil(retry_at),
+            None => Next::among(all, now),
+        }
     }
 
     /// Records a run of the hook that ended at `now`.
@@ -78,13 +95,18 @@ impl Reported {
                 }
             }
         }
+        for open in self.open.values_mut().filter(|_| succeeded) {
+            open.failed_at = None;
+        }
         self.backoff = failed_at.map_or(Duration::ZERO, |_| RETRIES.after(self.backoff));
         self.retry_at = failed_at.map(|at| at + self.backoff);
     }
 
     fn begin(&mut self, alarm: OpenAlarm, failed_at: Option<Instant>) {
+        let missed = self.open.remove(&alarm.id).and_then(|open| open.missed);
         let open = Progress {
             alarm,
+            missed: missed.filter(|_| failed_at.is_some()),
             is_reported: failed_at.is_none(),
             failed_at,
             over_since: None,
@@ -117,10 +139,13 @@ impl Reported {
 /// The beginning and the end of an alarm of `node` that is only a test.
 pub fn test_messages(node: &str) -> [Message; 2] {
     let text = |verb| format!("A test of the alarms of {node} {verb}.");
-    let mut beginning = Message::without_problem("TEST", node, text("begins"));
-    beginning.alarm.text_at_end = text("is over");
-    [beginning.clone(), beginning.alarm.end()]
+    let beginning = Message::without_problem("TEST", node, text("begins"));
+    let end = beginning.alarm.end(text("is over"));
+    [beginning, end]
 }
+
+/// The most open alarms about names of one hook.
+const NAMES_MAX: usize = 256;
 
 /// The fields of a stored line: the hook, the id, and the three of an [`OpenAlarm`].
 const FIELDS: usize = 5;
@@ -145,7 +170,15 @@ mod tests {
             since: Timestamp::default(),
             began,
             is_reported_here: true,
+            is_present: true,
+            object: String::new(),
         }
+    }
+
+    /// A poll that has evidence of the end of all other alarms.
+    fn seen(alarms: &[Alarm]) -> Seen {
+        let cluster = identity::uri_name::ClusterId::from_u128(7);
+        Seen::new(cluster, alarms.to_vec(), |it| Some(it.text_at_end.clone()))
     }
 
     /// The step as text, with the time until it in seconds.
@@ -172,12 +205,15 @@ mod tests {
         }
 
         fn next(&mut self, current: &[Alarm]) -> String {
-            shown(self.reported.next(current, AFTER, self.now), self.now)
+            shown(
+                self.reported.next(&seen(current), AFTER, self.now),
+                self.now,
+            )
         }
 
         /// Takes the next step, which must be a run with this result.
         fn run(&mut self, current: &[Alarm], succeeds: bool) -> String {
-            let step = self.reported.next(current, AFTER, self.now);
+            let step = self.reported.next(&seen(current), AFTER, self.now);
             let Next::Send(message) = step.clone() else {
                 panic!("it waits: {step:?}")
             };
@@ -259,9 +295,10 @@ mod tests {
         // The message may have arrived all the same, so its end is reported.
         lab.next(&[]);
         lab.now += limits::ALARM_OVER;
-        assert_eq!(lab.run(&[], false), "n2 ends: n2 answers");
+        let end = "n2 ends: n2 answers This alarm had lasted for 12m 10s, and was not delivered: n2 is silent";
+        assert_eq!(lab.run(&[], false), end);
         lab.now += HOOK_REPEAT_MAX;
-        assert_eq!(lab.run(&[], true), "n2 ends: n2 answers");
+        assert_eq!(lab.run(&[], true), end);
         assert_eq!(lab.next(&[]), "wait");
     }
 
@@ -276,11 +313,42 @@ mod tests {
         silent.remove(0);
         lab.next(&silent);
         lab.now += limits::ALARM_OVER;
-        assert_eq!(lab.run(&silent, false), "n2 ends: n2 answers");
+        let end = "n2 ends: n2 answers This alarm had lasted for 2m 10s, and was not delivered: n2 is silent";
+        assert_eq!(lab.run(&silent, false), end);
         silent.push(alarm("n4", lab.now));
         lab.now += AFTER;
         assert_eq!(lab.run(&silent, true), "n4 begins: n4 is silent");
-        assert_eq!(lab.run(&silent, true), "n2 ends: n2 answers");
+        assert_eq!(lab.run(&silent, true), end);
+    }
+
+    #[test]
+    fn nothing_is_reported_without_evidence() {
+        let mut lab = Lab::new();
+        let mut silent = [alarm("n2", lab.now), alarm("n3", lab.now)];
+        silent[1].is_present = false;
+        lab.now += AFTER;
+        assert_eq!(lab.run(&silent, true), "n2 begins: n2 is silent");
+        assert_eq!(lab.next(&silent), "wait");
+        assert_eq!(lab.next(&[]), "wait 30 s");
+        lab.now += AFTER;
+        assert_eq!(
+            lab.reported.next(&Seen::default(), AFTER, lab.now),
+            Next::Idle
+        );
+    }
+
+    #[test]
+    fn a_hook_gets_a_summary_of_the_names_beyond_its_limit() {
+        let mut lab = Lab::new();
+        let moved = Vec::from_iter((0..=NAMES_MAX).map(|n| Alarm {
+            kind: AlarmKind::NameMoved,
+            object: format!("{n}.lan"),
+            ..alarm(&n.to_string(), lab.now)
+        }));
+        let runs = Vec::from_iter(moved.iter().map(|_| lab.run(&moved, true)));
+        let last = runs.last().unwrap();
+        assert!(last.contains("1 more name has moved: 256.lan;"), "{last}");
+        assert_eq!(lab.next(&moved), "wait");
     }
 
     #[test]

@@ -3,6 +3,7 @@
 //! A note is a key, a counter and a text. Nodes exchange notes with their status, and keep the higher counter, so any order
 //! of exchanges has the same result. On the wire and in the file, a note is the line `COUNTER<tab>KEY<tab>TEXT`.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::fmt;
 
@@ -26,6 +27,15 @@ impl Note {
         self.counter % 2 == 1
     }
 
+    /// How much the note with this key is worth. The text of an ended alarm is its number among all ends.
+    fn worth(&self, key: &str) -> Worth {
+        match (key.starts_with(SENT), self.is_open()) {
+            (false, _) => Worth::Backup,
+            (true, true) => Worth::Open,
+            (true, false) => Worth::Ended(self.text.parse().unwrap_or(0)),
+        }
+    }
+
     /// The line on the wire and in the file, without its line break.
     pub(super) fn line(&self, key: &str) -> String {
         format!("{}\t{key}\t{}", self.counter, self.text)
@@ -47,8 +57,28 @@ static ABSENT: Note = Note {
     text: String::new(),
 };
 
-/// The most notes that are kept.
-pub const NOTES_MAX: usize = 512;
+/// The classes of notes, the least important one first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Worth {
+    /// Its destination was removed.
+    Unused,
+    /// An alarm has ended. A new end must reach the other nodes, or their open notes would return.
+    Ended(u64),
+    Open,
+    Backup,
+}
+
+/// How the keys of the notes about all destinations begin.
+pub(super) const SENT: &str = "sent ";
+
+/// Version 0.3 keeps this many notes, and reads this many lines. Up to here, no note is dropped.
+const NOTES_USUAL: usize = 512;
+
+/// The ends that are kept, however many alarms are open.
+const ENDS_MIN: usize = 256;
+
+/// The most notes that are kept. Each of 8 destinations has room for its 69 alarms about names, and for 150 others.
+const NOTES_MAX: usize = 2048;
 
 /// The longest line, in bytes.
 const LINE_BYTES_MAX: usize = 1536;
@@ -71,13 +101,30 @@ impl Notes {
         all.filter_map(move |(key, note)| Some((key.strip_prefix(prefix)?, note)))
     }
 
+    /// The text of the note about the next end of an alarm.
+    pub(super) fn next_end(&self) -> u64 {
+        let ends = self
+            .all
+            .iter()
+            .filter_map(|(key, note)| match note.worth(key) {
+                Worth::Ended(number) => Some(number),
+                _ => None,
+            });
+        ends.max().unwrap_or(0).saturating_add(1)
+    }
+
+    /// Whether notes may have been dropped. Version 0.3 drops other ones, so its hash can differ for good.
+    pub(super) fn is_full(&self) -> bool {
+        self.all.len() >= NOTES_USUAL
+    }
+
     /// Equal for equal notes.
     pub const fn hash(&self) -> u64 {
         self.hash
     }
 
     /// Adds those of `lines` that are newer, and returns whether there was one. Malformed lines are ignored. Above the
-    /// limit, notes are dropped: first those whose keys are not `in_use`, and then those that are not open.
+    /// limit, notes are dropped: first those whose keys are not `in_use`, and then the oldest ends.
     pub fn merge(&mut self, lines: &str, in_use: &dyn Fn(&str) -> bool) -> bool {
         let before = self.all.clone();
         for (key, note) in lines.lines().take(NOTES_MAX).filter_map(Note::parse) {
@@ -85,28 +132,42 @@ impl Notes {
                 self.all.insert(key.to_owned(), note);
             }
         }
-        while self.all.len() > NOTES_MAX {
-            let worth = |(key, note): &(&String, &Note)| (in_use(key), note.is_open());
-            let least = self
-                .all
-                .iter()
-                .min_by_key(worth)
-                .map(|(key, _)| key.clone());
-            self.all.remove(&least.unwrap_or_default());
+        let ranked = self.ranked(in_use);
+        let needed = ranked
+            .iter()
+            .filter(|(worth, _)| *worth >= Worth::Open)
+            .count();
+        let kept = (needed + ENDS_MIN).clamp(NOTES_USUAL, NOTES_MAX);
+        let dropped = Vec::from_iter(ranked.into_iter().skip(kept).map(|(_, key)| key.clone()));
+        for key in dropped {
+            self.all.remove(&key);
         }
         let has_changed = self.all != before;
         if has_changed {
-            let hash = hosts::sha256(self.to_string());
+            // In the order of the keys, as in version 0.3.
+            let lines = self.all.iter().map(|(key, note)| note.line(key) + "\n");
+            let hash = hosts::sha256(lines.collect::<String>());
             self.hash = hash.first_chunk().map_or(0, |it| u64::from_le_bytes(*it));
         }
         has_changed
     }
+
+    /// The keys, the most important one first.
+    fn ranked(&self, in_use: &dyn Fn(&str) -> bool) -> Vec<(Worth, &String)> {
+        let mut all = Vec::from_iter(self.all.iter().map(|(key, note)| match in_use(key) {
+            true => (note.worth(key), key),
+            false => (Worth::Unused, key),
+        }));
+        hosts::sort::by_key(&mut all, |(worth, _)| Reverse(*worth));
+        all
+    }
 }
 
+/// The lines, the most important one first.
 impl fmt::Display for Notes {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let mut all = self.all.iter();
-        all.try_for_each(|(key, note)| writeln!(out, "{}", note.line(key)))
+        let mut all = self.ranked(&|_| true).into_iter();
+        all.try_for_each(|(_, key)| writeln!(out, "{}", self.get(key).line(key)))
     }
 }
 
@@ -137,14 +198,33 @@ mod tests {
         assert!(!notes.merge(texts[0], &|_| true), "nothing is written");
     }
 
+    fn lines(counter: u64, name: &str, count: usize) -> String {
+        let line = |n| format!("{counter}\tsent {name}{n}\t{n}\n");
+        (0..count).map(line).collect()
+    }
+
     #[test]
-    fn notes_of_removed_destinations_go_first_and_then_ended_ones() {
-        let open: String = (2..NOTES_MAX).map(|n| format!("1\tk{n}\t\n")).collect();
-        let mut texts = vec![&*open, "2\tended\t\n1\told\t", "1\ty\t"];
-        let counters =
-            |texts: &[&str]| ["old", "ended", "y"].map(|key| merged(texts).get(key).counter);
-        assert_eq!(counters(&texts), [0, 2, 1]);
-        texts.push("1\tz\t");
-        assert_eq!(counters(&texts), [0, 0, 1]);
+    fn notes_of_removed_destinations_go_first_and_then_the_oldest_ends() {
+        let ends = lines(2, "end", NOTES_USUAL - 1);
+        let mut texts = vec![&*ends, "1\told\t", "1\tsent y\t"];
+        let keys = ["old", "sent end0", "sent end1", "sent y"];
+        let counters = |texts: &[&str]| keys.map(|key| merged(texts).get(key).counter);
+        assert_eq!(counters(&texts), [0, 2, 2, 1]);
+        let newest = format!("2\tsent a\t{}", merged(&texts).next_end());
+        texts.push(&newest);
+        assert_eq!(counters(&texts), [0, 0, 2, 1]);
+        assert_eq!(merged(&texts).get("sent a").counter, 2);
+    }
+
+    #[test]
+    fn many_alarms_evict_neither_the_backup_nor_open_alarms_nor_new_ends() {
+        let (open, ends) = (lines(1, "open", 8 * 80), lines(2, "end", 1000));
+        let notes = merged(&["42\tbackup\t\n", &open, &ends]);
+        assert_eq!(notes.below("sent open").count(), 8 * 80);
+        assert_eq!(notes.below("sent end").count(), ENDS_MIN);
+        assert_eq!(notes.get("sent end999").counter, 2);
+        let text = notes.to_string();
+        assert!(text.starts_with("42\tbackup\t\n1\tsent open"), "{text}");
+        assert_eq!(merged(&[&text]), notes);
     }
 }

@@ -1,5 +1,6 @@
 //! Chooses the next message for a hook or a destination, and the pause after a failure.
 
+use super::{AlarmKind, Message};
 use cluster::backoff::Backoff;
 use publish::limits::{HOOK_REPEAT, HOOK_REPEAT_MAX};
 use tokio::time::Instant;
@@ -19,17 +20,22 @@ pub enum Next<T> {
 pub(super) struct Unsent<T> {
     pub(super) message: T,
     pub(super) due_at: Instant,
-    /// When the last attempt has failed; `None` before the first.
+    /// When the last attempt has failed; `None` if there was none since the last delivery of any message.
     pub(super) failed_at: Option<Instant>,
 }
 
-impl<T> Next<T> {
+impl<T: AsRef<Message>> Next<T> {
     /// Chooses among the messages that are due. Those that have failed come last, so a message that a service always
-    /// rejects does not hold up the others.
+    /// rejects does not hold up the others. Otherwise the cluster comes first, and an address before its names.
     pub(super) fn among(unsent: Vec<Unsent<T>>, now: Instant) -> Self {
         let earliest = unsent.iter().map(|it| it.due_at).min();
         let due = unsent.into_iter().filter(|it| it.due_at <= now);
-        match due.min_by_key(|it| (it.failed_at, it.due_at)) {
+        let class = |it: &Unsent<T>| match AlarmKind::parse(&it.message.as_ref().alarm.kind) {
+            Some(AlarmKind::NameMoved | AlarmKind::NameDown) => 2,
+            Some(AlarmKind::AddressDown) => 1,
+            _ => 0,
+        };
+        match due.min_by_key(|it| (it.failed_at, class(it), it.due_at)) {
             Some(chosen) => Self::Send(chosen.message),
             None => earliest.map_or(Self::Idle, Self::WaitUntil),
         }
@@ -41,6 +47,12 @@ impl<T> Next<T> {
             Self::WaitUntil(moment) => Some(*moment),
             Self::Send(_) | Self::Idle => None,
         }
+    }
+}
+
+impl AsRef<Self> for Message {
+    fn as_ref(&self) -> &Self {
+        self
     }
 }
 

@@ -1,10 +1,12 @@
 //! The notes of this node, and their exchange with the other nodes.
 
-use super::destinations::{SENT, note_prefix};
-use super::notes::{Note, Notes};
+use super::destinations::note_prefix;
+use super::notes::{Note, Notes, SENT};
 use crate::Handles;
 use futures::future::join_all;
+use parking_lot::Mutex;
 use proto::peer::PeerStatus;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
@@ -15,6 +17,29 @@ use tokio::time::Instant;
 pub struct SharedNotes {
     handles: Handles,
     notes: watch::Sender<Notes>,
+    exchanges: Arc<Mutex<BTreeMap<u64, Exchange>>>,
+}
+
+/// The last exchanges with one node, while the notes are full. Different hashes then do not mean that a note is new.
+#[derive(Debug, Default)]
+struct Exchange {
+    /// The hash of the notes that the node has sent.
+    received: Option<u64>,
+    /// The node's hash and this node's hash when this node has sent its notes, and the time.
+    sent: Option<([u64; 2], Instant)>,
+}
+
+impl Exchange {
+    /// Whether to send the notes. An answer can be lost, so equal notes are repeated once a minute.
+    fn sends(&mut self, hashes: [u64; 2], now: Instant) -> bool {
+        let is_repeated = self
+            .sent
+            .is_some_and(|(sent, at)| sent == hashes && now < at + Duration::from_mins(1));
+        if !is_repeated {
+            self.sent = Some((hashes, now));
+        }
+        !is_repeated
+    }
 }
 
 /// Timeout of a poll.
@@ -23,8 +48,12 @@ pub(crate) const POLL_TIME: Duration = Duration::from_secs(1);
 impl SharedNotes {
     /// No notes yet.
     pub fn new(handles: Handles) -> Self {
-        let notes = watch::Sender::default();
-        Self { handles, notes }
+        let (notes, exchanges) = Default::default();
+        Self {
+            handles,
+            notes,
+            exchanges,
+        }
     }
 
     /// The present notes, which are locked until the result is dropped.
@@ -55,12 +84,36 @@ impl SharedNotes {
         self.notes.send_if_modified(|it| it.merge(lines, &in_use));
     }
 
+    /// The lines for node `id`, whose notes have this hash; empty if it needs none.
+    pub fn lines_for(&self, id: u64, hash: u64) -> String {
+        let notes = self.read();
+        let sends = || {
+            let mut all = self.exchanges.lock();
+            all.entry(id)
+                .or_default()
+                .sends([hash, notes.hash()], Instant::now())
+        };
+        match hash != notes.hash() && (!notes.is_full() || sends()) {
+            true => notes.to_string(),
+            false => String::new(),
+        }
+    }
+
     /// Requests the status of node `id`, and takes its notes.
     pub(crate) async fn poll(&self, id: u64) -> Option<PeerStatus> {
-        let (hash, deadline) = (self.read().hash(), Instant::now() + POLL_TIME);
-        let status = self.handles.peers.status_with_notes(id, hash, deadline);
+        let received = self.exchanges.lock().get(&id).and_then(|it| it.received);
+        let hash = received.unwrap_or_else(|| self.read().hash());
+        let status = self
+            .handles
+            .peers
+            .status_with_notes(id, hash, Instant::now() + POLL_TIME);
         let status = status.await.ok()?;
         self.merge(&status.notes);
+        if !status.notes.is_empty() && self.read().is_full() {
+            let mut theirs = Notes::default();
+            theirs.merge(&status.notes, &|_| true);
+            self.exchanges.lock().entry(id).or_default().received = Some(theirs.hash());
+        }
         Some(status)
     }
 
@@ -69,5 +122,19 @@ impl SharedNotes {
         let members = self.handles.members.nodes().into_keys();
         let others = members.filter(|id| *id != self.handles.id);
         join_all(others.map(|id| self.poll(id))).await;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn notes_that_differ_for_good_are_sent_once_a_minute_and_new_ones_at_once() {
+        let (mut exchange, start) = (Exchange::default(), Instant::now());
+        let polls = [(0, 1), (2, 1), (4, 2), (63, 2), (64, 2)];
+        let sent = polls
+            .map(|(second, own)| exchange.sends([7, own], start + Duration::from_secs(second)));
+        assert_eq!(sent, [true, false, true, false, true]);
     }
 }

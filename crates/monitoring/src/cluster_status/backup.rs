@@ -56,14 +56,14 @@ impl StatusCollector {
         let revision = counter.saturating_sub(1);
         let (at, by) = text.split_once('\t').unwrap_or_default();
         let (last, schedule) = (Revision::new(revision), hosts.backup_schedule());
-        let unsaved = self.unsaved(hosts, last);
+        let at = at.parse().ok().map(Timestamp::from_millis);
+        let unsaved = self.unsaved(hosts, last, at.unwrap_or_default());
         let problem = schedule.and_then(|schedule| {
             let late = unsaved.filter(|it| self.age(it) > schedule.within);
             let failure = run.is_open().then_some(&*run.text);
             let is_revoked = hosts.is_revoked(&schedule.by);
             problem(schedule, is_revoked, failure, late.map(|it| it.time))
         });
-        let at = at.parse().ok().map(Timestamp::from_millis);
         BackupStatus {
             last_at: at.map(timestamp_to_wire),
             last_by: by.to_owned(),
@@ -100,13 +100,14 @@ impl StatusCollector {
         Duration::from_millis(now.saturating_sub(then)).max(unsaved.seen.elapsed())
     }
 
-    fn unsaved(&self, hosts: &Projection, backup: Revision) -> Option<Unsaved> {
+    /// A change that the backup lacks is not older than `made_at`, whatever a wrong clock has stamped.
+    fn unsaved(&self, hosts: &Projection, backup: Revision, made_at: Timestamp) -> Option<Unsaved> {
         let mut known = self.unsaved.lock();
         *known = known.filter(|it| it.backup == backup).or_else(|| {
             let later = hosts.history().rev().take_while(|it| it.revision > backup);
             later.last().map(|first| Unsaved {
                 backup,
-                time: first.time,
+                time: first.time.max(made_at),
                 seen: Instant::now(),
             })
         });

@@ -1,14 +1,12 @@
 //! The parts of a node's status in which its probes differ from the verdicts of the cluster.
 
 use super::StatusCollector;
+use crate::limits::FAILING_MAX;
 use hosts::Projection;
 use proto::cluster::{Alone, OwnMove};
 use proto::convert::timestamp_to_wire;
 use proto::failover::Answer;
 use std::sync::Arc;
-
-/// The failing answers that a status lists.
-const FAILING_MAX: usize = 8;
 
 impl StatusCollector {
     /// The state from which this node answers while `shared` is the applied one.

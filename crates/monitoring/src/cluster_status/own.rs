@@ -2,6 +2,7 @@
 
 use super::{StatusCollector, hooks, sinks, third_vote};
 use crate::WebState;
+use crate::alarms::derive::told_ids;
 use crate::http::OwnNames;
 use cluster::raft::{ServerState, WatchReceiver as _, lease};
 use cluster::stalled_disk::stall;
@@ -135,7 +136,7 @@ impl StatusCollector {
             clock_problem: clock_problem.unwrap_or_default(),
             held_work: self.held_work(leads, &applied.projection),
             loses_data: self.facts.loses_data,
-            alarm_ids: if leads { self.alarm_ids() } else { Vec::new() },
+            alarm_ids: self.alarm_ids(leads),
             has_read_vips: vips
                 .as_ref()
                 .is_some_and(|all| all.iter().all(|it| !it.address.is_empty())),
@@ -167,9 +168,10 @@ impl StatusCollector {
             .collect()
     }
 
-    fn alarm_ids(&self) -> Vec<String> {
-        let alarms = self.board.alarms.borrow();
-        alarms.iter().flatten().map(|it| it.id.clone()).collect()
+    fn alarm_ids(&self, leads: bool) -> Vec<String> {
+        let (seen, name) = (self.board.alarms.borrow(), &self.handles.members.own.name);
+        seen.as_ref()
+            .map_or_else(Vec::new, |seen| told_ids(seen, name, leads))
     }
 
     fn vips_to_wire(&self) -> Option<Vec<wire::VirtualAddress>> {

@@ -2,9 +2,12 @@
 //!
 //! They are problems of the services behind the names, so they leave the verdict about the cluster as it is.
 
+use super::ends::Case;
 use super::{AlarmKind, Cause, Problem, Reporter};
+use crate::alarms::{DECIDED_ALONE, SUMMARY};
+use crate::limits::FAILING_MAX;
 use hosts::Projection;
-use hosts::failover::{Mode, Why};
+use hosts::failover::{Mode, Target, TargetState, Why};
 use proto::cluster::NodeStatus;
 use proto::convert::timestamp_from_wire;
 use std::collections::{BTreeMap, BTreeSet};
@@ -14,7 +17,11 @@ use std::collections::{BTreeMap, BTreeSet};
 pub(crate) struct Outages {
     down: Vec<Name>,
     moved: Vec<Name>,
+    /// The names without a problem.
+    others: Vec<Name>,
     addresses: Vec<DeadAddress>,
+    /// The addresses that have a check.
+    checked: BTreeSet<hosts::Address>,
 }
 
 /// A name, as the nodes of one site publish it.
@@ -51,8 +58,10 @@ struct Place {
 impl Outages {
     /// Leaves out what is normal with [`Mode::Elected`]: replicas fail their check, and any address may have the name.
     pub(crate) fn of(hosts: &Projection) -> Self {
+        let targets = hosts.targets();
         let mut outages = Self {
-            addresses: dead_addresses(hosts),
+            checked: targets.keys().map(|it| it.address).collect(),
+            addresses: dead_addresses(targets),
             ..Self::default()
         };
         for hostname in hosts.policy_names() {
@@ -61,7 +70,7 @@ impl Outages {
                 let list = match selection.why {
                     _ if selection.is_down() => &mut outages.down,
                     why if why.is_moved() && !selection.is_elected() => &mut outages.moved,
-                    _ => continue,
+                    _ => &mut outages.others,
                 };
                 let answer = selection.addresses();
                 let answer: Vec<_> = answer.iter().map(ToString::to_string).collect();
@@ -91,6 +100,62 @@ impl Outages {
         let addresses = addresses.map(|(address, place)| address.down(place));
         down.chain(moved).chain(addresses)
     }
+}
+
+/// The end of an alarm about a name or an address, or of a summary. It says what is true now.
+pub(super) fn end(case: &Case<'_>) -> Option<String> {
+    let (outages, stored) = (&case.survey.outages, &case.open.text_at_end);
+    let (subject, is_summary) = (case.subject(), case.is("", SUMMARY));
+    let mut names = [&outages.down, &outages.moved, &outages.others]
+        .into_iter()
+        .flatten();
+    let name = names.find(|it| Some(&*it.label) == subject);
+    let was_alone = stored.ends_with(DECIDED_ALONE);
+    let is_known = match case.leader {
+        Some(_) => !was_alone || case.node().is_none_or(|it| case.reports(it)),
+        None => {
+            let is_alone = name.map_or(is_summary && was_alone, |it| {
+                it.reporter == Reporter::Everyone
+            });
+            is_alone
+                && case
+                    .node()
+                    .is_some_and(|it| it.alone.is_some() && case.reports(it))
+        }
+    };
+    is_known.then_some(())?;
+    let Some(subject) = subject else {
+        return Some(stored.trim_end_matches(DECIDED_ALONE).to_owned());
+    };
+    if case.open.kind != AlarmKind::AddressDown.as_str() {
+        let is_down = outages.down.iter().any(|it| it.label == subject);
+        let gone = || format!("{subject} is no longer a failover name.");
+        return Some(name.map_or_else(gone, |it| it.present_state(is_down)));
+    }
+    if let Some((_, site)) = subject.rsplit_once(" in ") {
+        let mut nodes = case
+            .survey
+            .nodes
+            .iter()
+            .filter(|it| it.site == site)
+            .peekable();
+        let is_empty = nodes.peek().is_none() && case.all_report();
+        let finds_up = nodes.any(|it| {
+            let failing = &it.failing_answers;
+            case.reports(it)
+                && failing.len() < FAILING_MAX
+                && failing.iter().all(|it| it != subject)
+        });
+        return case.stored_if(is_empty || finds_up);
+    }
+    let is_checked = outages.checked.iter().any(|it| it.to_string() == subject);
+    Some(
+        match outages.addresses.iter().any(|it| it.address == subject) {
+            true => format!("{subject} is still down, but is drained or disabled."),
+            false if is_checked => format!("{subject} is up again."),
+            false => format!("{subject} is no longer checked."),
+        },
+    )
 }
 
 /// A node without a majority follows its own verdicts. This is no alarm: the missing majority and each move are alarms.
@@ -125,9 +190,9 @@ fn failing_answer(answer: &str) -> Problem<'_> {
     problem.about(answer)
 }
 
-fn dead_addresses(hosts: &Projection) -> Vec<DeadAddress> {
+fn dead_addresses(targets: BTreeMap<Target, TargetState>) -> Vec<DeadAddress> {
     let mut dead: BTreeMap<_, (BTreeSet<String>, bool)> = BTreeMap::new();
-    for (target, state) in hosts.targets() {
+    for (target, state) in targets {
         let Some(fault) = state.verdict.and_then(|verdict| verdict.fault) else {
             continue;
         };
@@ -157,6 +222,30 @@ fn placed<T>(all: &[T]) -> impl Iterator<Item = (&T, Place)> {
 }
 
 impl Name {
+    /// The text for the end of an alarm of this name.
+    fn present_state(&self, is_down: bool) -> String {
+        let Self { label, answer, .. } = self;
+        match self.why {
+            _ if is_down => format!("{label} has lost its standby, too: see the alarm NAME_DOWN."),
+            Why::Drained => format!("{label} is on {answer}, because its first choice is drained."),
+            Why::Failover | Why::Stayed => format!("{label} has a healthy address: {answer}."),
+            Why::AllDown | Why::NoAddress | Why::Plain => {
+                format!("{label} is no longer a failover name.")
+            }
+            _ => format!("{label} is back on its first choice, {answer}."),
+        }
+    }
+
+    /// The text that is stored for the end. It begins with the label.
+    fn stored_end(&self, words: &str) -> String {
+        let alone = if self.reporter == Reporter::Everyone {
+            DECIDED_ALONE
+        } else {
+            ""
+        };
+        format!("{} {words}.{alone}", self.label)
+    }
+
     fn down(&self, place: Place) -> Problem<'_> {
         let Self {
             label,
@@ -179,7 +268,7 @@ impl Name {
         let begins = format!(
             "{sentence}: {remedy}; `router-hosts failover show {hostname}` has the reasons."
         );
-        let ends = format!("{label} has a healthy address again, or is no longer checked.");
+        let ends = self.stored_end("has a healthy address again, or is no longer checked");
         let problem = place.lists(Cause::NameDown, sentence, "names have no healthy address");
         let alarm = (AlarmKind::NameDown, "", self.reporter);
         problem.raises(alarm, begins, ends).about(label)
@@ -201,8 +290,7 @@ impl Name {
                 "{sentence}, because its first choice is down: `router-hosts failover show {hostname}` has the reasons."
             ),
         };
-        // The name may also have lost its last address, which is an alarm of its own.
-        let ends = format!("{label} is no longer on a healthy standby.");
+        let ends = self.stored_end("is no longer on a standby because of a failure");
         let problem = place.lists(Cause::NameMoved, sentence, "names have moved");
         let alarm = (AlarmKind::NameMoved, "", self.reporter);
         problem.raises(alarm, begins, ends).about(label)
@@ -259,7 +347,7 @@ pub(super) mod tests {
         Outages::of(&hosts)
     }
 
-    fn named(mode: Mode, count: u8, site: Option<&str>) -> Projection {
+    pub(in super::super) fn named(mode: Mode, count: u8, site: Option<&str>) -> Projection {
         let check = Check {
             probe: "tcp:5432".parse().unwrap(),
             timing: Timing::new(None, None).unwrap(),
@@ -275,11 +363,11 @@ pub(super) mod tests {
         hosts
     }
 
-    fn address(last: u8) -> hosts::Address {
+    pub(in super::super) fn address(last: u8) -> hosts::Address {
         hosts::Address::new([10, 0, 0, last].into())
     }
 
-    fn judge(hosts: &mut Projection, lasts: &[u8], fault: Option<Fault>) {
+    pub(in super::super) fn judge(hosts: &mut Projection, lasts: &[u8], fault: Option<Fault>) {
         let targets = hosts.targets().into_keys();
         let judged = targets.filter(|target| lasts.iter().any(|it| address(*it) == target.address));
         let judged = judged.map(|target| Judgement {
@@ -290,7 +378,7 @@ pub(super) mod tests {
         run(hosts, &Command::Judge(judged.collect()));
     }
 
-    fn run(hosts: &mut Projection, command: &Command) {
+    pub(in super::super) fn run(hosts: &mut Projection, command: &Command) {
         let index = hosts.revision().get() + 1;
         let stamp = Stamp {
             at: Timestamp::from_millis(index),

@@ -1,6 +1,6 @@
 //! The problems of hosts files and hooks.
 
-use super::{AlarmKind, Cause, Problem, Reporter, Survey};
+use super::{AlarmKind, Cause, Problem, Reporter, Survey, resolver};
 use crate::cluster_status::hooks;
 use cluster::members::is_suspended;
 use proto::cluster::NodeStatus;
@@ -42,15 +42,24 @@ pub(super) fn is_complete(node: &str) -> String {
 /// The hooks of a node whose last run has failed.
 pub(super) fn failed_hooks(status: &NodeStatus) -> impl Iterator<Item = Problem<'_>> {
     hooks::failed(status).map(|hook| {
-        let (node, name, detail, revision) = (&status.name, &hook.name, &hook.detail, hook.revision);
+        let (node, name, detail, revision) =
+            (&status.name, &hook.name, &hook.detail, hook.revision);
         if hooks::is_for_alarms(hook) {
             // No alarm: the hook that would send it is the one that fails.
-            return Cause::HookFails.degrades(format!("{node}: the hook `{name}` failed: {detail}"));
+            return Cause::HookFails
+                .degrades(format!("{node}: the hook `{name}` failed: {detail}"));
         }
         let sentence = format!("{node}: the hook `{name}` failed at revision {revision}: {detail}");
+        // The hooks of `dns connect` print these words.
+        let stopped = detail
+            .ends_with(" is stopped")
+            .then(|| format!("start the resolver of {node}"));
+        let next = resolver::stopped(status).or(stopped);
+        let next =
+            next.unwrap_or_else(|| format!("correct its command, or look at the log of {node}"));
         let problem = Cause::HookFails.degrades(sentence).raises(
             (AlarmKind::HookFails, node, Reporter::Node),
-            format!("The hook `{name}` of {node} failed: {detail}; correct its command, or look at the log of {node}."),
+            format!("The hook `{name}` of {node} failed: {detail}; {next}."),
             format!("The hook `{name}` of {node} no longer fails."),
         );
         problem.about(name)

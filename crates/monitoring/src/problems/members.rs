@@ -9,18 +9,32 @@ use proto::cluster::{NodeStatus, Role};
 pub(super) fn no_majority(survey: &Survey) -> Option<Problem<'_>> {
     let reason = survey.leader().err()?;
     let (own, silent) = (survey.own_name(), survey.silent_names());
-    let next = match silent.is_empty() {
-        true => "run `router-hosts cluster status` for the reason".to_owned(),
-        false => format!(
-            "start the nodes that do not answer ({}), or repair the network between them; {WAY_OUT}",
-            silent.join(", ")
-        ),
+    let cause = reason.trim_end_matches(WAY_OUT).trim_end_matches("; ");
+    let start = format!(
+        "; start the nodes that do not answer ({}), or repair the network between them",
+        silent.join(", ")
+    );
+    // The other one of two nodes may have the third vote and accept changes, which a recovery would discard.
+    let next = match (silent.is_empty(), &survey.third_vote) {
+        (true, _) => "; see `router-hosts cluster status`".to_owned(),
+        (false, Some(vote))
+            if vote.problem.is_empty() && ![0, survey.own].contains(&vote.held_by) =>
+        {
+            String::new()
+        }
+        (false, Some(_)) => start,
+        (false, None) => format!("{start}; {WAY_OUT}"),
     };
-    Some(Cause::NoMajority.problem(Effect::Stops, Some(reason)).raises(
-        (AlarmKind::NoQuorum, "", Reporter::Everyone),
-        format!("{own} sees no leader with a majority of the nodes, so hosts cannot be changed: {next}."),
-        "A leader has a majority of the nodes again, and hosts can be changed.".to_owned(),
-    ))
+    let begins = format!("{own} sees no leader with a majority of the nodes: {cause}{next}.");
+    Some(
+        Cause::NoMajority
+            .problem(Effect::Stops, Some(reason))
+            .raises(
+                (AlarmKind::NoQuorum, "", Reporter::Everyone),
+                begins,
+                "A leader has a majority of the nodes again, and hosts can be changed.".to_owned(),
+            ),
+    )
 }
 
 /// A node does not answer. The peer monitor needs some seconds to know since when.

@@ -17,7 +17,7 @@ pub(super) fn problems(nodes: &[NodeStatus]) -> Vec<Problem<'_>> {
         };
         let is_explained = closed.is_some() && check.path == Path::Port.to_string();
         if check.state() == resolver_check::State::Wrong && !is_explained {
-            all.push(wrong(node, check));
+            all.push(wrong(status, check));
         }
         let cause = Some(&*check.settings_problem).filter(|cause| !cause.is_empty());
         all.extend(
@@ -69,7 +69,9 @@ fn port_closed<'a>(node: &'a str, cause: &str) -> Problem<'a> {
 }
 
 /// A path from `node` to its resolver has failed for 5 s or longer.
-fn wrong<'a>(node: &'a str, check: &ResolverCheck) -> Problem<'a> {
+fn wrong<'a>(status: &'a NodeStatus, check: &ResolverCheck) -> Problem<'a> {
+    let node = &*status.name;
+    let next = stopped(status).unwrap_or_else(|| remedy(&check.path).to_owned());
     let wrong = format!("resolver of {node}, {}, {}", check.address, check.problem);
     let path = match &*check.path {
         "" => String::new(),
@@ -79,9 +81,23 @@ fn wrong<'a>(node: &'a str, check: &ResolverCheck) -> Problem<'a> {
     let sentence = format!("the {wrong} {place}");
     Cause::ResolverWrong.degrades(sentence).raises(
         (AlarmKind::ResolverWrong, node, Reporter::Node),
-        format!("The {wrong} {place}: {}.", remedy(&check.path)),
+        format!("The {wrong} {place}: {next}."),
         format!("The resolver of {node} answers like the cluster again."),
     )
+}
+
+/// The cause of several alarms of a node, if the port of its resolver is closed.
+pub(super) fn stopped(node: &NodeStatus) -> Option<String> {
+    let refused = std::io::ErrorKind::ConnectionRefused.to_string();
+    let is_secondary = |it: &ResolverCheck| it.path == Path::Secondary.to_string();
+    let check = node
+        .resolver
+        .as_ref()
+        .filter(|it| it.problem.contains(&refused) && !is_secondary(it))?;
+    let (name, address) = (&node.name, &check.address);
+    Some(format!(
+        "the resolver of {name} is stopped, or does not listen at {address}: start it"
+    ))
 }
 
 /// The next step for a failing path.

@@ -21,6 +21,8 @@ pub(crate) struct Survey {
     pub(crate) voters: Vec<u64>,
     /// The ids of the leaders that have a majority.
     pub(crate) confirmed: Vec<u64>,
+    /// The ids of the nodes that may not have run their checks since their start. Only a poll knows them.
+    pub(crate) starting: Vec<u64>,
     /// The leader to which this node forwards changes.
     pub(crate) followed: Option<u64>,
     /// The third vote, if it is a voter.
@@ -83,7 +85,6 @@ impl Survey {
         all.extend(vip::problems(&self.nodes));
         all.extend(settings::missing_backup(&self.backup_problem));
         all.extend(self.destinations.iter().filter_map(settings::failing));
-        // Last, because there may be more of them than alarms are kept.
         all.extend(self.outages.problems());
         all
     }

@@ -61,6 +61,58 @@ fn each_problem_has_its_verdict_its_sentence_and_its_alarm() {
 }
 
 #[test]
+fn no_alarm_ends_on_a_node_that_has_just_started_and_each_ends_with_its_node() {
+    let cluster = ClusterId::from_u128(7);
+    for row in rows() {
+        for open in ends::tests::open(&survey(row.cause)) {
+            let started = survey(|s| s.starting = vec![1]);
+            assert_eq!(started.end(cluster, &open), None, "{open:?}");
+            let only_node =
+                survey(|s| (s.nodes, s.voters) = (vec![answering(1, Role::Leader)], vec![1]));
+            assert!(only_node.end(cluster, &open).is_some(), "{open:?}");
+        }
+    }
+}
+
+#[test]
+fn alarms_name_a_stopped_resolver_and_the_holder_of_the_third_vote() {
+    let texts = |survey: Survey| {
+        let alarms = survey.problems().into_iter().filter_map(|one| one.alarm);
+        Vec::from_iter(alarms.map(|it| it.begins))
+    };
+    let stopped = texts(survey(|s| {
+        vips(s, &[State::Holds, State::Unfit]);
+        node(s, 2).hooks = vec![failed_hook("reload", hook::Event::Success)];
+        let check = node(s, 2).resolver.get_or_insert_default();
+        check.state = resolver_check::State::Wrong.into();
+        check.problem = "accepts no TCP connection (connection refused)".into();
+    }));
+    let has_cause = stopped
+        .iter()
+        .map(|it| it.contains("the resolver of n2 is stopped"));
+    assert!(has_cause.eq([true; 3]), "{stopped:?}");
+    for problem in ["", "it is gone"] {
+        let cut_off = &texts(survey(|s| {
+            pair(s);
+            hold(s, 2);
+            node(s, 1).vote_folder = Some(folder(s, 2).clone());
+            folder(s, 1).problem = problem.into();
+            silence(s, 2);
+            s.confirmed.clear();
+        }))[0];
+        let cause = if problem.is_empty() {
+            "n2 has the third vote"
+        } else {
+            problem
+        };
+        assert!(
+            cut_off.contains(cause) && !cut_off.contains("recover"),
+            "{cut_off}"
+        );
+    }
+}
+
+#[test]
 fn each_variant_has_a_row() {
     let source = include_str!("../problems.rs");
     let (_, variants) = source.split_once("enum Cause {").unwrap();
@@ -192,7 +244,7 @@ fn a_move_a_silent_holder_and_a_holder_at_another_site_are_no_problems_of_an_add
 }
 
 /// Gives the first nodes a virtual address in these states.
-fn vips(survey: &mut Survey, states: &[State]) {
+pub(super) fn vips(survey: &mut Survey, states: &[State]) {
     for (node, state) in survey.nodes.iter_mut().zip(states) {
         node.vips.push(VirtualAddress {
             address: "10.0.0.53".into(),
@@ -206,7 +258,7 @@ fn vips(survey: &mut Survey, states: &[State]) {
 }
 
 /// n1 has held the address and got answers from upstream for `seconds`. n2 gets none.
-fn upstreams(survey: &mut Survey, seconds: u64) {
+pub(super) fn upstreams(survey: &mut Survey, seconds: u64) {
     vips(survey, &[State::Holds, State::Standby]);
     let holder = &mut node(survey, 1).vips[0];
     (holder.upstream_answers, holder.seconds) = (Some(true), seconds);
@@ -262,7 +314,7 @@ pub(crate) fn silence(survey: &mut Survey, id: u64) {
     };
 }
 
-fn suspend(survey: &mut Survey, id: u64) {
+pub(super) fn suspend(survey: &mut Survey, id: u64) {
     node(survey, id).problem = "the hosts need about 51 MiB".into();
     node(survey, id).memory = Some(NodeMemory {
         suspended: true,

@@ -1,6 +1,7 @@
 //! The problems of virtual addresses. Each site has its own holder of an address.
 
-use super::{AlarmKind, Cause, Problem, Reporter};
+use super::ends::Case;
+use super::{AlarmKind, Cause, Problem, Reporter, resolver};
 use proto::cluster::virtual_address::State;
 use proto::cluster::{NodeStatus, VirtualAddress};
 use std::collections::BTreeMap;
@@ -11,6 +12,9 @@ const SETTLED_SECONDS: u64 = 10;
 /// How long only the holder must get answers from upstream. When the Internet returns, the other machines notice that at
 /// their next query, within 20 s.
 const UPSTREAM_SECONDS: u64 = 25;
+
+/// After this time without a result for the upstream server, the machine counts as one that does not check it.
+const UNCHECKED_SECONDS: u64 = 120;
 
 /// The lowest rank of a machine that claims an address, because the address did not answer.
 pub const CLAIMED_RANK: u8 = 240;
@@ -54,7 +58,12 @@ pub(super) fn problems(nodes: &[NodeStatus]) -> Vec<Problem<'_>> {
         }
         let unable =
             settled().filter(|(_, it)| matches!(it.state(), State::Unfit | State::Stopped));
-        all.extend(unable.map(|(node, vip)| unfit(node, vip)));
+        all.extend(unable.map(|(node, vip)| {
+            let status = nodes
+                .iter()
+                .find(|it| it.name == node && vip.state() == State::Unfit);
+            unfit(node, vip).because(status.and_then(resolver::stopped))
+        }));
     }
     all.extend(nodes.iter().filter_map(|node| upstream(node, nodes)));
     all
@@ -93,9 +102,75 @@ fn unanswered<'a>(address: &'a str, machines: &[Machine<'a>]) -> Option<Problem<
             advice(other)
         ))
     };
-    let ends = format!("{address} has one holder, and no machine misses its answers.");
+    let ends = answers_again(address);
     let alarm = (AlarmKind::Vip, "", Reporter::Leader);
     Some(problem.announces(alarm, ends).about(address))
+}
+
+fn answers_again(address: &str) -> String {
+    format!("{address} has one holder, and no machine misses its answers.")
+}
+
+/// The end of the alarm about the holders and the answers of an address. A silent node may be one of its machines.
+pub(super) fn holders_end(case: &Case<'_>) -> Option<String> {
+    let address = case.leader.and(case.subject())?;
+    let mut sites: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for node in &case.survey.nodes {
+        for vip in node.vips.iter().filter(|it| it.address == address) {
+            sites.entry(&node.site).or_default().push(vip);
+        }
+    }
+    let mut all = case.survey.nodes.iter().flat_map(|it| &it.vips);
+    let is_complete = case.all_report() && all.all(|it| !it.address.is_empty());
+    if sites.is_empty() {
+        return is_complete
+            .then(|| format!("{address} is no longer a virtual address of any node."));
+    }
+    let was_unanswered = case.open.text_at_end == answers_again(address);
+    let is_right = |machines: &Vec<&VirtualAddress>| {
+        let is_asked = machines.iter().any(|it| it.state() == State::Standby);
+        machines.iter().all(|it| it.seconds >= SETTLED_SECONDS)
+            && machines.iter().filter(|it| it.is_here).count() == 1
+            && (!was_unanswered || is_asked || (is_complete && machines.len() == 1))
+    };
+    match (
+        sites.values().all(is_right),
+        case.survey.silent_names().is_empty(),
+    ) {
+        (true, false) => Some(format!(
+            "{address} has one holder among the nodes that answer."
+        )),
+        (is_right, _) => case.stored_if(is_right),
+    }
+}
+
+/// The end of an alarm about one machine: it cannot take an address, or gets no answers from upstream.
+pub(super) fn machine_end(case: &Case<'_>, node: &NodeStatus) -> Option<String> {
+    let (name, vips) = (&node.name, &node.vips);
+    let is_fit_for = |it: &VirtualAddress, seconds| {
+        matches!(it.state(), State::Holds | State::Standby) && it.seconds >= seconds
+    };
+    if vips.is_empty() {
+        return Some(format!("{name} has no virtual address any more."));
+    }
+    if case.is(name, "upstream") {
+        let answers = |answer| vips.iter().any(|it| it.upstream_answers == Some(answer));
+        let is_unchecked = vips.iter().all(|it| is_fit_for(it, UNCHECKED_SECONDS));
+        return match (answers(false), answers(true)) {
+            (true, _) => None,
+            (_, true) => case.stored_if(true),
+            _ => is_unchecked
+                .then(|| format!("{name} has no result for its upstream server any more.")),
+        };
+    }
+    match vips.iter().find(|it| case.is(name, &it.address)) {
+        Some(vip) => case.stored_if(is_fit_for(vip, SETTLED_SECONDS)),
+        None if vips.iter().any(|it| it.address.is_empty()) => None,
+        None if case.is(name, "") => Some(format!("{name} can read its virtual addresses again.")),
+        None => Some(format!(
+            "{name} no longer has the virtual address that it could not take."
+        )),
+    }
 }
 
 /// The resolver of `node` gets no answers from upstream. That is its own fault only if a holder at its site gets some:
@@ -114,9 +189,7 @@ fn upstream<'a>(node: &'a NodeStatus, nodes: &[NodeStatus]) -> Option<Problem<'a
     }
     let problem =
         Cause::VipUpstream.degrades(format!("{sentence}: check its settings and its route"));
-    let ends = format!(
-        "The resolver of {name} gets answers from its upstream server again, or no other resolver is known to get any."
-    );
+    let ends = format!("The resolver of {name} gets answers from its upstream server again.");
     let alarm = (AlarmKind::Vip, name, Reporter::Leader);
     Some(
         problem

@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use hosts::Revision;
 use monitoring::alarms::hooks::{Reported, test_messages};
-use monitoring::alarms::{Alarm, Message, Next};
+use monitoring::alarms::{Message, Next, Seen};
 use publish::hooks::{Facts, Hook, HookReport, HookResult, RealShell, Shell, by_hand, run_once};
 use tokio::sync::watch;
 use tokio::time::Instant;
@@ -47,7 +47,7 @@ pub(crate) struct AlarmOptions {
 /// are not known yet. `reports` contains a report for each hook from the start.
 pub(crate) async fn run(
     stop: CancellationToken,
-    mut alarms: watch::Receiver<Option<Vec<Alarm>>>,
+    mut alarms: watch::Receiver<Option<Arc<Seen>>>,
     reports: watch::Sender<Vec<HookReport>>,
     shell: Arc<dyn Shell>,
     options: AlarmOptions,

@@ -286,8 +286,8 @@ impl PeerService for PeerApi {
             false => self.cluster.own_status_with_hash().await,
         };
         let mut status = self.peer_status(node);
-        if notes_hash.is_some_and(|hash| hash != self.alarms.notes.read().hash()) {
-            status.notes = self.alarms.notes.read().to_string();
+        if let Some(hash) = notes_hash {
+            status.notes = self.alarms.notes.lines_for(from, hash);
         }
         if with_passes {
             let applied = Arc::clone(&self.handles.applied.borrow());

@@ -20,7 +20,7 @@ use cluster::tasks::Tasks;
 use futures::FutureExt as _;
 use hosts::error_chain::chain;
 use hosts::failover::Own;
-use monitoring::alarms::Alarm;
+use monitoring::alarms::Seen;
 use monitoring::resolver::ResolverState;
 use openraft::StorageHelper;
 use publish::hooks::{self, Event, HookOptions, HookReport, LastNotified};
@@ -48,7 +48,7 @@ pub(super) struct HostsFile {
     /// The own verdicts, which the part that decides alone continues.
     pub(super) own: watch::Sender<Own>,
     /// Set by the peer monitor.
-    pub(super) alarms: watch::Sender<Option<Vec<Alarm>>>,
+    pub(super) alarms: watch::Sender<Option<Arc<Seen>>>,
     pub(super) alarm_hook_reports: watch::Sender<Vec<HookReport>>,
     pub(super) saved_hosts: watch::Sender<Vec<String>>,
     /// Notified by the resolver check.

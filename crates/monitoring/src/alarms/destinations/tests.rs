@@ -1,11 +1,13 @@
 //! Three nodes that follow the rules for one destination, second by second.
 
 use super::*;
-use crate::alarms::AlarmKind;
+use crate::alarms::Seen;
 use hosts::Timestamp;
 use hosts::trust::SecretUrl;
+use identity::uri_name::ClusterId;
+use std::sync::Arc;
 
-fn destination(is_heartbeat: bool) -> Destination {
+pub(in crate::alarms) fn destination(is_heartbeat: bool) -> Destination {
     Destination {
         name: "phone".into(),
         url: SecretUrl(String::new()),
@@ -48,6 +50,7 @@ impl<'a> Cluster<'a> {
     fn rank(&mut self, ranks: [u32; 3]) {
         for ((_, outlook), rank) in self.nodes.iter_mut().zip(ranks) {
             (outlook.rank, outlook.has_leader) = (rank, true);
+            outlook.turns = Vec::from_iter((rank == 0).then(|| self.destination.name.clone()));
         }
     }
 
@@ -61,16 +64,45 @@ impl<'a> Cluster<'a> {
             since: Timestamp::default(),
             began: self.now(),
             is_reported_here: false,
+            is_present: true,
+            object: id.into(),
         }
     }
 
     /// From now on, all nodes see these problems.
     fn see(&mut self, ids: &[&str]) {
         let alarms: Vec<_> = ids.iter().map(|id| self.alarm(id)).collect();
-        for (_, outlook) in &mut self.nodes {
-            outlook.alarms.clone_from(&alarms);
-            outlook.confirmed = ids.iter().map(|id| (*id).to_owned()).collect();
+        self.see_all(&alarms);
+    }
+
+    fn see_all(&mut self, alarms: &[Alarm]) {
+        for node in 0..3 {
+            self.see_on(node, alarms, true);
         }
+    }
+
+    /// From now on, one node sees these problems, and maybe `has_evidence` that all others are over.
+    fn see_on(&mut self, node: usize, alarms: &[Alarm], has_evidence: bool) {
+        let end = move |it: &OpenAlarm| has_evidence.then(|| it.text_at_end.clone());
+        let seen = Seen::new(ClusterId::from_u128(7), alarms.to_vec(), end);
+        let outlook = &mut self.nodes[node].1;
+        outlook.confirmed = seen.ids(|_| true).into_iter().collect();
+        outlook.seen = Arc::new(seen);
+    }
+
+    fn of_kind(&self, kind: AlarmKind, id: &str) -> Alarm {
+        Alarm {
+            kind,
+            ..self.alarm(id)
+        }
+    }
+
+    /// A dead address with this many names.
+    fn dead_proxy(&self, names: usize) -> Vec<Alarm> {
+        let names = (0..names).map(|n| self.of_kind(AlarmKind::NameMoved, &format!("{n}.lan")));
+        names
+            .chain([self.of_kind(AlarmKind::AddressDown, "proxy")])
+            .collect()
     }
 
     fn restart(&mut self) {
@@ -145,7 +177,8 @@ fn after_an_hour_without_a_route_and_an_election_each_alarm_arrives_once() {
         .map(|it| it.splitn(3, ' ').last().unwrap())
         .collect();
     texts.sort_unstable();
-    assert_eq!(texts, ["a silent", "b silent", "over back"]);
+    let missed = "over back This alarm had lasted for 29m 59s, and was not delivered: silent";
+    assert_eq!(texts, ["a silent", "b silent", missed]);
 }
 
 #[test]
@@ -164,35 +197,109 @@ fn a_broken_link_causes_no_series_of_messages() {
     let phone = destination(false);
     let mut cluster = Cluster::new(&phone);
     // Only a follower sees the problem.
-    cluster.nodes[1].1.alarms = vec![cluster.alarm("link")];
-    // The other one does not reach the leader, which has its majority.
-    cluster.nodes[2].1 = Outlook {
-        alarms: vec![cluster.alarm("quorum")],
-        confirmed: vec!["quorum".into()],
-        rank: 1,
-        ..Outlook::default()
-    };
+    cluster.see_on(1, &[cluster.alarm("link")], false);
+    cluster.nodes[1].1.confirmed.clear();
+    // The other one does not reach the leader, which has its majority and no evidence about that node.
+    cluster.see_on(2, &[cluster.of_kind(AlarmKind::NoQuorum, "quorum")], false);
+    (cluster.nodes[2].1.rank, cluster.nodes[2].1.has_leader) = (1, false);
+    assert_eq!(cluster.pass(7200), ["140 n2 quorum silent"]);
+
+    // That node never returns to end its alarm, and then the majority is lost.
+    cluster.has_route[2] = false;
+    cluster.see_on(0, &[cluster.of_kind(AlarmKind::NoQuorum, "quorum")], false);
+    cluster.nodes[0].1.has_leader = false;
+    assert_eq!(cluster.pass(900), ["7320 n0 quorum silent"]);
+}
+
+#[test]
+fn a_node_without_a_leader_ends_its_own_alarm_and_begins_it_again() {
+    let phone = destination(false);
+    let mut cluster = Cluster::new(&phone);
+    cluster.nodes[0].1.has_leader = false;
+    let arrived = [1, 0, 1].map(|count| {
+        cluster.see_on(
+            0,
+            &[cluster.of_kind(AlarmKind::NameDown, "a")][..count],
+            true,
+        );
+        cluster.pass(100).concat()
+    });
     assert_eq!(
-        cluster.pass(7200),
-        ["140 n2 quorum silent", "171 n0 quorum back"]
+        arrived,
+        ["0 n0 a silent", "130 n0 a back", "200 n0 a silent"]
     );
 }
 
 #[test]
-fn a_flood_is_sent_by_one_node_at_one_message_per_second_up_to_a_limit() {
+fn a_problem_that_ends_before_the_turn_of_a_node_leaves_it_nothing_to_send() {
     let phone = destination(false);
     let mut cluster = Cluster::new(&phone);
-    let ids: Vec<_> = (0..100).map(|n| n.to_string()).collect();
-    cluster.see(&ids.iter().map(String::as_str).collect::<Vec<_>>());
-    let arrived = cluster.pass(600);
-    assert_eq!(arrived.len(), OPEN_MAX);
-    for (second, line) in (120..).zip(arrived) {
-        assert!(line.starts_with(&format!("{second} n0 ")), "{line}");
-    }
+    cluster.see_on(1, &[cluster.alarm("a")], true);
+    assert_eq!(cluster.pass(125), NOTHING);
+    cluster.see(&[]);
+    assert_eq!(cluster.pass(900), NOTHING);
 }
 
 #[test]
-fn heartbeats_come_from_a_leader_with_a_majority_and_leave_no_note() {
+fn a_flood_of_names_has_a_limit_and_a_summary_and_delays_no_alarm_of_the_cluster() {
+    let phone = Destination {
+        after: Duration::ZERO,
+        ..destination(false)
+    };
+    let mut cluster = Cluster::new(&phone);
+    let mut alarms = cluster.dead_proxy(300);
+    cluster.see_all(&alarms);
+    assert_eq!(
+        cluster.pass(10)[..2],
+        ["0 n0 proxy silent", "1 n0 0.lan silent"]
+    );
+    alarms.extend((0..100).map(|n| cluster.alarm(&format!("node{n}"))));
+    cluster.see_all(&alarms);
+    let arrived = cluster.pass(600);
+    for (second, line) in (10..).zip(&arrived) {
+        assert!(line.starts_with(&format!("{second} n0 ")), "{line}");
+        assert_eq!(line.contains(" node"), second < 110, "{line}");
+    }
+    assert_eq!(10 + arrived.len(), 100 + NAMES_MAX + 1);
+    let summary = arrived.last().unwrap();
+    assert!(
+        summary.contains("241 more names have moved: 59.lan, 60.lan, 61.lan, …;"),
+        "{summary}"
+    );
+    cluster.see(&[]);
+    assert_eq!(cluster.pass(600).len(), 10 + arrived.len());
+}
+
+#[test]
+fn with_a_summary_a_dead_proxy_is_five_messages_and_the_summary_ends_with_its_last_name() {
+    let phone = Destination {
+        summary: true,
+        ..destination(false)
+    };
+    let mut cluster = Cluster::new(&phone);
+    let alarms = cluster.dead_proxy(60);
+    cluster.see_all(&alarms);
+    let arrived = cluster.pass(600);
+    assert!(
+        arrived[3].contains("57 more names have moved"),
+        "{arrived:?}"
+    );
+    assert_eq!(arrived[4..], ["120 n0 proxy silent"]);
+    cluster.restart();
+    cluster.see_all(&[&alarms[..3], &alarms[59..]].concat());
+    assert_eq!(cluster.pass(600), NOTHING);
+    cluster.see_all(&[&alarms[..3], &alarms[60..]].concat());
+    let [end] = &cluster.pass(600)[..] else {
+        panic!("not one message");
+    };
+    assert!(
+        end.ends_with("than those with an alarm of their own."),
+        "{end}"
+    );
+}
+
+#[test]
+fn heartbeats_come_from_a_node_with_a_leader_and_the_turn_and_leave_no_note() {
     let service = destination(true);
     let mut cluster = Cluster::new(&service);
     cluster.see(&["a"]);
@@ -206,7 +313,10 @@ fn heartbeats_come_from_a_leader_with_a_majority_and_leave_no_note() {
     assert_eq!(senders(cluster.pass(400)), ["0 n0", "300 n0"]);
     cluster.rank([1, 0, 2]);
     assert_eq!(senders(cluster.pass(100)), ["400 n1"]);
-    cluster.nodes[1].1.has_leader = false;
+    cluster.has_route[1] = false;
+    cluster.nodes[0].1.turns = vec!["phone".into()];
+    assert_eq!(senders(cluster.pass(400)), ["500 n0", "800 n0"]);
+    cluster.nodes[0].1.has_leader = false;
     assert_eq!(cluster.pass(900), NOTHING);
     assert_eq!(cluster.notes, Notes::default());
 }

@@ -6,7 +6,8 @@ use std::path::Path;
 
 use futures::future::BoxFuture;
 use hosts::Timestamp;
-use monitoring::alarms::AlarmKind;
+use identity::uri_name::ClusterId;
+use monitoring::alarms::{Alarm, AlarmKind};
 use monitoring::limits::{ALARM_AFTER, ALARM_OVER};
 use publish::hooks::{Ended, Event, ExitKind, Running};
 use raft_store::disk::memory::MemoryDisk;
@@ -21,7 +22,7 @@ use crate::data_dir::ALARMS;
 async fn every_hook_gets_the_beginning_and_the_end_of_an_alarm_even_if_one_hangs() {
     let lab = AlarmLab::on(disk(), &["hangs", "mail"]);
     let began = Instant::now();
-    lab.alarms.send_replace(Some(vec![silent(began)]));
+    lab.alarms.send_replace(seen(vec![silent(began)]));
     let first = lab.shell.until(|run| run.name == "mail").await;
     assert_eq!(first.at, began + ALARM_AFTER + HANG_LIMIT);
     assert_eq!(
@@ -35,7 +36,7 @@ async fn every_hook_gets_the_beginning_and_the_end_of_an_alarm_even_if_one_hangs
             ("ROUTER_HOSTS_NODE", "attic".into()),
         ]
     );
-    lab.alarms.send_replace(Some(Vec::new()));
+    lab.alarms.send_replace(seen(Vec::new()));
     let is_end = |run: &Run| run.name == "mail" && run.fact("ROUTER_HOSTS_ALARM_STATE") == "ends";
     let end = lab.shell.until(is_end).await;
     assert_eq!(end.fact("ROUTER_HOSTS_ALARM_TEXT"), "cellar answers");
@@ -51,7 +52,7 @@ async fn the_end_of_an_alarm_is_reported_after_a_restart() {
     let first = AlarmLab::on(disk.clone(), &["mail"]);
     first
         .alarms
-        .send_replace(Some(vec![silent(Instant::now())]));
+        .send_replace(seen(vec![silent(Instant::now())]));
     first.shell.until(|run| run.name == "mail").await;
     sleep(Duration::from_secs(1)).await;
     first.stop().await;
@@ -60,7 +61,7 @@ async fn the_end_of_an_alarm_is_reported_after_a_restart() {
     sleep(2 * ALARM_OVER).await;
     let runs = second.shell.runs.borrow().clone();
     assert!(runs.is_empty(), "nothing is known yet: {runs:?}");
-    second.alarms.send_replace(Some(Vec::new()));
+    second.alarms.send_replace(seen(Vec::new()));
     let end = second.shell.until(|_| true).await;
     assert_eq!(end.fact("ROUTER_HOSTS_ALARM_STATE"), "ends");
     assert_eq!(end.fact("ROUTER_HOSTS_ALARM_ID"), "c0ffee");
@@ -83,13 +84,23 @@ fn silent(began: Instant) -> Alarm {
         since: Timestamp::default(),
         began,
         is_reported_here: true,
+        is_present: true,
+        object: String::new(),
     }
+}
+
+/// A poll that has evidence of the end of all other alarms.
+fn seen(alarms: Vec<Alarm>) -> Option<Arc<Seen>> {
+    let seen = Seen::new(ClusterId::from_u128(7), alarms, |it| {
+        Some(it.text_at_end.clone())
+    });
+    Some(Arc::new(seen))
 }
 
 /// The task of the alarm hooks with its input and its results.
 struct AlarmLab {
     stop: CancellationToken,
-    alarms: watch::Sender<Option<Vec<Alarm>>>,
+    alarms: watch::Sender<Option<Arc<Seen>>>,
     reports: watch::Receiver<Vec<HookReport>>,
     shell: Arc<Recorder>,
     running: JoinSet<()>,

@@ -1,0 +1,216 @@
+//! The alarms of one poll, and what follows from them for one hook or destination: which begin, and which are over.
+//!
+//! Alarms about the cluster have no limit. Alarms about names have one for each receiver; beyond it, one summary of each
+//! kind stands for the rest.
+
+use super::{Alarm, AlarmKind, OpenAlarm};
+use crate::problems::alarm_id;
+use identity::uri_name::ClusterId;
+use std::collections::BTreeMap;
+use std::fmt;
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// What one poll has found.
+pub struct Seen {
+    /// The alarms, those about the cluster first.
+    pub(crate) alarms: Vec<Alarm>,
+    cluster: ClusterId,
+    end: Box<End>,
+}
+
+/// The text of the end of an alarm that is not present, if there is evidence of that end.
+type End = dyn Fn(&OpenAlarm) -> Option<String> + Send + Sync;
+
+/// What a poll says about an open alarm.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum Finding {
+    Present,
+    /// The problem is over, or its subject is gone. The text says which.
+    Over(String),
+    /// The poll cannot tell, so nothing is sent.
+    Unknown,
+}
+
+/// A hook or a destination.
+pub(super) struct Receiver<'a> {
+    /// The alarms whose beginning it has, by id.
+    pub(super) open: BTreeMap<&'a str, &'a OpenAlarm>,
+    /// How many alarms about names it may have. It may always have [`LISTED`] of each kind.
+    pub(super) names_max: usize,
+    pub(super) after: Duration,
+}
+
+impl Seen {
+    /// `end` returns the text of the end of an alarm that is not present, if there is evidence of that end.
+    pub fn new(
+        cluster: ClusterId,
+        alarms: Vec<Alarm>,
+        end: impl Fn(&OpenAlarm) -> Option<String> + Send + Sync + 'static,
+    ) -> Self {
+        let end = Box::new(end);
+        Self {
+            alarms,
+            cluster,
+            end,
+        }
+    }
+
+    /// The ids of the `chosen` alarms, and of their summaries.
+    pub(crate) fn ids(&self, chosen: impl Fn(&Alarm) -> bool) -> Vec<String> {
+        let chosen = || self.alarms.iter().filter(|it| chosen(it));
+        let summaries = SUMMARIES
+            .iter()
+            .filter(|it| chosen().any(|alarm| alarm.kind == it.kind));
+        let summaries = summaries.map(|it| self.summary_id(it.kind));
+        chosen().map(|it| it.id.clone()).chain(summaries).collect()
+    }
+
+    /// The alarms whose beginning `receiver` lacks and this node `may_send`, each after the time when it is due.
+    pub(super) fn beginnings(
+        &self,
+        receiver: &Receiver<'_>,
+        may_send: &dyn Fn(&Alarm) -> bool,
+        now: Instant,
+    ) -> Vec<(Instant, Alarm)> {
+        let due_at = |alarm: &Alarm| alarm.began + alarm.kind.wait(receiver.after);
+        let mut counts = BTreeMap::from_iter(SUMMARIES.iter().map(|Summary { kind, .. }| {
+            let summary = self.summary_id(*kind);
+            let open = receiver.open.values().filter(|it| it.kind == kind.as_str());
+            (*kind, open.filter(|it| it.id != summary).count())
+        }));
+        let (mut all, mut left_out) = (Vec::new(), Vec::new());
+        for alarm in self
+            .untold(receiver)
+            .filter(|it| it.is_present && may_send(it))
+        {
+            let is_full = counts.values().sum::<usize>() >= receiver.names_max;
+            match counts.get_mut(&alarm.kind).filter(|_| due_at(alarm) <= now) {
+                Some(count) if is_full && *count >= LISTED => left_out.push(alarm),
+                count => {
+                    count.into_iter().for_each(|count| *count += 1);
+                    all.push(alarm.clone());
+                }
+            }
+        }
+        let summaries = SUMMARIES
+            .iter()
+            .filter_map(|it| self.summary(it, &left_out));
+        all.extend(summaries.filter(|it| !receiver.open.contains_key(&*it.id) && may_send(it)));
+        all.into_iter().map(|it| (due_at(&it), it)).collect()
+    }
+
+    /// What this poll says about an alarm that `receiver` has, or should have got.
+    pub(super) fn finding(&self, receiver: &Receiver<'_>, open: &OpenAlarm) -> Finding {
+        let is_it =
+            |it: &&Summary| it.kind.as_str() == open.kind && self.summary_id(it.kind) == open.id;
+        let summary = SUMMARIES.iter().find(is_it);
+        let found = match summary {
+            Some(summary) => self.untold(receiver).find(|it| it.kind == summary.kind),
+            None => self.alarms.iter().find(|it| it.id == open.id),
+        };
+        let end = match found {
+            Some(alarm) if alarm.is_present => return Finding::Present,
+            Some(_) => None,
+            None => (self.end)(open),
+        };
+        let rest = summary.filter(|summary| self.alarms.iter().any(|it| it.kind == summary.kind));
+        match (end, rest) {
+            (None, _) => Finding::Unknown,
+            (Some(text), None) => Finding::Over(text),
+            (Some(_), Some(Summary { many, .. })) => Finding::Over(format!(
+                "No more {many} than those with an alarm of their own."
+            )),
+        }
+    }
+
+    fn untold<'a>(&'a self, receiver: &'a Receiver<'_>) -> impl Iterator<Item = &'a Alarm> {
+        self.alarms
+            .iter()
+            .filter(|it| !receiver.open.contains_key(&*it.id))
+    }
+
+    /// The alarm that stands for those of its kind among `left_out`.
+    fn summary(&self, summary: &Summary, left_out: &[&Alarm]) -> Option<Alarm> {
+        let all = Vec::from_iter(
+            left_out
+                .iter()
+                .copied()
+                .filter(|it| it.kind == summary.kind),
+        );
+        let first = *all.iter().min_by_key(|it| it.began)?;
+        let mut listed = Vec::from_iter(all.iter().take(LISTED).map(|it| &*it.object));
+        listed.extend((all.len() > LISTED).then_some("…"));
+        let (count, listed) = (all.len(), listed.join(", "));
+        let words = if count == 1 {
+            summary.one
+        } else {
+            summary.many
+        };
+        let is_alone = first.text_at_end.ends_with(DECIDED_ALONE);
+        Some(Alarm {
+            id: self.summary_id(summary.kind),
+            object: SUMMARY.to_owned(),
+            text: format!(
+                "{count} more {words}: {listed}; `router-hosts failover show` has all of them."
+            ),
+            text_at_end: [summary.end, if is_alone { DECIDED_ALONE } else { "" }].concat(),
+            ..first.clone()
+        })
+    }
+
+    fn summary_id(&self, kind: AlarmKind) -> String {
+        alarm_id(self.cluster, kind.as_str(), "", SUMMARY)
+    }
+}
+
+/// Nothing is known before the first poll.
+impl Default for Seen {
+    fn default() -> Self {
+        Self::new(ClusterId::from_u128(0), Vec::new(), |_| None)
+    }
+}
+
+impl fmt::Debug for Seen {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.alarms.fmt(out)
+    }
+}
+
+/// The words of the summary of one kind.
+struct Summary {
+    kind: AlarmKind,
+    one: &'static str,
+    many: &'static str,
+    end: &'static str,
+}
+
+const SUMMARIES: [Summary; 3] = [
+    Summary {
+        kind: AlarmKind::AddressDown,
+        one: "address is down",
+        many: "addresses are down",
+        end: "No address that is in use is down any more.",
+    },
+    Summary {
+        kind: AlarmKind::NameDown,
+        one: "name has no healthy address",
+        many: "names have no healthy address",
+        end: "No failover name lacks a healthy address any more.",
+    },
+    Summary {
+        kind: AlarmKind::NameMoved,
+        one: "name has moved",
+        many: "names have moved",
+        end: "No name is on a standby because of a failure any more.",
+    },
+];
+
+/// The object of a summary. No name and no address has this form.
+pub(crate) const SUMMARY: &str = "(summary)";
+
+/// Ends the stored text of an alarm that follows from the own verdicts of a node. Only that node has evidence of its end.
+pub(crate) const DECIDED_ALONE: &str = " The node had decided alone.";
+
+/// How many alarms of each kind about names a receiver always gets one by one, and how many a summary names.
+const LISTED: usize = 3;
