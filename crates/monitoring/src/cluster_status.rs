@@ -24,7 +24,7 @@ pub mod destinations;
 mod failover;
 mod held_work;
 pub mod hooks;
-mod machines;
+pub mod machines;
 pub(crate) mod overview;
 mod own;
 mod published;
@@ -117,7 +117,7 @@ impl StatusCollector {
             cluster_id: self.handles.cluster.to_string(),
             verdict: verdict.into(),
             explanation,
-            machines: machines::to_wire(hosts, &survey.nodes),
+            machines: survey.machines,
             nodes: survey.nodes,
             destinations: survey.destinations,
             answered_by: self.handles.id,
@@ -144,6 +144,8 @@ impl StatusCollector {
             outages: Outages::of(&self.served(&applied.projection)),
             backup_problem: self.backup_status(&applied.projection).problem,
             destinations: destinations::all_to_wire(&applied.projection, &nodes),
+            machines: machines::to_wire(&applied.projection, &nodes),
+            hosts_by_site: machines::hosts_by_site(&applied.projection),
             own: self.handles.id,
             confirmed: Vec::new(),
             starting: Vec::new(),

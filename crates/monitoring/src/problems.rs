@@ -24,12 +24,14 @@ mod survey;
 #[cfg(test)]
 pub(crate) mod tests;
 mod third_vote;
+mod vacancies;
 mod vip;
 
 pub(crate) use failover::Outages;
 pub(crate) use leader::takes_part;
 pub use saved_hosts::SAVED_ON;
 pub(crate) use survey::Survey;
+pub(crate) use vacancies::missing_site;
 pub use vip::CLAIMED_RANK;
 
 use crate::alarms::AlarmKind;
@@ -92,6 +94,10 @@ enum Cause {
     VipUnfit,
     VipUpstream,
     VipAlone,
+    VipSites,
+    VipVacant,
+    SiteVacant,
+    SiteUnknown,
     BackupMissing,
     DestinationFails,
     NameDown,

@@ -17,6 +17,7 @@ mod fetch;
 mod former_nodes;
 mod hosts_file;
 mod leases;
+mod machines;
 mod members;
 mod monitoring;
 mod parking;

@@ -30,6 +30,7 @@ pub mod ticket;
 mod vote_folder;
 
 pub use leaving::{LastState, LeavingNode};
+pub use monitoring::cluster_status::machines::hosts_by_site;
 pub use restore::Restore;
 
 /// How a machine is to become a node. All functions block on the disk.

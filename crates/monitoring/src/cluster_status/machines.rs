@@ -1,8 +1,47 @@
-//! The rows of machines in the status.
+//! The rows of machines and the sites of hosts in the status.
 
+use super::{StatusCollector, silent_status};
+use crate::problems::missing_site;
 use hosts::Projection;
+use hosts::failover::Site;
 use proto::cluster::{Machine, NodeStatus};
 use proto::convert::machine_to_wire;
+use std::collections::BTreeMap;
+
+impl StatusCollector {
+    /// The states of all members at the last poll. It causes no call.
+    pub fn polled(&self) -> Vec<NodeStatus> {
+        let (own, members) = (self.own_status(), self.handles.members.nodes());
+        let view = self.board.view.borrow();
+        let nodes = members.iter().map(|(id, member)| {
+            let seen = view.others.get(id).filter(|it| it.is_up);
+            let status = seen.and_then(|it| it.status.as_ref());
+            let status = status.or(Some(&own).filter(|own| own.id == *id));
+            status.map_or_else(|| silent_status(*id, member, String::new()), Clone::clone)
+        });
+        nodes.collect()
+    }
+
+    /// The warning about a `site` in `hosts`, if it is known that no member has that site.
+    pub fn site_warning(&self, hosts: &Projection, site: &Site) -> Option<String> {
+        let (nodes, site) = (self.polled(), site.as_str());
+        let count = *hosts_by_site(hosts).get(site)?;
+        missing_site(site, count, &nodes, &to_wire(hosts, &nodes))
+    }
+}
+
+/// The number of enabled hosts of each site.
+pub fn hosts_by_site(hosts: &Projection) -> BTreeMap<String, usize> {
+    let mut counts = BTreeMap::new();
+    let enabled = hosts.policy_hosts().filter(|host| host.enabled);
+    for site in enabled
+        .flat_map(|host| host.places())
+        .filter_map(|it| it.site)
+    {
+        *counts.entry(site.to_string()).or_default() += 1;
+    }
+    counts
+}
 
 /// All rows. Those of other nodes than `members` are vacant.
 pub(super) fn to_wire(hosts: &Projection, members: &[NodeStatus]) -> Vec<Machine> {

@@ -2,11 +2,11 @@
 
 use super::{
     Outages, Problem, certificates, clocks, data, failover, files, leader, machine, members,
-    resolver, saved_hosts, settings, third_vote, vip,
+    resolver, saved_hosts, settings, third_vote, vacancies, vip,
 };
 use cluster::clock_skew::TOLERANCE_MS;
 use hosts::Timestamp;
-use proto::cluster::{Destination, NodeStatus, ThirdVote};
+use proto::cluster::{Destination, Machine, NodeStatus, ThirdVote};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -47,6 +47,10 @@ pub(crate) struct Survey {
     pub(crate) backup_problem: String,
     /// The destinations of alarms.
     pub(crate) destinations: Vec<Destination>,
+    /// The rows of machines.
+    pub(crate) machines: Vec<Machine>,
+    /// The number of enabled hosts of each site.
+    pub(crate) hosts_by_site: BTreeMap<String, usize>,
 }
 
 impl Survey {
@@ -83,6 +87,7 @@ impl Survey {
         all.extend(each().filter_map(failover::deciding_alone));
         all.extend(failover::failing_answers(&self.nodes));
         all.extend(vip::problems(&self.nodes));
+        all.extend(vacancies::problems(self));
         all.extend(settings::missing_backup(&self.backup_problem));
         all.extend(self.destinations.iter().filter_map(settings::failing));
         all.extend(self.outages.problems());

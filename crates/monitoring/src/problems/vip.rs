@@ -1,4 +1,4 @@
-//! The problems of virtual addresses. Each site has its own holder of an address.
+//! The problems of virtual addresses. Each site has its own holder of an address, unless its machines hear another one.
 
 use super::ends::Case;
 use super::{AlarmKind, Cause, Problem, Reporter, resolver};
@@ -24,17 +24,21 @@ type Machine<'a> = (&'a str, &'a VirtualAddress);
 
 pub(super) fn problems(nodes: &[NodeStatus]) -> Vec<Problem<'_>> {
     let mut groups: BTreeMap<_, Vec<Machine<'_>>> = BTreeMap::new();
+    let mut all = Vec::new();
     for node in nodes {
         for vip in &node.vips {
+            let heard = heard_holder(node, &vip.address, nodes);
+            if let Some(holder) = heard.filter(|_| vip.seconds >= SETTLED_SECONDS) {
+                all.push(different_sites(&vip.address, holder, node));
+            }
             groups
-                .entry((&*vip.address, &*node.site))
+                .entry((&*vip.address, &*heard.unwrap_or(node).site))
                 .or_default()
                 .push((&node.name, vip));
         }
     }
     // A node that does not answer may hold the address.
     let all_answer = nodes.iter().all(|node| node.reachable);
-    let mut all = Vec::new();
     for ((address, _), machines) in groups {
         let settled = || {
             machines
@@ -67,6 +71,37 @@ pub(super) fn problems(nodes: &[NodeStatus]) -> Vec<Problem<'_>> {
     }
     all.extend(nodes.iter().filter_map(|node| upstream(node, nodes)));
     all
+}
+
+/// The holder of `address` at another site, if the site of `node` has no holder and yet a machine that waits. Such a
+/// machine hears a holder, because it would take the address otherwise.
+fn heard_holder<'a>(
+    node: &NodeStatus,
+    address: &str,
+    nodes: &'a [NodeStatus],
+) -> Option<&'a NodeStatus> {
+    let reports = |node: &NodeStatus, test: fn(&VirtualAddress) -> bool| {
+        node.vips.iter().any(|it| it.address == address && test(it))
+    };
+    let at_site = || nodes.iter().filter(|it| it.site == node.site);
+    let waits = at_site().any(|it| reports(it, |it| it.state() == State::Standby || it.rank > 0));
+    let holds = |it: &NodeStatus| reports(it, |it| it.is_here);
+    // A silent machine of the site may be the holder.
+    let is_known = nodes.iter().all(|it| it.reachable);
+    (waits && is_known && !at_site().any(holds)).then_some(())?;
+    nodes.iter().find(|it| holds(it))
+}
+
+fn different_sites<'a>(address: &str, holder: &NodeStatus, other: &NodeStatus) -> Problem<'a> {
+    let (site, node) = match holder.site.is_empty() {
+        true => (&other.site, &holder.name),
+        false => (&holder.site, &other.name),
+    };
+    Cause::VipSites.remarks(format!(
+        "{} and {} share {address} and have different sites, so a move changes the answers: run `router-hosts config set \
+         site {site}` on {node}",
+        holder.name, other.name
+    ))
 }
 
 /// The address does not answer a standby, or did not, so that the standby has claimed it. Both have the alarm of the
@@ -117,7 +152,10 @@ pub(super) fn holders_end(case: &Case<'_>) -> Option<String> {
     let mut sites: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for node in &case.survey.nodes {
         for vip in node.vips.iter().filter(|it| it.address == address) {
-            sites.entry(&node.site).or_default().push(vip);
+            let site = &heard_holder(node, address, &case.survey.nodes)
+                .unwrap_or(node)
+                .site;
+            sites.entry(site).or_default().push(vip);
         }
     }
     let mut all = case.survey.nodes.iter().flat_map(|it| &it.vips);

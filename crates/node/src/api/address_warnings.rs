@@ -157,6 +157,9 @@ impl HostsApi {
         let second = found.iter().map(|it| warning(SecondAddress::REASON, it));
         let hidden = HiddenAlias::of_host(&after, host).map(|it| warning(HiddenAlias::REASON, &it));
         let mut warnings: Vec<_> = second.chain(hidden).collect();
+        let sites = host.places().filter_map(|place| place.site);
+        let missing = sites.filter_map(|site| self.status.site_warning(&after, &site));
+        warnings.extend(missing.map(|it| warning("UNKNOWN_SITE", &it)));
         warnings.extend(self.dns_warnings(before, after, host.id).await);
         warnings
     }

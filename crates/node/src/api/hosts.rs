@@ -20,6 +20,7 @@ use hosts::Revision;
 use hosts::failover::Site;
 use hosts::memory::ImportRoom;
 use identity::clock::Clock;
+use monitoring::cluster_status::StatusCollector;
 use monitoring::watchers::Watchers;
 use publish::Published;
 use publish::hooks::HookReport;
@@ -52,6 +53,7 @@ pub struct HostsApi {
     pub(super) memory: Option<u64>,
     pub(super) closing: CancellationToken,
     pub(super) sinks: Watchers,
+    pub(super) status: Arc<StatusCollector>,
     pub(super) streams: ResponseStreams,
     stream_limits: StreamLimits,
     pub(super) work: Work,
@@ -82,8 +84,8 @@ pub struct HostsParts<'a> {
     pub work: Work,
     /// Cancelled when the node stops; ends all streams.
     pub closing: CancellationToken,
-    /// The watching clients.
-    pub sinks: Watchers,
+    /// What this node knows of the cluster, with the clients that watch it.
+    pub status: Arc<StatusCollector>,
     /// The memory limit of the node in bytes.
     pub memory: Option<u64>,
 }
@@ -102,7 +104,7 @@ impl HostsApi {
             hooks,
             work,
             closing,
-            sinks,
+            status,
             memory,
         }: HostsParts<'_>,
     ) -> Self {
@@ -122,7 +124,8 @@ impl HostsApi {
             name: name.into(),
             memory,
             closing,
-            sinks,
+            sinks: status.board().sinks.clone(),
+            status,
             streams: ResponseStreams::new(work),
             stream_limits: StreamLimits::default(),
             leases: None,

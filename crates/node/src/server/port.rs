@@ -93,7 +93,7 @@ impl Apis {
             hooks: file.hook_reports.subscribe(),
             work: core.handles.work,
             closing: closing.clone(),
-            sinks: cluster.board().sinks.clone(),
+            status: Arc::clone(cluster),
             memory: core.memory.bytes(),
         });
         Self {

@@ -102,6 +102,7 @@ impl Node {
 
         // A new task comes last: with another order, the seeds of the simulation are other runs.
         let mut tasks = Tasks::default();
+        let collector = Arc::clone(&sources.cluster);
         let (port, port_closed) = apis.spawn(&mut tasks, &core, listener);
         members::spawn_certificates(&mut tasks, &core, &config, &seams, certificates, &enrolment);
         file.spawn(&mut tasks, &core, &config, &seams);
@@ -129,6 +130,7 @@ impl Node {
         vip::spawn(&mut tasks, &config, &seams, senders.vips);
         let stopping = owned.leader_watch.stopping.clone();
         tasks.spawn("leader-watch", |stop| owned.leader_watch.run(stop));
+        super::machines::spawn(&mut tasks, &core, &seams, collector);
 
         let serving = Serving {
             name: config.name,

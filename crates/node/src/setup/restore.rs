@@ -57,7 +57,16 @@ impl Restore {
                 let now = time_of_day(clock, &state.projection);
                 (backup.cluster, revision.get(), former, authority, now)
             }
-            None => (lineage, FIRST, vec![], Authority::new(lineage, now)?, now),
+            None => {
+                // The rows of the machines stay, and none is the row of this node.
+                let is_taken = state
+                    .projection
+                    .machines()
+                    .iter()
+                    .any(|it| it.node == FIRST);
+                let id = if is_taken { revision.get() } else { FIRST };
+                (lineage, id, vec![], Authority::new(lineage, now)?, now)
+            }
         };
         let own = InitialMember {
             id,

@@ -104,6 +104,48 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &[],
     },
     Row {
+        problem: "VipSites",
+        cause: |s| {
+            vips(s, &[State::Holds, State::Standby]);
+            node(s, 2).site = "paris".into();
+        },
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; n1 and n2 share 10.0.0.53 and have different sites, so a move changes the answers: \
+            run `router-hosts config set site paris` on n1",
+        alarms: &[],
+    },
+    Row {
+        problem: "VipVacant",
+        cause: |s| s.machines = vec![row(7, "attic"), row(8, "n2")],
+        verdict: "degraded",
+        explanation: "no machine has 10.0.0.53, which attic and n2 had: run `router-hosts vip add 10.0.0.53` on a node, or \
+            forget it with `router-hosts cluster remove attic` and `router-hosts cluster remove 8`",
+        alarms: &["VIP by Leader"],
+    },
+    Row {
+        problem: "SiteVacant",
+        cause: |s| {
+            s.machines = vec![row(7, "attic")];
+            s.machines[0].addresses.clear();
+            s.hosts_by_site = [("berlin".into(), 12)].into();
+        },
+        verdict: "degraded",
+        explanation: "no node has the site berlin with its 12 hosts, which attic had: run `router-hosts config set site berlin` \
+            on a node, or forget it with `router-hosts cluster remove attic`",
+        alarms: &[],
+    },
+    Row {
+        problem: "SiteUnknown",
+        cause: |s| {
+            (node(s, 1).site, node(s, 2).site) = ("paris".into(), "berlin".into());
+            s.hosts_by_site = [("berlin".into(), 3), ("berlni".into(), 1)].into();
+        },
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; no node has the site berlni with its 1 host: correct the name if you mean berlin, or \
+            run `router-hosts config set site berlni` on a node",
+        alarms: &[],
+    },
+    Row {
         problem: "BackupMissing",
         cause: |s| s.backup_problem = "the daily backup on n3 has failed".into(),
         verdict: "degraded",
@@ -146,3 +188,33 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &["ADDRESS_DOWN by Leader"],
     },
 ];
+
+/// The row of a machine in Berlin with the address of [`vips`]. It is vacant unless the node is one of the three.
+fn row(node: u64, name: &str) -> proto::cluster::Machine {
+    proto::cluster::Machine {
+        node,
+        name: name.into(),
+        site: "berlin".into(),
+        addresses: vec![VirtualAddress {
+            address: "10.0.0.53".into(),
+            ..Default::default()
+        }],
+        vacant: node > 3,
+        ..Default::default()
+    }
+}
+
+#[test]
+fn a_silent_member_counts_with_its_row_and_may_have_any_site_without_one() {
+    let causes = |rows: Vec<_>| {
+        let survey = survey(|s| {
+            silence(s, 3);
+            (s.machines, s.hosts_by_site) = (rows, [("berlin".into(), 1)].into());
+        });
+        Vec::from_iter(vacancies::problems(&survey).iter().map(|it| it.cause))
+    };
+    assert_eq!(causes(vec![row(3, "n3"), row(7, "attic")]), []);
+    assert_eq!(causes(vec![]), []);
+    let both = [Cause::VipVacant, Cause::SiteVacant];
+    assert_eq!(causes(vec![row(7, "attic")]), both);
+}

@@ -1,0 +1,164 @@
+//! The task that keeps the rows of machines equal to the reports of the members, while this node leads (ADR 54).
+
+use super::core::Core;
+use crate::own_changes::{OwnChanges, while_leading};
+use crate::seams::Seams;
+use cluster::tasks::Tasks;
+use hosts::trust::{Machine, Setting, SettingChange, TrustCommand};
+use hosts::{Command, FormatLevel, Revision};
+use monitoring::Handles;
+use monitoring::cluster_status::{StatusCollector, usable_format};
+use proto::convert::reported_machine;
+use std::collections::BTreeMap;
+use std::mem;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+
+/// How long a change is due before it is made: a setup takes several steps, and a new leader applies its log first.
+const SETTLE_TIME: Duration = Duration::from_secs(10);
+
+const INTERVAL: Duration = Duration::from_secs(2);
+
+/// How many vacant rows are kept.
+const VACANT_MAX: usize = 16;
+
+/// Starts the task, unless the machine is simulated: such a node reports no row.
+pub(super) fn spawn(tasks: &mut Tasks, core: &Core, seams: &Seams, status: Arc<StatusCollector>) {
+    let (changes, handles) = (core.own_changes(seams), core.handles.clone());
+    if seams.kernel_files.is_some() {
+        tasks.spawn("machines", |stop| async move {
+            while_leading(&handles.raft, stop, || follow(&handles, &status, &changes)).await;
+            Ok(())
+        });
+    }
+}
+
+async fn follow(handles: &Handles, status: &StatusCollector, changes: &OwnChanges) {
+    let mut waiting: Vec<(SettingChange, Instant)> = Vec::new();
+    loop {
+        sleep(INTERVAL).await;
+        let before = mem::take(&mut waiting);
+        let (all, applied) = due_now(handles, status);
+        for change in all {
+            let known = before.iter().find(|(old, _)| *old == change);
+            let since = known.map_or_else(Instant::now, |(_, since)| *since);
+            if since.elapsed() < SETTLE_TIME {
+                waiting.push((change, since));
+                continue;
+            }
+            let command = Command::Trust(TrustCommand::Configure(change));
+            // After a failure, the change waits again.
+            if let Err(cause) = changes.submit("machine", command, applied).await {
+                tracing::info!(%cause, "the row of a machine is not committed");
+            }
+        }
+    }
+}
+
+/// The changes that the last poll asks for, and the log index of the state that they are for.
+fn due_now(handles: &Handles, status: &StatusCollector) -> (Vec<SettingChange>, Revision) {
+    let (state, nodes) = (Arc::clone(&handles.applied.borrow()), status.polled());
+    let (hosts, applied) = (&state.projection, Revision::new(state.index().unwrap_or(0)));
+    let level = hosts.position().level.map_or(0, |it| it.format);
+    if level.max(usable_format(&nodes)) < FormatLevel::MACHINES {
+        return (Vec::new(), applied);
+    }
+    let reports = nodes.iter().map(|it| (it.id, reported_machine(it)));
+    let now = handles.clock.now();
+    let open = hosts.invitations().filter(|it| it.is_open(now));
+    let awaited = Vec::from_iter(open.filter_map(|it| it.replaces));
+    let rows = Vec::from_iter(hosts.machines().into_iter().map(|row| &**row));
+    (due(&rows, &reports.collect(), &awaited), applied)
+}
+
+/// The changes of `rows`, which are sorted by node id. `members` has the report of each member that gives one. `awaited`
+/// are the nodes that an open invitation replaces.
+fn due(
+    rows: &[&Machine],
+    members: &BTreeMap<u64, Option<Machine>>,
+    awaited: &[u64],
+) -> Vec<SettingChange> {
+    let reports = || members.values().flatten();
+    let new = reports().filter(|it| !it.is_empty() && !rows.contains(it));
+    let (present, vacant): (Vec<&Machine>, Vec<_>) =
+        rows.iter().partition(|row| members.contains_key(&row.node));
+    let outdated = present.iter().filter(|row| {
+        reports().any(|it| it.node == row.node && (it.is_empty() || it.name != row.name))
+    });
+    // A member without a report may be a new one, which is about to take a row over.
+    let all_report = members.values().all(Option::is_some);
+    let is_over = |row: &Machine| {
+        let mut addresses = row.addresses.iter();
+        all_report
+            && !awaited.contains(&row.node)
+            && addresses.all(|it| present.iter().any(|other| other.has(it.address)))
+            && (row.site.is_none() || present.iter().any(|other| other.site == row.site))
+            && (!row.checks_resolver || present.iter().any(|other| other.checks_resolver))
+    };
+    let (over, kept): (Vec<_>, Vec<_>) = vacant.into_iter().partition(|row| is_over(row));
+    let oldest = kept.iter().rev().skip(VACANT_MAX);
+    let removed = outdated.chain(&over).chain(oldest).map(|row| row.removal());
+    let put = |row: &Machine| SettingChange::Put(Setting::Machine(Arc::new(row.clone())));
+    removed.chain(new.map(put)).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use hosts::failover::Site;
+    use hosts::trust::MachineAddress;
+
+    /// A row with a site, unless that is empty, and with the addresses that end in these bytes.
+    fn row(node: u64, site: &str, ends: &[u8]) -> Machine {
+        let address = |end: &u8| MachineAddress {
+            address: [10, 0, 0, *end].into(),
+            router_id: (*end).try_into().unwrap(),
+            prefer: node == 1,
+            ipv6: None,
+            no_upstream_check: false,
+        };
+        Machine {
+            node,
+            name: format!("n{node}"),
+            site: Site::parse_optional(site).unwrap(),
+            checks_resolver: false,
+            addresses: ends.iter().map(address).collect(),
+        }
+    }
+
+    #[test]
+    fn a_row_follows_the_report_of_its_member_and_stays_without_one() {
+        let (old, new) = (row(1, "rome", &[53]), row(1, "rome", &[]));
+        let after = |rows: &[&Machine], report| due(rows, &[(1, report)].into(), &[]);
+        let put = [SettingChange::Put(Setting::Machine(new.clone().into()))];
+        assert_eq!(after(&[], Some(new.clone())), put);
+        assert_eq!(after(&[&old], Some(new)), put);
+        assert_eq!(after(&[&old], Some(old.clone())), []);
+        assert_eq!(after(&[&old], None), []);
+        assert_eq!(after(&[&old], Some(row(1, "", &[]))), [old.removal()]);
+        assert_eq!(after(&[], Some(row(1, "", &[]))), []);
+    }
+
+    #[test]
+    fn a_vacant_row_goes_when_members_have_all_of_it_and_no_successor_is_on_its_way() {
+        let (gone, own) = (row(1, "rome", &[53]), row(2, "rome", &[53, 54]));
+        let after = |own: &Machine, awaited: &[u64], new: Option<(u64, Option<Machine>)>| {
+            let members = [(2, Some(own.clone()))].into_iter().chain(new);
+            due(&[&gone, own], &members.collect(), awaited)
+        };
+        assert_eq!(after(&own, &[], None), [gone.removal()]);
+        assert_eq!(after(&own, &[1], None), []);
+        assert_eq!(after(&own, &[], Some((3, None))), []);
+        assert_eq!(after(&row(2, "rome", &[54]), &[], None), []);
+        assert_eq!(after(&row(2, "oslo", &[53]), &[], None), []);
+    }
+
+    #[test]
+    fn the_oldest_vacant_rows_go_beyond_the_limit() {
+        let rows = Vec::from_iter((1..=17).map(|node| row(node, "rome", &[])));
+        let rows = Vec::from_iter(&rows);
+        assert_eq!(due(&rows, &[].into(), &[]), [rows[0].removal()]);
+        assert_eq!(due(&rows[1..], &[].into(), &[]), []);
+    }
+}
