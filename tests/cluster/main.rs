@@ -61,6 +61,7 @@ mod snapshot;
 mod start;
 mod stop;
 mod support;
+mod take_over;
 mod two_boxes;
 mod undo;
 mod unit_filters;

@@ -12,11 +12,12 @@ mod removed;
 mod restore;
 pub mod root_access;
 mod running;
+mod take_over;
 mod withdraw;
 
 pub use leave::{leave, report::Left};
 pub use new_node::{IN_MEMORY, init, join, rejoin, renew_ended, return_to};
-pub use options::Options;
+pub use options::{Options, TakeOver};
 pub use recover::recover;
 pub use restore::restore;
 pub use withdraw::withdraw;

@@ -24,7 +24,7 @@ pub use brief::{Brief, Overview};
 pub use dns_port::DnsPort;
 pub use hook::{Hook, HookState};
 pub use leases::NodeLeases;
-pub use machine::{Machine, MachineAddress};
+pub use machine::{Forgotten, Machine, MachineAddress};
 pub use resolver::{Resolver, ResolverState};
 pub use settings::{
     Backups, Delivery, Destination, DestinationRemoved, Destinations, LastBackup, Schedule, Tested,

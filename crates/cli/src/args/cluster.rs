@@ -152,6 +152,9 @@ A new node gets all hosts, and then a vote. As root, the command also installs a
 the service, and prints an invitation for the next node. A new client gets a client.toml.
 After an error, run the command again with the same invitation.
 
+A new node is offered the site, the DNS addresses and the daily backup of a removed
+machine, or a DNS address of its network. Without a terminal, the commands are printed.
+
 Other users of a machine can see the arguments of a command. If there are any, omit the
 invitation, and paste it when the command asks for it.
 
@@ -167,6 +170,9 @@ of the other nodes has no effect any more.
 
 The command refuses a removal after which too few of the answering nodes are left for
 changes, and asks before one after which no further node may fail.
+
+The cluster remembers the site and the DNS addresses of a removed node for its successor.
+Run the command again to forget them.
 
 Examples:
   router-hosts cluster remove cellar

@@ -43,6 +43,27 @@ pub(crate) struct NodeArgs {
     /// Leave the resolver as it is, without a question
     #[arg(long)]
     pub(crate) no_connect: bool,
+    /// Site of the node, which selects the hosts that it publishes
+    #[arg(long, value_name = "NAME", value_parser = hosts::failover::Site::parse)]
+    pub(crate) site: Option<hosts::failover::Site>,
+    /// Take over site, DNS addresses and daily backup of a lost machine, without a question
+    #[arg(long, value_name = "NODE", num_args = 0..=1, require_equals = true, default_missing_value = "")]
+    pub(crate) take_over: Option<String>,
+}
+
+impl NodeArgs {
+    /// The first flag that makes no sense with the invitation of a client.
+    pub(crate) fn refused_for_client(&self) -> Option<&'static str> {
+        let flags = [
+            ("--vote", self.vote.is_some()),
+            ("--connect", self.connect),
+            ("--site", self.site.is_some()),
+            ("--take-over", self.take_over.is_some()),
+        ];
+        flags
+            .into_iter()
+            .find_map(|(flag, is_set)| is_set.then_some(flag))
+    }
 }
 
 /// Subcommands of `router-hosts cluster` for an existing node.

@@ -10,9 +10,10 @@ use client::signals::Interrupt;
 use client::{Client, Invitee, joined::Invited};
 use hosts::Role;
 use identity::clock::{Clock as _, SystemClock};
-use reports::failure::{Failure, reasons};
+use proto::cluster::change_setting_request::Change;
+use reports::failure::{Exit, Failure, reasons};
 use reports::members::ClusterNode;
-use reports::status::{Brief, NodeStatus};
+use reports::status::{Brief, Forgotten, NodeStatus};
 use std::io::{self, IsTerminal as _};
 
 mod rotation;
@@ -68,12 +69,32 @@ pub(super) async fn run(
             stolen: false,
             yes,
         } => {
-            let removed = client.find_node(node).await?;
+            let removed = match client.find_node(node).await {
+                Err(failure) if failure.exit == Exit::NotFound => {
+                    return output.report(&forget(node, client).await?.ok_or(failure)?);
+                }
+                found => found?,
+            };
             let voters = remove_node(client, &removed, *yes).await?;
             output.report(&NodeRemoved { removed, voters })
         }
         Manage::Vote(command) => vote(command, client, output).await,
     }
+}
+
+/// Deletes the vacant rows with this name or id; `None` if there are none.
+async fn forget(node: &str, client: &mut Client) -> Result<Option<Forgotten>, Failure> {
+    let mut forgotten = client.status_without_hashes().await?.machines;
+    forgotten.retain(|it| {
+        it.vacant && (it.name.eq_ignore_ascii_case(node) || it.node.to_string() == node)
+    });
+    for row in &forgotten {
+        let change = Change::ForgetMachine(row.node);
+        client
+            .change_setting(change, &super::new_request()?)
+            .await?;
+    }
+    Ok((!forgotten.is_empty()).then_some(Forgotten { forgotten }))
 }
 
 /// Removes a node, and returns the number of voters that are left. Without `yes`, it asks if no further one may fail then.

@@ -32,9 +32,7 @@ pub(super) async fn run(arguments: Join, output: &Output) -> Result<(), Failure>
             "--witness and --in-memory are for a node, and this invitation is for a client",
         )),
         #[cfg(feature = "node")]
-        invitee
-            if invitee != Invitee::Client || setup.node.vote.is_some() || setup.node.connect =>
-        {
+        invitee if invitee != Invitee::Client || setup.node.refused_for_client().is_some() => {
             super::own_node::join(setup, &token, mode, output).await
         }
         Invitee::Client => join(&setup, &token, output).await,

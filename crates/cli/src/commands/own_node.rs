@@ -16,7 +16,7 @@ use client::flags::Global;
 use client::output::{Format, Output};
 use identity::join_token::{Invitee, JoinToken};
 use machine::resolver::{self, Connect, Kind};
-use machine::setup::{self, Options};
+use machine::setup::{self, Options, TakeOver};
 use reports::failure::Failure;
 use std::io::{IsTerminal as _, stdout};
 use std::process::ExitCode;
@@ -41,6 +41,11 @@ pub(super) fn init(arguments: Init, global: &Global) -> ExitCode {
                 };
                 setup::restore(&options, open, &Terminal(output)).await?
             }
+            None if options.take_over != TakeOver::Ask => {
+                return Err(Failure::usage(
+                    "--take-over needs --restore: a new cluster has no other machine",
+                ));
+            }
             None => setup::init(&options, &Terminal(output)).await?,
         };
         let text = link.map(|link| format!("\n{}", output.text(&link)));
@@ -55,9 +60,9 @@ pub(super) async fn join(
     mode: NodeMode,
     output: &Output,
 ) -> Result<(), Failure> {
+    let flag = setup.node.refused_for_client();
     let mut options = options(setup, mode);
-    if token.invitee() == Invitee::Client {
-        let flag = options.vote.map_or("--connect", |_| "--vote");
+    if let Some(flag) = flag.filter(|_| token.invitee() == Invitee::Client) {
         let message = format!("{flag} is for a node, and this invitation is for a client");
         return Err(Failure::usage(message));
     }
@@ -76,6 +81,12 @@ fn options(SetupArgs { dir, name, node }: SetupArgs, mode: NodeMode) -> Options 
         hosts: node.hosts,
         vote: node.vote,
         connect: (node.connect || node.no_connect).then_some(node.connect),
+        site: node.site,
+        take_over: match node.take_over {
+            None => TakeOver::Ask,
+            Some(name) if name.is_empty() => TakeOver::Yes,
+            Some(name) => TakeOver::From(name),
+        },
         witness: mode.witness,
         in_memory: mode.in_memory,
         wants_link: false,

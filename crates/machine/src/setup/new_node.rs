@@ -3,6 +3,7 @@
 use super::machine::{Machine, refused};
 use super::open_port::OpenPort;
 use super::own_node::foreign_address;
+use super::take_over::Choice;
 use super::{Options, own_address, removed, running};
 use crate::User;
 use crate::resolver::{leases::permit_reading, offer::offer};
@@ -42,7 +43,7 @@ pub async fn init(setup: &Options, user: &impl User) -> Result<Option<SignInLink
     let (certificate, authorities) = (&founded.administrator_certificate, &founded.authorities);
     write_client(&machine, [address], certificate, authorities, user)?;
     let config = new.finish(&founded.member).map_err(refused)?;
-    start_first(&machine, setup, &config, None, user).await
+    start_first(&machine, setup, config, None, Choice::default(), user).await
 }
 
 /// Joins a cluster.
@@ -62,12 +63,14 @@ pub async fn join(setup: &Options, token: &JoinToken, user: &impl User) -> Resul
         readers::create_directory(&machine.config, &new.config().hosts_path)?;
         enrol_here(&machine, new, &target, greeted, user).await
     };
-    let (mut config, taken) = removed::settle(earlier, enrolled.await)?;
+    let (config, taken) = removed::settle(earlier, enrolled.await)?;
+    let choice = Choice::after_join(&machine, &config, setup, user).await;
+    let mut config = choice.set_site(&machine, config, setup, user).await?;
     if setup.in_memory || config.has_ticket {
         ticket::save(&machine.config, &config.data_dir).map_err(refused)?;
         config.has_ticket = true;
     }
-    start(&machine, setup, &config, taken, None, user).await
+    start(&machine, setup, &config, taken, None, choice, user).await
 }
 
 /// Joins again before the start of a node that keeps its data in memory, after a reboot has deleted them.
@@ -94,14 +97,32 @@ pub async fn rejoin(setup: &Options, user: &impl User) -> Result<(), Failure> {
     let target = rejoin_target(&config)?;
     if has_ended(&config.tls.cert) && NewNode::has_data(&config).map_err(refused)? {
         renew(&config, target).await?;
-        return start(&machine, setup, &config, None, None, user).await;
+        return start(
+            &machine,
+            setup,
+            &config,
+            None,
+            None,
+            Choice::default(),
+            user,
+        )
+        .await;
     }
     let joined = join_again(&machine, config, target, user).await;
     let (config, taken) = joined.map_err(|failure| match failure.exit {
         Exit::Unavailable => failure.hint(NO_MAJORITY),
         _ => failure,
     })?;
-    start(&machine, setup, &config, taken, None, user).await
+    start(
+        &machine,
+        setup,
+        &config,
+        taken,
+        None,
+        Choice::default(),
+        user,
+    )
+    .await
 }
 
 /// The hint if the cluster does not admit a node again.
@@ -354,11 +375,13 @@ fn member(cluster: ClusterId, enrolled: &Enrolled) -> Result<MemberFile, Failure
 pub(super) async fn start_first(
     machine: &Machine,
     setup: &Options,
-    config: &Config,
+    config: Config,
     restored: Option<Restored>,
+    choice: Choice,
     user: &impl User,
 ) -> Result<Option<SignInLink>, Failure> {
-    start(machine, setup, config, None, restored, user).await?;
+    let config = choice.set_site(machine, config, setup, user).await?;
+    start(machine, setup, &config, None, restored, choice, user).await?;
     match setup.wants_link && machine.service.is_some() && config.web.is_some() {
         true => Ok(running::link(&machine.client, user).await),
         false => Ok(None),
@@ -373,6 +396,7 @@ async fn start(
     config: &Config,
     taken: Option<String>,
     restored: Option<Restored>,
+    choice: Choice,
     user: &impl User,
 ) -> Result<(), Failure> {
     let client = &machine.client;
@@ -387,8 +411,9 @@ async fn start(
         user.warn(&warning);
     }
     let is_running = machine.service.is_some();
+    let is_ordered = setup.connect.is_some() || (choice.connects() && config.resolver.is_none());
     let connected = match setup.connect.unwrap_or(is_running) {
-        true => offer(setup.connect.is_some(), config, client, user).await,
+        true => offer(is_ordered, config, client, user).await,
         false => Ok(()),
     };
     let has_vote_folder = config.vote_folder.is_some();
@@ -411,9 +436,11 @@ async fn start(
         user.note(warning);
     }
     let schedule = match restored {
+        _ if choice.has_backup() => None,
         Some(_) => Some(NO_SCHEDULE.to_owned()),
         None => running::ended_schedule(client, config).await,
     };
+    let taken_over = choice.apply(machine, &config.name, connected.is_err(), user);
     user.report(&Joined {
         address: Some(config.peer_address().to_owned()),
         identity: format!("node:{}", config.id),
@@ -435,11 +462,23 @@ async fn start(
     if let Some(problem) = schedule {
         user.warn(&problem);
     }
-    tested?;
-    connected.map_err(|failure| {
+    let connected = connected.map_err(|failure| {
         failure
             .hint("the node is set up: correct that, then run `router-hosts dns connect --apply`")
-    })
+    });
+    let results = [tested.map(drop), connected, taken_over];
+    let mut failures = results.into_iter().filter_map(Result::err);
+    let first = failures.next();
+    for Failure { message, hint, .. } in failures {
+        user.warn(
+            &[Some(message), hint]
+                .into_iter()
+                .flatten()
+                .collect::<Vec<_>>()
+                .join(": "),
+        );
+    }
+    first.map_or(Ok(()), Err)
 }
 
 /// The warning about a data directory that does not survive a reboot.

@@ -1,6 +1,7 @@
 //! The choices of the user for the node on this machine.
 
 use client::endpoint::Endpoint;
+use hosts::failover::Site;
 use std::path::PathBuf;
 
 /// The choices of a setup. For an existing node, only `dir`, `no_service` and `yes` count.
@@ -24,10 +25,26 @@ pub struct Options {
     pub vote: Option<PathBuf>,
     /// Whether to connect the resolver; `None`: the user is asked.
     pub connect: Option<bool>,
+    /// The site; `None`: that of the configuration, or of a machine that is taken over.
+    pub site: Option<Site>,
+    /// Whether to take over what another machine had.
+    pub take_over: TakeOver,
     /// Whether a joining node only votes.
     pub witness: bool,
     /// Whether a joining node keeps its data in memory.
     pub in_memory: bool,
     /// Whether the first node returns a link to its page.
     pub wants_link: bool,
+}
+
+/// The answer to the offer to take over what another machine had.
+#[derive(Clone, Default, PartialEq, Eq, Debug)]
+pub enum TakeOver {
+    /// The user is asked. Without a terminal, the commands are printed.
+    #[default]
+    Ask,
+    /// Yes.
+    Yes,
+    /// Yes, from the machine with this name.
+    From(String),
 }

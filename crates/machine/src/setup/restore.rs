@@ -2,17 +2,18 @@
 
 use super::machine::{Machine, refused};
 use super::new_node::{start_first, write_client};
+use super::take_over::{Choice, Remembered};
 use super::{Options, open_port::OpenPort, own_address};
 use crate::{User, system::readers};
 use client::joined::Restored;
 use hosts::trust::{KeyName, Proof};
-use hosts::{Projection, Role};
+use hosts::{FormatLevel, Projection, Role};
 use identity::clock::SystemClock;
 use node::Seams;
 use node::backup::Backup;
 use node::config::InitialMember;
 use node::join::is_administrator;
-use node::setup::Restore;
+use node::setup::{Restore, hosts_by_site};
 use reports::failure::{Failure, reasons};
 use reports::web::SignInLink;
 
@@ -40,6 +41,8 @@ pub async fn restore(
     }
     let mut lines = describe(&backup)?;
     let (backup_revision, clients_kept) = (backup.trailer.revision, backup.authority.is_some());
+    let remembered = Remembered::in_backup(&backup.state.projection);
+    let mut sites = hosts_by_site(&backup.state.projection);
     let restore = Restore::plan(new, backup, &SystemClock).map_err(refused)?;
     let seams = Seams::real();
     let answering = restore.answering(&*seams.network).await;
@@ -60,6 +63,16 @@ pub async fn restore(
     for line in lines {
         user.note(&line);
     }
+    let name = &restore.config().name;
+    let choice = Choice::among(&remembered, name, setup, !clients_kept, user).await?;
+    if let Some(own) = choice.site(setup).or(restore.config().site.as_ref()) {
+        sites.remove(own.as_str());
+    }
+    for (site, count) in sites {
+        user.warn(&format!(
+            "no node has the site {site} (hosts: {count}): run `router-hosts config set site {site}` on a node there"
+        ));
+    }
 
     readers::create_directory(&machine.config, &restore.config().hosts_path)?;
     let restored = Restored {
@@ -75,11 +88,14 @@ pub async fn restore(
         },
         refused,
     )?;
-    start_first(&machine, setup, &config, Some(restored), user).await
+    start_first(&machine, setup, config, Some(restored), choice, user).await
 }
 
 const QUESTION: &str = "With the recovery key, clients keep their access, and the old nodes are stopped. Without it, \
     this is a separate cluster.\nRecovery key (Enter: none): ";
+
+const NO_ROWS: &str = "It is of an earlier version, and does not tell which sites and virtual addresses the machines \
+    had. If devices use such an address, run `router-hosts vip add IP` afterwards.";
 
 const STILL_RUNS: &str = "use `router-hosts cluster recover` there, which loses less, or stop it; for a test, omit \
     the recovery key";
@@ -95,6 +111,10 @@ fn describe(backup: &Backup) -> Result<Vec<String>, Failure> {
         trailer.snapshots,
         trailer.changes
     )];
+    let level = backup.state.projection.position().level;
+    if level.is_none_or(|it| it.format < FormatLevel::MACHINES) {
+        lines.push(NO_ROWS.to_owned());
+    }
     let access = access(&backup.state.projection);
     let heading = match &backup.authority {
         Some(authority) => {

@@ -6,6 +6,7 @@ use client::joined::Invited;
 use client::{Client, FolderTest, Invitee};
 use node::config::Config;
 use reports::failure::{Failure, reasons};
+use reports::status::Status;
 use reports::web::SignInLink;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
@@ -18,6 +19,9 @@ const VOTE_TIME: Duration = Duration::from_secs(90);
 
 /// How long a node that answers may take to open its page.
 const PAGE_TIME: Duration = Duration::from_secs(2);
+
+/// How long a member may take to learn of a node that was just admitted.
+const ADMISSION_TIME: Duration = Duration::from_secs(3);
 
 /// How long a node may take to learn of its removal, and to stop.
 pub(super) const STOP_TIME: Duration = Duration::from_secs(60);
@@ -79,12 +83,33 @@ pub(super) async fn add_third_vote(
 
 /// Why the schedule of backups has ended, if it has. The other members are asked first: a new node has no state yet.
 pub(super) async fn ended_schedule(files: &ClientFiles, config: &Config) -> Option<String> {
-    let others = config.initial.iter().filter(|it| it.id != config.id);
-    let others: Vec<_> = others.map(|it| it.address.clone()).collect();
-    if others.is_empty() {
-        return None;
-    }
+    let others = Some(others(config)).filter(|it| !it.is_empty())?;
     schedule_problem(files, others).await
+}
+
+/// The status from another member that knows the new node of `config`.
+pub(super) async fn status_of_others(
+    files: &ClientFiles,
+    config: &Config,
+) -> Result<Status, Failure> {
+    let ask = async || {
+        let status = files
+            .status(others(config), Some(Duration::from_secs(5)))
+            .await?;
+        match status.nodes.iter().any(|it| it.id == config.id) {
+            true => Ok(status),
+            false => Err(Failure::of(
+                reasons::SETUP,
+                "the member that answers does not know this node yet",
+            )),
+        }
+    };
+    repeat(ADMISSION_TIME, ask).await
+}
+
+fn others(config: &Config) -> Vec<String> {
+    let others = config.initial.iter().filter(|it| it.id != config.id);
+    others.map(|it| it.address.clone()).collect()
 }
 
 /// Asks `nodes`, or else those of the configuration, why the schedule of backups has ended.

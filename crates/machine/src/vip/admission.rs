@@ -82,7 +82,7 @@ pub(super) async fn check_free(
     }
 }
 
-/// A host or a lease with `address`.
+/// A host or a lease with `address`, unless a machine had that as a virtual address.
 async fn name_of(address: Ipv4Addr, client: &mut Client) -> Result<Option<String>, Failure> {
     let (text, view) = (
         address.to_string(),
@@ -91,6 +91,11 @@ async fn name_of(address: Ipv4Addr, client: &mut Client) -> Result<Option<String
             at: None,
         },
     );
+    let machines = client.status_without_hashes().await?.machines;
+    let mut remembered = machines.iter().flat_map(|it| &it.addresses);
+    if remembered.any(|it| it.address == text) {
+        return Ok(None);
+    }
     let hosts = client.search_hosts(&text, view).await?.value;
     let host = hosts
         .iter()

@@ -1,6 +1,7 @@
 //! What the cluster remembers of each machine.
 
 use super::some;
+use crate::{Csv, Page, Report, harmless};
 use proto::cluster as pb;
 use serde::Serialize;
 
@@ -56,5 +57,22 @@ impl From<pb::Machine> for Machine {
             vacant: message.vacant,
             replaced_by: Some(message.replaced_by).filter(|id| *id != 0),
         }
+    }
+}
+
+/// The vacant rows that `cluster remove` has deleted.
+#[derive(Serialize, Debug)]
+pub struct Forgotten {
+    /// The rows.
+    pub forgotten: Vec<Machine>,
+}
+
+impl Report for Forgotten {
+    const CSV: Csv = Csv::Keys(&["forgotten"]);
+
+    fn table(&self, _: Page) -> String {
+        let rows = self.forgotten.iter();
+        let lines = rows.map(|it| format!("The cluster has forgotten what {} had.\n", it.name));
+        harmless(&lines.collect::<String>())
     }
 }

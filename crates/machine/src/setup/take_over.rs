@@ -1,0 +1,341 @@
+//! Offers a new node what another machine had, and sets that up (ADR 54).
+//!
+//! Addresses and the daily backup are set up by the commands that a user would type, so they pass the same checks, and the
+//! command of a part that fails is its remedy.
+
+mod offers;
+
+use super::machine::{Machine, refused};
+use super::{Options, TakeOver, running};
+use crate::User;
+use crate::config::Setting;
+use client::atomic_file::directory;
+use client::output::shell_word;
+use client::signals::Interrupt;
+use hosts::Projection;
+use hosts::failover::Site;
+use hosts::trust::{self, MachineAddress};
+use node::config::Config;
+use node::vip::Interfaces;
+pub(super) use offers::Remembered;
+use offers::{Offer, Standing};
+use reports::failure::{Failure, reasons};
+use reports::status::{self, Schedule};
+use std::env;
+use std::process::{Command, Stdio};
+
+impl Remembered {
+    /// What a backup has. All of its machines are left behind.
+    pub(super) fn in_backup(hosts: &Projection) -> Self {
+        let rows = hosts.machines().into_iter();
+        let backup = hosts.backup_schedule().map(|it| Schedule {
+            node: it.by.root_of().map(str::to_owned),
+            by: it.by.to_string(),
+            directory: it.directory.clone(),
+            within_seconds: it.within.as_secs(),
+            keep: it.keep,
+        });
+        Self {
+            rows: Vec::from_iter(rows.map(|row| (trust::Machine::clone(row), Standing::Vacant))),
+            backup: backup.filter(|it| it.node.is_some()),
+        }
+    }
+
+    /// What the other members tell the new node of `config`.
+    async fn in_cluster(machine: &Machine, config: &Config) -> Result<Self, Failure> {
+        let status = running::status_of_others(&machine.client, config).await?;
+        let rows = status.machines.iter().filter_map(|row| {
+            let standing = match (row.replaced_by == Some(config.id), row.vacant) {
+                (true, _) => Standing::Replaced,
+                (false, true) => Standing::Vacant,
+                (false, false) => Standing::Member,
+            };
+            Some((parsed(row)?, standing))
+        });
+        // The name of root on a node ends with the id of that node.
+        let has_left = |it: &Schedule| {
+            let mut members = config.initial.iter();
+            it.node.is_some() && !members.any(|node| it.by.ends_with(&format!(".{}", node.id)))
+        };
+        Ok(Self {
+            rows: rows.collect(),
+            backup: status.backup.and_then(|it| it.schedule).filter(has_left),
+        })
+    }
+}
+
+/// A row from the network, if all its values are valid.
+fn parsed(row: &status::Machine) -> Option<trust::Machine> {
+    let address = |it: &status::MachineAddress| {
+        Some(MachineAddress {
+            address: it.address.parse().ok()?,
+            router_id: u8::try_from(it.router_id).ok()?.try_into().ok()?,
+            prefer: it.prefer,
+            ipv6: it.ipv6.as_deref().map(str::parse).transpose().ok()?,
+            no_upstream_check: it.no_upstream_check,
+        })
+    };
+    Some(trust::Machine {
+        node: row.node,
+        name: row.name.clone(),
+        site: row.site.as_deref().map(Site::parse).transpose().ok()?,
+        checks_resolver: row.checks_resolver,
+        addresses: row.addresses.iter().map(address).collect::<Option<_>>()?,
+    })
+}
+
+/// What a new node takes over.
+#[derive(Default)]
+pub(super) struct Choice {
+    accepted: Offer,
+    /// The offers that nobody could be asked about.
+    printed: Vec<Offer>,
+    /// Why a node that has joined could not choose.
+    failure: Option<Failure>,
+}
+
+impl Choice {
+    /// Lets the user choose for the node `name`. With `is_practice`, the default answer is no.
+    pub(super) async fn among(
+        remembered: &Remembered,
+        name: &str,
+        setup: &Options,
+        is_practice: bool,
+        user: &impl User,
+    ) -> Result<Self, Failure> {
+        let interfaces = Interfaces::list();
+        let offers = remembered.offers(name, setup, |ip| interfaces.lan_of(ip).is_some())?;
+        let mut choice = Self::default();
+        for offer in offers {
+            let is_accepted = if setup.take_over != TakeOver::Ask {
+                user.note(offer.text(name).trim_end());
+                true
+            } else if user.is_present() {
+                user.tell(&offer.text(name));
+                match is_practice {
+                    true => user.affirms(QUESTION, &mut Interrupt::watch()).await?,
+                    false => user.agrees(QUESTION).await?,
+                }
+            } else {
+                choice.printed.push(offer);
+                continue;
+            };
+            if is_accepted {
+                choice.accepted = offer;
+                break;
+            }
+        }
+        Ok(choice)
+    }
+
+    /// Lets the user choose for a node that was just admitted. That node must start, so a failure waits for [`Self::apply`].
+    pub(super) async fn after_join(
+        machine: &Machine,
+        config: &Config,
+        setup: &Options,
+        user: &impl User,
+    ) -> Self {
+        let chosen = match Remembered::in_cluster(machine, config).await {
+            Ok(remembered) => Self::among(&remembered, &config.name, setup, false, user).await,
+            Err(Failure { message, .. }) if setup.take_over == TakeOver::Ask => {
+                user.note(&format!(
+                    "no member tells what other machines had: {message}"
+                ));
+                Ok(Self::default())
+            }
+            Err(failure) => Err(failure),
+        };
+        chosen.unwrap_or_else(|failure| Self {
+            failure: Some(failure.hint(NOTHING_TAKEN)),
+            ..Self::default()
+        })
+    }
+
+    /// The site of `setup`, or else the chosen one.
+    pub(super) fn site<'a>(&'a self, setup: &'a Options) -> Option<&'a Site> {
+        setup.site.as_ref().or(self.accepted.site.as_ref())
+    }
+
+    /// Writes the [site](Self::site) before the first start. Returns the configuration with it.
+    pub(super) async fn set_site(
+        &self,
+        machine: &Machine,
+        config: Config,
+        setup: &Options,
+        user: &impl User,
+    ) -> Result<Config, Failure> {
+        let Some(site) = self.site(setup) else {
+            return Ok(config);
+        };
+        let (site, dir) = (
+            Setting::Site(Some(site.clone())),
+            directory(&machine.config),
+        );
+        crate::config::set(&site, Some(dir), true, user).await?;
+        Config::load(&machine.config).map_err(refused)
+    }
+
+    /// Whether the resolver is to be connected without a further question.
+    pub(super) const fn connects(&self) -> bool {
+        self.accepted.connects
+    }
+
+    /// Whether this machine was chosen for the daily backup.
+    pub(super) const fn has_backup(&self) -> bool {
+        self.accepted.backup.is_some()
+    }
+
+    /// Sets up the addresses and the daily backup of the node `name`, and prints the commands of what is left to the user.
+    /// A resolver that `lacks_names` gets no address.
+    ///
+    /// # Errors
+    /// A part is missing. The other parts are set up all the same.
+    pub(super) fn apply(
+        self,
+        machine: &Machine,
+        name: &str,
+        lacks_names: bool,
+        user: &impl User,
+    ) -> Result<(), Failure> {
+        for offer in &self.printed {
+            let site = offer
+                .site
+                .iter()
+                .map(|it| placed(machine, ["config", "set", "site", it.as_str()]));
+            let addresses = offer.addresses.iter().map(|it| add_address(machine, it));
+            let backup = offer.backup.iter().map(|it| schedule(machine, it));
+            let lines = site
+                .chain(addresses)
+                .chain(backup)
+                .map(|it| format!("\n  {}", line(&it)));
+            let (text, lines) = (offer.text(name), lines.collect::<String>());
+            user.note(&format!("{text}To take these over, run:{lines}"));
+        }
+        let mut missing = Vec::new();
+        let addresses = self.accepted.addresses.iter();
+        for words in addresses.map(|it| add_address(machine, it)) {
+            if lacks_names || !run(machine, &words, user) {
+                missing.push(format!("`{}`", line(&words)));
+            }
+        }
+        if let Some(words) = self.accepted.backup.map(|it| schedule(machine, &it)) {
+            if machine.service.is_none() {
+                user.note(&format!(
+                    "When the node runs, schedule its backups:\n  {}",
+                    line(&words)
+                ));
+            } else if !run(machine, &words, user) {
+                missing.push(format!("`{}`", line(&words)));
+            }
+        }
+        if missing.is_empty() {
+            return self.failure.map_or(Ok(()), Err);
+        }
+        let failure = Failure::of(
+            reasons::SETUP,
+            "the node is set up, but has not taken over everything",
+        );
+        Err(failure.hint(format!(
+            "correct the cause, then run {}",
+            missing.join(" and ")
+        )))
+    }
+}
+
+const QUESTION: &str = "Take these over?";
+
+const NOTHING_TAKEN: &str = "the node has joined, and has taken over nothing: `router-hosts doctor` prints the commands for what is missing";
+
+/// The words of a command, with the options that name this machine's node.
+fn placed<const N: usize>(machine: &Machine, words: [&str; N]) -> Vec<String> {
+    let mut words = Vec::from(words.map(str::to_owned));
+    if !machine.is_system {
+        words.extend([
+            "--dir".into(),
+            directory(&machine.config).display().to_string(),
+        ]);
+    }
+    words.extend(machine.service.is_none().then(|| "--no-service".into()));
+    words
+}
+
+fn add_address(machine: &Machine, it: &MachineAddress) -> Vec<String> {
+    let mut words = placed(machine, ["vip", "add", &it.address.to_string()]);
+    let [.., usual_id] = it.address.octets();
+    if it.router_id.get() != usual_id {
+        words.extend(["--router-id".into(), it.router_id.to_string()]);
+    }
+    words.extend(
+        it.ipv6
+            .iter()
+            .flat_map(|ip| ["--ipv6".into(), ip.to_string()]),
+    );
+    words.extend(it.prefer.then(|| "--prefer".into()));
+    words.extend(it.no_upstream_check.then(|| "--no-upstream-check".into()));
+    words
+}
+
+fn schedule(machine: &Machine, it: &Schedule) -> Vec<String> {
+    // A text that begins with a slash is no option.
+    let path = format!("/{}", it.directory.trim_start_matches('/'));
+    let within = format!("{}s", it.within_seconds);
+    let mut words = vec![
+        "backup".into(),
+        "schedule".into(),
+        path,
+        "--within".into(),
+        within,
+    ];
+    words.extend(
+        it.keep
+            .iter()
+            .flat_map(|keep| ["--keep".into(), keep.to_string()]),
+    );
+    if !machine.is_system {
+        words.extend([
+            "--config".into(),
+            machine.client.config().display().to_string(),
+        ]);
+    }
+    words.extend(machine.service.is_none().then(|| "--no-service".into()));
+    words
+}
+
+fn line(words: &[String]) -> String {
+    let words = Vec::from_iter(words.iter().map(|it| shell_word(it)));
+    format!("router-hosts {}", words.join(" "))
+}
+
+/// Runs this program with `words`, shows its warnings and errors, and returns whether it has succeeded.
+fn run(machine: &Machine, words: &[String], user: &impl User) -> bool {
+    user.note(&format!("running {}", line(words)));
+    // The variables of the user may name another cluster.
+    let variables =
+        env::vars_os().filter(|(key, _)| !key.to_string_lossy().starts_with("ROUTER_HOSTS_"));
+    let ended = env::current_exe().and_then(|program| {
+        Command::new(program)
+            .args(words)
+            .args(["--format", "table"])
+            .env_clear()
+            .envs(variables)
+            .env("ROUTER_HOSTS_CONFIG", machine.client.config())
+            .stdin(Stdio::null())
+            .output()
+    });
+    let ended = match ended {
+        Ok(ended) => ended,
+        Err(cause) => {
+            user.tell(&format!("cannot run this program: {cause}\n"));
+            return false;
+        }
+    };
+    // Without a service, the report has the next step.
+    let report = machine.service.is_none().then_some(ended.stdout);
+    let text = [ended.stderr, report.unwrap_or_default()].concat();
+    let text = String::from_utf8_lossy(&text);
+    match ended.status.success() {
+        true => text.lines().for_each(|line| user.note(line)),
+        false => user.tell(&text),
+    }
+    ended.status.success()
+}
