@@ -56,6 +56,27 @@ fn every_acknowledged_host_survives_power_cuts_of_one_node_of_the_leader_and_of_
     );
 }
 
+#[test]
+fn a_node_that_returns_alone_has_a_change_that_was_five_seconds_old() {
+    let _slot = ClusterPermit::take();
+    in_mount_namespace(
+        "power_cut::a_node_that_returns_alone_has_a_change_that_was_five_seconds_old",
+        |dir| {
+            let mut setup = MachineCluster::new(dir);
+            let (cluster, names) = (&setup.cluster, setup.cluster.names());
+            cluster.until_all_at(cluster.via_any().add("nas.lan", "10.0.0.5"));
+            let alone = cluster.others(&cluster.leader()).remove(0);
+            // This time is the guarantee.
+            std::thread::sleep(Duration::from_secs(5));
+            setup.cut(&names);
+            setup.machines.values().for_each(Machine::restart);
+            cluster.restart([&alone]);
+            assert_eq!(cluster.via(&alone).list("local").len(), 1);
+            setup.cluster.stop();
+        },
+    );
+}
+
 /// The nodes that lose power.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum CutTarget {
