@@ -53,7 +53,7 @@ scenario('a new account chooses a password, signs in, and gets the controls of i
   await button(page, 'Sign in').click();
   await row(page, 'seen.access.lan').waitFor();
   const changing = page.getByRole('main').getByRole('button', { name: /New|Add|Undo|Transfer|Select|Invite|Actions for .*lan/ });
-  for (const [view, text] of [['names', 'seen.access.lan'], ['nodes', 'Leader'], ['history', /^Today at/], ['access', 'You are guest']]) {
+  for (const [view, text] of [['names', 'seen.access.lan'], ['nodes', 'Leader'], ['setup', 'If this fails'], ['history', /^Today at/], ['access', 'You are guest']]) {
     await open(page, view);
     await sees(page.getByRole('main'), text);
     assert.deepEqual(await changing.allInnerTexts(), [], view);

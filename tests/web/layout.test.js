@@ -60,7 +60,7 @@ scenario('every view fits each width, in light and dark, without a violation', a
   await button(page, 'Cancel').click();
   const views = [
     ['one name', `host/${id}`, 'What each node answers'], ['failover', 'failover/db.layout.lan', 'Moved to the standby'], ['nodes', 'nodes', 'Voter'],
-    ['history', 'history', 'If you undo|cannot be undone'], ['change', `history/${revision}`, 'changes back'], ['snapshots', 'snapshots', 'If you roll back'],
+    ['setup', 'setup', 'No destination gets alarms'], ['history', 'history', 'If you undo|cannot be undone'], ['change', `history/${revision}`, 'changes back'], ['snapshots', 'snapshots', 'If you roll back'],
     ['access', 'access', 'Download the root'], ['import', 'import', 'Drop a file'],
   ];
   for (const [name, view, text] of views) {

@@ -3,7 +3,27 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
-import { act, button, editStatus, field, link, scenario, screenshot, sees, signIn } from './browser.js';
+import { act, button, editStatus, field, link, row, scenario, screenshot, sees, signIn } from './browser.js';
+import { cli, healing, members } from './cluster.js';
+
+scenario('Setup has the cost of each failure and the commands to copy, and follows the loss of a node', async ({ page }) => {
+  const { leader, followers: [lost] } = await members();
+  await page.context().grantPermissions(['clipboard-read', 'clipboard-write']);
+  await signIn(page, 'setup', leader.name);
+  await sees(page, 'Changes survive the failure of any one node');
+  await sees(row(page, leader.name), 'Continue');
+  const todo = page.getByRole('list', { name: 'To do' }).getByRole('listitem');
+  await button(todo.filter({ hasText: 'No destination gets alarms' }), 'Copy').click();
+  await sees(todo, 'Copied');
+  assert.equal(await page.evaluate(() => navigator.clipboard.readText()), 'router-hosts alarm add URL --summary');
+  await healing(async () => {
+    await cli('chaos', 'kill', lost.name);
+    await sees(page, new RegExp(`^Changes or DNS end if .*${leader.name}`));
+    await sees(page.getByRole('row', { name: new RegExp(`^${lost.name} Down`) }), 'Continue');
+    await sees(row(page, leader.name), /^End$/);
+    await sees(todo.first(), new RegExp(`^${lost.name} (has been unreachable|cannot be reached)`));
+  });
+});
 
 scenario('a destination is added, tested and removed, and a downloaded backup is the last one', async ({ page, allow }) => {
   allow(/status of 400.*destinations/);

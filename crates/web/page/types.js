@@ -62,6 +62,10 @@
  *   destinations?: { name: string, origin: string, after_seconds: number, heartbeat: boolean, error: string | null }[],
  *   backup?: { last: { at: string | null, node: string | null, by: string } | null, unsaved_changes: number, problem: string | null,
  *   schedule: { node: string | null, by: string, directory: string } | null } }} Status
+ * @typedef {'continues' | 'partly' | 'ends' | 'unknown'} Outcome
+ * @typedef {{ critical: string[], has_ended: boolean, todo: { level: string, text: string, command: string | null, on: string[] }[],
+ *   failures: { part: 'node' | 'site' | 'vote_file', name: string, is_down: boolean, changes: Outcome, failover: Outcome | null,
+ *   backups: Outcome | null, dns: { address: string | null, site: string | null, outcome: Outcome }[] }[] }} Doctor
  * @typedef {{ destination: string, node: string, error: string | null }} Delivery
  *
  * @typedef {{ id: string, name: string | null, role: string, created_by: string, ends_at: string | null }} Invitation

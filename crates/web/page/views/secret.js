@@ -1,4 +1,4 @@
-// A text to copy: an invitation, a token, a link that sets a password, or the reservation of an address.
+// A text to copy: a command, an invitation, a token, a link that sets a password, or the reservation of an address.
 
 import { useEffect, useState } from 'preact/hooks';
 import { call } from '../api.js';
@@ -8,15 +8,14 @@ import { html, Icon } from '../ui.js';
 /** @import { Parent } from '../ui.js' */
 
 /** @param {Parent & { title: string, text: string, withQr?: boolean }} props */
-export function Secret({ title, text, withQr, children }) {
+export const Secret = ({ title, text, withQr, children }) => html`
+  <${Dialog} title=${title}><p>${children}</p><${Copy} text=${text} />${withQr && html`<${Qr} text=${text} />`}<//>`;
+
+/** @param {{ text: string }} props */
+export function Copy({ text }) {
   const [label, setLabel] = useState('Copy');
   const copy = () => navigator.clipboard.writeText(text).then(() => setLabel('Copied'), () => setLabel('Select it by hand'));
-  return html`
-    <${Dialog} title=${title}>
-      <p>${children}</p>
-      <div class="secret"><code>${text}</code><button type="button" class="small" aria-live="polite" onClick=${copy}><${Icon} name="copy" />${label}</button></div>
-      ${withQr && html`<${Qr} text=${text} />`}
-    <//>`;
+  return html`<div class="secret"><code>${text}</code><button type="button" class="small" aria-live="polite" onClick=${copy}><${Icon} name="copy" />${label}</button></div>`;
 }
 
 /** @param {{ text: string }} props */

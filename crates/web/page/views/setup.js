@@ -1,21 +1,70 @@
-// Setup: the DNS address, alarms and backups.
+// Setup: what the next failure would cost, what to do about it, and the DNS address, alarms and backups.
 
 import { capital, listed } from '../format.js';
+import { useRead } from '../live.js';
 import { state } from '../state.js';
 import { Card, Head, html, Missing, Prose, State, Table } from '../ui.js';
 import { Alarms, Backups } from './alarms.js';
+import { Copy } from './secret.js';
 
-/** @import { Member } from '../types.js' */
+/** @import { Doctor, Member, Outcome } from '../types.js' */
+/** @import { Tone } from '../ui.js' */
 
 export default function Setup() {
   const { status } = state;
-  if (!status) return html`<section><${Head} title="Setup" /><div class="card"><${Missing} what="the setup" /></div></section>`;
+  /** @type {{ data?: Doctor, error?: Error }} */
+  const { data: doctor, error } = useRead('/doctor', { tick: Math.floor(Date.now() / REFRESH_MS) });
   return html`
-    <section>
-      <${Head} title="Setup" />
-      <${Addresses} nodes=${status.nodes} /><${Alarms} status=${status} /><${Backups} status=${status} />
+    <section class="setup">
+      <${Head} title="Setup" about=${doctor && !error && summary(doctor)} />
+      ${doctor && !error ? html`<${Failures} ...${doctor} /><${ToDo} ...${doctor} />` : html`<div class="card"><${Missing} what="the cost of failures" error=${error} /></div>`}
+      ${status && html`<${Addresses} nodes=${status.nodes} /><${Alarms} status=${status} /><${Backups} status=${status} />`}
     </section>`;
 }
+
+/** @param {Doctor} doctor */
+function summary({ has_ended, critical, failures }) {
+  if (has_ended) return 'Changes or DNS have ended';
+  if (critical.length) return `Changes or DNS end if ${critical.join(' or ')} fails`;
+  const nodes = failures.filter(({ part }) => part === 'node');
+  if (nodes.some(({ changes, dns }) => changes === 'unknown' || dns.some(({ outcome }) => outcome === 'unknown'))) return 'The cost of some failures is unknown';
+  return `${nodes[0]?.dns.length ? 'Changes and DNS' : 'Changes'} survive the failure of any one node`;
+}
+
+/** @param {Doctor} props */
+function Failures({ failures }) {
+  /** Title, the words for `continues` and `ends`, and the outcome in a row. @type {[string, string, string, (cost: Doctor['failures'][number]) => Outcome | null][]} */
+  const all = [['Changes', 'Continue', 'End', (it) => it.changes]];
+  failures[0]?.dns.forEach(({ address, site }, index) => all.push([`DNS${address ? ` at ${address}` : ''}${site ? ` in ${site}` : ''}`, 'Stays', 'Ends', (it) => it.dns[index].outcome]));
+  all.push(['Failover names', 'Move', 'Freeze', (it) => it.failover], ['Backups', 'Continue', 'End', (it) => it.backups]);
+  const columns = all.filter(([, , , outcome]) => failures.some(outcome));
+  const rows = failures.map((cost) => {
+    const label = { node: cost.name, site: `Site ${cost.name}`, vote_file: 'Vote file' }[cost.part];
+    const cells = columns.map(([, continues, ends, of]) => {
+      const outcome = of(cost) ?? 'unknown';
+      return html`<${State} tone=${TONES[outcome]}>${{ continues, ends, partly: 'Some move', unknown: 'Unknown' }[outcome]}<//>`;
+    });
+    return { key: cost.part + cost.name, cells: [html`${label}${cost.is_down && html` <span class="kind deleted">Down</span>`}`, ...cells] };
+  });
+  return html`
+    <${Card} title="If this fails" about=${failures.some((it) => it.is_down) && 'What is down counts as failed in every row.'}>
+      <${Table} columns=${['Part', ...columns.map(([title]) => title)]} rows=${rows} />
+    <//>`;
+}
+
+/** @param {Doctor} props */
+const ToDo = ({ todo }) => html`
+  <${Card} title="To do" about=${!todo.length && 'Nothing.'}>
+    ${todo.length > 0 && html`
+      <ul class="problems" aria-label="To do">${todo.map(({ level, text, command, on }) => html`
+        <li key=${text}><${State} tone=${TONES[level]} />
+          <div>
+            ${level === 'suggestion' && html`<span class="kind">Optional</span> `}<${Prose} text=${text} />${on.length > 0 && ` Run on ${listed(on)}:`}
+            ${command && html`<${Copy} text=${command} />`}
+          </div>
+        </li>`)}
+      </ul>`}
+  <//>`;
 
 /** @param {{ nodes: Member[] }} props */
 function Addresses({ nodes }) {
@@ -32,3 +81,9 @@ function Addresses({ nodes }) {
       ${rows.length > 0 && html`<${Table} columns=${['Address', 'Node', 'Interface', 'Rank', 'State']} long="State" rows=${rows} />`}
     <//>`;
 }
+
+/** @type {Record<string, Tone>} */
+const TONES = { continues: 'ok', partly: 'warn', ends: 'bad', unknown: 'wait', problem: 'bad', warning: 'warn', risk: 'warn', suggestion: 'wait' };
+
+/** The page renders with each status, and then reads the costs again if they are this old. */
+const REFRESH_MS = 4000;
