@@ -42,7 +42,10 @@ fn the_printed_commands_end_the_risks() {
         return;
     };
     let first = node(&switch, 11, None);
-    first.fails("router-hosts doctor", &["AT_RISK", "end if n11 fails"]);
+    first.fails(
+        "router-hosts doctor -f json",
+        &["AT_RISK", "end if n11 fails"],
+    );
     first.run(&command(&first, "dns connect"));
     first
         .run("router-hosts vip add 192.168.1.53 --router-id 7 --ipv6 fd00::53 --no-upstream-check");
@@ -101,6 +104,8 @@ fn a_setting_restarts_the_node_and_a_failed_start_restores_the_file() {
 
     second.restarts();
     second.run("router-hosts config unset site --no-service");
+    second.run("router-hosts config set address 192.168.1.99 --forwarded --dir /etc/router-hosts");
+    assert!(text().contains("advertise = \"192.168.1.99:50051\""));
     assert_eq!(second.restarts(), "");
     second.run(
         "ip address del 192.168.1.12/24 dev eth0; ip address add 192.168.1.22/24 dev eth0

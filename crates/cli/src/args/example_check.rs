@@ -134,7 +134,7 @@ fn unknown_commands_and_flags_are_found() {
             None,
         ),
         ("`router-hosts completion SHELL`", None),
-        ("`router-hosts doctor`", Some("no command doctor")),
+        ("`router-hosts repair`", Some("no command repair")),
         ("`router-hosts host list --tags`", Some("no flag --tags")),
         (
             "```sh\nrouter-hosts host purge\n```\n",

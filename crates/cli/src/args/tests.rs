@@ -178,12 +178,6 @@ fn texts_below(directory: &Path) -> String {
 }
 
 #[test]
-fn help_lists_only_existing_commands() {
-    let help = Cli::command().render_long_help().to_string();
-    assert!(!help.contains("  doctor "), "{help}");
-}
-
-#[test]
 fn hints_name_existing_commands_and_flags() {
     for row in reports::failure::reasons::all() {
         let hint = row.hint();

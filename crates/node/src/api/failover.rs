@@ -209,7 +209,7 @@ impl FailoverApi {
             return Ok(());
         }
         let message = format!(
-            "no node has the site {site}: correct the name, or set `site` in the table [node] and restart the node"
+            "no node has the site {site}: correct the name, or run `router-hosts config set site {site}` on its nodes"
         );
         Err(grpc_status::refused(
             Code::FailedPrecondition,

@@ -10,7 +10,7 @@ pub(super) fn all(
     groups: &[DnsGroup<'_>],
 ) -> Vec<Advice> {
     let problems = status.problems.iter().filter(|it| !is_repeated(it));
-    let mut all: Vec<_> = problems.map(|it| problem(status, it)).collect();
+    let mut all: Vec<_> = problems.map(|it| problem(status, groups, it)).collect();
     all.extend(vote(status));
     all.extend(resolvers(machines));
     all.extend(groups.iter().filter_map(|it| address(status, machines, it)));
@@ -52,16 +52,22 @@ fn is_repeated(ListedProblem { text, degrades, .. }: &ListedProblem) -> bool {
     !degrades && (is_alone || text.starts_with("no resolver is checked on "))
 }
 
-/// The text of an alarm has the next step, so it replaces the sentence of its problem.
-fn problem(status: &Status, problem: &ListedProblem) -> Advice {
+/// The text of an alarm has the next step, so it replaces the sentence of its problem. A `vip add` in it gets its options.
+fn problem(status: &Status, groups: &[DnsGroup<'_>], problem: &ListedProblem) -> Advice {
     let mut alarms = status.alarms.iter();
     let alarm = alarms.find(|it| Some(&it.id) == problem.alarm.as_ref());
+    let mut text = alarm.map_or(&problem.text, |it| &it.text).clone();
+    for (group, address) in groups.iter().filter_map(|it| Some((it, it.address?))) {
+        let options = options(status, group, address);
+        let words = format!("vip add {address}");
+        text = text.replace(&format!("{words}`"), &format!("{words}{options}`"));
+    }
     Advice {
         level: match problem.degrades {
             true => Level::Problem,
             false => Level::Warning,
         },
-        text: alarm.map_or(&problem.text, |it| &it.text).clone(),
+        text,
         command: None,
         on: Vec::new(),
     }
@@ -123,31 +129,34 @@ fn address(status: &Status, machines: &[Machine<'_>], group: &DnsGroup<'_>) -> O
         ),
         (_, true) => return None,
     };
-    Some(advice(level, &text, &add(status, group, address), &lacking))
+    let options = options(status, group, address);
+    let command = format!("sudo router-hosts vip add {address}{options}");
+    Some(advice(level, &text, &command, &lacking))
 }
 
-/// `vip add` with the options of the other machines. `--prefer` is left out: it is a property of one machine. Until a
-/// machine has a row, only its second address is known; `vip add` then names the id of VRRP itself.
-fn add(status: &Status, group: &DnsGroup<'_>, address: &str) -> String {
-    let is_member = |id| group.machines.iter().any(|it| it.node.id == id);
+/// The options of `vip add` on the machines of `group`, or on its former ones. `--prefer` is left out: it is a property of
+/// one machine. Until a machine has a row, only its second address is known; `vip add` then names the id of VRRP itself.
+fn options(status: &Status, group: &DnsGroup<'_>, address: &str) -> String {
+    let is_member =
+        |id| group.machines.is_empty() || group.machines.iter().any(|it| it.node.id == id);
     let rows = status.machines.iter().filter(|it| is_member(it.node));
     let mut stored = rows.flat_map(|it| &it.addresses);
     let stored = stored.find(|it| it.address == address);
     let reported = group.machines.iter().flat_map(|it| &it.node.vips);
     let mut reported = reported.filter(|it| it.address == address);
     let ipv6 = reported.next().map(|it| &it.ipv6);
-    let mut command = format!("sudo router-hosts vip add {address}");
+    let mut options = String::new();
     if let Some(Some(ipv6)) = ipv6.or(stored.map(|it| &it.ipv6)) {
-        command += &format!(" --ipv6 {ipv6}");
+        options += &format!(" --ipv6 {ipv6}");
     }
     let is_default = |id: u32| address.ends_with(&format!(".{id}"));
     if let Some(id) = stored.map(|it| it.router_id).filter(|id| !is_default(*id)) {
-        command += &format!(" --router-id {id}");
+        options += &format!(" --router-id {id}");
     }
     if stored.is_some_and(|it| it.no_upstream_check) {
-        command += " --no-upstream-check";
+        options += " --no-upstream-check";
     }
-    command
+    options
 }
 
 fn advice(level: Level, text: &str, command: &str, on: &[&Machine<'_>]) -> Advice {

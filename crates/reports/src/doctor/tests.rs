@@ -258,7 +258,14 @@ fn an_address_that_only_a_former_box_had_has_ended() {
         vacant: true,
         ..row("d", None)
     }];
+    status.problems = vec![ListedProblem {
+        text: format!("run `router-hosts vip add {VIP}`"),
+        degrades: true,
+        alarm: None,
+    }];
     let doctor = doctor(&status);
+    let options = "53 --ipv6 fd00::53 --router-id 7 --no-upstream-check`";
+    assert!(doctor.todo[0].text.ends_with(options), "{doctor:?}");
     assert_eq!(cells(&doctor)[1], "a,continue,ends,stays,end");
     assert_eq!(
         doctor.danger().unwrap(),

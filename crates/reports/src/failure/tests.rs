@@ -220,6 +220,7 @@ const OWN: &[(FailureReason, &str, u8, &str)] = &[
     (r::MALFORMED_ANSWER, "MALFORMED_ANSWER", 1, "version"),
     (r::UNKNOWN_SUFFIX, "INVALID_ARGUMENT", 2, "--to"),
     (r::UNHEALTHY, "UNHEALTHY", 1, "cluster status"),
+    (r::AT_RISK, "AT_RISK", 1, "to do"),
     (r::NO_HEALTH_PORT, "UNAVAILABLE", 5, "--address"),
     (r::RESOLVER_SILENT, "UNAVAILABLE", 5, "listens"),
     (r::OUTPUT, "OUTPUT", 1, "space"),
@@ -264,6 +265,7 @@ const JOINING: &[(FailureReason, &str, u8, &str)] = &[
     (r::NOT_DELIVERED, "NOT_DELIVERED", 1, "alarm test"),
     (r::VIP_IN_USE, "VIP_IN_USE", 3, "DHCP"),
     (r::VIP, "VIP", 1, ""),
+    (r::NOT_SET, "NOT_SET", 1, "log of the node"),
     (r::NO_RESOLVER, "NO_RESOLVER", 4, "install dnsmasq"),
     (r::RESOLVER_MANUAL, "RESOLVER_MANUAL", 1, ""),
     (

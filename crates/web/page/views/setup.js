@@ -48,7 +48,7 @@ function Failures({ failures }) {
   });
   return html`
     <${Card} title="If this fails" about=${failures.some((it) => it.is_down) && 'What is down counts as failed in every row.'}>
-      <${Table} columns=${['Part', ...columns.map(([title]) => title)]} rows=${rows} />
+      <div class="costs"><${Table} columns=${['Part', ...columns.map(([title]) => title)]} rows=${rows} /></div>
     <//>`;
 }
 
