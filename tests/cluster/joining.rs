@@ -30,6 +30,7 @@ use crate::support::{
 mod former;
 mod leaving;
 mod page;
+mod receivers;
 mod recovery;
 mod restore;
 mod rotation;

@@ -14,6 +14,7 @@ mod url;
 
 pub use hooks::{AlarmHook, test_hook};
 pub(crate) use request::{ATTEMPT_TIME, Courier};
+pub use request::{Undelivered, judge_reply};
 pub(crate) use text_file::TextFile;
 pub use url::Url;
 
@@ -24,7 +25,7 @@ use futures::future::{join, join_all};
 use futures::stream::FuturesUnordered;
 use hosts::trust::Destination;
 use monitoring::Handles;
-use monitoring::alarms::destinations::{Due, body, test_message};
+use monitoring::alarms::destinations::{Due, test_message};
 use monitoring::alarms::notes::NOTES_BYTES_MAX;
 use monitoring::alarms::{Message, Next, Outlook, SharedNotes};
 use proto::cluster::Delivery;
@@ -130,9 +131,14 @@ impl Alarms {
     async fn send_due(&self, destination: &Destination) {
         let (mut outlook, mut notes) = (self.outlook.clone(), self.notes.subscribe());
         let (mut due, mut has_fetched) = (Due::new(destination), false);
+        // The end of the pause that the destination has asked for.
+        let mut not_before = Instant::now();
         loop {
             let seen = outlook.borrow_and_update().clone();
-            let next = due.next(&seen, &notes.borrow_and_update(), Instant::now());
+            let next = match due.next(&seen, &notes.borrow_and_update(), Instant::now()) {
+                Next::Send(_) if Instant::now() < not_before => Next::WaitUntil(not_before),
+                next => next,
+            };
             let are_notes_fresh = std::mem::take(&mut has_fetched);
             match next {
                 // Another node may have sent the message since the last poll.
@@ -142,9 +148,13 @@ impl Alarms {
                 }
                 Next::Send(_) if !self.has(destination) => sleep(Duration::from_secs(1)).await,
                 Next::Send(post) => {
-                    let is_sent = self.send(destination, &post.message).await.is_ok();
+                    let sent = self.send(destination, &post.message).await;
+                    let is_sent = sent.is_ok();
+                    if let Err(refusal) = sent {
+                        not_before = Instant::now() + refusal.retry_after;
+                    }
                     if is_sent && let Some((key, note)) = due.receipt(&post) {
-                        self.notes.raise(&key, &note);
+                        self.notes.raise(&key, &note.at(self.handles.clock.now()));
                     }
                     due.tried(&post, is_sent, &notes.borrow(), Instant::now());
                 }
@@ -171,22 +181,22 @@ impl Alarms {
             Delivery {
                 destination: it.name.clone(),
                 node: node.clone(),
-                error: sent.err().unwrap_or_default(),
+                error: sent.err().map(|it| it.cause).unwrap_or_default(),
             }
         });
         join_all(tests).await
     }
 
-    async fn send(&self, destination: &Destination, message: &Message) -> Result<(), String> {
+    async fn send(&self, destination: &Destination, message: &Message) -> Result<(), Undelivered> {
         let (name, now) = (&destination.name, self.handles.tls.borrow().now());
-        let body = body(message, &self.handles.members.own.name);
-        let sent = self.courier.post(destination, &body, now).await;
+        let sender = &self.handles.members.own.name;
+        let sent = self.courier.post(destination, message, sender, now).await;
         match &sent {
             Ok(()) => {
                 tracing::debug!(destination = name, alarm = message.alarm.kind, "delivered");
                 self.forget_error(name);
             }
-            Err(cause) => self.errors.send_modify(|errors| {
+            Err(Undelivered { cause, .. }) => self.errors.send_modify(|errors| {
                 if errors.insert(name.clone(), cause.clone()).as_ref() != Some(cause) {
                     tracing::warn!(destination = name, cause, "cannot send to a destination");
                 }

@@ -1,7 +1,9 @@
 //! The beginning of the response to an HTTP probe: the result does not depend on how the bytes arrive, and only a
 //! status line has a code. The same bytes as the notes of another node: merging them again changes nothing.
+//! As the reply of a destination, they ask for a pause of an hour at most.
 
 use monitoring::alarms::notes::Notes;
+use node::alarms::judge_reply;
 use node::probes::{StatusLine, status_line};
 
 /// Reads the input as a whole, and each of its first prefixes.
@@ -10,6 +12,8 @@ pub fn run(bytes: &[u8]) {
     notes.merge(&String::from_utf8_lossy(bytes), &|_| true);
     copy.merge(&notes.to_string(), &|_| true);
     assert_eq!(notes, copy);
+    let refusal = judge_reply(429, bytes, hosts::Timestamp::default()).unwrap_err();
+    assert!(refusal.retry_after.as_secs() <= 3600);
     let whole = status_line(bytes);
     let prefixes = (0..=bytes.len().min(64)).filter_map(|length| bytes.get(..length));
     for prefix in prefixes {

@@ -273,19 +273,6 @@ pub fn test_message(node: &str, is_heartbeat: bool) -> Message {
     Message::without_problem(kind, node, text)
 }
 
-/// The JSON of a request, one for all services: each reads one of `text`, `message` and `content`.
-pub fn body(message: &Message, sender: &str) -> String {
-    let (OpenAlarm { id, kind, node, .. }, state) = (&message.alarm, message.state());
-    let text = message.text();
-    let text = text.get(..text.floor_char_boundary(TEXT_BYTES_MAX));
-    let node = if node.is_empty() { sender } else { node };
-    let body = serde_json::json!({
-        "alarm": kind, "state": state, "node": node, "id": id, "sender": sender,
-        "title": format!("{kind} {state}"), "text": text, "message": text, "content": text,
-    });
-    body.to_string()
-}
-
 /// How the keys of the notes about a destination begin. The id of an alarm follows.
 pub(super) fn note_prefix(destination: &Destination) -> String {
     format!("{SENT}{} ", destination.key())
@@ -298,9 +285,6 @@ const HEARTBEAT_INTERVAL: Duration = Duration::from_mins(5);
 
 /// The most open alarms about names of a destination without `summary`: they take a minute to send.
 const NAMES_MAX: usize = 60;
-
-/// Three copies of the text fit into the 4 KiB that ntfy takes as a message.
-const TEXT_BYTES_MAX: usize = 1000;
 
 #[cfg(test)]
 pub(super) mod tests;

@@ -22,9 +22,18 @@ pub struct Note {
 }
 
 impl Note {
-    /// Whether an alarm or a failure has begun and not ended. The beginning and the end each raise the counter by one.
+    /// Whether an alarm or a failure has begun and not ended. The beginning and the end each raise the counter.
     pub(crate) const fn is_open(&self) -> bool {
         self.counter % 2 == 1
+    }
+
+    /// The same note for a message that was delivered at `time`. Nodes that are cut off from each other count apart, and the
+    /// note of the later message must win. A clock that is behind lowers no counter.
+    #[must_use]
+    pub fn at(mut self, time: hosts::Timestamp) -> Self {
+        let by_time = time.as_millis().saturating_mul(2) | u64::from(self.is_open());
+        self.counter = self.counter.max(by_time);
+        self
     }
 
     /// How much the note with this key is worth. The text of an ended alarm is its number among all ends.

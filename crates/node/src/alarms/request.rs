@@ -1,4 +1,10 @@
-//! One request to a destination. It follows no redirect, uses no proxy, and reads only the status code.
+//! One request to a destination. It follows no redirect, and uses no proxy.
+
+mod body;
+mod reply;
+mod trust;
+
+pub use reply::{Undelivered, judge_reply};
 
 use super::Url;
 use crate::config::is_metadata;
@@ -6,21 +12,15 @@ use crate::probes::ask;
 use cluster::network::{Io, Network};
 use hosts::Timestamp;
 use hosts::trust::Destination;
+use monitoring::alarms::Message;
 use proto::happy_eyeballs;
 use raft_store::blocking::run_blocking;
 use raft_store::disk::Work;
-use rustls::crypto::ring;
-use rustls::time_provider::TimeProvider;
-use rustls::{ClientConfig, RootCertStore};
-use rustls_pki_types::pem::PemObject as _;
-use rustls_pki_types::{CertificateDer, ServerName, UnixTime};
-use std::env;
+use rustls_pki_types::ServerName;
 use std::net::{IpAddr, SocketAddr};
-use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::time::timeout;
-use tokio_rustls::TlsConnector;
+use tokio::time::{Instant, timeout_at};
 
 /// Makes the requests of a node.
 #[derive(Debug)]
@@ -34,9 +34,6 @@ pub(crate) struct Courier {
 
 /// The time for one attempt.
 pub(crate) const ATTEMPT_TIME: Duration = Duration::from_secs(10);
-
-/// The bundles of root certificates: of Debian and OpenWrt, and of others.
-const ROOTS: [&str; 2] = ["/etc/ssl/certs/ca-certificates.crt", "/etc/ssl/cert.pem"];
 
 const ONLY_LOOPBACK: &str = "a node with a loopback address sends only to loopback";
 
@@ -87,104 +84,65 @@ impl Courier {
 
     /// Looks up the host of `destination`, so that the cache has it.
     pub(super) async fn warm_up(&self, destination: &Destination) {
-        if let Ok(url) = destination.url.0.parse()
+        if let Ok(url) = Url::stored(&destination.url.0)
             && let Err(cause) = self.addresses(&url).await
         {
             tracing::debug!(destination = destination.name, cause, "no address");
         }
     }
 
-    /// Sends `body`. Certificates are checked against the time `now`.
+    /// Sends `message` as the node `sender`. Certificates are checked against the time `now`.
     ///
     /// # Errors
-    /// Why the destination has not answered with a status of 200 to 299.
+    /// The destination has not confirmed the delivery.
     pub(super) async fn post(
         &self,
         destination: &Destination,
-        body: &str,
+        message: &Message,
+        sender: &str,
         now: Timestamp,
-    ) -> Result<(), String> {
-        let url: Url = destination.url.0.parse()?;
+    ) -> Result<(), Undelivered> {
+        let url = Url::stored(&destination.url.0).map_err(str::to_owned)?;
+        let request = url.request(&body::body(message, sender, &url));
         let attempt = async {
-            let addresses: Vec<_> = self
-                .addresses(&url)
-                .await?
-                .iter()
-                .map(ToString::to_string)
-                .collect();
-            let connected =
-                happy_eyeballs::first(addresses.iter().map(|it| self.network.connect(it))).await;
-            let mut stream = connected.map_err(|cause| {
-                format!(
-                    "cannot connect: {}",
-                    cause.map_or_else(|| "no address".to_owned(), |it| it.to_string())
-                )
-            })?;
-            if url.is_tls {
-                stream = Box::pin(self.handshake(stream, &url, now)).await?;
-            }
-            match ask(stream, &url.request(body)).await {
-                Ok(200..300) => Ok(()),
-                Ok(status @ 300..400) => Err(format!(
-                    "status {status}: redirects are not followed, so use the final URL"
-                )),
-                Ok(status) => Err(format!("status {status}")),
-                Err(fault) => Err(format!("no HTTP response ({})", fault.as_str())),
-            }
+            let mut stream = self.connect(&url, now).await?;
+            let answer = ask(&mut stream, &request).await;
+            let answer = answer.map_err(|fault| format!("no HTTP response ({})", fault.as_str()));
+            answer.map(|answer| (stream, answer))
         };
-        let late = |_| Err(format!("no answer within {ATTEMPT_TIME:?}"));
-        timeout(ATTEMPT_TIME, attempt).await.unwrap_or_else(late)
+        let deadline = Instant::now() + ATTEMPT_TIME;
+        let late = |_| format!("no answer within {ATTEMPT_TIME:?}");
+        let (stream, (status, mut reply)) = timeout_at(deadline, attempt).await.map_err(late)??;
+        reply::read_rest(stream, &mut reply, deadline).await;
+        judge_reply(status, &reply, now)
+    }
+
+    async fn connect(&self, url: &Url, now: Timestamp) -> Result<Io, String> {
+        let addresses = self.addresses(url).await?;
+        let addresses: Vec<_> = addresses.iter().map(ToString::to_string).collect();
+        let attempts = addresses.iter().map(|it| self.network.connect(it));
+        let stream = happy_eyeballs::first(attempts).await.map_err(|cause| {
+            let cause = cause.map_or_else(|| "no address".to_owned(), |it| it.to_string());
+            format!("cannot connect: {cause}")
+        })?;
+        match url.is_tls {
+            true => Box::pin(self.handshake(stream, url, now)).await,
+            false => Ok(stream),
+        }
     }
 
     async fn handshake(&self, stream: Io, url: &Url, now: Timestamp) -> Result<Io, String> {
-        let roots = run_blocking(self.work, roots)
-            .await
-            .map_err(|cause| cause.to_string())?;
-        if roots.is_empty() {
+        let trusted = run_blocking(self.work, trust::read_trusted).await;
+        let trusted = trusted.map_err(|cause| cause.to_string())?;
+        if trusted.is_empty() {
             return Err(
                 "no root certificates: install ca-certificates, on OpenWrt ca-bundle".to_owned(),
             );
         }
-        let config = ClientConfig::builder_with_details(
-            Arc::new(ring::default_provider()),
-            Arc::new(Now(now)),
-        )
-        .with_safe_default_protocol_versions()
-        .expect("ring has cipher suites for both versions")
-        .with_root_certificates(roots)
-        .with_no_client_auth();
         let name =
             ServerName::try_from(url.bare_host().to_owned()).map_err(|cause| cause.to_string())?;
-        let connected = TlsConnector::from(Arc::new(config))
-            .connect(name, stream)
-            .await;
-        Ok(Box::new(
-            connected.map_err(|cause| format!("TLS failed: {cause}"))?,
-        ))
-    }
-}
-
-/// The root certificates of this machine. They are read for each attempt, so they need no memory in between.
-fn roots() -> RootCertStore {
-    let paths = env::var_os("SSL_CERT_FILE")
-        .map(PathBuf::from)
-        .into_iter()
-        .chain(ROOTS.map(PathBuf::from));
-    let mut files = paths.filter_map(|path| CertificateDer::pem_file_iter(path).ok());
-    let mut roots = RootCertStore::empty();
-    roots.add_parsable_certificates(files.next().into_iter().flatten().map_while(Result::ok));
-    roots
-}
-
-/// The time of the node, which is never before that of its cluster (ADR 28).
-#[derive(Debug)]
-struct Now(Timestamp);
-
-impl TimeProvider for Now {
-    fn current_time(&self) -> Option<UnixTime> {
-        Some(UnixTime::since_unix_epoch(Duration::from_millis(
-            self.0.as_millis(),
-        )))
+        let connected = trust::connector(trusted, now).connect(name, stream).await;
+        Ok(Box::new(connected.map_err(|cause| trust::explain(&cause))?))
     }
 }
 

@@ -2,6 +2,7 @@
 
 use data_encoding::BASE64;
 use percent_encoding::percent_decode_str;
+use std::net::{IpAddr, SocketAddr};
 use std::str::FromStr;
 use tonic::codegen::http::Uri;
 
@@ -20,28 +21,53 @@ pub struct Url {
 /// Longer than the URLs of all known services.
 const URL_BYTES_MAX: usize = 2048;
 
+const UNCLEAR_HOST: &str = "it is unclear where its host begins: in a user name or password, write # as %23, / as %2F, \
+                            ? as %3F and @ as %40; after the host, write @ as %40";
+
+/// Reads a new URL. One whose host may be a part of a password is rejected.
 impl FromStr for Url {
     type Err = &'static str;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
+        let (authority, rest) = split_authority(text.split_once("://").unwrap_or_default().1);
+        // `ada:4711/x@HOST` also has the form `HOST:PORT/PATH`.
+        let is_address = authority.parse::<SocketAddr>().is_ok()
+            || authority.trim_matches(['[', ']']).parse::<IpAddr>().is_ok();
+        let is_domain = authority.contains('.') && !authority.contains([':', '@']);
+        match rest.contains('@') && !is_address && !is_domain {
+            true => Err(UNCLEAR_HOST),
+            false => Self::stored(text),
+        }
+    }
+}
+
+/// Divides what follows `://` at the end of the authority (RFC 3986, 3.2).
+fn split_authority(text: &str) -> (&str, &str) {
+    text.split_at(text.find(['/', '?', '#']).unwrap_or(text.len()))
+}
+
+impl Url {
+    /// Reads the URL of an existing destination. Version 0.3 has accepted any `@` after the host.
+    pub(super) fn stored(text: &str) -> Result<Self, &'static str> {
         if text.len() > URL_BYTES_MAX {
             return Err("it has more than 2,048 characters");
         }
         if !text.bytes().all(|byte| byte.is_ascii_graphic()) {
             return Err("it has a blank, a line break or a letter outside of ASCII");
         }
-        let scheme = text
-            .split_once("://")
-            .map(|(it, _)| it.to_ascii_lowercase());
-        let (is_tls, usual_port) = match scheme.as_deref() {
-            Some("https") => (true, 443),
-            Some("http") => (false, 80),
+        let (scheme, rest) = text.split_once("://").unwrap_or_default();
+        let (is_tls, usual_port) = match &*scheme.to_ascii_lowercase() {
+            "https" => (true, 443),
+            "http" => (false, 80),
             _ => return Err("it does not begin with https:// or http://"),
         };
-        let uri: Uri = text.parse().map_err(|_| "it is malformed")?;
+        // `Uri` would reject a password with a character such as `^` or `[`.
+        let credentials = split_authority(rest).0.rsplit_once('@').map(|(it, _)| it);
+        let (_, rest) = rest.split_at(credentials.map_or(0, |it| it.len() + 1));
+        let uri = format!("{scheme}://{rest}").parse::<Uri>();
+        let uri = uri.map_err(|_| "it is malformed")?;
         let authority = uri.authority().filter(|it| !it.host().is_empty());
         let authority = authority.ok_or("it has no host")?;
-        let credentials = authority.as_str().rsplit_once('@').map(|(it, _)| it);
         let port = match authority.port_u16() {
             Some(port @ 1..) => port,
             None if authority.as_str().ends_with(authority.host()) => usual_port,
@@ -56,9 +82,7 @@ impl FromStr for Url {
             credentials: credentials.map(str::to_owned),
         })
     }
-}
 
-impl Url {
     /// Scheme, host and port.
     pub fn origin(&self) -> String {
         format!(
@@ -76,6 +100,12 @@ impl Url {
     /// The host, without the brackets of an IPv6 address.
     pub(crate) fn bare_host(&self) -> &str {
         self.host.trim_matches(['[', ']'])
+    }
+
+    /// Whether it has the form `…/message?token=…`.
+    pub(super) fn is_gotify(&self) -> bool {
+        let (path, query) = self.target.split_once('?').unwrap_or_default();
+        path.ends_with("/message") && query.split('&').any(|it| it.starts_with("token="))
     }
 
     fn authority(&self) -> String {
@@ -132,6 +162,40 @@ mod tests {
             url.request("")
                 .starts_with("POST /?x HTTP/1.1\r\nHost: [fd00::1]\r\n")
         );
+    }
+
+    #[test]
+    fn a_password_is_sent_as_it_is_or_rejected_with_advice() {
+        for start in ["4711", "abc", "a@b.example", ""] {
+            for sign in ('!'..='~').filter(char::is_ascii_punctuation) {
+                let credentials = format!("ada.l:{start}{sign}x");
+                match format!("http://{credentials}@push.example/t").parse::<Url>() {
+                    Ok(url) => {
+                        assert_eq!(url.origin(), "http://push.example");
+                        let header = format!("Basic {}\r\n", BASE64.encode(credentials.as_bytes()));
+                        assert!(url.request("").contains(&header), "{credentials}");
+                    }
+                    Err(error) => assert_eq!((error, "#/?".contains(sign)), (UNCLEAR_HOST, true)),
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn an_at_sign_may_follow_what_can_only_be_a_host() {
+        for origin in [
+            "https://a.example",
+            "http://10.0.0.7:81",
+            "http://[fd00::1]",
+        ] {
+            let url: Url = format!("{origin}/bot1:A/send?chat_id=@home")
+                .parse()
+                .unwrap();
+            assert_eq!(url.origin(), origin);
+        }
+        let unclear = "http://nas:81/to/a@b.example";
+        assert_eq!(unclear.parse::<Url>().err(), Some(UNCLEAR_HOST));
+        assert_eq!(Url::stored(unclear).unwrap().origin(), "http://nas:81");
     }
 
     #[test]

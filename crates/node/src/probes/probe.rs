@@ -1,7 +1,7 @@
 //! One probe of a target: a TCP connection, and for HTTP and HTTPS a request and the status code of its response.
 //!
 //! A probe connects only to the address of its target, and only if `[checks] allow` has it. It follows no redirect,
-//! and only the status code of a response leaves this module.
+//! and uses only the status code of a response.
 
 use super::any_certificate;
 use crate::config::AllowedNetworks;
@@ -67,14 +67,14 @@ impl Permitted<'_> {
     async fn exchange(&self) -> Result<(), Fault> {
         let Target { address, probe, .. } = &self.target;
         let socket = SocketAddr::new(address.ip(), probe.port()).to_string();
-        let stream = self.prober.network.connect(&socket).await.map_err(fault)?;
-        let status = match probe {
+        let mut stream = self.prober.network.connect(&socket).await.map_err(fault)?;
+        let (status, _) = match probe {
             Probe::Tcp { .. } => return Ok(()),
-            Probe::Http { path, .. } => ask(stream, &self.request(path, HTTP_PORT)).await?,
+            Probe::Http { path, .. } => ask(&mut stream, &self.request(path, HTTP_PORT)).await?,
             Probe::Https { path, .. } => {
                 // Boxed: the state of a handshake would enlarge the futures of all other probes.
-                let stream = Box::pin(self.handshake(stream)).await?;
-                ask(stream, &self.request(path, HTTPS_PORT)).await?
+                let mut stream = Box::pin(self.handshake(stream)).await?;
+                ask(&mut stream, &self.request(path, HTTPS_PORT)).await?
             }
         };
         self.status.store(status, Relaxed);
@@ -111,8 +111,9 @@ impl Permitted<'_> {
     }
 }
 
-/// Sends `request`, and returns the status code of the response. Interim responses are skipped (RFC 9110, 15.2).
-pub(crate) async fn ask(mut stream: Io, request: &str) -> Result<u16, Fault> {
+/// Sends `request`, and returns the status code of the response with the bytes that were read of it. Interim responses
+/// are skipped (RFC 9110, 15.2).
+pub(crate) async fn ask(stream: &mut Io, request: &str) -> Result<(u16, Vec<u8>), Fault> {
     stream.write_all(request.as_bytes()).await.map_err(fault)?;
     stream.flush().await.map_err(fault)?;
     let (mut response, mut received) = (Vec::with_capacity(RESPONSE_BYTES), 0);
@@ -125,7 +126,7 @@ pub(crate) async fn ask(mut stream: Io, request: &str) -> Result<u16, Fault> {
                     continue;
                 }
             }
-            StatusLine::Code(code) => return Ok(code),
+            StatusLine::Code(code) => return Ok((code, response)),
             StatusLine::Invalid => return Err(Fault::NotHttp),
         }
         received += match stream.read_buf(&mut response).await.map_err(fault)? {

@@ -4,6 +4,7 @@ use super::*;
 use cluster::network::Listener;
 use futures::future::{BoxFuture, join};
 use hosts::trust::SecretUrl;
+use monitoring::alarms::destinations::test_message;
 use parking_lot::Mutex;
 use std::io;
 use tokio::io::{AsyncWriteExt as _, DuplexStream, duplex};
@@ -71,11 +72,10 @@ async fn post(
         tokio::time::sleep(2 * ATTEMPT_TIME).await;
         Some(address)
     };
-    join(
-        courier.post(&destination, "{}", Timestamp::default()),
-        serve,
-    )
-    .await
+    let message = test_message("n1", false);
+    let sent = courier.post(&destination, &message, "n1", Timestamp::default());
+    let (sent, called) = join(sent, serve).await;
+    (sent.map_err(|it| it.cause), called)
 }
 
 const OK: &str = "HTTP/1.1 204 No Content\r\n\r\n";
@@ -137,7 +137,7 @@ async fn only_a_status_of_success_counts_and_no_error_has_the_path() {
             "HTTP/1.1 302 Found\r\nLocation: http://192.0.2.8/\r\n\r\n",
             "status 302: redirects are not followed, so use the final URL",
         ),
-        ("HTTP/1.1 404 /secret\r\n\r\n", "status 404"),
+        ("HTTP/1.1 500 /secret\r\n\r\n/secret", "status 500"),
         (
             "HTTP/1.1 100 Continue\r\n\r\n",
             "no HTTP response (not_http)",
@@ -147,5 +147,51 @@ async fn only_a_status_of_success_counts_and_no_error_has_the_path() {
     ] {
         let (result, _) = post("http://192.0.2.7/secret", &[], false, response).await;
         assert_eq!(result, Err(error.to_owned()));
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_rest_of_a_reply_may_come_late_or_never() {
+    let (near, mut far) = duplex(4096);
+    let mut reply = b"HTTP/1.1 200 OK\r\n".to_vec();
+    let serve = async {
+        tokio::time::sleep(Duration::from_secs(1)).await;
+        let rest = b"Transfer-Encoding: chunked\r\n\r\ne\r\nOK (not found)\r\n0\r\n\r\n";
+        far.write_all(rest).await.unwrap();
+    };
+    let deadline = Instant::now() + ATTEMPT_TIME;
+    join(
+        reply::read_rest(Box::new(near), &mut reply, deadline),
+        serve,
+    )
+    .await;
+    assert!(Instant::now() < deadline);
+    let refusal = judge_reply(200, &reply, Timestamp::default()).unwrap_err();
+    assert!(refusal.cause.contains("no such check"), "{refusal:?}");
+}
+
+#[test]
+fn a_refusal_has_a_hint_and_the_time_that_the_service_asks_for() {
+    let now = Timestamp::from_millis(60_000);
+    for (status, header, hint, seconds) in [
+        (400, "X: 1", "topic", 0),
+        (401, "X: 1", ":TOKEN@HOST", 0),
+        (403, "X: 1", "permit", 0),
+        (404, "Retry-After: soon", "path", 0),
+        (429, "retry-after: 90", "--summary", 90),
+        (429, "Retry-After: 86400", "--summary", 3600),
+        (
+            503,
+            "Retry-After: Thu, 01 Jan 1970 00:03:00 GMT",
+            "503",
+            120,
+        ),
+        (503, "Retry-After: Thu, 01 Jan 1970 00:00:10 GMT", "503", 0),
+    ] {
+        let reply = format!("HTTP/1.1 {status} secret\r\n{header}\r\n\r\nRetry-After: 7\r\nsecret");
+        let Undelivered { cause, retry_after } =
+            judge_reply(status, reply.as_bytes(), now).unwrap_err();
+        assert!(cause.contains(hint) && !cause.contains("secret"), "{cause}");
+        assert_eq!(retry_after.as_secs(), seconds, "{header}");
     }
 }
