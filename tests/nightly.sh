@@ -15,7 +15,7 @@
 set -u
 cd "$(dirname "$0")/.." || exit
 
-all=(planted seeds seeds-failover seeds-recovery seeds-clocks seeds-two-boxes trials store-cuts cluster-cuts failpoints kills
+all=(planted seeds seeds-failover seeds-recovery seeds-clocks seeds-alarms seeds-two-boxes trials store-cuts cluster-cuts failpoints kills
     two-boxes copies nas sshfs model full-size dns-clients patroni upgrade packages arm64 armhf install fuzz page schemathesis soak)
 
 usage() {
@@ -71,6 +71,7 @@ campaign() {
     seeds-failover) seeds 20 --failover ;;
     seeds-recovery) seeds 20 --recovery ;;
     seeds-clocks) "$built/sim" --clocks --seeds 100 --from "$ROUTER_HOSTS_SEED" ;;
+    seeds-alarms) "$built/sim" --alarms --seeds 40 --from "$ROUTER_HOSTS_SEED" ;;
     seeds-two-boxes) seeds 5 --two-boxes ;;
     # Two fifths of the time, at seven trials in two minutes.
     trials) ROUTER_HOSTS_TRIALS=$((minutes * 7 / 5)) tests --test trials -- --nocapture --test-threads 1 ;;

@@ -17,6 +17,7 @@ if [ "${1:-}" = --hunt ]; then
   third-vote-*) cluster=--two-boxes ;;
   verdict-*) cluster=--failover ;;
   recovery-*) cluster=--recovery ;;
+  alarm-*) cluster=--alarms ;;
   time-*) cluster=--clocks ;;
   *) cluster= ;;
   esac

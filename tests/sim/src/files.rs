@@ -25,6 +25,8 @@ struct State {
     durable: Option<Contents>,
     copy: Option<Vec<u8>>,
     faults: Vec<FileFault>,
+    /// Every replacement fails.
+    is_full: bool,
     /// Number of changes; gives every file a unique mark.
     changes: u64,
     /// Contents that readers could see since the last check.
@@ -100,6 +102,11 @@ impl SimFiles {
         self.state().faults.push(fault);
     }
 
+    /// Lets every replacement fail, or ends that.
+    pub(crate) fn set_full(&self, is_full: bool) {
+        self.state().is_full = is_full;
+    }
+
     /// Removes all pending faults.
     pub(crate) fn heal(&self) {
         self.state().faults.clear();
@@ -166,6 +173,7 @@ impl Files for SimFiles {
         }
         let mut state = self.state();
         let fault = (!state.faults.is_empty()).then(|| state.faults.remove(0));
+        let fault = state.is_full.then_some(FileFault::Write).or(fault);
         let path = path.to_owned();
         match fault {
             Some(FileFault::Write) => {

@@ -1,6 +1,7 @@
 //! Invariants, one per file: most are checked after every step, the others at the end of a run.
 
 mod acknowledged_is_durable;
+pub(crate) mod alarms_are_true;
 mod committed_stays;
 mod equal_states;
 mod file_is_a_rendering;

@@ -1,4 +1,4 @@
-//! A simulated machine: a real node on its own runtime, whose time advances one millisecond per call.
+//! A simulated machine: a real node on its own runtime, whose time advances only in [`Machine::tick`].
 //!
 //! The disk, the state store and the hosts file outlive the node. When the node is killed or the power is cut,
 //! everything in memory is dropped, and the next node finds what a real disk may have kept.
@@ -242,6 +242,7 @@ impl Machine {
         self.millis_after_failure = 0;
         self.net.power_on(self.id);
         self.net.services.forget(self.id);
+        self.net.receiver.forget(self.id);
         let runtime = Builder::new_current_thread()
             .enable_time()
             .start_paused(true)
@@ -307,11 +308,11 @@ impl Machine {
             .map(Revision::get)
     }
 
-    /// Advances the node by one millisecond. Returns how the node exited, if it did.
+    /// Advances the node by `millis`. Returns how the node exited, if it did.
     ///
     /// # Errors
     /// A task panicked, or the node continues to run after a disk failure.
-    pub(crate) fn tick(&mut self) -> Result<Option<Exit>, String> {
+    pub(crate) fn tick(&mut self, millis: u64) -> Result<Option<Exit>, String> {
         set_source(&format!("n{}", self.id));
         let Some(process) = &mut self.running else {
             return Ok(None);
@@ -320,7 +321,7 @@ impl Machine {
             return Ok(None);
         }
         if process.paused {
-            process.paused_millis += 1;
+            process.paused_millis += millis;
             return Ok(None);
         }
         let paused = std::mem::take(&mut process.paused_millis);
@@ -330,7 +331,7 @@ impl Machine {
                 // The clock advanced while the process was paused.
                 time::advance(Duration::from_millis(paused)).await;
             }
-            time::sleep(Duration::from_millis(1)).await;
+            time::sleep(Duration::from_millis(millis)).await;
             task.is_finished().then_some(task)
         });
         panics::check()?;
@@ -339,7 +340,7 @@ impl Machine {
                 let internals = process.internals_slot.lock();
                 process.internals = internals.unwrap_or_else(PoisonError::into_inner).take();
             }
-            return self.check_stops_after_failure().map(|()| None);
+            return self.check_stops_after_failure(millis).map(|()| None);
         };
         let exit = match process.runtime.block_on(task) {
             Ok(Ok(())) => Exit::Stopped,
@@ -354,11 +355,11 @@ impl Machine {
 
     /// A node whose log cannot be written or flushed must exit (invariant 6 of ARCHITECTURE.md), within
     /// [`STOPS_WITHIN`]. A failure in a snapshot from another node does not count, because it is sent again.
-    fn check_stops_after_failure(&mut self) -> Result<(), String> {
+    fn check_stops_after_failure(&mut self, millis: u64) -> Result<(), String> {
         let failed = self.disk.failed();
         let own = failed.iter().find(|path| !is_incoming_snapshot(path));
         if let Some(path) = own {
-            self.millis_after_failure += 1;
+            self.millis_after_failure += millis;
             if self.millis_after_failure > STOPS_WITHIN {
                 let path = path.display();
                 return Err(format!("continues to run after a disk failure: {path}"));

@@ -3,7 +3,7 @@
 //! `sim --seed N` runs one seed and prints a report as a line of JSON. `sim --seeds COUNT` runs many, each in its own
 //! process. Exit status 1: a check failed. With `--two-boxes`, the cluster has two nodes and a third vote. With
 //! `--failover`, it has failover names instead of clients. With `--recovery`, it replaces its authority and loses its
-//! majority.
+//! majority. With `--alarms`, its faults last until they are reported.
 
 #![expect(
     clippy::print_stdout,
@@ -25,10 +25,12 @@ mod net;
 mod observe;
 mod panics;
 mod pki;
+mod receiver;
 mod run;
 mod runner;
 mod services;
 mod trace;
+mod world;
 
 use clap::Parser;
 use run::Mode;
@@ -59,6 +61,9 @@ struct Args {
     /// Let all clocks jump and return, with hosts that expire instead of clients
     #[arg(long, conflicts_with_all = ["failover", "recovery"])]
     clocks: bool,
+    /// Let faults last, and check the alarms and heartbeats that a receiver gets
+    #[arg(long, conflicts_with_all = ["two_boxes", "failover", "recovery", "clocks"])]
+    alarms: bool,
     /// Lowest level of the nodes' log lines in the trace
     #[arg(long, default_value = "info")]
     log: tracing::Level,
@@ -79,6 +84,18 @@ struct Args {
     minutes: Option<u64>,
 }
 
+impl Args {
+    const fn mode(&self) -> Mode {
+        match self {
+            Self { failover: true, .. } => Mode::Failover,
+            Self { recovery: true, .. } => Mode::Recovery,
+            Self { clocks: true, .. } => Mode::Clocks,
+            Self { alarms: true, .. } => Mode::Alarms,
+            _ => Mode::Clients,
+        }
+    }
+}
+
 fn main() -> Result<ExitCode, Box<dyn Error>> {
     let args = Args::parse();
     match args.seed {
@@ -89,9 +106,7 @@ fn main() -> Result<ExitCode, Box<dyn Error>> {
             jobs: args.jobs,
             stop_at_first: args.stop_at_first,
             two_boxes: args.two_boxes,
-            failover: args.failover,
-            recovery: args.recovery,
-            clocks: args.clocks,
+            mode: args.mode(),
             time_limit: args
                 .minutes
                 .map(|minutes| Duration::from_secs(60 * minutes)),
@@ -116,13 +131,7 @@ fn run_seed(seed: u64, args: &Args) -> Result<ExitCode, Box<dyn Error>> {
     hosts::shrink_request_tables(REQUESTS_MAX);
     trace::begin(args.trace.as_deref(), args.log, directory.path())?;
     entropy::begin(seed);
-    let mode = match (args.failover, args.recovery) {
-        (true, _) => Mode::Failover,
-        (_, true) => Mode::Recovery,
-        _ if args.clocks => Mode::Clocks,
-        _ => Mode::Clients,
-    };
-    let report = run::run(seed, args.two_boxes, mode, directory)?;
+    let report = run::run(seed, args.two_boxes, args.mode(), directory)?;
     entropy::end();
     let (digest, lines) = trace::end()?;
     let line = json!({

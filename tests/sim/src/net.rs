@@ -6,6 +6,7 @@
 
 mod stream;
 
+use crate::receiver::{Destination, Receiver};
 use crate::services::Services;
 use crate::trace::{note, set_source};
 use cluster::network::{Io, Listener, Network};
@@ -28,6 +29,7 @@ pub(crate) struct Net {
     state: Arc<Mutex<State>>,
     /// What answers at IP addresses. Nodes have names.
     pub(crate) services: Services,
+    pub(crate) receiver: Receiver,
 }
 
 /// The state of a link in one direction.
@@ -137,6 +139,7 @@ impl Net {
         Self {
             state: Arc::new(Mutex::new(state)),
             services: Services::default(),
+            receiver: Receiver::default(),
         }
     }
 
@@ -415,7 +418,10 @@ impl Network for Interface {
     fn connect<'a>(&'a self, address: &'a str) -> BoxFuture<'a, io::Result<Io>> {
         Box::pin(async move {
             if let Ok(service) = address.parse::<SocketAddr>() {
-                return self.net.services.connect(self.site, service.ip()).await;
+                return match Destination::at(service.ip()) {
+                    Some(destination) => self.net.receiver.connect(self.site, destination).await,
+                    None => self.net.services.connect(self.site, service.ip()).await,
+                };
             }
             let to = site_of(address)?;
             let stream = {

@@ -1,11 +1,13 @@
 //! One run: a cluster, clients and faults until 48 s have passed, then recovery without faults, which must succeed.
 
+mod alarms;
 mod clocks;
 mod failover;
 mod leases;
 mod members;
 mod mistakes;
 mod recovery;
+mod report;
 mod rotation;
 mod updates;
 
@@ -27,9 +29,9 @@ use hosts::format::render::render;
 use members::Members;
 use node::formation::FormationError;
 use node::{NodeError, NodeInternals};
-use oracle::{History, Response};
+use report::{Report, count_responses};
 use std::cell::{Cell, RefCell};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::error::Error;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -40,21 +42,6 @@ use tokio::runtime::{Builder, Runtime};
 use tokio::task::{JoinHandle, LocalSet};
 use tokio::time;
 use updates::Updates;
-
-/// The result of a run.
-#[derive(Debug, Default)]
-pub(crate) struct Report {
-    pub(crate) nodes: Site,
-    pub(crate) millis: u64,
-    pub(crate) faults: BTreeMap<&'static str, u64>,
-    pub(crate) operations: BTreeMap<&'static str, u64>,
-    /// The last committed log index.
-    pub(crate) committed: u64,
-    /// Time from the end of the faults to a write through every node, in milliseconds.
-    pub(crate) recovered: u64,
-    /// The first failed check, if any.
-    pub(crate) violation: Option<String>,
-}
 
 /// Time limit for a new cluster of two nodes to get its third vote, in milliseconds.
 const THIRD_VOTE_MAX: u64 = 25_000;
@@ -75,7 +62,6 @@ const RETURN_MAX: u64 = 20_000;
 const CLIENTS: u32 = 4;
 const WATCHER: u32 = CLIENTS + 1;
 const FOLLOWER: u32 = CLIENTS + 2;
-const MILLISECOND: Duration = Duration::from_millis(1);
 
 /// What happens to the cluster besides the faults.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -87,6 +73,8 @@ pub(crate) enum Mode {
     Recovery,
     /// All its clocks jump and return.
     Clocks,
+    /// Its faults last, and it sends alarms.
+    Alarms,
 }
 
 /// Runs `seed` with its certificates in `directory`. With `two_boxes`, the cluster has two nodes and a third vote.
@@ -105,6 +93,7 @@ pub(crate) fn run(
         Mode::Failover => run.run_failover(),
         Mode::Recovery => run.run_recovery(),
         Mode::Clocks => run.run_clocks(),
+        Mode::Alarms => run.run_alarms(),
     };
     let mut report = Report {
         nodes: run.machines.len() as u64,
@@ -119,6 +108,7 @@ pub(crate) fn run(
     report.operations.extend(verdicts);
     let updates = (mode == Mode::Clients).then(|| ("updates", run.updates.acknowledged()));
     report.operations.extend(updates);
+    report.operations.extend(run.net.receiver.counts());
     if let Some(violation) = &mut report.violation {
         set_source("run");
         note!("VIOLATION {violation}");
@@ -129,6 +119,8 @@ pub(crate) fn run(
 
 struct Run {
     now: u64,
+    /// The length of a step, in milliseconds.
+    tick: u64,
     seed: u64,
     net: Net,
     pki: Pki,
@@ -171,7 +163,11 @@ impl Run {
     ) -> Result<Self, Box<dyn Error>> {
         let (failover, recovery) = (mode == Mode::Failover, mode == Mode::Recovery);
         let mut rng = SeededRng::new(seed, "run");
-        let nodes = if rng.percent(20) { 5 } else { 3 };
+        let nodes = if rng.percent(20) && mode != Mode::Alarms {
+            5
+        } else {
+            3
+        };
         let nodes = if two_boxes { 2 } else { nodes };
         let mut nas = two_boxes.then(|| Nas::new(seed));
         let snapshot_after = rng.pick(&[10, 30, 100, 400]);
@@ -195,7 +191,7 @@ impl Run {
             .enable_time()
             .start_paused(true)
             .build()?;
-        let (invariants, committed) = invariants::all(failover || mode == Mode::Clocks);
+        let (invariants, committed) = invariants::all(mode != Mode::Clients && !recovery);
         let mut faults = Faults::new(seed, net.clone(), nodes, clients);
         if let Some(nas) = &mut nas {
             faults = faults.with_pauses(nas.pause_of_others());
@@ -205,6 +201,7 @@ impl Run {
         }
         Ok(Self {
             now: 0,
+            tick: 1,
             seed,
             faults,
             nas,
@@ -339,17 +336,18 @@ impl Run {
         Ok(())
     }
 
-    /// Advances everything by one millisecond and runs the checks.
+    /// Advances everything by one step and runs the checks.
     fn step(&mut self) -> Result<(), String> {
-        self.now += 1;
+        self.now += self.tick;
         let now = self.now;
         entropy::set_time(now * 1_000_000);
         clock::set_time(now);
         trace::set_time(now);
         self.net.advance(now);
+        let tick = Duration::from_millis(self.tick);
         for machine in &mut self.machines {
             let node = machine.id;
-            match machine.tick() {
+            match machine.tick(self.tick) {
                 Ok(None) => {}
                 Ok(Some(Exit::Failed(NodeError::Formation(FormationError::Removed {
                     ..
@@ -399,7 +397,7 @@ impl Run {
         changed.map_err(|error| error.to_string())?;
         set_source("clients");
         let ClientRuntime { runtime, set } = &self.client_runtime;
-        set.block_on(runtime, async { time::sleep(MILLISECOND).await });
+        set.block_on(runtime, async { time::sleep(tick).await });
         panics::check().map_err(|panic| format!("a client failed: {panic}"))?;
         match self.is_split {
             true => Ok(()),
@@ -602,21 +600,4 @@ fn with_folder(machine: Machine, nas: Option<&Nas>) -> Machine {
 
 fn violation_of(invariant: &str, why: &str) -> String {
     format!("{invariant}: {why}")
-}
-
-fn count_responses(history: &History) -> BTreeMap<&'static str, u64> {
-    let mut counts = BTreeMap::new();
-    for operation in &history.operations {
-        let kind = match &operation.response {
-            Response::Acknowledged { .. } | Response::Added(_) => "acknowledged",
-            Response::Rejected(_) => "rejected",
-            Response::Refused => "refused",
-            Response::Unknown => "unknown",
-            Response::Read { .. } | Response::Snapshots { .. } => "reads",
-        };
-        *counts.entry(kind).or_default() += 1;
-    }
-    let sets = history.watches.iter().map(|watch| watch.sets.len() as u64);
-    counts.insert("sets", sets.sum());
-    counts
 }

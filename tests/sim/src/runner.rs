@@ -1,5 +1,6 @@
 //! Runs many seeds, each in its own process, and prints a summary.
 
+use crate::run::Mode;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use std::error::Error;
@@ -17,30 +18,10 @@ pub(crate) struct Options {
     pub(crate) stop_at_first: bool,
     /// Whether each cluster has two nodes and a third vote.
     pub(crate) two_boxes: bool,
-    /// Whether each cluster has failover names instead of clients.
-    pub(crate) failover: bool,
-    /// Whether each cluster replaces its authority and loses its majority.
-    pub(crate) recovery: bool,
-    /// Whether the clocks of each cluster jump and return.
-    pub(crate) clocks: bool,
+    pub(crate) mode: Mode,
     /// No further seed starts after this time.
     pub(crate) time_limit: Option<Duration>,
 }
-
-/// Seeds that failed before, in the directory of this crate's manifest.
-const REGRESSIONS: &str = "seeds.txt";
-
-/// Those that failed with two nodes and a third vote.
-const REGRESSIONS_OF_TWO: &str = "seeds-two-boxes.txt";
-
-/// Those that failed with failover names.
-const REGRESSIONS_OF_FAILOVER: &str = "seeds-failover.txt";
-
-/// Those that failed with a recovery.
-const REGRESSIONS_OF_RECOVERY: &str = "seeds-recovery.txt";
-
-/// Those that failed with clocks that jump.
-const REGRESSIONS_OF_CLOCKS: &str = "seeds-clocks.txt";
 
 /// Runs the seeds, those that failed before first. The exit code is 1 if a seed failed, or if fewer seeds ran than
 /// requested although there was time.
@@ -48,21 +29,17 @@ const REGRESSIONS_OF_CLOCKS: &str = "seeds-clocks.txt";
 /// # Errors
 /// The seeds that failed before cannot be read.
 pub(crate) fn run_seeds(options: &Options) -> Result<ExitCode, Box<dyn Error>> {
-    let flags = [
-        (options.two_boxes, "--two-boxes"),
-        (options.failover, "--failover"),
-        (options.recovery, "--recovery"),
-        (options.clocks, "--clocks"),
-    ];
-    let flags = flags.into_iter().filter(|(is_set, _)| *is_set);
-    let flags: Vec<_> = flags.map(|(_, flag)| flag).collect();
-    let file = match options.two_boxes {
-        _ if options.failover => REGRESSIONS_OF_FAILOVER,
-        _ if options.recovery => REGRESSIONS_OF_RECOVERY,
-        _ if options.clocks => REGRESSIONS_OF_CLOCKS,
-        true => REGRESSIONS_OF_TWO,
-        false => REGRESSIONS,
+    // The option of the mode, and the file with the seeds that failed before.
+    let (flag, file) = match options.mode {
+        Mode::Clients if options.two_boxes => (None, "seeds-two-boxes.txt"),
+        Mode::Clients => (None, "seeds.txt"),
+        Mode::Failover => (Some("--failover"), "seeds-failover.txt"),
+        Mode::Recovery => (Some("--recovery"), "seeds-recovery.txt"),
+        Mode::Clocks => (Some("--clocks"), "seeds-clocks.txt"),
+        Mode::Alarms => (Some("--alarms"), "seeds-alarms.txt"),
     };
+    let two_boxes = options.two_boxes.then_some("--two-boxes");
+    let flags: Vec<_> = two_boxes.into_iter().chain(flag).collect();
     let regressions = regressions(&Path::new(env!("CARGO_MANIFEST_DIR")).join(file))?;
     let fresh = options.from..options.from + options.count;
     let fresh: Vec<u64> = fresh.filter(|seed| !regressions.contains(seed)).collect();

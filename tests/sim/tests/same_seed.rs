@@ -18,6 +18,7 @@ fn a_seed_gives_the_same_trace_in_every_process() {
         Some("--failover"),
         Some("--recovery"),
         Some("--clocks"),
+        Some("--alarms"),
     ];
     let further = [(3, two)]
         .into_iter()

@@ -62,7 +62,7 @@ impl Run {
         let end = self.now + COPY_MAX;
         loop {
             self.step()?;
-            match copy.tick()? {
+            match copy.tick(1)? {
                 Some(Exit::Failed(NodeError::Formation(FormationError::Copy { .. }))) => break,
                 Some(exit) => return Err(format!("the copy of n{node} exited: {exit:?}")),
                 None if copy.holds_third_vote() || copy.leads() => {
