@@ -17,6 +17,9 @@ pub(crate) enum Alarm {
         /// How long a problem lasts before it is sent [default: 2m]
         #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration)]
         after: Option<Duration>,
+        /// Send three alarms of each kind about names, and one summary for the rest
+        #[arg(long, conflicts_with = "heartbeat")]
+        summary: bool,
         /// Send a sign of life every 5 minutes instead of alarms
         #[arg(long, conflicts_with = "after")]
         heartbeat: bool,
@@ -48,5 +51,5 @@ test; the exit status is 1 if none arrives. With --heartbeat, a service such as
 healthchecks.io notices that the whole cluster is dead.
 
 Examples:
-  router-hosts alarm add https://ntfy.sh/SECRET --name phone
+  router-hosts alarm add https://ntfy.sh/SECRET --name phone --summary
   router-hosts alarm add https://hc-ping.com/SECRET --heartbeat";

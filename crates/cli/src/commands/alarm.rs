@@ -45,6 +45,7 @@ pub(super) fn run(command: Alarm, global: &Global) -> ExitCode {
             url,
             name,
             after,
+            summary,
             heartbeat,
         } => {
             let url = match url.as_str() {
@@ -56,7 +57,7 @@ pub(super) fn run(command: Alarm, global: &Global) -> ExitCode {
                 name: name.unwrap_or_default(),
                 after_seconds: after.map(|time| u32::try_from(time.as_secs()).unwrap_or(u32::MAX)),
                 heartbeat,
-                summary: false,
+                summary,
             };
             add(new, client, output).await
         }

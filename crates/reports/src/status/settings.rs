@@ -229,7 +229,13 @@ impl Report for Destinations {
             .fixed("ORIGIN", |it| &it.origin)
             .fixed("GETS", |it| match it.heartbeat {
                 true => "heartbeats".to_owned(),
-                false => format!("alarms after {}", duration(it.after_seconds.into())),
+                false => {
+                    let summary = if it.summary { ", with summaries" } else { "" };
+                    format!(
+                        "alarms after {}{summary}",
+                        duration(it.after_seconds.into())
+                    )
+                }
             })
             .flowing("LAST ERROR", |it| or(it.error.as_ref(), "-"))
             .text(page)

@@ -34,6 +34,9 @@ pub(crate) struct NewDestination {
     /// Send a sign of life every five minutes instead of alarms.
     #[serde(default)]
     heartbeat: bool,
+    /// Send three alarms of each kind about names, and one summary for the rest. Needs record format 14.
+    #[serde(default)]
+    summary: bool,
 }
 
 /// Add a destination, and test it from each node
@@ -49,7 +52,7 @@ pub(crate) async fn add_destination(
         name: new.name.unwrap_or_default(),
         after_seconds: new.after_seconds,
         heartbeat: new.heartbeat,
-        summary: false,
+        summary: new.summary,
     }));
     let request = call.change(ChangeSettingRequest { change });
     let (answer, response, _) = call.cluster().change_setting(request).await?.into_parts();
