@@ -69,6 +69,10 @@ fn the_test_of_a_destination_succeeds_only_if_its_service_takes_the_message() {
     let home = directory();
     let mut attic = Machine::new(&home, "attic");
     attic.start(&["init"]);
+    wait_for("the node answers", || {
+        let output = attic.client().run(&["host", "list"]);
+        (output.status == 0).then_some(()).ok_or(output.stderr)
+    });
     let (gotify, check) = (
         mock(gotify),
         mock(healthchecks) + "/5bf66975-d4c7-4bf5-bcc8-b8d8a82ea2",
