@@ -40,6 +40,7 @@ scenario('a destination is added, tested and removed, and a downloaded backup is
   await button(page, 'Add and test').click();
   await sees(page.getByRole('dialog').getByRole('row', { name: /^n3/ }), 'Delivered');
   await button(page, 'Done').click();
+  await sees(page, /with summaries/);
   await act(page, 'phone', 'Test');
   await button(page, 'Done').click();
   assert.equal(received, 6);

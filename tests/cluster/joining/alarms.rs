@@ -7,6 +7,7 @@ use std::sync::mpsc::{Receiver, channel};
 use serde_json::Value;
 
 use super::*;
+use crate::support::{Cluster, Service};
 
 /// A receiver on loopback: its URL, and the bodies that it gets. It answers with `status`.
 fn receiver(status: u16) -> (String, Receiver<Value>) {
@@ -310,4 +311,90 @@ fn root_keeps_its_access_and_a_removed_node_joins_again_with_its_settings() {
             .ends_with("# mine\n")
     );
     assert!(!cellar.dir.join("data/REPLACED").exists());
+}
+
+#[test]
+fn five_hundred_names_are_a_few_messages_and_do_not_delay_the_lost_majority() {
+    let (cluster, port) = (Cluster::of(3), free_ports());
+    let proxy = Service::start(([127, 0, 0, 2], port).into());
+    let _standby = Service::start(([127, 0, 0, 3], port).into());
+    let (admin, file) = (cluster.via_any(), cluster.scratch("names.csv"));
+    // With the long timeout, only a closed port counts on a machine under load.
+    let row = |n: u32| {
+        format!(
+            "127.0.0.{},n{}.lan,{},tcp:{port},500,20000\n",
+            2 + n % 2,
+            n / 2,
+            1 + n % 2
+        )
+    };
+    let header = "ip,hostname,policy_priority,policy_check,policy_interval_ms,policy_timeout_ms\n";
+    fs::write(
+        &file,
+        header.to_owned() + &String::from_iter((0..1000).map(row)),
+    )
+    .unwrap();
+    admin.run(&["import", file.to_str().unwrap()]).json();
+    let [(phone, few), (chat, many), (service, _beats)] = [200; 3].map(receiver);
+    for options in [
+        format!("{phone} --name phone --after 2s --summary"),
+        format!("{chat} --name chat --after 2s"),
+        format!("{service} --name service --heartbeat"),
+    ] {
+        admin.line(&format!("alarm add {options}")).json();
+    }
+    wait_for("all nodes have seen both addresses up", || {
+        let shown = admin.line("failover show n0.lan -f table").stdout;
+        (shown.matches("n1, n2, n3: up").count() == 2)
+            .then_some(())
+            .ok_or(shown)
+    });
+    let written = || {
+        let directories = cluster
+            .names()
+            .into_iter()
+            .map(|it| cluster.node_dir(&it).join("data"));
+        Vec::from_iter(directories.flat_map(|it| modified(&it)))
+    };
+    wait_for("an idle cluster writes nothing between two polls", || {
+        let before = written();
+        thread::sleep(Duration::from_secs(9));
+        let changed = Vec::from_iter(written().into_iter().filter(|it| !before.contains(it)));
+        changed
+            .is_empty()
+            .then_some(())
+            .ok_or(format!("{changed:?}"))
+    });
+
+    drop(proxy);
+    let mut texts = Vec::new();
+    let mut until_phone_has = |words: &str| {
+        while !texts.iter().any(|it: &String| it.contains(words)) {
+            let body = few.recv_timeout(LIMIT).unwrap();
+            texts.extend((body["alarm"] != "TEST").then(|| body["text"].to_string()));
+        }
+    };
+    until_phone_has("497 more names have moved");
+    until_phone_has("127.0.0.2 is down");
+    let (left, killed_at) = (cluster.leader(), std::time::Instant::now());
+    cluster.kill(cluster.others(&left));
+    until_phone_has("sees no leader with a majority");
+    next(&many, "NO_QUORUM begins");
+    // The manual allows 10 s more than `after`.
+    let took = killed_at.elapsed();
+    assert!(took < Duration::from_secs(2 + 10), "{took:?}");
+    assert!(texts.len() <= 10, "{texts:#?}");
+    println!("{} messages; NO_QUORUM after {took:?}", texts.len());
+}
+
+/// The files below `path`, each with the time of its last change.
+fn modified(path: &Path) -> Vec<(PathBuf, std::time::SystemTime)> {
+    if path.is_dir() {
+        let entries = fs::read_dir(path).unwrap();
+        return entries
+            .flat_map(|it| modified(&it.unwrap().path()))
+            .collect();
+    }
+    let time = fs::metadata(path).and_then(|it| it.modified());
+    Vec::from_iter(time.map(|time| (path.to_owned(), time)))
 }

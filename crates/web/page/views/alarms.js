@@ -12,7 +12,7 @@ import { Action, Card, html, Icon, Menu, Prose, State, Table } from '../ui.js';
 
 /** @param {{ status: Status }} props */
 export function Alarms({ status: { destinations = [] } }) {
-  const rows = destinations.map(({ name, origin, heartbeat, after_seconds: after, error }) => {
+  const rows = destinations.map(({ name, origin, heartbeat, summary, after_seconds: after, error }) => {
     const path = url`/alarms/destinations/${name}`;
     const remove = () => changeOnce(path, { method: 'DELETE' }).then(() => say(`${name} removed`));
     const ask = () => openDialog(html`<${Confirm} title="Remove ${name}?" action="Remove" run=${remove}>It gets no more messages. To add it again, you need its URL.<//>`);
@@ -21,7 +21,8 @@ export function Alarms({ status: { destinations = [] } }) {
         <${Action} needs="admin" icon="to" onClick=${() => attempt(() => changeOnce(`${path}/test`, { method: 'POST' }).then(showTest))}>Test<//>
         <${Action} needs="admin" icon="trash" onClick=${ask}>Remove<//>
       <//>`;
-    const gets = heartbeat ? 'Heartbeats' : after ? `Alarms after ${duration(after * 1000)}` : 'Alarms at once';
+    const when = after ? `after ${duration(after * 1000)}` : 'at once';
+    const gets = heartbeat ? 'Heartbeats' : `Alarms ${when}${summary ? ', with summaries' : ''}`;
     return { key: name, cells: [name, origin, gets, error ? html`<${State} tone="warn">${error}<//>` : 'None', menu] };
   });
   return html`
@@ -32,13 +33,16 @@ export function Alarms({ status: { destinations = [] } }) {
 }
 
 function NewDestination() {
-  const form = useForm({ url: '', name: '', heartbeat: false }, { DESTINATION_EXISTS: 'name' });
-  const onSubmit = () => changeOnce('/alarms/destinations', { method: 'POST', body: { ...form.values, name: form.values.name.trim() } }).then(showTest);
+  const form = useForm({ url: '', name: '', summary: true, heartbeat: false }, { DESTINATION_EXISTS: 'name' });
+  const { name, summary, heartbeat } = form.values;
+  const body = { ...form.values, name: name.trim(), summary: summary && !heartbeat };
+  const onSubmit = () => changeOnce('/alarms/destinations', { method: 'POST', body }).then(showTest);
   return html`
     <${Dialog} title="Add destination" action="Add and test" form=${form} onSubmit=${onSubmit}>
       <${Field} form=${form} name="url" label="URL" mono placeholder="https://ntfy.sh/SECRET"
         help="Of ntfy, Gotify, Telegram, Slack, Discord, Mattermost or Home Assistant. It is never shown again." />
       <${Field} form=${form} name="name" label="Name" optional />
+      <${Check} form=${form} name="summary" label="Send one summary if many names fail at once" disabled=${heartbeat} />
       <${Check} form=${form} name="heartbeat" label="Send a sign of life every 5 minutes instead of alarms" />
     <//>`;
 }
