@@ -384,7 +384,6 @@ fn five_hundred_names_are_a_few_messages_and_do_not_delay_the_lost_majority() {
     let took = killed_at.elapsed();
     assert!(took < Duration::from_secs(2 + 10), "{took:?}");
     assert!(texts.len() <= 10, "{texts:#?}");
-    println!("{} messages; NO_QUORUM after {took:?}", texts.len());
 }
 
 /// The files below `path`, each with the time of its last change.
