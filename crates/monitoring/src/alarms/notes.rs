@@ -193,6 +193,17 @@ mod tests {
     }
 
     #[test]
+    fn the_note_of_a_later_message_wins_and_keeps_its_state() {
+        let note = |counter, millis| {
+            let text = String::new();
+            Note { counter, text }.at(hosts::Timestamp::from_millis(millis))
+        };
+        let (end, beginning) = (note(4, 1000), note(1, 1001));
+        assert!(beginning > end && beginning.is_open() && !end.is_open());
+        assert!(note(beginning.counter + 1, 0) > beginning);
+    }
+
+    #[test]
     fn any_order_of_exchanges_keeps_the_higher_counters() {
         let texts = [
             "1\ta\tx\n4\tb\t\n",
