@@ -123,6 +123,10 @@ impl Receiver {
             Route::Works | Route::Limited => {}
         }
         let (near, far) = duplex(1 << 16);
+        #[expect(
+            clippy::disallowed_methods,
+            reason = "the task ends with the connection, or with the runtime of the node"
+        )]
         tokio::spawn(self.clone().answer(far, route));
         Ok(Box::new(near))
     }
