@@ -52,6 +52,7 @@ const RARE: &[&str] = &[
     "request-id",
     "request-since",
     "require-all",
+    "take-over",
     "ttl",
     "zone",
 ];

@@ -37,13 +37,13 @@ pub(crate) struct NodeArgs {
     /// Folder on a third machine, such as a NAS, for the third vote of two nodes
     #[arg(long, value_name = "DIR")]
     pub(crate) vote: Option<PathBuf>,
-    /// Connect the resolver of this machine without a question; see `dns connect`
+    /// Connect this machine's resolver without asking; see `dns connect`
     #[arg(long, conflicts_with_all = ["dir", "no_service", "no_connect"])]
     pub(crate) connect: bool,
     /// Leave the resolver as it is, without a question
     #[arg(long)]
     pub(crate) no_connect: bool,
-    /// Site of the node, which selects the hosts that it publishes
+    /// Site of the node; it selects the hosts that the node publishes
     #[arg(long, value_name = "NAME", value_parser = hosts::failover::Site::parse)]
     pub(crate) site: Option<hosts::failover::Site>,
     /// Take over site, DNS addresses and daily backup of a lost machine, without a question
