@@ -73,7 +73,8 @@ fn an_address_that_the_machine_does_not_have_is_noticed() {
         };
         assert_eq!(ended.status, status, "{}", ended.stderr);
         assert!(
-            ended.stderr.contains("does not have 192.0.2.77"),
+            ended.stderr.contains("does not have 192.0.2.77")
+                && ended.stderr.contains("config set address IP --dir"),
             "{command}: {}",
             ended.stderr
         );

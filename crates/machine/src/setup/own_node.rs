@@ -36,12 +36,14 @@ pub fn foreign_address(config: &Config, path: &Path) -> Option<String> {
     // The service may not list the interfaces.
     let refusal = UdpSocket::bind((address.ip(), 0)).err()?;
     (refusal.kind() == ErrorKind::AddrNotAvailable).then(|| {
+        let place = match client::atomic_file::directory(path) {
+            dir if dir == Path::new(SYSTEM_DIRECTORY) => String::new(),
+            dir => format!(" --dir {}", shell_word(&dir.to_string_lossy())),
+        };
         format!(
-            "this machine does not have {}, the address of its node: unless that is forwarded to it, write the right one as \
-             `advertise = \"ADDRESS:{}\"` into the table [node] of {}, and restart the node",
-            address.ip(),
-            address.port(),
-            path.display()
+            "this machine does not have {}, the address of its node: unless that is forwarded to it, run \
+             `router-hosts config set address IP{place}` with the right one",
+            address.ip()
         )
     })
 }
