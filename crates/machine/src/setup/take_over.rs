@@ -88,7 +88,7 @@ fn parsed(row: &status::Machine) -> Option<trust::Machine> {
 #[derive(Default)]
 pub(super) struct Choice {
     accepted: Offer,
-    /// The offers that nobody could be asked about.
+    /// The offers whose commands are only printed, for lack of a terminal.
     printed: Vec<Offer>,
     /// Why a node that has joined could not choose.
     failure: Option<Failure>,

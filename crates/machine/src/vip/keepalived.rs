@@ -43,7 +43,7 @@ pub fn run(path: &Path, clean_up: bool) -> Result<(), Failure> {
     removed.map_err(|cause| unusable(&Findings::path(), &cause))
 }
 
-/// Runs keepalived beside the rounds. If one of them ends, so does the other: a rank that nobody updates is wrong.
+/// Runs keepalived beside the rounds. If one of them ends, so does the other: keepalived must not use an old rank.
 async fn supervise(rounds: &Rounds<'_>) -> Result<(), Failure> {
     let failed =
         |cause: io::Error| Failure::of(reasons::VIP, format!("cannot run keepalived: {cause}"));

@@ -1,6 +1,6 @@
 //! The check `current`: the node has a leader, and its resolver has caught up since the node's start or its last cut.
 //!
-//! Only requests drive the check, so a node that nobody asks does no work for it.
+//! Only requests drive the check, so it costs nothing on a node without requests.
 
 use crate::cluster_status::StatusCollector;
 use crate::http::Node;
