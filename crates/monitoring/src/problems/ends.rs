@@ -89,6 +89,9 @@ impl<'a> Case<'a> {
             AlarmKind::HookFails => self.hook_end(node),
             AlarmKind::ResolverWrong => self.resolver_end(node),
             AlarmKind::Vip => vip::machine_end(self, node),
+            AlarmKind::HostsSaved if !node.saved_hosts.is_empty() => Some(format!(
+                "{name} still has its saved hosts: see the other alarm HOSTS_SAVED."
+            )),
             AlarmKind::SlowDisk => self.stored_if(node.flush_ms.is_some()),
             AlarmKind::ClockWrong => {
                 self.stored_if(self.agreeing_clocks(node.id) > self.survey.nodes.len() / 2)

@@ -1,4 +1,7 @@
 //! The problem of files with hosts and records that the cluster lacks.
+//!
+//! A former node that has joined again reports a file about which another node has a note. The problem stays with the
+//! note, whose alarm has begun first.
 
 use super::{AlarmKind, Cause, Problem, Reporter};
 use proto::cluster::NodeStatus;
@@ -6,32 +9,49 @@ use proto::cluster::NodeStatus;
 /// The prefix of a marker file, which says that a former node has saved its hosts. The name of that node follows.
 pub const SAVED_ON: &str = "saved-hosts-on-";
 
-pub(super) fn problem(status: &NodeStatus) -> Option<Problem<'_>> {
-    let node = (!status.saved_hosts.is_empty()).then_some(&*status.name)?;
-    let problem = Cause::HostsSaved.degrades(sentence(node, &status.saved_hosts));
-    let ends = format!("The saved hosts of {node} were deleted.");
+/// What to do with the files in the data directory of one of the `nodes`.
+pub(super) fn problem<'a>(nodes: &[NodeStatus], status: &'a NodeStatus) -> Option<Problem<'a>> {
+    let node = &*status.name;
+    let mut sentences = Vec::from_iter(notes(status).map(|(note, former)| {
+        let member = nodes.iter().find(|it| it.name == former);
+        let and_note = format!(" on {former} and {note} on {node}");
+        member.and_then(|it| sentence(it, &and_note)).unwrap_or_else(|| {
+            format!(
+                "the former node {former} had changes that the cluster lacks, and has saved its hosts in saved-hosts-*.json \
+                 in its data directory: copy that file, compare it with `router-hosts import --dry-run FILE`, import it, \
+                 and delete {note} on {node}"
+            )
+        })
+    }));
+    if !nodes
+        .iter()
+        .flat_map(notes)
+        .any(|(_, former)| former == node)
+    {
+        sentences.extend(sentence(status, ""));
+    }
+    let problem =
+        (!sentences.is_empty()).then(|| Cause::HostsSaved.degrades(sentences.join("; ")))?;
+    let ends = format!("The files saved-hosts-* on {node} were deleted.");
     Some(problem.announces((AlarmKind::HostsSaved, node, Reporter::Node), ends))
 }
 
-/// What to do with the `files` in the data directory of `node`.
-fn sentence(node: &str, files: &[String]) -> String {
-    let (mut own, mut sentences) = (Vec::new(), Vec::new());
-    for file in files {
-        match file.rsplit_once(SAVED_ON) {
-            None => own.push(file.as_str()),
-            Some((_, former)) => sentences.push(format!(
-                "the former node {former} had changes that the cluster lacks, and has saved its hosts in saved-hosts-*.json \
-                 in its data directory: copy that file, compare it with `router-hosts import --dry-run FILE`, import it, \
-                 and delete {file} on {node}"
-            )),
-        }
-    }
-    if !own.is_empty() {
-        sentences.push(format!(
-            "{node} had changes that the cluster lacks, and has saved its hosts in {}: compare them with \
-             `router-hosts import --dry-run FILE`, repeat what is missing, and delete the file",
-            own.join(" and ")
-        ));
-    }
-    sentences.join("; ")
+/// The path of each note of a node, with the name of the former node.
+fn notes(status: &NodeStatus) -> impl Iterator<Item = (&str, &str)> {
+    let files = status.saved_hosts.iter();
+    files.filter_map(|file| Some((&**file, file.rsplit_once(SAVED_ON)?.1)))
+}
+
+/// The sentence about the hosts that a node has saved itself, if it has any.
+fn sentence(status: &NodeStatus, ending: &str) -> Option<String> {
+    let files = status.saved_hosts.iter().map(String::as_str);
+    let files = Vec::from_iter(files.filter(|file| !file.contains(SAVED_ON)));
+    (!files.is_empty()).then(|| {
+        format!(
+            "{} had changes that the cluster lacks, and has saved its hosts in {}: compare them with \
+             `router-hosts import --dry-run FILE`, repeat what is missing, and delete the file{ending}",
+            status.name,
+            files.join(" and ")
+        )
+    })
 }

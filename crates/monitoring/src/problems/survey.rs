@@ -77,7 +77,7 @@ impl Survey {
         all.extend(clocks::different(self));
         all.extend(each().filter_map(data::in_memory));
         all.extend(data::different_states(&self.nodes));
-        all.extend(each().filter_map(saved_hosts::problem));
+        all.extend(each().filter_map(|node| saved_hosts::problem(&self.nodes, node)));
         all.extend(each().flat_map(data::former_nodes));
         all.extend(clocks::unset(self));
         all.extend(clocks::stamp_ahead(self));

@@ -2,7 +2,7 @@
 
 use super::super::Outages;
 use super::super::failover::tests::{address, judge, named, outages, run};
-use super::super::tests::{failed_hook, node, silence, survey, suspend, upstreams, vips};
+use super::super::tests::{failed_hook, node, silence, status, survey, suspend, upstreams, vips};
 use super::*;
 use crate::alarms::DECIDED_ALONE;
 use hosts::Command;
@@ -40,6 +40,33 @@ fn check(fault: Change<'_>, later: &[(Change<'_>, &str)]) {
         .map(|(state, _)| survey(state).end(CLUSTER, &open).unwrap_or_default());
     let expected = Vec::from_iter(later.iter().map(|(_, text)| *text));
     assert_eq!(Vec::from_iter(ends), expected);
+}
+
+#[test]
+fn a_saved_file_and_the_note_about_it_are_one_alarm() {
+    let note = |s: &mut Survey| node(s, 1).saved_hosts = vec!["/a/saved-hosts-on-n2".into()];
+    let file = |s: &mut Survey| node(s, 2).saved_hosts = vec!["/b/saved-hosts-9.json".into()];
+    let both = |s: &mut Survey| {
+        note(s);
+        file(s);
+    };
+    assert_eq!(open(&survey(both)), open(&survey(note)));
+    assert_eq!(
+        status(&survey(both)).1,
+        "n2 had changes that the cluster lacks, and has saved its hosts in /b/saved-hosts-9.json: compare them with \
+         `router-hosts import --dry-run FILE`, repeat what is missing, and delete the file on n2 and \
+         /a/saved-hosts-on-n2 on n1"
+    );
+    check(
+        &file,
+        &[
+            (
+                &both,
+                "n2 still has its saved hosts: see the other alarm HOSTS_SAVED.",
+            ),
+            (&|_| {}, "The files saved-hosts-* on n2 were deleted."),
+        ],
+    );
 }
 
 #[test]
