@@ -50,8 +50,11 @@ enum Found {
     Unwritable(VoteFile, FolderError),
 }
 
-/// How often the name is read after a problem, or while the other node has the file.
+/// How often the name is read while the other node has the file.
 pub(super) const POLL_AGAIN: Duration = Duration::from_secs(60);
+
+/// How often the name is read while the folder has a problem. An alarm takes the last result as the present state.
+pub(super) const POLL_AFTER_PROBLEM: Duration = Duration::from_secs(2);
 
 /// When to poll after a rename without success: it may have been carried out, and then the other node needs the file.
 const POLL_AFTER_RENAME: Duration = Duration::from_secs(10);
@@ -103,7 +106,10 @@ impl ThirdVote {
                 (Ok(Found::Seen(name)), POLL_AFTER_SEARCH)
             }
             Ok(name) if self.is_own(&name) => (take(file, now), POLL_AFTER_RENAME),
-            found => (found.map(|name| self.seen(name)), POLL_AGAIN),
+            found => match found.map(|name| self.seen(name)) {
+                seen @ Ok(Found::Seen(_)) => (seen, POLL_AGAIN),
+                problem => (problem, POLL_AFTER_PROBLEM),
+            },
         });
         if let Some((file_id, (found, again))) = polled {
             self.note(file_id, found, again);

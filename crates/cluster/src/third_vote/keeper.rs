@@ -4,7 +4,7 @@
 //! the file back. That has two steps. First this node stops to answer for the file, which otherwise would always be a moment
 //! ahead of the other node. Then it waits until that node has everything that the file has answered for.
 
-use super::jobs::POLL_AGAIN;
+use super::jobs::{POLL_AFTER_PROBLEM, POLL_AGAIN};
 use super::{FileState, Inner, ThirdVote};
 use crate::backoff::Backoff;
 use crate::raft::Raft;
@@ -223,7 +223,11 @@ impl ThirdVote {
             steps.paused_since = Some(Instant::now());
             return steps.release(file, held, is_heard, progress);
         }
-        let is_recent = |at: Instant| at.elapsed() < CONFIRM_INTERVAL;
+        let interval = match file.problem {
+            Some(_) => POLL_AFTER_PROBLEM,
+            None => CONFIRM_INTERVAL,
+        };
+        let is_recent = |at: Instant| at.elapsed() < interval;
         if is_busy || steps.confirmed.is_some_and(is_recent) {
             return Due::Nothing(HELD_INTERVAL);
         }

@@ -33,6 +33,7 @@ impl IdlePolls {
             node.applied == own.applied
                 && node.digest == own.digest
                 && node.problem.is_empty()
+                && node.vote_folder.iter().all(|it| it.problem.is_empty())
                 && file.is_some_and(|file| file.error.is_empty() && file.revision >= own.revision)
         };
         let all = others.len() + 1 == members && is_settled(own) && others.iter().all(is_settled);
@@ -80,6 +81,9 @@ mod tests {
             ..node(5, 5)
         };
         assert_eq!(left_out(&[node(5, 5), off], 5, true), 0);
+        let mut no_folder = node(5, 5);
+        no_folder.vote_folder.get_or_insert_default().problem = "it is gone".into();
+        assert_eq!(left_out(&[node(5, 5), no_folder], 5, true), 0);
     }
 
     #[test]

@@ -22,6 +22,24 @@ async fn the_folder_is_read_at_its_interval_and_a_problem_is_reported() {
     assert_eq!(node.unavailable_reason(), None);
 }
 
+#[tokio::test(start_paused = true)]
+async fn the_problem_of_a_repaired_folder_ends_within_three_seconds() {
+    for (is_holder, is_read_only) in [(false, false), (false, true), (true, false)] {
+        let folder = folder().await;
+        let (node, mut steps) = (node(1, &folder, Work::Inline), ReleaseSteps::default());
+        advance(START_TIME).await;
+        assert!(!is_holder || votes(&node).await);
+        for (is_broken, seconds) in [(true, 13), (false, 3)] {
+            match is_read_only {
+                true => folder.is_read_only.store(is_broken, Ordering::Relaxed),
+                false => folder.files.switch_off(is_broken),
+            }
+            alone(&node, &mut steps, Duration::from_secs(seconds)).await;
+            assert_eq!(node.report().problem.is_some(), is_broken);
+        }
+    }
+}
+
 /// The problem after a requested check, while the other node takes part.
 async fn checked(node: &Arc<ThirdVote>) -> Option<String> {
     let mut steps = ReleaseSteps::default();
