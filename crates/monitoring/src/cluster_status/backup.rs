@@ -26,6 +26,22 @@ pub(super) struct Unsaved {
     seen: Instant,
 }
 
+impl Unsaved {
+    /// A change that a backup lacks is not older than the backup, whatever a wrong clock has stamped.
+    fn new(backup: Revision, made_at: Timestamp, changed_at: Timestamp) -> Self {
+        Self {
+            backup,
+            time: changed_at.max(made_at),
+            seen: Instant::now(),
+        }
+    }
+
+    fn age(&self, now: Timestamp) -> Duration {
+        let millis = now.as_millis().saturating_sub(self.time.as_millis());
+        Duration::from_millis(millis).max(self.seen.elapsed())
+    }
+}
+
 /// Notes the result of a backup that the caller `by` reports at `now`.
 pub fn note_backup(
     notes: &SharedNotes,
@@ -59,7 +75,7 @@ impl StatusCollector {
         let at = at.parse().ok().map(Timestamp::from_millis);
         let unsaved = self.unsaved(hosts, last, at.unwrap_or_default());
         let problem = schedule.and_then(|schedule| {
-            let late = unsaved.filter(|it| self.age(it) > schedule.within);
+            let late = unsaved.filter(|it| it.age(self.handles.clock.now()) > schedule.within);
             let failure = run.is_open().then_some(&*run.text);
             let is_revoked = hosts.is_revoked(&schedule.by);
             problem(schedule, is_revoked, failure, late.map(|it| it.time))
@@ -89,27 +105,16 @@ impl StatusCollector {
     /// How long the first change that the last backup lacks has waited.
     pub(crate) fn unsaved_time(&self) -> Duration {
         let unsaved = *self.unsaved.lock();
-        unsaved.map_or(Duration::ZERO, |it| self.age(&it))
+        unsaved.map_or(Duration::ZERO, |it| it.age(self.handles.clock.now()))
     }
 
-    fn age(&self, unsaved: &Unsaved) -> Duration {
-        let (now, then) = (
-            self.handles.clock.now().as_millis(),
-            unsaved.time.as_millis(),
-        );
-        Duration::from_millis(now.saturating_sub(then)).max(unsaved.seen.elapsed())
-    }
-
-    /// A change that the backup lacks is not older than `made_at`, whatever a wrong clock has stamped.
     fn unsaved(&self, hosts: &Projection, backup: Revision, made_at: Timestamp) -> Option<Unsaved> {
         let mut known = self.unsaved.lock();
         *known = known.filter(|it| it.backup == backup).or_else(|| {
             let later = hosts.history().rev().take_while(|it| it.revision > backup);
-            later.last().map(|first| Unsaved {
-                backup,
-                time: first.time.max(made_at),
-                seen: Instant::now(),
-            })
+            later
+                .last()
+                .map(|first| Unsaved::new(backup, made_at, first.time))
         });
         *known
     }
@@ -151,3 +156,18 @@ fn problem(
 }
 
 const THERE: &str = "there or on another node";
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn a_wrong_clock_makes_no_change_older_than_the_backup_or_younger_than_its_wait() {
+        let hour = |hours: u64| Timestamp::from_millis(hours * 3_600_000);
+        let changed_at = |hours| Unsaved::new(Revision::new(5), hour(500), hour(hours));
+        let all = [20, 502, 900].map(changed_at);
+        tokio::time::advance(Duration::from_hours(1)).await;
+        let ages = all.map(|it| it.age(hour(504)));
+        assert_eq!(ages, [4, 2, 1].map(Duration::from_hours));
+    }
+}
