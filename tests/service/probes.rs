@@ -206,6 +206,11 @@ async fn the_leader_reports_names_at_once_and_the_cluster_stays_healthy() {
         &format!("n{leader} NAME_DOWN db.lan has no healthy address"),
     )
     .await;
-    assert_eq!(crate::support::text(&notes).lines().count(), 2);
+    let noted = crate::support::text(&notes);
+    let kinds = Vec::from_iter(noted.lines().filter_map(|it| it.split(' ').nth(1)));
+    assert_eq!(
+        kinds,
+        ["ADDRESS_DOWN", "NAME_MOVED", "ADDRESS_DOWN", "NAME_DOWN"]
+    );
     cluster.end().await;
 }

@@ -28,9 +28,22 @@ pub struct Alarm {
     pub is_reported_here: bool,
     /// Whether the last poll has found the problem. If not, it has found no evidence of an end either.
     pub is_present: bool,
+    /// Whether the alarm is about an address of a name that has moved or is down.
+    pub affects_names: bool,
 }
 
 impl Alarm {
+    /// How long the problem lasts before it is sent to a hook or destination with this `after`. Clients notice a moved
+    /// name at once, and a majority has confirmed its verdict; its address must not come later. A schedule of backups has
+    /// a time limit of its own.
+    pub(super) const fn wait(&self, after: Duration) -> Duration {
+        match self.kind {
+            AlarmKind::NameMoved | AlarmKind::NameDown | AlarmKind::BackupMissing => Duration::ZERO,
+            _ if self.affects_names => Duration::ZERO,
+            _ => after,
+        }
+    }
+
     /// What is stored of the alarm. `clean` adapts the texts to the receiver.
     pub(super) fn stored(&self, clean: fn(&str) -> String) -> OpenAlarm {
         OpenAlarm {
@@ -141,15 +154,6 @@ impl AlarmKind {
     /// Whether the alarm is about a failover name or its address. One fault can cause hundreds of those.
     pub(crate) const fn is_about_names(self) -> bool {
         matches!(self, Self::NameMoved | Self::NameDown | Self::AddressDown)
-    }
-
-    /// How long such a problem lasts before it is sent to a hook or destination with this `after`. Clients notice a moved
-    /// name at once, and a majority has confirmed its verdict. A schedule of backups has a time limit of its own.
-    pub const fn wait(self, after: Duration) -> Duration {
-        match self {
-            Self::NameMoved | Self::NameDown | Self::BackupMissing => Duration::ZERO,
-            _ => after,
-        }
     }
 }
 

@@ -111,7 +111,7 @@ fn is_reported_here(survey: &Survey, reporter: Reporter, node: &str) -> bool {
 }
 
 fn has_lasted(alarm: &Alarm) -> bool {
-    alarm.began.elapsed() >= alarm.kind.wait(ALARM_AFTER)
+    alarm.began.elapsed() >= alarm.wait(ALARM_AFTER)
 }
 
 fn to_wire(alarm: &Alarm) -> proto::cluster::Alarm {
@@ -181,6 +181,8 @@ fn alarm(cluster: ClusterId, survey: &Survey, text: AlarmText<'_>) -> Alarm {
         began: Instant::now(),
         is_reported_here: is_reported_here(survey, text.reporter, node),
         is_present: true,
+        affects_names: text.kind == AlarmKind::AddressDown
+            && survey.outages.affects_names(text.object),
     }
 }
 
@@ -190,7 +192,10 @@ const LISTED_MAX: usize = 256;
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::problems::tests::{NOW, failed_hook, folder, hold, node, pair, silence, survey};
+    use crate::problems::tests::{
+        NOW, failed_hook, folder, hold, node, outages, pair, silence, survey,
+    };
+    use hosts::failover::Mode;
     use proto::cluster::{Published, hook};
     use std::time::Duration;
 
@@ -253,6 +258,18 @@ mod tests {
         let wire = to_wire(&silent[0]);
         assert_eq!((&*wire.kind, &*wire.node), ("NODE_SILENT", "n3"));
         assert_eq!(wire.since, Some(timestamp_to_wire(NOW)));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn an_address_waits_only_while_its_names_have_no_alarm() {
+        for (down, expected) in [
+            (&[1][..], &[true; 2][..]),
+            (&[1, 2], &[true; 3]),
+            (&[2], &[false]),
+        ] {
+            let alarms = poll(1, |s| s.outages = outages(Mode::Failback, 2, down), &[]);
+            assert_eq!(Vec::from_iter(alarms.iter().map(has_lasted)), expected);
+        }
     }
 
     #[test]

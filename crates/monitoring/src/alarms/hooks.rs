@@ -171,6 +171,7 @@ mod tests {
             began,
             is_reported_here: true,
             is_present: true,
+            affects_names: false,
             object: String::new(),
         }
     }

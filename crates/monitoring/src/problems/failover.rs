@@ -44,8 +44,8 @@ struct DeadAddress {
     address: String,
     /// The checks that fail, each with its reason.
     checks: String,
-    /// Whether a host of such a check is enabled and not drained.
-    is_in_use: bool,
+    /// The names of the hosts of these checks that are enabled and not drained.
+    hostnames: BTreeSet<String>,
 }
 
 /// The place of a problem among those of its kind, from 0.
@@ -90,6 +90,13 @@ impl Outages {
             }
         }
         outages
+    }
+
+    /// Whether this address is down, and one of its names has moved or is down.
+    pub(crate) fn affects_names(&self, address: &str) -> bool {
+        let dead = self.addresses.iter().find(|it| it.address == address);
+        let mut names = self.down.iter().chain(&self.moved);
+        dead.is_some_and(|dead| names.any(|it| dead.hostnames.contains(&it.hostname)))
     }
 
     /// The problems, the most urgent ones first.
@@ -191,25 +198,27 @@ fn failing_answer(answer: &str) -> Problem<'_> {
 }
 
 fn dead_addresses(targets: BTreeMap<Target, TargetState>) -> Vec<DeadAddress> {
-    let mut dead: BTreeMap<_, (BTreeSet<String>, bool)> = BTreeMap::new();
+    let mut dead: BTreeMap<_, (BTreeSet<String>, BTreeSet<String>)> = BTreeMap::new();
     for (target, state) in targets {
         let Some(fault) = state.verdict.and_then(|verdict| verdict.fault) else {
             continue;
         };
         for host in state.hosts {
             if let Some(place) = host.failover().filter(|it| it.mode != Mode::Elected) {
-                let (checks, is_in_use) = dead.entry(target.address).or_default();
+                let (checks, hostnames) = dead.entry(target.address).or_default();
                 checks.insert(format!("{}: {fault}", target.probe));
-                *is_in_use |= host.enabled && !place.drained;
+                if host.enabled && !place.drained {
+                    hostnames.insert(host.hostname.to_string());
+                }
             }
         }
     }
-    let dead = dead.into_iter().map(|(address, (checks, is_in_use))| {
+    let dead = dead.into_iter().map(|(address, (checks, hostnames))| {
         let checks: Vec<_> = checks.into_iter().take(LISTED_MAX).collect();
         DeadAddress {
             address: address.to_string(),
             checks: checks.join(", "),
-            is_in_use,
+            hostnames,
         }
     });
     dead.collect()
@@ -302,7 +311,7 @@ impl DeadAddress {
         let Self {
             address,
             checks,
-            is_in_use,
+            hostnames,
         } = self;
         let sentence = format!("{address} is down ({checks})");
         let begins = format!(
@@ -311,9 +320,9 @@ impl DeadAddress {
         let ends = format!("{address} is up again, or is no longer in use.");
         let problem = place.lists(Cause::AddressDown, sentence, "addresses are down");
         let alarm = (AlarmKind::AddressDown, "", Reporter::Leader);
-        match is_in_use {
-            true => problem.raises(alarm, begins, ends).about(address),
-            false => problem,
+        match hostnames.is_empty() {
+            true => problem,
+            false => problem.raises(alarm, begins, ends).about(address),
         }
     }
 }
@@ -341,7 +350,7 @@ pub(super) mod tests {
     use hosts::{Command, Decision, RequestId, Revision, Stamp, Timestamp, decide};
 
     /// The outages of `db.lan` with the addresses 10.0.0.1 to `count`, after those in `down` have fallen together.
-    pub(in super::super) fn outages(mode: Mode, count: u8, down: &[u8]) -> Outages {
+    pub(crate) fn outages(mode: Mode, count: u8, down: &[u8]) -> Outages {
         let mut hosts = named(mode, count, None);
         judge(&mut hosts, down, Some(Fault::Refused));
         Outages::of(&hosts)

@@ -5,7 +5,7 @@ mod machines;
 mod members;
 mod services;
 
-use super::failover::tests::outages;
+pub(crate) use super::failover::tests::outages;
 use super::*;
 use crate::cluster_status::third_vote::combined;
 use hosts::Timestamp;

@@ -65,6 +65,7 @@ impl<'a> Cluster<'a> {
             began: self.now(),
             is_reported_here: false,
             is_present: true,
+            affects_names: false,
             object: id.into(),
         }
     }
@@ -100,9 +101,9 @@ impl<'a> Cluster<'a> {
     /// A dead address with this many names.
     fn dead_proxy(&self, names: usize) -> Vec<Alarm> {
         let names = (0..names).map(|n| self.of_kind(AlarmKind::NameMoved, &format!("{n}.lan")));
-        names
-            .chain([self.of_kind(AlarmKind::AddressDown, "proxy")])
-            .collect()
+        let mut proxy = self.of_kind(AlarmKind::AddressDown, "proxy");
+        proxy.affects_names = true;
+        names.chain([proxy]).collect()
     }
 
     fn restart(&mut self) {
@@ -280,11 +281,11 @@ fn with_a_summary_a_dead_proxy_is_five_messages_and_the_summary_ends_with_its_la
     let alarms = cluster.dead_proxy(60);
     cluster.see_all(&alarms);
     let arrived = cluster.pass(600);
+    assert_eq!((arrived.len(), &*arrived[0]), (5, "0 n0 proxy silent"));
     assert!(
-        arrived[3].contains("57 more names have moved"),
+        arrived[4].contains("57 more names have moved"),
         "{arrived:?}"
     );
-    assert_eq!(arrived[4..], ["120 n0 proxy silent"]);
     cluster.restart();
     cluster.see_all(&[&alarms[..3], &alarms[59..]].concat());
     assert_eq!(cluster.pass(600), NOTHING);

@@ -85,6 +85,7 @@ fn silent(began: Instant) -> Alarm {
         began,
         is_reported_here: true,
         is_present: true,
+        affects_names: false,
         object: String::new(),
     }
 }
