@@ -32,8 +32,8 @@ use proto::cluster::Delivery;
 use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::watch;
-use tokio::time::{Instant, sleep};
+use tokio::sync::{RwLock, RwLockWriteGuard, watch};
+use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
 /// The part of a node that sends to destinations.
@@ -47,6 +47,8 @@ pub struct Alarms {
     pub(crate) courier: Courier,
     /// Stores the notes.
     pub(crate) file: TextFile,
+    /// Each request has a read lock until its note is raised.
+    pub(crate) requests: RwLock<()>,
 }
 
 impl Alarms {
@@ -81,6 +83,19 @@ impl Alarms {
             join(store, stop.run_until_cancelled(self.serve_all())).await;
             Ok(())
         }
+    }
+
+    /// Prepares the stop while the port is open: another node must know of each delivery, or it repeats the message. No
+    /// request begins while the result lives; it is `None` if a destination is slow.
+    pub(crate) async fn leave(&self) -> Option<RwLockWriteGuard<'_, ()>> {
+        let silence = timeout(LAST_REQUEST_TIME, self.requests.write()).await;
+        if timeout(SHARE_TIME, self.notes.until_shared())
+            .await
+            .is_err()
+        {
+            tracing::warn!("no node has requested the notes: the last alarm may be repeated");
+        }
+        silence.ok()
     }
 
     async fn write_notes(&self, lines: String) {
@@ -148,6 +163,7 @@ impl Alarms {
                 }
                 Next::Send(_) if !self.has(destination) => sleep(Duration::from_secs(1)).await,
                 Next::Send(post) => {
+                    let _request = self.requests.read().await;
                     let sent = self.send(destination, &post.message).await;
                     let is_sent = sent.is_ok();
                     if let Err(refusal) = sent {
@@ -209,6 +225,12 @@ impl Alarms {
         self.errors.send_modify(|all| drop(all.remove(destination)));
     }
 }
+
+/// How long a node that stops waits for the answers of destinations.
+const LAST_REQUEST_TIME: Duration = Duration::from_secs(1);
+
+/// How long it then waits for a request for its notes. After a transfer of leadership, the nodes poll within 2 s.
+const SHARE_TIME: Duration = Duration::from_secs(3);
 
 /// How often each host is looked up, so that its last address is known when the resolver fails.
 const LOOKUP_INTERVAL: Duration = Duration::from_hours(1);

@@ -37,6 +37,7 @@ mod web;
 
 #[cfg(feature = "web")]
 pub use self::web::parse_tokens;
+use crate::alarms::Alarms;
 use crate::certificates::AuthorityKeys;
 use crate::config::Config;
 use crate::formation::FormationError;
@@ -230,6 +231,7 @@ struct Node {
     /// Ends the elections that this node starts when its leader is gone.
     stopping: CancellationToken,
     hand_over: vip::HandOver,
+    alarms: Arc<Alarms>,
     /// Closes the port, before the other parts stop.
     port: CancellationToken,
     port_closed: watch::Receiver<bool>,

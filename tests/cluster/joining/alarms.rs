@@ -4,10 +4,11 @@ use std::io::{Read as _, Write as _};
 use std::net::TcpListener;
 use std::sync::mpsc::{Receiver, channel};
 
+use rustix::process::{Signal, kill_process};
 use serde_json::Value;
 
 use super::*;
-use crate::support::{Cluster, Service};
+use crate::support::{Cluster, Service, process_of};
 
 /// A receiver on loopback: its URL, and the bodies that it gets. It answers with `status`.
 fn receiver(status: u16) -> (String, Receiver<Value>) {
@@ -384,6 +385,31 @@ fn five_hundred_names_are_a_few_messages_and_do_not_delay_the_lost_majority() {
     let took = killed_at.elapsed();
     assert!(took < Duration::from_secs(2 + 10), "{took:?}");
     assert!(texts.len() <= 10, "{texts:#?}");
+}
+
+#[test]
+fn a_leader_that_stops_just_after_a_message_leaves_none_to_repeat() {
+    let (cluster, port) = (Cluster::of(3), free_ports());
+    let (admin, (url, bodies)) = (cluster.via_any(), receiver(200));
+    let service = Service::start(([127, 0, 0, 2], port).into());
+    admin.line(&format!("alarm add {url} --after 3s")).json();
+    let check = format!("--check tcp:{port} --interval 500ms --timeout 20s");
+    admin
+        .line(&format!("failover set db.lan --to 127.0.0.2 {check}"))
+        .json();
+    wait_for("all nodes have seen the address up", || {
+        let shown = admin.line("failover show db.lan -f table").stdout;
+        shown.contains("n1, n2, n3: up").then_some(()).ok_or(shown)
+    });
+    drop(service);
+    next(&bodies, "ADDRESS_DOWN begins");
+    let last = next(&bodies, "NAME_DOWN begins");
+    let leader = last["sender"].as_str().unwrap();
+    let process = process_of(&cluster.node_dir(leader)).unwrap();
+    kill_process(process, Signal::TERM).unwrap();
+    let following = bodies.recv_timeout(LIMIT).unwrap();
+    assert_eq!(following["title"], "NODE_SILENT begins", "{following}");
+    cluster.restart([leader]);
 }
 
 /// The files below `path`, each with the time of its last change.

@@ -18,6 +18,8 @@ pub struct SharedNotes {
     handles: Handles,
     notes: watch::Sender<Notes>,
     exchanges: Arc<Mutex<BTreeMap<u64, Exchange>>>,
+    /// Whether this node has noted a delivery since another node last requested the notes.
+    is_unshared: watch::Sender<bool>,
 }
 
 /// The last exchanges with one node, while the notes are full. Different hashes then do not mean that a note is new.
@@ -48,11 +50,12 @@ pub(crate) const POLL_TIME: Duration = Duration::from_secs(1);
 impl SharedNotes {
     /// No notes yet.
     pub fn new(handles: Handles) -> Self {
-        let (notes, exchanges) = Default::default();
+        let (notes, exchanges, is_unshared) = Default::default();
         Self {
             handles,
             notes,
             exchanges,
+            is_unshared,
         }
     }
 
@@ -70,6 +73,26 @@ impl SharedNotes {
     pub fn raise(&self, key: &str, note: &Note) {
         let is_unsafe = |c: char| c.is_control() && c != '\t';
         self.merge(&note.line(key).replace(is_unsafe, " "));
+        if key.starts_with(SENT) {
+            self.is_unshared.send_replace(true);
+        }
+    }
+
+    /// Returns when another node has requested the notes of all deliveries of this node, or at once if none answers.
+    pub async fn until_shared(&self) {
+        let Handles {
+            id, members, peers, ..
+        } = &self.handles;
+        let mut others = members.nodes().into_keys().filter(|other| other != id);
+        if others.any(|other| peers.has_reported(other)) {
+            // `self` has the sender, so the channel stays open.
+            let _open = self
+                .is_unshared
+                .subscribe()
+                .wait_for(|it| !it)
+                .await
+                .is_ok();
+        }
     }
 
     /// Adds the lines of other notes.
@@ -86,6 +109,7 @@ impl SharedNotes {
 
     /// The lines for node `id`, whose notes have this hash; empty if it needs none.
     pub fn lines_for(&self, id: u64, hash: u64) -> String {
+        self.is_unshared.send_replace(false);
         let notes = self.read();
         let sends = || {
             let mut all = self.exchanges.lock();

@@ -19,7 +19,7 @@ use monitoring::{NodeFacts, StatusBoard, WebState};
 use proto::cluster::{DnsPort, LeaseStatus, VirtualAddress};
 use std::collections::HashMap;
 use std::sync::Arc;
-use tokio::sync::watch;
+use tokio::sync::{RwLock, watch};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
@@ -131,6 +131,7 @@ pub(super) fn alarms(
             work: seams.store.work,
         },
         file: TextFile::new(config, seams, NOTES),
+        requests: RwLock::default(),
     };
     alarms.read_notes();
     Arc::new(alarms)

@@ -1,8 +1,9 @@
 //! Graceful shutdown, each step bounded.
 //!
-//! Leadership is transferred while calls still finish, the virtual addresses move, a third vote is given back, the port
-//! closes, the parts stop, then Raft, and the store is flushed. A step that exceeds its time is abandoned, and the next
-//! start recovers as after a power cut. The limits are [`limits::STOP_TIME`], [`limits::RAFT_STOP_TIME`] and [`limits::STORE_CLOSE_TIME`].
+//! Leadership is transferred while calls still finish, the virtual addresses move, a third vote is given back, another
+//! node learns of the last alarms, the port closes, the parts stop, then Raft, and the store is flushed. A step that
+//! exceeds its time is abandoned, and the next start recovers as after a power cut.
+//! The limits are [`limits::STOP_TIME`], [`limits::RAFT_STOP_TIME`] and [`limits::STORE_CLOSE_TIME`].
 //!
 //! A write of the hosts file that is in progress is completed, and a change without a majority is answered "outcome
 //! unknown". If the disk hangs, the node exits with status 1.
@@ -39,6 +40,7 @@ impl Node {
         self.hand_over.run().await;
         // While the port is open: this node must know that the other one leads.
         self.third_vote.leave().await;
+        let _silence = self.alarms.leave().await;
         self.port.cancel();
         let closed = self.port_closed.wait_for(|closed| *closed);
         if timeout(limits::CALLS_END_TIME, closed).await.is_err() {

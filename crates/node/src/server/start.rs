@@ -126,7 +126,7 @@ impl Node {
         schedule::spawn(&mut tasks, &core, &config, &seams);
         leases.spawn(&mut tasks, &seams);
         former_nodes::spawn(&mut tasks, former);
-        tasks.spawn("destinations", |stop| alarms.run(stop));
+        tasks.spawn("destinations", |stop| Arc::clone(&alarms).run(stop));
         vip::spawn(&mut tasks, &config, &seams, senders.vips);
         let stopping = owned.leader_watch.stopping.clone();
         tasks.spawn("leader-watch", |stop| owned.leader_watch.run(stop));
@@ -145,6 +145,7 @@ impl Node {
             tasks,
             stopping,
             hand_over,
+            alarms,
             port,
             port_closed,
             raft: core.handles.raft,
