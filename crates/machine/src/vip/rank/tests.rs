@@ -2,7 +2,6 @@
 
 use super::*;
 use proptest::prelude::*;
-use proptest::test_runner::RngSeed;
 
 /// The faults of a machine.
 #[derive(Clone, Copy, Debug, Default)]
@@ -187,7 +186,7 @@ fn any_faults() -> impl Strategy<Value = Faults> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 2000, rng_seed: RngSeed::Fixed(49), ..ProptestConfig::default() })]
+    #![proptest_config(test_support::cases(2000))]
 
     #[test]
     fn after_the_last_fault_a_machine_that_answers_holds_the_address(
