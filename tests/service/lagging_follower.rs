@@ -16,7 +16,7 @@ use tonic::Request;
 /// How long the follower stays behind after a call has begun: enough for an answer that does not wait for the log.
 const LAG: Duration = Duration::from_millis(500);
 
-/// Three nodes, and clients of the leader and of one follower.
+/// Three nodes of one site, and clients of the leader and of one follower.
 struct Lagging {
     cluster: Cluster,
     id: u64,
@@ -26,7 +26,9 @@ struct Lagging {
 
 impl Lagging {
     async fn new() -> Self {
-        let cluster = Cluster::with_lasting_leader(3).await;
+        let mut cluster = Cluster::planned(3).keeping_leader();
+        (1..=3).for_each(|id| cluster.set_site(id, "berlin"));
+        let cluster = cluster.started().await;
         let leader = cluster.leader().await;
         until(async || cluster.status(leader).await.usable_format == FORMAT).await;
         let id = cluster.others(leader)[0];
