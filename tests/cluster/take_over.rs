@@ -188,8 +188,14 @@ fn a_practice_restore_disturbs_nothing() {
     }
     asked.run("router-hosts cluster remove n11; router-hosts cluster remove n12");
     assert_eq!(asked.json("router-hosts status")["verdict"], "healthy");
-    let typo = asked.run("router-hosts host add tv.lan 10.0.0.7 --site berlni");
-    assert!(typo.contains("no node has the site berlni"), "{typo}");
+    for change in [
+        "router-hosts host add tv.lan 10.0.0.7 --site berlni",
+        "router-hosts failover set db.lan 10.0.0.8 10.0.0.9 --site berlni",
+        "printf 'hostname,ip_address,site\\nnas2.lan,10.0.0.10,berlni\\n' | router-hosts host import -",
+    ] {
+        let typo = asked.run(change);
+        assert!(typo.contains("no node has the site berlni"), "{typo}");
+    }
 
     let printed = script.run(&restore);
     let add = format!("router-hosts vip add {ADDRESS} --router-id 7 --no-upstream-check");

@@ -31,7 +31,7 @@ pub(crate) use failover::Outages;
 pub(crate) use leader::takes_part;
 pub use saved_hosts::SAVED_ON;
 pub(crate) use survey::Survey;
-pub(crate) use vacancies::missing_site;
+pub(crate) use vacancies::{SITES_MAX, missing_site};
 pub use vip::CLAIMED_RANK;
 
 use crate::alarms::AlarmKind;

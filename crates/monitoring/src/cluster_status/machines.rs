@@ -1,9 +1,8 @@
 //! The rows of machines and the sites of hosts in the status.
 
 use super::{StatusCollector, silent_status};
-use crate::problems::missing_site;
+use crate::problems::{SITES_MAX, missing_site};
 use hosts::Projection;
-use hosts::failover::Site;
 use proto::cluster::{Machine, NodeStatus};
 use proto::convert::machine_to_wire;
 use std::collections::BTreeMap;
@@ -22,11 +21,21 @@ impl StatusCollector {
         nodes.collect()
     }
 
-    /// The warning about a `site` in `hosts`, if it is known that no member has that site.
-    pub fn site_warning(&self, hosts: &Projection, site: &Site) -> Option<String> {
-        let (nodes, site) = (self.polled(), site.as_str());
-        let count = *hosts_by_site(hosts).get(site)?;
-        missing_site(site, count, &nodes, &to_wire(hosts, &nodes))
+    /// The warnings about the first of `sites` that no member has. `sites` are a part of [`hosts_by_site`].
+    pub fn site_warnings(
+        &self,
+        hosts: &Projection,
+        sites: &BTreeMap<String, usize>,
+    ) -> Vec<String> {
+        if sites.is_empty() {
+            return Vec::new();
+        }
+        let nodes = self.polled();
+        let rows = to_wire(hosts, &nodes);
+        let missing = sites
+            .iter()
+            .filter_map(|(site, count)| missing_site(site, *count, &nodes, &rows));
+        missing.take(SITES_MAX).collect()
     }
 }
 

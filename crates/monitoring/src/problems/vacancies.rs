@@ -1,11 +1,11 @@
 //! Virtual addresses and sites that no member has (ADR 54). A silent member counts with its row.
 
-use super::{AlarmKind, Cause, Problem, Reporter, Survey};
+use super::{AlarmKind, Cause, Problem, Reporter, Survey, vip};
 use proto::cluster::{Machine, NodeStatus};
 use std::collections::BTreeSet;
 
-/// How many sites without a node the status names.
-const SITES_MAX: usize = 8;
+/// How many sites without a node the status or a change names.
+pub(crate) const SITES_MAX: usize = 8;
 
 pub(super) fn problems(survey: &Survey) -> Vec<Problem<'_>> {
     let (nodes, rows) = (&*survey.nodes, &*survey.machines);
@@ -39,9 +39,11 @@ fn missing_address<'a>(
     if had.iter().any(|row| !row.vacant) || reported.any(|it| it.address == address) {
         return None;
     }
+    let mut stored = had.iter().flat_map(|row| &row.addresses);
     let problem = Cause::VipVacant.degrades(format!(
-        "no machine has {address}, which {} had: run `router-hosts vip add {address}` on a node, or {}",
+        "no machine has {address}, which {} had: run `{}` on a node, or {}",
         names(&had),
+        vip::add_command(stored.find(|it| it.address == address)?),
         forget(&had, nodes)
     ));
     // The alarm of the holders stays open if the last machine is removed.

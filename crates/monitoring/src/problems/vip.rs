@@ -55,9 +55,10 @@ pub(super) fn problems(nodes: &[NodeStatus]) -> Vec<Problem<'_>> {
             all.push(wrong_holders(address, &holders));
         } else if let Some(problem) = unanswered(address, &machines) {
             all.push(problem);
-        } else if let ([(node, _)], true) = (&*machines, is_known) {
+        } else if let ([(node, vip)], true) = (&*machines, is_known) {
             all.push(Cause::VipAlone.remarks(format!(
-                "only {node} can take {address}: run `router-hosts vip add {address}` on another node"
+                "only {node} can take {address}: run `{}` on another node",
+                add_command(vip)
             )));
         }
         let unable =
@@ -71,6 +72,22 @@ pub(super) fn problems(nodes: &[NodeStatus]) -> Vec<Problem<'_>> {
     }
     all.extend(nodes.iter().filter_map(|node| upstream(node, nodes)));
     all
+}
+
+/// The command that gives a further machine the address of `vip`. It lacks `--prefer`, which is a property of one machine.
+pub(super) fn add_command(vip: &VirtualAddress) -> String {
+    let mut command = format!("router-hosts vip add {}", vip.address);
+    if !vip.ipv6.is_empty() {
+        command += &format!(" --ipv6 {}", vip.ipv6);
+    }
+    // A node of version 0.3 reports no id.
+    if vip.router_id != 0 && !vip.address.ends_with(&format!(".{}", vip.router_id)) {
+        command += &format!(" --router-id {}", vip.router_id);
+    }
+    if vip.no_upstream_check {
+        command += " --no-upstream-check";
+    }
+    command
 }
 
 /// The holder of `address` at another site, if the site of `node` has no holder and yet a machine that waits. Such a

@@ -1,5 +1,6 @@
 //! Warnings about names that a change has given a second address of the same family, about aliases that a selection
-//! can hide, about effects on failover names and of DNS records, and about reverse names that are not those of an imported file.
+//! can hide, about sites without a node, about effects on failover names and of DNS records,
+//! and about reverse names that are not those of an imported file.
 //!
 //! They are computed after the change has succeeded, so no error of this module may fail the call. A follower gets the
 //! leader's answer before it has applied the change, and perhaps earlier ones. It waits for them, and gives no
@@ -8,13 +9,14 @@
 use super::call::Call;
 use super::hosts::HostsApi;
 use cluster::limits::CATCH_UP_TIME_MAX;
-use hosts::failover::{self, HiddenAlias};
+use hosts::failover::{self, HiddenAlias, Site};
 use hosts::limits::LISTED_MAX;
 use hosts::{
     Command, Effects, Host, HostId, Projection, RecordWarning, ReverseName, ReverseNames, Revision,
     SecondAddress, SecondAddresses,
 };
 use leases::Names;
+use monitoring::cluster_status::machines::hosts_by_site;
 use proto::convert::Consistency;
 use proto::metadata::{REQUEST_ID, WARNING};
 use proto::v1;
@@ -32,23 +34,36 @@ pub(super) struct ImportWarnings {
     second_addresses: SecondAddresses,
     reverse_names: ReverseNames,
     records: Vec<(Arc<Host>, RecordWarning)>,
+    sites: Vec<String>,
 }
 
 impl ImportWarnings {
     /// The number of all.
     pub(super) const fn total(&self) -> usize {
-        self.second_addresses.total + self.reverse_names.total + self.records.len()
+        self.second_addresses.total
+            + self.reverse_names.total
+            + self.records.len()
+            + self.sites.len()
     }
 
-    /// The first ones about DNS answers. These are sent without lines, so each message names its host or record.
-    pub(super) fn of_records(&self) -> impl Iterator<Item = v1::ImportLine> {
+    /// The first ones about sites and DNS answers. These are sent without lines, so each message names its object.
+    pub(super) fn without_lines(&self) -> impl Iterator<Item = v1::ImportLine> {
         let shown = self.records.iter().take(LISTED_MAX);
-        shown.map(|(row, warning)| v1::ImportLine {
-            line: 0,
-            record: None,
-            reason: warning.reason().to_owned(),
-            message: format!("{} {}: {warning}", row.name(), row.data.kind()),
-        })
+        let records = shown.map(|(row, it)| {
+            (
+                it.reason(),
+                format!("{} {}: {it}", row.name(), row.data.kind()),
+            )
+        });
+        let sites = self.sites.iter().map(|it| (UNKNOWN_SITE, it.clone()));
+        sites
+            .chain(records)
+            .map(|(reason, message)| v1::ImportLine {
+                line: 0,
+                record: None,
+                reason: reason.to_owned(),
+                message,
+            })
     }
 
     /// The first ones about hosts, each with the number of its row, counted from 0, its reason code and its message.
@@ -158,10 +173,26 @@ impl HostsApi {
         let hidden = HiddenAlias::of_host(&after, host).map(|it| warning(HiddenAlias::REASON, &it));
         let mut warnings: Vec<_> = second.chain(hidden).collect();
         let sites = host.places().filter_map(|place| place.site);
-        let missing = sites.filter_map(|site| self.status.site_warning(&after, &site));
-        warnings.extend(missing.map(|it| warning("UNKNOWN_SITE", &it)));
+        warnings.extend(self.site_warnings(&after, sites.collect()).await);
         warnings.extend(self.dns_warnings(before, after, host.id).await);
         warnings
+    }
+
+    /// The warnings about those of `sites` that have hosts and no node.
+    pub(super) async fn site_warnings(
+        &self,
+        hosts: &Arc<Projection>,
+        sites: Vec<Site>,
+    ) -> Vec<v1::Warning> {
+        if sites.is_empty() {
+            return Vec::new();
+        }
+        let all = Arc::clone(hosts);
+        let counts = run_blocking(self.work, move || hosts_by_site(&all));
+        let mut counts = counts.await.unwrap_or_default();
+        counts.retain(|name, _| sites.iter().any(|it| it.as_str() == name));
+        let missing = self.status.site_warnings(hosts, &counts);
+        missing.iter().map(|it| warning(UNKNOWN_SITE, it)).collect()
     }
 
     /// The warnings about the host `id`, which was deleted at `revision`. `seen` are the hosts at the beginning of the call.
@@ -229,7 +260,7 @@ impl HostsApi {
         is_list: bool,
         permit: Arc<OwnedSemaphorePermit>,
     ) -> ImportWarnings {
-        let leases = self.lease_names();
+        let (leases, hosts) = (self.lease_names(), Arc::clone(&after));
         let found = run_blocking(self.work, move || {
             let _permit = permit;
             let Command::ImportHosts {
@@ -239,7 +270,7 @@ impl HostsApi {
                 ..
             } = &*command
             else {
-                return ImportWarnings::default();
+                return Default::default();
             };
             let records = records.iter().flat_map(|records| &records.rows);
             let listed = rows.iter().map(|row| &row.host).chain(records);
@@ -250,13 +281,19 @@ impl HostsApi {
             if mode.is_exact() {
                 ids.extend(before.hosts().chain(before.records()).map(|row| row.id));
             }
-            ImportWarnings {
+            let (earlier, mut grown) = (hosts_by_site(&before), hosts_by_site(&after));
+            grown.retain(|site, count| earlier.get(site).is_none_or(|it| it < count));
+            let found = ImportWarnings {
+                sites: Vec::new(),
                 records: effects(Some(&before), &after, &leases, &ids),
                 second_addresses: SecondAddresses::of_rows(&before, &after, rows),
                 reverse_names: ReverseNames::of_rows(&before, &after, rows, is_list),
-            }
+            };
+            (found, grown)
         });
-        found.await.unwrap_or_default()
+        let (found, grown) = found.await.unwrap_or_default();
+        let sites = self.status.site_warnings(&hosts, &grown);
+        ImportWarnings { sites, ..found }
     }
 }
 
@@ -279,6 +316,8 @@ pub(super) fn add_warnings(metadata: &mut MetadataMap, mut warnings: Vec<String>
 }
 
 const IN_METADATA_MAX: usize = 5;
+
+pub(super) const UNKNOWN_SITE: &str = "UNKNOWN_SITE";
 
 fn effects(
     before: Option<&Projection>,

@@ -1,6 +1,6 @@
 //! The service for failover names: changes of their hosts, their state, and the answer of each node for a name.
 
-use super::address_warnings::warning;
+use super::address_warnings::{UNKNOWN_SITE, warning};
 use super::auth::Permission::{Read, Write};
 use super::call::{Call, CallResult, parsed, unexpected_outcome};
 use super::grpc_status;
@@ -167,17 +167,24 @@ impl FailoverApi {
             return Err(unexpected_outcome("a change of failover names"));
         };
         let after = self.hosts.hosts_after(&call, answer.revision, deadline);
+        let after = after.await;
+        let mut warnings = self.warnings(&command);
+        // With a check, the client says that no node probes the addresses.
+        if let (FailoverCommand::Set(set), Some(hosts)) = (&command, &after)
+            && set.check().is_none()
+        {
+            let sites = set.site().into_iter().cloned().collect();
+            warnings.extend(self.hosts.site_warnings(hosts, sites).await);
+        }
         // The change has succeeded. A node that is behind must not show the state before it.
-        let names = after
-            .await
-            .map(|hosts| names_to_wire(&hosts, &names_of(&command, &hosts)));
+        let names = after.map(|hosts| names_to_wire(&hosts, &names_of(&command, &hosts)));
         let message = ChangeFailoverResponse {
             revision: answer.revision.get(),
             created,
             updated,
             deleted,
             names: names.unwrap_or_default(),
-            warnings: self.warnings(&command),
+            warnings,
         };
         let mut response = self
             .hosts
@@ -213,7 +220,7 @@ impl FailoverApi {
         );
         Err(grpc_status::refused(
             Code::FailedPrecondition,
-            "UNKNOWN_SITE",
+            UNKNOWN_SITE,
             message,
         ))
     }

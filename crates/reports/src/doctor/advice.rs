@@ -10,7 +10,7 @@ pub(super) fn all(
     groups: &[DnsGroup<'_>],
 ) -> Vec<Advice> {
     let problems = status.problems.iter().filter(|it| !is_repeated(it));
-    let mut all: Vec<_> = problems.map(|it| problem(status, groups, it)).collect();
+    let mut all: Vec<_> = problems.map(|it| problem(status, it)).collect();
     all.extend(vote(status));
     all.extend(resolvers(machines));
     all.extend(groups.iter().filter_map(|it| address(status, machines, it)));
@@ -52,16 +52,11 @@ fn is_repeated(ListedProblem { text, degrades, .. }: &ListedProblem) -> bool {
     !degrades && (is_alone || text.starts_with("no resolver is checked on "))
 }
 
-/// The text of an alarm has the next step, so it replaces the sentence of its problem. A `vip add` in it gets its options.
-fn problem(status: &Status, groups: &[DnsGroup<'_>], problem: &ListedProblem) -> Advice {
+/// The text of an alarm has the next step, so it replaces the sentence of its problem.
+fn problem(status: &Status, problem: &ListedProblem) -> Advice {
     let mut alarms = status.alarms.iter();
     let alarm = alarms.find(|it| Some(&it.id) == problem.alarm.as_ref());
-    let mut text = alarm.map_or(&problem.text, |it| &it.text).clone();
-    for (group, address) in groups.iter().filter_map(|it| Some((it, it.address?))) {
-        let options = options(status, group, address);
-        let words = format!("vip add {address}");
-        text = text.replace(&format!("{words}`"), &format!("{words}{options}`"));
-    }
+    let text = alarm.map_or(&problem.text, |it| &it.text).clone();
     Advice {
         level: match problem.degrades {
             true => Level::Problem,
@@ -134,11 +129,10 @@ fn address(status: &Status, machines: &[Machine<'_>], group: &DnsGroup<'_>) -> O
     Some(advice(level, &text, &command, &lacking))
 }
 
-/// The options of `vip add` on the machines of `group`, or on its former ones. `--prefer` is left out: it is a property of
+/// The options of `vip add` on the machines of `group`. `--prefer` is left out: it is a property of
 /// one machine. Until a machine has a row, only its second address is known; `vip add` then names the id of VRRP itself.
 fn options(status: &Status, group: &DnsGroup<'_>, address: &str) -> String {
-    let is_member =
-        |id| group.machines.is_empty() || group.machines.iter().any(|it| it.node.id == id);
+    let is_member = |id| group.machines.iter().any(|it| it.node.id == id);
     let rows = status.machines.iter().filter(|it| is_member(it.node));
     let mut stored = rows.flat_map(|it| &it.addresses);
     let stored = stored.find(|it| it.address == address);

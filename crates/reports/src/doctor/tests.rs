@@ -264,8 +264,7 @@ fn an_address_that_only_a_former_box_had_has_ended() {
         alarm: None,
     }];
     let doctor = doctor(&status);
-    let options = "53 --ipv6 fd00::53 --router-id 7 --no-upstream-check`";
-    assert!(doctor.todo[0].text.ends_with(options), "{doctor:?}");
+    assert_eq!(doctor.todo[0].text, status.problems[0].text);
     assert_eq!(cells(&doctor)[1], "a,continue,ends,stays,end");
     assert_eq!(
         doctor.danger().unwrap(),

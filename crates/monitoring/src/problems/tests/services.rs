@@ -98,9 +98,15 @@ pub(super) const ROWS: &[Row] = &[
     },
     Row {
         problem: "VipAlone",
-        cause: |s| vips(s, &[State::Holds]),
+        cause: |s| {
+            vips(s, &[State::Holds]);
+            let vip = &mut node(s, 1).vips[0];
+            (vip.ipv6, vip.router_id) = ("fd00::53".into(), 7);
+            (vip.prefer, vip.no_upstream_check) = (true, true);
+        },
         verdict: "healthy",
-        explanation: "all 3 nodes answer; only n1 can take 10.0.0.53: run `router-hosts vip add 10.0.0.53` on another node",
+        explanation: "all 3 nodes answer; only n1 can take 10.0.0.53: run `router-hosts vip add 10.0.0.53 --ipv6 fd00::53 \
+            --router-id 7 --no-upstream-check` on another node",
         alarms: &[],
     },
     Row {

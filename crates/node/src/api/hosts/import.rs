@@ -424,15 +424,15 @@ impl ReceivedImport {
         }
     }
 
-    /// The first warnings: those about records, then the others in the order of the file.
+    /// The first warnings: those about sites and records, then the others in the order of the file.
     fn warnings(&self, of_effect: &ImportWarnings) -> Vec<v1::ImportLine> {
         let invalid = self.invalid.shown.iter().map(invalid_line);
-        let of_records = of_effect.of_records();
+        let without_lines = of_effect.without_lines();
         let of_effect = of_effect.shown().filter_map(|(row, reason, message)| {
             let place = self.places.get(row)?;
             Some(import_line(*place, reason, message))
         });
-        let mut warnings: Vec<_> = of_records.chain(invalid).chain(of_effect).collect();
+        let mut warnings: Vec<_> = without_lines.chain(invalid).chain(of_effect).collect();
         hosts::sort::by_key(&mut warnings, |warning| (warning.line, warning.record));
         warnings.truncate(LISTED_MAX);
         warnings
