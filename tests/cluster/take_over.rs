@@ -190,7 +190,7 @@ fn a_practice_restore_disturbs_nothing() {
     assert_eq!(asked.json("router-hosts status")["verdict"], "healthy");
     for change in [
         "router-hosts host add tv.lan 10.0.0.7 --site berlni",
-        "router-hosts failover set db.lan 10.0.0.8 10.0.0.9 --site berlni",
+        "router-hosts failover set db.lan --to 10.0.0.8 --to 10.0.0.9 --site berlni",
         "printf 'hostname,ip_address,site\\nnas2.lan,10.0.0.10,berlni\\n' | router-hosts host import -",
     ] {
         let typo = asked.run(change);
