@@ -8,15 +8,16 @@
 # add to it. Each campaign has a new seed, or that of ROUTER_HOSTS_SEED, and a log in target/nightly/logs.
 #
 # `--without-cgroups` leaves out the trials and the tests of a small node, which need control groups of version 1.
-# ROUTER_HOSTS_RELEASED is the path of the last released program, for the upgrades. ROUTER_HOSTS_PROFILE=dev uses the build of
-# `cargo test`, which runs fewer seeds in the same time.
+# ROUTER_HOSTS_RELEASED is the path of the last released program, for the upgrades, and ROUTER_HOSTS_FAULTY the path of version
+# 0.3.0, whose faults the household must find. ROUTER_HOSTS_PROFILE=dev uses the build of `cargo test`,
+# which runs fewer seeds in the same time.
 #
 # Exit status 1: a campaign failed. 3: none failed, but the machine lacks something for a campaign or a part of it.
 set -u
 cd "$(dirname "$0")/.." || exit
 
 all=(planted seeds seeds-failover seeds-recovery seeds-clocks seeds-alarms seeds-two-boxes trials store-cuts cluster-cuts failpoints kills
-    two-boxes copies nas sshfs model full-size dns-clients patroni upgrade packages arm64 armhf install fuzz page schemathesis soak)
+    two-boxes copies household nas sshfs model full-size dns-clients patroni upgrade packages arm64 armhf install fuzz page schemathesis soak)
 
 usage() {
     echo "$1; usage: tests/nightly.sh MINUTES [--without-cgroups] [CAMPAIGN...], with the campaigns ${all[*]}" >&2
@@ -81,6 +82,10 @@ campaign() {
     kills) ROUTER_HOSTS_KILLS=$((share * 10)) cluster kill::a_node_alone ;;
     two-boxes) ROUTER_HOSTS_TWO_BOXES=$((share * 10)) cluster two_boxes:: ;;
     copies) ROUTER_HOSTS_COPIES=20 ROUTER_HOSTS_RESTORES=16 cluster copies:: restored_folder:: ;;
+    household)
+        test=$(tests --test household --no-run --color never 2>&1 | sed -n 's/.*Executable.*(\(.*\))$/\1/p')
+        ROUTER_HOSTS_LOGS=$work/household/$ROUTER_HOSTS_SEED tests/household/campaign.sh "$test" $((share * 5))
+        ;;
     nas) ROUTER_HOSTS_PROGRAM=$program tests/nas/run.sh ;;
     sshfs) ROUTER_HOSTS_PROGRAM=$program tests/nas/sshfs.sh ;;
     # Some minutes and up to 2 GB of memory each.

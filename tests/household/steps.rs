@@ -1,0 +1,205 @@
+//! What happens in a household, and its notation: one step on a line.
+
+use std::fmt;
+
+/// The place of a box: 0 to 2, written `a` to `c`. A new box takes the place of a lost one.
+pub(crate) type Place = usize;
+/// One of the two web servers: 0 or 1, written `web1` and `web2`.
+pub(crate) type Server = usize;
+pub(crate) type Name = &'static str;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Shape {
+    /// Two boxes and a vote file.
+    Pair,
+    Trio,
+    /// `a` and `b` are in Berlin. `c` is in Paris, where the device asks it directly.
+    Sites,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Step {
+    Add(Name),
+    Change(Name),
+    Delete(Name),
+    /// Gives a host the next site.
+    Move(Name),
+    Drain(Server),
+    Resume,
+    Undo,
+    Snapshot,
+    Rollback,
+    /// The timers of the daily backup run.
+    Night,
+    Reboot(Place),
+    /// The package is installed again.
+    Upgrade(Place),
+    Replace(Place),
+    /// All other boxes are given up.
+    Recover(Place),
+    /// All boxes are lost, and new ones get the newest backup.
+    Restore,
+    /// Nothing happens for as long as a wrong end of an alarm takes to arrive.
+    Wait,
+    Begin(Fault),
+    /// A box that was given up joins again when its power is back.
+    Repair(Fault),
+}
+
+/// A fault lasts until its repair, also through a reboot.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Fault {
+    Power(Place),
+    Blackout,
+    Node(Place),
+    Resolver(Place),
+    Keepalived(Place),
+    /// The cable: the box loses the folder, too.
+    Link(Place),
+    /// Only the port of the nodes.
+    Port(Place),
+    /// Port 53.
+    Firewall(Place),
+    Upstream(Place),
+    /// The upstream server of all boxes.
+    Internet,
+    Web(Server),
+    /// The share with the vote file and the backups.
+    Folder,
+    /// The lines of `dns connect` are gone.
+    Settings(Place),
+    Uninstalled(Place),
+    /// The link between the sites.
+    Tunnel,
+    /// The box in Paris has the site of Rome.
+    Site,
+}
+
+/// The first name of each kind is never deleted.
+pub(crate) const HOSTS: [Name; 3] = ["nas.lan", "tv.lan", "printer.lan"];
+pub(crate) const WILDCARDS: [Name; 2] = ["*.apps.lan", "*.lab.lan"];
+pub(crate) const FAILOVER: [Name; 2] = ["www.lan", "app.lan"];
+
+pub(crate) fn names() -> impl Iterator<Item = Name> {
+    HOSTS.into_iter().chain(WILDCARDS).chain(FAILOVER)
+}
+
+pub(crate) fn letter(place: Place) -> char {
+    ['a', 'b', 'c'][place]
+}
+
+impl Shape {
+    pub(crate) const ALL: [Self; 3] = [Self::Pair, Self::Trio, Self::Sites];
+
+    pub(crate) fn places(self) -> std::ops::Range<Place> {
+        0..if self == Self::Pair { 2 } else { 3 }
+    }
+
+    /// The number of the network with this place.
+    pub(crate) fn lan(self, place: Place) -> u8 {
+        1 + u8::from(self == Self::Sites && place == 2)
+    }
+
+    pub(crate) fn lans(self) -> std::ops::RangeInclusive<u8> {
+        1..=self.lan(2)
+    }
+
+    pub(crate) fn web_address(self, server: Server) -> String {
+        format!("192.168.{}.2{}", self.lan(2 * server), server + 1)
+    }
+}
+
+impl Step {
+    pub(crate) fn all() -> Vec<Self> {
+        use {Fault::*, Step::*};
+        let mut all = vec![Resume, Undo, Snapshot, Rollback, Night, Restore, Wait];
+        let mut faults = vec![Blackout, Internet, Folder, Tunnel, Site, Web(0), Web(1)];
+        all.extend([Drain(0), Drain(1)]);
+        all.extend(names().flat_map(|name| [Add, Change, Delete, Move].map(|it| it(name))));
+        for place in 0..3 {
+            all.extend([Reboot, Upgrade, Replace, Recover].map(|it| it(place)));
+            faults.extend([Power, Node, Resolver, Keepalived, Link].map(|it| it(place)));
+            faults.extend([Port, Firewall, Upstream, Settings, Uninstalled].map(|it| it(place)));
+        }
+        all.extend(faults.into_iter().flat_map(|it| [Begin(it), Repair(it)]));
+        all
+    }
+
+    /// The step without its box or server, and with the kind of its name. Pairs are counted by this.
+    pub(crate) fn kind(self) -> String {
+        let text = self.to_string();
+        let words = text.split(' ').filter_map(|word| match word {
+            "a" | "b" | "c" => None,
+            "web1" | "web2" => Some("web"),
+            _ if HOSTS.contains(&word) => Some("host"),
+            _ if WILDCARDS.contains(&word) => Some("wildcard"),
+            _ if FAILOVER.contains(&word) => Some("failover"),
+            _ => Some(word),
+        });
+        words.collect::<Vec<_>>().join(" ")
+    }
+}
+
+impl Fault {
+    pub(crate) fn place(self) -> Option<Place> {
+        use Fault::*;
+        match self {
+            Power(it) | Node(it) | Resolver(it) | Keepalived(it) | Link(it) | Port(it) => Some(it),
+            Firewall(it) | Upstream(it) | Settings(it) | Uninstalled(it) => Some(it),
+            Site => Some(2),
+            Blackout | Internet | Web(_) | Folder | Tunnel => None,
+        }
+    }
+}
+
+/// The name of a variant, in small letters.
+fn word(variant: &impl fmt::Debug) -> String {
+    let text = format!("{variant:?}").to_lowercase();
+    text.split('(').next().unwrap().to_owned()
+}
+
+impl fmt::Display for Shape {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&word(self))
+    }
+}
+
+impl fmt::Display for Step {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        use Step::*;
+        let verb = word(self);
+        match *self {
+            Add(name) | Change(name) | Delete(name) | Move(name) => write!(f, "{verb} {name}"),
+            Reboot(it) | Upgrade(it) | Replace(it) | Recover(it) => {
+                write!(f, "{verb} {}", letter(it))
+            }
+            Drain(server) => write!(f, "{verb} web{}", server + 1),
+            Begin(fault) => write!(f, "fault {fault}"),
+            Repair(fault) => write!(f, "{verb} {fault}"),
+            Resume | Undo | Snapshot | Rollback | Night | Restore | Wait => f.write_str(&verb),
+        }
+    }
+}
+
+impl fmt::Display for Fault {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match (*self, self.place()) {
+            (Self::Web(server), _) => write!(f, "web{}", server + 1),
+            (_, Some(place)) => write!(f, "{} {}", word(self), letter(place)),
+            (_, None) => f.write_str(&word(self)),
+        }
+    }
+}
+
+/// Reads a list: the shape on the first line, and then the steps. `#` begins a comment.
+pub(crate) fn parse(text: &str) -> Result<(Shape, Vec<Step>), String> {
+    fn find<T: fmt::Display>(all: impl IntoIterator<Item = T>, line: &str) -> Result<T, String> {
+        let found = all.into_iter().find(|it| it.to_string() == line);
+        found.ok_or_else(|| format!("`{line}` is unknown, or on the wrong line"))
+    }
+    let lines = text.lines().filter_map(|it| it.split('#').next());
+    let mut lines = lines.map(str::trim).filter(|it| !it.is_empty());
+    let shape = find(Shape::ALL, lines.next().unwrap_or_default())?;
+    let steps = lines.map(|line| find(Step::all(), line));
+    Ok((shape, steps.collect::<Result<_, _>>()?))
+}
