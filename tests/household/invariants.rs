@@ -47,6 +47,11 @@ fn ensure(holds: bool, violation: impl FnOnce() -> String) -> Result<(), String>
     holds.then_some(()).ok_or_else(violation)
 }
 
+fn all(results: impl IntoIterator<Item = Result<(), String>>) -> Result<(), String> {
+    let violations: Vec<_> = results.into_iter().filter_map(Result::err).collect();
+    ensure(violations.is_empty(), || violations.join("\n"))
+}
+
 pub(crate) fn list(value: &Value) -> &[Value] {
     value.as_array().map_or(&[], Vec::as_slice)
 }
@@ -120,14 +125,10 @@ impl House {
         let majority = until(|| self.majority())?;
         let mut first_seen = BTreeMap::new();
         let mut done = BTreeSet::new();
-        until(|| {
+        let reached = until(|| {
             self.model.waiting = self.waiting_servers();
             self.model.settle(majority.clone());
-            // A violation of these two cannot pass.
-            let lasting = self.keeps_backups().and(self.ends_no_alarm_early(before));
-            if lasting.is_err() {
-                return Ok(lasting);
-            }
+            self.note_backups();
             let statuses = self.statuses();
             let problems = statuses.iter().flat_map(|(_, it)| list(&it["problems"]));
             for (place, command) in problems.flat_map(|it| self.remedies(it)) {
@@ -140,10 +141,16 @@ impl House {
                     note(&failure.unwrap_or(remedy));
                 }
             }
-            self.all_hold(before, &statuses).map(Ok)
-        })??;
+            self.all_hold(before, &statuses)
+        });
         self.model.lacks_backup &= !self.model.faults.is_empty();
-        self.keeps_backups()
+        self.note_backups();
+        // Waiting cannot mend a violation of the last two.
+        all([
+            reached,
+            self.keeps_backups(),
+            self.ends_no_alarm_early(before),
+        ])
     }
 
     /// The majority of the model. After a race for the vote file, the boxes tell who has won.
@@ -190,8 +197,7 @@ impl House {
         }
         results.push(numbered(DEGRADED, self.degraded_is_true(statuses)));
         results.push(numbered(PHONE, self.phone_agrees(before)));
-        let violations: Vec<_> = results.into_iter().filter_map(Result::err).collect();
-        ensure(violations.is_empty(), || violations.join("\n"))?;
+        all(results)?;
         // These need further queries and commands, so they wait for the others.
         numbered(ANSWERS, self.boxes_answer())?;
         numbered(DEGRADED, self.has_no_warning(statuses))?;
@@ -389,8 +395,8 @@ impl House {
         })
     }
 
-    /// Also tells the model of a new backup.
-    fn keeps_backups(&mut self) -> Result<(), String> {
+    /// Tells the model of a new backup.
+    fn note_backups(&mut self) {
         let files = fs::read_dir(self.dir.join("share/backups")).unwrap();
         let files = files.map(|it| it.unwrap().path());
         let mut new: Vec<_> = files.filter(|it| !self.backups.contains(it)).collect();
@@ -400,6 +406,9 @@ impl House {
             self.model.saved = self.model.data.clone();
         }
         self.backups.extend(new);
+    }
+
+    fn keeps_backups(&self) -> Result<(), String> {
         let kept = self.backups.iter().rev().take(KEEP);
         let lost = kept.filter(|it| !it.exists()).count();
         ensure(lost == 0, || {

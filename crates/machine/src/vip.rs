@@ -301,9 +301,8 @@ fn state_on(node: &NodeStatus, address: Ipv4Addr) -> Option<&'static str> {
 }
 
 fn is_held(nodes: &[NodeStatus], address: Ipv4Addr) -> bool {
-    nodes
-        .iter()
-        .any(|it| state_on(it, address) == Some("holds"))
+    let mut all = nodes.iter().flat_map(|it| &it.vips);
+    all.any(|it| it.is_here && it.address == address.to_string())
 }
 
 fn is_own_node(node: &NodeStatus, interfaces: &Interfaces) -> bool {

@@ -24,6 +24,9 @@ pub struct Vip {
     pub rank: Option<u32>,
     /// Whether the machine stands by, and gets no answers from the address.
     pub unanswered: bool,
+    /// Whether the machine has the address. An unfit one keeps it while no machine is better.
+    #[serde(skip)]
+    pub is_here: bool,
 }
 
 impl From<pb::VirtualAddress> for Vip {
@@ -42,6 +45,7 @@ impl From<pb::VirtualAddress> for Vip {
             cause: some(message.cause),
             rank: Some(message.rank).filter(|rank| *rank > 0),
             unanswered: message.unanswered,
+            is_here: message.is_here,
         }
     }
 }
