@@ -373,12 +373,11 @@ fn a_node_whose_data_is_in_memory_by_mistake_is_told_and_degrades_the_cluster() 
     first
         .client()
         .until_status("the status names the node", |status| {
-            let is_named = [
-                "router keeps its data in memory",
-                "router does not vote: its data",
-            ]
-            .map(|words| status.explanation.contains(words));
-            status.verdict == "degraded" && is_named == [true; 2]
+            status.verdict == "degraded"
+                && status
+                    .explanation
+                    .contains("router keeps its data in memory")
+                && status.node("router").role == "learner"
         });
 }
 

@@ -52,6 +52,7 @@ mod python;
 mod quorum;
 mod records;
 mod recovery_manual;
+mod remedies;
 mod resolver;
 mod restored_folder;
 mod routes;

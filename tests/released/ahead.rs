@@ -25,9 +25,6 @@ fn a_node_of_a_release_whose_clock_was_ahead_has_right_ends_and_admits_a_node() 
         let site = Site::new(Copy::of(&release.join("ahead")));
         let attic = site.serve("attic");
         let status = site.ask("attic", "cluster status");
-        let remark =
-            "199 days ahead of the clocks: creation times of hosts are wrong until 2040-07-19";
-        assert!(text(&status, "/explanation").contains(remark), "{status}");
         let days = status.get("stamp_ahead_seconds").and_then(Value::as_u64);
         assert_eq!(days.map(|seconds| seconds / 86_400), Some(199));
 

@@ -101,7 +101,7 @@ async fn a_slow_disk_is_reported_with_its_latency() {
     let mut cluster = Cluster::planned(1);
     cluster.start_on(1, machine.seams(&cluster));
     cluster.until_ready(1).await;
-    machine.disk.slow_down(Duration::from_millis(200));
+    machine.disk.slow_down(Duration::from_millis(500));
     let mut client = cluster.editor(1);
     // Each change needs a flush, and most of the last nine must be slow.
     for number in 0..6 {
@@ -110,7 +110,7 @@ async fn a_slow_disk_is_reported_with_its_latency() {
     }
     let status = cluster.status(1).await;
     let flush_ms = status.nodes[0].flush_ms.unwrap();
-    assert!(flush_ms >= 200, "{status:?}");
+    assert!(flush_ms >= 500, "{status:?}");
     let words = format!("the disk of n1 needs {flush_ms} ms per flush");
     assert!(status.explanation.contains(&words), "{status:?}");
     assert_eq!(status.verdict(), Verdict::Healthy, "{status:?}");

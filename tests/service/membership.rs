@@ -194,8 +194,11 @@ async fn a_new_node_gets_a_vote_by_itself_and_replaces_a_failed_one() {
     cluster.add_node(41).await;
     until(async || cluster.node(41).await.hosts == 1).await;
     let status = cluster.status(leader).await;
-    let words = "n41 does not vote: it is in reserve";
-    assert!(status.explanation.contains(words), "{status:?}");
+    assert!(
+        !status.explanation.contains("n41"),
+        "it is in reserve: {status:?}"
+    );
+    assert_eq!(cluster.node(41).await.role(), Role::Learner);
 
     assert_eq!(remove(&cluster, 41, failed, true).await.unwrap(), 2);
     until_voters(&cluster, 3).await;

@@ -122,6 +122,27 @@ scenario('each problem has one line, the worst first, with links instead of comm
   await page.getByRole('heading', { name: 'Failover', exact: true }).waitFor();
 });
 
+scenario('a problem has its remedy below it, and a button copies the command', async (test) => {
+  const { page } = test;
+  const command = "sudo router-hosts backup schedule '/mnt/<b>  nas'";
+  await editStatus(test, (status) => {
+    const problem = (fact, remedy) => ({ text: `${fact}: advice`, fact, degrades: true, remedy });
+    status.alarms = [];
+    status.problems = [
+      problem('the daily backup has failed', { kind: 'run', command, node: 'n2', text: 'the directory must exist' }),
+      problem('n3 is new', { kind: 'wait', command: null, node: null, text: null }),
+    ];
+  });
+  await page.context().grantPermissions(['clipboard-read', 'clipboard-write']);
+  await signIn(page, 'nodes');
+  const problems = page.getByRole('list', { name: 'Problems' }).getByRole('listitem');
+  await button(problems.first(), 'Copy').click();
+  await sees(problems.first(), 'Copied');
+  assert.equal(await page.evaluate(() => navigator.clipboard.readText()), command);
+  assert.match(await problems.first().innerText(), /^The daily backup has failed\.\s+The directory must exist\.\s+Run on n2:/);
+  await sees(problems.nth(1), 'It ends by itself.');
+});
+
 scenario('a failover name warns before it enables an address, and before it ends at other sites', async ({ page }) => {
   const { names } = await api('PUT', '/failover/sites.move.lan', { addresses: [['127.0.0.31'], ['127.0.0.32']] });
   await api('PATCH', `/hosts/${names[0].candidates[1].id}`, { disabled: true });

@@ -6,8 +6,7 @@ use clap::ValueEnum;
 use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
 use reports::failure::{Failure, reasons};
 use reports::{
-    Page, Report, failure_as_json, harmless, is_invisible, json, lines_table, table, visible,
-    write_json,
+    Page, Report, failure_as_json, harmless, json, lines_table, table, visible, write_json,
 };
 use std::ffi::OsString;
 use std::io::{self, IsTerminal as _, Write as _};
@@ -15,6 +14,8 @@ use std::os::fd::AsFd as _;
 use std::time::Duration;
 use tokio::io::Interest;
 use tokio::net::unix::pipe;
+
+pub use hosts::shell::word as shell_word;
 
 /// The format of a report.
 #[derive(ValueEnum, Copy, Clone, PartialEq, Eq, Debug)]
@@ -314,25 +315,6 @@ fn failure_as_text(failure: &Failure, color: bool) -> String {
         text.push_str(&format!("{} {}\n", label("1;36", "hint:"), harmless(hint)));
     }
     text
-}
-
-/// The text as one word of a shell command, in quotes if it needs them. `printf` supplies control characters, which could
-/// change the content of the terminal.
-pub fn shell_word(text: &str) -> String {
-    let is_plain = |c: char| c.is_ascii_alphanumeric() || "/._-+,:@".contains(c);
-    if !text.is_empty() && text.chars().all(is_plain) {
-        return text.to_owned();
-    }
-    let quoted = text.chars().map(|c| match c {
-        '\'' => r"'\''".to_owned(),
-        _ if (c.is_control() && c != '\n') || is_invisible(c) => {
-            let bytes = c.to_string().into_bytes();
-            let octal: Vec<_> = bytes.iter().map(|byte| format!("\\{byte:03o}")).collect();
-            format!("'\"$(printf '{}')\"'", octal.concat())
-        }
-        _ => c.to_string(),
-    });
-    format!("'{}'", quoted.collect::<String>())
 }
 
 #[cfg(test)]

@@ -185,8 +185,7 @@ impl Settings {
     }
 }
 
-/// The directory of a node's configuration. Its `client.toml` is for root on that machine.
-pub const SYSTEM_DIRECTORY: &str = "/etc/router-hosts";
+pub use hosts::shell::SYSTEM_DIRECTORY;
 
 /// `client` and `node` tell why the configurations in [`SYSTEM_DIRECTORY`] cannot be opened.
 fn no_server(

@@ -30,6 +30,7 @@ mod query;
 mod record;
 mod retention;
 mod session;
+pub mod shell;
 mod snapshot;
 pub mod sort;
 pub mod trust;

@@ -31,6 +31,8 @@ pub struct NodeFacts {
     pub loses_data: bool,
     /// The interval of scheduled snapshots while this node leads.
     pub snapshot_every: Option<Duration>,
+    /// What a command for this machine must respect.
+    pub shell: proto::cluster::NodeShell,
 }
 
 /// What the parts of a node report. The comment of a field begins with the part that has its sender.

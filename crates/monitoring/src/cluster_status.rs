@@ -141,8 +141,11 @@ impl StatusCollector {
             )
         };
         Survey {
-            outages: Outages::of(&self.served(&applied.projection)),
-            backup_problem: self.backup_status(&applied.projection).problem,
+            outages: Outages::without(
+                &self.served(&applied.projection),
+                &machines::vacant_sites(&applied.projection, &nodes),
+            ),
+            backup: self.backup_status(&applied.projection),
             destinations: destinations::all_to_wire(&applied.projection, &nodes),
             machines: machines::to_wire(&applied.projection, &nodes),
             hosts_by_site: machines::hosts_by_site(&applied.projection),
@@ -190,9 +193,10 @@ impl StatusCollector {
         };
         let applied = Arc::clone(&self.handles.applied.borrow());
         let newest_first = applied.projection.history().rev();
+        let asked_at = self.handles.third_vote.asked_at();
         let alone = newest_first.take_while(|change| match confirmed {
             Some(last) => change.revision.get() > last.index,
-            None => change.time >= since,
+            None => third_vote::is_during_hold(change.revision.get(), change.time, since, asked_at),
         });
         alone.fold((0, 0), |(changes, _), change| {
             (changes + 1, change.revision.get())

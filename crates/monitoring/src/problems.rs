@@ -1,4 +1,4 @@
-//! The problems of a cluster, each with its effect on the verdict, its sentence in the status and its alarm.
+//! The problems of a cluster, each with its effect on the verdict, its sentence in the status, its remedy and its alarm.
 //!
 //! [`Survey::problems`] finds them in the states of the nodes. The verdict and the alarms are both derived from this list,
 //! so they cannot disagree about a condition. Only their inputs differ: the status asks all nodes and has the leader
@@ -6,7 +6,8 @@
 //!
 //! Each subject has a file, in which one function has both the condition and the words of a problem. A new problem is
 //! such a function, a [`Cause`], and a line in [`Survey::problems`]. The tests then demand a row in their table, and one
-//! in `docs/monitoring.md`. `ends` has the evidence that a problem is over.
+//! in `docs/monitoring.md`. A remedy with a command also needs a row in `tests/cluster/remedies.rs`.
+//! `ends` has the evidence that a problem is over.
 
 mod certificates;
 mod clocks;
@@ -17,6 +18,7 @@ mod files;
 mod leader;
 mod machine;
 mod members;
+mod remedy;
 mod resolver;
 mod saved_hosts;
 mod settings;
@@ -32,19 +34,23 @@ pub(crate) use leader::takes_part;
 pub use saved_hosts::SAVED_ON;
 pub(crate) use survey::Survey;
 pub(crate) use vacancies::{SITES_MAX, missing_site};
-pub use vip::CLAIMED_RANK;
+pub use vip::{CLAIMED_RANK, VIP_STOPPED};
 
 use crate::alarms::AlarmKind;
 use identity::uri_name::ClusterId;
 use proto::cluster::{ListedProblem, Verdict};
+use remedy::Remedy;
 
 /// Something that an operator should know.
 #[derive(Debug, PartialEq)]
 pub(crate) struct Problem<'a> {
     cause: Cause,
     effect: Effect,
-    /// The problem's part of the explanation in the status.
-    sentence: Option<String>,
+    /// What is wrong. The status does not show a problem without it.
+    fact: Option<String>,
+    /// What follows the fact in the explanation, which earlier clients show without the remedy.
+    advice: String,
+    remedy: Remedy,
     pub(crate) alarm: Option<AlarmText<'a>>,
 }
 
@@ -82,7 +88,6 @@ enum Cause {
     HostsSaved,
     FormerNode,
     NoClock,
-    StampAhead,
     WorkHeld,
     SlowDisk,
     Learner,
@@ -163,7 +168,7 @@ pub(crate) fn verdict(problems: &[Problem<'_>], nodes: usize) -> (Verdict, Strin
         Some(Effect::Remark) | None => Verdict::Healthy,
     };
     let first = (verdict == Verdict::Healthy).then(|| all_answer(nodes));
-    let sentences = shown.into_iter().filter_map(|one| one.sentence.clone());
+    let sentences = shown.into_iter().filter_map(Problem::sentence);
     let sentences: Vec<String> = first.into_iter().chain(sentences).collect();
     (verdict, sentences.join("; "))
 }
@@ -173,7 +178,9 @@ pub(crate) fn listed(problems: &[Problem<'_>], cluster: ClusterId) -> Vec<Listed
     let listed = shown(problems).into_iter().filter_map(|one| {
         let alarm = one.alarm.as_ref().map(|it| it.id(cluster));
         Some(ListedProblem {
-            text: one.sentence.clone()?,
+            text: one.sentence()?,
+            fact: one.fact.clone()?,
+            remedy: Some(one.remedy.to_wire()),
             degrades: one.effect != Effect::Remark,
             alarm: alarm.unwrap_or_default(),
         })
@@ -209,33 +216,65 @@ impl Cause {
         )
     }
 
-    /// A problem without an alarm. The status does not show one without a `sentence`.
-    const fn problem<'a>(self, effect: Effect, sentence: Option<String>) -> Problem<'a> {
+    /// A problem without an alarm.
+    const fn problem<'a>(
+        self,
+        effect: Effect,
+        fact: Option<String>,
+        remedy: Remedy,
+    ) -> Problem<'a> {
         Problem {
             cause: self,
             effect,
-            sentence,
+            fact,
+            advice: String::new(),
+            remedy,
             alarm: None,
         }
     }
 
     /// A problem that makes the verdict "degraded".
-    const fn degrades<'a>(self, sentence: String) -> Problem<'a> {
-        self.problem(Effect::Degrades, Some(sentence))
+    const fn degrades<'a>(self, fact: String, remedy: Remedy) -> Problem<'a> {
+        self.problem(Effect::Degrades, Some(fact), remedy)
     }
 
     /// A problem that leaves the verdict as it is.
-    const fn remarks<'a>(self, sentence: String) -> Problem<'a> {
-        self.problem(Effect::Remark, Some(sentence))
+    const fn remarks<'a>(self, fact: String, remedy: Remedy) -> Problem<'a> {
+        self.problem(Effect::Remark, Some(fact), remedy)
     }
 
     /// A problem that the status does not show.
     const fn hidden<'a>(self) -> Problem<'a> {
-        self.problem(Effect::Remark, None)
+        self.problem(Effect::Remark, None, Remedy::Wait)
     }
 }
 
 impl<'a> Problem<'a> {
+    /// The problem's part of the explanation in the status.
+    fn sentence(&self) -> Option<String> {
+        Some(format!("{}{}", self.fact.as_ref()?, self.advice))
+    }
+
+    /// Continues the sentence with `advice`, which begins with its punctuation.
+    fn adding(self, advice: String) -> Self {
+        Self { advice, ..self }
+    }
+
+    /// Continues the sentence with `joint` and the remedy.
+    fn advised(self, joint: &str) -> Self {
+        let advice = format!("{joint}{}", self.remedy);
+        self.adding(advice)
+    }
+
+    /// Takes the remedy from the end of a fact that another component has written, if `joint` is in that text.
+    fn divided(mut self, joint: &str) -> Self {
+        let Some((fact, remedy)) = self.fact.as_ref().and_then(|it| it.rsplit_once(joint)) else {
+            return self;
+        };
+        (self.fact, self.remedy) = (Some(fact.to_owned()), Remedy::by_hand(remedy));
+        self.advised(joint)
+    }
+
     /// Adds an alarm; [`AlarmText`] describes its parts.
     fn raises(
         self,
@@ -256,7 +295,7 @@ impl<'a> Problem<'a> {
 
     /// Adds an alarm that begins with the sentence of the status.
     fn announces(self, alarm: (AlarmKind, &'a str, Reporter), ends: String) -> Self {
-        let begins = format!("{}.", self.sentence.as_deref().unwrap_or_default());
+        let begins = format!("{}.", self.sentence().unwrap_or_default());
         self.raises(alarm, begins, ends)
     }
 

@@ -176,10 +176,7 @@ pub fn states(all: &[Vip]) -> Vec<VirtualAddress> {
             None if keepalived().is_none() => {
                 (State::Stopped, "keepalived is not installed".into())
             }
-            None => (
-                State::Stopped,
-                "the service router-hosts-vip does not run".into(),
-            ),
+            None => (State::Stopped, monitoring::VIP_STOPPED.into()),
         };
         VirtualAddress {
             address: vip.address.to_string(),

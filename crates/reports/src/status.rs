@@ -13,6 +13,7 @@ mod dns_port;
 mod hook;
 mod leases;
 mod machine;
+mod problem;
 mod resolver;
 mod settings;
 mod sink;
@@ -25,6 +26,7 @@ pub use dns_port::DnsPort;
 pub use hook::{Hook, HookState};
 pub use leases::NodeLeases;
 pub use machine::{Forgotten, Machine, MachineAddress};
+pub use problem::{ListedProblem, Remedy};
 pub use resolver::{Resolver, ResolverState};
 pub use settings::{
     Backups, Delivery, Destination, DestinationRemoved, Destinations, LastBackup, Schedule, Tested,
@@ -99,6 +101,9 @@ pub struct NodeStatus {
     /// The newest record format that the node reads; 0 from earlier versions.
     #[serde(skip)]
     pub newest_format: u32,
+    /// Whether its machine has sudo.
+    #[serde(skip)]
+    pub has_sudo: bool,
     /// `leader`, `voter`, `learner` or `unknown`.
     pub role: &'static str,
     /// Whether the node answered.
@@ -181,18 +186,6 @@ pub struct Alone {
     pub since: Option<String>,
     /// The addresses of each name that it answers otherwise than the cluster.
     pub moves: BTreeMap<String, Vec<String>>,
-}
-
-/// One problem in the explanation of a status.
-#[derive(Serialize, Clone, PartialEq, Eq, Debug, utoipa::ToSchema)]
-pub struct ListedProblem {
-    /// Its part of the explanation.
-    pub text: String,
-    /// Whether the verdict is worse for it.
-    pub degrades: bool,
-    /// The id of the alarm that it raises if it lasts.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub alarm: Option<String>,
 }
 
 /// A problem for which nodes run their alarm hooks.
@@ -308,12 +301,7 @@ impl From<pb::StatusResponse> for Status {
             leader.and_then(|leader| timestamp_from_wire("leader_since", leader.leader_since).ok());
         let stamp_ahead = message.overview.as_ref().map(|all| all.stamp_ahead_seconds);
         let problems = message.overview.iter().flat_map(|all| &all.problems);
-        let problems = problems.map(|one| ListedProblem {
-            text: one.text.clone(),
-            degrades: one.degrades,
-            alarm: some(one.alarm.clone()),
-        });
-        let problems = problems.collect();
+        let problems = problems.cloned().map(ListedProblem::from).collect();
         let overview = message.overview.map(Overview::from);
         let complete = |node: NodeStatus| NodeStatus {
             behind: overview
@@ -360,6 +348,7 @@ pub(crate) fn node(message: pb::NodeStatus) -> NodeStatus {
         round_trip_ms: None,
         flush_ms: message.flush_ms,
         site: some(message.site),
+        has_sudo: message.shell.is_some_and(|it| it.has_sudo),
         newest_format: message.newest_format,
         id: message.id,
         name: message.name,

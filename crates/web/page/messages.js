@@ -47,7 +47,6 @@ const LINKS = [
   [/(?<=[Ss]ee )`router-hosts (?:cluster )?status`/, '', 'Nodes', '#/nodes'],
   [/(?<=[Ss]ee )`router-hosts vip list`/, '', 'Setup', '#/setup'],
   [/, or use --autonomous/, ', or let a node decide alone: edit the name under ', 'Failover', '#/failover'],
-  [/check `token list` and `host list`/, 'check the hosts, and the tokens under ', 'Access', '#/access'],
   [/run `router-hosts alarm test \S+`/, 'test it under ', 'Setup', '#/setup'],
   [/with `router-hosts cluster invite --cancel`/, 'under Access or ', 'Nodes', '#/nodes'],
   [/with `router-hosts (?:record add[^`]*|lease keep)`/, 'under ', 'Names', '#/names'],

@@ -20,9 +20,11 @@
  *   note: string | null, mac?: string }} Lease
  * @typedef {{ change: 'added' | 'changed' | 'deleted', before: Host | null, after: Host | null }} Difference
  *
- * @typedef {{ observer: string, opinion: string, reason: string | null, status?: number }} Observation
+ * @typedef {{ observer: string, opinion: string, reason: string | null, status?: number, failing_ms?: number,
+ *   down_after_ms?: number }} Observation
  * @typedef {{ id: string, address: string, standing: string, priority: number | null, mode: string | null,
  *   check: string | null, interval_ms: number | null, timeout_ms: number | null, verdict: string | null,
+ *   status?: string, contains?: string, host?: string, down_after_ms?: number,
  *   since: string | null, falls: number, wait_seconds?: number, observations: Observation[] }} Candidate
  * @typedef {{ name: string, site: string | null, addresses: string[], why: string, explanation: string,
  *   lost_family?: string, since: string | null, candidates: Candidate[] }} FailoverName
@@ -56,8 +58,9 @@
  *   silent_since?: string }} Member
  * @typedef {{ state: string, held_by: string | null, seen_at: string | null, problem: string | null,
  *   changes_on_one_node: number }} ThirdVote
+ * @typedef {{ kind: string, command: string | null, node: string | null, text: string | null }} Remedy
  * @typedef {{ verdict: string, explanation: string, nodes: Member[], third_vote?: ThirdVote, spare_voters?: number,
- *   problems?: { text: string, degrades: boolean, alarm?: string }[],
+ *   problems?: { text: string, degrades: boolean, alarm?: string, fact?: string, remedy?: Remedy }[],
  *   alarms?: { id: string, kind: string, text: string, since: string | null }[], queued?: number, leader_since?: string,
  *   destinations?: { name: string, origin: string, after_seconds: number, heartbeat: boolean, summary: boolean, error: string | null }[],
  *   backup?: { last: { at: string | null, node: string | null, by: string } | null, unsaved_changes: number, problem: string | null,

@@ -9,6 +9,7 @@ use super::{
     ADD, APPLY, FILES, INIT, LEASE, Machine, UNDO, follows_changes, has, serves_leases,
     serves_wildcards,
 };
+use crate::remedies::Printed;
 
 const STATUS: &str = "router-hosts cluster status -f table";
 const PID: &str = "/run/pihole-FTL.pid";
@@ -146,10 +147,12 @@ fn the_hook_ends_no_pi_hole_that_starts_and_no_other_process() {
         ""
     );
     machine.run(&format!("{as_released}; systemctl restart router-hosts"));
-    machine.until(&format!(
-        "{STATUS} | grep 'can stop the resolver on attic: run `router-hosts dns connect --apply`'"
-    ));
-    has(&machine.run(APPLY), &[&format!("instead of `{old}`")]);
+    let outdated = Printed::of(
+        "HookOutdated",
+        "can stop the resolver on attic",
+        &[&machine],
+    );
+    has(&outdated.ends_it(), &[&format!("instead of `{old}`")]);
     assert_eq!(machine.run(&settings), new);
     assert!(!machine.run(STATUS).contains("can stop"));
 

@@ -4,6 +4,7 @@
 use std::thread;
 
 use super::moves::{ADD, DEVICE, HOLDS, gap_until, has_rank, with_resolver};
+use crate::remedies::Printed;
 use crate::support::Switch;
 use crate::support::namespaces::Machine;
 
@@ -311,9 +312,14 @@ fn a_claim_is_reported_until_the_printed_remedy() {
     let lan = Lan::with_nodes(2);
     lan.block(A, QUERIES);
     eprintln!("firewall: longest gap {:.2} s", assert_claim(&lan));
-    lan.until_status_has(A, "n12 took 192.168.1.53 because n11 did not answer there");
+    let both = Vec::from_iter(&lan.machines);
+    let claim = Printed::of(
+        "VipClaimed",
+        "n12 took 192.168.1.53 because n11 did not answer there",
+        &both,
+    );
     lan.unblock(A);
-    lan.run(B, "systemctl restart router-hosts-vip");
+    claim.ends_it();
     lan.answers_from(A);
     lan.until_status_has(A, "\"healthy\"");
 }

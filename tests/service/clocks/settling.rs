@@ -154,10 +154,6 @@ async fn ends_are_right_after_the_correction_also_in_an_edit_session() {
     lab.until_names_are(&["lodger.lan"]).await;
 
     let status = lab.cluster.status(1).await;
-    assert!(
-        status.explanation.contains(" minutes ahead of the clocks"),
-        "{status:?}"
-    );
     assert!(status.overview.unwrap().stamp_ahead_seconds > JUMP_SECONDS / 2);
     lab.cluster.end().await;
 }

@@ -1,7 +1,10 @@
 //! Validates the commands quoted in help texts, hints and documents (tests only).
 
 use super::Cli;
+use clap::error::ErrorKind;
 use clap::{Arg, Command, CommandFactory as _};
+use std::fs;
+use std::path::Path;
 
 /// The definition, including what clap adds, such as `--help`.
 pub(crate) fn definition() -> Command {
@@ -149,4 +152,83 @@ fn unknown_commands_and_flags_are_found() {
             Some(found) => assert!(problems[0].contains(found), "{problems:?}"),
         }
     }
+}
+
+/// The commands in backticks in a source file, without the program's name. A value in braces becomes a placeholder.
+fn quoted_commands(source: &str) -> Vec<String> {
+    let lines = source.lines().map(|line| {
+        line.trim()
+            .trim_start_matches(['/', '!', '#'])
+            .trim_end_matches('\\')
+    });
+    let text = Vec::from_iter(lines)
+        .join(" ")
+        .replace("`sudo router-hosts ", "`router-hosts ");
+    let commands = text.split("`router-hosts ").skip(1);
+    let commands = commands.filter_map(|rest| Some(rest.split_once('`')?.0));
+    let with_placeholders = |command: &str| {
+        let parts = command.split(['{', '}']).step_by(2);
+        Vec::from_iter(parts).join("X")
+    };
+    commands.map(with_placeholders).collect()
+}
+
+/// The error of clap for a command. A text may name a command without its arguments, and a placeholder has no valid value.
+fn rejection(line: &str) -> Option<String> {
+    let words = words(line);
+    let has_placeholder = line.contains(|c: char| c.is_ascii_uppercase() || c == '…');
+    let program = std::iter::once("router-hosts".to_owned());
+    let error = Cli::command()
+        .try_get_matches_from(program.chain(words))
+        .err()?;
+    match error.kind() {
+        ErrorKind::MissingRequiredArgument
+        | ErrorKind::MissingSubcommand
+        | ErrorKind::DisplayHelp
+        | ErrorKind::DisplayVersion
+        | ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand => None,
+        ErrorKind::InvalidValue if error.to_string().contains("a value is required") => None,
+        // clap has stopped at the placeholder, so only the names of commands and flags can be checked.
+        _ if has_placeholder => problem(line),
+        _ => Some(format!("`{line}`: {error}")),
+    }
+}
+
+#[test]
+fn each_command_that_a_source_file_quotes_is_valid() {
+    let wrong = "run `router-hosts host \\\n purge` or `sudo router-hosts vip add {ip} --fast`, `router-hosts vip add 10.0.0.256`";
+    assert_eq!(
+        quoted_commands(wrong)
+            .iter()
+            .filter_map(|it| rejection(it))
+            .count(),
+        3
+    );
+
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
+    let mut paths = Vec::from(["crates", "proto", "deploy", "dist"].map(|it| root.join(it)));
+    let (mut count, mut errors) = (0, Vec::new());
+    while let Some(path) = paths.pop() {
+        let name = path.file_name().unwrap().to_str().unwrap();
+        // Tests have wrong commands on purpose, and the page has patterns.
+        if name.starts_with("tests") || ["example_check.rs", "messages.js"].contains(&name) {
+            continue;
+        }
+        if path.is_dir() {
+            paths.extend(fs::read_dir(path).unwrap().map(|it| it.unwrap().path()));
+            continue;
+        }
+        let commands = quoted_commands(&String::from_utf8_lossy(&fs::read(&path).unwrap()));
+        count += commands.len();
+        errors.extend(
+            commands
+                .iter()
+                .filter_map(|it| Some(format!("{}: {}", path.display(), rejection(it)?))),
+        );
+    }
+    assert!(
+        count > 200 && errors.is_empty(),
+        "{count} commands\n{}",
+        errors.join("\n")
+    );
 }

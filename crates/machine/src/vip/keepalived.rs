@@ -2,9 +2,10 @@
 
 use super::read;
 use super::rounds::{Rounds, rank_file};
-use crate::system::{self, is_openwrt};
+use crate::system;
 use client::client_files::unusable;
 use client::command::in_one_thread;
+use hosts::shell::{Shell, Task};
 use node::vip::{self, Interfaces, RUNTIME_DIRECTORY, Vip, findings::Findings};
 use reports::failure::{Failure, reasons};
 use rustix::process::{Pid, Signal, getppid, kill_process};
@@ -118,11 +119,8 @@ pub(super) fn release(all: &[Vip]) -> Result<(), Failure> {
 
 /// The path of keepalived.
 pub(super) fn find() -> Result<PathBuf, Failure> {
-    let install = match is_openwrt() {
-        true if Path::new("/bin/opkg").exists() => "opkg update && opkg install keepalived",
-        true => "apk update && apk add keepalived",
-        false => "apt install keepalived",
-    };
+    let install =
+        Shell::find(|path| Path::new("/").join(path).exists()).spell(Task::Install("keepalived"));
     vip::keepalived().ok_or_else(|| {
         Failure::of(reasons::VIP, "keepalived is not installed")
             .hint(format!("run `{install}`, and this command again"))

@@ -276,7 +276,7 @@ mod tests {
     fn the_first_node_with_an_alarm_hook_reports_for_a_leader_without_one() {
         let reporters = |with_hook: &[u64]| {
             let fault = |s: &mut Survey| {
-                s.backup_problem = "the daily backup has ended".into();
+                s.backup.problem = "the daily backup has ended".into();
                 for id in with_hook {
                     let event = hook::Event::Alarm.into();
                     node(s, *id).hooks = vec![proto::cluster::Hook {

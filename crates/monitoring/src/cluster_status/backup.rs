@@ -4,6 +4,7 @@ use super::StatusCollector;
 use crate::alarms::SharedNotes;
 use crate::alarms::notes::Note;
 use crate::cluster_view::changes_between;
+use hosts::shell::{Shell, Task};
 use hosts::trust::BackupSchedule;
 use hosts::{Actor, Projection, Revision, Timestamp};
 use proto::cluster::{BackupStatus, ReportBackupRequest};
@@ -145,13 +146,9 @@ fn problem(
         (None, Some(since)) => (format!("has not saved the changes since {since}"), THERE),
         (None, None) => return None,
     };
-    let is_plain = |c: char| c.is_ascii_alphanumeric() || "/-_.".contains(c);
-    let word = match directory.chars().all(is_plain) {
-        true => directory.clone(),
-        false => format!("'{}'", directory.replace('\'', r"'\''")),
-    };
+    let command = Shell::default().spell(Task::Run(&["backup", "schedule", directory]));
     Some(format!(
-        "the daily backup {place} {cause}: run `router-hosts backup schedule {word}` {there}"
+        "the daily backup {place} {cause}: run `{command}` {there}"
     ))
 }
 

@@ -150,6 +150,7 @@ impl StatusCollector {
                 .unwrap_or(0),
             site: Site::text_of(self.facts.site.as_ref()),
             newest_format: self.facts.newest_format,
+            shell: Some(self.facts.shell.clone()),
             resolver: self
                 .board
                 .resolver

@@ -6,22 +6,23 @@ use std::time::Duration;
 use hosts::Timestamp;
 use proto::cluster::NodeStatus;
 
-use super::{AlarmKind, Cause, Problem, Reporter};
+use super::{AlarmKind, Cause, Problem, Remedy, Reporter};
 use crate::limits;
 
 /// The problem of a node whose certificate has expired at `now`, or expires soon.
 pub(super) fn ending(status: &NodeStatus, now: Timestamp) -> Option<Problem<'_>> {
     let (node, certificate) = (&*status.name, expiring(status, now)?);
+    let remedy = Remedy::by_hand("renew it and copy it to the node");
     let problem = match certificate.is_expired {
-        true => Cause::CertificateEnds.degrades(certificate.to_string()),
-        false => Cause::CertificateEnds.remarks(certificate.to_string()),
+        true => Cause::CertificateEnds.degrades(certificate.to_string(), remedy),
+        false => Cause::CertificateEnds.remarks(certificate.to_string(), remedy),
     };
     let alarm = (AlarmKind::CertificateEnds, node, Reporter::Node);
     let ends = format!("The certificate of {node} was renewed.");
-    Some(problem.announces(alarm, ends).capitalized())
+    Some(problem.advised(": ").announces(alarm, ends).capitalized())
 }
 
-/// A certificate that has expired or expires soon. Its display includes what to do.
+/// A certificate that has expired or expires soon.
 #[derive(Clone, PartialEq, Eq, Debug)]
 struct ExpiringCertificate {
     name: String,
@@ -58,15 +59,14 @@ impl fmt::Display for ExpiringCertificate {
             true => write!(
                 out,
                 "expired at {at}, and new connections to this node fail"
-            )?,
-            false => write!(out, "expires at {at}, in {}", rounded(*left))?,
+            ),
+            false => write!(out, "expires at {at}, in {}", rounded(*left)),
         }
-        write!(out, ": renew it and copy it to the node")
     }
 }
 
 /// Formats a duration in the largest unit of which there are at least two, rounded down.
-pub(super) fn rounded(time: Duration) -> String {
+fn rounded(time: Duration) -> String {
     let seconds = time.as_secs();
     let (minute, hour, day) = (60, 60 * 60, 24 * 60 * 60);
     for (unit, name) in [(day, "days"), (hour, "hours"), (minute, "minutes")] {
@@ -111,8 +111,7 @@ mod tests {
         ] {
             let certificate = before(left).unwrap();
             let words = format!(
-                "the certificate of attic, or its CA, expires at 2026-11-20T18:00:00.000Z, {words}: renew it and \
-                 copy it to the node"
+                "the certificate of attic, or its CA, expires at 2026-11-20T18:00:00.000Z, {words}"
             );
             assert_eq!(
                 (certificate.to_string(), certificate.is_expired),

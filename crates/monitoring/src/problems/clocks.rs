@@ -1,6 +1,6 @@
 //! The problems of clocks, and of the work that depends on them.
 
-use super::{AlarmKind, Cause, Problem, Reporter, Survey, certificates};
+use super::{AlarmKind, Cause, Problem, Remedy, Reporter, Survey};
 use cluster::clock_skew::TOLERANCE_MS;
 use proto::cluster::NodeStatus;
 
@@ -8,7 +8,10 @@ use proto::cluster::NodeStatus;
 pub(super) fn wrong(status: &NodeStatus) -> Option<Problem<'_>> {
     let node = &*status.name;
     let cause = Some(&status.clock_problem).filter(|it| !it.is_empty())?;
-    let problem = Cause::ClockWrong.degrades(format!("{node}: {cause}"));
+    let problem = Cause::ClockWrong.degrades(
+        format!("{node}: {cause}"),
+        Remedy::by_hand(format!("set the clock of {node}")),
+    );
     let ends = format!("The clock of {node} is right again.");
     Some(problem.announces((AlarmKind::ClockWrong, node, Reporter::Node), ends))
 }
@@ -24,9 +27,12 @@ pub(super) fn different(survey: &Survey) -> Option<Problem<'_>> {
         (ms > TOLERANCE_MS.unsigned_abs()).then_some((&other.name, ms / 1000))
     })?;
     let own = survey.own_name();
-    let problem = Cause::ClocksDiffer.remarks(format!(
-        "the clocks of {own} and {other} differ by {seconds} s: correct the wrong one"
-    ));
+    let problem = Cause::ClocksDiffer
+        .remarks(
+            format!("the clocks of {own} and {other} differ by {seconds} s"),
+            Remedy::by_hand("correct the wrong one"),
+        )
+        .advised(": ");
     let alarm = (AlarmKind::ClockWrong, "", Reporter::Leader);
     let ends = "The clocks of the nodes agree again.".to_owned();
     Some(problem.announces(alarm, ends).capitalized())
@@ -37,21 +43,11 @@ pub(super) fn different(survey: &Survey) -> Option<Problem<'_>> {
 pub(super) fn unset(survey: &Survey) -> Option<Problem<'_>> {
     let (node, shown) = (survey.has_no_clock.then(|| survey.own_name())?, survey.now);
     let sentence = format!("no clock is set ({node} shows {shown}), so changes get wrong times");
-    Some(Cause::NoClock.remarks(sentence))
-}
-
-/// A clock that was wrong has left the stamp of the last change ahead of all clocks. Only a remark: nothing repairs the
-/// stamp, and new expiry times are right.
-pub(super) fn stamp_ahead(survey: &Survey) -> Option<Problem<'_>> {
-    Some(Cause::StampAhead.remarks(format!(
-        "the last change is {} ahead of the clocks: creation times of hosts are wrong until {:.10}, and \
-         earlier ends may be late: check `token list` and `host list`",
-        certificates::rounded(survey.stamp_ahead()?),
-        survey.last_stamp.to_string()
-    )))
+    Some(Cause::NoClock.remarks(sentence, Remedy::by_hand("set the clock of a node")))
 }
 
 /// Expiries or a scheduled snapshot wait until the leader's clock is settled.
 pub(super) fn held_work(node: &NodeStatus) -> Option<Problem<'_>> {
-    (!node.held_work.is_empty()).then(|| Cause::WorkHeld.remarks(node.held_work.clone()))
+    (!node.held_work.is_empty())
+        .then(|| Cause::WorkHeld.remarks(node.held_work.clone(), Remedy::Wait))
 }

@@ -3,11 +3,11 @@
 //! They are problems of the services behind the names, so they leave the verdict about the cluster as it is.
 
 use super::ends::Case;
-use super::{AlarmKind, Cause, Problem, Reporter};
+use super::{AlarmKind, Cause, Problem, Remedy, Reporter};
 use crate::alarms::{DECIDED_ALONE, SUMMARY};
 use crate::limits::FAILING_MAX;
 use hosts::Projection;
-use hosts::failover::{Mode, Target, TargetState, Why};
+use hosts::failover::{Mode, Site, Target, TargetState, Why};
 use proto::cluster::NodeStatus;
 use proto::convert::timestamp_from_wire;
 use std::collections::{BTreeMap, BTreeSet};
@@ -19,6 +19,8 @@ pub(crate) struct Outages {
     moved: Vec<Name>,
     /// The names without a problem.
     others: Vec<Name>,
+    /// The names in sites without a node.
+    unobserved: Vec<Name>,
     addresses: Vec<DeadAddress>,
     /// The addresses that have a check.
     checked: BTreeSet<hosts::Address>,
@@ -56,9 +58,12 @@ struct Place {
 }
 
 impl Outages {
-    /// Leaves out what is normal with [`Mode::Elected`]: replicas fail their check, and any address may have the name.
-    pub(crate) fn of(hosts: &Projection) -> Self {
-        let targets = hosts.targets();
+    /// Leaves out what is normal with [`Mode::Elected`]: replicas fail their check, and any address may have the name. Also
+    /// leaves out the lists of the `vacant` sites, which no node publishes.
+    pub(crate) fn without(hosts: &Projection, vacant: &[Site]) -> Self {
+        let is_vacant = |site: &Option<Site>| site.as_ref().is_some_and(|it| vacant.contains(it));
+        let mut targets = hosts.targets();
+        targets.retain(|target, _| !is_vacant(&target.site));
         let mut outages = Self {
             checked: targets.keys().map(|it| it.address).collect(),
             addresses: dead_addresses(targets),
@@ -68,6 +73,7 @@ impl Outages {
             for site in hosts.sites_of(hostname) {
                 let selection = hosts.select(hostname, site.as_ref());
                 let list = match selection.why {
+                    _ if is_vacant(&site) => &mut outages.unobserved,
                     _ if selection.is_down() => &mut outages.down,
                     why if why.is_moved() && !selection.is_elected() => &mut outages.moved,
                     _ => &mut outages.others,
@@ -134,6 +140,9 @@ pub(super) fn end(case: &Case<'_>) -> Option<String> {
     let Some(subject) = subject else {
         return Some(stored.trim_end_matches(DECIDED_ALONE).to_owned());
     };
+    if outages.unobserved.iter().any(|it| it.label == subject) {
+        return Some(format!("{subject} is no longer checked: no node has that site."));
+    }
     if case.open.kind != AlarmKind::AddressDown.as_str() {
         let is_down = outages.down.iter().any(|it| it.label == subject);
         let gone = || format!("{subject} is no longer a failover name.");
@@ -169,10 +178,13 @@ pub(super) fn end(case: &Case<'_>) -> Option<String> {
 pub(super) fn deciding_alone(status: &NodeStatus) -> Option<Problem<'_>> {
     let (node, alone) = (&status.name, status.alone.as_ref()?);
     let since = timestamp_from_wire("since", alone.since).unwrap_or_default();
-    Some(Cause::DecidesAlone.degrades(format!(
-        "{node} decides alone since {since}, and has moved {}",
-        hosts::counted(alone.moves.len(), "name")
-    )))
+    Some(Cause::DecidesAlone.degrades(
+        format!(
+            "{node} decides alone since {since}, and has moved {}",
+            hosts::counted(alone.moves.len(), "name")
+        ),
+        Remedy::by_hand("repair its link to the other nodes"),
+    ))
 }
 
 /// The failing answers on which the nodes of a site agree. A node that does not answer has no site.
@@ -189,11 +201,15 @@ pub(super) fn failing_answers(nodes: &[NodeStatus]) -> Vec<Problem<'_>> {
 /// All nodes of a site find an address down that they answer, and the majority finds it up.
 fn failing_answer(answer: &str) -> Problem<'_> {
     let sentence = format!("{answer}, is down for all nodes of that site");
-    let problem = Cause::AnswerFails.remarks(sentence.clone()).raises(
-        (AlarmKind::AddressDown, "", Reporter::Leader),
-        format!("{sentence}: repair the link, or give the site its own list with `router-hosts failover set --site`."),
-        format!("{answer}, is up for that site again, or is no longer answered."),
-    );
+    let remedy =
+        "repair the link, or give the site its own list with `router-hosts failover set --site`";
+    let problem = Cause::AnswerFails
+        .remarks(sentence.clone(), Remedy::by_hand(remedy))
+        .raises(
+            (AlarmKind::AddressDown, "", Reporter::Leader),
+            format!("{sentence}: {remedy}."),
+            format!("{answer}, is up for that site again, or is no longer answered."),
+        );
     problem.about(answer)
 }
 
@@ -278,7 +294,12 @@ impl Name {
             "{sentence}: {remedy}; `router-hosts failover show {hostname}` has the reasons."
         );
         let ends = self.stored_end("has a healthy address again, or is no longer checked");
-        let problem = place.lists(Cause::NameDown, sentence, "names have no healthy address");
+        let problem = place.lists(
+            Cause::NameDown,
+            sentence,
+            Remedy::by_hand(remedy),
+            "names have no healthy address",
+        );
         let alarm = (AlarmKind::NameDown, "", self.reporter);
         problem.raises(alarm, begins, ends).about(label)
     }
@@ -300,7 +321,11 @@ impl Name {
             ),
         };
         let ends = self.stored_end("is no longer on a standby because of a failure");
-        let problem = place.lists(Cause::NameMoved, sentence, "names have moved");
+        let remedy = match self.why == Why::Stayed {
+            true => Remedy::anywhere(&["failover", "return", hostname]),
+            false => Remedy::by_hand("start the service of its first choice"),
+        };
+        let problem = place.lists(Cause::NameMoved, sentence, remedy, "names have moved");
         let alarm = (AlarmKind::NameMoved, "", self.reporter);
         problem.raises(alarm, begins, ends).about(label)
     }
@@ -314,11 +339,17 @@ impl DeadAddress {
             hostnames,
         } = self;
         let sentence = format!("{address} is down ({checks})");
-        let begins = format!(
-            "{sentence}: start its service, or run `router-hosts failover drain {address}` during maintenance."
+        let remedy = format!(
+            "start its service, or run `router-hosts failover drain {address}` during maintenance"
         );
+        let begins = format!("{sentence}: {remedy}.");
         let ends = format!("{address} is up again, or is no longer in use.");
-        let problem = place.lists(Cause::AddressDown, sentence, "addresses are down");
+        let problem = place.lists(
+            Cause::AddressDown,
+            sentence,
+            Remedy::ByHand(remedy),
+            "addresses are down",
+        );
         let alarm = (AlarmKind::AddressDown, "", Reporter::Leader);
         match hostnames.is_empty() {
             true => problem,
@@ -329,10 +360,21 @@ impl DeadAddress {
 
 impl Place {
     /// The first problems of a kind have their `sentence` in the status, and the `others` are counted.
-    fn lists<'a>(self, cause: Cause, sentence: String, others: &str) -> Problem<'a> {
+    fn lists<'a>(
+        self,
+        cause: Cause,
+        sentence: String,
+        remedy: Remedy,
+        others: &str,
+    ) -> Problem<'a> {
         match self.index {
-            index if index < LISTED_MAX || self.count == LISTED_MAX + 1 => cause.remarks(sentence),
-            LISTED_MAX => cause.remarks(format!("{} more {others}", self.count - LISTED_MAX)),
+            index if index < LISTED_MAX || self.count == LISTED_MAX + 1 => {
+                cause.remarks(sentence, remedy)
+            }
+            LISTED_MAX => cause.remarks(
+                format!("{} more {others}", self.count - LISTED_MAX),
+                Remedy::by_hand("see `router-hosts failover show`"),
+            ),
             _ => cause.hidden(),
         }
     }
@@ -348,6 +390,12 @@ pub(super) mod tests {
     use hosts::failover::{Check, FailoverCommand, Fault, Judgement, SetFailover, Timing};
     use hosts::trust::node_identity;
     use hosts::{Command, Decision, RequestId, Revision, Stamp, Timestamp, decide};
+
+    impl Outages {
+        pub(crate) fn of(hosts: &Projection) -> Self {
+            Self::without(hosts, &[])
+        }
+    }
 
     /// The outages of `db.lan` with the addresses 10.0.0.1 to `count`, after those in `down` have fallen together.
     pub(crate) fn outages(mode: Mode, count: u8, down: &[u8]) -> Outages {
@@ -448,6 +496,17 @@ pub(super) mod tests {
                     moves it back.";
         let expected = ("NAME_MOVED", "db.lan in berlin".into(), text.into());
         assert_eq!(alarms(&Outages::of(&hosts)), [expected]);
+    }
+
+    #[test]
+    fn the_list_of_a_site_without_a_node_has_no_problem() {
+        let mut hosts = named(Mode::STAY, 2, Some("paris"));
+        judge(&mut hosts, &[1], Some(Fault::Timeout));
+        let count = |site: &str| {
+            let outages = Outages::without(&hosts, &[site.parse().unwrap()]);
+            outages.problems().count()
+        };
+        assert_eq!((count("rome"), count("paris")), (2, 0));
     }
 
     #[test]

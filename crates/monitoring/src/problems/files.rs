@@ -1,6 +1,6 @@
 //! The problems of hosts files and hooks.
 
-use super::{AlarmKind, Cause, Problem, Reporter, Survey, resolver};
+use super::{AlarmKind, Cause, Problem, Remedy, Reporter, Survey, resolver};
 use crate::cluster_status::hooks;
 use cluster::members::is_suspended;
 use proto::cluster::NodeStatus;
@@ -11,7 +11,10 @@ pub(super) fn late<'a>(survey: &Survey, status: &'a NodeStatus) -> Option<Proble
     let error = status.published.as_ref().map_or("", |file| &file.error);
     if !error.is_empty() {
         let sentence = format!("{node} cannot write its file: {error}");
-        return Some(Cause::FileUnwritable.degrades(sentence).raises(
+        let remedy = Remedy::by_hand(format!(
+            "correct that on {node}; the node then writes the file by itself"
+        ));
+        return Some(Cause::FileUnwritable.degrades(sentence, remedy).raises(
             (AlarmKind::FileLate, node, Reporter::Node),
             format!("{node} cannot write its hosts file: {error}."),
             is_complete(node),
@@ -20,16 +23,15 @@ pub(super) fn late<'a>(survey: &Survey, status: &'a NodeStatus) -> Option<Proble
     let since = *survey.stale_since.get(&status.id)?;
     let sentence = format!("the hosts file of {node} lacks changes since {since}");
     let shown_from = since.as_millis().saturating_add(STALE_TOLERATED_MS);
+    let remedy = format!("look at the log of {node} for the reason");
     let problem = match shown_from <= survey.now.as_millis() {
-        true => Cause::FileStale.degrades(sentence),
+        true => Cause::FileStale.degrades(sentence, Remedy::by_hand(&remedy)),
         false => Cause::FileStale.hidden(),
     };
     // The leader reports it too, because a node whose disk hangs may not notice the delay.
     Some(problem.raises(
         (AlarmKind::FileLate, node, Reporter::NodeAndLeader),
-        format!(
-            "The hosts file of {node} lacks changes: look at the log of {node} for the reason."
-        ),
+        format!("The hosts file of {node} lacks changes: {remedy}."),
         is_complete(node),
     ))
 }
@@ -44,35 +46,41 @@ pub(super) fn failed_hooks(status: &NodeStatus) -> impl Iterator<Item = Problem<
     hooks::failed(status).map(|hook| {
         let (node, name, detail, revision) =
             (&status.name, &hook.name, &hook.detail, hook.revision);
+        let correct = format!("correct its command, or look at the log of {node}");
         if hooks::is_for_alarms(hook) {
             // No alarm: the hook that would send it is the one that fails.
-            return Cause::HookFails
-                .degrades(format!("{node}: the hook `{name}` failed: {detail}"));
+            let remedy = Remedy::ByHand(format!(
+                "{correct}; then run `router-hosts alarm test` there"
+            ));
+            return Cause::HookFails.degrades(
+                format!("{node}: the hook `{name}` failed: {detail}"),
+                remedy,
+            );
         }
         let sentence = format!("{node}: the hook `{name}` failed at revision {revision}: {detail}");
         // The hooks of `dns connect` print these words.
         let stopped = detail
             .ends_with(" is stopped")
             .then(|| format!("start the resolver of {node}"));
-        let next = resolver::stopped(status).or(stopped);
-        let next =
-            next.unwrap_or_else(|| format!("correct its command, or look at the log of {node}"));
-        let problem = Cause::HookFails.degrades(sentence).raises(
-            (AlarmKind::HookFails, node, Reporter::Node),
-            format!("The hook `{name}` of {node} failed: {detail}; {next}."),
-            format!("The hook `{name}` of {node} no longer fails."),
-        );
+        let next = resolver::stopped(status).or(stopped).unwrap_or(correct);
+        let problem = Cause::HookFails
+            .degrades(sentence, Remedy::by_hand(&next))
+            .raises(
+                (AlarmKind::HookFails, node, Reporter::Node),
+                format!("The hook `{name}` of {node} failed: {detail}; {next}."),
+                format!("The hook `{name}` of {node} no longer fails."),
+            );
         problem.about(name)
     })
 }
 
-pub(super) fn outdated_hooks(nodes: &[NodeStatus]) -> Option<Problem<'_>> {
-    let has_one = |node: &&NodeStatus| node.hooks.iter().any(|hook| hook.is_outdated);
-    let names = Vec::from_iter(nodes.iter().filter(has_one).map(|node| &*node.name));
-    (!names.is_empty()).then(|| Cause::HookOutdated.remarks(format!(
-        "a hook of an earlier version can stop the resolver on {}: run `router-hosts dns connect --apply` there",
-        names.join(", ")
-    )))
+pub(super) fn outdated_hook(node: &NodeStatus) -> Option<Problem<'_>> {
+    node.hooks.iter().find(|hook| hook.is_outdated)?;
+    let fact = format!(
+        "a hook of an earlier version can stop the resolver on {}",
+        node.name
+    );
+    Some(resolver::until_connected(Cause::HookOutdated, fact, node))
 }
 
 /// How long a hosts file may be outdated before the status reports it: a large import takes time to reach every node.

@@ -50,7 +50,7 @@ pub(super) fn working_leader<'a>(
         .filter(|node| node.reachable && node.role() == Role::Leader);
     Err(match leaders.max_by_key(|node| node.term) {
         Some(leader) => format!("no majority confirms leader {}: {EFFECT}", leader.name),
-        None if down.is_empty() => "an election is under way".into(),
+        None if down.is_empty() => ELECTION.into(),
         None => format!(
             "an election is under way, or this node cannot reach the leader (no answer from {down})"
         ),
@@ -61,6 +61,9 @@ pub(super) fn working_leader<'a>(
 pub(crate) fn takes_part(node: &NodeStatus) -> bool {
     node.reachable && !is_suspended(node)
 }
+
+/// The reason if all nodes answer, and none leads.
+pub(super) const ELECTION: &str = "an election is under way";
 
 /// What follows from a missing majority.
 pub(super) const EFFECT: &str = "hosts cannot be changed, and the last hosts files stay in use";

@@ -1,6 +1,6 @@
 //! The problems of a node's machine: its memory, its disk, and the faults that the node reports in its own words.
 
-use super::{AlarmKind, Cause, Problem, Reporter, files};
+use super::{AlarmKind, Cause, Problem, Remedy, Reporter, files};
 use cluster::members::is_suspended;
 use cluster::stalled_disk::STALLED_AFTER;
 use proto::cluster::NodeStatus;
@@ -10,16 +10,27 @@ use std::time::Duration;
 pub(super) fn fault(status: &NodeStatus) -> Option<Problem<'_>> {
     let (node, cause) = (&*status.name, &*status.problem);
     let sentence = || format!("{node}: {cause}");
+    let look = Remedy::by_hand(format!("look at the log of {node}"));
     if is_suspended(status) {
         // The leader reports it, because a suspended node runs no hooks.
-        return Some(Cause::Suspended.degrades(sentence()).raises(
-            (AlarmKind::FileLate, node, Reporter::Leader),
-            format!("{node} no longer writes its hosts file: {cause}."),
-            files::is_complete(node),
-        ));
+        return Some(
+            Cause::Suspended
+                .degrades(sentence(), look)
+                .divided("; ")
+                .raises(
+                    (AlarmKind::FileLate, node, Reporter::Leader),
+                    format!("{node} no longer writes its hosts file: {cause}."),
+                    files::is_complete(node),
+                ),
+        );
     }
     let is_new = !cause.is_empty() && cause != status.clock_problem;
-    (status.reachable && is_new).then(|| Cause::NodeFault.degrades(sentence()))
+    // The node ends its text with the remedy.
+    let joint = ["; ", ": "]
+        .into_iter()
+        .find(|it| cause.contains(it))
+        .unwrap_or("; ");
+    (status.reachable && is_new).then(|| Cause::NodeFault.degrades(sentence(), look).divided(joint))
 }
 
 /// A node has no memory for new hosts, so the leader refuses them.
@@ -27,38 +38,39 @@ pub(super) fn full_memory(status: &NodeStatus) -> Option<Problem<'_>> {
     let (node, memory) = (&status.name, status.memory);
     let memory = memory.filter(|it| it.limit_bytes > 0 && !it.suspended)?;
     let hosts = hosts::memory::hosts_to_delete(memory.needed_bytes, memory.limit_bytes)?;
-    Some(Cause::MemoryFull.degrades(format!(
-        "{node} has no memory for new hosts and records: delete {}, or give it more memory",
+    let fact = format!("{node} has no memory for new hosts and records");
+    let remedy = format!(
+        "delete {}, or give it more memory",
         hosts::counted(hosts, "host")
-    )))
+    );
+    Some(
+        Cause::MemoryFull
+            .degrades(fact, Remedy::ByHand(remedy))
+            .advised(": "),
+    )
 }
 
 /// Only a remark: changes succeed on slow disks, and some machines have no other disk.
 pub(super) fn slow_disk(status: &NodeStatus) -> Option<Problem<'_>> {
     let node = &*status.name;
     let flush_ms = status.flush_ms.filter(|ms| *ms >= SLOW_FLUSH_MS)?;
+    let remedy = "check it for errors, or replace it";
     let problem = match Duration::from_millis(flush_ms.into()) < STALLED_AFTER {
-        true => Cause::SlowDisk.remarks(format!(
-            "the disk of {node} needs {flush_ms} ms per flush, which can delay changes"
-        )),
+        true => Cause::SlowDisk.remarks(
+            format!("the disk of {node} needs {flush_ms} ms per flush, which can delay changes"),
+            Remedy::by_hand(remedy),
+        ),
         // The node reports a stalled disk as its fault.
         false => Cause::SlowDisk.hidden(),
     };
-    if flush_ms < ALARMING_FLUSH_MS {
-        return Some(problem);
-    }
     Some(problem.raises(
         (AlarmKind::SlowDisk, node, Reporter::Node),
         format!(
-            "The disk of {node} needs {flush_ms} ms per flush, and changes wait for it: check it for \
-             errors, or replace it."
+            "The disk of {node} needs {flush_ms} ms per flush, and changes wait for it: {remedy}."
         ),
         format!("The disk of {node} is faster again."),
     ))
 }
 
-/// From this duration on, a user notices the wait for a flush.
-const SLOW_FLUSH_MS: u32 = 100;
-
-/// From this duration on, flushes are an alarm: some machines always need more than 100 ms.
-const ALARMING_FLUSH_MS: u32 = 500;
+/// From this duration on, flushes are a problem: some machines always need more than 100 ms.
+const SLOW_FLUSH_MS: u32 = 500;

@@ -1,7 +1,7 @@
 //! The problems of the leader and the members: who answers, who follows, and who votes.
 
-use super::leader::WAY_OUT;
-use super::{AlarmKind, Cause, Effect, Problem, Reporter, Survey};
+use super::leader::{ELECTION, WAY_OUT};
+use super::{AlarmKind, Cause, Effect, Problem, Remedy, Reporter, Survey};
 use ::third_vote::is_third_vote;
 use cluster::members::is_due;
 use proto::cluster::{NodeStatus, Role};
@@ -26,9 +26,18 @@ pub(super) fn no_majority(survey: &Survey) -> Option<Problem<'_>> {
         (false, None) => format!("{start}; {WAY_OUT}"),
     };
     let begins = format!("{own} sees no leader with a majority of the nodes: {cause}{next}.");
+    let remedy = match next.strip_prefix("; ").filter(|_| !silent.is_empty()) {
+        Some(next) => Remedy::by_hand(next),
+        None if cause == ELECTION => Remedy::Wait,
+        None => Remedy::by_hand(
+            "start the other nodes, repair the network between them, or look at their logs",
+        ),
+    };
+    let advice = reason.strip_prefix(cause).unwrap_or_default().to_owned();
     Some(
         Cause::NoMajority
-            .problem(Effect::Stops, Some(reason))
+            .problem(Effect::Stops, Some(cause.to_owned()), remedy)
+            .adding(advice)
             .raises(
                 (AlarmKind::NoQuorum, "", Reporter::Everyone),
                 begins,
@@ -44,11 +53,16 @@ pub(super) fn silent<'a>(survey: &Survey, status: &'a NodeStatus) -> Option<Prob
         Some(since) => format!("{node} has been unreachable since {since}"),
         None => format!("{node} cannot be reached"),
     };
-    Some(Cause::NodeSilent.degrades(sentence).raises(
-        (AlarmKind::NodeSilent, node, Reporter::Leader),
-        format!("{node} does not answer: check its power and its network, and whether router-hosts runs there."),
-        format!("{node} answers again, or was removed from the cluster."),
-    ))
+    let remedy = "check its power and its network, and whether router-hosts runs there";
+    Some(
+        Cause::NodeSilent
+            .degrades(sentence, Remedy::by_hand(remedy))
+            .raises(
+                (AlarmKind::NodeSilent, node, Reporter::Leader),
+                format!("{node} does not answer: {remedy}."),
+                format!("{node} answers again, or was removed from the cluster."),
+            ),
+    )
 }
 
 /// This node forwards changes to another node than the leader, or to none. A node that the leader does not reach is
@@ -57,7 +71,10 @@ pub(super) fn not_following(survey: &Survey) -> Option<Problem<'_>> {
     let leader = survey.leader().ok()?;
     let is_astray = survey.followed != Some(leader.id) && !leader.unreached.contains(&survey.own);
     let (node, leader) = (is_astray.then(|| survey.own_name())?, &leader.name);
-    Some(Cause::NotFollowing.degrades(format!("{node} does not follow leader {leader} yet")))
+    Some(Cause::NotFollowing.degrades(
+        format!("{node} does not follow leader {leader} yet"),
+        Remedy::Wait,
+    ))
 }
 
 /// The nodes that answer this node, but not `leader`.
@@ -69,7 +86,12 @@ pub(super) fn cut_off<'a>(
     survey.nodes.iter().filter(is_cut_off).map(|node| {
         let (node, leader) = (&node.name, &leader.name);
         let sentence = format!("{node} receives no changes: leader {leader} cannot reach it");
-        Cause::CutOff.degrades(sentence)
+        Cause::CutOff.degrades(
+            sentence,
+            Remedy::ByHand(format!(
+                "repair the network, or the firewall, between {leader} and {node}"
+            )),
+        )
     })
 }
 
@@ -77,29 +99,29 @@ pub(super) fn cut_off<'a>(
 pub(super) fn slow_links(survey: &Survey) -> Option<Problem<'_>> {
     let leader = survey.leader().ok().filter(|it| it.slow_majority_ms > 0)?;
     let (leader, round_trip_ms) = (&leader.name, leader.slow_majority_ms);
-    let problem = Cause::SlowLinks.degrades(format!(
-        "changes may fail: the round trip from leader {leader} to a majority takes {round_trip_ms} ms; repair \
-         the network, or raise `election_timeout` in `[raft]` on all nodes"
-    ));
+    let fact = format!(
+        "changes may fail: the round trip from leader {leader} to a majority takes {round_trip_ms} ms"
+    );
+    let remedy =
+        Remedy::by_hand("repair the network, or raise `election_timeout` in `[raft]` on all nodes");
+    let problem = Cause::SlowLinks.degrades(fact, remedy).advised("; ");
     let alarm = (AlarmKind::SlowLinks, "", Reporter::Leader);
     let ends = "The links of the leader are fast enough again.".to_owned();
     Some(problem.announces(alarm, ends).capitalized())
 }
 
-/// The learners that answer. A node that has just joined does not know the voters, and names no learner.
+/// The learners that will get a vote. One in reserve, or with its data in memory, is no problem. A node that has just
+/// joined does not know the voters, and names no learner.
 pub(super) fn learners(Survey { nodes, voters, .. }: &Survey) -> Vec<Problem<'_>> {
     let voting = voters.iter().filter(|id| !is_third_vote(**id)).count();
-    let is_learner = |node: &&NodeStatus| voting > 0 && node.role() == Role::Learner;
-    let learners = nodes.iter().filter(is_learner);
-    let (free, prevented): (Vec<_>, Vec<_>) =
-        learners.partition(|node| node.vote_obstacle.is_empty());
-    let reason = match is_due(voting, free.len()) {
-        true => "it gets a vote after it has kept up for some seconds",
-        false => "it is in reserve until a voter is removed or another node is added",
-    };
-    let free = free.into_iter().map(|node| (&node.name, reason));
-    let prevented = prevented.into_iter();
-    let all = free.chain(prevented.map(|node| (&node.name, &*node.vote_obstacle)));
-    all.map(|(node, reason)| Cause::Learner.remarks(format!("{node} does not vote: {reason}")))
+    let is_free =
+        |node: &&NodeStatus| node.role() == Role::Learner && node.vote_obstacle.is_empty();
+    let free = nodes.iter().filter(is_free);
+    let is_due = voting > 0 && is_due(voting, free.clone().count());
+    let facts = free.filter(|_| is_due).map(|NodeStatus { name, .. }| {
+        format!("{name} does not vote: it gets a vote after it has kept up for some seconds")
+    });
+    facts
+        .map(|fact| Cause::Learner.remarks(fact, Remedy::Wait))
         .collect()
 }

@@ -1,6 +1,6 @@
 //! The problems on the way from the nodes to their resolvers.
 
-use super::{AlarmKind, Cause, Problem, Reporter};
+use super::{AlarmKind, Cause, Problem, Remedy, Reporter};
 use crate::resolver::{Path, closed_port};
 use cluster::members::is_suspended;
 use proto::cluster::{NodeStatus, ResolverCheck, resolver_check};
@@ -8,7 +8,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// The failing paths of each node, and then the differing names by their causes.
 pub(super) fn problems(nodes: &[NodeStatus]) -> Vec<Problem<'_>> {
-    let (mut all, mut by_cause) = (Vec::new(), BTreeMap::<_, [BTreeSet<_>; 2]>::new());
+    let (mut all, mut by_cause) = (
+        Vec::new(),
+        BTreeMap::<_, (BTreeMap<_, _>, BTreeSet<_>)>::new(),
+    );
     for status in nodes {
         let (node, closed) = (&*status.name, status.dns.as_ref().and_then(closed_port));
         all.extend(closed.map(|cause| port_closed(node, cause)));
@@ -20,58 +23,102 @@ pub(super) fn problems(nodes: &[NodeStatus]) -> Vec<Problem<'_>> {
             all.push(wrong(status, check));
         }
         let cause = Some(&*check.settings_problem).filter(|cause| !cause.is_empty());
-        all.extend(
-            cause.map(|cause| Cause::SettingsUnreadable.remarks(format!("{node}: {cause}"))),
-        );
+        all.extend(cause.map(|cause| {
+            let remedy = Remedy::ByHand(format!("correct that file on {node}"));
+            Cause::SettingsUnreadable.remarks(format!("{node}: {cause}"), remedy)
+        }));
         for one in &check.differences {
-            let [nodes, names] = by_cause.entry(&*one.problem).or_default();
-            nodes.insert(node);
+            // A command is for one machine.
+            let key = (&*one.problem, one.problem.contains(CONNECT).then_some(node));
+            let (nodes, names) = by_cause.entry(key).or_default();
+            nodes.insert(node, status);
             names.insert(&*one.name);
         }
     }
-    for (cause, lists) in by_cause {
-        let [nodes, names] = lists.map(|all| Vec::from_iter(all).join(", "));
-        let sentence = format!("the answer for {names} differs on {nodes}: {cause}");
-        all.push(Cause::NamesDiffer.remarks(sentence));
+    for ((cause, _), (nodes, names)) in by_cause {
+        let listed = Vec::from_iter(nodes.keys().copied()).join(", ");
+        let sentence = format!(
+            "the answer for {} differs on {listed}: {cause}",
+            Vec::from_iter(names).join(", ")
+        );
+        let look = Remedy::by_hand("see `router-hosts explain NAME`");
+        let mut problem = Cause::NamesDiffer.remarks(sentence, look).divided("; ");
+        if let Some(((_, rest), node)) = cause.split_once(CONNECT).zip(nodes.into_values().next()) {
+            problem.remedy = match rest.strip_prefix(", or ") {
+                Some(other) => {
+                    Remedy::connect(node).noting(&format!("if the command does not help, {other}"))
+                }
+                None => Remedy::connect(node),
+            };
+        }
+        all.push(problem);
     }
     all
 }
 
+/// The end of the advice of a comparison whose cause `dns connect` removes. Nodes of all versions report these words.
+const CONNECT: &str = "router-hosts dns connect --apply` there";
+
 /// The nodes that write a hosts file and check no resolver, although another node does. A witness has no path, and a
 /// silent or suspended node reports no check. Only a remark: a hook that the user has written may reload the resolver.
-pub(super) fn unchecked(nodes: &[NodeStatus]) -> Option<Problem<'_>> {
-    let has_file = |node: &&NodeStatus| node.published.iter().any(|file| !file.path.is_empty());
-    let unchecked = nodes.iter().filter(has_file);
-    let unchecked = unchecked.filter(|node| node.resolver.is_none() && !is_suspended(node));
-    let names: Vec<_> = unchecked.map(|node| node.name.as_str()).collect();
+pub(super) fn unchecked(nodes: &[NodeStatus]) -> impl Iterator<Item = Problem<'_>> {
     let is_used = nodes.iter().any(|node| node.resolver.is_some());
-    (is_used && !names.is_empty()).then(|| {
-        Cause::ResolverUnchecked.remarks(format!(
-            "no resolver is checked on {}: run `router-hosts dns connect --apply` there",
-            names.join(", ")
-        ))
+    let unchecked = nodes.iter().filter(move |node| {
+        is_used && has_file(node) && node.resolver.is_none() && !is_suspended(node)
+    });
+    unchecked.map(|node| {
+        let fact = format!("no resolver is checked on {}", node.name);
+        until_connected(Cause::ResolverUnchecked, fact, node)
     })
+}
+
+/// Whether a node answers and is no witness.
+pub(super) fn has_file(node: &NodeStatus) -> bool {
+    node.published.iter().any(|file| !file.path.is_empty())
+}
+
+/// A remark that `dns connect` ends.
+pub(super) fn until_connected<'a>(cause: Cause, fact: String, node: &NodeStatus) -> Problem<'a> {
+    cause
+        .remarks(fact, Remedy::connect(node))
+        .adding(format!(": run `{CONNECT}"))
 }
 
 /// A secondary on another machine does not have the zones of a node.
 pub(super) fn wrong_secondary(status: &NodeStatus) -> Option<Problem<'_>> {
     let node = &status.name;
     let problem = status.dns.as_ref()?.secondary_problems.first()?;
-    Some(Cause::SecondaryWrong.remarks(format!("a secondary of {node}: {problem}")))
+    let remedy = Remedy::by_hand(
+        "check that the secondary runs and transfers the zones (docs/dns-port.md, Secondaries)",
+    );
+    Some(Cause::SecondaryWrong.remarks(format!("a secondary of {node}: {problem}"), remedy))
 }
 
 fn port_closed<'a>(node: &'a str, cause: &str) -> Problem<'a> {
     let sentence = format!("{node} answers no DNS records (path: port): {cause}");
     let alarm = (AlarmKind::ResolverWrong, node, Reporter::Node);
     let ends = format!("The DNS port of {node} is open again.");
-    let problem = Cause::PortClosed.degrades(sentence);
+    let remedy = Remedy::ByHand(format!(
+        "free that address on {node}, or change `listen` in its table `[dns]`"
+    ));
+    let problem = Cause::PortClosed.degrades(sentence, remedy);
     problem.announces(alarm, ends).about("port")
 }
 
 /// A path from `node` to its resolver has failed for 5 s or longer.
 fn wrong<'a>(status: &'a NodeStatus, check: &ResolverCheck) -> Problem<'a> {
     let node = &*status.name;
-    let next = stopped(status).unwrap_or_else(|| remedy(&check.path).to_owned());
+    let (next, remedy) = match stopped(status) {
+        Some(start) => (start.clone(), Remedy::ByHand(start)),
+        None if check.path == Path::Port.to_string() => (
+            format!("run `{CONNECT}; {ADGUARD}"),
+            Remedy::connect(status).noting(ADGUARD),
+        ),
+        None => (
+            format!("check that it runs, and run `{CONNECT}"),
+            Remedy::connect(status),
+        ),
+    };
     let wrong = format!("resolver of {node}, {}, {}", check.address, check.problem);
     let path = match &*check.path {
         "" => String::new(),
@@ -79,7 +126,7 @@ fn wrong<'a>(status: &'a NodeStatus, check: &ResolverCheck) -> Problem<'a> {
     };
     let place = format!("({path}revision {})", check.wrong_revision);
     let sentence = format!("the {wrong} {place}");
-    Cause::ResolverWrong.degrades(sentence).raises(
+    Cause::ResolverWrong.degrades(sentence, remedy).raises(
         (AlarmKind::ResolverWrong, node, Reporter::Node),
         format!("The {wrong} {place}: {next}."),
         format!("The resolver of {node} answers like the cluster again."),
@@ -100,13 +147,5 @@ pub(super) fn stopped(node: &NodeStatus) -> Option<String> {
     ))
 }
 
-/// The next step for a failing path.
-fn remedy(path: &str) -> &'static str {
-    match path == Path::Port.to_string() {
-        true => {
-            "run `router-hosts dns connect --apply` there; AdGuard Home needs the rule that this prints, and another \
-             domain for DHCP"
-        }
-        false => "check that it runs, and run `router-hosts dns connect --apply` there",
-    }
-}
+const ADGUARD: &str =
+    "AdGuard Home needs the rule that the command prints, and another domain for DHCP";

@@ -3,7 +3,7 @@
 //! A former node that has joined again reports a file about which another node has a note. The problem stays with the
 //! note, whose alarm has begun first.
 
-use super::{AlarmKind, Cause, Problem, Reporter};
+use super::{AlarmKind, Cause, Problem, Remedy, Reporter};
 use proto::cluster::NodeStatus;
 
 /// The prefix of a marker file, which says that a former node has saved its hosts. The name of that node follows.
@@ -30,8 +30,12 @@ pub(super) fn problem<'a>(nodes: &[NodeStatus], status: &'a NodeStatus) -> Optio
     {
         sentences.extend(sentence(status, ""));
     }
-    let problem =
-        (!sentences.is_empty()).then(|| Cause::HostsSaved.degrades(sentences.join("; ")))?;
+    let remedy = Remedy::by_hand("import what is missing, and delete the files");
+    let problem = (!sentences.is_empty()).then(|| {
+        Cause::HostsSaved
+            .degrades(sentences.join("; "), remedy)
+            .divided(": ")
+    })?;
     let ends = format!("The files saved-hosts-* on {node} were deleted.");
     Some(problem.announces((AlarmKind::HostsSaved, node, Reporter::Node), ends))
 }

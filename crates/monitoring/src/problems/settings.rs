@@ -1,11 +1,36 @@
 //! The problems of the cluster's settings: the schedule of backups, and the destinations of alarms.
 
-use super::{AlarmKind, Cause, Problem, Reporter};
-use proto::cluster::Destination;
+use super::{AlarmKind, Cause, Problem, Remedy, Reporter, Survey};
+use hosts::Actor;
+use hosts::shell::Task;
+use proto::cluster::{BackupStatus, Destination};
 
-/// The schedule of backups has ended, unless `cause` is empty.
-pub(super) fn missing_backup(cause: &str) -> Option<Problem<'_>> {
-    let problem = (!cause.is_empty()).then(|| Cause::BackupMissing.degrades(cause.to_owned()))?;
+/// The schedule of backups has ended.
+pub(super) fn missing_backup(survey: &Survey) -> Option<Problem<'_>> {
+    let BackupStatus {
+        problem: sentence,
+        schedule_by,
+        directory,
+        ..
+    } = &survey.backup;
+    let sentence = Some(sentence).filter(|it| !it.is_empty())?;
+    let mut problem = Cause::BackupMissing
+        .degrades(sentence.clone(), Remedy::Wait)
+        .divided(": run ");
+    let by = schedule_by.parse::<Actor>().ok();
+    // The node that answers stands in for a box that was removed. Only its user knows where a client runs.
+    let node = by.as_ref().and_then(Actor::root_of).and_then(|name| {
+        let named = survey.nodes.iter().find(|it| it.name == name);
+        named.or_else(|| survey.nodes.iter().find(|it| it.id == survey.own))
+    });
+    problem.remedy = match node.filter(|it| it.reachable) {
+        Some(node) => {
+            let task = Task::RunAsRoot(&["backup", "schedule", directory]);
+            Remedy::on_system(node, task, "repair the daily backup")
+                .noting("the directory must exist, and be writable")
+        }
+        None => Remedy::ByHand(format!("run {}", problem.remedy)),
+    };
     let alarm = (AlarmKind::BackupMissing, "", Reporter::Leader);
     let ends = "The daily backup works again, or was turned off.".to_owned();
     Some(problem.announces(alarm, ends).capitalized())
@@ -14,7 +39,8 @@ pub(super) fn missing_backup(cause: &str) -> Option<Problem<'_>> {
 /// The last attempt of every node to send to a destination has failed.
 pub(super) fn failing(destination: &Destination) -> Option<Problem<'_>> {
     let Destination { name, error, .. } = destination.fails_everywhere.then_some(destination)?;
-    Some(Cause::DestinationFails.degrades(format!(
-        "no node can send to {name} ({error}): correct that, then run `router-hosts alarm test {name}`"
-    )))
+    let remedy = Remedy::anywhere(&["alarm", "test", name]).noting("correct that first");
+    let problem =
+        Cause::DestinationFails.degrades(format!("no node can send to {name} ({error})"), remedy);
+    Some(problem.advised(": correct that, then "))
 }

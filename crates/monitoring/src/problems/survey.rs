@@ -6,7 +6,7 @@ use super::{
 };
 use cluster::clock_skew::TOLERANCE_MS;
 use hosts::Timestamp;
-use proto::cluster::{Destination, Machine, NodeStatus, ThirdVote};
+use proto::cluster::{BackupStatus, Destination, Machine, NodeStatus, ThirdVote};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -43,8 +43,8 @@ pub(crate) struct Survey {
     pub(crate) has_no_clock: bool,
     /// The effects of the verdicts that this node has applied.
     pub(crate) outages: Outages,
-    /// Why the schedule of backups counts as ended; empty if it does not.
-    pub(crate) backup_problem: String,
+    /// The schedule of backups, with its problem.
+    pub(crate) backup: BackupStatus,
     /// The destinations of alarms.
     pub(crate) destinations: Vec<Destination>,
     /// The rows of machines.
@@ -68,7 +68,7 @@ impl Survey {
         all.extend(each().flat_map(files::failed_hooks));
         all.extend(resolver::problems(&self.nodes));
         all.extend(resolver::unchecked(&self.nodes));
-        all.extend(files::outdated_hooks(&self.nodes));
+        all.extend(each().filter_map(files::outdated_hook));
         all.extend(each().filter_map(resolver::wrong_secondary));
         all.extend(each().filter_map(|node| certificates::ending(node, self.tls_time)));
         all.extend(each().filter_map(machine::fault));
@@ -80,7 +80,6 @@ impl Survey {
         all.extend(each().filter_map(|node| saved_hosts::problem(&self.nodes, node)));
         all.extend(each().flat_map(data::former_nodes));
         all.extend(clocks::unset(self));
-        all.extend(clocks::stamp_ahead(self));
         all.extend(each().filter_map(clocks::held_work));
         all.extend(each().filter_map(machine::slow_disk));
         all.extend(members::learners(self));
@@ -88,7 +87,7 @@ impl Survey {
         all.extend(failover::failing_answers(&self.nodes));
         all.extend(vip::problems(&self.nodes));
         all.extend(vacancies::problems(self));
-        all.extend(settings::missing_backup(&self.backup_problem));
+        all.extend(settings::missing_backup(self));
         all.extend(self.destinations.iter().filter_map(settings::failing));
         all.extend(self.outages.problems());
         all

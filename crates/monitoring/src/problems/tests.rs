@@ -3,6 +3,7 @@
 mod files;
 mod machines;
 mod members;
+mod remedies;
 mod services;
 
 pub(crate) use super::failover::tests::outages;
@@ -170,11 +171,9 @@ fn a_cluster_without_problems_is_healthy() {
     }
     assert_eq!(survey(|_| {}).problems(), []);
     assert_eq!(survey(pair).problems(), []);
-    assert_eq!(survey(|s| node(s, 2).flush_ms = Some(99)).problems(), []);
-    assert_eq!(
-        alarms(&survey(|s| node(s, 2).flush_ms = Some(499))),
-        [""; 0]
-    );
+    assert_eq!(survey(|s| node(s, 2).flush_ms = Some(499)).problems(), []);
+    assert_eq!(survey(|s| s.last_stamp = after(86_400)).problems(), []);
+    assert_eq!(survey(|s| vips(s, &[State::Holds])).problems(), []);
 }
 
 #[test]
@@ -205,14 +204,15 @@ fn remarks_come_last_and_a_lost_majority_has_only_its_causes() {
 }
 
 #[test]
-fn each_learner_is_named_with_the_reason() {
+fn a_learner_is_a_problem_only_while_it_waits_for_a_vote() {
     let mut survey = survey(|s| {
         s.nodes
             .extend([4, 5].map(|id| answering(id, Role::Learner)));
         node(s, 4).vote_obstacle = "its data is in memory".into();
     });
-    let expected = "all 5 nodes answer; n5 does not vote: it is in reserve until a voter is removed or another node is \
-                    added; n4 does not vote: its data is in memory";
+    assert_eq!(survey.problems(), [], "n5 is in reserve");
+    survey.voters.pop();
+    let expected = "all 5 nodes answer; n5 does not vote: it gets a vote after it has kept up for some seconds";
     assert_eq!(status(&survey), ("healthy", expected.to_owned()));
     survey.voters.clear();
     assert_eq!(survey.problems(), [], "a new node has no log yet");

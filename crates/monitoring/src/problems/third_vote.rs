@@ -1,7 +1,7 @@
 //! The problems of two nodes with a third vote.
 
-use super::leader::{EFFECT, WAY_OUT, takes_part};
-use super::{AlarmKind, Cause, Problem, Reporter, Survey};
+use super::leader::{EFFECT, ELECTION, WAY_OUT, takes_part};
+use super::{AlarmKind, Cause, Problem, Remedy, Reporter, Survey};
 use crate::cluster_status::third_vote::why_not_alone;
 use hosts::Timestamp;
 use proto::cluster::{NodeStatus, ThirdVote};
@@ -21,12 +21,12 @@ pub(super) fn problems(survey: &Survey) -> Vec<Problem<'_>> {
         Some((node, since)) if is_one_away => problems.push(alone(node, since, third_vote)),
         Some((node, _)) if cause.is_empty() => problems.push(Cause::ThirdVoteHeld.degrades(format!(
             "{node} has the third vote until the other node has all changes: if {node} fails now, changes stop"
-        ))),
+        ), Remedy::Wait)),
         _ => {}
     }
     if !cause.is_empty() {
         let is_alone = is_one_away && holder.is_some();
-        problems.push(unusable(cause, is_alone));
+        problems.push(unusable(cause, is_alone, is_one_away));
         return problems;
     }
     let is_waiting = |node: &&NodeStatus| {
@@ -37,9 +37,10 @@ pub(super) fn problems(survey: &Survey) -> Vec<Problem<'_>> {
     let waiting = survey.nodes.iter().filter(is_waiting);
     // A disk that was asleep is no fault. After 10 s, the node reports the folder as unusable.
     problems.extend(waiting.map(|NodeStatus { name: node, .. }| {
-        Cause::ThirdVoteWaiting.remarks(format!(
-            "the folder of the third vote has not answered {node} yet: ask again in 10 s"
-        ))
+        Cause::ThirdVoteWaiting.remarks(
+            format!("the folder of the third vote has not answered {node} yet: ask again in 10 s"),
+            Remedy::Wait,
+        )
     }));
     problems
 }
@@ -53,17 +54,25 @@ fn alone<'a>(node: &str, since: Timestamp, third_vote: &ThirdVote) -> Problem<'a
         changes => format!(": {changes} changes, from revision {first} on, are on {node} only"),
     };
     let sentence = format!("{node} continues with the third vote since {since}{changes}");
-    Cause::NodeAlone.degrades(sentence)
+    Cause::NodeAlone.degrades(
+        sentence,
+        Remedy::by_hand("start the other node, or replace it"),
+    )
 }
 
 /// One of two nodes could not take the third vote. A node that `is_alone` could not take it again after a restart.
-fn unusable<'a>(cause: &str, is_alone: bool) -> Problem<'a> {
+fn unusable<'a>(cause: &str, is_alone: bool, is_one_away: bool) -> Problem<'a> {
     let event = match is_alone {
         true => "it restarts",
         false => "a node fails",
     };
     let sentence = format!("if {event} now, changes stop: {cause}");
-    Cause::ThirdVoteUnusable.degrades(sentence).raises(
+    // The command needs both nodes.
+    let remedy = match is_one_away {
+        true => Remedy::by_hand("repair the folder, and start the other node"),
+        false => Remedy::anywhere(VOTE_ADD).noting("repair the folder first"),
+    };
+    Cause::ThirdVoteUnusable.degrades(sentence, remedy).raises(
         ALARM,
         format!("If {event} now, changes stop: {cause}; repair the folder, then run `router-hosts cluster vote add`."),
         WORKS.to_owned(),
@@ -82,14 +91,32 @@ fn missing(survey: &Survey) -> Option<Problem<'_>> {
         let folder = survey.leader().ok()?.vote_folder.as_ref()?;
         Some(folder.not_created.clone()).filter(|why| !why.is_empty())
     };
-    let cause = match voting.clone().find_map(why_not_alone).or_else(refusal) {
-        Some(cause) => format!("{cause}; correct that, then run `router-hosts cluster vote add`"),
-        None => "the nodes have not tested its folder yet".to_owned(),
+    let fact = |cause: &str| {
+        format!("the third vote was not created, so changes need both nodes: {cause}")
     };
-    let sentence = format!("the third vote was not created, so changes need both nodes: {cause}");
-    let problem = Cause::ThirdVoteMissing.degrades(sentence);
+    let problem = match voting.clone().find_map(why_not_alone).or_else(refusal) {
+        Some(cause) => {
+            // The command gives the folder of one node to a node that has none.
+            let paths = voting.filter_map(|node| Some(&*node.vote_folder.as_ref()?.path));
+            let (lacking, named): (Vec<_>, Vec<_>) = paths.partition(|path| path.is_empty());
+            let remedy = match lacking.is_empty() {
+                true => Remedy::anywhere(VOTE_ADD).noting("correct that first"),
+                false => Remedy::anywhere(&[VOTE_ADD, &named].concat())
+                    .noting("mount that folder on both nodes first"),
+            };
+            Cause::ThirdVoteMissing
+                .degrades(fact(&cause), remedy)
+                .advised("; correct that, then ")
+        }
+        None => Cause::ThirdVoteMissing.degrades(
+            fact("the nodes have not tested its folder yet"),
+            Remedy::Wait,
+        ),
+    };
     Some(problem.announces(ALARM, WORKS.to_owned()).capitalized())
 }
+
+const VOTE_ADD: &[&str] = &["cluster", "vote", "add"];
 
 const ALARM: (AlarmKind, &str, Reporter) = (AlarmKind::ThirdVote, "", Reporter::Leader);
 
@@ -113,7 +140,7 @@ pub(super) fn why_stopped(third_vote: &ThirdVote, nodes: &[NodeStatus], down: &s
         down => format!("no answer from {down}"),
     };
     match third_vote.problem.as_str() {
-        "" if silent.is_empty() => "an election is under way".to_owned(),
+        "" if silent.is_empty() => ELECTION.to_owned(),
         "" => format!("an election is under way ({silent})"),
         problem if silent.is_empty() => format!("{problem}: {EFFECT}"),
         problem => format!("{silent}, and {problem}: {EFFECT}; {WAY_OUT}"),

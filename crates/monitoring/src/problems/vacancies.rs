@@ -1,6 +1,6 @@
 //! Virtual addresses and sites that no member has (ADR 54). A silent member counts with its row.
 
-use super::{AlarmKind, Cause, Problem, Reporter, Survey, vip};
+use super::{AlarmKind, Cause, Problem, Remedy, Reporter, Survey, resolver, vip};
 use proto::cluster::{Machine, NodeStatus};
 use std::collections::BTreeSet;
 
@@ -14,12 +14,24 @@ pub(super) fn problems(survey: &Survey) -> Vec<Problem<'_>> {
     let addresses = addresses.into_iter();
     let sites = survey.hosts_by_site.iter().filter_map(|(site, count)| {
         let sentence = missing_site(site, *count, nodes, rows)?;
-        Some(
-            match rows.iter().any(|row| row.vacant && row.site == *site) {
-                true => Cause::SiteVacant.degrades(sentence),
-                false => Cause::SiteUnknown.remarks(sentence),
-            },
-        )
+        let had = Vec::from_iter(rows.iter().filter(|row| row.vacant && row.site == *site));
+        if had.is_empty() {
+            return Some(
+                Cause::SiteUnknown
+                    .remarks(sentence, Remedy::Wait)
+                    .divided(": "),
+            );
+        }
+        let mut problem = Cause::SiteVacant
+            .degrades(sentence, Remedy::Wait)
+            .divided(": ");
+        // A node with another site would lose the hosts of that site.
+        if let Some(node) = heir(&had, nodes, |it| {
+            it.site.is_empty() && resolver::has_file(it)
+        }) {
+            problem.remedy = Remedy::set_site(node, site).noting(&instead(&had, nodes));
+        }
+        Some(problem)
     });
     let mut sites = Vec::from_iter(sites);
     hosts::sort::by_key(&mut sites, |it| it.effect);
@@ -40,12 +52,22 @@ fn missing_address<'a>(
         return None;
     }
     let mut stored = had.iter().flat_map(|row| &row.addresses);
-    let problem = Cause::VipVacant.degrades(format!(
-        "no machine has {address}, which {} had: run `{}` on a node, or {}",
-        names(&had),
-        vip::add_command(stored.find(|it| it.address == address)?),
+    let stored = stored.find(|it| it.address == address)?;
+    let fact = format!("no machine has {address}, which {} had", names(&had));
+    let advice = format!(
+        "run `{}` on a node, or {}",
+        vip::add_command(stored),
         forget(&had, nodes)
-    ));
+    );
+    let is_fit =
+        |it: &NodeStatus| it.resolver.is_some() && had.iter().any(|row| row.site == it.site);
+    let remedy = match heir(&had, nodes, is_fit) {
+        Some(node) => vip::add(stored, node).noting(&instead(&had, nodes)),
+        None => Remedy::by_hand(&advice),
+    };
+    let problem = Cause::VipVacant
+        .degrades(fact, remedy)
+        .adding(format!(": {advice}"));
     // The alarm of the holders stays open if the last machine is removed.
     let alarm = (AlarmKind::Vip, "", Reporter::Leader);
     let ends = format!("{address} has a machine again.");
@@ -81,6 +103,20 @@ pub(crate) fn missing_site(
         Some(nearest) => format!("{fact}: correct the name if you mean {nearest}, or {set}"),
         None => format!("{fact}: {set}"),
     })
+}
+
+/// The node that can take over from the machines that `had` something: best one that has replaced such a machine.
+fn heir<'a>(
+    had: &[&Machine],
+    nodes: &'a [NodeStatus],
+    is_fit: impl Fn(&NodeStatus) -> bool,
+) -> Option<&'a NodeStatus> {
+    let fit = nodes.iter().filter(|node| is_fit(node));
+    fit.min_by_key(|node| had.iter().all(|row| row.replaced_by != node.id))
+}
+
+fn instead(had: &[&Machine], nodes: &[NodeStatus]) -> String {
+    format!("if it is no longer needed, {} instead", forget(had, nodes))
 }
 
 fn names(rows: &[&Machine]) -> String {

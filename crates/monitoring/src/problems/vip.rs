@@ -1,7 +1,8 @@
 //! The problems of virtual addresses. Each site has its own holder of an address, unless its machines hear another one.
 
 use super::ends::Case;
-use super::{AlarmKind, Cause, Problem, Reporter, resolver};
+use super::{AlarmKind, Cause, Problem, Remedy, Reporter, resolver};
+use hosts::shell::{Shell, Task};
 use proto::cluster::virtual_address::State;
 use proto::cluster::{NodeStatus, VirtualAddress};
 use std::collections::BTreeMap;
@@ -18,6 +19,9 @@ const UNCHECKED_SECONDS: u64 = 120;
 
 /// The lowest rank of a machine that claims an address, because the address did not answer.
 pub const CLAIMED_RANK: u8 = 240;
+
+/// The cause that a machine reports if only its service is stopped.
+pub const VIP_STOPPED: &str = "the service router-hosts-vip does not run";
 
 /// A node with its report on one address.
 type Machine<'a> = (&'a str, &'a VirtualAddress);
@@ -39,7 +43,7 @@ pub(super) fn problems(nodes: &[NodeStatus]) -> Vec<Problem<'_>> {
     }
     // A node that does not answer may hold the address.
     let all_answer = nodes.iter().all(|node| node.reachable);
-    for ((address, _), machines) in groups {
+    for ((address, site), machines) in groups {
         let settled = || {
             machines
                 .iter()
@@ -53,41 +57,63 @@ pub(super) fn problems(nodes: &[NodeStatus]) -> Vec<Problem<'_>> {
         let is_known = all_answer && !address.is_empty() && settled().count() == machines.len();
         if holders.len() > 1 || (holders.is_empty() && is_known) {
             all.push(wrong_holders(address, &holders));
-        } else if let Some(problem) = unanswered(address, &machines) {
+        } else if let Some(problem) = unanswered(address, &machines, nodes) {
             all.push(problem);
         } else if let ([(node, vip)], true) = (&*machines, is_known) {
-            all.push(Cause::VipAlone.remarks(format!(
-                "only {node} can take {address}: run `{}` on another node",
-                add_command(vip)
-            )));
+            // Without another resolver at the site, no command can end this; `doctor` names the risk.
+            let is_fit =
+                |it: &&NodeStatus| it.name != *node && it.site == site && it.resolver.is_some();
+            all.extend(nodes.iter().find(is_fit).map(|other| {
+                let problem = Cause::VipAlone
+                    .remarks(format!("only {node} can take {address}"), add(vip, other));
+                problem.adding(format!(": run `{}` on another node", add_command(vip)))
+            }));
         }
         let unable =
             settled().filter(|(_, it)| matches!(it.state(), State::Unfit | State::Stopped));
-        all.extend(unable.map(|(node, vip)| {
-            let status = nodes
-                .iter()
-                .find(|it| it.name == node && vip.state() == State::Unfit);
-            unfit(node, vip).because(status.and_then(resolver::stopped))
-        }));
+        all.extend(
+            unable.filter_map(|(node, vip)| {
+                Some(unfit(nodes.iter().find(|it| it.name == node)?, vip))
+            }),
+        );
     }
     all.extend(nodes.iter().filter_map(|node| upstream(node, nodes)));
     all
 }
 
-/// The command that gives a further machine the address of `vip`. It lacks `--prefer`, which is a property of one machine.
+/// Gives the machine of `node` the address of `vip`.
+pub(super) fn add(vip: &VirtualAddress, node: &NodeStatus) -> Remedy {
+    let achieve = format!("run `{} --dir DIR --no-service`", add_command(vip));
+    with_words(vip, |words| {
+        Remedy::on_system(node, Task::RunAsRoot(words), &achieve)
+    })
+}
+
+/// The same for any machine.
 pub(super) fn add_command(vip: &VirtualAddress) -> String {
-    let mut command = format!("router-hosts vip add {}", vip.address);
+    with_words(vip, |words| Shell::default().spell(Task::Run(words)))
+}
+
+/// The arguments for a further machine lack `--prefer`, which is a property of one machine.
+fn with_words<T>(vip: &VirtualAddress, spell: impl Fn(&[&str]) -> T) -> T {
+    let (mut words, id) = (vec!["vip", "add", &vip.address], vip.router_id.to_string());
     if !vip.ipv6.is_empty() {
-        command += &format!(" --ipv6 {}", vip.ipv6);
+        words.extend(["--ipv6", &vip.ipv6]);
     }
     // A node of version 0.3 reports no id.
-    if vip.router_id != 0 && !vip.address.ends_with(&format!(".{}", vip.router_id)) {
-        command += &format!(" --router-id {}", vip.router_id);
+    if vip.router_id != 0 && !vip.address.ends_with(&format!(".{id}")) {
+        words.extend(["--router-id", &id]);
     }
-    if vip.no_upstream_check {
-        command += " --no-upstream-check";
-    }
-    command
+    words.extend(vip.no_upstream_check.then_some("--no-upstream-check"));
+    spell(&words)
+}
+
+fn restart(node: &NodeStatus) -> Remedy {
+    Remedy::on_system(
+        node,
+        Task::Restart("router-hosts-vip"),
+        "restart `router-hosts vip run`",
+    )
 }
 
 /// The holder of `address` at another site, if the site of `node` has no holder and yet a machine that waits. Such a
@@ -111,19 +137,25 @@ fn heard_holder<'a>(
 
 fn different_sites<'a>(address: &str, holder: &NodeStatus, other: &NodeStatus) -> Problem<'a> {
     let (site, node) = match holder.site.is_empty() {
-        true => (&other.site, &holder.name),
-        false => (&holder.site, &other.name),
+        true => (&other.site, holder),
+        false => (&holder.site, other),
     };
-    Cause::VipSites.remarks(format!(
-        "{} and {} share {address} and have different sites, so a move changes the answers: run `router-hosts config set \
-         site {site}` on {node}",
+    let fact = format!(
+        "{} and {} share {address} and have different sites, so a move changes the answers",
         holder.name, other.name
-    ))
+    );
+    Cause::VipSites
+        .remarks(fact, Remedy::set_site(node, site))
+        .advised(": ")
 }
 
 /// The address does not answer a standby, or did not, so that the standby has claimed it. Both have the alarm of the
 /// address, which so stays open while two machines take turns.
-fn unanswered<'a>(address: &'a str, machines: &[Machine<'a>]) -> Option<Problem<'a>> {
+fn unanswered<'a>(
+    address: &'a str,
+    machines: &[Machine<'a>],
+    nodes: &[NodeStatus],
+) -> Option<Problem<'a>> {
     let find = |test: &dyn Fn(&VirtualAddress) -> bool| {
         let found = machines.iter().find(|(_, it)| test(it));
         found.map(|(node, _)| *node)
@@ -133,10 +165,10 @@ fn unanswered<'a>(address: &'a str, machines: &[Machine<'a>]) -> Option<Problem<
     let asks_in_vain = |it: &VirtualAddress| it.unanswered && it.seconds >= SETTLED_SECONDS;
     let problem = if let Some(node) = find(&asks_in_vain) {
         let holder = find(&|it| it.is_here).unwrap_or("its holder");
-        Cause::VipUnanswered.degrades(format!(
-            "{address} does not answer {node}: {}",
-            advice(holder)
-        ))
+        let fact = format!("{address} does not answer {node}");
+        Cause::VipUnanswered
+            .degrades(fact, Remedy::ByHand(advice(holder)))
+            .advised(": ")
     } else {
         let node = find(&|it| claims(it) && it.is_here).or_else(|| find(&claims))?;
         let other = match machines {
@@ -149,9 +181,14 @@ fn unanswered<'a>(address: &'a str, machines: &[Machine<'a>]) -> Option<Problem<
             }
             _ => "the earlier holder",
         };
-        Cause::VipClaimed.degrades(format!(
-            "{node} took {address} because {other} did not answer there: {}, then restart the service router-hosts-vip on {node}",
-            advice(other)
+        let (fact, advice) = (
+            format!("{node} took {address} because {other} did not answer there"),
+            advice(other),
+        );
+        let remedy =
+            restart(nodes.iter().find(|it| it.name == node)?).noting(&format!("first {advice}"));
+        Cause::VipClaimed.degrades(fact, remedy).adding(format!(
+            ": {advice}, then restart the service router-hosts-vip on {node}"
         ))
     };
     let ends = answers_again(address);
@@ -240,10 +277,14 @@ fn upstream<'a>(node: &'a NodeStatus, nodes: &[NodeStatus]) -> Option<Problem<'a
         it.is_here && it.upstream_answers == Some(true) && it.seconds >= UPSTREAM_SECONDS
     };
     if !at_site.flat_map(|it| &it.vips).any(is_evidence) {
-        return Some(Cause::VipUpstream.remarks(format!("{sentence}: the Internet may be down")));
+        let remedy =
+            Remedy::by_hand("check the connection to the Internet, and the upstream server");
+        return Some(
+            Cause::VipUpstream.remarks(format!("{sentence}: the Internet may be down"), remedy),
+        );
     }
-    let problem =
-        Cause::VipUpstream.degrades(format!("{sentence}: check its settings and its route"));
+    let remedy = Remedy::by_hand("check its settings and its route");
+    let problem = Cause::VipUpstream.degrades(sentence, remedy).advised(": ");
     let ends = format!("The resolver of {name} gets answers from its upstream server again.");
     let alarm = (AlarmKind::Vip, name, Reporter::Leader);
     Some(
@@ -256,22 +297,26 @@ fn upstream<'a>(node: &'a NodeStatus, nodes: &[NodeStatus]) -> Option<Problem<'a
 
 /// No node holds `address`, or several do.
 fn wrong_holders<'a>(address: &'a str, holders: &[&str]) -> Problem<'a> {
-    let sentence = match holders {
-        [] => format!(
-            "{address} is held by no node, so devices get no answers: see `router-hosts vip list`"
+    let (fact, remedy) = match holders {
+        [] => (
+            format!("{address} is held by no node, so devices get no answers"),
+            "see `router-hosts vip list`",
         ),
-        _ => format!(
-            "{address} is held by {}: permit VRRP, IP protocol 112, in the firewall",
-            holders.join(" and ")
+        _ => (
+            format!("{address} is held by {}", holders.join(" and ")),
+            "permit VRRP, IP protocol 112, in the firewall",
         ),
     };
     let alarm = (AlarmKind::Vip, "", Reporter::Leader);
     let ends = format!("{address} has one holder again.");
-    let problem = Cause::VipHolders.degrades(sentence);
+    let problem = Cause::VipHolders
+        .degrades(fact, Remedy::by_hand(remedy))
+        .advised(": ");
     problem.announces(alarm, ends).about(address)
 }
 
-fn unfit<'a>(node: &'a str, vip: &'a VirtualAddress) -> Problem<'a> {
+fn unfit<'a>(status: &'a NodeStatus, vip: &'a VirtualAddress) -> Problem<'a> {
+    let node = &*status.name;
     let address = if vip.address.is_empty() {
         "its virtual addresses"
     } else {
@@ -286,6 +331,15 @@ fn unfit<'a>(node: &'a str, vip: &'a VirtualAddress) -> Problem<'a> {
     };
     let alarm = (AlarmKind::Vip, node, Reporter::Node);
     let ends = format!("{node} can take {address} again.");
-    let problem = Cause::VipUnfit.degrades(sentence);
-    problem.announces(alarm, ends).about(&vip.address)
+    let stopped = resolver::stopped(status).filter(|_| vip.state() == State::Unfit);
+    let remedy = match (&stopped, &*vip.cause) {
+        (Some(start), _) => Remedy::by_hand(start),
+        (None, VIP_STOPPED) => restart(status),
+        (None, _) => Remedy::ByHand(format!("correct that on {node}")),
+    };
+    let problem = Cause::VipUnfit.degrades(sentence, remedy);
+    problem
+        .announces(alarm, ends)
+        .about(&vip.address)
+        .because(stopped)
 }

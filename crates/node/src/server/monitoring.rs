@@ -9,6 +9,7 @@ use crate::seams::Seams;
 use cluster::clock_skew::Clocks;
 use cluster::tasks::Tasks;
 use hosts::failover::Target;
+use hosts::shell::{SYSTEM_DIRECTORY, Shell};
 use monitoring::alarms::SharedNotes;
 use monitoring::cluster_status::StatusCollector;
 use monitoring::cluster_view::ClusterView;
@@ -16,8 +17,10 @@ use monitoring::http::{self, Calls, Sources};
 use monitoring::peer_monitor::PeerMonitor;
 use monitoring::watchers::Watchers;
 use monitoring::{NodeFacts, StatusBoard, WebState};
+use proto::cluster::NodeShell;
 use proto::cluster::{DnsPort, LeaseStatus, VirtualAddress};
 use std::collections::HashMap;
+use std::path::Path;
 use std::sync::Arc;
 use tokio::sync::{RwLock, watch};
 use tokio::time::Instant;
@@ -56,6 +59,11 @@ pub(super) fn build(
         is_data_in_memory,
         loses_data: is_data_in_memory && !config.expects_data_in_memory(),
         snapshot_every: config.snapshot_every,
+        shell: seams
+            .kernel_files
+            .as_deref()
+            .map(|root| shell(root, config))
+            .unwrap_or_default(),
     };
     let board = StatusBoard {
         published: file.published.subscribe(),
@@ -152,5 +160,21 @@ pub(super) fn spawn_http(
             let port = http::run(sources, network, listen, problem, stop);
             close.run_until_cancelled(port).await.unwrap_or(Ok(()))
         });
+    }
+}
+
+/// What a command for the machine with the directory `root` must respect.
+fn shell(root: &Path, config: &Config) -> NodeShell {
+    let found = Shell::find(|path| root.join(path).exists());
+    let file = std::path::absolute(&config.path).unwrap_or_else(|_| config.path.clone());
+    let directory = file
+        .parent()
+        .filter(|it| *it != Path::new(SYSTEM_DIRECTORY));
+    NodeShell {
+        has_sudo: found.has_sudo,
+        has_procd: found.has_procd,
+        directory: directory
+            .map(|it| it.display().to_string())
+            .unwrap_or_default(),
     }
 }

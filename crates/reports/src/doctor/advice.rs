@@ -3,6 +3,7 @@
 use super::machines::{DnsGroup, Machine};
 use super::{Advice, Level};
 use crate::status::{ListedProblem, Status};
+use hosts::shell::{Shell, Task};
 
 pub(super) fn all(
     status: &Status,
@@ -30,7 +31,7 @@ pub(super) fn all(
         (
             has_schedule,
             "No node makes a daily backup",
-            "sudo router-hosts backup schedule DIR",
+            &as_root(&["backup", "schedule", "DIR"], machines),
         ),
     ] {
         all.extend((!exists).then(|| advice(Level::Risk, text, command, &[])));
@@ -39,8 +40,8 @@ pub(super) fn all(
     let shared = groups.iter().find(|it| is_unused && it.machines.len() > 1);
     all.extend(shared.map(|group| {
         let text = "With one virtual address, no device waits for a resolver that is off";
-        let command = "sudo router-hosts vip add IP";
-        advice(Level::Suggestion, text, command, &group.machines)
+        let command = as_root(&["vip", "add", "IP"], group.machines.iter().copied());
+        advice(Level::Suggestion, text, &command, &group.machines)
     }));
     hosts::sort::by_key(&mut all, |it| it.level as u8);
     all
@@ -52,19 +53,24 @@ fn is_repeated(ListedProblem { text, degrades, .. }: &ListedProblem) -> bool {
     !degrades && (is_alone || text.starts_with("no resolver is checked on "))
 }
 
-/// The text of an alarm has the next step, so it replaces the sentence of its problem.
+/// Version 0.3 has no remedies. The text of its alarm has the next step, so it replaces the sentence of the problem.
 fn problem(status: &Status, problem: &ListedProblem) -> Advice {
     let mut alarms = status.alarms.iter();
     let alarm = alarms.find(|it| Some(&it.id) == problem.alarm.as_ref());
-    let text = alarm.map_or(&problem.text, |it| &it.text).clone();
+    let remedy = problem.remedy.as_ref();
+    let text = match (&problem.fact, remedy.and_then(|it| it.text.as_ref())) {
+        (Some(fact), Some(advice)) => format!("{fact}: {advice}"),
+        (Some(fact), None) => fact.clone(),
+        (None, _) => alarm.map_or(&problem.text, |it| &it.text).clone(),
+    };
     Advice {
         level: match problem.degrades {
             true => Level::Problem,
             false => Level::Warning,
         },
         text,
-        command: None,
-        on: Vec::new(),
+        command: remedy.and_then(|it| it.command.clone()),
+        on: Vec::from_iter(remedy.and_then(|it| it.node.clone())),
     }
 }
 
@@ -90,9 +96,9 @@ fn vote(status: &Status) -> Option<Advice> {
 fn resolvers(machines: &[Machine<'_>]) -> Option<Advice> {
     let lacks = |it: &&Machine<'_>| it.publishes() && !it.has_resolver;
     let lacking: Vec<_> = machines.iter().filter(lacks).collect();
-    let command = "sudo router-hosts dns connect --apply";
+    let command = as_root(&["dns", "connect", "--apply"], lacking.iter().copied());
     let text = "A node has no connected resolver";
-    (!lacking.is_empty()).then(|| advice(Level::Risk, text, command, &lacking))
+    (!lacking.is_empty()).then(|| advice(Level::Risk, text, &command, &lacking))
 }
 
 /// A virtual address that has one machine, or that a resolver of its sites lacks.
@@ -125,7 +131,12 @@ fn address(status: &Status, machines: &[Machine<'_>], group: &DnsGroup<'_>) -> O
         (_, true) => return None,
     };
     let options = options(status, group, address);
-    let command = format!("sudo router-hosts vip add {address}{options}");
+    let on = if lacking.is_empty() {
+        &group.machines
+    } else {
+        &lacking
+    };
+    let command = as_root(&["vip", "add", address], on.iter().copied()) + &options;
     Some(advice(level, &text, &command, &lacking))
 }
 
@@ -151,6 +162,18 @@ fn options(status: &Status, group: &DnsGroup<'_>, address: &str) -> String {
         options += " --no-upstream-check";
     }
     options
+}
+
+/// A command for each of these machines: it has sudo only if all that answer have it.
+fn as_root<'a>(words: &[&str], on: impl IntoIterator<Item = &'a Machine<'a>>) -> String {
+    let has_sudo = on
+        .into_iter()
+        .all(|it| it.node.has_sudo || !it.node.reachable);
+    Shell {
+        has_sudo,
+        ..Shell::default()
+    }
+    .spell(Task::RunAsRoot(words))
 }
 
 fn advice(level: Level, text: &str, command: &str, on: &[&Machine<'_>]) -> Advice {

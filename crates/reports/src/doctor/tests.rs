@@ -24,6 +24,7 @@ fn node(name: &str, site: &str, vip: Option<State>) -> pb::NodeStatus {
         ..Default::default()
     };
     node.published.get_or_insert_default().path = "/etc/hosts".into();
+    node.shell.get_or_insert_default().has_sudo = true;
     let check = node.resolver.get_or_insert_default();
     check.set_state(pb::resolver_check::State::Right);
     node
@@ -128,7 +129,7 @@ fn one_new_box_lacks_everything_and_the_problems_come_first() {
     let problem = |text: &str, degrades| ListedProblem {
         text: text.into(),
         degrades,
-        alarm: None,
+        ..ListedProblem::default()
     };
     status.problems = vec![problem("late\x1b", false), problem("full", true)];
     let doctor = doctor(&status);
@@ -261,7 +262,7 @@ fn an_address_that_only_a_former_box_had_has_ended() {
     status.problems = vec![ListedProblem {
         text: format!("run `router-hosts vip add {VIP}`"),
         degrades: true,
-        alarm: None,
+        ..ListedProblem::default()
     }];
     let doctor = doctor(&status);
     assert_eq!(doctor.todo[0].text, status.problems[0].text);

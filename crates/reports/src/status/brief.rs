@@ -1,5 +1,6 @@
 //! The status for people at a terminal: few columns, states in words, and at most 100 characters in a line.
 
+use super::problem::COMMAND_INDENT;
 use super::{NodeStatus, Status};
 use crate::table::Table;
 use crate::{Page, Report};
@@ -156,14 +157,22 @@ impl Brief<'_> {
 }
 
 /// Breaks lines between words, and indents their continuations. A longer word stays whole: it may be a path to copy.
+/// So does a command.
 fn wrapped(text: &str, width: usize) -> String {
     let mut out = String::new();
     for line in text.lines() {
+        if line.starts_with(COMMAND_INDENT) {
+            out.extend([line, "\n"]);
+            continue;
+        }
+        let words = line.trim_start();
+        let indent = line.strip_suffix(words).unwrap_or_default();
+        out.push_str(indent);
         let mut used = 0;
-        for word in line.split(' ') {
+        for word in words.split(' ') {
             let length = word.chars().count();
-            if used > 0 && used + 1 + length > width {
-                out.push_str("\n ");
+            if used > 0 && indent.len() + used + 1 + length > width {
+                out.extend(["\n ", indent]);
                 used = 1;
             }
             if used > 0 {

@@ -148,10 +148,30 @@ impl Status {
             verdict => verdict,
         };
         let word = tinted(Tint::of_verdict(self.verdict), word, page);
-        match self.explanation.as_str() {
-            "" => format!("\n{word}\n"),
-            explanation => format!("\n{word}: {explanation}\n"),
-        }
+        // A healthy cluster has its own words before the problems. Version 0.2 lists no problems.
+        let first = match self.problems.first() {
+            Some(first) if first.degrades => first.lines(),
+            Some(_) => format!(
+                "{}\n",
+                self.explanation.split("; ").next().unwrap_or_default()
+            ),
+            None if self.explanation.is_empty() => return format!("\n{word}\n"),
+            None => format!("{}\n", self.explanation),
+        };
+        let others = self
+            .problems
+            .iter()
+            .enumerate()
+            .filter(|(n, it)| *n > 0 || !it.degrades);
+        let others = others.map(|(_, it)| {
+            let level = if it.degrades { "degraded" } else { "warning" };
+            format!(
+                "{}: {}",
+                tinted(Tint::of_verdict("degraded"), level, page),
+                it.lines()
+            )
+        });
+        format!("\n{word}: {first}{}", String::from_iter(others))
     }
 
     /// Whether all nodes answer and only a leader is missing, which an election fixes.

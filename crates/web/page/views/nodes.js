@@ -9,9 +9,10 @@ import { may, obstacle, ownNode, state } from '../state.js';
 import { attempt, say } from '../toast.js';
 import { Action, Card, Head, html, Icon, Menu, Missing, Notice, Prose, State, Table } from '../ui.js';
 import { Invitations, Invite } from './invitations.js';
+import { Copy } from './secret.js';
 
 /** @import { ComponentChildren } from 'preact' */
-/** @import { Member, Status, ThirdVote } from '../types.js' */
+/** @import { Member, Remedy, Status, ThirdVote } from '../types.js' */
 /** @import { Parent, Tone } from '../ui.js' */
 
 export default function Nodes() {
@@ -36,22 +37,27 @@ export default function Nodes() {
 /** One line for each problem, the worst first. An alarm replaces the sentence of its problem. @param {{ status: Status }} props */
 function Problems({ status: { nodes, problems = [], alarms = [] } }) {
   const all = [
-    ...problems.map(({ text, degrades, alarm }) => ({ text, degrades, ...alarms.find(({ id }) => id === alarm) })),
-    ...alarms.filter(({ id }) => problems.every(({ alarm }) => alarm !== id)).map((alarm) => ({ degrades: false, ...alarm })),
+    ...problems.map(({ text, fact, degrades, alarm, remedy }) => ({ text: fact ?? text, degrades, remedy, ...alarms.find(({ id }) => id === alarm) })),
+    ...alarms.filter(({ id }) => problems.every(({ alarm }) => alarm !== id)).map((alarm) => ({ degrades: false, remedy: undefined, ...alarm })),
   ];
   const remarks = nodes.flatMap(({ name, reachable, leases, web_problem }) => [
     web_problem && `${name} serves no page: ${web_problem}`,
     ...(reachable && leases ? [leases.problem, ...leases.warnings] : []).map((text) => text && `Leases on ${name}: ${text}`),
   ]);
   const lines = [
-    ...all.map(({ text, degrades, kind, since }) => ({ text, since, tone: degrades || kind === 'NAME_DOWN' ? 'bad' : 'warn' })),
-    ...remarks.filter(Boolean).map((text) => ({ text, since: null, tone: 'warn' })),
+    ...all.map(({ text, degrades, kind, since, remedy }) => ({ text, since, remedy, tone: degrades || kind === 'NAME_DOWN' ? 'bad' : 'warn' })),
+    ...remarks.filter(Boolean).map((text) => ({ text, since: null, remedy: undefined, tone: 'warn' })),
   ];
   return lines.length > 0 && html`
-    <ul class="card problems" aria-label="Problems">${['bad', 'warn'].flatMap((tone) => lines.filter((it) => it.tone === tone)).map(({ text, since, tone }) => html`
-      <li><${State} tone=${tone} /><span><${Prose} text=${text} />${since && html` <small>Alarm for ${elapsed(since)}</small>`}</span></li>`)}
+    <ul class="card problems" aria-label="Problems">${['bad', 'warn'].flatMap((tone) => lines.filter((it) => it.tone === tone)).map(({ text, since, tone, remedy }) => html`
+      <li><${State} tone=${tone} /><div><${Prose} text=${text} />${since && html` <small>Alarm for ${elapsed(since)}</small>`}${remedy && html`<${Steps} ...${remedy} said=${text} />`}</div></li>`)}
     </ul>`;
 }
+
+/** The remedy of a problem, without the words that its alarm has `said`. @param {Remedy & { said: string }} props */
+const Steps = ({ kind, text, command, node, said }) => html`
+  ${kind === 'wait' && html`<p>It ends by itself.</p>`}${text && !said.includes(text) && html`<p><${Prose} text=${text} /></p>`}
+  ${command && html`<p>${node ? `Run on ${node}:` : 'Run:'}</p><${Copy} text=${command} />`}`;
 
 /** @param {{ status: Status }} props */
 function Picture({ status: { nodes, third_vote: vote, queued, leader_since: since, verdict } }) {

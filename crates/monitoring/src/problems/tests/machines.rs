@@ -48,14 +48,6 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &[],
     },
     Row {
-        problem: "StampAhead",
-        cause: |s| s.last_stamp = after(200 * 86_400),
-        verdict: "healthy",
-        explanation: "all 3 nodes answer; the last change is 200 days ahead of the clocks: creation times of hosts are \
-                      wrong until 2027-06-08, and earlier ends may be late: check `token list` and `host list`",
-        alarms: &[],
-    },
-    Row {
         problem: "WorkHeld",
         cause: |s| {
             node(s, 1).held_work =
@@ -88,13 +80,6 @@ pub(super) const ROWS: &[Row] = &[
         explanation: "the former node nas at nas:50051 still runs, and may accept changes that this cluster lacks: stop \
                       its service (docs/recovery.md, Former nodes)",
         alarms: &["FORMER_NODE n2 by Node"],
-    },
-    Row {
-        problem: "SlowDisk",
-        cause: |s| node(s, 2).flush_ms = Some(100),
-        verdict: "healthy",
-        explanation: "all 3 nodes answer; the disk of n2 needs 100 ms per flush, which can delay changes",
-        alarms: &[],
     },
     Row {
         problem: "SlowDisk",

@@ -100,6 +100,7 @@ pub(super) const ROWS: &[Row] = &[
         problem: "VipAlone",
         cause: |s| {
             vips(s, &[State::Holds]);
+            node(s, 2).resolver = Some(ResolverCheck::default());
             let vip = &mut node(s, 1).vips[0];
             (vip.ipv6, vip.router_id) = ("fd00::53".into(), 7);
             (vip.prefer, vip.no_upstream_check) = (true, true);
@@ -153,9 +154,13 @@ pub(super) const ROWS: &[Row] = &[
     },
     Row {
         problem: "BackupMissing",
-        cause: |s| s.backup_problem = "the daily backup on n3 has failed".into(),
+        cause: |s| {
+            s.backup.problem = "the daily backup on n3 has failed: run `it` there".into();
+            (s.backup.schedule_by, s.backup.directory) =
+                ("admin:root@n3.3".into(), "/my nas".into());
+        },
         verdict: "degraded",
-        explanation: "the daily backup on n3 has failed",
+        explanation: "the daily backup on n3 has failed: run `it` there",
         alarms: &["BACKUP_MISSING by Leader"],
     },
     Row {
@@ -196,7 +201,7 @@ pub(super) const ROWS: &[Row] = &[
 ];
 
 /// The row of a machine in Berlin with the address of [`vips`]. It is vacant unless the node is one of the three.
-fn row(node: u64, name: &str) -> proto::cluster::Machine {
+pub(super) fn row(node: u64, name: &str) -> proto::cluster::Machine {
     proto::cluster::Machine {
         node,
         name: name.into(),

@@ -1,0 +1,132 @@
+//! The commands of remedies. `tests/cluster/remedies.rs` runs them.
+
+use super::services::row;
+use super::*;
+use crate::problems::failover::tests::{judge, named};
+use hosts::failover::Fault;
+use proto::cluster::{ComparedName, NodeShell};
+
+/// Further states than those of the rows, in which a problem has a command.
+const FURTHER: &[fn(&mut Survey)] = &[
+    |s| {
+        vips(s, &[State::Holds, State::Stopped]);
+        node(s, 2).vips[0].cause = VIP_STOPPED.into();
+        node(s, 2).shell.get_or_insert_default().has_procd = true;
+    },
+    |s| {
+        let mut hosts = named(Mode::STAY, 2, None);
+        judge(&mut hosts, &[1], Some(Fault::Timeout));
+        judge(&mut hosts, &[1], None);
+        s.outages = Outages::of(&hosts);
+    },
+    |s| {
+        for id in [1, 2] {
+            let name = ComparedName {
+                name: "a.lan".into(),
+                problem: "there is no DNS port; run `sudo router-hosts dns connect --apply` there"
+                    .into(),
+                ..Default::default()
+            };
+            node(s, id)
+                .resolver
+                .get_or_insert_default()
+                .differences
+                .push(name);
+        }
+    },
+    |s| {
+        (s.machines, s.hosts_by_site) = (vec![row(7, "attic")], [("berlin".into(), 1)].into());
+        s.machines[0].replaced_by = 3;
+        for one in &mut s.nodes {
+            one.published.get_or_insert_default().path = "/etc/hosts".into();
+        }
+    },
+    |s| {
+        s.machines = vec![row(7, "attic")];
+        (node(s, 2).site, node(s, 2).resolver) = ("berlin".into(), Some(ResolverCheck::default()));
+    },
+    |s| {
+        pair(s);
+        s.voters.pop();
+        folder(s, 2).path.clear();
+    },
+];
+
+/// Cause, node and command of each remedy with a command, if all machines have sudo and the settings in `directory`.
+fn commands(directory: &str) -> BTreeSet<String> {
+    let causes = rows().map(|row| row.cause).chain(FURTHER.iter().copied());
+    let of_state = |cause| {
+        let mut survey = survey(cause);
+        for node in &mut survey.nodes {
+            let NodeShell {
+                has_sudo,
+                directory: own,
+                ..
+            } = node.shell.get_or_insert_default();
+            (*has_sudo, *own) = (true, directory.to_owned());
+        }
+        let lines = survey
+            .problems()
+            .into_iter()
+            .filter_map(|one| match one.remedy {
+                Remedy::Run { on, command, .. } => Some(format!("{:?} {on}: {command}", one.cause)),
+                Remedy::ByHand(_) | Remedy::Wait => None,
+            });
+        Vec::from_iter(lines)
+    };
+    causes.flat_map(of_state).collect()
+}
+
+#[test]
+fn each_command_is_spelled_for_its_machine() {
+    let expected = "\
+BackupMissing n3: sudo router-hosts backup schedule '/my nas'
+DestinationFails : router-hosts alarm test phone
+HookOutdated n2: sudo router-hosts dns connect --apply
+NameMoved : router-hosts failover return db.lan
+NamesDiffer n1: sudo router-hosts dns connect --apply
+NamesDiffer n2: sudo router-hosts dns connect --apply
+ResolverUnchecked n2: sudo router-hosts dns connect --apply
+ResolverWrong n2: sudo router-hosts dns connect --apply
+SiteVacant n3: sudo router-hosts config set site berlin
+ThirdVoteMissing : router-hosts cluster vote add
+ThirdVoteMissing : router-hosts cluster vote add /mnt/nas
+ThirdVoteUnusable : router-hosts cluster vote add
+VipAlone n2: sudo router-hosts vip add 10.0.0.53 --ipv6 fd00::53 --router-id 7 --no-upstream-check
+VipClaimed n2: sudo systemctl restart router-hosts-vip
+VipSites n1: sudo router-hosts config set site paris
+VipUnfit n2: sudo /etc/init.d/router-hosts-vip restart
+VipVacant n2: sudo router-hosts vip add 10.0.0.53";
+    assert_eq!(Vec::from_iter(commands("")).join("\n"), expected);
+    let for_system = commands("/srv/lab")
+        .into_iter()
+        .find(|it| it.contains("sudo"));
+    assert_eq!(for_system, None, "it would change another node");
+}
+
+#[test]
+fn each_problem_with_a_command_has_a_test_that_runs_it() {
+    let tests = [
+        include_str!("../../../../../tests/cluster/remedies.rs"),
+        include_str!("../../../../../tests/cluster/dns_connect/pihole.rs"),
+        include_str!("../../../../../tests/cluster/vip/scenarios.rs"),
+    ];
+    let rows = tests.iter().flat_map(|it| it.split("Printed::of(").skip(1));
+    let run = BTreeSet::from_iter(rows.filter_map(|it| it.split('"').nth(1)));
+    let commands = commands("");
+    let causes = commands.iter().filter_map(|it| it.split(' ').next());
+    assert_eq!(run, causes.collect());
+}
+
+#[test]
+fn a_fact_has_no_command_and_a_remedy_by_hand_has_words() {
+    for cause in rows().map(|row| row.cause).chain(FURTHER.iter().copied()) {
+        for one in survey(cause).problems() {
+            let fact = one.fact.as_deref().unwrap_or_default();
+            assert!(
+                !fact.contains("`router-hosts") && one.remedy != Remedy::by_hand(""),
+                "{one:?}"
+            );
+        }
+    }
+}

@@ -1,0 +1,150 @@
+//! A problem of the status, with its remedy.
+
+use super::some;
+use proto::cluster as pb;
+use serde::Serialize;
+
+/// One problem in the explanation of a status.
+#[derive(Serialize, Clone, PartialEq, Eq, Debug, Default, utoipa::ToSchema)]
+pub struct ListedProblem {
+    /// Its part of the explanation.
+    pub text: String,
+    /// Whether the verdict is worse for it.
+    pub degrades: bool,
+    /// The id of the alarm that it raises if it lasts.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub alarm: Option<String>,
+    /// The text without its advice; absent from version 0.3.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub fact: Option<String>,
+    /// What ends it; absent from version 0.3.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub remedy: Option<Remedy>,
+}
+
+/// What ends a problem.
+#[derive(Serialize, Clone, PartialEq, Eq, Debug, utoipa::ToSchema)]
+pub struct Remedy {
+    /// `run`, `by_hand`, or `wait` for a problem that ends by itself.
+    pub kind: &'static str,
+    /// With `run`: a line for a shell.
+    pub command: Option<String>,
+    /// The node on whose machine the command must run; null if any client with access can run it.
+    pub node: Option<String>,
+    /// What to do by hand: beside the command, or without one.
+    pub text: Option<String>,
+}
+
+impl From<pb::ListedProblem> for ListedProblem {
+    fn from(message: pb::ListedProblem) -> Self {
+        let remedy = message.remedy.map(|it| Remedy {
+            kind: match (&*it.command, &*it.text) {
+                ("", "") => "wait",
+                ("", _) => "by_hand",
+                _ => "run",
+            },
+            command: some(it.command),
+            node: some(it.node),
+            text: some(it.text),
+        });
+        Self {
+            text: message.text,
+            degrades: message.degrades,
+            alarm: some(message.alarm),
+            fact: some(message.fact),
+            remedy,
+        }
+    }
+}
+
+impl ListedProblem {
+    /// The problem on one line, and its remedy below it. A command has a line of its own, to be copied.
+    pub(super) fn lines(&self) -> String {
+        let mut lines = format!("{}\n", self.fact.as_ref().unwrap_or(&self.text));
+        let Some(Remedy {
+            command,
+            node,
+            text,
+            ..
+        }) = &self.remedy
+        else {
+            return lines;
+        };
+        let wait = command.is_none().then_some("wait; it ends by itself");
+        if let Some(text) = text.as_deref().or(wait) {
+            lines += &format!("  remedy: {text}\n");
+        }
+        if let Some(command) = command {
+            let place = node.iter().map(|node| format!(" on {node}"));
+            lines += &format!(
+                "  run{}:\n{COMMAND_INDENT}{command}\n",
+                String::from_iter(place)
+            );
+        }
+        lines
+    }
+}
+
+/// Begins a line that is never broken.
+pub(super) const COMMAND_INDENT: &str = "      ";
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::status::{Brief, Status};
+    use crate::{Page, Report as _};
+
+    #[test]
+    fn each_problem_has_a_line_with_its_remedy_below_and_no_command_is_broken() {
+        let problem = |fact: &str, degrades, [command, node, text]: [&str; 3]| pb::ListedProblem {
+            text: format!("{fact}: advice"),
+            fact: fact.into(),
+            degrades,
+            remedy: Some(pb::Remedy {
+                command: command.into(),
+                node: node.into(),
+                text: text.into(),
+            }),
+            ..Default::default()
+        };
+        let command = "router-hosts backup schedule '/mnt/nas/the  backups of all'";
+        let problems = [
+            problem(
+                "no backup",
+                true,
+                [
+                    command,
+                    "attic",
+                    "the directory must exist, and be writable",
+                ],
+            ),
+            problem("shed is off", true, ["", "", "start it"]),
+            problem("cellar is new", false, [""; 3]),
+        ];
+        let mut status = Status {
+            verdict: "degraded",
+            problems: problems.map(ListedProblem::from).into(),
+            ..Status::default()
+        };
+        let table = |status: &Status| {
+            let (now, page) = (
+                hosts::Timestamp::default(),
+                Page {
+                    width: Some(40),
+                    color: false,
+                },
+            );
+            Brief { status, now }.table(page)
+        };
+        let warning = "warning: cellar is new\n  remedy: wait; it ends by itself\n";
+        let expected = format!(
+            "\ndegraded: no backup\n  remedy: the directory must exist, and\n    be writable\n  run on attic:\n      {command}\n\
+             degraded: shed is off\n  remedy: start it\n{warning}"
+        );
+        assert!(table(&status).contains(&expected), "{}", table(&status));
+        status.problems.drain(..2);
+        (status.verdict, status.explanation) =
+            ("healthy", "both nodes answer; cellar is new".into());
+        assert!(table(&status).contains(&format!("\nhealthy: both nodes answer\n{warning}")));
+    }
+}
