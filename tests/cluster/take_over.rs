@@ -191,7 +191,7 @@ fn a_practice_restore_disturbs_nothing() {
     for change in [
         "router-hosts host add tv.lan 10.0.0.7 --site berlni",
         "router-hosts failover set db.lan --to 10.0.0.8 --to 10.0.0.9 --site berlni",
-        "printf 'hostname,ip_address,site\\nnas2.lan,10.0.0.10,berlni\\n' | router-hosts host import -",
+        "printf 'hostname,ip_address,policy_site\\nnas2.lan,10.0.0.10,berlni\\n' | router-hosts host import -",
     ] {
         let typo = asked.run(change);
         assert!(typo.contains("no node has the site berlni"), "{typo}");
