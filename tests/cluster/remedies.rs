@@ -37,8 +37,7 @@ impl<'a> Printed<'a> {
         let table = machines[0].run("router-hosts status -f table || true");
         assert!(table.lines().any(|line| line.trim() == command), "{table}");
         let is_named = |it: &&&Machine| {
-            let name = it.run("sed -n 's/^name = //p' /etc/router-hosts/node.toml | head -n 1");
-            remedy["node"].is_null() || name.trim() == remedy["node"].to_string()
+            machines.len() == 1 || remedy["node"] == it.run("cat /proc/sys/kernel/hostname").trim()
         };
         let machine = machines.iter().find(is_named).unwrap();
         Self {
@@ -132,8 +131,9 @@ fn each_printed_command_ends_its_problem_and_deletes_nothing() {
     if !Machine::boot().is_some_and(has_programs) {
         return;
     }
-    let groups: [fn(&Switch); 6] = [
+    let groups: [fn(&Switch); 7] = [
         resolvers,
+        a_record,
         settings,
         addresses,
         a_stopped_service,
@@ -158,11 +158,20 @@ fn resolvers(switch: &Switch) {
     Printed::of("ResolverWrong", "the resolver of n12", &both).ends_it();
 }
 
+/// The node checks its resolver, and has no DNS port for a record.
+fn a_record(switch: &Switch) {
+    let only = node(switch, 11, None, "--no-connect");
+    only.run(
+        r#"router-hosts record add '*.apps.lan' A 10.0.0.6 --wait; systemctl restart dnsmasq
+        printf '\n[resolver]\naddress = "127.0.0.1:53"\n' >>/etc/router-hosts/node.toml; systemctl restart router-hosts"#,
+    );
+    Printed::of("NamesDiffer", "apps.lan differs", &[&only]).ends_it();
+}
+
 fn a_stopped_service(switch: &Switch) {
     let only = node(switch, 11, None, "--connect");
     only.run(&format!("{ADD}; systemctl stop router-hosts-vip"));
-    only.run("router-hosts host add tv.home.example.com 10.0.0.7");
-    Printed::of("NamesDiffer", "tv.home.example.com differs", &[&only]).ends_it();
+
     Printed::of("VipUnfit", "cannot take 192.168.1.53", &[&only]).ends_it();
 }
 
@@ -182,11 +191,11 @@ http.HTTPServer(("", 80), Handler).serve_forever()
     );
     only.run(
         r#"ip address add 192.168.1.98/24 dev eth0; python3 -m http.server 80 -d /tmp >/dev/null 2>&1 </dev/null &
-        router-hosts failover set www.lan 192.168.1.99 192.168.1.98 --check tcp:80 --stay
+        router-hosts failover set www.lan --to 192.168.1.99 --to 192.168.1.98 --check tcp:80 --stay
         router-hosts alarm add http://192.168.1.99/ --name phone --after 1h || true
         cd /var/lib; mkdir "Ann's backups"; router-hosts backup schedule "Ann's backups" --keep 90
         for n in $(seq 15); do router-hosts host add h$n.lan 10.0.1.$n; router-hosts backup create "Ann's backups"; done
-        mv "Ann's backups" away; ! router-hosts backup create "/var/lib/Ann's backups/"; mv away "Ann's backups""#,
+        mv "Ann's backups" away; ! router-hosts backup create "/var/lib/Ann's backups" --keep 90; mv away "Ann's backups""#,
     );
     Printed::of("BackupMissing", "the daily backup", &[&only]).ends_it();
 

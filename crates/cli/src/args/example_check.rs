@@ -167,8 +167,17 @@ fn quoted_commands(source: &str) -> Vec<String> {
     let commands = text.split("`router-hosts ").skip(1);
     let commands = commands.filter_map(|rest| Some(rest.split_once('`')?.0));
     let with_placeholders = |command: &str| {
-        let parts = command.split(['{', '}']).step_by(2);
-        Vec::from_iter(parts).join("X")
+        let parts = command.trim_end_matches('\\').split(['{', '}']).step_by(2);
+        let line = Vec::from_iter(parts).join("X");
+        // A value directly after a flag stands for further flags.
+        let words = line.split(' ').map(|it| {
+            if it.starts_with("--") && !it.contains('=') {
+                it.trim_end_matches('X')
+            } else {
+                it
+            }
+        });
+        Vec::from_iter(words).join(" ")
     };
     commands.map(with_placeholders).collect()
 }
