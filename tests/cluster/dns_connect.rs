@@ -5,6 +5,7 @@
 mod pihole;
 mod records;
 mod removal;
+mod warnings;
 
 use crate::support::namespaces::Machine;
 
@@ -271,6 +272,11 @@ fn the_steps_depend_on_the_version_and_the_settings_of_dnsmasq() {
             (has_local_hosts, has_anchor),
             "{steps}"
         );
+        assert_eq!(
+            has("Wildcards do not resolve"),
+            version == "2.85",
+            "{steps}"
+        );
         assert!(
             has("domain=lan,") && !has("trust-anchor=example.com"),
             "{steps}"
@@ -497,6 +503,7 @@ fn openwrt_gets_options_and_the_safe_hook() {
         &machine.run(APPLY),
         &[
             "instead of `ubus call",
+            "The devices of a get no records",
             "internal gets no local=, because a rule forwards it to 127.0.0.9",
             "Restarted dnsmasq and router-hosts.",
         ],

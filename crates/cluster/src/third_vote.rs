@@ -109,6 +109,8 @@ struct Inner {
     /// Whether this process has looked for another one of the same node, and has found none. Until then it only reads the
     /// name of the file.
     is_only_instance: bool,
+    /// The last index of the log when this process last tried to take the file.
+    asked_at: Option<u64>,
     /// When a status last had the folder read.
     checked_at: Option<Instant>,
     /// Why the last attempt to create a file has failed.
@@ -209,6 +211,11 @@ impl ThirdVote {
         *self.is_held.borrow()
     }
 
+    /// The last index of the log when this process last tried to take the file.
+    pub fn asked_at(&self) -> Option<u64> {
+        self.inner().asked_at
+    }
+
     /// Has the name of the file checked soon, if this node has taken it. Returns whether it has: unlike [`Self::is_held`],
     /// also while it tries to give it back.
     pub(crate) fn doubt(&self) -> bool {
@@ -293,6 +300,8 @@ impl ThirdVote {
             false => None,
         });
         if let Some(slot) = slot {
+            let last = self.log.state().last;
+            self.inner().asked_at = last.map(|last| last.index);
             self.run_job(slot, Self::take).await;
         }
     }

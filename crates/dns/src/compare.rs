@@ -1,7 +1,8 @@
 //! Compares the answers of a resolver with those of the DNS port, and finds the cause of a difference.
 //!
 //! Two answers are equal if their codes and their final data are. A further address is accepted if a lease explains it.
-//! Outside the zones, only names that the cluster has are compared.
+//! Outside the zones, only names that the cluster has are compared. For the top of a public domain and a name without a
+//! dot, the types that the name lacks are always forwarded: only data from the upstream server are a difference there.
 
 use crate::answer::{Asker, Transport, answer};
 use crate::check::{Path, asked};
@@ -9,6 +10,7 @@ use crate::codes::rcode;
 use crate::dnsmasq::Settings;
 use crate::local_domain::{domain_of, is_local};
 use crate::query::{Answer, Question};
+use crate::routes::is_top_of_public_domain;
 use crate::samples::{Paths, Records};
 use crate::zone::View;
 use hosts::{Data, Hostname, Lookup, Names, RecordName, RecordType, Revision};
@@ -49,10 +51,12 @@ pub enum Cause {
     Stopped,
     /// A record, on a node without `[dns]`.
     NoPort,
-    /// A record outside the zones, on a node without a servers file.
+    /// A record outside the zones that the resolver gets, on a node without a servers file.
     NoZone,
     /// The address is that of a lease, and the resolver is a secondary.
     NoLeases,
+    /// The address is that of a lease in the file of a dnsmasq that no longer serves DHCP.
+    DhcpOff,
     /// The sample of this path fails, too.
     PathMissing(Path),
     /// `stop-dns-rebind` removes private addresses.
@@ -61,8 +65,10 @@ pub enum Cause {
     Validation,
     /// The resolver has a rule for the name, or forwards no name without a dot.
     OwnRule,
-    /// The types that the name lacks are forwarded.
+    /// The types that the name lacks are forwarded, until `dns connect` adds `local_hosts`.
     PublicAnswer,
+    /// The same for a name that cannot get a line in the servers file.
+    Forwarded,
     /// Another line of a hosts file has the name.
     LoopbackLine,
     /// The resolver answers the unspecified address.
@@ -94,7 +100,9 @@ pub const NAMES_MAX: usize = 16;
 /// The types that a browser asks for.
 const USUAL: [RecordType; 3] = [RecordType::A, RecordType::AAAA, RecordType::HTTPS];
 
-const CONNECT: &str = "sudo router-hosts dns connect --apply";
+const CONNECT: &str = "router-hosts dns connect --apply";
+
+const FORWARDS: &str = "the resolver forwards the other types, such as AAAA and HTTPS, so devices may get the public answer";
 
 /// One name of each kind and domain, at most [`NAMES_MAX`], among the rows that `revision` has changed, or among all.
 /// Records come first, and of a kind and domain the newest row counts. Reads all names.
@@ -149,10 +157,21 @@ impl Compared {
 
     /// Whether a reload of the resolver cannot change the result.
     pub const fn is_final(&self) -> bool {
-        use Cause::{AliasAtTop, NoLeases, NoPort, NoTarget, NoZone, PublicAnswer};
+        use Cause::{
+            AliasAtTop, DhcpOff, Forwarded, NoLeases, NoPort, NoTarget, NoZone, PublicAnswer,
+        };
         matches!(
             self.cause,
-            None | Some(AliasAtTop | NoLeases | NoPort | NoTarget | NoZone | PublicAnswer)
+            None | Some(
+                AliasAtTop
+                    | DhcpOff
+                    | Forwarded
+                    | NoLeases
+                    | NoPort
+                    | NoTarget
+                    | NoZone
+                    | PublicAnswer
+            )
         )
     }
 
@@ -178,7 +197,13 @@ impl Compared {
             let more = theirs.data.difference(&ours.data);
             let more: Vec<_> = more.filter(|data| !is_leased(view, &name, data)).collect();
             let is_negative = |code| matches!(code, Some(rcode::NOERROR | rcode::NXDOMAIN));
-            let is_same_code = ours.code == theirs.code || (!exists && is_negative(theirs.code));
+            let is_of_upstream = !ours.has_records() && is_top_of_public_domain(name.as_str());
+            let is_same_code = ours.code == theirs.code
+                || if exists {
+                    is_of_upstream
+                } else {
+                    is_negative(theirs.code)
+                };
             let lacks = !ours.data.is_subset(&theirs.data);
             row.differs = lacks || !more.is_empty() || !is_same_code;
             self.is_answered &= !row.differs || (ours.data.is_empty() && exists);
@@ -236,7 +261,8 @@ impl Compared {
             };
             return match self.is_answered {
                 true if is_set("dnssec") && codes.any(is_invalid) => Cause::Validation,
-                true if is_forwarded => Cause::PublicAnswer,
+                true if is_forwarded && context.can_keep_local(name) => Cause::PublicAnswer,
+                true if is_forwarded => Cause::Forwarded,
                 _ => Cause::OwnData,
             };
         };
@@ -244,6 +270,19 @@ impl Compared {
         let is_lease = context.view.leases().address(end.as_str()).is_some();
         if is_lease && context.paths.records == Records::Transferred {
             return Cause::NoLeases;
+        }
+        let leases = context.view.leases();
+        let is_own = |it: &leases::Row| it.name == *name && leases.name(it.address) == Some(name);
+        if context.settings.is_some_and(|it| !it.has_dhcp()) && leases.rows().iter().any(is_own) {
+            return Cause::DhcpOff;
+        }
+        // The sample of the port fails for the same reason.
+        if row
+            .resolver
+            .iter()
+            .any(|it| fails_validation(it, context.settings))
+        {
+            return Cause::Validation;
         }
         if let Some(path) = context.failing_path(name, row.kind, is_lease) {
             return Cause::PathMissing(path);
@@ -284,9 +323,22 @@ impl Context<'_> {
         } else if kind == RecordType::CNAME && zones.exactly(asked.as_str()).is_some() {
             Some(Cause::AliasAtTop)
         } else {
-            let is_outside = zones.find(name.hostname.as_str()).is_none();
-            (is_outside && records != Records::ByName).then_some(Cause::NoZone)
+            let zone = zones.find(name.hostname.as_str());
+            // The sample of the port passes if dnsmasq forwards one zone.
+            let is_left_out = records == Records::ByZone
+                && !self.failing.contains(&Path::Port)
+                && zone
+                    .zip(self.settings)
+                    .is_some_and(|(zone, it)| !it.forwards(zone.as_str()));
+            (is_left_out || zone.is_none() && records != Records::ByName).then_some(Cause::NoZone)
         }
+    }
+
+    /// Whether `dns connect` can give this host a line in the servers file.
+    fn can_keep_local(&self, name: &Hostname) -> bool {
+        let is_free =
+            |it: &Settings| self.paths.records == Records::ByName || !it.has("servers-file");
+        !is_top_of_public_domain(name.as_str()) && self.settings.is_some_and(is_free)
     }
 
     /// The path on which this type of a name reaches the resolver, if it fails.
@@ -342,6 +394,11 @@ fn expected(view: &View, name: &Hostname) -> Vec<Row> {
     rows
 }
 
+/// Whether dnsmasq seems to have rejected an answer because it has no signature.
+pub(crate) fn fails_validation(answer: &Answer, settings: Option<&Settings>) -> bool {
+    answer.code == Some(rcode::SERVFAIL) && settings.is_some_and(|it| it.has("dnssec"))
+}
+
 /// Whether the DHCP server may have added this address. Nodes know no IPv6 leases, so the device's name stands for one.
 fn is_leased(view: &View, name: &Hostname, data: &Data) -> bool {
     let mut leases = view.leases().rows().iter();
@@ -373,12 +430,12 @@ impl Cause {
             Self::Stopped => "RESOLVER_STOPPED",
             Self::NoPort => "NO_PORT",
             Self::NoZone => "NO_ZONE",
-            Self::NoLeases => "NO_LEASES",
+            Self::NoLeases | Self::DhcpOff => "NO_LEASES",
             Self::PathMissing(_) => "PATH_MISSING",
             Self::Rebind => "REBIND_PROTECTION",
             Self::Validation => "VALIDATION",
             Self::OwnRule => "OWN_RULE",
-            Self::PublicAnswer => "PUBLIC_ANSWER",
+            Self::PublicAnswer | Self::Forwarded => "PUBLIC_ANSWER",
             Self::LoopbackLine => "LOOPBACK_LINE",
             Self::BlockList => "BLOCK_LIST",
             Self::NoTarget => "NO_TARGET",
@@ -393,10 +450,17 @@ impl fmt::Display for Cause {
         match self {
             Self::Stopped => write!(f, "the resolver does not answer; start it"),
             Self::NoPort => write!(f, "there is no DNS port; run `{CONNECT}` there"),
-            Self::NoZone => write!(f, "it is in no zone; run `{CONNECT} --zone DOMAIN` there"),
+            Self::NoZone => write!(
+                f,
+                "it is in no zone that the resolver gets; run `{CONNECT} --zone DOMAIN` there"
+            ),
             Self::NoLeases => write!(
                 f,
                 "a secondary gets no names of leases; make the device a host with `router-hosts lease keep`"
+            ),
+            Self::DhcpOff => write!(
+                f,
+                "the lease is in the file of a dnsmasq that no longer serves DHCP; empty that file"
             ),
             Self::PathMissing(path) => write!(
                 f,
@@ -414,10 +478,10 @@ impl fmt::Display for Cause {
                 f,
                 "a rule of the resolver for this name wins, such as `local`, `server` or `domain-needed`; use a name below the domain"
             ),
-            Self::PublicAnswer => write!(
+            Self::PublicAnswer => write!(f, "{FORWARDS}; run `{CONNECT}` there"),
+            Self::Forwarded => write!(
                 f,
-                "the resolver forwards the other types, such as AAAA and HTTPS, so devices may get the public answer; run \
-                 `{CONNECT}` there, or add an IPv6 address if the name is the top of its domain"
+                "{FORWARDS}; add such an address or record to the name, or hide its public domain from dnsmasq with `{CONNECT} --local DOMAIN`"
             ),
             Self::LoopbackLine => write!(
                 f,

@@ -79,6 +79,11 @@ impl Settings {
         self.values(key).next().is_some()
     }
 
+    /// Whether dnsmasq serves DHCP. Otherwise it does not read its lease file.
+    pub fn has_dhcp(&self) -> bool {
+        self.has("dhcp-range")
+    }
+
     /// Whether dnsmasq reads this hosts file.
     pub fn reads(&self, hosts: &Path) -> bool {
         let mut more = self.values("addn-hosts").chain(self.values("hostsdir"));
@@ -119,6 +124,12 @@ impl Settings {
             }));
         }
         rules
+    }
+
+    /// Whether a rule gives this domain to a server.
+    pub fn forwards(&self, domain: &str) -> bool {
+        let mut rules = self.rules().into_iter();
+        rules.any(|rule| rule.domain == domain && rule.server.is_some())
     }
 
     /// The servers that get the queries without a rule, apart from those in resolver files.

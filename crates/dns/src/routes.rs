@@ -60,8 +60,8 @@ impl Routes<'_> {
             has_settings: self.settings.is_some(),
             port: &port,
         };
-        let (_, domain) = self.sample.as_str().split_once('.').unwrap_or_default();
-        file.line("*.", domain, &port, "");
+        // Without `*.`, which dnsmasq before 2.86 ignores.
+        file.line("", self.sample.as_str(), &port, "");
         let mut records: Vec<_> = enabled_records(self.hosts).collect();
         records.dedup_by_key(|row| (&row.hostname, row.data.is_wildcard()));
         let mut wildcards = Vec::new();
@@ -275,8 +275,8 @@ fn cname_target(row: &Host) -> Option<Hostname> {
     record?.target()
 }
 
-/// Whether a name seems to be a registered domain, whose MX and SOA must stay visible.
-fn is_top_of_public_domain(name: &str) -> bool {
+/// Whether a name has no dot or seems to be a registered domain, whose MX and SOA must stay visible.
+pub(crate) fn is_top_of_public_domain(name: &str) -> bool {
     let (_, suffix) = name.split_once('.').unwrap_or_default();
     let is_suffix = suffix
         .split_once('.')

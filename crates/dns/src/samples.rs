@@ -3,6 +3,7 @@
 use crate::answer::PORT_SAMPLE_ADDRESS;
 use crate::check::{Path, mismatch, port_sample};
 use crate::codes::rcode;
+use crate::compare::fails_validation;
 use crate::dnsmasq::Settings;
 use crate::query::Answer;
 use crate::zone::{View, Zone, Zones};
@@ -68,6 +69,8 @@ impl Paths {
                 continue;
             };
             let path = match *name == row.name {
+                // The lease file of a DHCP server that was switched off.
+                true if settings.is_some_and(|settings| !settings.has_dhcp()) => continue,
                 true => Path::DhcpServer,
                 false if self.has_second_file => Path::SecondFile,
                 false => {
@@ -113,11 +116,10 @@ impl Paths {
                 .chain(leases.iter().copied());
             names.any(|name| zone.contains(name.as_str()))
         };
-        let rules = settings.map(Settings::rules).unwrap_or_default();
+
         let samples = view.zones().iter().filter(carries).filter_map(|zone| {
             let name = port_sample(&Zones::new(vec![zone.clone()], false));
-            let mut own = rules.iter().filter(|rule| rule.domain == zone.as_str());
-            let is_forwarded = own.any(|rule| rule.server.is_some());
+            let is_forwarded = settings.is_some_and(|it| it.forwards(zone.as_str()));
             zone.contains(name.as_str())
                 .then_some((!is_forwarded, name))
         });
@@ -135,14 +137,18 @@ impl Sample {
             && (answer.code, answer.data.len()) == (Some(rcode::NOERROR), 0)
             && settings.is_some_and(|settings| settings.has("stop-dns-rebind"));
         let is_right = is_filtered || answer.data.contains(&expected);
-        (!is_right).then(|| mismatch(&self.name.clone().into(), answer, &[expected].into()))
+        let why = match self.path == Path::Port && fails_validation(answer, settings) {
+            true => ", because DNSSEC validation rejects the unsigned answer",
+            false => "",
+        };
+        (!is_right).then(|| mismatch(&self.name.clone().into(), answer, &[expected].into()) + why)
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::answer::tests::projection;
+    use crate::answer::tests::{leases::with_leases, projection};
 
     #[test]
     fn the_port_is_sampled_in_a_zone_whose_records_the_resolver_forwards() {
@@ -177,6 +183,41 @@ mod tests {
             sample("a.home TXT x; a.lan TXT x", Records::ByZone, forwarded),
             "lan"
         );
+    }
+
+    #[test]
+    fn the_own_leases_are_sampled_only_while_the_resolver_may_serve_dhcp() {
+        let paths = Paths {
+            records: Records::None,
+            has_second_file: true,
+        };
+        let count = |settings: Option<&str>| {
+            let settings = settings.map(Settings::of_file);
+            paths
+                .samples(&with_leases(""), settings.as_ref(), &[])
+                .len()
+        };
+        let all = [None, Some("dhcp-range=10.0.1.1,10.0.1.9"), Some("")];
+        assert_eq!(all.map(count), [2, 2, 0]);
+    }
+
+    #[test]
+    fn a_sample_that_fails_the_validation_names_dnssec() {
+        let sample = Sample {
+            path: Path::Port,
+            name: port_sample(&Zones::default()),
+            address: PORT_SAMPLE_ADDRESS,
+        };
+        let answer = Answer {
+            code: Some(rcode::SERVFAIL),
+            ..Answer::default()
+        };
+        let text = |settings| {
+            sample
+                .judge(&answer, Some(&Settings::of_file(settings)))
+                .unwrap()
+        };
+        assert!(text("dnssec").contains("DNSSEC") && !text("").contains("DNSSEC"));
     }
 
     #[test]

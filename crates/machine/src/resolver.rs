@@ -47,10 +47,14 @@ pub async fn connect(arguments: &Connect) -> Result<Connection, Failure> {
     let node = OwnNode::find()?;
     let resolver = Resolver::find(arguments.resolver).ok_or_else(not_found)?;
     let plan = Plan::new(&node, resolver, arguments).await?;
-    match arguments.apply {
-        true => apply(&node, &plan).await,
-        false => Ok(plan.report()),
+    let mut report = match arguments.apply {
+        true => apply(&node, &plan).await?,
+        false => plan.report(),
+    };
+    if plan.steps.is_empty() && plan.obstacle.is_none() {
+        report.unsolved = plan::cluster::recommending(&node.config).await;
     }
+    Ok(report)
 }
 
 /// Removes everything that [`connect`] has added. The node keeps running.
@@ -97,7 +101,11 @@ async fn apply(node: &OwnNode, plan: &Plan) -> Result<Connection, Failure> {
     let before = Additions::read(&node.path)?;
     let after = before.with(&plan.steps, plan.resolver.kind);
     let switch = Switch::new(node, &before, &after);
-    let (restarted, answer) = switch.connect(plan).await?;
+    let connected = switch.connect(plan).await;
+    let (restarted, answer) = connected.map_err(|failure| match &plan.front {
+        Some(advice) => failure.hint(advice),
+        None => failure,
+    })?;
     Ok(Connection {
         state: ConnectionState::Connected,
         restarted,
@@ -145,5 +153,6 @@ async fn change_additions(
         notes: Vec::new(),
         restarted: Switch::new(node, &before, &after).disconnect().await?,
         answer: None,
+        unsolved: Vec::new(),
     })
 }

@@ -214,7 +214,7 @@ impl Rounds<'_> {
         let (comparer, began) = (&self.task.comparer, Instant::now());
         let ((_, view), settings) = (comparer.view().await?, comparer.settings.borrow().clone());
         let (paths, failed, found) = (
-            comparer.paths,
+            comparer.paths(),
             mem::take(&mut self.failed),
             settings.clone(),
         );

@@ -48,7 +48,7 @@ pub(super) struct AttemptResult {
     pub(super) inside: Option<Inside>,
     /// `None` if the file already had the rendering.
     pub(super) written: Option<Written>,
-    /// Names that also occur outside the block.
+    /// Names that have a further address outside the block.
     pub(super) shadows: Shadows,
 }
 

@@ -586,7 +586,7 @@ enum Found {
     Changed(&'static str),
 }
 
-/// The warning about names that also occur outside the block.
+/// The warning about names that have a further address outside the block.
 fn shadowed(shadows: &Shadows) -> Option<String> {
     let shown = shadows.shown.iter().take(SHADOWS_SHOWN);
     let shown: Vec<_> = shown
@@ -598,7 +598,7 @@ fn shadowed(shadows: &Shadows) -> Option<String> {
         rest => format!(" and {rest} more"),
     };
     Some(format!(
-        "names in the block also occur outside it, and readers find both entries: {}{rest}",
+        "other lines of the hosts file give names a further address; remove the names from these lines: {}{rest}",
         shown.join(", ")
     ))
 }

@@ -1,4 +1,4 @@
-mod leases;
+pub(crate) mod leases;
 
 use super::*;
 use crate::{SecondaryResponse, Zones};

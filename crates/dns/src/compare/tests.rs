@@ -1,10 +1,11 @@
 use super::*;
 use crate::Zones;
-use crate::answer::tests::projection;
+use crate::answer::tests::{leases::with_leases, projection};
 
 const ROWS: &str = "nas.lan A 10.0.0.5; music.example.com A 10.0.0.7; *.apps.lan A 10.0.0.9; \
     backup.lan CNAME nas.lan; docs.lan CNAME www.example.net; gone.lan CNAME none.lan; files CNAME nas.lan; \
-    lan TXT top; example.org TXT spf; _smb._tcp.lan SRV 0 0 445 nas.lan; ads.example.com A 0.0.0.0; home CNAME nas.lan";
+    lan TXT top; example.org TXT spf; _smb._tcp.lan SRV 0 0 445 nas.lan; ads.example.com A 0.0.0.0; home CNAME nas.lan; \
+    media A 10.0.0.12; mac.local A 10.0.0.13; example.com A 10.0.0.7";
 
 /// A node with a servers file, whose resolver answers like the cluster, except for `replies`: `TYPE ANSWER`, separated
 /// by `;`. `state` has the options of dnsmasq, the failing paths, and what the node lacks.
@@ -41,7 +42,7 @@ fn compared(name: &str, replies: &str, state: &str) -> Compared {
         view: &view,
         settings: Some(&Settings::of_file(&format!("local=/lan/\n{state}"))),
         paths: Paths {
-            records: match state {
+            records: match state.lines().next().unwrap_or_default() {
                 "no port" => Records::None,
                 "no servers file" => Records::ByZone,
                 "secondary" => Records::Transferred,
@@ -68,7 +69,12 @@ fn a_difference_has_the_first_cause_that_fits() {
         ("nas.lan", "AAAA fd00::5", "", OwnData, true),
         ("music.example.com", "AAAA 2001:2::1", "", PublicAnswer, true),
         ("music.example.com", "HTTPS silent", "", PublicAnswer, true),
+        ("music.example.com", "AAAA 2001:2::1", "no servers file\nservers-file=/etc/adblock", Forwarded, true),
+        ("example.com", "AAAA 2001:2::1", "", Forwarded, true),
+        ("media", "A NXDOMAIN", "hosts file fails", hosts_file, false),
         ("*.apps.lan", "* NXDOMAIN", "port fails", port, false),
+        ("*.apps.lan", "* NXDOMAIN", "dnssec\nport fails", port, false),
+        ("*.apps.lan", "* SERVFAIL", "dnssec\nport fails", Validation, false),
         ("x.apps.lan", "A -", "stop-dns-rebind", Rebind, false),
         ("x.apps.lan", "A -", "hosts file fails", OwnData, false),
         ("x.apps.lan", "unasked", "no port", NoPort, false),
@@ -78,6 +84,9 @@ fn a_difference_has_the_first_cause_that_fits() {
         ("lan", "TXT -", "", OwnRule, false),
         ("example.org", "TXT public", "no servers file", NoZone, false),
         ("music.example.com", "A 198.18.0.1", "secondary", NoZone, false),
+        ("*.apps.lan", "* NXDOMAIN", "no servers file", NoZone, false),
+        ("*.apps.lan", "* NXDOMAIN", "no servers file\nport fails", port, false),
+        ("*.apps.lan", "* NXDOMAIN", "no servers file\nserver=/*.lan/127.0.0.1#5300", OwnData, false),
         ("docs.lan", "", "", NoTarget, true),
         ("gone.lan", "", "", NoTarget, true),
         ("home", "", "", AliasAtTop, false),
@@ -104,6 +113,8 @@ fn answers_with_the_same_final_data_are_equal() {
         ("docs.lan", "A 198.18.0.1", ""),
         ("apps.lan", "* NXDOMAIN", ""),
         ("example.org", "", "no servers file"),
+        ("media", "AAAA NXDOMAIN;HTTPS silent", ""),
+        ("mac.local", "AAAA silent;HTTPS SERVFAIL", ""),
     ] {
         let found = compared(name, replies, state);
         assert!(!found.rows.is_empty() && found.is_answered, "{found:?}");
@@ -111,6 +122,31 @@ fn answers_with_the_same_final_data_are_equal() {
             found.cause.is_none() && found.rows.iter().all(|row| !row.differs),
             "{found:?}"
         );
+    }
+}
+
+#[test]
+fn a_lease_of_a_dhcp_server_that_was_switched_off_has_that_cause() {
+    let view = with_leases("");
+    for (settings, cause) in [
+        ("", Cause::DhcpOff),
+        ("dhcp-range=10.0.1.1,10.0.1.9", Cause::OwnData),
+    ] {
+        let mut compared = Compared::new(&view, "phone.lan".parse().unwrap());
+        compared
+            .rows
+            .iter_mut()
+            .for_each(|row| row.resolver = Some(Answer::default()));
+        compared.judge(&Context {
+            view: &view,
+            settings: Some(&Settings::of_file(settings)),
+            paths: Paths {
+                records: Records::ByName,
+                has_second_file: true,
+            },
+            failing: &BTreeSet::new(),
+        });
+        assert_eq!(compared.cause, Some(cause));
     }
 }
 

@@ -14,7 +14,7 @@ fn file(hosts: &Projection, settings: Option<&str>, local_hosts: bool) -> String
         has_aliases: true,
     }
     .servers_file();
-    let sample = "server=/*.router-hosts-check.lan/127.0.0.1#5300\n";
+    let sample = "server=/port.router-hosts-check.lan/127.0.0.1#5300\n";
     assert!(routes.starts_with(&format!("{HEADER}{sample}")), "{routes}");
     routes
 }

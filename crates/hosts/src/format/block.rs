@@ -131,8 +131,7 @@ pub fn append(file: &[u8], rendering: &[u8]) -> Vec<u8> {
     [file, line_end, begin.as_bytes(), rendering, end.as_bytes()].concat()
 }
 
-/// Names that are both in the block and on other lines of the file. Resolvers return the addresses of both, so changing
-/// or deleting such a host has only a partial effect.
+/// Names of the block to which other lines of the file give a further address. Resolvers return the addresses of both.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Shadows {
     /// The first 100 names, each with the first line outside the block that has it, counted from 1.
@@ -149,9 +148,11 @@ pub fn shadows(block: Block<'_>, inside: usize, hosts: &Projection) -> Shadows {
     let after = (next..).zip(block.after.split_inclusive(is_end));
     let (mut shadows, mut seen) = (Shadows::default(), BTreeSet::new());
     for (number, line) in (1..).zip(before).chain(after) {
-        for name in names(line) {
-            let given = hosts.named(&name).iter().any(|host| host.enabled);
-            if given && seen.insert(name.clone()) {
+        for (ip, name) in names(line) {
+            let mut given = hosts.named(&name);
+            given.retain(|host| host.enabled);
+            let mut addresses = given.iter().filter_map(|host| host.address());
+            if !given.is_empty() && addresses.all(|it| it.ip() != ip) && seen.insert(name.clone()) {
                 shadows.total += 1;
                 if shadows.shown.len() < LISTED_MAX {
                     shadows.shown.push((number, name));
@@ -162,8 +163,8 @@ pub fn shadows(block: Block<'_>, inside: usize, hosts: &Projection) -> Shadows {
     shadows
 }
 
-/// The names of a line, as resolvers read it: none if it does not begin with an address.
-fn names(line: &[u8]) -> impl Iterator<Item = Hostname> {
+/// The names of a line with its address, as resolvers read it: none if it does not begin with an address.
+fn names(line: &[u8]) -> impl Iterator<Item = (IpAddr, Hostname)> {
     let mut parts = line.split(|&b| b == b'#');
     let mut words = parts
         .next()
@@ -175,7 +176,5 @@ fn names(line: &[u8]) -> impl Iterator<Item = Hostname> {
         .next()
         .and_then(|word| word.split('%').next())
         .and_then(|word| word.parse::<IpAddr>().ok());
-    words
-        .filter(move |_| address.is_some())
-        .filter_map(|word| Hostname::parse(word).ok())
+    words.filter_map(move |word| Some((address?, Hostname::parse(word).ok()?)))
 }

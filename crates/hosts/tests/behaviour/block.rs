@@ -110,7 +110,7 @@ fn lines_that_resemble_a_marker_are_ignored() {
 }
 
 #[test]
-fn names_that_are_also_outside_the_block_are_reported_with_their_lines() {
+fn names_with_another_address_outside_the_block_are_reported_with_their_lines() {
     let mut world = World::new();
     let lines = [
         "10.0.0.7 nas.lan files.lan",
@@ -121,7 +121,7 @@ fn names_that_are_also_outside_the_block_are_reported_with_their_lines() {
         .import(&lines, ConflictMode::Strict)
         .expect("new hosts");
     let rendering = render(&world.hosts, &RenderOptions::default());
-    let foreign = "127.0.0.1 localhost\n10.0.0.70\tNAS.lan. # by hand\r\n# 10.0.0.1 files.lan\n\
+    let foreign = "10.0.0.7 nas.lan files.lan\n10.0.0.70\tNAS.lan. # by hand\r\n# 10.0.0.1 files.lan\n\
                    nas.lan files.lan\n10.0.0.9 off.lan\nfe80::1%eth0 bücher.lan nas.lan";
     let mut file = append(foreign.as_bytes(), &rendering);
     file.extend_from_slice(b"10.0.0.70 nas.lan\n10.0.0.70 files.lan\n");

@@ -1,10 +1,11 @@
 //! The places to which `dns connect` adds: a marked block in `node.toml`, a drop-in for systemd, the lines for dnsmasq with
-//! its servers file, and a file for Unbound.
+//! its servers file, a file for Unbound, and the machine's own line in /etc/hosts.
 //!
 //! The lines have a file of their own. OpenWrt and Pi-hole keep them among their other settings instead, and comments in
 //! the block record which ones this command has added. Steps only append, also to the lists in `[dns]`, so edited values
 //! stay.
 
+pub(super) mod own_name;
 mod table;
 mod withdrawn;
 
@@ -13,8 +14,10 @@ use super::find::Kind;
 use super::report::ConnectionStep;
 use super::{openwrt, pihole, unbound};
 use crate::system::own_node::config_path;
+use dns::dnsmasq::SYSTEM_HOSTS;
 use reports::failure::Failure;
 use std::fs;
+use std::net::IpAddr;
 use std::ops::Range;
 use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _, chown};
 use std::path::{Path, PathBuf};
@@ -56,6 +59,8 @@ pub(super) enum Step {
     Unit { lines: Vec<String>, what: String },
     /// A line for dnsmasq.
     Line { line: String, why: &'static str },
+    /// The address for the line of /etc/hosts with the name of the machine.
+    OwnAddress { name: String, address: IpAddr },
     /// Replaces the command of a hook that can stop the resolver, wherever it is. `new` is a TOML value. This step is
     /// not undone.
     ReplaceHook { old: String, new: String },
@@ -94,6 +99,12 @@ impl Step {
             Self::Unbound { what, .. } => (unbound::FILE.into(), what.clone()),
             Self::Unit { what, .. } => (DROP_IN.into(), what.clone()),
             Self::Line { line, why } => (place_of_lines(kind).into(), format!("{line}, {why}")),
+            Self::OwnAddress { name, address } => (
+                SYSTEM_HOSTS.into(),
+                format!(
+                    "{address} for {name}, so devices get the address of this machine instead of 127.0.1.1"
+                ),
+            ),
             Self::ReplaceHook { old, .. } => (
                 config,
                 format!("a safe command instead of `{old}`, which can stop a resolver"),
@@ -165,6 +176,11 @@ impl Additions {
                         new.add_to_block(&format!("{comment}{line}\n"));
                     }
                 }
+                (Step::OwnAddress { address, .. }, _) => {
+                    if new.own_address() != Some(&address.to_string()) {
+                        new.add_to_block(&format!("{}{address}\n", own_name::RECORD));
+                    }
+                }
                 (Step::ReplaceHook { old, new: value }, _) => {
                     let replaced = |line: &str| match line.trim_start().starts_with('#') {
                         true => line.to_owned(),
@@ -192,6 +208,12 @@ impl Additions {
             for line in self.recorded(comment) {
                 removed(place_of_lines(kind), line);
             }
+        }
+        if let Some(address) = self.own_address() {
+            removed(
+                SYSTEM_HOSTS,
+                &format!("{address} from the line of 127.0.1.1"),
+            );
         }
         // A table of the user may still name the servers file.
         let outside = self.config.replacen(self.inside(), "", 1);
@@ -251,8 +273,20 @@ impl Additions {
         for (kind, comment) in RECORDED {
             note(kind, set_lines(kind, &self.recorded(comment), true)?);
         }
+        if self.own_address().or(old.own_address()).is_some() {
+            // AdGuard Home watches the file.
+            note(
+                Kind::Dnsmasq,
+                own_name::set(self.own_address())? && Kind::Dnsmasq.runs(),
+            );
+        }
         changed.node = config || unit || servers;
         Ok(changed)
+    }
+
+    /// The address that stands in /etc/hosts instead of 127.0.1.1.
+    fn own_address(&self) -> Option<&str> {
+        self.recorded(own_name::RECORD).pop()
     }
 
     /// The lines that the block records with this comment.

@@ -40,11 +40,25 @@ impl Dnsmasq {
 
     /// The settings of its first instance; `None` unless that has started.
     pub(crate) fn settings(&self) -> Option<Settings> {
-        let Self::Enabled { settings } = self else {
-            return None;
+        of_openwrt(self.instances().next()?)
+    }
+
+    /// A note about the instances that `dns connect` leaves as they are.
+    pub(super) fn further_instances(&self) -> Option<String> {
+        let further = Vec::from_iter(self.instances().skip(1)).join(", ");
+        (!further.is_empty()).then(|| format!(
+ "Only the first instance of dnsmasq is connected and checked. The devices of {further} get no records, but all \
+             hosts and DHCP names, unless their instance has ignore_hosts_dir."
+ ))
+    }
+
+    fn instances(&self) -> impl Iterator<Item = &str> {
+        let settings = match self {
+            Self::Enabled { settings } => settings,
+            Self::Disabled => "",
         };
-        let mut lines = settings.lines();
-        of_openwrt(lines.find_map(|line| line.strip_prefix("dhcp.")?.strip_suffix("=dnsmasq"))?)
+        let lines = settings.lines();
+        lines.filter_map(|line| line.strip_prefix("dhcp.")?.strip_suffix("=dnsmasq"))
     }
 
     /// The hook for a new configuration. It would always fail while dnsmasq is disabled.

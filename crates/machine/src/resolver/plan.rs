@@ -1,14 +1,14 @@
 //! Lists the steps that are missing between the node and its resolver. Changes nothing.
 
-mod cluster;
+pub(super) mod cluster;
 mod leases;
 pub(super) mod port;
 
-use super::additions::{DNSMASQ_FILE, DROP_IN, Step};
+use super::additions::{DNSMASQ_FILE, DROP_IN, Step, own_name};
 use super::find::{Kind, Resolver};
-use super::openwrt::is_in_uci;
+use super::openwrt::{Dnsmasq, is_in_uci};
 use super::report::{Connection, ConnectionState};
-use super::{settings, unbound, upstream};
+use super::{files, settings, switch, unbound, upstream};
 use crate::system::{Service, is_openwrt, own_node::OwnNode};
 use dns::Zone;
 use dns::dnsmasq::{OPENWRT_HOSTS, SYSTEM_HOSTS, Settings};
@@ -55,6 +55,8 @@ pub(super) struct Plan {
     pub(super) steps: Vec<Step>,
     /// Why the command cannot connect it, with the next step. There are no steps then.
     pub(super) obstacle: Option<String>,
+    /// What to do if the program at port 53 does not pass on the answers of a dnsmasq behind it.
+    pub(super) front: Option<String>,
     notes: Vec<String>,
     /// The node's DNS port, as the resolver reaches it.
     server: Option<SocketAddr>,
@@ -97,6 +99,7 @@ impl Plan {
             obstacle: obstacle(node, &resolver),
             resolver,
             steps: Vec::new(),
+            front: None,
             notes: Vec::new(),
             server: None,
         };
@@ -119,6 +122,12 @@ impl Plan {
                 "--local is a setting of dnsmasq, and none of {kind}: omit it"
             )));
         }
+        if is_dnsmasq && arguments.address.is_none() {
+            plan.front(node).await;
+        }
+        if kind == Kind::OpenWrt {
+            plan.notes.extend(Dnsmasq::find().further_instances());
+        }
         // The check expects all names of the hosts file, and these resolvers get only those in the zones.
         if !matches!(kind, Kind::Unbound | Kind::Other) {
             plan.check(node);
@@ -126,7 +135,7 @@ impl Plan {
         if kind == Kind::AdGuard {
             plan.notes.push(ADGUARD.to_owned());
         }
-        plan.own_name();
+        plan.own_name(node);
         plan.reload(node);
         if is_dnsmasq {
             plan.hosts_file(&node.config.hosts_path);
@@ -153,7 +162,38 @@ impl Plan {
             notes: obstacle.chain(self.notes.clone()).collect(),
             restarted: Vec::new(),
             answer: None,
+            unsolved: Vec::new(),
         }
+    }
+
+    /// Devices ask only port 53. If another program has that port, the node must check the answers of that program.
+    async fn front(&mut self, node: &OwnNode) {
+        let Some(own) = self
+            .resolver
+            .settings
+            .address()
+            .filter(|it| it.port() != 53)
+        else {
+            return;
+        };
+        let (kind, front) = (self.resolver.kind, SocketAddr::new(own.ip(), 53));
+        if !switch::is_open(&front.to_string()).await {
+            return;
+        }
+        self.address = node.config.resolver.unwrap_or(front);
+        let advice = match self.address == front {
+            true => format!(
+                "let it forward the domains of your names to {own}, or check only {kind} with `--address {own}`"
+            ),
+            false => format!(
+                "to check what they get, write that address into [resolver] in {}",
+                node.path.display()
+            ),
+        };
+        self.notes.push(format!(
+            "Devices ask the program at {front}, not {kind}: {advice}."
+        ));
+        self.front = Some(format!("another program answers at {front}: {advice}"));
     }
 
     /// The table `[resolver]`.
@@ -224,24 +264,30 @@ impl Plan {
     }
 
     /// Debian gives the machine's name a loopback address in the hosts file. Pi-hole ignores that line.
-    fn own_name(&mut self) {
+    fn own_name(&mut self, node: &OwnNode) {
         let Resolver { kind, settings, .. } = &self.resolver;
         let file = Path::new(SYSTEM_HOSTS);
         let text = settings::text(file);
-        let name = text.lines().find_map(|line| {
-            let mut words = line.split_whitespace();
-            words
-                .next()
-                .filter(|ip| *ip == "127.0.1.1")
-                .and(words.next())
-        });
-        if let (Some(name), Kind::Dnsmasq | Kind::AdGuard, true) =
-            (name, kind, settings.reads(file))
-        {
-            self.notes.push(format!(
+        let is_served = matches!(kind, Kind::Dnsmasq | Kind::AdGuard) && settings.reads(file);
+        let Some((present, name)) = own_name::find(&text).filter(|_| is_served) else {
+            return;
+        };
+        let own = node
+            .config
+            .peer_address()
+            .parse()
+            .map(|it: SocketAddr| it.ip());
+        // A file that is no UTF-8 cannot be edited.
+        match own.ok().filter(|ip| !ip.is_loopback() && files::read(file).is_ok()) {
+            Some(address) if address.to_string() != present => {
+                let name = name.to_owned();
+                self.steps.push(Step::OwnAddress { name, address });
+            }
+            None if present == own_name::LOOPBACK => self.notes.push(format!(
                 "{kind} gives devices the address 127.0.1.1 for {name}, also beside the address of a host with that name: in \
                  {SYSTEM_HOSTS}, replace 127.0.1.1 with the address of this machine, and restart {kind}."
-            ));
+            )),
+            _ => {}
         }
     }
 

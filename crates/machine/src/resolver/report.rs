@@ -17,6 +17,9 @@ pub struct Connection {
     pub(crate) restarted: Vec<String>,
     /// The result of the final query, as a sentence.
     pub(crate) answer: Option<String>,
+    /// The problems for which the status recommends the command, although it has no step.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) unsolved: Vec<String>,
 }
 
 #[derive(Serialize, Clone, Copy, PartialEq, Eq, Debug)]
@@ -66,10 +69,16 @@ impl Connection {
 
 impl Report for Connection {
     fn table(&self, _: Page) -> String {
+        let unsolved = harmless(&format!(
+            "The command has no step for this problem of the status: {}. Follow the notes above, look for the cause in the \
+             settings of the resolver, and restart it.",
+            self.unsolved.join("; ")
+        ));
         let state = match (self.state, self.steps.is_empty()) {
             (ConnectionState::Planned, false) => {
                 "Nothing was changed. To perform these steps, run the command again with --apply."
             }
+            _ if !self.unsolved.is_empty() => &unsolved,
             (ConnectionState::Planned | ConnectionState::Connected, true) => "No step is missing.",
             (ConnectionState::Undone, true) => "`dns connect` has added nothing on this machine.",
             (ConnectionState::Withdrawn, _) => {

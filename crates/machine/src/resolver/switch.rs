@@ -156,7 +156,7 @@ fn test_dnsmasq() -> Result<(), Failure> {
 }
 
 /// Whether the node accepts connections at the address on which it listens. An unspecified one means this machine.
-async fn is_open(listen: &str) -> bool {
+pub(super) async fn is_open(listen: &str) -> bool {
     let ipv4 = listen
         .strip_prefix("[::]")
         .map(|port| format!("127.0.0.1{port}"));

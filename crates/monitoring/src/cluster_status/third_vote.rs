@@ -57,6 +57,17 @@ pub(crate) fn combined(nodes: &[NodeStatus], voters: &[u64]) -> Option<ThirdVote
     })
 }
 
+/// Whether the change at `index` and `time` was made after the holder took the file. `since` has only whole seconds, so
+/// within that second the end of the log at the taking decides.
+pub(super) fn is_during_hold(
+    index: u64,
+    time: Timestamp,
+    since: Timestamp,
+    asked_at: Option<u64>,
+) -> bool {
+    time >= since && (Some(index) > asked_at || time.as_millis() - since.as_millis() >= 1000)
+}
+
 /// Why the node could not continue alone.
 pub(crate) fn why_not_alone(node: &NodeStatus) -> Option<String> {
     let name = &node.name;
@@ -148,5 +159,16 @@ mod tests {
             let third_vote = combined(&nodes, &VOTERS).unwrap();
             assert_eq!(third_vote.problem, why);
         }
+    }
+
+    #[test]
+    fn a_change_in_the_second_before_the_hold_is_on_both_nodes() {
+        let is_alone = |index, millis| {
+            let [time, since] = [millis, 5000].map(Timestamp::from_millis);
+            is_during_hold(index, time, since, Some(17))
+        };
+        assert!(!is_alone(16, 4900) && !is_alone(17, 5100) && is_alone(19, 5900));
+        // The holder has taken the file again after a restart.
+        assert!(is_alone(17, 6000));
     }
 }

@@ -7,7 +7,7 @@ use dns::check::{Path, asked};
 use dns::compare::{Compared, Context, NAMES_MAX, own_names, select};
 use dns::dnsmasq::Settings;
 use dns::query::Answer;
-use dns::samples::Paths;
+use dns::samples::{Paths, Records};
 use dns::{View, Zones};
 use futures::future::join_all;
 use hosts::failover::{Own, Site};
@@ -20,11 +20,12 @@ use raft_store::Applied;
 use raft_store::blocking::run_blocking;
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{Mutex, Semaphore, watch};
 use tokio::task::JoinError;
-use tokio::time::{Instant, sleep, sleep_until};
+use tokio::time::{Instant, sleep, sleep_until, timeout_at};
 
 /// The resolver beside this node, and the state from which the node knows the right answers.
 #[derive(Debug)]
@@ -41,7 +42,9 @@ pub struct Comparer {
     pub(crate) site: Option<Site>,
     /// The zones of the DNS port, and the zone `.` for the names outside them.
     pub(crate) zones: Zones,
+    /// The paths by the configuration; see [`Self::paths`].
     pub(crate) paths: Paths,
+    pub(crate) servers_file: Option<PathBuf>,
     pub(crate) work: Work,
     pub(crate) queries: Queries,
 }
@@ -69,6 +72,12 @@ const BURST: u32 = 60;
 /// dnsmasq serves 20 TCP connections at a time.
 const OPEN_MAX: usize = 8;
 
+/// How long a node repeats the queries for a change: hooks rest for 1 s, and the resolver then reads the files.
+pub(crate) const REPEAT_TIME: Duration = Duration::from_secs(3);
+
+/// How long after that time the queries of the last round may still get their turn.
+const LAST_TURN: Duration = Duration::from_millis(300);
+
 const PAUSES: Backoff = Backoff::new(Duration::from_millis(100), Duration::from_secs(1));
 
 impl Default for Queries {
@@ -82,11 +91,6 @@ impl Default for Queries {
 }
 
 impl Comparer {
-    /// The address of the resolver, if the node checks one.
-    pub(crate) fn address(&self) -> Option<SocketAddr> {
-        self.state.as_ref().map(|state| state.borrow().address)
-    }
-
     /// One name of each kind and domain that `revision` has changed, or of all.
     pub(crate) async fn select(
         &self,
@@ -128,18 +132,51 @@ impl Comparer {
         run_blocking(self.work, completed).await
     }
 
-    /// Compares the answers for `names`, and repeats that for up to `time` for those that a reload may correct.
-    pub(crate) async fn compare(
+    /// The comparison for a user who waits, and why it lacks answers of the resolver; empty if it has all. It waits for
+    /// a reload if it is `for_change`, or the check has not seen the last change yet.
+    pub(crate) async fn compare_now(
+        &self,
+        names: Vec<RecordName>,
+        for_change: bool,
+    ) -> Result<(Vec<Compared>, &'static str), JoinError> {
+        let revision = self.applied.borrow().projection.revision();
+        let is_reloading = self.state.iter().any(|state| {
+            let state = state.borrow();
+            state.answered < Some(revision) && state.wrong.is_empty()
+        });
+        let (count, own) = (names.len(), self.own_names());
+        let are_own = count > 0
+            && names
+                .iter()
+                .all(|it| !it.wildcard && own.contains(&it.hostname));
+        let time = REPEAT_TIME * u32::from(for_change || is_reloading);
+        let last_turn = Instant::now() + REPEAT_TIME + LAST_TURN;
+        let compared = self.compare(names, time, Some(last_turn)).await?;
+        let why = match self.state {
+            None => "it checks no resolver",
+            _ if are_own => "Pi-hole answers the names of its machine by itself",
+            _ if compared.len() < count => "the limit of five queries a second is reached",
+            _ => "",
+        };
+        Ok((compared, why))
+    }
+
+    /// Compares the answers for `names`, and repeats that for up to `time` for those that a reload may correct. Leaves
+    /// out the names whose queries cannot be sent until `last_turn`.
+    pub(super) async fn compare(
         &self,
         names: Vec<RecordName>,
         time: Duration,
+        last_turn: Option<Instant>,
     ) -> Result<Vec<Compared>, JoinError> {
         let (end, mut pause) = (Instant::now() + time, PAUSES.first);
         let (mut open, mut done) = (names, Vec::new());
         while !open.is_empty() {
             let (_applied, view) = self.view().await?;
-            let compared = open.drain(..).map(|name| self.compare_one(&view, name));
-            for one in join_all(compared).await {
+            let compared = open
+                .drain(..)
+                .map(|name| self.compare_one(&view, name, last_turn));
+            for one in join_all(compared).await.into_iter().flatten() {
                 match one.is_final() || Instant::now() + pause > end {
                     true => done.push(one),
                     false => open.push(one.name),
@@ -154,19 +191,28 @@ impl Comparer {
         Ok(done)
     }
 
-    async fn compare_one(&self, view: &View, name: RecordName) -> Compared {
+    async fn compare_one(
+        &self,
+        view: &View,
+        name: RecordName,
+        last_turn: Option<Instant>,
+    ) -> Option<Compared> {
         let (mut compared, mut failing) = (Compared::new(view, name), BTreeSet::new());
         let name = asked(&compared.name).filter(|name| !self.own_names().contains(name));
         if let (Some(state), Some(name)) = (&self.state, name) {
             let address = state.borrow().address;
             let answers = compared.rows.iter().map(|row| async {
-                let _permit = self.queries.open.acquire().await;
-                self.ask(address, &name, row.kind).await
+                let turn = async { (self.queries.open.acquire().await, self.turn().await) };
+                let _permit = match last_turn.filter(|_| self.is_limited()) {
+                    Some(last_turn) => timeout_at(last_turn, turn).await.ok()?,
+                    None => turn.await,
+                };
+                Some(ask(&*self.network, address, &name, row.kind).await)
             });
-            let answers = join_all(answers).await;
+            let answers: Option<Vec<_>> = join_all(answers).await.into_iter().collect();
             failing.extend(self.queries.failing.lock().iter());
             failing.extend(state.borrow().wrong.keys());
-            for (row, answer) in compared.rows.iter_mut().zip(answers) {
+            for (row, answer) in compared.rows.iter_mut().zip(answers?) {
                 failing
                     .extend(matches!(answer, Err(NoAnswer::Connect(_))).then_some(Path::Resolver));
                 // The row shows a missing reply as "no answer".
@@ -177,10 +223,22 @@ impl Comparer {
         compared.judge(&Context {
             view,
             settings: options(settings.as_ref()),
-            paths: self.paths,
+            paths: self.paths(),
             failing: &failing,
         });
-        compared
+        Some(compared)
+    }
+
+    /// The present paths. dnsmasq has one servers file: if another program has taken it, only zones reach the port.
+    pub(super) fn paths(&self) -> Paths {
+        let (mut paths, settings) = (self.paths, self.settings.borrow());
+        if let (Some(own), Some(found)) = (&self.servers_file, &*settings)
+            && found.settings.has("servers-file")
+            && !found.has_servers_file(own)
+        {
+            paths.records = Records::ByZone;
+        }
+        paths
     }
 
     /// The answers of the newest state, also outside the zones. Drop the state last: it frees many hosts on a thread.
@@ -202,19 +260,27 @@ impl Comparer {
         pihole.map_or_else(Vec::new, |it| own_names(&it.settings, &self.machine))
     }
 
-    /// Sends a query when its turn has come. A plain dnsmasq has no rate limit.
+    /// Sends a query of the check when its turn has come.
     pub(super) async fn ask(
         &self,
         address: SocketAddr,
         name: &Hostname,
         kind: RecordType,
     ) -> Result<Answer, NoAnswer> {
-        if self
-            .settings
-            .borrow()
-            .as_ref()
-            .is_none_or(|it| it.is_pihole)
-        {
+        self.turn().await;
+        ask(&*self.network, address, name, kind).await
+    }
+
+    /// Whether the resolver may be Pi-hole. A plain dnsmasq and a secondary have no rate limit.
+    fn is_limited(&self) -> bool {
+        let settings = self.settings.borrow();
+        self.paths.records != Records::Transferred
+            && settings.as_ref().is_none_or(|it| it.is_pihole)
+    }
+
+    /// Waits until the rate limit permits a query. A cancelled wait uses no turn.
+    async fn turn(&self) {
+        if self.is_limited() {
             let (mut next, now) = (self.queries.next.lock().await, Instant::now());
             let ahead = next.saturating_duration_since(now);
             if let Some(wait) = ahead.checked_sub(QUERY_INTERVAL * BURST) {
@@ -222,7 +288,6 @@ impl Comparer {
             }
             *next = now + ahead + QUERY_INTERVAL;
         }
-        ask(&*self.network, address, name, kind).await
     }
 }
 

@@ -50,9 +50,12 @@ impl ResolverCheck {
             let repeated = listed.iter().filter(|old| !changed.contains(&old.name));
             let repeated = repeated.take(if survey { NAMES_MAX } else { REPEATED_MAX });
             let repeated = repeated.map(|old| old.name.clone()).collect();
-            let mut compared = self.comparer.compare(repeated, Duration::ZERO).await?;
+            let mut compared = self
+                .comparer
+                .compare(repeated, Duration::ZERO, None)
+                .await?;
             let changed = changed.into_iter().collect();
-            compared.extend(self.comparer.compare(changed, GRACE).await?);
+            compared.extend(self.comparer.compare(changed, GRACE, None).await?);
             for one in compared {
                 // A failing path is a problem of its own, and a name that has changed again is compared again.
                 if matches!(one.cause, Some(Cause::Stopped | Cause::PathMissing(_)))

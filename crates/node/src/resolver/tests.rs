@@ -107,6 +107,7 @@ impl Network for Resolver {
 }
 
 struct Lab {
+    comparer: Arc<Comparer>,
     resolver: Arc<Resolver>,
     written: watch::Sender<Option<Written>>,
     applied: watch::Sender<Arc<Applied>>,
@@ -122,22 +123,15 @@ impl Lab {
     /// Runs `test` beside a check on the machine `attic` that has found [`DB`] right, at revision 1.
     async fn run(test: impl AsyncFnOnce(&mut Self)) {
         let state = watch::Sender::new(ResolverState::new("127.0.0.1:53".parse().unwrap()));
-        let mut lab = Self {
-            resolver: Arc::default(),
-            written: watch::Sender::default(),
-            applied: watch::Sender::default(),
-            settings: watch::Sender::default(),
-            state: state.subscribe(),
-            run_hooks: Arc::default(),
-            hook_reports: watch::Sender::default(),
-        };
+        let resolver = Arc::<Resolver>::default();
+        let (applied, settings) = (watch::Sender::default(), watch::Sender::default());
         let comparer = Comparer {
             own: watch::channel(None).1,
-            network: lab.resolver.clone(),
+            network: resolver.clone(),
             state: Some(state.clone()),
-            settings: lab.settings.subscribe(),
+            settings: settings.subscribe(),
             machine: "attic".into(),
-            applied: lab.applied.subscribe(),
+            applied: applied.subscribe(),
             leases: watch::channel(Arc::default()).1,
             site: None,
             zones: zones(),
@@ -145,11 +139,22 @@ impl Lab {
                 records: Records::ByName,
                 has_second_file: false,
             },
+            servers_file: Some("/etc/servers".into()),
             work: Work::Inline,
             queries: compare::Queries::default(),
         };
-        let check = ResolverCheck {
+        let mut lab = Self {
             comparer: Arc::new(comparer),
+            resolver,
+            written: watch::Sender::default(),
+            applied,
+            settings,
+            state: state.subscribe(),
+            run_hooks: Arc::default(),
+            hook_reports: watch::Sender::default(),
+        };
+        let check = ResolverCheck {
+            comparer: Arc::clone(&lab.comparer),
             written: lab.written.subscribe(),
             state,
             run_hooks: Arc::clone(&lab.run_hooks),
@@ -182,6 +187,27 @@ impl Lab {
         let applied = Applied::default().with_projection(projection);
         self.applied.send_replace(applied);
         self.written.send_replace(Some(Written { revision, names }));
+    }
+
+    fn configure(&self, options: &str, is_pihole: bool) {
+        self.settings.send_replace(Some(Arc::new(ResolverSettings {
+            settings: dns::dnsmasq::Settings::of_file(options),
+            is_pihole,
+            problem: None,
+        })));
+    }
+
+    /// The codes of the causes that `explain` gets for a name, and why the resolver was not asked.
+    async fn explain(&self, name: &str) -> (Vec<&'static str>, &'static str) {
+        let names = vec![name.parse().unwrap()];
+        let (compared, why) = self.comparer.compare_now(names, false).await.unwrap();
+        (
+            compared
+                .iter()
+                .filter_map(|it| Some(it.cause?.code()))
+                .collect(),
+            why,
+        )
     }
 
     /// The names that were asked since the last call.
@@ -409,6 +435,73 @@ async fn a_resolver_that_is_a_second_behind_a_stream_of_changes_is_not_wrong() {
             assert_eq!((state.problem(), state.differences.len()), (None, 0));
         }
         assert!(lab.state.borrow().answered > Some(Revision::new(150)));
+    })
+    .await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn explain_waits_for_a_reload_and_only_for_that() {
+    Lab::run(async |lab| {
+        let rows = format!("{DB};tv.lan A 10.0.0.8");
+        lab.write(2, &rows);
+        let reload = async {
+            sleep(Duration::from_secs(2)).await;
+            lab.answer(&rows);
+        };
+        assert_eq!(join(lab.explain("tv.lan"), reload).await.0, (vec![], ""));
+
+        lab.until(has_answered(2)).await;
+        lab.answer(&format!("{rows};db.lan A 10.0.0.9"));
+        let began = Instant::now();
+        assert_eq!(lab.explain("db.lan").await, (vec!["OWN_DATA"], ""));
+        assert_eq!(began.elapsed(), Duration::ZERO);
+    })
+    .await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn explain_says_that_pihole_is_not_asked_for_its_own_name() {
+    Lab::run(async |lab| {
+        lab.configure("domain=lan", true);
+        let why = "Pi-hole answers the names of its machine by itself";
+        assert_eq!(lab.explain("attic.lan").await, (vec![], why));
+        assert_eq!(lab.explain("db.lan").await, (vec![], ""));
+    })
+    .await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_series_of_comparisons_does_not_wait_for_the_rate_limit_of_pihole() {
+    Lab::run(async |lab| {
+        lab.configure("", true);
+        let names: Vec<_> = (0..16)
+            .map(|n| format!("h{n}.lan").parse().unwrap())
+            .collect();
+        for round in 0..6 {
+            let began = Instant::now();
+            let (compared, why) = lab.comparer.compare_now(names.clone(), true).await.unwrap();
+            assert!(began.elapsed() < Duration::from_millis(3400));
+            assert!(compared.iter().all(|it| it.cause.is_none()), "{compared:?}");
+            assert_eq!(
+                (compared.len() == 16, why.is_empty()),
+                (round == 0, round == 0)
+            );
+        }
+    })
+    .await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_record_outside_the_zones_needs_one_when_another_program_has_the_servers_file() {
+    Lab::run(async |lab| {
+        lab.write(2, &format!("{DB};*.example.com A 10.0.0.9"));
+        for (options, cause) in [
+            ("servers-file=/etc/servers", "OWN_DATA"),
+            ("servers-file=/etc/adblock", "NO_ZONE"),
+        ] {
+            lab.configure(options, false);
+            assert_eq!(lab.explain("a.example.com").await, (vec![cause], ""));
+        }
     })
     .await;
 }

@@ -51,6 +51,10 @@ pub(super) fn build(
             records,
             has_second_file: config.leases.as_ref().is_some_and(|own| own.path.is_some()),
         },
+        servers_file: config
+            .dns
+            .as_ref()
+            .and_then(|dns| Some(dns.servers_file.clone()?.0)),
         work: core.handles.work,
         queries: Queries::default(),
     });

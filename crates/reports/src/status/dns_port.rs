@@ -4,6 +4,7 @@ use super::{NodeStatus, some};
 use proto::cluster as pb;
 use serde::Serialize;
 use std::collections::BTreeMap;
+use std::net::SocketAddr;
 
 /// The settings and the state of the DNS port of a node.
 #[derive(Serialize, Clone, PartialEq, Eq, Debug, Default, utoipa::ToSchema)]
@@ -38,11 +39,18 @@ impl From<pb::DnsPort> for DnsPort {
     }
 }
 
-/// The warning for nodes whose ports have different zones: a client that tries the next node would be refused.
+/// The warning for nodes whose ports have different zones: a client that tries the next node would be refused. The
+/// zones do not matter for a port that only a dnsmasq with a servers file asks.
 pub(super) fn different_zones(nodes: &[NodeStatus]) -> Option<String> {
     let mut by_zones = BTreeMap::<_, Vec<_>>::new();
     for node in nodes.iter().filter(|node| node.reachable) {
-        if let Some(port) = &node.dns {
+        let is_loopback = |text: &String| {
+            text.parse()
+                .is_ok_and(|it: SocketAddr| it.ip().is_loopback())
+        };
+        if let Some(port) = &node.dns
+            && !(port.has_servers_file && port.addresses.iter().all(is_loopback))
+        {
             by_zones.entry(&port.zones).or_default().push(&*node.name);
         }
     }
@@ -60,4 +68,31 @@ pub(super) fn different_zones(nodes: &[NodeStatus]) -> Option<String> {
             groups.join("; ")
         )
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_zones_matter_without_a_servers_file_or_for_other_machines() {
+        for (has_servers_file, address, warns) in [
+            (true, "127.0.0.1:5300", false),
+            (true, "0.0.0.0:5300", true),
+            (false, "127.0.0.1:5300", true),
+        ] {
+            let node = |zone: &str| NodeStatus {
+                reachable: true,
+                dns: Some(DnsPort {
+                    zones: vec![zone.into()],
+                    addresses: vec![address.into()],
+                    has_servers_file,
+                    ..DnsPort::default()
+                }),
+                ..NodeStatus::default()
+            };
+            let warning = different_zones(&["lan", "home"].map(node));
+            assert_eq!(warning.is_some(), warns, "{address}");
+        }
+    }
 }

@@ -9,7 +9,7 @@ const ABSENT: &str = "3 / lan. 5 SOA";
 
 /// A view in which `phone`, `tv` and `nas` have leases of 10.0.1.1 to 10.0.1.3. The names were decided without the
 /// records, as directly after a change of these.
-fn with_leases(rows: &str) -> View {
+pub(crate) fn with_leases(rows: &str) -> View {
     let now = Now {
         monotonic: Duration::ZERO,
         wall: Timestamp::from_millis(1_800_000_000_000),

@@ -1,13 +1,15 @@
 //! The lines of the resolvers while the package is removed: comments in the block, and nowhere else.
 
-use super::{Additions, ConnectionStep, DNSMASQ_FILE, RECORDED, place_of_lines, unbound};
+use super::{
+    Additions, ConnectionStep, DNSMASQ_FILE, RECORDED, SYSTEM_HOSTS, own_name, place_of_lines,
+    unbound,
+};
 
 impl Additions {
     /// The texts in which no resolver has a line, and the places that lose lines.
     pub(in crate::resolver) fn withdrawn(&self) -> (Self, Vec<ConnectionStep>) {
         let (mut new, mut places) = (self.clone(), Vec::new());
-        for (kind, added) in RECORDED {
-            let place = place_of_lines(kind);
+        for (place, added) in records() {
             places.extend(new.relabel(added, &comment(place)).then_some(place));
         }
         for (place, text) in [
@@ -26,8 +28,7 @@ impl Additions {
     /// The reverse of [`Self::withdrawn`]. A file that `dns connect` has written since then stays as it is.
     pub(in crate::resolver) fn restored(&self) -> (Self, Vec<ConnectionStep>) {
         let (mut new, mut places) = (self.clone(), Vec::new());
-        for (kind, added) in RECORDED {
-            let place = place_of_lines(kind);
+        for (place, added) in records() {
             places.extend(new.relabel(&comment(place), added).then_some(place));
         }
         for (place, file) in [
@@ -54,6 +55,14 @@ impl Additions {
             .replace(&format!("\n{old}"), &format!("\n{new}"));
         has_any
     }
+}
+
+/// The places whose lines the block records, each with the beginning of these comments.
+fn records() -> impl Iterator<Item = (&'static str, &'static str)> {
+    let settings = RECORDED.map(|(kind, added)| (place_of_lines(kind), added));
+    settings
+        .into_iter()
+        .chain([(SYSTEM_HOSTS, own_name::RECORD)])
 }
 
 /// The beginning of a comment that keeps a line. dist/withdraw.sh looks for it.

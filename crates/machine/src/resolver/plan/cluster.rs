@@ -3,8 +3,7 @@
 use client::View;
 use client::client_files::ClientFiles;
 use client::settings::SYSTEM_DIRECTORY;
-use dns::Zone;
-use hosts::RecordType;
+use hosts::Host;
 use node::config::Config;
 use reports::failure::Failure;
 use reports::status::NodeStatus;
@@ -14,22 +13,28 @@ use std::time::Duration;
 /// The timeout of each call. It is short, because the command also works without these answers.
 const CALL_TIME: Duration = Duration::from_secs(5);
 
-/// The names of the records that lead to addresses, short ones first. A wildcard counts as its domain.
-pub(super) async fn record_domains() -> Result<Vec<Zone>, Failure> {
+/// The records, those with short names first. A wildcard has the name of its domain.
+pub(super) async fn records() -> Result<Vec<Host>, Failure> {
     let files = ClientFiles::new(SYSTEM_DIRECTORY);
     let mut client = files.client(Vec::new(), Some(CALL_TIME)).await?;
     let mut records = client
         .list_records(None, None, View::default())
         .await?
         .value;
-    records.retain(|row| {
-        [RecordType::A, RecordType::AAAA, RecordType::CNAME].contains(&row.data.kind())
-    });
     hosts::sort::by_key(&mut records, |row| row.hostname.as_str().len());
-    Ok(records
-        .into_iter()
-        .map(|row| row.fields.hostname.into())
-        .collect())
+    Ok(records)
+}
+
+/// The problems for which the status recommends `dns connect` on this node. There are none without a status.
+pub(in crate::resolver) async fn recommending(config: &Config) -> Vec<String> {
+    let files = ClientFiles::new(SYSTEM_DIRECTORY);
+    let status = files.status(Vec::new(), Some(CALL_TIME)).await;
+    let problems = status.into_iter().flat_map(|status| status.problems);
+    let facts = problems.filter_map(|problem| {
+        let (remedy, fact) = problem.remedy.zip(problem.fact)?;
+        (remedy.node? == config.name && remedy.command?.contains("dns connect")).then_some(fact)
+    });
+    facts.collect()
 }
 
 /// A note with the nodes that one secondary may use, if this one serves other machines at `listen`.

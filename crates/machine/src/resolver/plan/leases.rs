@@ -60,7 +60,7 @@ impl Plan {
     /// The second file lacks the leases of this dnsmasq, which gives them full names only with `domain`.
     fn lease_domain(&mut self, domain: &str) {
         let settings = &self.resolver.settings;
-        if settings.has("dhcp-range") && !settings.has("domain") {
+        if settings.has_dhcp() && !settings.has("domain") {
             let why =
                 "so it answers its own DHCP devices in this domain, and tells them the domain";
             self.line(format!("domain={domain}"), why);

@@ -5,11 +5,11 @@
 use super::{Connect, Plan, Sample, cluster};
 use crate::resolver::additions::{Additions, DROP_IN, SERVERS_FILE, Step};
 use crate::resolver::{Kind, settings, unbound};
-use crate::system::{Service, own_node::OwnNode};
+use crate::system::{Service, own_node::OwnNode, service::missing_park_line};
 use dns::check::port_sample;
 use dns::dnsmasq::Settings;
 use dns::{Zone, Zones, local_domain};
-use hosts::Hostname;
+use hosts::{Host, Hostname, RecordType};
 use node::config::{DNS_ZONES_MAX, DnsConfig};
 use reports::failure::Failure;
 use reports::json_line;
@@ -84,10 +84,15 @@ impl Plan {
                 let is_chosen = own.is_some_and(|table| table.contains_key("local_hosts"));
                 new.local_hosts |= !is_chosen && version >= Some((2, 86));
             } else {
-                let zones = forwarded.insert(self.forward(&new.zones, &typed, server));
-                if zones.is_empty() && !is_wanted && old.is_none() {
+                let records = self.records().await;
+                let wanted = self.zones_to_forward(&new.zones, &typed, &records);
+                let zones = forwarded.insert(self.forward(&new.zones, &wanted, server));
+                if zones.is_empty() && records.is_empty() && !is_wanted && old.is_none() {
                     return Ok(());
                 }
+            }
+            if version.is_some_and(|it| it < (2, 86)) {
+                self.notes.push(format!("Wildcards do not resolve, because they need dnsmasq 2.86 or later: upgrade {kind}."));
             }
             self.rebind_domains(&new.zones).await;
             // An earlier version does not validate the answers of the node, and does not start with these lines.
@@ -204,7 +209,7 @@ impl Plan {
             .map(PathBuf::from);
         if let Some(other) = read.as_ref().filter(|read| **read != path) {
             self.notes.push(format!(
-                "Wildcards and other records reach {} only in the zones of `--zone`, because another program has its one \
+                "Wildcards and other records reach {} only in the zones that it forwards, because another program has its one \
                  servers-file, {}. While the node is stopped, queries in these zones can time out.",
                 self.resolver.kind,
                 other.display()
@@ -226,6 +231,14 @@ impl Plan {
                 });
             }
         }
+        let unparked = missing_park_line(&settings::text(Path::new(DROP_IN)));
+        if let (Some(Service::Systemd), Some(line)) = (node.service, unparked) {
+            let what = "keeps dnsmasq from waiting for a node that was killed".to_owned();
+            self.steps.push(Step::Unit {
+                lines: vec![line],
+                what,
+            });
+        }
         if read.is_none() {
             self.line(
                 format!("servers-file={}", path.display()),
@@ -236,15 +249,59 @@ impl Plan {
         true
     }
 
-    /// Forwards the typed zones, and those that have a rule for the node. These get no `local=`, and are returned.
-    fn forward(&mut self, all: &[Zone], typed: &[Zone], server: SocketAddr) -> Vec<Zone> {
+    /// The records of the cluster; none and a note if it does not tell.
+    async fn records(&mut self) -> Vec<Host> {
+        cluster::records().await.unwrap_or_else(|failure| {
+            self.notes.push(format!(
+                "The steps for existing records are missing: {}.",
+                failure.message
+            ));
+            Vec::new()
+        })
+    }
+
+    /// The `typed` zones, and those among `all` that have records. Other records get a note: a zone for them could hide
+    /// public names.
+    fn zones_to_forward(&mut self, all: &[Zone], typed: &[Zone], records: &[Host]) -> Vec<Zone> {
+        let (mut wanted, mut outside) = (typed.to_vec(), Vec::new());
+        for name in records
+            .iter()
+            .filter(|row| row.enabled)
+            .map(|row| &row.hostname)
+        {
+            match all
+                .iter()
+                .find(|zone| !zone.is_root() && zone.contains(name.as_str()))
+            {
+                Some(zone) => add(&mut wanted, zone.clone()),
+                None if outside.len() < DNS_ZONES_MAX && !covers(&outside, name.as_str()) => {
+                    outside.push(name.clone().into())
+                }
+                None => {}
+            }
+        }
+        if !outside.is_empty() {
+            let flags: String = outside
+                .iter()
+                .map(|zone| format!(" --zone {zone}"))
+                .collect();
+            self.notes.push(format!(
+                "Records outside the zones do not resolve. This serves them, and hides the public names in their domains: \
+                 `router-hosts dns connect --apply{flags}`."
+            ));
+        }
+        wanted
+    }
+
+    /// Forwards the wanted zones, and those that have a rule for the node. These get no `local=`, and are returned.
+    fn forward(&mut self, all: &[Zone], wanted: &[Zone], server: SocketAddr) -> Vec<Zone> {
         let mut zones = Vec::new();
         for zone in all.iter().filter(|zone| !zone.is_root()) {
             let settings = &self.resolver.settings;
             let rule = |below| format!("/{below}{zone}/{}#{}", server.ip(), server.port());
             let has = |rule: &String| settings.values("server").any(|other| other == rule);
             let (top, below) = (rule(""), rule("*."));
-            if !(typed.contains(zone) || has(&top) || has(&below)) {
+            if !(wanted.contains(zone) || has(&top) || has(&below)) {
                 continue;
             }
             // Since dnsmasq 2.92, `local=` wins over a rule for the same domain. The rule with `*.` is longer.
@@ -296,13 +353,11 @@ impl Plan {
         }
         let present = self.resolver.settings.rebind_domains();
         let mut permitted: Vec<_> = present.map(Zone::from).take(PERMITTED_MAX).collect();
-        let of_records = cluster::record_domains().await.unwrap_or_else(|failure| {
-            self.notes.push(format!(
-                "The domains of existing records are not permitted yet: {}.",
-                failure.message
-            ));
-            Vec::new()
+        let mut records = self.records().await;
+        records.retain(|row| {
+            [RecordType::A, RecordType::AAAA, RecordType::CNAME].contains(&row.data.kind())
         });
+        let of_records = records.into_iter().map(|row| row.fields.hostname.into());
         for domain in zones.iter().cloned().chain(of_records) {
             if domain.is_root() || covers(&permitted, domain.as_str()) {
                 continue;

@@ -5,7 +5,7 @@ use crate::api::auth::Permission;
 use crate::api::call::{Call, CallResult};
 use crate::api::{grpc_status, metadata};
 use crate::limits;
-use crate::resolver::compare::{Comparer, to_wire};
+use crate::resolver::compare::{Comparer, REPEAT_TIME, to_wire};
 use cluster::peers::ANSWER_GRACE;
 use dns::compare::NAMES_MAX;
 use dns::samples::Records;
@@ -17,9 +17,6 @@ use proto::cluster::{CompareRequest, CompareResponse, Comparison};
 use std::time::Duration;
 use tokio::time::{Instant, timeout_at};
 use tonic::{Request, Response, Status};
-
-/// How long a node repeats the queries for a change: hooks rest for 1 s, and the resolver then reads the files.
-const REPEAT_TIME: Duration = Duration::from_secs(3);
 
 /// Timeout of a comparison, whose queries may wait for their turn and for an upstream server.
 const COMPARE_TIME: Duration = Duration::from_secs(15);
@@ -92,19 +89,17 @@ pub(in crate::api) async fn compare_here(
         if names.is_empty() {
             names = comparer.select_changed(revision).await?;
         }
-        let time = if request.revision == 0 {
-            Duration::ZERO
-        } else {
-            REPEAT_TIME
-        };
-        comparer.compare(names, time).await.map(Ok)
+        comparer
+            .compare_now(names, request.revision > 0)
+            .await
+            .map(Ok)
     };
     let late = Ok(Err("the comparison has not ended in time"));
     let compared = timeout_at(before(deadline), compared).await.unwrap_or(late);
     let why = match compared.map_err(grpc_status::internal)? {
-        Ok(compared) => {
+        Ok((compared, why)) => {
             comparison.names = compared.iter().map(to_wire).collect();
-            comparer.address().map_or("it checks no resolver", |_| "")
+            why
         }
         Err(why) => why,
     };
