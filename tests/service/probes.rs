@@ -1,5 +1,6 @@
 //! Failover names move by themselves: real nodes probe services on the in-memory network.
 
+mod lasting;
 mod sites;
 pub(crate) mod support;
 

@@ -525,8 +525,12 @@ impl Leader {
     fn must_not_be_overtaken(&self, order: &WriteOperation) -> bool {
         match order {
             WriteOperation::Command(command) => {
-                matches!(**command, Command::RollBack { .. } | Command::Failover(_))
-                    || relies_on_all_rows(order)
+                matches!(
+                    **command,
+                    Command::RollBack { .. }
+                        | Command::Failover(_)
+                        | Command::FailoverWithout { .. }
+                ) || relies_on_all_rows(order)
             }
             WriteOperation::FinishEdit { .. } => {
                 self.leadership.as_ref().is_some_and(|led| led.finishing)

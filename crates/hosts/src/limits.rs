@@ -251,6 +251,9 @@ pub const POLICY_HOSTS_MAX: usize = 1000;
 /// Hosts that have one name with a policy, and so also the highest priority. Each selection reads all of them.
 pub const POLICY_NAME_HOSTS_MAX: usize = 64;
 
+/// Holds that have lost all their hosts: enough for one change that deletes as many names of two addresses as there can be.
+pub const EMPTY_HOLDS_MAX: usize = POLICY_HOSTS_MAX / 2;
+
 /// The lists of one name that a host can be in.
 pub const HOST_LISTS_MAX: usize = 8;
 
@@ -262,6 +265,15 @@ pub const PROBES_PER_SECOND_MAX: u32 = 200;
 
 /// Characters of the path of an HTTP check: enough for a query.
 pub const CHECK_PATH_CHARS_MAX: usize = 256;
+
+/// Ranges of the statuses that pass an HTTP check.
+pub const CHECK_STATUS_RANGES_MAX: usize = 8;
+
+/// Bytes of the text that an HTTP check looks for.
+pub const CHECK_TEXT_BYTES_MAX: usize = 128;
+
+/// Upper limit of the time for which probes must fail before a node finds their target down.
+pub const CHECK_DOWN_AFTER_MAX: Duration = Duration::from_mins(10);
 
 /// Default interval of a check.
 pub const CHECK_INTERVAL: Duration = Duration::from_secs(1);

@@ -18,6 +18,7 @@
 //! | `REPLACED/` | the data of a former node while it joins again | `setup::leaving` |
 //! | `ALONE` | the own verdicts, while the node decides alone | `probes::alone` |
 //! | `SITE` | the site whose answers the secondaries of the DNS port have | `probes::alone` |
+//! | `REACHED` | the targets of checks that the node has once found up | `probes::reached` |
 //! | `raft/` | identity, log, snapshots and state store | `raft_store` |
 //!
 //! | Beside `node.toml` | Content | Writer |
@@ -79,6 +80,9 @@ pub(crate) const ALONE: &str = "ALONE";
 /// Name of the file with the site for which the serial was last raised.
 pub(crate) const SITE: &str = "SITE";
 
+/// Name of the file with the targets that the node has reached.
+pub(crate) const REACHED: &str = "REACHED";
+
 /// Name of the file with the notes.
 pub(crate) const NOTES: &str = "OBSERVED";
 
@@ -95,7 +99,7 @@ pub const PKI: &str = "pki";
 pub(crate) const SAVED_HOSTS: &str = "saved-hosts-";
 
 /// What a node deletes when it leaves its cluster. Saved hosts stay, and the directory may have files of others, too.
-pub(crate) const ENTRIES: [&str; 16] = [
+pub(crate) const ENTRIES: [&str; 17] = [
     REPLACED,
     MEMBER,
     "raft",
@@ -107,6 +111,7 @@ pub(crate) const ENTRIES: [&str; 16] = [
     NOTES,
     ALONE,
     SITE,
+    REACHED,
     STARTING,
     FORMER,
     FORMED,

@@ -11,10 +11,14 @@
 
 mod alone;
 mod any_certificate;
+mod body;
+mod failing;
+mod files;
 mod judge;
 mod observers;
 mod opinions;
 mod probe;
+mod reached;
 mod report;
 mod rule;
 mod targets;
@@ -22,9 +26,12 @@ mod targets;
 mod test_support;
 
 pub(crate) use alone::{Alone, read_own};
+pub use body::{BODY_BYTES_MAX, BodySearch};
+pub(crate) use files::Files;
 pub(crate) use judge::Judge;
 pub use observers::Observers;
 pub(crate) use opinions::{Observer, at};
 pub(crate) use probe::{Prober, ask};
 pub use probe::{StatusLine, status_line};
+pub(crate) use reached::Reached;
 pub(crate) use report::Report;

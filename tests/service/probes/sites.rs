@@ -20,7 +20,7 @@ const DB: &str = "db.lan";
 const PARIS: Option<&str> = Some("paris");
 
 /// Nodes with these sites, whose alarm hooks append to the file `alarms` of node 1.
-async fn with_sites(mut planned: Cluster, sites: &[&str]) -> (Cluster, Services) {
+pub(super) async fn with_sites(mut planned: Cluster, sites: &[&str]) -> (Cluster, Services) {
     for (id, site) in (1..).zip(sites).filter(|(_, site)| !site.is_empty()) {
         planned.set_site(id, site);
     }

@@ -137,6 +137,7 @@ pub fn is_long(command: &Command) -> bool {
         | Command::Withdraw
         | Command::Trust(_)
         | Command::Failover(_)
+        | Command::FailoverWithout { .. }
         | Command::Record(_)
         | Command::Rejoin(_)
         | Command::Judge(_) => false,

@@ -97,6 +97,13 @@ pub enum Command {
     Trust(TrustCommand),
     /// Change the hosts of failover names.
     Failover(FailoverCommand),
+    /// As `Failover`, in a cluster in which some sites have no node. Their lists block no drain, and can be deleted alone.
+    FailoverWithout {
+        /// The command.
+        command: FailoverCommand,
+        /// The sites, as the node that has the call sees them. They are no part of the fingerprint.
+        sites: Vec<Site>,
+    },
     /// Change verdicts. Only the leader itself sends it.
     Judge(Vec<Judgement>),
     /// Raise the serial above those that a node has served. Only that node sends it.
@@ -364,6 +371,7 @@ impl Command {
             | Self::Undo { .. }
             | Self::Expire
             | Self::Failover(_)
+            | Self::FailoverWithout { .. }
             | Self::Rejoin(_)
             | Self::Record(_)
             | Self::Withdraw => size_of::<Self>(),
@@ -455,7 +463,9 @@ impl Command {
                 canon.bytes(edit.alone().fingerprint().as_bytes())
             }),
             Self::Trust(command) => command.add_to(canon.byte(9)),
-            Self::Failover(command) => command.add_to(canon.byte(10)),
+            Self::Failover(command) | Self::FailoverWithout { command, .. } => {
+                command.add_to(canon.byte(10))
+            }
             Self::Judge(judgements) => canon.byte(11).list(judgements, Canon::judgement),
             Self::Rejoin(rejoin) => canon.byte(12).rejoin(rejoin),
             Self::UpdateNames(update) => update.add_to(canon.byte(70)),

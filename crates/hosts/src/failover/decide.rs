@@ -16,14 +16,16 @@ use crate::host::{Host, HostFields};
 use crate::projection::Projection;
 use crate::value::{Address, Aliases, Hostname, Role, Stamp, Timestamp};
 
-/// Decides a failover command.
+/// Decides a failover command. No node has one of the `vacant` sites.
 pub(crate) fn draft(
     hosts: &Projection,
     command: &FailoverCommand,
+    vacant: &[Site],
     stamp: &Stamp,
 ) -> Result<Drafted, FailoverRejection> {
     let mut edit = Edit {
         hosts,
+        vacant,
         stamp,
         events: Vec::new(),
         counts: EditCounts::default(),
@@ -76,6 +78,7 @@ pub(crate) fn rejoin(rejoin: &Rejoin, stamp: &Stamp) -> Result<Drafted, Failover
 /// A change under construction.
 struct Edit<'a> {
     hosts: &'a Projection,
+    vacant: &'a [Site],
     stamp: &'a Stamp,
     events: Vec<Event>,
     counts: EditCounts,
@@ -89,6 +92,9 @@ impl<'a> Edit<'a> {
         self.names.insert(name);
         let (listed, fallbacks) = self.delete_omitted(set)?;
         let aliases = shared_aliases(hosts, name, site);
+        let in_list = hosts.with_hostname(name);
+        let mut in_list = in_list.filter(|host| host.place_in(site).is_some());
+        let of_list = in_list.find_map(|host| host.check());
         let mut ids = NewIds::new(hosts, self.stamp);
         let mut result = Vec::new();
         for (priority, pool) in (1..).zip(set.pools()) {
@@ -96,7 +102,7 @@ impl<'a> Edit<'a> {
                 let old = listed.iter().find(|host| host.data == address);
                 let failover = Failover {
                     priority,
-                    check: set.check().cloned(),
+                    check: set.check_after(old.and_then(|host| host.check()).or(of_list)),
                     drained: match old.and_then(|host| host.failover()) {
                         Some(old) => old.drained,
                         None => hosts.is_drained(address),
@@ -172,12 +178,7 @@ impl<'a> Edit<'a> {
             }
             match host.failover() {
                 _ if !is_in_list => {}
-                Some(failover) if host.has_lists() => {
-                    self.set_policy(
-                        host,
-                        placed(Some(host), failover.clone(), set.site(), false),
-                    );
-                }
+                Some(failover) if host.has_lists() => self.unlist(host, failover, set.site()),
                 _ if host.policy.is_some() => self.remove(host),
                 _ if host.enabled => return Err(FailoverRejection::OtherAddress { name, address }),
                 _ => {}
@@ -194,8 +195,8 @@ impl<'a> Edit<'a> {
         let Some((host, since)) = old.zip(since) else {
             return self.stamp.at;
         };
-        let probe = set.check().map(|check| &check.probe);
-        let replaced = host.target().filter(|it| Some(&it.probe) != probe);
+        let probe = set.check_after(host.check()).map(|check| check.probe);
+        let replaced = host.target().filter(|it| Some(&it.probe) != probe.as_ref());
         match replaced.and_then(|target| self.hosts.verdict(&target)) {
             None => since,
             Some(verdict) if verdict.is_up() => since.max(verdict.up_since),
@@ -223,6 +224,12 @@ impl<'a> Edit<'a> {
                 .candidates
                 .into_iter();
             for Candidate { host, standing, .. } in candidates.filter(|it| it.place.site == site) {
+                if let Some(failover) = host.failover().filter(|_| host.has_lists())
+                    && self.is_vacant(only)
+                {
+                    self.unlist(&host, failover, only);
+                    continue;
+                }
                 if only.is_some() {
                     in_one_list(&host)?;
                 }
@@ -247,6 +254,9 @@ impl<'a> Edit<'a> {
             let name = &host.hostname;
             for site in self.hosts.sites_of(name) {
                 let site = site.as_ref();
+                if self.is_vacant(site) {
+                    continue;
+                }
                 let others = self.hosts.with_hostname(name);
                 let others = others.filter(|other| other.id != host.id);
                 let after = self.hosts.select_among(others, site, None);
@@ -310,6 +320,15 @@ impl<'a> Edit<'a> {
         let names = members.iter().map(|(host, _)| &host.hostname);
         self.names.extend(names);
         (!members.is_empty()).then_some(members)
+    }
+
+    fn is_vacant(&self, site: Option<&Site>) -> bool {
+        site.is_some_and(|site| self.vacant.contains(site))
+    }
+
+    /// Takes a host that is in several lists out of the list of `site`.
+    fn unlist(&mut self, host: &Host, failover: &Failover, site: Option<&Site>) {
+        self.set_policy(host, placed(Some(host), failover.clone(), site, false));
     }
 
     /// Gives a host another failover.

@@ -1,13 +1,18 @@
 //! Holds: the last answers of names that stay, from format 13 on.
+//!
+//! From format 14 on, a hold also remembers the hosts that it has lost. Such a host gets the name again when it is
+//! restored, unless the name would move back to a better pool.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::policy::Site;
+use super::selection::{Candidate, Selection, Standing};
 use crate::digest::{Canon, Fingerprint, Sum};
 use crate::host::HostId;
+use crate::limits::{EMPTY_HOLDS_MAX, POLICY_NAME_HOSTS_MAX};
 use crate::projection::Projection;
-use crate::value::Hostname;
+use crate::value::{Hostname, Timestamp};
 
 /// The last answer for a list with [`Mode::Stay`](super::Mode::Stay). The pool of one of its hosts is preferred to all
 /// others.
@@ -19,6 +24,10 @@ pub struct Hold {
     pub site: Option<Site>,
     /// The hosts of the answer, by address. A host that gets another address keeps the name.
     pub hosts: Vec<HostId>,
+    /// Hosts of earlier answers that were deleted, or whose list no longer stays; the oldest first.
+    pub lost: Vec<HostId>,
+    /// The time of the last loss; 0 while no host is lost.
+    pub lost_at: Timestamp,
 }
 
 impl Hold {
@@ -29,13 +38,59 @@ impl Hold {
 
     pub(super) fn sum(&self) -> Sum {
         let mut canon = self.list();
-        canon.list(&self.hosts, |canon, id| canon.id(*id)).sum()
+        canon.list(&self.hosts, |canon, id| canon.id(*id));
+        if !self.lost.is_empty() {
+            canon.list(&self.lost, |canon, id| canon.id(*id));
+            canon.number(self.lost_at.as_millis());
+        }
+        canon.sum()
     }
 
     fn list(&self) -> Canon {
         let mut canon = Canon::new(b"hold");
         canon.text(self.name.as_str()).site(self.site.as_ref());
         canon
+    }
+
+    /// The hold after a change at `now` that may have taken hosts out of its list, or has restored some. `selection`
+    /// is the result of the change with this hold.
+    fn followed(&self, selection: &Selection, now: Timestamp) -> Self {
+        let stays = selection.stays(self.site.as_ref());
+        let listed = || {
+            let all = selection.candidates.iter();
+            all.filter(|it| stays && it.standing != Standing::OtherSite)
+        };
+        let is_listed = |id: &HostId| listed().any(|it| it.host.id == *id);
+        // A later `failover set --stay` is a new beginning.
+        let is_restored = |it: &Candidate| {
+            self.lost.contains(&it.host.id)
+                && matches!(it.standing, Standing::Answer | Standing::Standby)
+                && it.stay_since() <= Some(self.lost_at)
+        };
+        let mut next = self.clone();
+        next.lost.retain(|id| !is_listed(id));
+        for id in next.hosts.extract_if(.., |id| !is_listed(id)) {
+            next.lost.push(id);
+            next.lost_at = now;
+        }
+        let excess = next.lost.len().saturating_sub(POLICY_NAME_HOSTS_MAX);
+        next.lost.drain(..excess);
+        if listed().any(is_restored) {
+            let held = selection.answer();
+            let held = held.filter(|it| self.hosts.contains(&it.host.id));
+            let all = listed().filter(|it| is_restored(it)).chain(held);
+            let last = all.max_by_key(|it| it.preference());
+            next.hosts = Vec::from_iter(last.map(|it| it.host.id));
+        }
+        next
+    }
+}
+
+impl Selection {
+    /// Whether the list of `site` has a host with [`Mode::Stay`](super::Mode::Stay).
+    pub(super) fn stays(&self, site: Option<&Site>) -> bool {
+        let mut all = self.candidates.iter();
+        all.any(|it| it.place.site.as_ref() == site && it.stay_since().is_some())
     }
 }
 
@@ -48,22 +103,55 @@ impl Projection {
         // The list without a site comes first: the others fall back to it.
         for site in held.chain(self.sites_of(name)).collect::<BTreeSet<_>>() {
             let list = (name.clone(), site.clone());
-            if is_released {
-                changed.extend(self.failover_mut().set_hold(list.clone(), None));
+            let mut old = self.hold(name, site.as_ref()).cloned();
+            old = old.filter(|_| !is_released);
+            if let Some(old) = old.as_mut().filter(|_| self.has_lasting_holds()) {
+                let selection = self.select(name, site.as_ref());
+                *old = Arc::new(old.followed(&selection, self.last_stamp()));
             }
+            changed.extend(self.failover_mut().set_hold(list.clone(), old.clone()));
             let selection = self.select(name, site.as_ref());
-            let mut own = selection
-                .candidates
-                .iter()
-                .filter(|it| it.place.site == site);
-            let stays = own.any(|it| it.stay_since().is_some());
-            let hosts: Vec<_> = selection.answer().map(|it| it.host.id).collect();
-            if !(stays && hosts.is_empty()) {
-                let name = name.clone();
-                let hold = stays.then(|| Arc::new(Hold { name, site, hosts }));
-                changed.extend(self.failover_mut().set_hold(list, hold));
+            let stays = selection.stays(site.as_ref());
+            let answer = selection.answer().filter(|_| stays);
+            let hosts: Vec<_> = answer.map(|it| it.host.id).collect();
+            if stays && hosts.is_empty() {
+                continue;
             }
+            // A name that a verdict or a drain has moved on has left its lost hosts, too.
+            let has_stayed =
+                |old: &Hold| old.hosts.is_empty() || old.hosts.iter().any(|id| hosts.contains(id));
+            let old = old.filter(|old| !old.lost.is_empty() && has_stayed(old));
+            let (lost, lost_at) = old
+                .map(|it| (it.lost.clone(), it.lost_at))
+                .unwrap_or_default();
+            let hold = (stays || !lost.is_empty()).then(|| Hold {
+                name: name.clone(),
+                site,
+                hosts,
+                lost,
+                lost_at,
+            });
+            changed.extend(self.failover_mut().set_hold(list, hold.map(Arc::new)));
         }
         changed
+    }
+
+    /// Deletes the oldest holds without a present host beyond their limit. Returns the keys of their rows.
+    pub(crate) fn limit_holds(&mut self) -> Vec<Fingerprint> {
+        let mut empty = Vec::from_iter(self.holds().filter(|it| it.hosts.is_empty()).cloned());
+        crate::sort::by_key(&mut empty, |hold| hold.lost_at);
+        let oldest = empty.iter().rev().skip(EMPTY_HOLDS_MAX);
+        let lists = oldest.map(|hold| (hold.name.clone(), hold.site.clone()));
+        Vec::from_iter(lists.filter_map(|list| self.failover_mut().set_hold(list, None)))
+    }
+
+    /// The hold of one list.
+    pub(super) fn hold<'a>(
+        &'a self,
+        name: &'a Hostname,
+        site: Option<&Site>,
+    ) -> Option<&'a Arc<Hold>> {
+        let mut holds = self.failover().holds_of(name);
+        holds.find(|it| it.site.as_ref() == site)
     }
 }

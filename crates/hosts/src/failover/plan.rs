@@ -118,11 +118,18 @@ impl Projection {
             self.failover_mut()
                 .set_verdict(target.clone(), verdict.clone());
         }
-        if self.has_site_rules() {
+        for judgement in plan.judgements.iter().filter(|it| it.is_unobserved()) {
+            if self.has_lasting_holds() {
+                self.failover_mut()
+                    .set_verdict(judgement.target.clone(), None);
+            }
+        }
+        if self.has_site_rules() && !plan.names.is_empty() {
             for name in &plan.names {
                 let changed = self.update_holds(name, plan.released.contains(name));
                 rows.extend(changed.into_iter().map(RowKey::Hold));
             }
+            rows.extend(self.limit_holds().into_iter().map(RowKey::Hold));
         }
         rows
     }

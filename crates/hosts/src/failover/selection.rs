@@ -181,10 +181,7 @@ impl Projection {
         };
         let candidates = hosts.iter().map(|it| Candidate::new(it, site, &verdict_on));
         let mut candidates: Vec<_> = candidates.collect();
-        let holds = [site, None].map(|site| {
-            let mut holds = self.failover().holds_of(&hosts.first()?.hostname);
-            holds.find(|it| it.site.as_ref() == site).map(AsRef::as_ref)
-        });
+        let holds = [site, None].map(|site| Some(&**self.hold(&hosts.first()?.hostname, site)?));
         answer_best(&mut candidates, holds, &|_| true);
         let mut used = candidates
             .iter()
@@ -318,7 +315,7 @@ fn why(candidates: &[Candidate]) -> Why {
 /// The order of choice; the lowest is the answer. Fields are compared from first to last.
 #[derive(Copy, Clone, PartialEq, Eq, PartialOrd, Ord, Default)]
 #[expect(clippy::struct_excessive_bools, reason = "the keys of one order")]
-struct Rank {
+pub(super) struct Rank {
     is_down: bool,
     is_unheld_by_site: bool,
     /// Later falls come first.
@@ -402,7 +399,7 @@ impl Candidate {
     }
 
     /// The rank that the operator has given it: without verdicts, holds and times.
-    fn preference(&self) -> Rank {
+    pub(super) fn preference(&self) -> Rank {
         Rank {
             without_site: self.place.site.is_none(),
             without_priority: self.place.priority.is_none(),

@@ -36,7 +36,7 @@ type List = (Hostname, Option<Site>);
 /// A target with its verdict and its hosts.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct TargetState {
-    /// The timing with the shortest interval among its hosts.
+    /// The shortest times among its hosts.
     pub timing: Timing,
     /// `None` if it has never been down.
     pub verdict: Option<Arc<Verdict>>,
@@ -176,6 +176,12 @@ impl Projection {
         level.is_some_and(|level| level.format >= FormatLevel::SITES)
     }
 
+    /// Whether holds remember lost hosts, and a target without observers loses its verdict.
+    pub(crate) fn has_lasting_holds(&self) -> bool {
+        let level = self.position().level;
+        level.is_some_and(|level| level.format >= FormatLevel::LASTING_HOLDS)
+    }
+
     /// All holds, by name and site.
     pub fn holds(&self) -> impl Iterator<Item = &Arc<Hold>> {
         self.failover().holds.values()
@@ -199,7 +205,7 @@ impl Projection {
                     verdict: self.verdict(target).cloned(),
                     hosts: Vec::new(),
                 });
-            state.timing = state.timing.min(check.timing);
+            state.timing = state.timing.shared_with(check.timing);
             state.verdict = own.unwrap_or(state.verdict.take());
             state.hosts.push(Arc::clone(host));
         }

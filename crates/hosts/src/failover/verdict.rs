@@ -5,6 +5,7 @@ use std::net::IpAddr;
 use std::time::Duration;
 
 use super::check::Probe;
+use super::http_options::HttpOptions;
 use super::policy::{Place, Site};
 use crate::digest::{Canon, Fingerprint, Sum};
 use crate::host::Host;
@@ -39,10 +40,12 @@ pub enum Fault {
     Closed,
     /// The TLS handshake failed.
     Tls,
-    /// The HTTP status is not from 200 to 399.
+    /// The HTTP status is not one of those that pass.
     Status,
     /// The answer is not HTTP.
     NotHttp,
+    /// The body lacks the text of the check.
+    Content,
     /// Another cause, or one of a later version.
     Other,
 }
@@ -110,11 +113,12 @@ impl Host {
     /// The target of one of its places.
     pub fn target_at(&self, place: &Place) -> Option<Target> {
         let probe = &self.check()?.probe;
+        let host = probe.options().and_then(HttpOptions::host);
         Some(Target {
             address: self.address()?,
             probe: probe.clone(),
             site: place.site.clone(),
-            hostname: probe.path().map(|_| self.hostname.clone()),
+            hostname: probe.path().map(|_| host.unwrap_or(&self.hostname).clone()),
         })
     }
 }
@@ -149,7 +153,7 @@ impl Target {
 
 impl Fault {
     /// All faults.
-    pub const ALL: [Self; 8] = [
+    pub const ALL: [Self; 9] = [
         Self::Refused,
         Self::Timeout,
         Self::Unreachable,
@@ -157,6 +161,7 @@ impl Fault {
         Self::Tls,
         Self::Status,
         Self::NotHttp,
+        Self::Content,
         Self::Other,
     ];
 
@@ -170,6 +175,7 @@ impl Fault {
             Self::Tls => "tls",
             Self::Status => "status",
             Self::NotHttp => "not_http",
+            Self::Content => "content",
             Self::Other => "other",
         }
     }
@@ -221,6 +227,12 @@ impl Judgement {
     /// Whether the target is up.
     pub const fn is_up(&self) -> bool {
         self.fault.is_none()
+    }
+
+    /// Whether it ends a verdict because no member probes the target.
+    pub fn is_unobserved(&self) -> bool {
+        let mut opinions = self.observations.iter().map(|it| it.opinion);
+        self.is_up() && opinions.all(|it| it == Opinion::NotAllowed)
     }
 
     /// Whether it differs from the present verdict on its target.

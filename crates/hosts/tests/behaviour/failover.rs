@@ -7,7 +7,9 @@ mod files;
 mod holds;
 mod limits;
 mod lists;
+mod lost_hosts;
 mod model;
+mod options;
 mod past;
 mod verdicts;
 
@@ -168,12 +170,14 @@ impl World {
 
     /// Runs `command` as the change that raises the level to format 13.
     fn cross(&mut self, command: &Command) {
+        self.raise(13, command);
+    }
+
+    fn raise(&mut self, format: u32, command: &Command) {
         let Ok(Decision::Commit(mut change)) = self.decide_as("admin:root", command) else {
             panic!("not a change");
         };
-        change
-            .events
-            .push(hosts::Event::FormatRaised { format: 13 });
+        change.events.push(hosts::Event::FormatRaised { format });
         self.apply(&change).unwrap();
     }
 

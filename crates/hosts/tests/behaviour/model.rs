@@ -86,6 +86,7 @@ impl Model {
             | Command::Failover(_)
             | Command::Record(_)
             | Command::UpdateNames(_)
+            | Command::FailoverWithout { .. }
             | Command::Rejoin(_)
             | Command::Judge(_) => unreachable!("they have a model of their own"),
         }

@@ -3,9 +3,10 @@
 use super::{StatusCollector, silent_status};
 use crate::problems::{SITES_MAX, missing_site};
 use hosts::Projection;
+use hosts::failover::Site;
 use proto::cluster::{Machine, NodeStatus};
 use proto::convert::machine_to_wire;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 impl StatusCollector {
     /// The states of all members at the last poll. It causes no call.
@@ -50,6 +51,15 @@ pub fn hosts_by_site(hosts: &Projection) -> BTreeMap<String, usize> {
         *counts.entry(site.to_string()).or_default() += 1;
     }
     counts
+}
+
+/// The sites of hosts that none of the `members` is known to have.
+pub fn vacant_sites(hosts: &Projection, members: &[NodeStatus]) -> Vec<Site> {
+    let places = hosts.policy_hosts().flat_map(|host| host.places());
+    let sites = BTreeSet::from_iter(places.filter_map(|it| it.site));
+    let rows = to_wire(hosts, members);
+    let is_vacant = |site: &Site| missing_site(site.as_str(), 0, members, &rows).is_some();
+    sites.into_iter().filter(is_vacant).collect()
 }
 
 /// All rows. Those of other nodes than `members` are vacant.

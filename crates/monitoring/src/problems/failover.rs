@@ -141,7 +141,9 @@ pub(super) fn end(case: &Case<'_>) -> Option<String> {
         return Some(stored.trim_end_matches(DECIDED_ALONE).to_owned());
     };
     if outages.unobserved.iter().any(|it| it.label == subject) {
-        return Some(format!("{subject} is no longer checked: no node has that site."));
+        return Some(format!(
+            "{subject} is no longer checked: no node has that site."
+        ));
     }
     if case.open.kind != AlarmKind::AddressDown.as_str() {
         let is_down = outages.down.iter().any(|it| it.label == subject);

@@ -28,6 +28,12 @@ use tokio::time::Instant;
 use tonic::Response;
 use tonic::metadata::MetadataMap;
 
+/// Finds warnings in the hosts before and after a change.
+pub(super) type Find = fn(&Projection, &Projection) -> Vec<String>;
+
+/// For a change that may bring back the first failover name.
+pub(super) const RESTORING: Option<Find> = Some(failover::warnings);
+
 /// The warnings about the effect of an import.
 #[derive(Debug, Default)]
 pub(super) struct ImportWarnings {
@@ -138,14 +144,28 @@ impl HostsApi {
         message: T,
         revision: Revision,
     ) -> Response<T> {
+        let find = seen.has_policies().then_some(failover::warnings as Find);
+        self.respond_warned(call, seen, message, revision, find)
+            .await
+    }
+
+    /// As [`HostsApi::respond_changed`], with the warnings of `find`. Only a call with one waits for its change.
+    pub(super) async fn respond_warned<T>(
+        &self,
+        call: &Call,
+        seen: Arc<Projection>,
+        message: T,
+        revision: Revision,
+        find: Option<Find>,
+    ) -> Response<T> {
         let mut response = self.respond_at(message, revision);
-        if seen.has_policies()
+        if let Some(find) = find
             && call.token.is_none()
             && let Some(after) = self.hosts_after(call, revision, call.deadline()).await
             && !after.same_failover(&seen)
         {
             let before = self.hosts_before(call, revision, seen, &after).await;
-            add_warnings(response.metadata_mut(), failover::warnings(&before, &after));
+            add_warnings(response.metadata_mut(), find(&before, &after));
         }
         response
     }

@@ -1,16 +1,19 @@
 //! The service for failover names: changes of their hosts, their state, and the answer of each node for a name.
 
-use super::address_warnings::{UNKNOWN_SITE, warning};
+use super::address_warnings::{Find, UNKNOWN_SITE, warning};
 use super::auth::Permission::{Read, Write};
 use super::call::{Call, CallResult, parsed, unexpected_outcome};
 use super::grpc_status;
 use super::hosts::HostsApi;
 use crate::probes::Observers;
-use hosts::failover::{FailoverCommand, FailoverRejection, Mode, SetFailover, Site};
-use hosts::{Command, EditCounts, Hostname, Outcome, Projection};
+use hosts::failover::{
+    FailoverCommand, FailoverRejection, Mode, SetFailover, Site, address_warnings,
+};
+use hosts::{Command, EditCounts, FormatLevel, Hostname, Outcome, Projection};
 use leases::{Row, Source, Unused};
 use monitoring::Handles;
-use monitoring::cluster_status::StatusCollector;
+use monitoring::cluster_status::machines::vacant_sites;
+use monitoring::cluster_status::{StatusCollector, usable_format};
 use proto::cluster::NodeStatus;
 use proto::convert::{Consistency, InvalidMessage, hostname, names_to_wire, optional_hostname};
 use proto::failover::failover_service_server::FailoverService;
@@ -19,7 +22,6 @@ use proto::failover::{
     ExplainResponse, NodeAnswer, ResumeAddressRequest, ReturnFailoverRequest, SetFailoverRequest,
     ShowFailoverRequest, ShowFailoverResponse,
 };
-use proto::metadata::WARNING;
 use proto::v1::Warning;
 use std::sync::Arc;
 use tonic::{Code, Request, Status};
@@ -155,7 +157,7 @@ impl FailoverApi {
         if let FailoverCommand::Set(set) = &command {
             self.check_site(set, &seen).await?;
         }
-        let order = Command::Failover(command.clone());
+        let order = self.order(command.clone(), &seen);
         let answer = self.hosts.write(&call, order).await?;
         let Outcome::Edited(EditCounts {
             created,
@@ -176,6 +178,10 @@ impl FailoverApi {
             let sites = set.site().into_iter().cloned().collect();
             warnings.extend(self.hosts.site_warnings(hosts, sites).await);
         }
+        if let (FailoverCommand::Set(set), Some(hosts)) = (&command, &after) {
+            let shared = hosts::failover::shared_waits(hosts, set.name());
+            warnings.extend(shared.iter().map(|it| warning("SHARED_TARGET", it)));
+        }
         // The change has succeeded. A node that is behind must not show the state before it.
         let names = after.map(|hosts| names_to_wire(&hosts, &names_of(&command, &hosts)));
         let message = ChangeFailoverResponse {
@@ -186,14 +192,29 @@ impl FailoverApi {
             names: names.unwrap_or_default(),
             warnings,
         };
-        let mut response = self
+        // The caller has asked for a resume, and for each move.
+        let is_resume = matches!(command, FailoverCommand::Resume { .. });
+        let find = (seen.has_policies() && !is_resume).then_some(address_warnings as Find);
+        let response = self
             .hosts
-            .respond_changed(&call, seen, message, answer.revision)
-            .await;
-        if matches!(command, FailoverCommand::Resume { .. }) {
-            response.metadata_mut().remove(WARNING);
+            .respond_warned(&call, seen, message, answer.revision, find);
+        Ok(response.await)
+    }
+
+    /// The command for the leader, which does not know the sites of the nodes.
+    fn order(&self, command: FailoverCommand, hosts: &Projection) -> Command {
+        let nodes = self.cluster.polled();
+        let level = hosts.position().level.map_or(0, |it| it.format);
+        let sites = vacant_sites(hosts, &nodes);
+        let is_read = level.max(usable_format(&nodes)) >= FormatLevel::LASTING_HOLDS;
+        match command {
+            FailoverCommand::Drain { .. } | FailoverCommand::Delete { .. }
+                if is_read && !sites.is_empty() =>
+            {
+                Command::FailoverWithout { command, sites }
+            }
+            _ => Command::Failover(command),
         }
-        Ok(response)
     }
 
     /// Rejects an autonomous list, or one that shares an address, for a site that no node has. Earlier versions took other

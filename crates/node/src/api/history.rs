@@ -141,7 +141,13 @@ impl HistoryService for HistoryApi {
         };
         let message = UndoChangeResponse::of(counts, &[]);
         Ok(api
-            .respond_changed(&call, seen, message, answer.revision)
+            .respond_warned(
+                &call,
+                seen,
+                message,
+                answer.revision,
+                super::address_warnings::RESTORING,
+            )
             .await)
     }
 }

@@ -7,6 +7,7 @@
 //! A linearizable read shows both that a majority works and that this node has its changes. Without an autonomous name, the
 //! task has no timer. Own verdicts are in the file `ALONE` before they are served, so a restart answers as before.
 
+use super::files::{DISK_TIME, Files, read};
 use super::observers::Observers;
 use super::opinions::BOOT_TIME;
 use super::report::Report;
@@ -24,17 +25,16 @@ use hosts::failover::{
 };
 use hosts::{Command, Projection, RequestId};
 use raft_store::blocking::run_blocking;
-use raft_store::disk::{Disk, Work, read_to_end, replace};
+use raft_store::disk::Disk;
 use raft_store::log::Log;
 use raft_store::record::{decode_own_verdicts, encode_own_verdicts};
 use std::collections::BTreeMap;
 use std::error::Error;
-use std::path::{Path, PathBuf};
 use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 use std::{io, mem};
-use tokio::sync::{Mutex, watch};
+use tokio::sync::watch;
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 use tokio_util::sync::CancellationToken;
 
@@ -50,11 +50,7 @@ pub(crate) struct Alone {
     pub(crate) has_dns_port: bool,
     /// The time between two reads, and for each.
     pub(crate) interval: Duration,
-    pub(crate) disk: Arc<dyn Disk>,
-    pub(crate) directory: PathBuf,
-    pub(crate) work: Work,
-    /// Held by the write in progress, which may outlast its caller.
-    pub(crate) writing: Arc<Mutex<()>>,
+    pub(crate) files: Files,
 }
 
 /// The own verdicts that the node had when it ended. A file that cannot be read counts as none.
@@ -70,13 +66,6 @@ pub(crate) fn read_own(config: &Config, disk: &dyn Disk) -> Own {
     });
     own.filter(|own| !config.is_witness && own.node == config.id && own.site == config.site)
         .map(Arc::new)
-}
-
-fn read(disk: &dyn Disk, path: &Path) -> io::Result<Option<Vec<u8>>> {
-    let bytes = disk
-        .len(path)?
-        .map(|_| read_to_end(disk, path, FILE_BYTES_MAX));
-    bytes.transpose()
 }
 
 impl Alone {
@@ -103,7 +92,7 @@ impl Alone {
             let own = match restored {
                 Some(own) => own,
                 None => {
-                    self.store(ALONE, None).await;
+                    self.files.store(ALONE, None).await;
                     self.until_alone(&mut targets).await?
                 }
             };
@@ -236,7 +225,8 @@ impl Alone {
     }
 
     async fn serve(&self, own: OwnVerdicts) -> Arc<OwnVerdicts> {
-        self.store(ALONE, Some(encode_own_verdicts(&own).into()))
+        self.files
+            .store(ALONE, Some(encode_own_verdicts(&own).into()))
             .await;
         let own = Arc::new(own);
         self.own.send_replace(Some(Arc::clone(&own)));
@@ -262,8 +252,11 @@ impl Alone {
             return;
         }
         let site = format!("{}\n", Site::text_of(self.site.as_ref())).into_bytes();
-        let (disk, path) = (Arc::clone(&self.disk), self.directory.join(SITE));
-        match run_blocking(self.work, move || read(&*disk, &path)).await {
+        let (disk, path) = (
+            Arc::clone(&self.files.disk),
+            self.files.directory.join(SITE),
+        );
+        match run_blocking(self.files.work, move || read(&*disk, &path)).await {
             Ok(Ok(Some(stored))) if stored == site => return,
             Ok(Ok(None)) => {}
             // A file that cannot be read may have any site.
@@ -275,29 +268,7 @@ impl Alone {
                 sleep(SITE_RETRY).await;
             },
         }
-        self.store(SITE, Some(site)).await;
-    }
-
-    /// Replaces or deletes a file. A disk that fails or hangs must not keep a name on a dead address.
-    async fn store(&self, name: &str, bytes: Option<Vec<u8>>) {
-        let (disk, path) = (Arc::clone(&self.disk), self.directory.join(name));
-        let stored = async {
-            let writing = Arc::clone(&self.writing).lock_owned().await;
-            let write = move || {
-                let _writing = writing;
-                match bytes {
-                    Some(bytes) => replace(&*disk, &path, &bytes).map(drop),
-                    None => disk.len(&path)?.map_or(Ok(()), |_| disk.remove(&path)),
-                }
-            };
-            run_blocking(self.work, write).await?
-        };
-        if let Err(cause) = timeout(DISK_TIME, stored)
-            .await
-            .unwrap_or_else(|late| Err(late.into()))
-        {
-            tracing::warn!(file = name, %cause, "cannot write a file in the data directory: a restart would find its old content");
-        }
+        self.files.store(SITE, Some(site)).await;
     }
 }
 
@@ -325,14 +296,8 @@ fn is_autonomous(state: &TargetState) -> bool {
 /// The reads in a row that begin or end the time alone. An election or a takeover of the third vote fails at most three.
 const READS: u32 = 5;
 
-/// How long a move waits for the disk.
-const DISK_TIME: Duration = Duration::from_secs(1);
-
 /// The pause after a failure to announce a site, as in a cluster with a member of an earlier version.
 const SITE_RETRY: Duration = Duration::from_mins(10);
-
-/// The verdicts of 100 targets with the longest texts need less.
-const FILE_BYTES_MAX: usize = 256 << 10;
 
 /// The beginning of the request ids.
 const KIND: &str = "rejoin";

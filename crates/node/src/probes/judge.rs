@@ -6,7 +6,7 @@
 use super::observers::{Observers, Reports};
 use super::opinions::at;
 use super::report::Report;
-use super::rule::{Member, Rule};
+use super::rule::{Member, Rule, unobserved};
 use super::targets::Targets;
 use crate::own_changes::{OwnChanges, while_leading};
 use cluster::members::Members;
@@ -73,6 +73,7 @@ impl Judge {
             } else if led_term(&self.observers.members.raft).is_some() {
                 let contact = *contact.insert(Contact::renewed(contact, now));
                 let mut nodes = self.observers.members.nodes();
+                let count = nodes.len();
                 nodes.retain(|id, _| self.takes_part(*id, contact));
                 feeds.keep(nodes.keys().copied().collect(), &self.observers);
                 let members = nodes.iter().map(|(id, node)| Member {
@@ -80,7 +81,10 @@ impl Judge {
                     report: feeds.newest(*id),
                 });
                 let members: Vec<_> = members.collect();
-                let due = rule.due(&targets.state.projection, &targets.all, &members, now);
+                let mut due = rule.due(&targets.state.projection, &targets.all, &members, now);
+                if members.len() == count {
+                    due.extend(unobserved(&targets.all, &members));
+                }
                 if !due.is_empty() {
                     let applied = Revision::new(targets.state.index().unwrap_or(0));
                     let before = std::mem::replace(&mut failure, self.submit(due, applied).await);

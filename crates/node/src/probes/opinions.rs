@@ -2,9 +2,11 @@
 //!
 //! A result that differs from the opinion is repeated a quarter interval after its start; two equal results change the
 //! opinion. Probes with the same interval start together, and their opinions are reported together, so a common outage
-//! gives one change in the log. All times are monotonic.
+//! gives one change in the log. With `--down-after`, probes must also have failed for that time. All times are monotonic.
 
+use super::failing::Failing;
 use super::probe::{Permitted, Prober};
+use super::reached::{Reached, is_in_history};
 use super::report::Report;
 use super::targets::Targets;
 use cluster::tasks::PartResult;
@@ -29,6 +31,7 @@ pub(crate) struct Observer {
     pub(crate) logged: u64,
     /// The targets that the node had found down before its start, while it decided alone. They are not booting.
     pub(crate) found_down: Vec<Target>,
+    pub(crate) reached: Reached,
     /// Gets the targets whose probes fail.
     pub(crate) failing: watch::Sender<Vec<Target>>,
     /// Has the site of this node from the beginning.
@@ -43,15 +46,21 @@ struct Observed<'a> {
     started: Instant,
     /// The first applied membership with this node. A node that joins has an empty log at its start.
     admitted: Option<u64>,
+    /// The targets with the verdict "down".
+    down: Vec<Target>,
     targets: BTreeMap<Target, Watched>,
-    changes: SelectAll<Abortable<BoxStream<'a, (Target, Opinion, u16)>>>,
+    changes: SelectAll<Abortable<BoxStream<'a, (Target, Seen)>>>,
 }
+
+/// What the probes of a target show: the opinion, the status code behind it, and failures that do not count yet.
+type Seen = (Option<Opinion>, u16, Option<Failing>);
 
 struct Watched {
     timing: Timing,
     opinion: Option<Opinion>,
-    /// The status code behind the opinion; 0 for another fault.
+    /// The status code behind the opinion, or 0.
     status: u16,
+    failing: Option<Failing>,
     /// Whether the target existed when the node started.
     is_old: bool,
     /// Ends its probes.
@@ -67,6 +76,8 @@ struct Series<'a> {
     next: Instant,
     opinion: Option<Opinion>,
     status: u16,
+    /// The failures since the last success, while the opinion does not have them.
+    failing: Option<Failing>,
 }
 
 impl Observer {
@@ -85,6 +96,7 @@ impl Observer {
             observer: self,
             started: Instant::now(),
             admitted: None,
+            down: Vec::new(),
             targets: BTreeMap::new(),
             changes: SelectAll::new(),
         };
@@ -99,8 +111,8 @@ impl Observer {
             tokio::select! {
                 biased;
                 () = targets.changed() => observed.follow(&targets),
-                Some((target, opinion, status)) = observed.changes.next() => {
-                    observed.note(&target, opinion, status);
+                Some((target, seen)) = observed.changes.next() => {
+                    observed.note(&target, seen);
                     gathered.get_or_insert(Instant::now() + GATHER_TIME);
                 }
                 () = at(gathered.or(booted)) => gathered = None,
@@ -119,6 +131,17 @@ impl Observed<'_> {
         }
         let start = self.admitted.map_or(u64::MAX, |index| index.max(*logged));
         let report = Arc::clone(&self.observer.report.borrow());
+        let down = all.iter().filter(|(_, state)| !state.is_up());
+        self.down = down.map(|(target, _)| target.clone()).collect();
+        let is_early = self.started.elapsed() < BOOT_TIME;
+        if let Some(node) = members.membership().get_node(own).filter(|_| is_early) {
+            let reached = &self.observer.reached;
+            for target in &self.down {
+                if !reached.has(target) && is_in_history(&state.projection, target, &node.name) {
+                    reached.add(target, all.keys());
+                }
+            }
+        }
         let mut before = std::mem::take(&mut self.targets);
         for (target, TargetState { timing, hosts, .. }) in all {
             let watched = match before.remove(target) {
@@ -153,13 +176,11 @@ impl Observed<'_> {
                     next: Instant::now(),
                     opinion,
                     status: 0,
+                    failing: None,
                 };
                 let changes = stream::unfold(series, |mut series| async move {
-                    let opinion = series.changed().await;
-                    Some((
-                        (series.permitted.target.clone(), opinion, series.status),
-                        series,
-                    ))
+                    let seen = series.changed().await;
+                    Some(((series.permitted.target.clone(), seen), series))
                 });
                 self.changes
                     .push(Abortable::new(changes.boxed(), registration));
@@ -173,15 +194,19 @@ impl Observed<'_> {
             timing,
             opinion,
             status: 0,
+            failing: None,
             is_old,
             abort,
         }
     }
 
-    fn note(&mut self, target: &Target, opinion: Opinion, status: u16) {
+    fn note(&mut self, target: &Target, (opinion, status, failing): Seen) {
         tracing::debug!(%target, ?opinion, "opinion changed");
+        if opinion == Some(Opinion::Up) {
+            self.observer.reached.add(target, self.targets.keys());
+        }
         if let Some(watched) = self.targets.get_mut(target) {
-            (watched.opinion, watched.status) = (Some(opinion), status);
+            (watched.opinion, watched.status, watched.failing) = (opinion, status, failing);
         }
     }
 
@@ -195,11 +220,21 @@ impl Observed<'_> {
         let mut report = Report::of_site(before.site.clone());
         let is_early = self.started.elapsed() < BOOT_TIME;
         for (target, watched) in &self.targets {
+            let has_reached = || self.observer.reached.has(target);
+            // A target that is down already needs no time to boot.
+            let may_boot =
+                || is_early && watched.is_old && !(self.down.contains(target) && has_reached());
+            let failing = watched.failing.map(|failing| (target.clone(), failing));
+            report.failing.extend(failing);
             match watched.opinion {
-                Some(Opinion::NeverUp(_)) if is_early && watched.is_old => {
+                Some(Opinion::NeverUp(_)) if may_boot() => {
                     report.booting.insert(target.clone());
                 }
                 Some(opinion) => {
+                    let opinion = match opinion {
+                        Opinion::NeverUp(fault) if has_reached() => Opinion::Down(fault),
+                        opinion => opinion,
+                    };
                     report.opinions.insert(target.clone(), opinion);
                     let status =
                         (watched.status > 0).then(|| (target.clone(), watched.status.into()));
@@ -228,36 +263,41 @@ impl Drop for Watched {
 
 impl Series<'_> {
     /// Probes until the opinion or its reason changes.
-    async fn changed(&mut self) -> Opinion {
+    async fn changed(&mut self) -> Seen {
+        let before = (self.opinion, self.status, self.failing);
         loop {
             sleep_until(self.next).await;
             let start = Instant::now();
             let result = self.confirmed(start).await;
             self.next = self.round_after(start);
+            self.failing = self
+                .failing
+                .filter(|it| it.is_early() && self.passes() != Some(false));
+            let result = result.filter(|_| self.failing.is_none());
             let opinion = result.map(|result| match (result, self.opinion) {
                 (Ok(()), _) => Opinion::Up,
                 (Err(fault), Some(Opinion::Up | Opinion::Down(_))) => Opinion::Down(fault),
                 (Err(fault), _) => Opinion::NeverUp(fault),
             });
-            let has_status = result == Some(Err(Fault::Status));
-            let status = if has_status {
-                self.permitted.status()
-            } else {
-                0
-            };
-            if let Some(opinion) =
-                opinion.filter(|it| (self.opinion, self.status) != (Some(*it), status))
-            {
-                (self.opinion, self.status) = (Some(opinion), status);
-                return opinion;
+            if opinion.is_some() {
+                (self.opinion, self.status) = (opinion, self.permitted.status());
+            }
+            if (self.opinion, self.status, self.failing) != before {
+                return (self.opinion, self.status, self.failing);
             }
         }
     }
 
+    /// Whether the opinion is that probes pass.
+    fn passes(&self) -> Option<bool> {
+        self.opinion.map(|opinion| opinion == Opinion::Up)
+    }
+
     /// The result of a probe that agrees with the opinion, or of two that agree with each other.
-    async fn confirmed(&self, start: Instant) -> Option<Result<(), Fault>> {
+    async fn confirmed(&mut self, start: Instant) -> Option<Result<(), Fault>> {
+        let was_failing = self.failing.is_some();
         let first = self.probe().await?;
-        if self.opinion.map(|opinion| opinion == Opinion::Up) == Some(first.is_ok()) {
+        if self.passes() == Some(first.is_ok()) || (was_failing && first.is_err()) {
             return Some(first);
         }
         let repeat = Instant::now().max(start + self.timing.interval() / 4);
@@ -270,13 +310,20 @@ impl Series<'_> {
     }
 
     /// `None`: the node was paused meanwhile, so a timeout says nothing about the target.
-    async fn probe(&self) -> Option<Result<(), Fault>> {
+    async fn probe(&mut self) -> Option<Result<(), Fault>> {
+        let since = self.failing.take().map_or_else(Instant::now, |it| it.since);
         let deadline = Instant::now() + self.timing.timeout();
         let result = self.permitted.probe(self.timing.timeout()).await;
         if self.is_late(deadline) {
             return None;
         }
         self.counts.probed(result);
+        self.failing = result.err().map(|fault| Failing {
+            since,
+            fault,
+            status: self.permitted.status().into(),
+            down_after_ms: self.timing.down_after_ms(),
+        });
         Some(result)
     }
 

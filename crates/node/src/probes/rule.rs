@@ -131,6 +131,29 @@ impl Rule {
     }
 }
 
+/// Ends the verdicts "down" on the targets that no member probes: nobody could find them up again. `members` are all
+/// members, since one that is silent may be an observer.
+pub(super) fn unobserved(
+    targets: &BTreeMap<Target, TargetState>,
+    members: &[Member<'_>],
+) -> Vec<Judgement> {
+    let is_unobserved = |target: &Target| {
+        let abstains = |report: &Report| {
+            !report.observes(target) || report.opinions.get(target) == Some(&Opinion::NotAllowed)
+        };
+        members.iter().all(|it| it.report.is_some_and(abstains))
+    };
+    let ended = targets
+        .iter()
+        .filter(|(target, state)| !state.is_up() && is_unobserved(target));
+    let judgements = ended.map(|(target, _)| Judgement {
+        target: target.clone(),
+        fault: None,
+        observations: observations(target, members),
+    });
+    judgements.collect()
+}
+
 /// Counts the opinions on `target`. An observer without an opinion counts against both results: it may yet say either.
 fn majority(target: &Target, members: &[Member<'_>]) -> Option<Majority> {
     let (mut up, mut undecided, mut booting) = (0, 0, 0);

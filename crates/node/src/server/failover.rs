@@ -3,9 +3,10 @@
 
 use super::core::Core;
 use crate::config::Config;
-use crate::probes::{Alone, Judge, Observer, Observers, Prober, Report};
+use crate::probes::{Alone, Files, Judge, Observer, Observers, Prober, Reached, Report};
 use crate::seams::Seams;
 use cluster::tasks::Tasks;
+use futures::future::join;
 use hosts::failover::{Own, Target};
 use monitoring::http::Sources;
 use std::sync::Arc;
@@ -15,6 +16,8 @@ use tokio::sync::watch;
 /// The parts before they run.
 pub(super) struct Checks {
     observer: Observer,
+    /// Writes the targets that the observer has reached.
+    files: Files,
     judge: Judge,
     /// `None` on a witness, which answers no names.
     alone: Option<Alone>,
@@ -37,7 +40,14 @@ impl Checks {
             .iter()
             .flat_map(|own| &own.verdicts)
             .filter(|it| !it.is_up());
+        let files = || Files {
+            disk: Arc::clone(&seams.store.disk),
+            directory: config.data_dir.clone(),
+            work: core.handles.work,
+            writing: Arc::default(),
+        };
         Self {
+            files: files(),
             alone: (!config.is_witness).then(|| Alone {
                 own,
                 observers: observers.clone(),
@@ -47,10 +57,7 @@ impl Checks {
                 site: config.site.clone(),
                 has_dns_port: config.dns.is_some(),
                 interval: Duration::from_secs(1).max(config.raft.election_max),
-                disk: Arc::clone(&seams.store.disk),
-                directory: config.data_dir.clone(),
-                work: core.handles.work,
-                writing: Arc::default(),
+                files: files(),
             }),
             observer: Observer {
                 own: config.id,
@@ -58,6 +65,7 @@ impl Checks {
                 applied: core.handles.applied.clone(),
                 logged: core.log.state().last.map_or(0, |last| last.index),
                 found_down: down.map(|it| it.target.clone()).collect(),
+                reached: Reached::read(config, &*seams.store.disk),
                 failing,
                 report,
                 counts: Arc::clone(&sources.checks),
@@ -78,7 +86,10 @@ impl Checks {
     }
 
     pub(super) fn spawn(self, tasks: &mut Tasks) {
-        tasks.spawn("probes", |stop| self.observer.run(stop));
+        let kept = self.observer.reached.keep(self.files);
+        tasks.spawn("probes", |stop| async {
+            join(self.observer.run(stop), kept).await.0
+        });
         tasks.spawn("judge", |stop| self.judge.run(stop));
         if let Some(alone) = self.alone {
             tasks.spawn("alone", |stop| alone.run(stop));

@@ -18,8 +18,8 @@ use super::trust::{TrustCommandShape, setting_format};
 use super::update::NameUpdateShape;
 use super::wire::{DecodeError, FieldError, encoded, message, versioned};
 use super::{
-    EXACT, FAILOVER, FIRST, LINES, LOGINS, RECORDS, RECOVERY, SETTINGS, SITES, SNAPSHOTS, TRUST,
-    WITHDRAWN,
+    CHECK_OPTIONS, EXACT, FAILOVER, FIRST, LINES, LOGINS, RECORDS, RECOVERY, SETTINGS, SITES,
+    SNAPSHOTS, TRUST, WITHDRAWN,
 };
 use crate::limits::COMMAND_BYTES_MAX;
 
@@ -29,6 +29,15 @@ pub fn command_format(command: &Command) -> u32 {
         _ if has_new_update(command) => hosts::FormatLevel::UPDATES,
         Command::AddExpiring { .. } | Command::Expire | Command::Undo { .. } => RECORDS,
         Command::Rejoin(_) => SITES,
+        Command::FailoverWithout { .. } => hosts::FormatLevel::LASTING_HOLDS,
+        Command::Failover(FailoverCommand::Set(set)) if set.has_options() => CHECK_OPTIONS,
+        Command::ImportHosts { rows, .. }
+            if rows
+                .iter()
+                .any(|row| host_format(&row.host) == CHECK_OPTIONS) =>
+        {
+            CHECK_OPTIONS
+        }
         Command::Failover(FailoverCommand::Set(set)) if set.needs_site_rules() => SITES,
         Command::Failover(_) | Command::Judge(_) => FAILOVER,
         Command::IfUnchanged { import, .. } => command_format(import).max(RECORDS),
@@ -167,6 +176,10 @@ oneof! {
         20 Trust(_) as "trust": message(TrustCommandShape),
         21 Failover(_) as "failover": message(FailoverCommandShape),
         23 Rejoin(_) as "rejoin": message(RejoinShape),
+        24 FailoverWithout as "failover_without": FailoverWithoutShape {
+            1 command: message(FailoverCommandShape),
+            2 sites: repeated string,
+        },
         60 Record(_) as "record": message(RecordCommandShape),
         70 UpdateNames(_) as "update_names": message(NameUpdateShape),
         95 AddExpiring as "": ExpiringShape {

@@ -1,7 +1,6 @@
 //! The reports of `failover show`: a list of names, or the verdicts on one.
 
-use super::{Answer, Candidate, Name, cell, opinions, policy, some};
-use crate::failure::Failure;
+use super::{Answer, Candidate, CheckOptions, Name, cell, opinions, policy, some};
 use crate::table::{Table, header, record};
 use crate::{Page, Report};
 use hosts::counted;
@@ -51,7 +50,7 @@ impl From<pb::ShowFailoverResponse> for Names {
 }
 
 impl Names {
-    /// The pause between two calls of [`Self::check_warnings`].
+    /// The pause between two calls of [`Effect::add_probes`](super::Effect::add_probes).
     pub const PAUSE: Duration = Duration::from_millis(100);
 
     /// A sentence for each address that has a check and that no node probes, so that its verdict never changes.
@@ -79,29 +78,54 @@ impl Names {
         sentences
     }
 
-    /// The warnings about the check of `set`, from the answer to `failover show`. `waited` is the time since the change, if
-    /// the command waits for the first probes; the result is `None` while these are missing.
-    pub fn check_warnings(
-        shown: Result<Self, Failure>,
+    /// The warnings about the check of `set`. With the time `waited`, the result is `None` while first probes or their
+    /// verdicts are missing.
+    pub(super) fn check_warnings(
+        &self,
         set: &SetFailover,
         waited: Option<Duration>,
     ) -> Option<Vec<String>> {
-        let names = match shown {
-            Ok(names) => names,
-            Err(Failure { message, .. }) => {
-                return Some(vec![format!(
-                    "cannot tell whether the nodes probe the addresses: {message}"
-                )]);
-            }
-        };
         let Some((waited, check)) = waited.zip(set.check()) else {
-            return Some(names.unprobed());
+            return Some(self.unprobed());
         };
         // An opinion needs two probes.
         let probes = check.timing.timeout() * 2 + check.timing.interval() / 4;
         let is_over = waited >= (probes + REPORT_TIME).min(OPINION_TIME_MAX);
-        (is_over || names.has_opinions(set))
-            .then(|| [names.unprobed(), names.unpassed(set)].concat())
+        (is_over
+            || (self.has_opinions(set) && !self.list_of(set).any(|it| self.awaits_verdict(it))))
+        .then(|| [self.unprobed(), self.unpassed(set), self.redirected(set)].concat())
+    }
+
+    /// Whether the opinions on an address call for another verdict at once.
+    fn awaits_verdict(&self, host: &Candidate) -> bool {
+        let count = |words: &[&str]| {
+            let observations = host.observations.iter();
+            observations
+                .filter(|it| words.contains(&&*it.opinion))
+                .count()
+        };
+        let is_stranded =
+            |name: &Name| name.answer.why == "all_down" && name.candidates.contains(host);
+        match host.wait_seconds {
+            Some(seconds) => seconds == 0 || self.names.iter().any(is_stranded),
+            None => {
+                host.verdict == Some("up")
+                    && count(&["up", "failing"]) == 0
+                    && count(&["down", "never_up"]) > 0
+            }
+        }
+    }
+
+    /// A sentence for each address in the list of `set` whose check passes on a redirect.
+    fn redirected(&self, set: &SetFailover) -> Vec<String> {
+        let sentences = self.list_of(set).filter_map(|it| {
+            let (address, code) = (&it.address, it.redirect()?);
+            Some(format!(
+                "{address} passes the check with the redirect {code}, also if the service behind it is dead: check the \
+                 port and path of that service with --status 200, or accept the redirect with --status {code}"
+            ))
+        });
+        sentences.collect()
     }
 
     /// Whether each answering observer has an opinion on each address in the list of `set`.
@@ -132,7 +156,9 @@ impl Names {
             .filter(|it| !passes(it) && !is_not_allowed(it));
         let sentences = failing.map(|it| {
             let (address, check) = (&it.address, cell(it.check.as_ref()));
-            let result = match it.observations.iter().find_map(|seen| seen.status) {
+            let mut rejected =
+                (it.observations.iter()).filter(|seen| seen.reason.as_deref() == Some("status"));
+            let result = match rejected.find_map(|seen| seen.status) {
                 Some(code) => format!("answers {code} to the check {check}"),
                 None if it.observations.is_empty() => {
                     return format!("{address} has no result of the check {check} yet");
@@ -225,13 +251,21 @@ impl Report for Names {
             "since",
             "falls",
         ];
-        let fields = [&of_name[..], &of_host, &["observations"]].concat();
+        let mut hosts = self.names.iter().flat_map(|name| &name.candidates);
+        let has_options = hosts.any(|host| host.options != CheckOptions::default());
+        let options: &[&str] = if has_options {
+            &CheckOptions::FIELDS
+        } else {
+            &[]
+        };
+        let fields = [&of_name[..], &of_host, &["observations"], options].concat();
         let mut rows = vec![header(&fields)];
         for name in &self.names {
             let start = record(&of_name, name);
             for host in &name.candidates {
                 let observations = vec![opinions(&host.observations)];
-                rows.push([start.clone(), record(&of_host, host), observations].concat());
+                let (fields, options) = (record(&of_host, host), record(options, host));
+                rows.push([start.clone(), fields, observations, options].concat());
             }
         }
         rows
@@ -246,11 +280,12 @@ pub struct OneName(pub Names);
 impl Report for OneName {
     fn table(&self, page: Page) -> String {
         let sites = self.0.names.iter().map(|name| {
+            let is_vacant = name.site.as_ref().is_some_and(|it| self.0.lacks_site(it));
             let table = Table::of(&name.candidates)
                 .fixed("ORDER", |host| cell(host.priority))
                 .fixed("ADDRESS", |host| &host.address)
                 .flowing("CHECK", |host| cell(host.check.as_ref()))
-                .fixed("VERDICT", verdict)
+                .fixed("VERDICT", move |host| verdict(host, is_vacant))
                 .spare("SINCE", |host| cell(host.since.as_ref()))
                 .flowing("OBSERVERS", |host| cell(Some(opinions(&host.observations))))
                 .text(page);
@@ -280,10 +315,12 @@ fn heading(name: &Name) -> String {
     }
 }
 
-/// The cell VERDICT: the verdict, then `drained` or `disabled`.
-fn verdict(candidate: &Candidate) -> String {
+/// The cell VERDICT: the verdict, then `drained` or `disabled`. `is_vacant`: no node has the site of the list.
+fn verdict(candidate: &Candidate, is_vacant: bool) -> String {
+    let redirect = candidate.redirect().map(|code| format!("up ({code})"));
     let verdict = match candidate.verdict {
-        Some("up") if is_not_allowed(candidate) => Some("unchecked"),
+        Some("up") if is_vacant || is_not_allowed(candidate) => Some("unchecked"),
+        Some("up") => redirect.as_deref().or(Some("up")),
         verdict => verdict,
     };
     let state = Some(&*candidate.standing).filter(|it| matches!(*it, "drained" | "disabled"));
@@ -307,7 +344,10 @@ fn wait(candidate: &Candidate) -> Option<String> {
 /// A line with the settings that the table lacks, if they differ from their defaults.
 fn settings(name: &Name) -> String {
     let first = name.candidates.first();
-    let parts = first.map(|it| policy::settings(it.interval_ms, it.timeout_ms, it.mode));
+    let parts: Option<Vec<_>> = first.map(|it| {
+        let settings = policy::settings(it.interval_ms, it.timeout_ms, it.mode);
+        it.options.words().chain(settings).collect()
+    });
     match parts.unwrap_or_default().join(", ") {
         parts if parts.is_empty() => parts,
         parts => format!("settings: {parts}\n"),

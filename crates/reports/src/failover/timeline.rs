@@ -1,6 +1,6 @@
 //! Verdicts and moves, as parts of a change in `log` and `watch`.
 
-use super::{Observation, opinions, resolves, up_or_down};
+use super::{CheckOptions, Observation, opinions, resolves, up_or_down};
 use hosts::Address;
 use hosts::failover::{Judgement, Move};
 use proto::failover as pb;
@@ -14,6 +14,9 @@ pub struct VerdictView {
     pub address: String,
     /// Its check, such as `tcp:5432`.
     pub check: String,
+    /// The HTTP options of the check.
+    #[serde(flatten)]
+    pub options: CheckOptions,
     /// The site whose members observe it; `None`: all members.
     pub site: Option<String>,
     /// For HTTP and HTTPS, the name in the request.
@@ -32,7 +35,8 @@ impl From<&Judgement> for VerdictView {
         let observations = judgement.observations.iter().map(pb::Observation::from);
         Self {
             address: target.address.to_string(),
-            check: target.probe.to_string(),
+            check: target.probe.request(),
+            options: CheckOptions::new(target.probe.option_texts(), None),
             site: target.site.as_ref().map(ToString::to_string),
             hostname: target.hostname.as_ref().map(ToString::to_string),
             verdict: up_or_down(fault.is_none()),
@@ -47,6 +51,14 @@ impl fmt::Display for VerdictView {
         write!(out, "{} {}", self.address, self.check)?;
         if let Some(hostname) = &self.hostname {
             write!(out, " of {hostname}")?;
+        }
+        let options: Vec<_> = self.options.words().collect();
+        if !options.is_empty() {
+            write!(out, " ({})", options.join(", "))?;
+        }
+        let mut all = self.observations.iter();
+        if self.reason.is_none() && all.all(|it| it.opinion == "not_allowed") {
+            return write!(out, " is unchecked: no node probes it");
         }
         let opinions = opinions(&self.observations);
         write!(out, " is {} ({opinions})", self.verdict)

@@ -3,7 +3,7 @@
 import { useState } from 'preact/hooks';
 import { url, withQuery } from '../api.js';
 import { failoverLink, failoverNames, position } from '../cluster.js';
-import { author, capital, clock, count, date, elapsed, listed, moment } from '../format.js';
+import { author, capital, checkOptions, clock, count, date, elapsed, listed, moment } from '../format.js';
 import { Confirm, openDialog } from '../forms.js';
 import { local, useRead } from '../live.js';
 import { may, state } from '../state.js';
@@ -42,15 +42,17 @@ export default function Failover({ path: [wanted, site] }) {
 /** @param {{ name: FailoverName }} props */
 function Detail({ name }) {
   const [{ check, mode, interval_ms }] = name.candidates;
+  const options = checkOptions(name.candidates[0]);
   const path = url`/failover/${name.name}`;
   const observers = state.failover?.observers.filter((it) => !name.site || it.site === name.site) ?? [];
   const canReturn = name.why === 'stayed';
   const onReturn = () => attempt(() => save(`${name.name} returned to the primary`, `${path}/return`, { method: 'POST' }));
-  // A request without a site ends the failover at all sites, and lists that share an address end only together.
+  const isVacant = Boolean(name.site && state.failover?.observers.length) && !observers.length && !state.failover?.observers.some((it) => it.problem);
+  // A request without a site ends the failover at all sites. Lists that share an address end only together, unless the site has no node.
   const lists = failoverNames().filter((it) => it.name === name.name);
   const others = lists.filter((it) => it !== name);
   const isShared = others.some((it) => it.candidates.some(({ id }) => name.candidates.some((own) => own.id === id)));
-  const sites = isShared || !name.site ? others.map((it) => it.site ?? 'the other sites') : [];
+  const sites = (isShared && !isVacant) || !name.site ? others.map((it) => it.site ?? 'the other sites') : [];
   const only = sites.length ? null : name.site;
   const end = () => save(`${name.name} is an ordinary name now${only ? ` at ${only}` : ''}`, withQuery(path, { site: only }), { method: 'DELETE' });
   const onDrain = (/** @type {Candidate} */ { address, standing }) => attempt(() => (standing === 'drained'
@@ -65,7 +67,7 @@ function Detail({ name }) {
         <div>
           <h2>${name.name} <${Icon} name="to" /> <code>${name.addresses.join(', ') || 'no address'}</code>${name.site && ` in ${name.site}`}</h2>
           ${others.length > 0 && html`<p>${others.map((it) => html`<a href=${failoverLink(it)}>${it.site ? `In ${it.site}` : 'Elsewhere'}: <code>${it.addresses.join(', ') || 'no address'}</code></a>. `)}</p>`}
-          <p>${check ? html`Check <code>${check}</code> every ${(interval_ms ?? 0) / 1000} s. ${MODES[mode ?? '']}` : 'It has no check, and moves only when an address is drained.'}</p>
+          <p>${check ? html`Check <code>${check}</code> every ${(interval_ms ?? 0) / 1000} s${options && `: ${options}`}. ${MODES[mode ?? '']}` : 'It has no check, and moves only when an address is drained.'}</p>
         </div>
         <div class="actions">
           <${Action} needs="admin" onClick=${() => openDialog(html`<${NewName} type="Failover" name=${name.name} failover=${name} />`)}>Edit<//>
@@ -84,7 +86,7 @@ function Detail({ name }) {
               const [tone, text] = opinion(target.observations.find((it) => it.observer === observer.name), target, observer.problem);
               return html`<td class="seen ${tone}" data-node=${observer.name} title=${observer.problem}><${State} tone=${tone}>${text}<//></td>`;
             })}
-            <td class="verdict"><div><${Verdict} target=${target} /></div>${target.priority && target.standing !== 'disabled' && html`
+            <td class="verdict"><div>${isVacant ? html`<b class="wait">Unchecked</b><small>No node has this site</small>` : html`<${Verdict} target=${target} />`}</div>${target.priority && target.standing !== 'disabled' && html`
               <${Action} class="small" aria-label="${drainVerb(target)} ${target.address}" onClick=${() => onDrain(target)}>${drainVerb(target)}<//>`}</td>
           </tr>`)}
         </tbody>
@@ -107,16 +109,17 @@ function rank({ candidates }, { priority, mode }) {
 /** @param {Observation | undefined} seen @param {Candidate} target @param {string | null} problem @returns {[Tone, string]} */
 function opinion(seen, target, problem) {
   if (!seen) return ['wait', problem ? 'Offline' : target.check ? 'No result' : 'No check'];
-  if (seen.opinion === 'up') return ['ok', 'Up'];
+  if (seen.opinion === 'up') return seen.status ? ['warn', `Up (${seen.status})`] : ['ok', 'Up'];
+  if (seen.down_after_ms) return ['warn', `Failing for ${Math.floor((seen.failing_ms ?? 0) / 1000)} s of ${seen.down_after_ms / 1000} s`];
   if (seen.opinion === 'not_allowed') return ['wait', 'Not allowed'];
-  return ['bad', seen.status ? `Status ${seen.status}` : REASONS[seen.reason ?? ''] ?? capital(seen.reason ?? 'down')];
+  return ['bad', seen.reason === 'status' && seen.status ? `Status ${seen.status}` : REASONS[seen.reason ?? ''] ?? capital(seen.reason ?? 'down')];
 }
 
 /** @param {{ target: Candidate }} props */
 function Verdict({ target: { verdict, observations, since, falls, wait_seconds: wait } }) {
   const opinions = observations.filter((it) => it.opinion !== 'not_allowed');
   if (!verdict || (observations.length && !opinions.length)) return html`<b class="wait">Unchecked</b>${verdict && html`<small>Not in [checks] allow</small>`}`;
-  const agreeing = opinions.filter((it) => (it.opinion === 'up') === (verdict === 'up')).length;
+  const agreeing = opinions.filter((it) => ['up', 'failing'].includes(it.opinion) === (verdict === 'up')).length;
   const basis = wait ? `Up again; waits ${wait < 60 ? `${wait} s` : `${wait / 60} min`} after ${count(falls, 'fall')}` : `${agreeing} of ${opinions.length}`;
   return html`<b class=${verdict === 'up' ? 'ok' : 'bad'}>${capital(verdict)}</b><small>${basis}${since && !wait && `, since ${moment(since)}`}</small>`;
 }
@@ -169,6 +172,7 @@ function Timeline({ name }) {
       const moved = !move?.before.length ? 'Created' : target === 'primary' ? 'Returned to the primary' : `Moved to ${target === 'standby' ? 'the standby' : target || 'no address'}`;
       const causes = judged.map(({ address, verdict, observations }) => {
         const agreeing = observations.filter((it) => it.opinion !== 'not_allowed' && (it.opinion === 'up') === (verdict === 'up')).map((it) => it.observer);
+        if (!agreeing.length && verdict === 'up') return `No node probes ${address} any more`;
         return `${listed(agreeing)} saw ${address} ${verdict === 'up' ? 'recover' : 'fail'}`;
       });
       return html`
@@ -184,7 +188,7 @@ const MODES = { failback: 'Moves back when the primary has recovered.', autonomo
 /** @type {Record<string, string>} */
 const STANDINGS = { answer: ', in use', drained: ', drained', disabled: ', disabled' };
 /** @type {Record<string, string>} */
-const REASONS = { timeout: 'No answer', tls: 'TLS failed', status: 'Error status', not_http: 'Not HTTP', other: 'Failed' };
+const REASONS = { timeout: 'No answer', tls: 'TLS failed', status: 'Error status', not_http: 'Not HTTP', content: 'Text missing', other: 'Failed' };
 /** In hours. @type {Record<string, number>} */
 const PERIODS = { '1 h': 1, '6 h': 6, '24 h': 24, '7 d': 168, '30 d': 720 };
 const CHANGES_MAX = 200;

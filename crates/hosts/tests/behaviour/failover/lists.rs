@@ -113,6 +113,51 @@ fn commands_that_need_one_list_and_a_ninth_list_are_rejected() {
 }
 
 #[test]
+fn the_list_of_a_site_without_a_node_blocks_no_drain_and_can_be_deleted_alone() {
+    let without = |site: &str, command| match command {
+        Command::Failover(command) => Command::FailoverWithout {
+            command,
+            sites: vec![site.parse().unwrap()],
+        },
+        other => panic!("{other:?}"),
+    };
+    let mut world = crossed();
+    world.admin(&list("paris", &[A])).unwrap();
+    for (command, refusal) in [(drain(A), "LAST_ADDRESS"), (end(DB, "paris"), "OTHER_SITE")] {
+        assert_eq!(
+            reason(world.admin(&without("rome", command.clone()))),
+            refusal
+        );
+        // A retry may come through a node that sees other sites.
+        let accepted = without("paris", command.clone());
+        assert_eq!(accepted.fingerprint(), command.fingerprint());
+        world.admin(&accepted).unwrap();
+    }
+    assert_eq!(answers(&world), [B, "", ""]);
+    assert_eq!(world.hosts.targets().len(), 2);
+}
+
+#[test]
+fn a_judgement_without_observers_deletes_the_verdict_from_format_14_on() {
+    for (format, rows) in [(13, 1), (14, 0)] {
+        let mut world = crossed();
+        world.raise(format, &Command::Withdraw);
+        let target = world.hosts.targets().into_keys().next().unwrap();
+        let unobserved = Judgement {
+            observations: Vec::new(),
+            ..judgement(target.clone(), true)
+        };
+        for judgement in [judgement(target, false), unobserved] {
+            world
+                .run_as("node:1", &Command::Judge(vec![judgement]))
+                .unwrap();
+        }
+        assert_eq!(world.hosts.verdicts().count(), rows);
+        world.assert_restorable();
+    }
+}
+
+#[test]
 fn files_carry_lists_and_a_row_without_the_column_keeps_them() {
     let mut world = crossed();
     for format in [FileFormat::Json, FileFormat::Csv] {

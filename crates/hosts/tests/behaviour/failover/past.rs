@@ -7,7 +7,7 @@ use hosts::{Retention, Revision, Sessions, SnapshotId, Timestamp, finish};
 
 use super::*;
 
-fn snapshot(world: &mut World) -> SnapshotId {
+pub(super) fn snapshot(world: &mut World) -> SnapshotId {
     let (name, trigger) = (None, None);
     match world
         .run(&Command::CreateSnapshot { name, trigger })

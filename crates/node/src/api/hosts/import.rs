@@ -133,20 +133,21 @@ impl HostsApi {
         let Outcome::Imported(counts) = &answer.outcome else {
             return Err(unexpected_outcome("an import").into());
         };
-        let mut warnings = ImportWarnings::default();
+        let (mut warnings, mut of_failover) = (ImportWarnings::default(), Vec::new());
         if let Some(after) = self.hosts_after(call, answer.revision, deadline).await {
-            let before = self
-                .hosts_before(call, answer.revision, Arc::clone(&seen), &after)
-                .await;
+            let before = self.hosts_before(call, answer.revision, seen, &after).await;
+            if call.token.is_none() && !after.same_failover(&before) {
+                of_failover = hosts::failover::warnings(&before, &after);
+            }
             let (command, permit) = (Arc::clone(&import.command), Arc::clone(&import.permit));
             let found = self.import_warnings(before, after, command, import.is_list, permit);
             warnings = found.await;
         }
         let summary = import.summary(counts, &warnings);
         let summary = stream::iter([Ok(summary)]).boxed();
-        Ok(self
-            .respond_changed(call, seen, summary, answer.revision)
-            .await)
+        let mut response = self.respond_at(summary, answer.revision);
+        add_warnings(response.metadata_mut(), of_failover);
+        Ok(response)
     }
 
     /// Returns the result that an import would have, on the state of a new linearizable read.

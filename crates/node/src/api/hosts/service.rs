@@ -1,6 +1,7 @@
 //! The handlers of `router_hosts.v1.HostsService`.
 
 use super::HostsApi;
+use crate::api::address_warnings::RESTORING;
 use crate::api::auth::Permission::{Read, Write};
 use crate::api::auth::caller;
 use crate::api::call::{
@@ -389,7 +390,7 @@ impl HostsService for HostsApi {
         };
         let message = v1::RollbackToSnapshotResponse::of(counts, false);
         Ok(self
-            .respond_changed(&call, seen, message, answer.revision)
+            .respond_warned(&call, seen, message, answer.revision, RESTORING)
             .await)
     }
 

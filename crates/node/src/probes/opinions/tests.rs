@@ -4,7 +4,7 @@ use super::super::test_support::{Names, Service, Services, name, target};
 use super::*;
 use crate::config::AllowedNetworks;
 use cluster::tasks::Tasks;
-use hosts::failover::{FailoverCommand, Site};
+use hosts::failover::{FailoverCommand, Judgement, Site};
 use raft_store::raft::{CommittedLeaderId, Member, RaftLogId, StoredMembership};
 use std::collections::BTreeSet;
 use tokio::time::{advance, timeout};
@@ -40,6 +40,16 @@ impl Node {
         logged: u64,
         site: Option<Site>,
     ) -> Self {
+        Self::start_with(names, services, logged, site, Reached::default()).await
+    }
+
+    async fn start_with(
+        names: Names,
+        services: &[(&str, Service)],
+        logged: u64,
+        site: Option<Site>,
+        reached: Reached,
+    ) -> Self {
         let network = Services::with(&[]);
         let applied = watch::Sender::new(Arc::default());
         let (reporting, report) = watch::channel(Arc::new(Report::of_site(site)));
@@ -49,6 +59,7 @@ impl Node {
             applied: applied.subscribe(),
             logged,
             found_down: Vec::new(),
+            reached,
             failing: watch::Sender::default(),
             report: reporting,
             counts: Arc::default(),
@@ -159,6 +170,44 @@ async fn a_port_that_refuses_is_down_a_quarter_interval_after_the_next_probe() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn with_down_after_a_restart_changes_no_opinion_and_an_outage_does() {
+    let mut node = both_up().await;
+    let timing = every(SECOND).with_down_after(5 * SECOND).unwrap();
+    node.set(&[&[A], &[B]], timing).await;
+    let (started, target) = (node.started, target(A, "tcp:1"));
+    let seen_at = async |node: &Node, millis| {
+        sleep_until(started + Duration::from_millis(millis)).await;
+        let report = node.report.borrow();
+        let failing = report.failing.get(&target);
+        (
+            report.opinions[&target],
+            failing.map(|it| it.observation("n1").failing_ms),
+        )
+    };
+    node.serve(A, Service::Refuses);
+    assert_eq!(seen_at(&node, 6500).await, (Opinion::Up, Some(4500)));
+    // One success begins the time again.
+    node.serve(A, Service::Accepts);
+    assert_eq!(seen_at(&node, 7500).await, (Opinion::Up, None));
+    node.serve(A, Service::Refuses);
+    node.probes(A);
+    assert_eq!(node.until(A, REFUSED).await, 13_020);
+    assert_eq!(
+        node.probes(A),
+        [8000, 8250, 9000, 10_000, 11_000, 12_000, 13_000]
+    );
+    assert_eq!(seen_at(&node, 14_500).await, (REFUSED, None));
+}
+
+#[tokio::test(start_paused = true)]
+async fn with_down_after_a_new_target_that_fails_has_no_opinion_for_that_time() {
+    let mut node = Node::start(Names::default(), &[(A, Service::Refuses)]).await;
+    let timing = every(SECOND).with_down_after(5 * SECOND).unwrap();
+    node.set(&[&[A]], timing).await;
+    assert_eq!(node.until(A, Opinion::NeverUp(Fault::Refused)).await, 5020);
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_silent_machine_is_down_after_two_timeouts_and_delays_no_other_target() {
     let mut node = both_up().await;
     node.serve(A, Service::Silent);
@@ -266,4 +315,29 @@ async fn addresses_that_are_not_allowed_and_those_of_other_sites_never_reach_the
     node.stays_until(70_000).await;
     assert_eq!(node.report.borrow().opinions.len(), refused.len());
     assert!(node.network.attempts.lock().unwrap().is_empty());
+}
+
+#[tokio::test(start_paused = true)]
+async fn after_a_restart_a_reached_target_is_down_and_gets_its_minute_only_without_a_verdict() {
+    const C: &str = "10.0.0.9";
+    let mut names = names(&[&[A], &[B], &[C]]);
+    let fall = |address| Judgement {
+        target: target(address, "tcp:1"),
+        fault: Some(Fault::Refused),
+        observations: Vec::new(),
+    };
+    names.judge(vec![fall(A), fall(C)]);
+    let reached = Reached::default();
+    for address in [A, B] {
+        reached.add(&target(address, "tcp:1"), [].iter());
+    }
+    let services = [A, B, C].map(|address| (address, Service::Refuses));
+    let mut node = Node::start_with(names, &services, 2, None, reached).await;
+    node.admit(0).await;
+    assert_eq!(node.until(A, REFUSED).await, 270);
+    assert_eq!(node.until(B, REFUSED).await, 60_000);
+    assert_eq!(
+        node.until(C, Opinion::NeverUp(Fault::Refused)).await,
+        60_000
+    );
 }

@@ -158,6 +158,25 @@ fn only_the_members_of_its_site_observe_a_target() {
 }
 
 #[test]
+fn a_verdict_ends_only_if_every_member_says_that_it_does_not_probe_the_target() {
+    let mut leader = Leader::of(&[&[A], &[B]]);
+    leader.run(1, "du");
+    let targets = leader.names.hosts.targets();
+    for (words, count) in [
+        ("xx xx", 1),
+        ("xx ?", 0),
+        ("xx --", 0),
+        ("xx bx", 0),
+        ("xx nx", 0),
+    ] {
+        let reports: Vec<_> = words.split(' ').map(report).collect();
+        let due = unobserved(&targets, &members(&reports));
+        assert_eq!(due.len(), count, "{words}");
+        assert!(due.iter().all(Judgement::is_unobserved));
+    }
+}
+
+#[test]
 fn the_reason_is_that_of_most_observers() {
     let faults = [Fault::Refused, Fault::Timeout, Fault::Timeout];
     assert_eq!(most_common(&faults), Some(Fault::Timeout));

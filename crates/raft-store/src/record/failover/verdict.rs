@@ -47,6 +47,8 @@ message! {
         // Empty for none.
         2 site: string,
         3 hosts: repeated bytes,
+        4 lost: repeated bytes,
+        5 lost_at: uint64,
     }
 }
 
@@ -103,6 +105,7 @@ numbers! {
         6 Status,
         7 NotHttp,
         8 Other,
+        9 Content,
     }
 }
 

@@ -63,14 +63,15 @@ fn verdict() -> Verdict {
     }
 }
 
-/// A judgement with every opinion and every fault.
+/// A judgement with every opinion and every fault of format 10.
 fn judgement() -> Judgement {
+    let faults = Fault::ALL.into_iter().filter(|it| *it != Fault::Content);
     let others = [
         Opinion::Up,
         Opinion::NeverUp(Fault::Timeout),
         Opinion::NotAllowed,
     ];
-    let opinions = Fault::ALL.map(Opinion::Down).into_iter().chain(others);
+    let opinions = faults.map(Opinion::Down).chain(others);
     let observations = opinions.enumerate().map(|(n, opinion)| Observation {
         observer: format!("n{n}"),
         opinion,
@@ -463,6 +464,8 @@ fn lists_holds_and_autonomous_names_have_format_13_and_keep_their_bytes() {
         name: name("db.lan"),
         site: berlin(),
         hosts: vec![id(7), id(8)],
+        lost: Vec::new(),
+        lost_at: Timestamp::default(),
     };
     frozen(
         "row_hold",
@@ -494,6 +497,107 @@ fn lists_holds_and_autonomous_names_have_format_13_and_keep_their_bytes() {
         assert!(
             record::decode_own_verdicts(&bytes.slice(..end)).is_err(),
             "{end}"
+        );
+    }
+}
+
+#[test]
+fn lost_hosts_and_sites_without_a_node_have_format_14() {
+    let hold = Hold {
+        name: name("db.lan"),
+        site: None,
+        hosts: vec![id(7)],
+        lost: vec![id(8), id(9)],
+        lost_at: TIME,
+    };
+    frozen(
+        "row_hold_lost",
+        &hold,
+        record::encode_hold_row,
+        record::decode_hold_row,
+    );
+    let command = Command::FailoverWithout {
+        command: FailoverCommand::Drain {
+            address: target().address,
+        },
+        sites: Vec::from_iter(berlin()),
+    };
+    assert_eq!(record::encode_command(&command)[..2], [8, 14]);
+    frozen(
+        "command_failover_without",
+        &command,
+        record::encode_command,
+        record::decode_command,
+    );
+}
+
+#[test]
+fn the_options_of_checks_have_format_14_and_keep_their_bytes() {
+    let plain = check("https:443/").unwrap();
+    let probe = plain
+        .probe
+        .with_options(["200-299,401", "is up", "app.lan"])
+        .unwrap();
+    let timing = plain
+        .timing
+        .with_down_after(Duration::from_secs(5))
+        .unwrap();
+    for (kind, check) in [
+        (
+            "http_options",
+            Check {
+                probe,
+                ..plain.clone()
+            },
+        ),
+        ("down_after", Check { timing, ..plain }),
+    ] {
+        let mut host = (*host()).clone();
+        let failover = Failover {
+            check: Some(check.clone()),
+            ..host.failover().unwrap().clone()
+        };
+        host.fields.policy = Policy::new(None, Some(failover));
+        let pools = vec![vec![v4("10.0.0.7")]];
+        let set = SetFailover::new(name("db.lan"), None, pools, Some(check), Mode::Autonomous);
+        let set = Command::Failover(FailoverCommand::Set(
+            set.unwrap().keeping(hosts::Absent(u16::MAX)),
+        ));
+        let import = Command::ImportHosts {
+            rows: vec![host.fields.clone().into()],
+            mode: ConflictMode::Replace,
+            delete_all: false,
+            records: None,
+        };
+        let change = Change {
+            events: vec![Event::HostCreated {
+                id: id(7),
+                fields: host.fields.clone(),
+            }],
+            ..change()
+        };
+        let formats = [&set, &import].map(record::command_format);
+        assert_eq!(
+            (formats, record::change_format(&change)),
+            ([14, 14], 14),
+            "{kind}"
+        );
+        frozen(
+            &format!("command_{kind}"),
+            &set,
+            record::encode_command,
+            record::decode_command,
+        );
+        let verdict = Verdict {
+            target: host.target().unwrap(),
+            fault: Some(Fault::Content),
+            ..verdict()
+        };
+        frozen(
+            &format!("row_verdict_{kind}"),
+            &verdict,
+            record::encode_verdict_row,
+            record::decode_verdict_row,
         );
     }
 }
