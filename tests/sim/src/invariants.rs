@@ -11,6 +11,7 @@ mod lineages_stay_apart;
 mod logs_match;
 mod members_change_one_by_one;
 mod names_keep_an_answer;
+mod names_stay;
 mod nothing_goes_back;
 mod one_holder;
 mod one_leader_per_term;
@@ -106,6 +107,9 @@ pub(crate) fn all(without_clients: bool) -> (Vec<Box<dyn Invariant>>, CommittedS
         true => Box::new(names_keep_an_answer::NamesKeepAnAnswer::default()),
         false => Box::new(history_can_have_happened::HistoryCanHaveHappened),
     });
+    if without_clients {
+        all.push(Box::new(names_stay::NamesStay));
+    }
     all.push(Box::new(
         sessions_end_for_a_reason::SessionsEndForAReason::default(),
     ));

@@ -354,10 +354,11 @@ impl Machine {
     }
 
     /// A node whose log cannot be written or flushed must exit (invariant 6 of ARCHITECTURE.md), within
-    /// [`STOPS_WITHIN`]. A failure in a snapshot from another node does not count, because it is sent again.
+    /// [`STOPS_WITHIN`]. A failure in a snapshot from another node does not count, because it is sent again. Nor does one in
+    /// the file of the reached targets, which is only a warning.
     fn check_stops_after_failure(&mut self, millis: u64) -> Result<(), String> {
         let failed = self.disk.failed();
-        let own = failed.iter().find(|path| !is_incoming_snapshot(path));
+        let own = failed.iter().find(|path| !may_fail(path));
         if let Some(path) = own {
             self.millis_after_failure += millis;
             if self.millis_after_failure > STOPS_WITHIN {
@@ -537,9 +538,9 @@ const SNAPSHOTS: &str = "raft/snapshots";
 const STOPS_WITHIN: u64 = 10_000;
 
 /// Whether the file is a snapshot that is being received from another node.
-fn is_incoming_snapshot(path: &Path) -> bool {
+fn may_fail(path: &Path) -> bool {
     let name = path.file_name().and_then(|name| name.to_str());
-    name.is_some_and(|name| name.starts_with("incoming-"))
+    name.is_some_and(|name| name.starts_with("incoming-") || name.starts_with("REACHED"))
 }
 
 /// How a node exited by itself.

@@ -21,6 +21,8 @@ pub(crate) enum Failure {
     Silent,
     /// Silent for one node.
     HiddenFrom(Site),
+    /// Silent for all nodes but one.
+    OnlyFor(Site),
 }
 
 #[derive(Default)]
@@ -60,6 +62,11 @@ impl Services {
         self.state().remote.insert(node);
     }
 
+    /// Whether `node` has a route to the services.
+    pub(crate) fn is_near(&self, node: Site) -> bool {
+        !self.state().remote.contains(&node)
+    }
+
     /// Records that a new process of `node` starts.
     pub(crate) fn forget(&self, node: Site) {
         self.state().reached.retain(|(from, _), _| *from != node);
@@ -75,7 +82,7 @@ impl Services {
         match failure {
             None => Ok(Box::new(tokio::io::empty())),
             Some(Failure::Refuses) => Err(io::ErrorKind::ConnectionRefused.into()),
-            Some(Failure::Silent | Failure::HiddenFrom(_)) => pending().await,
+            Some(Failure::Silent | Failure::HiddenFrom(_) | Failure::OnlyFor(_)) => pending().await,
         }
     }
 
@@ -90,6 +97,7 @@ impl State {
         let failure = match self.failures.get(&address) {
             _ if self.remote.contains(&node) => Some(Failure::Silent),
             Some((Failure::HiddenFrom(other), _)) if *other != node => None,
+            Some((Failure::OnlyFor(other), _)) if *other == node => None,
             Some((failure, until)) if now < *until => Some(*failure),
             _ => None,
         };

@@ -143,7 +143,7 @@ fn has_majority(judgement: &Judgement, left_out: usize) -> bool {
     let never_up = count(|opinion| matches!(opinion, Opinion::NeverUp(_)));
     let counted = up + down + left_out;
     match judgement.is_up() {
-        true => 2 * up > counted,
+        true => 2 * up > counted || judgement.is_unobserved() && left_out == 0,
         false => 2 * down > counted || counted == 0 && never_up > 0,
     }
 }

@@ -1,5 +1,7 @@
 //! A run with failover names instead of clients: services fail during the usual faults, and an operator drains them.
 
+mod deletions;
+
 use super::{CONVERGENCE_MAX, FAULTS_END, Run, THIRD_VOTE_MAX};
 use crate::client::channels;
 use crate::invariants::addresses;
@@ -92,6 +94,19 @@ const ALONE_MAX: u64 = 8000;
 const LATE: Name = name("late.lan", &[&[21], &[22]], 1000);
 const LATE_PRIMARY: u8 = 21;
 
+/// A name that leaves its primary at the beginning, and is never returned. The operator deletes and restores its hosts, which share their targets with other names.
+const KEPT: Name = Name {
+    mode: Mode::STAY,
+    ..name("kept.lan", &[&[LATE_PRIMARY], &[6], &[22]], 1000)
+};
+
+/// A name whose primary only one node reaches while all nodes restart.
+const FAR: Name = name("far.lan", &[&[23], &[24]], 1000);
+const FAR_PRIMARY: u8 = 23;
+
+/// Time after which the first recovery of a target would be a verdict, in milliseconds.
+const RECOVERY_WAIT: u64 = 34_000;
+
 /// The number of the operator among the clients.
 const OPERATOR: u32 = 0;
 
@@ -155,6 +170,7 @@ impl Run {
         self.until("no node decides alone", ALONE_MAX + HEALING_TIME, |run| {
             run.alone().is_empty()
         })?;
+        self.restart_in_turn(&mut rng)?;
         self.lose_the_leader()?;
         self.cut_one_node_off(&mut rng)?;
         self.leave_one_address(&mut rng)?;
@@ -166,6 +182,43 @@ impl Run {
         self.until("equal states and files", CONVERGENCE_MAX, Self::are_equal)?;
         self.agree_on_leases()?;
         self.check_history()
+    }
+
+    /// Lets the primary of [`FAR`] fall, gives one node its route back, and restarts all nodes in turn. The others had reached
+    /// the address, so the verdict must stay.
+    fn restart_in_turn(&mut self, rng: &mut SeededRng) -> Result<(), String> {
+        let services = self.net.services.clone();
+        let members: Vec<_> = self.member_machines().iter().map(|it| it.id).collect();
+        let mut near = members.clone();
+        near.retain(|id| services.is_near(*id));
+        if near.len() < 2 {
+            return Ok(());
+        }
+        let has_left = |run: &Self| run.all_answer(FAR.name, FAR_PRIMARY + 1);
+        services.fail(ip(FAR_PRIMARY), Failure::Silent, u64::MAX);
+        self.until("an address without a route is left", MOVE_MAX, has_left)?;
+        services.fail(ip(FAR_PRIMARY), Failure::OnlyFor(rng.pick(&near)), u64::MAX);
+        let stays = "a restart changes no verdict";
+        for index in 0..self.machines.len() {
+            let machine = &mut self.machines[index];
+            if !members.contains(&machine.id) {
+                continue;
+            }
+            let how = rng.pick(&[Crash::Killed, Crash::PowerCut]);
+            machine.crash(if machine.holds_third_vote() {
+                Crash::Killed
+            } else {
+                how
+            });
+            self.hold("time passes", rng.within(1, 2500), |_| true)?;
+            let started = self.machines[index].start();
+            started.map_err(|error| error.to_string())?;
+            self.until("a node returns", super::RETURN_MAX, Self::are_equal)?;
+            self.hold(stays, 1000, has_left)?;
+        }
+        self.hold(stays, RECOVERY_WAIT, has_left)?;
+        services.heal();
+        Ok(())
     }
 
     /// Kills the leader for longer than a node waits before it decides alone. The others elect another one, or take the
@@ -319,11 +372,12 @@ impl Run {
         let names = NAMES
             .iter()
             .chain(autonomous)
-            .chain([&LATE])
+            .chain([&LATE, &KEPT, &FAR])
             .map(Name::request);
         Ok(Operator {
             rng: SeededRng::new(self.seed, "operator"),
-            nodes: nodes.into_iter().map(FailoverServiceClient::new).collect(),
+            nodes,
+            kept: KEPT.request()?,
             names: names.collect::<Result<_, _>>()?,
             has_set: Rc::default(),
         })
@@ -346,13 +400,14 @@ impl Name {
 
 struct Operator {
     rng: SeededRng,
-    nodes: Vec<FailoverServiceClient<Channel>>,
+    nodes: Vec<Channel>,
+    kept: SetFailoverRequest,
     names: Vec<SetFailoverRequest>,
     has_set: Rc<Cell<bool>>,
 }
 
 impl Operator {
-    /// Sets the names, then drains and resumes addresses until `stopping`.
+    /// Sets the names, then drains and resumes addresses, and deletes and restores hosts, until `stopping`.
     async fn run(mut self, stopping: Rc<Cell<bool>>) {
         for name in std::mem::take(&mut self.names) {
             while !self
@@ -371,10 +426,15 @@ impl Operator {
             self.call(async |node| node.return_failover(ReturnFailoverRequest { name }).await)
                 .await;
             self.resume_all().await;
+            self.delete_and_restore().await;
         }
         // A drain without an answer may have arrived late.
         sleep(CALL_TIME).await;
         self.resume_all().await;
+        // Few rounds are complete during the faults.
+        for _ in 0..3 {
+            self.delete_and_restore().await;
+        }
     }
 
     async fn resume_all(&mut self) {
@@ -389,22 +449,28 @@ impl Operator {
         }
     }
 
-    /// Makes a call to any node. Returns whether it has succeeded.
+    /// Makes a call about failover names to any node. Returns whether it has succeeded.
     async fn call<T>(
         &mut self,
         call: impl AsyncFnOnce(&mut FailoverServiceClient<Channel>) -> Result<T, Status>,
     ) -> bool {
+        let call = async |node| call(&mut FailoverServiceClient::new(node)).await;
+        self.ask(call).await.is_some()
+    }
+
+    /// Makes a call to any node.
+    async fn ask<T>(&mut self, call: impl AsyncFnOnce(Channel) -> Result<T, Status>) -> Option<T> {
         let indexes: Vec<_> = (0..self.nodes.len()).collect();
-        let node = &mut self.nodes[self.rng.pick(&indexes)];
+        let node = self.nodes[self.rng.pick(&indexes)].clone();
         let answer = timeout(CALL_TIME, call(node)).await;
         let failure = match answer {
-            Ok(Ok(_)) => return true,
+            Ok(Ok(answer)) => return Some(answer),
             Ok(Err(status)) => status.message().to_owned(),
             Err(elapsed) => elapsed.to_string(),
         };
         note!("operator: {failure}");
         sleep(Duration::from_millis(100)).await;
-        false
+        None
     }
 }
 
