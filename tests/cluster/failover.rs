@@ -1,6 +1,7 @@
 //! Failover names and sites, as the command line and a resolver show them.
 
 mod commands;
+mod options;
 mod sites;
 mod two_sites;
 

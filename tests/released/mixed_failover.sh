@@ -77,6 +77,7 @@ for leader in n1 n2; do
   are_equal "$leader leads"
   for number in 1 2; do
     refused OLD_MEMBER "$new" -s 127.0.47.$number:19051 failover set new.lan --to $first "${check[@]}" --autonomous
+    refused OLD_MEMBER "$new" -s 127.0.47.$number:19051 failover set new.lan --to $first "${check[@]}" --down-after 5s
   done
   [ $leader = n2 ] && break
   up $first && verdict $first up

@@ -48,7 +48,7 @@ fn check(probe: &str, interval_ms: u32) -> v1::Check {
     v1::Check {
         probe: probe.into(),
         interval_ms,
-        timeout_ms: 0,
+        ..Default::default()
     }
 }
 

@@ -129,6 +129,8 @@ pub struct Content {
     pub has_policies: bool,
     /// Whether a host is autonomous or in several lists.
     pub has_lists: bool,
+    /// Whether a check has options.
+    pub has_check_options: bool,
     /// Whether a host has a TTL or an end.
     pub has_lifetimes: bool,
     /// Warnings about accepted lines.
@@ -322,6 +324,8 @@ impl Content {
             has_lists: parsed.rows.iter().any(|row| {
                 row.host.has_lists() || row.host.mode() == Some(hosts::failover::Mode::Autonomous)
             }),
+            has_check_options: (parsed.rows.iter().filter_map(|row| row.host.check()))
+                .any(hosts::failover::Check::has_options),
             has_policies: parsed.rows.iter().any(|row| row.host.policy.is_some()),
             has_lifetimes: parsed
                 .rows

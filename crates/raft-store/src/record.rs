@@ -131,5 +131,8 @@ pub const SETTINGS: u32 = 13;
 /// Adds the rows of machines, the number of backups that a schedule keeps, and destinations that get summaries.
 const MACHINES: u32 = FormatLevel::MACHINES;
 
+/// Adds the options of checks, and the fault `content`.
+const CHECK_OPTIONS: u32 = FormatLevel::CHECK_OPTIONS;
+
 /// What a node reads that does not say it: versions before the level.
 pub const UNREPORTED: u32 = LINES;

@@ -9,9 +9,10 @@ mod names;
 mod policy;
 mod timeline;
 
-pub use changed::{Effect, FailoverChanged};
+pub use changed::{Effect, FailoverChanged, Probed};
 pub use explanation::{Explanation, NodeAnswer};
 pub use names::{Names, Observer, OneName};
+pub use policy::CheckOptions;
 pub(crate) use policy::summary;
 pub use timeline::{MoveView, VerdictView};
 
@@ -72,6 +73,9 @@ pub struct Candidate {
     pub interval_ms: Option<u32>,
     /// The time for one probe.
     pub timeout_ms: Option<u32>,
+    /// The options of the check.
+    #[serde(flatten)]
+    pub options: CheckOptions,
     /// `up` or `down`; `None` without a check.
     pub verdict: Option<&'static str>,
     /// Why it is down, such as `refused`.
@@ -83,7 +87,7 @@ pub struct Candidate {
     /// If it is down and most observers find it up again: how long they must find that in all.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub wait_seconds: Option<u64>,
-    /// The current opinions; only `failover show` has them.
+    /// The current opinions; only `failover show` and `failover set --wait` have them.
     pub observations: Vec<Observation>,
 }
 
@@ -92,13 +96,19 @@ pub struct Candidate {
 pub struct Observation {
     /// The name of the member.
     pub observer: String,
-    /// `up`, `down`, `never_up` or `not_allowed`.
+    /// `up`, `failing`, `down`, `never_up` or `not_allowed`.
     pub opinion: String,
     /// Why the probes fail, such as `timeout`.
     pub reason: Option<String>,
-    /// With the reason `status`: the HTTP status code.
+    /// The HTTP status code with the reason `status`, or of a redirect that passes by default.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub status: Option<u32>,
+    /// With `failing`: how long the probes have failed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub failing_ms: Option<u32>,
+    /// With `failing`: the time after which the member finds the target down.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub down_after_ms: Option<u32>,
 }
 
 impl From<pb::Name> for Name {
@@ -161,6 +171,7 @@ impl From<pb::Candidate> for Candidate {
             check: check.map(|check| check.probe.clone()),
             interval_ms: check.map(|check| check.interval_ms),
             timeout_ms: check.map(|check| check.timeout_ms),
+            options: check.map(CheckOptions::from).unwrap_or_default(),
             verdict: check.map(|_| up_or_down(is_up)),
             since: since.map(|time| time.to_string()),
             falls,
@@ -173,12 +184,23 @@ impl From<pb::Candidate> for Candidate {
 
 impl From<pb::Observation> for Observation {
     fn from(message: pb::Observation) -> Self {
+        let down_after_ms = Some(message.down_after_ms).filter(|millis| *millis > 0);
         Self {
+            failing_ms: down_after_ms.map(|limit| message.failing_ms.min(limit)),
+            down_after_ms,
             observer: message.observer,
             opinion: message.opinion,
             reason: some(message.reason),
             status: Some(message.status).filter(|code| *code > 0),
         }
+    }
+}
+
+impl Candidate {
+    /// The code of a redirect on which its check passes, because it has no `--status`.
+    fn redirect(&self) -> Option<u32> {
+        let passed = self.observations.iter().filter(|it| it.opinion == "up");
+        passed.filter_map(|it| it.status).next()
     }
 }
 
@@ -207,12 +229,25 @@ fn resolves(name: &str, site: Option<&str>, addresses: &[String]) -> String {
 fn opinions(observations: &[Observation]) -> String {
     let mut groups: Vec<(String, Vec<&str>)> = Vec::new();
     for observation in observations {
-        let words = match (&*observation.opinion, &observation.reason) {
+        let mut opinion = observation.opinion.clone();
+        if let Some((failed, limit)) = observation.failing_ms.zip(observation.down_after_ms) {
+            opinion += &format!(
+                " for {} s of {} s",
+                failed / 1000,
+                f64::from(limit) / 1000.0
+            );
+        }
+        let words = match (&*opinion, &observation.reason) {
             ("down", Some(reason)) => reason.clone(),
             (opinion, Some(reason)) => format!("{opinion}, {reason}"),
             (opinion, None) => opinion.to_owned(),
         };
-        let status = observation.status.map(|code| format!(" {code}"));
+        let status = observation
+            .status
+            .map(|code| match observation.reason.as_deref() {
+                Some("status") => format!(" {code}"),
+                _ => format!(" ({code})"),
+            });
         let words = words.replace('_', " ") + &status.unwrap_or_default();
         match groups.iter_mut().find(|(same, _)| *same == words) {
             Some((_, observers)) => observers.push(&observation.observer),

@@ -102,15 +102,9 @@ impl HostView {
     pub fn fields(hosts: &[&Self]) -> Vec<&'static str> {
         let any = |has: fn(&Self) -> bool| hosts.iter().any(|host| has(host));
         let mut fields = Self::FIELDS.to_vec();
-        if any(|host| {
-            host.policy
-                .as_ref()
-                .is_some_and(|it| it.policy_lists.is_some())
-        }) {
-            fields.extend(PolicyColumns::All.names());
-        } else if any(|host| host.policy.is_some()) {
-            fields.extend(PolicyColumns::WithoutLists.names());
-        }
+        let policies = hosts.iter().filter_map(|host| host.policy.as_ref());
+        let columns = policies.map(PolicyRecord::columns).max();
+        fields.extend(columns.unwrap_or_default().names());
         fields.extend(any(|host| host.ttl.is_some()).then_some("ttl"));
         fields.extend(any(|host| host.expires_at.is_some()).then_some("expires_at"));
         if any(|host| host.kind.is_some()) {
@@ -285,7 +279,8 @@ impl Report for Hosts {
 
     fn csv(&self) -> Vec<Vec<String>> {
         // One host for each optional field.
-        let optional: [fn(&&Host) -> bool; 4] = [
+        let optional: [fn(&&Host) -> bool; 5] = [
+            |host| PolicyColumns::of_host(host) == PolicyColumns::All,
             |host| host.has_lists(),
             |host| host.policy.is_some(),
             |host| host.ttl.is_some(),

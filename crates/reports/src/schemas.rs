@@ -23,6 +23,14 @@ pub struct Policy {
     pub policy_drained: Option<bool>,
     /// Its priorities in the lists of further sites, as in `paris=1 rome=2`; only if it has some.
     pub policy_lists: Option<String>,
+    /// The HTTP statuses that pass. This field and the next three exist only if the check has one of them.
+    pub policy_status: Option<String>,
+    /// The text that the body must have.
+    pub policy_contains: Option<String>,
+    /// The `Host` and the TLS server name.
+    pub policy_host: Option<String>,
+    /// How long probes must fail.
+    pub policy_down_after_ms: Option<u32>,
 }
 
 /// The commit of a change, or the revision on which a dry run is based.

@@ -1,6 +1,6 @@
 // Changes and differences of hosts and records, as History, Import and One name show them.
 
-import { amount, amountOf, author, capital, clock, day, letters, listed, moment } from './format.js';
+import { amount, amountOf, author, capital, checkOptions, clock, day, letters, listed, moment } from './format.js';
 import { answer } from './query.js';
 import { html, Icon, Name } from './ui.js';
 
@@ -19,7 +19,7 @@ export function fields(host) {
     Comment: host.comment ?? '',
     State: host.disabled ? 'disabled' : '',
     Site: host.policy_site ?? '',
-    Failover: host.policy_priority ? [`order ${host.policy_priority}`, host.policy_lists && `also ${host.policy_lists}`, host.policy_check, every, host.policy_mode].filter(Boolean).join(', ') : '',
+    Failover: host.policy_priority ? [`order ${host.policy_priority}`, host.policy_lists && `also ${host.policy_lists}`, host.policy_check, checkOptions(host, 'policy_'), every, host.policy_mode].filter(Boolean).join(', ') : '',
     Drained: host.policy_drained ? host.ip_address : '',
     TTL: typeof host.ttl === 'number' ? `${host.ttl} s` : '',
     Expires: host.expires_at ? moment(host.expires_at) : '',

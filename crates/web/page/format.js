@@ -91,3 +91,9 @@ export function seconds(text) {
   const units = { m: 60, h: 3600, d: 86_400, w: 604_800 };
   return [...text.matchAll(/(\d+) ?([smhdw]?)/g)].reduce((sum, [, number, unit]) => sum + Number(number) * (units[unit] ?? 1), 0);
 }
+
+/** The options of a check in words. @param {Record<string, any>} source @param {string} [prefix] that of their keys */
+export function checkOptions(source, prefix = '') {
+  const [status, contains, host, wait] = ['status', 'contains', 'host', 'down_after_ms'].map((key) => source[prefix + key]);
+  return [status && `status ${status}`, contains && `contains “${contains}”`, host && `host ${host}`, wait && `down after ${wait / 1000} s`].filter(Boolean).join(', ');
+}

@@ -187,32 +187,32 @@ impl Call {
             ..CommitInfo::default()
         };
         if wait != Wait::Committed {
-            let message = WaitPublishedRequest {
-                revision,
-                timeout_ms: WAIT_MS,
-                answering: done.asked_resolvers,
-            };
-            match self.cluster().wait_published(message).await {
-                Ok(answer) => {
-                    done.published = Some(
-                        answer
-                            .into_inner()
-                            .nodes
-                            .into_iter()
-                            .map(Publication::from)
-                            .collect(),
-                    )
-                }
-                // The change is committed, and an error would deny that. The answer names no node instead.
-                Err(status) => {
-                    tracing::debug!(%status, revision, "cannot wait for the publication")
-                }
-            }
+            done.published = self.wait_for(revision, done.asked_resolvers).await;
         }
         if is_compared || done.asked_resolvers {
             done.add_comparison(self.compare(Vec::new(), revision).await);
         }
         Ok(done)
+    }
+
+    /// Waits until the nodes have published a revision, or are `answering` it. `None` if that is unknown: the revision is
+    /// committed, and an error would deny that.
+    pub(crate) async fn wait_for(
+        &self,
+        revision: u64,
+        answering: bool,
+    ) -> Option<Vec<Publication>> {
+        let message = WaitPublishedRequest {
+            revision,
+            timeout_ms: WAIT_MS,
+            answering,
+        };
+        let answer = self.cluster().wait_published(message).await;
+        let answer = answer.inspect_err(
+            |status| tracing::debug!(%status, revision, "cannot wait for the publication"),
+        );
+        let nodes = answer.ok()?.into_inner().nodes;
+        Some(nodes.into_iter().map(Publication::from).collect())
     }
 
     /// Compares the answers of the cluster and of each node's resolver for `names`, else for the names of `revision`.

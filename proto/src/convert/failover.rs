@@ -1,6 +1,8 @@
 //! Failover names: their commands, their state, and their verdicts and moves in the history.
 
-use super::policy::{invalid, mode_from_wire, mode_to_wire, site_from_wire};
+use super::policy::{
+    check_keeping, invalid, kept_by, mode_from_wire, mode_to_wire, site_from_wire,
+};
 use super::{InvalidMessage, timestamp_to_wire};
 use crate::{failover as wire, v1};
 use hosts::failover::{
@@ -18,7 +20,7 @@ impl From<&SetFailover> for wire::SetFailoverRequest {
             name: set.name().to_string(),
             site: Site::text_of(set.site()),
             pools: pools.collect(),
-            check: set.check().map(Into::into),
+            check: set.check().map(|check| check_keeping(check, set.kept())),
             mode: mode_to_wire(set.mode()),
         }
     }
@@ -37,6 +39,7 @@ impl TryFrom<wire::SetFailoverRequest> for FailoverCommand {
         }: wire::SetFailoverRequest,
     ) -> Result<Self, InvalidMessage> {
         let pools = pools.iter().map(|wire::Pool { addresses }| list(addresses));
+        let kept = check.as_ref().map(kept_by).unwrap_or_default();
         let set = SetFailover::new(
             hostname(&name)?,
             site_from_wire(&site)?,
@@ -44,7 +47,7 @@ impl TryFrom<wire::SetFailoverRequest> for FailoverCommand {
             check.map(Check::try_from).transpose()?,
             mode_from_wire(mode)?,
         );
-        set.map(Self::Set).map_err(invalid("pools"))
+        Ok(Self::Set(set.map_err(invalid("pools"))?.keeping(kept)))
     }
 }
 
@@ -229,9 +232,13 @@ impl From<&Target> for wire::Target {
             site,
             hostname,
         } = target;
+        let [status, contains, host] = probe.option_texts();
         Self {
             address: address.to_string(),
-            probe: probe.to_string(),
+            probe: probe.request(),
+            status,
+            contains,
+            host,
             site: Site::text_of(site.as_ref()),
             hostname: hostname.as_ref().map_or(String::new(), Hostname::to_string),
         }
@@ -247,11 +254,16 @@ impl TryFrom<wire::Target> for Target {
             probe,
             site,
             hostname,
+            status,
+            contains,
+            host,
         }: wire::Target,
     ) -> Result<Self, InvalidMessage> {
+        let probe =
+            Probe::parse(&probe).and_then(|it| it.with_options([&status, &contains, &host]));
         Ok(Self {
             address: ip(&address)?,
-            probe: Probe::parse(&probe).map_err(invalid("probe"))?,
+            probe: probe.map_err(invalid("probe"))?,
             site: site_from_wire(&site)?,
             hostname: optional_hostname(&hostname)?,
         })
@@ -264,7 +276,7 @@ impl From<&Observation> for wire::Observation {
             observer: observer.clone(),
             opinion: opinion.as_str().to_owned(),
             reason: Fault::name_of(opinion.fault()).to_owned(),
-            status: 0,
+            ..Self::default()
         }
     }
 }
@@ -304,6 +316,8 @@ impl TryFrom<wire::Judgement> for Judgement {
                 opinion,
                 reason,
                 status: _,
+                failing_ms: _,
+                down_after_ms: _,
             } = observation;
             let opinion = Opinion::from_name(&opinion, Fault::from_name(&reason))?;
             Some(Observation { observer, opinion })
@@ -379,4 +393,35 @@ fn list(texts: &[String]) -> Result<Vec<Address>, InvalidMessage> {
 
 fn texts(addresses: &[Address]) -> Vec<String> {
     addresses.iter().map(Address::to_string).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use hosts::Absent;
+    use hosts::failover::{Mode, Timing};
+
+    #[test]
+    fn a_request_sets_all_options_and_that_of_an_earlier_client_keeps_them() {
+        let check = Check {
+            probe: Probe::stored("http:80/ contains=ok").unwrap(),
+            timing: Timing::new(None, None).unwrap(),
+        };
+        let (name, pools) = (
+            hostname("db.lan").unwrap(),
+            vec![vec![ip("10.0.0.7").unwrap()]],
+        );
+        let set = SetFailover::new(name, None, pools, Some(check), Mode::Failback).unwrap();
+        let mut request = wire::SetFailoverRequest::from(&set);
+        let received = FailoverCommand::try_from(request.clone());
+        assert_eq!(received.unwrap(), FailoverCommand::Set(set));
+
+        request.check = Some(v1::Check {
+            probe: "http:80/".into(),
+            ..Default::default()
+        });
+        let received = FailoverCommand::try_from(request).unwrap();
+        let kept = Absent(Absent::OPTIONS);
+        assert!(matches!(received, FailoverCommand::Set(set) if set.kept() == kept));
+    }
 }

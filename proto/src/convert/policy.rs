@@ -3,7 +3,9 @@
 use super::{InvalidMessage, timestamp_from_wire, timestamp_to_wire};
 use crate::v1;
 use crate::v1::failover::Mode as WireMode;
+use hosts::Absent;
 use hosts::failover::{Check, Failover, InvalidPolicy, Mode, Policy, Probe, Site, Timing};
+use std::time::Duration;
 
 impl From<&Policy> for v1::Policy {
     fn from(Policy { site, failover }: &Policy) -> Self {
@@ -86,10 +88,15 @@ impl TryFrom<v1::Failover> for Failover {
 
 impl From<&Check> for v1::Check {
     fn from(Check { probe, timing }: &Check) -> Self {
+        let [status, contains, host] = probe.option_texts().map(some);
         Self {
-            probe: probe.to_string(),
+            probe: probe.request(),
             interval_ms: timing.interval_ms(),
             timeout_ms: timing.timeout_ms(),
+            status,
+            contains,
+            host,
+            down_after_ms: Some(timing.down_after_ms()).filter(|it| *it > 0),
         }
     }
 }
@@ -102,15 +109,51 @@ impl TryFrom<v1::Check> for Check {
             probe,
             interval_ms,
             timeout_ms,
+            status,
+            contains,
+            host,
+            down_after_ms,
         }: v1::Check,
     ) -> Result<Self, InvalidMessage> {
         let given = |millis| Some(millis).filter(|millis| *millis > 0);
         let timing = Timing::from_millis(given(interval_ms), given(timeout_ms));
+        let down_after = Duration::from_millis(down_after_ms.unwrap_or(0).into());
+        let timing = timing.and_then(|timing| timing.with_down_after(down_after));
+        let options = [&status, &contains, &host].map(|it| it.as_deref().unwrap_or_default());
+        let probe = Probe::parse(&probe).and_then(|probe| probe.with_options(options));
         Ok(Self {
-            probe: Probe::parse(&probe).map_err(invalid("check"))?,
+            probe: probe.map_err(invalid("check"))?,
             timing: timing.map_err(invalid("check"))?,
         })
     }
+}
+
+fn some(text: String) -> Option<String> {
+    Some(text).filter(|text| !text.is_empty())
+}
+
+/// The check of a request that keeps the options `kept`, and sets the others.
+pub(super) fn check_keeping(check: &Check, kept: Absent) -> v1::Check {
+    let [status, contains, host] = check.probe.option_texts();
+    let is_set = |option| !kept.includes(option);
+    v1::Check {
+        status: is_set(Absent::STATUS).then_some(status),
+        contains: is_set(Absent::CONTAINS).then_some(contains),
+        host: is_set(Absent::HOST_NAME).then_some(host),
+        down_after_ms: is_set(Absent::DOWN_AFTER).then_some(check.timing.down_after_ms()),
+        ..check.into()
+    }
+}
+
+/// The options that the check of a request lacks.
+pub(super) fn kept_by(check: &v1::Check) -> Absent {
+    let options = [
+        (Absent::STATUS, check.status.is_none()),
+        (Absent::CONTAINS, check.contains.is_none()),
+        (Absent::HOST_NAME, check.host.is_none()),
+        (Absent::DOWN_AFTER, check.down_after_ms.is_none()),
+    ];
+    Absent(options.iter().filter(|it| it.1).map(|it| it.0).sum())
 }
 
 pub(super) fn mode_to_wire(mode: Mode) -> i32 {

@@ -6,14 +6,19 @@ use hosts::limits::CHECK_PATH_CHARS_MAX;
 
 use crate::round_trip::check_error;
 
-/// Parses a text as a probe and as a site.
+/// Parses a text as a probe with its options, and as a site.
 pub fn run(bytes: &[u8]) {
     let Ok(text) = std::str::from_utf8(bytes) else {
         return;
     };
-    match Probe::parse(text) {
+    match Probe::stored(text) {
         Ok(probe) => {
-            assert_eq!(Probe::parse(&probe.to_string()).as_ref(), Ok(&probe));
+            assert_eq!(Probe::stored(&probe.to_string()).as_ref(), Ok(&probe));
+            let [status, contains, host] = probe.option_texts();
+            let sent = Probe::parse(&probe.request())
+                .and_then(|it| it.with_options([&status, &contains, &host]));
+            assert_eq!(sent.as_ref(), Ok(&probe));
+            assert!(host.bytes().all(|b| b.is_ascii_graphic()), "{host:?}");
             assert_ne!(probe.port(), 0);
             let path = probe.path().map_or("/", |path| path.as_str());
             assert!(path.starts_with('/') && path.len() <= CHECK_PATH_CHARS_MAX);

@@ -10,6 +10,7 @@
 )]
 
 pub mod backup;
+pub mod body;
 pub mod certificate;
 pub mod checks;
 pub mod command_line;
@@ -50,6 +51,7 @@ pub struct Target {
 pub const TARGETS: &[Target] = &[
     target("backup", backup::run),
     target("block", files::block::run),
+    target("body", body::run),
     target("certificate", certificate::run),
     target("checks", checks::run),
     target("client_config", files::client_config::run),

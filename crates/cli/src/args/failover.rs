@@ -1,6 +1,7 @@
 //! Arguments of `router-hosts failover` and `explain`.
 
 use super::host::{Change, Read};
+use clap::builder::NonEmptyStringValueParser;
 use clap::{Args, Subcommand};
 use client::flags::parse_duration;
 use hosts::failover::{Check, InvalidPolicy, Mode, Probe, SetFailover, Site, Timing};
@@ -65,6 +66,18 @@ pub(crate) struct Set {
     /// Time for one probe; from 10ms to 1min [default: the interval]
     #[arg(long = "timeout", value_name = "TIME", requires = "check", value_parser = parse_duration)]
     probe_timeout: Option<Duration>,
+    /// The HTTP statuses that pass, as in 200-299,401 [default: 200-399]
+    #[arg(long, value_name = "CODES", requires = "check", value_parser = NonEmptyStringValueParser::new())]
+    status: Option<String>,
+    /// A text that the first 16 KiB of the body must have
+    #[arg(long, value_name = "TEXT", requires = "check", value_parser = NonEmptyStringValueParser::new())]
+    contains: Option<String>,
+    /// The Host and the TLS server name of the request [default: the name]
+    #[arg(long, value_name = "NAME", requires = "check", value_parser = NonEmptyStringValueParser::new())]
+    host: Option<String>,
+    /// How long probes must fail; up to 10min [default: two probes]
+    #[arg(long, value_name = "TIME", requires = "check", value_parser = parse_duration)]
+    down_after: Option<Duration>,
     /// No automatic failback; see `failover return`
     #[arg(long, conflicts_with = "elected")]
     stay: bool,
@@ -94,6 +107,10 @@ impl Set {
             check,
             interval,
             probe_timeout,
+            status,
+            contains,
+            host,
+            down_after,
             stay,
             elected,
             autonomous,
@@ -102,7 +119,10 @@ impl Set {
             change: _,
         } = self;
         let timing = Timing::new(*interval, *probe_timeout)?;
-        let check = check.clone().map(|probe| Check { probe, timing });
+        let timing = timing.with_down_after(down_after.unwrap_or_default())?;
+        let options = [status, contains, host].map(|it| it.as_deref().unwrap_or_default());
+        let probe = check.as_ref().map(|probe| probe.with_options(options));
+        let check = probe.transpose()?.map(|probe| Check { probe, timing });
         let mode = match (stay, elected, autonomous) {
             (true, ..) => Mode::STAY,
             (_, true, _) => Mode::Elected,
@@ -167,14 +187,15 @@ creates missing hosts. An address can be in several lists, with one check and mo
 needs the role admin. --wait also waits for the first probes, and warns of addresses that fail.
 
 A TCP check passes if the port accepts a connection, an HTTP check with a status from 200 to 399.
-Certificates are not verified. A node probes only private addresses, or those of `allow` in the
-table [checks] of its configuration.
+That includes a redirect before a dead service, so prefer --status 200. --down-after keeps a name
+in place during a short restart. Certificates are not verified. A node probes only private
+addresses, or those of `allow` in the table [checks] of its configuration.
 
 Examples:
   router-hosts failover set db.lan --to 10.0.0.31 --to 10.0.0.32 --check tcp:22
-  router-hosts failover set www.lan --to 10.0.0.41,10.0.0.42 --check http:80/health --interval 200ms
+  router-hosts failover set www.lan --to 10.0.0.41,10.0.0.42 --check http:80/health --status 200
   router-hosts failover set pg.lan --to 10.0.0.31 --to 10.0.0.32 --check http:8008/primary --elected
-  router-hosts failover set db.lan --to 10.0.0.31 --to 10.0.0.32 --check tcp:5432 --stay --wait
+  router-hosts failover set db.lan --to 10.0.0.31 --to 10.0.0.32 --check tcp:5432 --stay --down-after 5s
   router-hosts failover set app.lan --to 10.0.0.41 --to 10.0.0.42 --check tcp:443 --autonomous";
 
 const SHOW_HELP: &str = "\
@@ -268,6 +289,25 @@ mod tests {
             ("--to 10.0.0.7 --check tcp:80 --timeout 1h", "10ms to 1min"),
             ("--to 10.0.0.7 --interval 1s", "--check"),
             ("--to 10.0.0.7 --elected", "--check"),
+            ("--to 10.0.0.7 --status 200", "--check"),
+            ("--to 10.0.0.7 --down-after 5s", "--check"),
+            (
+                "--to 10.0.0.7 --check tcp:80 --status 200",
+                "a TCP check has no",
+            ),
+            (
+                "--to 10.0.0.7 --check tcp:80 --down-after 11min",
+                "at most 10min",
+            ),
+            ("--to 10.0.0.7 --check http:80 --status 2xx", "200-299,401"),
+            (
+                "--to 10.0.0.7 --check http:80 --contains=",
+                "a value is required",
+            ),
+            (
+                "--to 10.0.0.7 --check http:80 --host a.lan:80",
+                "without a port",
+            ),
             ("--to 10.0.0.7:5432", pool),
             ("--to db1.lan", pool),
             ("--to 10.0.0.7,", pool),

@@ -7,7 +7,7 @@ use client::output::Output;
 use client::{Answer, Client};
 use hosts::failover::FailoverCommand;
 use proto::convert::Consistency;
-use reports::failover::{FailoverChanged, Names, OneName};
+use reports::failover::{FailoverChanged, Names, OneName, Probed};
 use reports::failure::Failure;
 use reports::harmless;
 use tokio::time::{Instant, sleep};
@@ -67,20 +67,28 @@ async fn change(
         value: mut effect,
         revision,
     } = client.change_failover(&command, &request.key).await?;
-    let (done, waited) = request.finish(client, revision, output).await?;
+    let (done, mut waited) = request.finish(client, revision, output).await?;
     if let FailoverCommand::Set(set) = &command
         && set.check().is_some()
     {
         let began = done.published.is_some().then(Instant::now);
-        effect.warnings.extend(loop {
+        let moved = loop {
             let shown = client
                 .show_failover(Some(set.name()), Consistency::Local)
                 .await;
-            match Names::check_warnings(shown, set, began.map(|it| it.elapsed())) {
-                Some(warnings) => break warnings,
-                None => sleep(Names::PAUSE).await,
+            match effect.add_probes(shown, set, began.map(|it| it.elapsed())) {
+                Probed::Not => sleep(Names::PAUSE).await,
+                Probed::Same => break None,
+                Probed::Moved(revision) => break Some(revision),
             }
-        });
+        };
+        // The report has the new answer, so the nodes must have it, too.
+        if let Some(moved) = moved.filter(|_| waited.is_ok()) {
+            waited = match done.asked_resolvers {
+                true => client.wait_answering(moved).await.map(drop),
+                false => client.wait_published(moved).await.map(drop),
+            };
+        }
     }
     for warning in &effect.warnings {
         output.note(&harmless(&format!("warning: {warning}")));

@@ -21,7 +21,9 @@ impl Client {
         let what = &operation(command);
         let answer = match command {
             FailoverCommand::Set(set) => {
-                if set.needs_site_rules() {
+                if set.has_options() {
+                    self.require_check_options().await?;
+                } else if set.needs_site_rules() {
                     // An earlier node would only call the request invalid.
                     self.require_format(FormatLevel::SITES, "autonomous names and pools that stay")
                         .await?;
@@ -106,6 +108,15 @@ impl Client {
     /// `OLD_MEMBER`, with the names of the members that are not known to support policies.
     pub async fn require_policies(&mut self) -> Result<(), Failure> {
         self.require_format(FormatLevel::FAILOVER, "sites and failover")
+            .await
+    }
+
+    /// Checks that the options of a check may be sent. An earlier node would probe without them.
+    ///
+    /// # Errors
+    /// As [`Client::require_format`].
+    pub async fn require_check_options(&mut self) -> Result<(), Failure> {
+        self.require_format(FormatLevel::CHECK_OPTIONS, "the options of checks")
             .await
     }
 

@@ -5,10 +5,13 @@ use std::str::FromStr;
 use std::sync::Arc;
 use std::time::Duration;
 
+use super::http_options::HttpOptions;
 use super::policy::InvalidPolicy;
+use crate::Absent;
 use crate::digest::Canon;
 use crate::limits::{
-    CHECK_INTERVAL, CHECK_INTERVAL_MIN, CHECK_PATH_CHARS_MAX, CHECK_TIME_MAX, CHECK_TIMEOUT_MIN,
+    CHECK_DOWN_AFTER_MAX, CHECK_INTERVAL, CHECK_INTERVAL_MIN, CHECK_PATH_CHARS_MAX, CHECK_TIME_MAX,
+    CHECK_TIMEOUT_MIN,
 };
 use crate::value::shorten;
 
@@ -21,7 +24,8 @@ pub struct Check {
     pub timing: Timing,
 }
 
-/// What is sent to an address. Displayed and parsed as `tcp:5432`, `http:8008/primary` or `https:443/`.
+/// What is sent to an address. Parsed from `tcp:5432`, `http:8008/primary` or `https:443/`, and displayed like that with
+/// its [`HttpOptions`].
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Probe {
     /// A TCP connection.
@@ -35,6 +39,8 @@ pub enum Probe {
         port: u16,
         /// The path, with its query.
         path: HttpPath,
+        /// `None`: the defaults.
+        options: Option<Arc<HttpOptions>>,
     },
     /// An HTTP `GET` over TLS.
     Https {
@@ -42,6 +48,8 @@ pub enum Probe {
         port: u16,
         /// The path, with its query.
         path: HttpPath,
+        /// `None`: the defaults.
+        options: Option<Arc<HttpOptions>>,
     },
 }
 
@@ -50,11 +58,36 @@ pub enum Probe {
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct HttpPath(Arc<str>);
 
-/// The interval and the timeout of a check, in whole milliseconds. Ordered by interval, then by timeout.
+/// The times of a check, in whole milliseconds. Ordered by interval, then by timeout.
 #[derive(Copy, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Timing {
     interval_ms: u32,
     timeout_ms: u32,
+    down_after_ms: u32,
+}
+
+impl Check {
+    /// Whether it has an option that needs format 14.
+    pub fn has_options(&self) -> bool {
+        self.probe.options().is_some() || self.timing.down_after_ms > 0
+    }
+
+    /// The same check with the `absent` options of `old`. A TCP check takes no HTTP options.
+    pub(crate) fn keeping(&self, absent: Absent, old: &Self) -> Self {
+        let of = |field| if absent.includes(field) { old } else { self };
+        let [status, _, _] = of(Absent::STATUS).probe.option_texts();
+        let [_, contains, _] = of(Absent::CONTAINS).probe.option_texts();
+        let [_, _, host] = of(Absent::HOST_NAME).probe.option_texts();
+        let probe = self.probe.with_options([&status, &contains, &host]);
+        Self {
+            probe: probe.unwrap_or_else(|_| self.probe.clone()),
+            timing: Timing {
+                interval_ms: of(Absent::INTERVAL).timing.interval_ms,
+                timeout_ms: of(Absent::TIMEOUT).timing.timeout_ms,
+                down_after_ms: of(Absent::DOWN_AFTER).timing.down_after_ms,
+            },
+        }
+    }
 }
 
 impl Probe {
@@ -85,10 +118,67 @@ impl Probe {
             return Err(InvalidPolicy::Path { input: input() });
         }
         let path = HttpPath(if path.is_empty() { "/" } else { path }.into());
+        let options = None;
         Ok(match is("http") {
-            true => Self::Http { port, path },
-            false => Self::Https { port, path },
+            true => Self::Http {
+                port,
+                path,
+                options,
+            },
+            false => Self::Https {
+                port,
+                path,
+                options,
+            },
         })
+    }
+
+    /// Parses the displayed form, which has the options.
+    ///
+    /// # Errors
+    /// As [`Self::parse`] and [`Self::with_options`].
+    pub fn stored(text: &str) -> Result<Self, InvalidPolicy> {
+        let (request, options) = HttpOptions::split(text);
+        Self::parse(request)?.with_options(options)
+    }
+
+    /// The same request with these texts of [`HttpOptions::parse`].
+    ///
+    /// # Errors
+    /// An option is invalid, or the probe is one of TCP.
+    pub fn with_options(&self, texts: [&str; 3]) -> Result<Self, InvalidPolicy> {
+        let given = Some(HttpOptions::parse(texts)?).filter(|it| *it != HttpOptions::default());
+        let mut probe = self.clone();
+        match &mut probe {
+            Self::Http { options, .. } | Self::Https { options, .. } => {
+                *options = given.map(Arc::new);
+            }
+            Self::Tcp { .. } if given.is_some() => return Err(InvalidPolicy::OptionsWithoutHttp),
+            Self::Tcp { .. } => {}
+        }
+        Ok(probe)
+    }
+
+    /// Its options, unless they are the defaults.
+    pub fn options(&self) -> Option<&HttpOptions> {
+        match self {
+            Self::Tcp { .. } => None,
+            Self::Http { options, .. } | Self::Https { options, .. } => options.as_deref(),
+        }
+    }
+
+    /// The reverse of [`Self::with_options`].
+    pub fn option_texts(&self) -> [String; 3] {
+        self.options().map(HttpOptions::texts).unwrap_or_default()
+    }
+
+    /// The reverse of [`Self::parse`]: its text without the options.
+    pub fn request(&self) -> String {
+        match self {
+            Self::Tcp { port } => format!("tcp:{port}"),
+            Self::Http { port, path, .. } => format!("http:{port}{path}"),
+            Self::Https { port, path, .. } => format!("https:{port}{path}"),
+        }
     }
 
     /// Its port.
@@ -107,9 +197,15 @@ impl Probe {
 
     /// The size of its text in memory, beyond that of the value.
     pub(crate) fn text_bytes(&self) -> usize {
-        self.path().map_or(0, |path| path.as_str().len())
+        let options = self
+            .options()
+            .map(|it| OPTIONS_BYTES + it.to_string().len());
+        self.path().map_or(0, |path| path.as_str().len()) + options.unwrap_or(0)
     }
 }
+
+/// Bytes of [`HttpOptions`] without the characters of their texts.
+const OPTIONS_BYTES: usize = 96;
 
 impl HttpPath {
     /// The path.
@@ -139,7 +235,39 @@ impl Timing {
                 .ok_or(InvalidPolicy::Interval(interval))?,
             timeout_ms: millis(timeout, CHECK_TIMEOUT_MIN)
                 .ok_or(InvalidPolicy::Timeout(timeout))?,
+            down_after_ms: 0,
         })
+    }
+
+    /// The same timing with this [`Self::down_after`].
+    ///
+    /// # Errors
+    /// [`InvalidPolicy::DownAfter`].
+    pub fn with_down_after(self, time: Duration) -> Result<Self, InvalidPolicy> {
+        let millis = u32::try_from(time.as_millis()).ok();
+        let millis = millis.filter(|_| time <= CHECK_DOWN_AFTER_MAX);
+        Ok(Self {
+            down_after_ms: millis.ok_or(InvalidPolicy::DownAfter(time))?,
+            ..self
+        })
+    }
+
+    /// The timing of a target that two checks share: the shorter interval with its timeout, and the shorter wait.
+    pub(super) fn shared_with(self, other: Self) -> Self {
+        Self {
+            down_after_ms: self.down_after_ms.min(other.down_after_ms),
+            ..self.min(other)
+        }
+    }
+
+    /// How long the probes of a node must fail before it finds the target down. Two probes must fail in any case.
+    pub fn down_after(self) -> Duration {
+        Duration::from_millis(self.down_after_ms.into())
+    }
+
+    /// [`Self::down_after`] in milliseconds.
+    pub const fn down_after_ms(self) -> u32 {
+        self.down_after_ms
     }
 
     /// As [`Timing::new`], from milliseconds.
@@ -174,6 +302,10 @@ impl Timing {
 
 impl Canon {
     pub(super) fn check(&mut self, Check { probe, timing }: &Check) -> &mut Self {
+        // Without options the digest is that of earlier versions. No probe is called "down after".
+        if timing.down_after_ms > 0 {
+            self.text("down after").number(timing.down_after_ms.into());
+        }
         self.text(&probe.to_string())
             .number(timing.interval_ms.into())
             .number(timing.timeout_ms.into())
@@ -190,11 +322,8 @@ impl FromStr for Probe {
 
 impl fmt::Display for Probe {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Tcp { port } => write!(out, "tcp:{port}"),
-            Self::Http { port, path } => write!(out, "http:{port}{path}"),
-            Self::Https { port, path } => write!(out, "https:{port}{path}"),
-        }
+        out.write_str(&self.request())?;
+        self.options().map_or(Ok(()), |options| options.fmt(out))
     }
 }
 

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use super::check::Check;
 use super::policy::{InvalidPolicy, Mode, Site};
+use crate::Absent;
 use crate::digest::Canon;
 use crate::limits::POLICY_NAME_HOSTS_MAX;
 use crate::value::{Address, Hostname};
@@ -46,6 +47,7 @@ pub struct SetFailover {
     pools: Vec<Vec<Address>>,
     check: Option<Check>,
     mode: Mode,
+    kept: Absent,
 }
 
 impl SetFailover {
@@ -77,7 +79,26 @@ impl SetFailover {
             pools,
             check,
             mode,
+            kept: Absent::default(),
         })
+    }
+
+    /// The same command from a caller that has left out these options of the check. The name keeps them.
+    #[must_use]
+    pub fn keeping(self, options: Absent) -> Self {
+        let kept = Absent(options.0 & Absent::OPTIONS);
+        Self { kept, ..self }
+    }
+
+    /// The options of the check that the name keeps.
+    pub const fn kept(&self) -> Absent {
+        self.kept
+    }
+
+    /// The check for a host that has had the check `old`.
+    pub(super) fn check_after(&self, old: Option<&Check>) -> Option<Check> {
+        let check = self.check.as_ref()?;
+        Some(check.keeping(self.kept, old.unwrap_or(check)))
     }
 
     /// The hostname.
@@ -106,6 +127,11 @@ impl SetFailover {
         self.mode == Mode::Autonomous || (self.mode == Mode::STAY && has_pool)
     }
 
+    /// Whether its check has options, which need format 14.
+    pub fn has_options(&self) -> bool {
+        self.check().is_some_and(Check::has_options)
+    }
+
     /// The mode of all addresses.
     pub const fn mode(&self) -> Mode {
         self.mode
@@ -121,6 +147,8 @@ impl FailoverCommand {
                 pools,
                 check,
                 mode,
+                // An earlier version must recognise a retry.
+                kept: _,
             }) => canon
                 .byte(1)
                 .text(name.as_str())

@@ -12,8 +12,8 @@ use super::check::Check;
 use crate::digest::Canon;
 use crate::host::HostFields;
 use crate::limits::{
-    CHECK_INTERVAL_MIN, CHECK_PATH_CHARS_MAX, CHECK_TIMEOUT_MIN, HOST_LISTS_MAX,
-    POLICY_NAME_HOSTS_MAX, SITE_CHARS_MAX,
+    CHECK_INTERVAL_MIN, CHECK_PATH_CHARS_MAX, CHECK_STATUS_RANGES_MAX, CHECK_TEXT_BYTES_MAX,
+    CHECK_TIMEOUT_MIN, HOST_LISTS_MAX, POLICY_NAME_HOSTS_MAX, SITE_CHARS_MAX,
 };
 use crate::value::{Address, Timestamp, shorten};
 
@@ -113,6 +113,40 @@ pub enum InvalidPolicy {
     /// The timeout is out of range.
     #[error("the timeout is {0:?}, and must be from {CHECK_TIMEOUT_MIN:?} to 1min")]
     Timeout(Duration),
+    /// The time for which probes must fail is out of range.
+    #[error("the time before an address is down is {0:?}, and must be at most 10min")]
+    DownAfter(Duration),
+    /// A text is not a list of statuses.
+    #[error(
+        "`{input}` is not a status: write up to {CHECK_STATUS_RANGES_MAX} codes or ranges from 200 to 599, as in 200 or \
+         200-299,401"
+    )]
+    Status {
+        /// The text, shortened.
+        input: String,
+    },
+    /// A check cannot look for this text.
+    #[error(
+        "a check cannot look for `{input}`: write up to {CHECK_TEXT_BYTES_MAX} bytes of visible characters, with blanks \
+         only between them"
+    )]
+    Contains {
+        /// The text, shortened.
+        input: String,
+    },
+    /// A text is not the name for a request.
+    #[error(
+        "`{input}` is not a host for a check: write a hostname without a port, as in app.example.com"
+    )]
+    Host {
+        /// The text, shortened.
+        input: String,
+    },
+    /// A TCP check sends no request.
+    #[error(
+        "a TCP check has no status, text or host: leave them out, or use http:PORT/path or https:PORT/path"
+    )]
+    OptionsWithoutHttp,
     /// A text is not a number of milliseconds.
     #[error("`{input}` is not a whole number of milliseconds")]
     Millis {

@@ -182,6 +182,17 @@ impl Projection {
         level.is_some_and(|level| level.format >= FormatLevel::LASTING_HOLDS)
     }
 
+    /// This earlier state with the verdicts and holds of `other`, since the history has none.
+    #[must_use]
+    pub fn with_verdicts_of(mut self, other: &Self) -> Self {
+        let table = self.failover_mut();
+        *table = FailoverTable {
+            hosts: table.hosts.clone(),
+            ..other.failover().clone()
+        };
+        self
+    }
+
     /// All holds, by name and site.
     pub fn holds(&self) -> impl Iterator<Item = &Arc<Hold>> {
         self.failover().holds.values()

@@ -53,8 +53,8 @@ pub(crate) fn moves(old: &Projection, new: &Projection, names: &BTreeSet<Hostnam
 }
 
 impl HistoryEntry {
-    /// Whether it has a verdict or a move of `name`, or of any name for `None`. A verdict on a TCP target counts for the
-    /// names that have this target in `hosts`, and a node that rejoins counts for all.
+    /// Whether it has a verdict or a move of `name`, or of any name for `None`. A verdict on a TCP target, or on one with
+    /// its own host, counts for the names that have this target in `hosts`. A node that rejoins counts for all.
     pub fn is_about_failover(&self, name: Option<&Hostname>, hosts: &Projection) -> bool {
         let request = hosts.request_at(self.revision);
         if request.is_some_and(|it| matches!(it.answer.outcome, Outcome::Rejoined(_))) {
@@ -65,7 +65,8 @@ impl HistoryEntry {
         };
         let concerns = |Judgement { target, .. }: &Judgement| {
             let mut own = hosts.failover().of_name(name);
-            target.hostname.as_ref() == Some(name)
+            let host = target.probe.options().and_then(|it| it.host());
+            (host.is_none() && target.hostname.as_ref() == Some(name))
                 || own.any(|host| host.targets().any(|it| it == *target))
         };
         self.moves.iter().any(|moved| moved.name == *name) || self.verdicts.iter().any(concerns)

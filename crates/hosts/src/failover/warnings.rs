@@ -49,6 +49,12 @@ pub fn address_warnings(before: &Projection, after: &Projection) -> Vec<String> 
 /// A sentence for each list that stays, and that the change moves to other hosts.
 fn moved_holds(before: &Projection, after: &Projection) -> Vec<String> {
     let held = before.holds().filter(|hold| !hold.hosts.is_empty());
+    // A verdict at the same time may have moved other names.
+    let held = held.filter(|it| {
+        before
+            .with_hostname(&it.name)
+            .ne(after.with_hostname(&it.name))
+    });
     let moved = held.filter_map(|hold| {
         let (name, site) = (&hold.name, hold.site.as_ref());
         let [old, new] = [before, after].map(|hosts| hosts.select(name, site));

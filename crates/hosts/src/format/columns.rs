@@ -128,6 +128,10 @@ impl Present {
                 Column::Policy(PolicyColumn::Timeout) => Absent::TIMEOUT,
                 Column::Policy(PolicyColumn::Mode) => Absent::MODE,
                 Column::Policy(PolicyColumn::Drained) => Absent::DRAINED,
+                Column::Policy(PolicyColumn::Status) => Absent::STATUS,
+                Column::Policy(PolicyColumn::Contains) => Absent::CONTAINS,
+                Column::Policy(PolicyColumn::Host) => Absent::HOST_NAME,
+                Column::Policy(PolicyColumn::DownAfter) => Absent::DOWN_AFTER,
                 Column::Policy(PolicyColumn::Site | PolicyColumn::Lists)
                 | Column::Id
                 | Column::Address
@@ -143,7 +147,7 @@ impl Present {
         let failover = if self.0 & Self::PRIORITY == 0 {
             0
         } else {
-            Absent::FAILOVER
+            Absent::FAILOVER | Absent::OPTIONS
         };
         Absent((Absent::HOST | failover) & !self.0)
     }
@@ -260,6 +264,10 @@ const NAMES: &[(&str, Column)] = &[
     ("policymode", Column::Policy(PolicyColumn::Mode)),
     ("policydrained", Column::Policy(PolicyColumn::Drained)),
     ("policylists", Column::Policy(PolicyColumn::Lists)),
+    ("policystatus", Column::Policy(PolicyColumn::Status)),
+    ("policycontains", Column::Policy(PolicyColumn::Contains)),
+    ("policyhost", Column::Policy(PolicyColumn::Host)),
+    ("policydownafterms", Column::Policy(PolicyColumn::DownAfter)),
     ("ttl", Column::Ttl),
     ("expiresat", Column::Expires),
     ("version", Column::Ignored),

@@ -139,7 +139,7 @@ impl Fields {
             return Err(ParseFault::Incomplete { found, expected });
         }
         let (mut comment, mut tags) = (Cow::default(), Cow::default());
-        let mut check = None;
+        let mut escaped = Vec::new();
         let mut host = FieldTexts::default();
         let mut has_unnamed = false;
         self.is_unmarked = false;
@@ -161,7 +161,9 @@ impl Fields {
                     host.enabled = field;
                     self.is_unmarked = field.is_empty();
                 }
-                Some(Column::Policy(PolicyColumn::Check)) => check = Some(unescape_formula(field)),
+                Some(Column::Policy(column @ (PolicyColumn::Check | PolicyColumn::Contains))) => {
+                    escaped.push((*column, unescape_formula(field)));
+                }
                 Some(Column::Policy(column)) => host.policy.set(*column, field),
                 Some(Column::Ttl) => host.ttl = field,
                 Some(Column::Expires) => host.expires = field,
@@ -170,8 +172,8 @@ impl Fields {
             }
         }
         host.comment = &comment;
-        if let Some(check) = &check {
-            host.policy.set(PolicyColumn::Check, check);
+        for (column, text) in &escaped {
+            host.policy.set(*column, text);
         }
         if !tags.is_empty() {
             host.tags = vec![&tags];

@@ -30,7 +30,7 @@ pub use host_fields::on_one_line;
 pub use parsed::{
     Invalid, ParseError, ParseErrors, ParseFault, Parsed, Place, Row, Warning, WarningKind,
 };
-pub use policy_fields::{PolicyColumns, PolicyRecord};
+pub use policy_fields::{OptionsRecord, PolicyColumns, PolicyRecord};
 pub use rendering::{RenderedText, Rendering};
 pub use text::plain_text;
 pub use toml_text::{TomlCharacter, toml_text};

@@ -15,6 +15,7 @@ use crate::projection::Projection;
 use crate::value::shorten;
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 /// A column with a part of a policy.
 #[derive(Copy, Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -27,11 +28,15 @@ pub(super) enum PolicyColumn {
     Mode,
     Drained,
     Lists,
+    Status,
+    Contains,
+    Host,
+    DownAfter,
 }
 
 impl PolicyColumn {
     /// In the order of [`PolicyRecord`].
-    pub(super) const ALL: [Self; 8] = [
+    pub(super) const ALL: [Self; 12] = [
         Self::Site,
         Self::Priority,
         Self::Check,
@@ -40,6 +45,10 @@ impl PolicyColumn {
         Self::Mode,
         Self::Drained,
         Self::Lists,
+        Self::Status,
+        Self::Contains,
+        Self::Host,
+        Self::DownAfter,
     ];
 
     pub(super) const fn name(self) -> &'static str {
@@ -52,6 +61,10 @@ impl PolicyColumn {
             Self::Mode => "policy_mode",
             Self::Drained => "policy_drained",
             Self::Lists => "policy_lists",
+            Self::Status => "policy_status",
+            Self::Contains => "policy_contains",
+            Self::Host => "policy_host",
+            Self::DownAfter => "policy_down_after_ms",
         }
     }
 }
@@ -119,12 +132,23 @@ impl<'a> PolicyFields<'a> {
         };
         let interval = self.read(PolicyColumn::Interval, millis)?;
         let timeout = self.read(PolicyColumn::Timeout, millis)?;
+        let down_after = self.read(PolicyColumn::DownAfter, millis)?;
+        let options = [
+            PolicyColumn::Status,
+            PolicyColumn::Contains,
+            PolicyColumn::Host,
+        ];
+        let options = options.map(|column| self.text(column).unwrap_or_default());
         match self.read(PolicyColumn::Check, Probe::parse)? {
             Some(probe) => {
-                let timing = Timing::from_millis(interval, timeout)?;
+                let down_after = Duration::from_millis(down_after.unwrap_or(0).into());
+                let timing = Timing::from_millis(interval, timeout)?.with_down_after(down_after)?;
+                let probe = probe.with_options(options)?;
                 Ok(Some(Check { probe, timing }))
             }
-            None if interval.or(timeout).is_some() => Err(missing(PolicyColumn::Check)),
+            None if interval.or(timeout).or(down_after).is_some() || options != [""; 3] => {
+                Err(missing(PolicyColumn::Check))
+            }
             None => Ok(None),
         }
     }
@@ -194,33 +218,61 @@ pub struct PolicyRecord {
     /// Its priorities in further lists, as in `paris=1 rome=2`; `None` leaves out the key.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub policy_lists: Option<String>,
+    /// The options of the check; `None` leaves out their keys.
+    #[serde(flatten)]
+    pub options: Option<OptionsRecord>,
 }
 
-/// The policy columns of a file.
-#[derive(Copy, Clone, PartialEq, Eq, Debug, Default)]
+/// The options of a check with the keys of exported files. `None` is the default.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize)]
+pub struct OptionsRecord {
+    /// The statuses that pass.
+    pub policy_status: Option<String>,
+    /// The text that the body must have.
+    pub policy_contains: Option<String>,
+    /// The name in the request.
+    pub policy_host: Option<String>,
+    /// The time for which probes must fail.
+    pub policy_down_after_ms: Option<u32>,
+}
+
+/// The policy columns of a file. Each set has the columns of the sets before it.
+#[derive(Copy, Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
 pub enum PolicyColumns {
     /// No host has a policy.
     #[default]
     None,
     /// No host is in several lists: the columns of earlier versions.
     WithoutLists,
+    /// No check has options.
+    WithoutOptions,
     /// All.
     All,
 }
 
 impl PolicyColumns {
     pub(super) fn of(hosts: &Projection) -> Self {
-        match hosts.has_policies() {
-            true if hosts.policy_hosts().any(|host| host.has_lists()) => Self::All,
-            true => Self::WithoutLists,
-            false => Self::None,
+        let needed = hosts.policy_hosts().map(|host| Self::of_host(host));
+        needed.max().unwrap_or_default()
+    }
+
+    /// The columns that a host needs.
+    pub fn of_host(host: &Host) -> Self {
+        match &host.policy {
+            None => Self::None,
+            Some(_) if host.check().is_some_and(Check::has_options) => Self::All,
+            Some(_) if host.has_lists() => Self::WithoutOptions,
+            Some(_) => Self::WithoutLists,
         }
     }
 
     /// The names of the columns.
     pub fn names(self) -> impl Iterator<Item = &'static str> {
-        let is_wanted = move |it: &PolicyColumn| {
-            self == Self::All || (self != Self::None && *it != PolicyColumn::Lists)
+        let is_wanted = move |it: &PolicyColumn| match self {
+            Self::None => false,
+            Self::WithoutLists => *it < PolicyColumn::Lists,
+            Self::WithoutOptions => *it <= PolicyColumn::Lists,
+            Self::All => true,
         };
         PolicyColumn::ALL
             .into_iter()
@@ -233,12 +285,22 @@ impl PolicyColumns {
         let mut record = (self != Self::None).then(|| PolicyRecord::from(host))?;
         record.policy_lists = record
             .policy_lists
-            .or((self == Self::All).then(String::new));
+            .or((self > Self::WithoutLists).then(String::new));
+        record.options = (record.options).or((self == Self::All).then(OptionsRecord::default));
         Some(record)
     }
 }
 
 impl PolicyRecord {
+    /// The columns that its keys need.
+    pub const fn columns(&self) -> PolicyColumns {
+        match (&self.options, &self.policy_lists) {
+            (Some(_), _) => PolicyColumns::All,
+            (_, Some(_)) => PolicyColumns::WithoutOptions,
+            _ => PolicyColumns::WithoutLists,
+        }
+    }
+
     /// The fields in CSV, in the order of [`PolicyColumns::names`]. None begins like a formula.
     pub(super) fn texts(&self) -> impl Iterator<Item = String> {
         fn text(value: Option<impl ToString>) -> String {
@@ -253,18 +315,30 @@ impl PolicyRecord {
             policy_mode,
             policy_drained,
             policy_lists,
+            options,
         } = self;
+        // A path or a text may have `;=`, where some spreadsheets begin a further cell.
+        let escaped =
+            |it: &Option<String>| super::csv::escape_formula(text(it.as_ref()).into()).into_owned();
+        let options = options.as_ref().map(|it| {
+            [
+                text(it.policy_status.as_ref()),
+                escaped(&it.policy_contains),
+                text(it.policy_host.as_ref()),
+                text(it.policy_down_after_ms),
+            ]
+        });
         let texts = [
             text(policy_site.as_ref()),
             text(*policy_priority),
-            // A path may have `;=`, where some spreadsheets begin a further cell.
-            super::csv::escape_formula(text(policy_check.as_ref()).into()).into_owned(),
+            escaped(policy_check),
             text(*policy_interval_ms),
             text(*policy_timeout_ms),
             text(*policy_mode),
             text(*policy_drained),
         ];
-        texts.into_iter().chain(policy_lists.clone())
+        let texts = texts.into_iter().chain(policy_lists.clone());
+        texts.chain(options.into_iter().flatten())
     }
 }
 
@@ -274,7 +348,7 @@ impl From<&Host> for PolicyRecord {
         Self {
             policy_site: host.site().map(Site::to_string),
             policy_priority: failover.map(|failover| failover.priority),
-            policy_check: check.map(|check| check.probe.to_string()),
+            policy_check: check.map(|check| check.probe.request()),
             policy_interval_ms: check.map(|check| check.timing.interval_ms()),
             policy_timeout_ms: check.map(|check| check.timing.timeout_ms()),
             policy_mode: failover.map(|failover| failover.mode.as_str()),
@@ -285,6 +359,16 @@ impl From<&Host> for PolicyRecord {
                     .iter()
                     .map(|(site, it)| format!("{site}={it}"));
                 lists.collect::<Vec<_>>().join(" ")
+            }),
+            options: check.filter(|it| it.has_options()).map(|check| {
+                let texts = check.probe.option_texts();
+                let [status, contains, host] = texts.map(|it| Some(it).filter(|it| !it.is_empty()));
+                OptionsRecord {
+                    policy_status: status,
+                    policy_contains: contains,
+                    policy_host: host,
+                    policy_down_after_ms: Some(check.timing.down_after_ms()).filter(|it| *it > 0),
+                }
             }),
         }
     }

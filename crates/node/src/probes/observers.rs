@@ -65,6 +65,9 @@ impl Observers {
         for candidate in shown.names.iter_mut().flat_map(|name| &mut name.candidates) {
             if let Some(Ok(target)) = candidate.target.clone().map(Target::try_from) {
                 let observed = members.iter().filter_map(|member| {
+                    if let Some(failing) = member.report?.failing.get(&target) {
+                        return Some(failing.observation(member.name));
+                    }
                     let status = member.report?.statuses.get(&target).copied();
                     Some(wire::Observation {
                         status: status.unwrap_or(0),

@@ -1,12 +1,13 @@
-//! One probe of a target: a TCP connection, and for HTTP and HTTPS a request and the status code of its response.
+//! One probe of a target: a TCP connection, and for HTTP and HTTPS a request and its response.
 //!
 //! A probe connects only to the address of its target, and only if `[checks] allow` has it. It follows no redirect,
-//! and uses only the status code of a response.
+//! and reads a body only to look for the text of the check.
 
 use super::any_certificate;
+use super::body::BodySearch;
 use crate::config::AllowedNetworks;
 use cluster::network::{Io, Network};
-use hosts::failover::{Fault, HttpPath, Probe, Target};
+use hosts::failover::{Fault, HttpOptions, HttpPath, Probe, Target};
 use rustls_pki_types::ServerName;
 use std::io::{self, ErrorKind};
 use std::net::SocketAddr;
@@ -29,7 +30,7 @@ pub(crate) struct Prober {
 pub(super) struct Permitted<'a> {
     prober: &'a Prober,
     pub(super) target: Target,
-    /// The status code of the last response.
+    /// See [`Permitted::status`].
     status: AtomicU16,
 }
 
@@ -55,11 +56,12 @@ impl Prober {
 impl Permitted<'_> {
     /// Probes the target, for `time` at most.
     pub(super) async fn probe(&self, time: Duration) -> Result<(), Fault> {
+        self.status.store(0, Relaxed);
         let result = timeout(time, self.exchange()).await;
         result.unwrap_or(Err(Fault::Timeout))
     }
 
-    /// The status code of the last response; 0 before the first.
+    /// The status code of the last probe, if that has not passed or is a redirect that passes by default; otherwise 0.
     pub(super) fn status(&self) -> u16 {
         self.status.load(Relaxed)
     }
@@ -68,20 +70,26 @@ impl Permitted<'_> {
         let Target { address, probe, .. } = &self.target;
         let socket = SocketAddr::new(address.ip(), probe.port()).to_string();
         let mut stream = self.prober.network.connect(&socket).await.map_err(fault)?;
-        let (status, _) = match probe {
+        let request = match probe {
             Probe::Tcp { .. } => return Ok(()),
-            Probe::Http { path, .. } => ask(&mut stream, &self.request(path, HTTP_PORT)).await?,
+            Probe::Http { path, .. } => self.request(path, HTTP_PORT),
             Probe::Https { path, .. } => {
                 // Boxed: the state of a handshake would enlarge the futures of all other probes.
-                let mut stream = Box::pin(self.handshake(stream)).await?;
-                ask(&mut stream, &self.request(path, HTTPS_PORT)).await?
+                stream = Box::pin(self.handshake(stream)).await?;
+                self.request(path, HTTPS_PORT)
             }
         };
-        self.status.store(status, Relaxed);
-        (200..400)
-            .contains(&status)
-            .then_some(())
-            .ok_or(Fault::Status)
+        let (status, received) = ask(&mut stream, &request).await?;
+        let defaults = HttpOptions::default();
+        let options = probe.options().unwrap_or(&defaults);
+        if !options.passes(status) || options.tolerates(status) {
+            self.status.store(status, Relaxed);
+        }
+        match options.contains() {
+            _ if !options.passes(status) => Err(Fault::Status),
+            Some(text) => find(text, received, &mut stream).await,
+            None => Ok(()),
+        }
     }
 
     async fn handshake(&self, stream: Io) -> Result<Io, Fault> {
@@ -99,9 +107,11 @@ impl Permitted<'_> {
             port if port == default_port => String::new(),
             port => format!(":{port}"),
         };
+        let text = self.target.probe.options().and_then(HttpOptions::contains);
+        let encoding = text.map_or("", |_| "Accept-Encoding: identity\r\n");
         format!(
             "GET {path} HTTP/1.1\r\nHost: {name}{port}\r\nUser-Agent: router-hosts\r\nAccept: */*\r\n\
-             Connection: close\r\n\r\n"
+             {encoding}Connection: close\r\n\r\n"
         )
     }
 
@@ -137,6 +147,20 @@ pub(crate) async fn ask(stream: &mut Io, request: &str) -> Result<(u16, Vec<u8>)
     }
 }
 
+/// Reads the response that begins with `received` until its body has `text`.
+async fn find(text: &str, mut received: Vec<u8>, stream: &mut Io) -> Result<(), Fault> {
+    let mut search = BodySearch::new(text);
+    while !search.push(&received)? {
+        received.clear();
+        received.reserve(BODY_READ_BYTES);
+        // Many servers end TLS without its last message, which is an error here.
+        if !matches!(stream.read_buf(&mut received).await, Ok(1..)) {
+            return Err(search.at_end());
+        }
+    }
+    Ok(())
+}
+
 fn fault(error: io::Error) -> Fault {
     match error.kind() {
         ErrorKind::ConnectionRefused => Fault::Refused,
@@ -157,6 +181,9 @@ fn fault(error: io::Error) -> Fault {
 /// The most bytes that are read of a response. A short one is taken completely: closing a socket with unread bytes
 /// resets the connection, which servers log.
 const RESPONSE_BYTES: usize = 1024;
+
+/// The bytes of one read of a body.
+const BODY_READ_BYTES: usize = 8 << 10;
 
 /// The most bytes of interim responses. Early hints have some lines with links.
 const INTERIM_BYTES_MAX: usize = 16 << 10;

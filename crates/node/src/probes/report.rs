@@ -1,5 +1,6 @@
 //! The opinions of one member, and their form in the stream `WatchChecks`.
 
+use super::failing::Failing;
 use hosts::failover::{Fault, Opinion, Site, Target};
 use proto::peer::{CheckOpinion, CheckReport};
 use std::collections::{BTreeMap, BTreeSet};
@@ -9,8 +10,10 @@ use std::collections::{BTreeMap, BTreeSet};
 pub(crate) struct Report {
     pub(super) site: Option<Site>,
     pub(super) opinions: BTreeMap<Target, Opinion>,
-    /// The HTTP status codes behind the opinions with [`Fault::Status`].
+    /// The HTTP status codes behind the opinions with [`Fault::Status`], and those of redirects that pass by default.
     pub(super) statuses: BTreeMap<Target, u32>,
+    /// Targets whose probes have begun to fail. They keep their opinion meanwhile.
+    pub(super) failing: BTreeMap<Target, Failing>,
     /// Targets without an opinion that fail in the first minute of the member: they may still be booting.
     pub(super) booting: BTreeSet<Target>,
 }
@@ -34,6 +37,7 @@ impl Report {
             site,
             opinions,
             statuses,
+            failing,
             booting,
         } = self;
         let opinions = opinions.iter().map(|(target, opinion)| CheckOpinion {
@@ -45,6 +49,7 @@ impl Report {
         CheckReport {
             site: site.as_ref().map_or("", Site::as_str).to_owned(),
             opinions: opinions.collect(),
+            failing: failing.iter().map(Failing::to_wire).collect(),
             booting: booting.iter().map(Into::into).collect(),
         }
     }
@@ -54,6 +59,7 @@ impl Report {
         let CheckReport {
             site,
             opinions,
+            failing,
             booting,
         } = report;
         let mut statuses = BTreeMap::new();
@@ -74,6 +80,7 @@ impl Report {
             site: Site::parse(&site).ok(),
             opinions: opinions.collect(),
             statuses,
+            failing: failing.into_iter().filter_map(Failing::from_wire).collect(),
             booting: booting.collect(),
         }
     }
@@ -84,11 +91,21 @@ mod tests {
     use super::super::test_support::target;
     use super::*;
 
-    #[test]
-    fn a_report_arrives_as_it_was_sent_without_what_later_versions_add() {
+    #[tokio::test(start_paused = true)]
+    async fn a_report_arrives_as_it_was_sent_without_what_later_versions_add() {
+        let failing = Failing {
+            since: tokio::time::Instant::now(),
+            fault: Fault::Content,
+            status: 301,
+            down_after_ms: 5000,
+        };
+        tokio::time::advance(std::time::Duration::from_secs(3)).await;
         let opinions = [
             (target("10.0.0.1", "tcp:22"), Opinion::Up),
-            (target("fd00::2", "https:443/"), Opinion::Down(Fault::Tls)),
+            (
+                target("fd00::2", "https:443/ status=200 host=a.lan contains=b c"),
+                Opinion::Down(Fault::Tls),
+            ),
             (
                 target("10.0.0.3", "http:80/a"),
                 Opinion::NeverUp(Fault::Status),
@@ -99,6 +116,7 @@ mod tests {
             site: Some("berlin".parse().unwrap()),
             opinions: opinions.into(),
             statuses: [(target("10.0.0.3", "http:80/a"), 404)].into(),
+            failing: [(target("10.0.0.1", "tcp:22"), failing)].into(),
             booting: [target("10.0.0.5", "tcp:22")].into(),
         };
         let mut sent = report.to_wire();

@@ -23,7 +23,7 @@ pub(super) const NAME: &str = "db.lan";
 
 /// A target of [`NAME`] without a site.
 pub(super) fn target(address: &str, probe: &str) -> Target {
-    let probe: Probe = probe.parse().unwrap();
+    let probe = Probe::stored(probe).unwrap();
     Target {
         address: Address::parse(address).unwrap(),
         hostname: (!matches!(probe, Probe::Tcp { .. })).then(name),

@@ -94,6 +94,9 @@ pub fn change_format(change: &Change) -> u32 {
         Event::PolicyChanged { old, new, .. } => {
             policy_format(old.as_deref()).max(policy_format(new.as_deref()))
         }
+        Event::Judged { judgement, .. } if judgement.target.probe.options().is_some() => {
+            super::CHECK_OPTIONS
+        }
         Event::Judged { .. } => FAILOVER,
         Event::HoldReleased { .. } | Event::SerialRaised { .. } => SITES,
         Event::HostDeleted { old, .. } => host_format(old),

@@ -9,6 +9,7 @@ mod rejection;
 mod verdict;
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use hosts::failover::{Check, Failover, InvalidPolicy, Mode, Policy, Timing};
 
@@ -21,13 +22,15 @@ pub use self::verdict::{
 };
 use super::stored::{Stored, load, within};
 use super::wire::{FieldError, required};
-use super::{FAILOVER, FIRST, SITES};
+use super::{CHECK_OPTIONS, FAILOVER, FIRST, SITES};
 
 /// The oldest format that supports a policy.
 pub(crate) fn policy_format(policy: Option<&Policy>) -> u32 {
     let is_new = |it: &Failover| it.mode == Mode::Autonomous || !it.lists.is_empty();
+    let check = policy.and_then(|it| it.failover.as_ref()?.check.as_ref());
     match policy {
         None => FIRST,
+        Some(_) if check.is_some_and(Check::has_options) => CHECK_OPTIONS,
         Some(policy) if policy.failover.as_ref().is_some_and(is_new) => SITES,
         Some(_) => FAILOVER,
     }
@@ -127,9 +130,11 @@ impl Stored<FailoverShape> for Failover {
 
 message! {
     CheckShape {
+        // With its options, as it is displayed.
         1 probe: string,
         2 interval_ms: uint32,
         3 timeout_ms: uint32,
+        4 down_after_ms: uint32,
     }
 }
 
@@ -140,11 +145,14 @@ impl Stored<CheckShape> for Check {
             probe: probe.store(),
             interval_ms: timing.interval_ms(),
             timeout_ms: timing.timeout_ms(),
+            down_after_ms: timing.down_after_ms(),
         }
     }
 
     fn load(field: &'static str, wire: CheckShape) -> Result<Self, FieldError> {
         let timing = Timing::from_millis(Some(wire.interval_ms), Some(wire.timeout_ms));
+        let down_after = Duration::from_millis(wire.down_after_ms.into());
+        let timing = timing.and_then(|timing| timing.with_down_after(down_after));
         Ok(Self {
             probe: within(field, || load("probe", wire.probe))?,
             timing: valid(field, timing)?,

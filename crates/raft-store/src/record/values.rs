@@ -58,7 +58,7 @@ values! {
     Hostname as String: |name| name.as_str().to_owned(), |text| Self::stored(&text)?;
     KeyName as String: |name| name.to_string(), |text| text.parse()?;
     LoginName as String: |name| name.to_string(), |text| text.parse()?;
-    Probe as String: |probe| probe.to_string(), |text| Self::parse(&text)?;
+    Probe as String: |probe| probe.to_string(), |text| Self::stored(&text)?;
     RecordName as String: |name| name.to_string(), |text| text.parse()?;
     String as String: |text| text.clone(), |text| text;
     Site as String: |site| site.to_string(), |text| Self::parse(&text)?;

@@ -1,13 +1,15 @@
 //! The report of a change of failover names.
 
-use super::Name;
+use super::{Name, Names};
 use crate::change::CommitInfo;
+use crate::failure::Failure;
 use crate::table::{record, with_header};
 use crate::{Page, Report};
-use hosts::counted;
-use hosts::failover::FailoverCommand;
+use hosts::failover::{FailoverCommand, SetFailover};
+use hosts::{Revision, counted};
 use proto::failover as pb;
 use serde::Serialize;
+use std::time::Duration;
 
 /// What a failover command has changed.
 #[derive(Serialize, Clone, PartialEq, Eq, Debug, utoipa::ToSchema)]
@@ -36,6 +38,51 @@ impl From<pb::ChangeFailoverResponse> for Effect {
             deleted: message.deleted,
             names: message.names.into_iter().map(Name::from).collect(),
             warnings: message.warnings.into_iter().map(|it| it.message).collect(),
+        }
+    }
+}
+
+/// What the first probes after `failover set` have done to its name.
+#[derive(Copy, Clone, PartialEq, Eq, Debug)]
+pub enum Probed {
+    /// Their results are still missing.
+    Not,
+    /// The answer is the one of the change.
+    Same,
+    /// This revision has another answer.
+    Moved(Revision),
+}
+
+impl Effect {
+    /// Adds the warnings about the check of `set`, from the answer to `failover show`. `waited` is the time since the
+    /// change, if the command waits for the first probes; the names then get their state after these probes.
+    pub fn add_probes(
+        &mut self,
+        shown: Result<Names, Failure>,
+        set: &SetFailover,
+        waited: Option<Duration>,
+    ) -> Probed {
+        let shown = match shown {
+            Ok(shown) => shown,
+            Err(Failure { message, .. }) => {
+                let warning =
+                    format!("cannot tell whether the nodes probe the addresses: {message}");
+                self.warnings.push(warning);
+                return Probed::Same;
+            }
+        };
+        let Some(warnings) = shown.check_warnings(set, waited) else {
+            return Probed::Not;
+        };
+        self.warnings.extend(warnings);
+        if waited.is_none() {
+            return Probed::Same;
+        }
+        let before = std::mem::replace(&mut self.names, shown.names);
+        let [before, after] = [&before, &self.names].map(|it| it.iter().map(Name::resolves));
+        match before.eq(after) {
+            true => Probed::Same,
+            false => Probed::Moved(Revision::new(shown.revision)),
         }
     }
 }

@@ -1,8 +1,66 @@
-//! The policy of a host in tables.
+//! The policy of a host in tables, and the options of its check.
 
+use crate::status::some;
 use hosts::format::PolicyRecord;
 use hosts::limits::CHECK_INTERVAL;
+use proto::v1;
+use serde::Serialize;
 use std::time::Duration;
+
+/// The options of a check that differ from their defaults.
+#[derive(Serialize, Clone, PartialEq, Eq, Debug, Default, utoipa::ToSchema)]
+pub struct CheckOptions {
+    /// The HTTP statuses that pass, such as `200-299,401`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub status: Option<String>,
+    /// The text that the body must have.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub contains: Option<String>,
+    /// The `Host` and the TLS server name.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub host: Option<String>,
+    /// How long probes must fail.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub down_after_ms: Option<u32>,
+}
+
+impl From<&v1::Check> for CheckOptions {
+    fn from(check: &v1::Check) -> Self {
+        let texts = [&check.status, &check.contains, &check.host];
+        Self::new(
+            texts.map(|it| it.clone().unwrap_or_default()),
+            check.down_after_ms,
+        )
+    }
+}
+
+impl CheckOptions {
+    /// Its columns in CSV.
+    pub(super) const FIELDS: [&str; 4] = ["status", "contains", "host", "down_after_ms"];
+
+    pub(super) fn new(texts: [String; 3], down_after_ms: Option<u32>) -> Self {
+        let [status, contains, host] = texts.map(some);
+        Self {
+            status,
+            contains,
+            host,
+            down_after_ms,
+        }
+    }
+
+    /// A few words for each option.
+    pub(super) fn words(&self) -> impl Iterator<Item = String> {
+        let time = |millis: u32| Duration::from_millis(millis.into());
+        let parts = [
+            self.status.as_ref().map(|it| format!("status {it}")),
+            self.contains.as_ref().map(|it| format!("contains `{it}`")),
+            self.host.as_ref().map(|it| format!("host {it}")),
+            self.down_after_ms
+                .map(|it| format!("down after {:?}", time(it))),
+        ];
+        parts.into_iter().flatten()
+    }
+}
 
 /// The parts of a policy that differ from their defaults: `site berlin, order 2, tcp:5432, every 200ms, drained`.
 pub(crate) fn summary(policy: &PolicyRecord) -> String {
@@ -17,6 +75,14 @@ pub(crate) fn summary(policy: &PolicyRecord) -> String {
             .map(|lists| format!("also {lists}")),
     );
     parts.extend(policy.policy_check.clone());
+    let options = policy.options.clone().unwrap_or_default();
+    let options = CheckOptions {
+        status: options.policy_status,
+        contains: options.policy_contains,
+        host: options.policy_host,
+        down_after_ms: options.policy_down_after_ms,
+    };
+    parts.extend(options.words());
     parts.extend(settings(interval, timeout, policy.policy_mode));
     parts.extend((policy.policy_drained == Some(true)).then(|| "drained".to_owned()));
     parts.join(", ")

@@ -19,6 +19,7 @@ fn candidate(priority: u32, standing: &str, opinions: &[&str]) -> pb::Candidate 
         probe: "tcp:5432".to_owned(),
         interval_ms: 1000,
         timeout_ms: 1000,
+        ..Default::default()
     };
     let failover = v1::Failover {
         priority,
@@ -33,6 +34,7 @@ fn candidate(priority: u32, standing: &str, opinions: &[&str]) -> pb::Candidate 
             opinion,
             reason,
             status: words.next().map_or(0, |code| code.parse().unwrap()),
+            ..Default::default()
         }
     };
     pb::Candidate {
@@ -314,7 +316,8 @@ fn a_set_that_waits_warns_of_checks_that_have_never_passed() {
     .unwrap();
     let warnings = |opinions: &[&str], seconds: Option<u64>| {
         let shown = of_one_node(vec![candidate(1, "answer", opinions)]);
-        Names::check_warnings(Ok(shown), &set, seconds.map(Duration::from_secs))
+        shown
+            .check_warnings(&set, seconds.map(Duration::from_secs))
             .map(|all| all.join("|"))
     };
     assert_eq!(warnings(&[], None).unwrap(), "");
@@ -328,12 +331,12 @@ fn a_set_that_waits_warns_of_checks_that_have_never_passed() {
         ),
         (
             &["attic never_up status 404"],
-            0,
+            5,
             "10.0.0.7 answers 404 to the check",
         ),
         (
             &["attic never_up refused"],
-            0,
+            5,
             "fails the check tcp:5432 (attic: never up, refused)",
         ),
     ] {

@@ -139,13 +139,20 @@ const FailoverFields = ({ form, isNew }) => html`
   <${Field} form=${form} name="primary" label="Primary" mono placeholder="192.168.1.21" help="Several addresses in one line are answered together." />
   <${Field} form=${form} name="standby" label="Standbys" tag="textarea" optional mono placeholder="192.168.1.22" help="One line for each, in the order of preference." />
   <${Field} form=${form} name="check" label="Check" optional mono placeholder="tcp:5432, http:80/health, https:443/health" />
+  ${isHttp(form.values) && html`
+    <div class="pair">
+      <${Field} form=${form} name="status" label="Statuses that pass" optional mono placeholder="200-399" help="With 200, a redirect does not pass." />
+      <${Field} form=${form} name="host" label="Host in the request" optional placeholder=${form.values.hostname} />
+    </div>
+    <${Field} form=${form} name="contains" label="Text in the answer" optional mono />`}
   <${Field} form=${form} name="mode" label="When the primary recovers" options=${MODES} />
   <details>
-    <summary>Interval, timeout and site</summary>
+    <summary>Times and site</summary>
     <div class="pair">
       <${Field} form=${form} name="interval_ms" label="Interval in ms" optional inputmode="numeric" placeholder="1000" />
       <${Field} form=${form} name="timeout_ms" label="Timeout in ms" optional inputmode="numeric" />
     </div>
+    <${Field} form=${form} name="down_after_ms" label="Down after, in ms" optional inputmode="numeric" help="How long probes must fail, so that a short restart moves nothing." />
     <${Field} form=${form} name="site" label="Site" optional readonly=${!isNew} />
   </details>`;
 
@@ -158,6 +165,7 @@ function failoverValues(name) {
   return {
     primary, standby: standbys.join('\n'), check: first?.check ?? '', mode: first?.mode ?? 'failback', site: name?.site ?? '',
     interval_ms: String(first?.interval_ms ?? ''), timeout_ms: first?.timeout_ms === first?.interval_ms ? '' : String(first?.timeout_ms),
+    status: first?.status ?? '', contains: first?.contains ?? '', host: first?.host ?? '', down_after_ms: String(first?.down_after_ms ?? ''),
   };
 }
 
@@ -168,9 +176,15 @@ function failoverBody(values) {
   const wrong = pools.flat().find((address) => !bits(address));
   if (wrong) throw invalid(pools[0].includes(wrong) ? 'primary' : 'standby', `\`${wrong}\` is not an IP address`);
   const check = some(values.check.trim());
-  const [interval_ms, timeout_ms] = ['interval_ms', 'timeout_ms'].map((field) => (check && values[field].trim() ? whole(values, field) : undefined));
-  return { addresses: pools.filter((pool) => pool.length), check, interval_ms, timeout_ms, mode: values.mode, site: some(values.site.trim()) };
+  const [interval_ms, timeout_ms, down_after_ms = 0] = ['interval_ms', 'timeout_ms', 'down_after_ms'].map((field) => (check && values[field].trim() ? whole(values, field) : undefined));
+  // The node keeps an option that the request lacks.
+  const [status, contains, host] = ['status', 'contains', 'host'].map((field) => (isHttp(values) ? values[field].trim() : ''));
+  const options = check && { status, contains, host, down_after_ms };
+  return { addresses: pools.filter((pool) => pool.length), check, interval_ms, timeout_ms, ...(options || {}), mode: values.mode, site: some(values.site.trim()) };
 }
+
+/** @param {Record<string, string>} values */
+const isHttp = (values) => /^\s*http/i.test(values.check);
 
 /** @template {{ length: number }} T @param {T} value */
 const some = (value) => (value.length ? value : undefined);

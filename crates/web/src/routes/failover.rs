@@ -4,10 +4,10 @@ use crate::call::Call;
 use crate::error::ApiError;
 use crate::extract::{ChangeOptions, Consistency, Json, Path, Query, ReadOptions, Wait, parsed};
 use crate::reply::Reply;
-use hosts::failover::FailoverCommand;
+use hosts::failover::{FailoverCommand, HttpOptions};
 use proto::convert::InvalidMessage;
 use proto::{failover as pb, v1};
-use reports::failover::{Effect, Explanation, FailoverChanged, Names};
+use reports::failover::{Effect, Explanation, FailoverChanged, Names, Probed};
 use reports::failure::chain;
 use serde::Deserialize;
 use tokio::time::{Instant, sleep};
@@ -87,6 +87,14 @@ pub(crate) struct FailoverSettings {
     interval_ms: Option<u32>,
     /// The time for one probe; default: the interval.
     timeout_ms: Option<u32>,
+    /// The HTTP statuses that pass, such as `200-299,401`. Absent: as before; empty: 200 to 399.
+    status: Option<String>,
+    /// A text that the first 16 KiB of the body must have. Absent: as before; empty: none.
+    contains: Option<String>,
+    /// The `Host` and the TLS server name. Absent: as before; empty: the name.
+    host: Option<String>,
+    /// How long probes must fail; up to 600,000. Absent: as before; 0: two probes.
+    down_after_ms: Option<u32>,
     #[serde(default)]
     mode: FailoverMode,
     /// Only the nodes of this site publish these addresses.
@@ -120,9 +128,28 @@ pub(crate) async fn set_failover(
         check,
         interval_ms,
         timeout_ms,
+        status,
+        contains,
+        host,
+        down_after_ms,
         mode,
         site,
     } = settings;
+    let has_text = [&status, &contains, &host].into_iter().any(Option::is_some);
+    if check.is_none() && (has_text || down_after_ms.is_some()) {
+        let message = "status, contains, host and down_after_ms need one";
+        return Err(ApiError::invalid_field("check", message));
+    }
+    // Each text alone, so that a form can show the error at its field.
+    for (place, field, text) in [
+        (0, "status", &status),
+        (1, "contains", &contains),
+        (2, "host", &host),
+    ] {
+        let texts =
+            std::array::from_fn(|at| text.as_deref().filter(|_| at == place).unwrap_or_default());
+        HttpOptions::parse(texts).map_err(|fault| ApiError::invalid_field(field, fault))?;
+    }
     if check.is_none() && interval_ms.or(timeout_ms).is_some() {
         return Err(ApiError::invalid_field(
             "check",
@@ -146,6 +173,10 @@ pub(crate) async fn set_failover(
             probe,
             interval_ms: interval_ms.unwrap_or(0),
             timeout_ms: timeout_ms.unwrap_or(0),
+            status,
+            contains,
+            host,
+            down_after_ms,
         }),
         mode: mode.into(),
     };
@@ -248,14 +279,18 @@ async fn changed(
         && set.check().is_some()
     {
         let began = done.published.is_some().then(Instant::now);
-        effect.warnings.extend(loop {
+        loop {
             let shown = show(call, set.name().to_string(), Consistency::Local).await;
             let shown = shown.map(Response::into_inner).map_err(|it| *it.failure);
-            match Names::check_warnings(shown, set, began.map(|it| it.elapsed())) {
-                Some(warnings) => break warnings,
-                None => sleep(Names::PAUSE).await,
+            match effect.add_probes(shown, set, began.map(|it| it.elapsed())) {
+                Probed::Not => sleep(Names::PAUSE).await,
+                Probed::Same => break,
+                Probed::Moved(revision) => {
+                    call.wait_for(revision.get(), done.asked_resolvers).await;
+                    break;
+                }
             }
-        });
+        }
     }
     Ok(Reply::json(&FailoverChanged {
         command,

@@ -35,19 +35,20 @@ fn a_hundred_targets_are_probed_without_log_entries() {
         // The namespace has only the loopback device.
         let listener = TcpListener::bind((Ipv4Addr::UNSPECIFIED, 80)).unwrap();
         rustix::net::listen(&listener, 4096).unwrap();
+        let response = format!("HTTP/1.1 200 OK\r\n\r\n{:>900}", "healthy");
         thread::spawn(move || {
             for mut stream in listener.incoming().flatten() {
                 PROBES.fetch_add(1, Ordering::Relaxed);
                 // A TCP probe sends nothing, and may reset the connection.
                 if let Ok(1..) = stream.read(&mut [0; 1024]) {
-                    stream.write_all(b"HTTP/1.1 200 OK\r\n\r\n").unwrap();
+                    stream.write_all(response.as_bytes()).unwrap();
                 }
             }
         });
         let mut dev = settled(Dev::start(&namespaces.dir, 1, 3));
         eprintln!("{HEAD}");
         measure(&dev, "none");
-        for check in ["tcp:80", "http:80/"] {
+        for check in ["tcp:80", "http:80/", "http:80/ --contains healthy"] {
             let mut revision = 0;
             for name in 1..=50 {
                 let to = format!("--to 127.1.{name}.1 --to 127.1.{name}.2");

@@ -71,7 +71,9 @@ pub(in crate::commands) async fn run(
     if !existing.is_empty() {
         content = content.beside(&existing, mode).map_err(refused)?;
     }
-    if content.has_lists {
+    if content.has_check_options {
+        client.require_check_options().await?;
+    } else if content.has_lists {
         client
             .require_format(
                 hosts::FormatLevel::SITES,

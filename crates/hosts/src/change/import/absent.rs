@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::change::{Command, ImportRow};
-use crate::failover::{Failover, Timing, with_failover};
+use crate::failover::{Failover, with_failover};
 use crate::host::{HostFields, HostId};
 use crate::projection::Projection;
 use crate::value::Aliases;
@@ -36,8 +36,19 @@ impl Absent {
     pub(crate) const DRAINED: u16 = 1 << 10;
     /// The parts of a failover that a file can lack although it has the priority.
     pub(crate) const FAILOVER: u16 = 0b11111 << 6;
+    /// The statuses that pass a check.
+    pub const STATUS: u16 = 1 << 11;
+    /// The text that a check looks for.
+    pub const CONTAINS: u16 = 1 << 12;
+    /// The name in the request of a check.
+    pub const HOST_NAME: u16 = 1 << 13;
+    /// The time for which the probes of a check must fail.
+    pub const DOWN_AFTER: u16 = 1 << 14;
+    /// The four options of a check.
+    pub const OPTIONS: u16 = 0b1111 << 11;
 
-    const fn includes(self, fields: u16) -> bool {
+    /// Whether it has one of these fields.
+    pub const fn includes(self, fields: u16) -> bool {
         self.0 & fields != 0
     }
 
@@ -72,11 +83,7 @@ impl Absent {
         if self.includes(Self::CHECK) {
             new.check.clone_from(&old.check);
         } else if let (Some(new), Some(old)) = (&mut new.check, &old.check) {
-            let of = |field| if self.includes(field) { old } else { &*new }.timing;
-            let (interval, timeout) = (of(Self::INTERVAL), of(Self::TIMEOUT));
-            let timing =
-                Timing::from_millis(Some(interval.interval_ms()), Some(timeout.timeout_ms()));
-            new.timing = timing.expect("an interval and a timeout are valid independently");
+            *new = new.keeping(self, old);
         }
         // A mode that needs a check ends with the check.
         if self.includes(Self::MODE) && old.mode.fits(new.check.as_ref()).is_ok() {

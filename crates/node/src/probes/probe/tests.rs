@@ -161,6 +161,78 @@ async fn a_server_that_accepts_and_hangs_is_a_timeout() {
     }
 }
 
+/// The result of `check` for a server that sends `response` in pieces of 5 bytes, and then keeps the connection open.
+async fn answered(check: &str, response: &str) -> Result<(), Fault> {
+    let server = async |mut stream: DuplexStream| {
+        request(&mut stream).await;
+        for piece in response.as_bytes().chunks(5) {
+            if stream.write_all(piece).await.is_err() {
+                break;
+            }
+            tokio::task::yield_now().await;
+        }
+        stream
+    };
+    probed(check, server).await.0
+}
+
+#[tokio::test(start_paused = true)]
+async fn only_the_listed_statuses_pass() {
+    for (code, passes) in [
+        (200, true),
+        (299, true),
+        (301, false),
+        (401, true),
+        (402, false),
+    ] {
+        let result = answered("http:80/ status=200-299,401", &format!("HTTP/1.1 {code} ")).await;
+        assert_eq!(result, passes.then_some(()).ok_or(Fault::Status), "{code}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_text_must_be_in_the_first_16_kib_of_the_body() {
+    let padded = |bytes| format!("200 OK\r\n\r\n{}is up", ".".repeat(bytes));
+    let chunked = |chunks| format!("200 OK\r\nTransfer-Encoding: Chunked\r\n\r\n{chunks}");
+    for (response, expected) in [
+        (padded((16 << 10) - 5), Ok(())),
+        (padded((16 << 10) - 4), Err(Fault::Content)),
+        (chunked("4\r\nit i\r\n1;a=b\r\ns\r\n3\r\n up"), Ok(())),
+        (chunked("2;is up\r\nis\r\n0\r\n"), Err(Fault::Content)),
+        (chunked("is up\r\n"), Err(Fault::NotHttp)),
+        (
+            "100\r\n\r\nHTTP/1.1 200\r\nbad header\r\n\r\nis up".into(),
+            Ok(()),
+        ),
+        (
+            "200 is up\r\nContent-Length: 4\r\n\r\nis up".into(),
+            Err(Fault::Content),
+        ),
+        ("204 No Content\r\n\r\n".into(), Err(Fault::Content)),
+        ("503 Busy\r\n\r\nis up".into(), Err(Fault::Status)),
+        ("200 OK\r\n\r\nis u".into(), Err(Fault::Timeout)),
+    ] {
+        let result = answered("http:80/ contains=is up", &format!("HTTP/1.1 {response}")).await;
+        assert_eq!(result, expected, "{response:.80}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_check_with_a_text_asks_for_a_plain_body_and_reads_no_endless_one() {
+    for (head, expected) in [("\r\n", Fault::Content), ("A: ", Fault::NotHttp)] {
+        let server = async |mut stream: DuplexStream| {
+            let sent = request(&mut stream).await;
+            let head = format!("HTTP/1.1 200 OK\r\n{head}");
+            stream.write_all(head.as_bytes()).await.unwrap();
+            while stream.write_all(&[b'.'; 1000]).await.is_ok() {}
+            sent
+        };
+        let (result, sent) = probed("http:80/ contains=ok", server).await;
+        assert_eq!(result, Err(expected));
+        assert!(sent.contains("\r\nAccept-Encoding: identity\r\n"), "{sent}");
+    }
+}
+
 fn self_signed(version: &'static SupportedProtocolVersion) -> TlsAcceptor {
     let issued = rcgen::generate_simple_self_signed(["other.example".to_owned()]).unwrap();
     let key = PrivateKeyDer::Pkcs8(issued.signing_key.serialize_der().into());

@@ -1,5 +1,6 @@
 //! Failover commands that a follower forwards to the leader.
 
+use hosts::Absent;
 use hosts::failover::{FailoverCommand, SetFailover, Site};
 
 use super::{CheckShape, ModeShape, valid};
@@ -28,6 +29,8 @@ message! {
         3 pools: repeated message(PoolShape),
         4 check: optional message(CheckShape),
         5 mode: message(ModeShape),
+        // The options that the name keeps. Versions before format 14 have none, and ignore the field.
+        6 kept: uint32,
     }
 }
 
@@ -48,6 +51,7 @@ impl Stored<SetShape> for SetFailover {
             pools: pools.collect(),
             check: self.check().map(Stored::store),
             mode: Some(self.mode().store()),
+            kept: self.kept().0.into(),
         }
     }
 
@@ -58,7 +62,10 @@ impl Stored<SetShape> for SetFailover {
             pools,
             check,
             mode,
+            kept,
         } = wire;
+        let [low, high, ..] = kept.to_le_bytes();
+        let kept = Absent(u16::from_le_bytes([low, high]));
         let pools = pools.into_iter().map(|pool| load("pools", pool.addresses));
         within(field, || {
             let set = Self::new(
@@ -68,7 +75,7 @@ impl Stored<SetShape> for SetFailover {
                 load("check", check)?,
                 load("mode", required("mode", mode)?)?,
             );
-            valid("pools", set)
+            valid("pools", set).map(|set| set.keeping(kept))
         })
     }
 }
