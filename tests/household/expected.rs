@@ -82,7 +82,8 @@ impl Model {
         };
         let fit = || self.members().filter(is_fit);
         let best = fit().map(rank).max();
-        fit().filter(|&it| Some(rank(it)) == best).collect()
+        let may_hold = |&it: &Place| Some(rank(it)) == best || self.boxes[it].may_claim;
+        fit().filter(may_hold).collect()
     }
 
     /// The answers that the resolver at this place may give; `None` if the manual promises none.
@@ -113,7 +114,7 @@ impl Model {
             _ if fault.place().is_some_and(|it| !self.boxes[it].is_member) => return None,
             Power(it) | Node(it) | Link(it) | Uninstalled(it) => ("NODE_SILENT", self.name(it)),
             Resolver(it) | Settings(it) => ("RESOLVER_WRONG", self.name(it)),
-            Keepalived(it) => ("VIP", format!("{} cannot take", self.name(it))),
+            Keepalived(it) => ("VIP", self.name(it)),
             Folder if self.shape == Shape::Pair && self.members().count() == 2 => {
                 ("THIRD_VOTE", String::new())
             }
@@ -209,6 +210,10 @@ impl Sign {
         alarm.kind == self.kind
             && match self.kind {
                 "NODE_SILENT" | "RESOLVER_WRONG" => alarm.node == self.words,
+                // The two texts of the alarm about one machine.
+                "VIP" => ["cannot take", "holds"]
+                    .iter()
+                    .any(|verb| alarm.text.starts_with(&format!("{} {verb}", self.words))),
                 _ => alarm.text.contains(&self.words),
             }
     }

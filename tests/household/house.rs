@@ -25,6 +25,8 @@ pub(crate) struct House {
     pub(crate) backups: Vec<PathBuf>,
     /// What a resolver answered before the installation.
     pub(crate) first_answers: Vec<String>,
+    /// For each box, the last time at which it was in a majority with another one.
+    pub(crate) last_contacts: Vec<Instant>,
     /// For each web server: how often it may have fallen, and when it is back in use at the latest.
     falls: [(u32, Instant); 2],
 }
@@ -48,6 +50,7 @@ impl House {
             revision: 0,
             backups: Vec::new(),
             first_answers: Vec::new(),
+            last_contacts: shape.places().map(|_| Instant::now()).collect(),
             falls: [(0, Instant::now()); 2],
         }
     }

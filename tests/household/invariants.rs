@@ -102,9 +102,18 @@ impl House {
             self.count_falls(fault);
         }
         self.model.apply(step);
+        for place in before.model.members() {
+            let (name, group) = (before.model.name(place), &before.model.majority);
+            if group.len() > 1 && group.contains(&place) {
+                self.last_contacts[place] = Instant::now();
+            }
+            if !self.model.members().any(|it| self.model.name(it) == name) {
+                self.phone.lose_sender(&name, self.last_contacts[place]);
+            }
+        }
         self.take(step, &before.model)?;
         if step == Step::Restore {
-            before.messages = self.phone.messages().len();
+            before.messages = 0;
         }
         self.settle(&before)
     }
@@ -337,7 +346,7 @@ impl House {
                 format!("no alarm {} {} is open", sign.kind, sign.words)
             })?;
         }
-        now.iter().try_for_each(|alarm| {
+        now.iter().filter(|it| !it.is_orphan).try_for_each(|alarm| {
             let is_old = before.model.explains(alarm) || earlier.iter().any(|it| it.id == alarm.id);
             ensure(
                 model.explains(alarm) || is_old && model.lacks_evidence(alarm),

@@ -14,8 +14,6 @@ pub(crate) struct Model {
     pub(crate) data: Data,
     /// What the newest backup has.
     pub(crate) saved: Data,
-    /// What the survivor of the last recovery had.
-    pub(crate) recovered: Data,
     /// The names before the last change, if that can be undone.
     undone: Option<Names>,
     pub(crate) boxes: Vec<BoxState>,
@@ -38,12 +36,16 @@ pub(crate) struct BoxState {
     pub(crate) generation: u8,
     /// False after another box was recovered.
     pub(crate) is_member: bool,
+    /// It has acknowledged changes that the recovered box lacked, and must save them: recovery.md, "Former nodes".
+    pub(crate) has_lost_changes: bool,
     /// The data of its last time in the majority.
     pub(crate) known: Data,
     /// For each name, the answers that its files may have.
     pub(crate) answers: BTreeMap<Name, BTreeSet<String>>,
     /// It has lost power, and had no majority since. It may lack the records of 5 s: two-boxes.md, "What happens when".
     pub(crate) may_lag: bool,
+    /// It may have claimed the address while its node was stopped, which no status shows: virtual-address.md, "Limits".
+    pub(crate) may_claim: bool,
 }
 
 #[derive(Clone, Default)]
@@ -70,16 +72,17 @@ impl Model {
         let first = BoxState {
             generation: 1,
             is_member: true,
+            has_lost_changes: false,
             known: Data::default(),
             answers: BTreeMap::new(),
             may_lag: false,
+            may_claim: false,
         };
         let mut model = Self {
             shape,
             faults: BTreeSet::new(),
             data: Data::default(),
             saved: Data::default(),
-            recovered: Data::default(),
             undone: None,
             boxes: shape.places().map(|_| first.clone()).collect(),
             majority: shape.places().collect(),
@@ -265,11 +268,12 @@ impl Model {
             }
             Replace(it) => self.renew(it),
             Recover(survivor) => {
-                for place in self.shape.places() {
-                    self.boxes[place].is_member = place == survivor;
-                }
                 self.data = self.boxes[survivor].known.clone();
-                self.recovered = self.data.clone();
+                for (place, it) in self.boxes.iter_mut().enumerate() {
+                    let is_ahead = it.known.names == before && before != self.data.names;
+                    it.has_lost_changes |= it.is_member && is_ahead;
+                    it.is_member = place == survivor;
+                }
                 self.lacks_backup = true;
             }
             Restore => {
@@ -344,8 +348,15 @@ impl Model {
             if is_current {
                 self.boxes[place].known = self.data.clone();
             }
-            self.boxes[place].may_lag |= !self.is_on(place);
-            self.boxes[place].may_lag &= !is_current;
+            let is_on = self.is_on(place);
+            let is_unseen = is_on && self.has(Node(place));
+            let is_shut = self
+                .members()
+                .any(|it| it != place && self.has(Firewall(it)));
+            let own = &mut self.boxes[place];
+            own.may_lag = (own.may_lag || !is_on) && !is_current;
+            own.may_claim = (own.may_claim || is_shut) && is_unseen;
+            own.has_lost_changes &= !is_current;
             // The failover names of two sites are autonomous.
             if is_current || self.shape == Shape::Sites && self.runs(place) {
                 let known = &self.boxes[place].known.names;

@@ -6,7 +6,7 @@ use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::{TcpListener, TcpStream, UdpSocket};
 use std::process::Command;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use std::{io, thread};
 
 use hickory_proto::op::{Message, ResponseCode};
@@ -117,6 +117,10 @@ pub(crate) struct Alarm {
     pub(crate) node: String,
     pub(crate) text: String,
     pub(crate) begins: bool,
+    sender: String,
+    arrived: Instant,
+    /// Its sender was lost before it could tell another node, so no end follows: monitoring.md, "Delivery".
+    pub(crate) is_orphan: bool,
 }
 
 /// All messages that the receiver has got, in their order.
@@ -128,15 +132,16 @@ impl Phone {
         self.0.lock().clone()
     }
 
-    /// The owner dismisses the alarms with this property.
-    pub(crate) fn dismiss(&self, test: impl Fn(&Alarm) -> bool) {
-        let mut messages = self.0.lock();
-        let dismissed = open(&messages).into_iter().filter(test);
-        messages.extend(dismissed.map(|it| Alarm {
-            begins: false,
-            text: "dismissed".to_owned(),
-            ..it
-        }));
+    /// The owner dismisses all alarms.
+    pub(crate) fn clear(&self) {
+        self.0.lock().clear();
+    }
+
+    /// A box is given up that has reached no other node since `cut`. A delivery takes up to 8 s to be shared.
+    pub(crate) fn lose_sender(&self, name: &str, cut: Instant) {
+        for it in self.0.lock().iter_mut().filter(|it| it.sender == name) {
+            it.is_orphan = it.arrived + Duration::from_secs(8) > cut;
+        }
     }
 
     fn receive(&self, stream: TcpStream) -> io::Result<()> {
@@ -160,9 +165,12 @@ impl Phone {
             node: field("node"),
             text: field("text"),
             begins: field("state") == "begins",
+            sender: field("sender"),
+            arrived: Instant::now(),
+            is_orphan: false,
         };
         if alarm.kind != "TEST" {
-            let (state, sender) = (field("state"), field("sender"));
+            let (state, sender) = (field("state"), &alarm.sender);
             crate::note(&format!("{sender}: {} {state}: {}", alarm.kind, alarm.text));
             self.0.lock().push(alarm);
         }

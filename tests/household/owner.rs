@@ -95,7 +95,7 @@ impl House {
             Repair(Fault::Power(it)) if !before.boxes[it].is_member => {
                 self.wire()?;
                 self.join(desk_without(it), it, "", &format!("--yes {}", self.vote()))?;
-                if before.boxes[it].known.names != before.recovered.names {
+                if before.boxes[it].has_lost_changes {
                     let saved = self
                         .on(it)
                         .run("ls /var/lib/router-hosts/saved-hosts-*.json");
@@ -216,7 +216,7 @@ impl House {
     fn restore(&mut self) -> Result<(), String> {
         self.machines.fill_with(|| None);
         // No node knows of the open alarms any more: recovery.md, "All nodes are lost".
-        self.phone.dismiss(|_| true);
+        self.phone.clear();
         self.wire()?;
         let newest = self.backups.last().unwrap();
         self.on(0).run(&format!(
