@@ -77,6 +77,8 @@ pub enum Cause {
     NoTarget,
     /// A CNAME is at the top of a zone, where the port omits it.
     AliasAtTop,
+    /// dnsmasq asks the port for its sample, and has no data for a wildcard.
+    NoWildcards,
     /// Anything else.
     OwnData,
 }
@@ -292,12 +294,18 @@ impl Compared {
             let mut rules = settings.rules().into_iter();
             rules.any(|rule| rule.domain == name.as_str())
         };
+        let is_wildcard = matches!(
+            context.view.visible().lookup(name.as_str()),
+            Lookup::Wildcard(_)
+        );
         if !name.as_str().contains('.') || context.settings.is_some_and(has_rule) {
             Cause::OwnRule
         } else if is_set("stop-dns-rebind") && code == Some(rcode::NOERROR) && further.is_empty() {
             Cause::Rebind
         } else if is_set("dnssec") && is_invalid(code) {
             Cause::Validation
+        } else if is_wildcard && further.is_empty() && context.paths.records == Records::ByName {
+            Cause::NoWildcards
         } else {
             Cause::OwnData
         }
@@ -440,7 +448,7 @@ impl Cause {
             Self::BlockList => "BLOCK_LIST",
             Self::NoTarget => "NO_TARGET",
             Self::AliasAtTop => "ALIAS_AT_TOP",
-            Self::OwnData => "OWN_DATA",
+            Self::NoWildcards | Self::OwnData => "OWN_DATA",
         }
     }
 }
@@ -498,6 +506,10 @@ impl fmt::Display for Cause {
             Self::AliasAtTop => write!(
                 f,
                 "a CNAME cannot be at the top of a zone; make the name an alias of the host"
+            ),
+            Self::NoWildcards => write!(
+                f,
+                "dnsmasq does not ask the node for the wildcard; upgrade it if it is older than 2.86, or look for the domain in its settings"
             ),
             Self::OwnData => write!(
                 f,

@@ -130,6 +130,8 @@ fn a_problem_that_no_step_ends_is_named() {
         ],
     );
     assert!(!printed.contains("No step is missing"), "{printed}");
+    machine.run(&format!("{APPLY} --local example.com"));
+    until_quiet(&machine);
 }
 
 #[test]
