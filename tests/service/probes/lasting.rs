@@ -12,6 +12,8 @@ use proto::failover::failover_service_client::FailoverServiceClient;
 use proto::failover::{DeleteFailoverRequest, DrainAddressRequest};
 use proto::history::UndoChangeRequest;
 use proto::history::history_service_client::HistoryServiceClient;
+use proto::metadata::{revision, warnings};
+use proto::v1::DeleteHostRequest;
 use std::fs;
 use std::os::unix::fs::MetadataExt as _;
 
@@ -141,9 +143,42 @@ async fn an_undo_that_brings_back_the_only_failover_name_warns_of_an_unknown_hol
     let undone = HistoryServiceClient::new(admin).undo_change(undo).await;
     let expected = "db.lan has --stay, and the cluster does not know where it stayed last: if 10.0.0.7 is outdated, run \
                     `router-hosts failover drain 10.0.0.7`";
-    assert_eq!(
-        proto::metadata::warnings(undone.unwrap().metadata()),
-        [expected]
+    assert_eq!(warnings(undone.unwrap().metadata()), [expected]);
+    cluster.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_deletion_of_the_standby_warns_and_its_undo_finds_the_hold() {
+    let (cluster, services) = Services::with_nodes(Cluster::planned(1), 1).await;
+    services.stop(PRIMARY);
+    set_list(
+        &cluster,
+        1,
+        ("db.lan", None, Mode::STAY),
+        &[PRIMARY, STANDBY],
+    )
+    .await
+    .unwrap();
+    until_answer(&cluster, &[1], STANDBY).await;
+    let delete = DeleteHostRequest {
+        id: show(&cluster, 1).await.names[0].candidates[1]
+            .host_id
+            .clone(),
+        ..Default::default()
+    };
+    let deleted = cluster.editor(1).delete_host(delete).await.unwrap();
+    let expected = "db.lan moves from 10.0.0.8 to 10.0.0.7, although it was set with --stay: if 10.0.0.7 is outdated, undo \
+                    this change and check `router-hosts failover show db.lan`";
+    assert_eq!(warnings(deleted.metadata()), [expected]);
+    let undo = UndoChangeRequest {
+        revision: revision(deleted.metadata()).unwrap().get(),
+        ..Default::default()
+    };
+    let mut client = HistoryServiceClient::new(cluster.channel(1, ADMIN));
+    let undone = warnings(client.undo_change(undo).await.unwrap().metadata());
+    assert!(
+        matches!(&undone[..], [only] if only.starts_with("db.lan moves from 10.0.0.7 to 10.0.0.8")),
+        "{undone:?}"
     );
     cluster.end().await;
 }

@@ -130,7 +130,8 @@ impl HostsApi {
         let (after, previous) = (Arc::clone(after), Revision::new(revision.get() - 1));
         // The history has no differences of a large change. With `seen`, a warning is true, but may be no news.
         let before = run_blocking(self.work, move || {
-            after.as_of(previous).map_or(seen, Arc::new)
+            let before = after.as_of(previous).map(|it| it.with_verdicts_of(&seen));
+            before.map_or(seen, Arc::new)
         });
         before.await.unwrap_or_default()
     }
