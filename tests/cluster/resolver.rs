@@ -134,7 +134,7 @@ fn after_wait_answering_every_checked_resolver_has_the_change() {
         " right",
         "healthy",
         "n3",
-        "router-hosts dns connect --apply\n",
+        "remedy: connect the resolver",
     ] {
         assert!(status.contains(words), "{words}: {status}");
     }

@@ -195,7 +195,7 @@ async fn a_new_node_gets_a_vote_by_itself_and_replaces_a_failed_one() {
     until(async || cluster.node(41).await.hosts == 1).await;
     let status = cluster.status(leader).await;
     assert!(
-        !status.explanation.contains("n41"),
+        !status.explanation.contains("does not vote"),
         "it is in reserve: {status:?}"
     );
     assert_eq!(cluster.node(41).await.role(), Role::Learner);

@@ -85,7 +85,7 @@ impl Survey {
         all.extend(members::learners(self));
         all.extend(each().filter_map(failover::deciding_alone));
         all.extend(failover::failing_answers(&self.nodes));
-        all.extend(vip::problems(&self.nodes));
+        all.extend(vip::problems(self));
         all.extend(vacancies::problems(self));
         all.extend(settings::missing_backup(self));
         all.extend(self.destinations.iter().filter_map(settings::failing));

@@ -1,7 +1,7 @@
 //! The problems of virtual addresses. Each site has its own holder of an address, unless its machines hear another one.
 
 use super::ends::Case;
-use super::{AlarmKind, Cause, Problem, Remedy, Reporter, resolver};
+use super::{AlarmKind, Cause, Problem, Remedy, Reporter, Survey, resolver};
 use hosts::shell::{Shell, Task};
 use proto::cluster::virtual_address::State;
 use proto::cluster::{NodeStatus, VirtualAddress};
@@ -26,14 +26,15 @@ pub const VIP_STOPPED: &str = "the service router-hosts-vip does not run";
 /// A node with its report on one address.
 type Machine<'a> = (&'a str, &'a VirtualAddress);
 
-pub(super) fn problems(nodes: &[NodeStatus]) -> Vec<Problem<'_>> {
+pub(super) fn problems(survey: &Survey) -> Vec<Problem<'_>> {
+    let nodes = &*survey.nodes;
     let mut groups: BTreeMap<_, Vec<Machine<'_>>> = BTreeMap::new();
     let mut all = Vec::new();
     for node in nodes {
         for vip in &node.vips {
             let heard = heard_holder(node, &vip.address, nodes);
             if let Some(holder) = heard.filter(|_| vip.seconds >= SETTLED_SECONDS) {
-                all.push(different_sites(&vip.address, holder, node));
+                all.push(different_sites(survey, &vip.address, holder, node));
             }
             groups
                 .entry((&*vip.address, &*heard.unwrap_or(node).site))
@@ -135,18 +136,27 @@ fn heard_holder<'a>(
     nodes.iter().find(|it| holds(it))
 }
 
-fn different_sites<'a>(address: &str, holder: &NodeStatus, other: &NodeStatus) -> Problem<'a> {
-    let (site, node) = match holder.site.is_empty() {
-        true => (&other.site, holder),
-        false => (&holder.site, other),
+fn different_sites<'a>(
+    survey: &Survey,
+    address: &str,
+    holder: &NodeStatus,
+    other: &NodeStatus,
+) -> Problem<'a> {
+    // The hosts of a site would be lost with its last node.
+    let may_leave = |node: &NodeStatus| {
+        let mut others = survey.nodes.iter().filter(|it| it.id != node.id);
+        !survey.hosts_by_site.contains_key(&node.site) || others.any(|it| it.site == node.site)
+    };
+    let mut moves = [(other, &holder.site), (holder, &other.site)].into_iter();
+    let remedy = match moves.find(|(node, site)| !site.is_empty() && may_leave(node)) {
+        Some((node, site)) => Remedy::set_site(node, site),
+        None => Remedy::by_hand("give both the same site, or each its own address"),
     };
     let fact = format!(
         "{} and {} share {address} and have different sites, so a move changes the answers",
         holder.name, other.name
     );
-    Cause::VipSites
-        .remarks(fact, Remedy::set_site(node, site))
-        .advised(": ")
+    Cause::VipSites.remarks(fact, remedy).advised(": ")
 }
 
 /// The address does not answer a standby, or did not, so that the standby has claimed it. Both have the alarm of the

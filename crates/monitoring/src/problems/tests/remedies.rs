@@ -130,3 +130,18 @@ fn a_fact_has_no_command_and_a_remedy_by_hand_has_words() {
         }
     }
 }
+
+#[test]
+fn no_command_takes_the_last_node_from_a_site_with_hosts() {
+    let advice = |with_hosts: &[&str]| {
+        let survey = survey(|s| {
+            vips(s, &[State::Holds, State::Standby]);
+            (node(s, 1).site, node(s, 2).site) = ("paris".into(), "berlin".into());
+            s.hosts_by_site = with_hosts.iter().map(|it| ((*it).to_owned(), 1)).collect();
+        });
+        survey.problems()[0].remedy.to_string()
+    };
+    assert!(advice(&["paris"]).ends_with("site paris` on n2"));
+    assert!(advice(&["berlin"]).ends_with("site berlin` on n1"));
+    assert!(advice(&["berlin", "paris"]).starts_with("give both"));
+}
