@@ -103,7 +103,7 @@ install_files() {
     if [ -e "$was_enabled" ]; then service enable && rm "$was_enabled"; fi
     # The node transfers leadership before it stops.
     if has_service; then service restart; fi
-    [ ! -e /etc/router-hosts/vip.toml ] || service start -vip || true
+    [ ! -e /etc/router-hosts/vip.toml ] || service restart -vip || true
     echo "$version is installed"
     [ -e /etc/router-hosts/node.toml ] || echo "Next: router-hosts cluster init, or router-hosts cluster join"
 }

@@ -5,6 +5,7 @@
 #   lists    each list in lists/ must pass
 #   seeds    new seeds from ROUTER_HOSTS_SEED on, with 40 steps each, begin for MINUTES
 #   proof    with version 0.3.0 in ROUTER_HOSTS_FAULTY, lists must reveal five faults, and seeds three of them
+# Households with the name upgraded-* are set up with the program in ROUTER_HOSTS_RELEASED, if that is set.
 # ROUTER_HOSTS_JOBS households (4) run side by side. The logs and the covered pairs are in ROUTER_HOSTS_LOGS.
 set -u
 test=$1 minutes=$2 lists=$(dirname "$0")/lists status=0
@@ -17,6 +18,7 @@ mkdir -p "$logs"
 run() {
     while [ "$(jobs -pr | wc -l)" -ge "${ROUTER_HOSTS_JOBS:-4}" ]; do wait -n; done
     ran+=("$logs/$1")
+    [[ $1 != upgraded-* || -z ${ROUTER_HOSTS_RELEASED:-} ]] || set -- "$@" ROUTER_HOSTS_FIRST_BINARY="$ROUTER_HOSTS_RELEASED"
     env RUST_BACKTRACE=0 "${@:2}" "$test" --nocapture a_household >"$logs/$1" 2>&1 &
 }
 # Each household of `ran` must have passed.
@@ -66,7 +68,9 @@ for part; do
         ;;
     seeds)
         for ((seed = first, end = SECONDS + minutes * 60; SECONDS < end; seed++)); do
-            run "$seed" ROUTER_HOSTS_SEED=$seed ROUTER_HOSTS_STEPS=40 ROUTER_HOSTS_PAIRS="$logs/pairs"
+            name=$seed
+            ((seed % 2 == 0 || seed % 3 == 2)) || name=upgraded-$seed
+            run "$name" ROUTER_HOSTS_SEED=$seed ROUTER_HOSTS_STEPS=40 ROUTER_HOSTS_PAIRS="$logs/pairs"
         done
         report
         echo "$(sort -u "$logs/pairs" | wc -l) pairs are covered"

@@ -14,6 +14,8 @@ use crate::steps::{Place, Shape};
 pub(crate) struct House {
     pub(crate) model: Model,
     pub(crate) dir: PathBuf,
+    /// Whether the boxes begin with a released program, and are upgraded after the setup.
+    pub(crate) begins_released: bool,
     /// `None` without power.
     pub(crate) machines: Vec<Option<Machine>>,
     pub(crate) phone: Phone,
@@ -32,9 +34,10 @@ pub(crate) struct House {
 }
 
 impl House {
-    /// A house without boxes.
-    pub(crate) fn new(shape: Shape, dir: &Path, program: &Path) -> Self {
-        symlink(program, dir.join("program")).unwrap();
+    /// A house without boxes. With a `released` program, the boxes begin with that one.
+    pub(crate) fn new(shape: Shape, dir: &Path, program: &Path, released: Option<&Path>) -> Self {
+        symlink(released.unwrap_or(program), dir.join("program")).unwrap();
+        symlink(program, dir.join("upgrade")).unwrap();
         let systemctl = dir.join("systemctl");
         fs::write(&systemctl, include_str!("systemctl")).unwrap();
         fs::set_permissions(systemctl, fs::Permissions::from_mode(0o755)).unwrap();
@@ -44,6 +47,7 @@ impl House {
         Self {
             model: Model::new(shape),
             dir: dir.to_owned(),
+            begins_released: released.is_some(),
             machines: shape.places().map(|_| None).collect(),
             phone: network::build(shape),
             is_recent: true,

@@ -74,6 +74,8 @@ fn warnings(value: &Value) -> Vec<&Value> {
     let own = fields.flat_map(|(key, value)| match &**key {
         "problem" | "error" if value.is_string() => vec![value],
         "warnings" => list(value).iter().collect(),
+        // The result of each node's last attempt is history, and only `alarm list` shows it.
+        "destinations" => Vec::new(),
         _ => warnings(value),
     });
     own.chain(list(value).iter().flat_map(warnings)).collect()

@@ -60,7 +60,7 @@ fn a_household_keeps_its_invariants() {
 
 /// Runs a list, or draws steps and then repairs what is left.
 fn live(dir: &Path) {
-    let path = |variable| env::var_os(variable).map(PathBuf::from);
+    let path = |variable| env::var_os(variable).map(|it| fs::canonicalize(it).unwrap());
     let read = |list| steps::parse(&fs::read_to_string(list).unwrap()).unwrap();
     let list = path("ROUTER_HOSTS_LIST").map(read);
     let seed = test_support::seed();
@@ -70,11 +70,15 @@ fn live(dir: &Path) {
         None => (shape_of(seed), Vec::new(), number("ROUTER_HOSTS_STEPS", 6)),
     };
     let program = path("ROUTER_HOSTS_BINARY").unwrap_or(env!("CARGO_BIN_EXE_router-hosts").into());
-    let pairs = Pairs::new(path("ROUTER_HOSTS_PAIRS").unwrap_or(dir.join("pairs")));
-    let mut house = House::new(shape, dir, &fs::canonicalize(program).unwrap());
+    let pairs =
+        Pairs::new(env::var_os("ROUTER_HOSTS_PAIRS").map_or(dir.join("pairs"), PathBuf::from));
+    // Version 0.3 cannot set up two sites with its command line.
+    let released = path("ROUTER_HOSTS_FIRST_BINARY").filter(|_| shape != Shape::Sites);
+    let mut house = House::new(shape, dir, &program, released.as_deref());
     let mut taken = Vec::<Step>::new();
 
     eprintln!("{shape}");
+    let setup = released.map(|it| format!(" ROUTER_HOSTS_FIRST_BINARY={}", it.display()));
     let mut result = house.move_in().and_then(|()| house.begin_to_live());
     while result.is_ok() {
         let (model, last) = (&house.model, taken.last().copied());
@@ -104,8 +108,9 @@ fn live(dir: &Path) {
         let file = dir.join("list");
         fs::write(&file, &list).unwrap();
         panic!(
-            "{violation}\n\n{list}\nROUTER_HOSTS_LIST={} runs these steps again",
-            file.display()
+            "{violation}\n\n{list}\nROUTER_HOSTS_LIST={}{} runs these steps again",
+            file.display(),
+            setup.unwrap_or_default()
         );
     }
 }

@@ -1,7 +1,8 @@
 //! The commands of the owner, as the manual has them.
 
-use std::thread;
+use std::os::unix::fs::symlink;
 use std::time::Duration;
+use std::{fs, thread};
 
 use serde_json::Value;
 
@@ -20,7 +21,6 @@ impl House {
     pub(crate) fn move_in(&mut self) -> Result<(), String> {
         self.wire()?;
         self.first_answers = ask(&self.model.address(0), &asked_names("first.example.com"));
-        self.is_recent = self.on(0).output("router-hosts doctor --help").succeeded;
         let init = format!("router-hosts init {}", self.options(0));
         self.on(0).run(&init)?;
         for place in self.model.shape.places().skip(1) {
@@ -41,14 +41,39 @@ impl House {
             router-hosts backup key >/mnt/nas/key"
         ))?;
         for day in 2..=16 {
-            // The newest backup is to know what each box has.
-            if day == 16 && self.is_recent {
-                until(|| self.has_rows())?;
+            if day == 16 {
+                self.prepare_last_backup()?;
             }
             let change = format!("router-hosts host update {} --comment {day}", HOSTS[0]);
             self.on(0).run(&format!("{change}\n{TIMER}"))?;
         }
         Ok(())
+    }
+
+    /// Upgrades the boxes in turn, as upgrade.md says, and waits until the cluster knows what each has.
+    fn prepare_last_backup(&mut self) -> Result<(), String> {
+        for place in self
+            .model
+            .shape
+            .places()
+            .rev()
+            .filter(|_| self.begins_released)
+        {
+            let program = "/run/tools/router-hosts";
+            let unpack = format!("umount --lazy {program}; mount --bind /run/upgrade {program}");
+            self.on(place)
+                .run(&format!("{unpack}\n{}", installation()))?;
+            let is_healthy = "router-hosts status -f table | tee /dev/stderr | grep -q ^healthy";
+            until(|| self.on(place).run(is_healthy))?;
+        }
+        // Each further boot has the new program.
+        fs::remove_file(self.dir.join("program")).unwrap();
+        symlink("upgrade", self.dir.join("program")).unwrap();
+        self.is_recent = self.on(0).output("router-hosts doctor --help").succeeded;
+        match self.is_recent {
+            true => until(|| self.has_rows()),
+            false => Ok(()),
+        }
     }
 
     fn has_rows(&self) -> Result<(), String> {

@@ -36,6 +36,10 @@ pub(super) fn problems(survey: &Survey) -> Vec<Problem<'_>> {
             if let Some(holder) = heard.filter(|_| vip.seconds >= SETTLED_SECONDS) {
                 all.push(different_sites(survey, &vip.address, holder, node));
             }
+            if vip.state() == State::Unspecified && vip.seconds >= SETTLED_SECONDS {
+                let sentence = format!("{}: {}", node.name, vip.cause);
+                all.push(Cause::VipUnfit.remarks(sentence, restart(node)));
+            }
             groups
                 .entry((&*vip.address, &*heard.unwrap_or(node).site))
                 .or_default()

@@ -54,6 +54,16 @@ pub(super) const ROWS: &[Row] = &[
     Row {
         problem: "VipUnfit",
         cause: |s| {
+            vips(s, &[State::Holds, State::Unspecified]);
+            node(s, 2).vips[0].cause = "its service runs with an earlier version".into();
+        },
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; n2: its service runs with an earlier version",
+        alarms: &[],
+    },
+    Row {
+        problem: "VipUnfit",
+        cause: |s| {
             vips(s, &[State::Unfit, State::Standby]);
             node(s, 1).vips[0].is_here = true;
         },
