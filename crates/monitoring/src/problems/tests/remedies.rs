@@ -96,6 +96,7 @@ VipAlone n2: sudo router-hosts vip add 10.0.0.53 --ipv6 fd00::53 --router-id 7 -
 VipClaimed n2: sudo systemctl restart router-hosts-vip
 VipSites n1: sudo router-hosts config set site paris
 VipUnfit n2: sudo /etc/init.d/router-hosts-vip restart
+VipUnfit n2: sudo systemctl restart router-hosts-vip
 VipVacant n2: sudo router-hosts vip add 10.0.0.53";
     assert_eq!(Vec::from_iter(commands("")).join("\n"), expected);
     let for_system = commands("/srv/lab")
