@@ -7,7 +7,6 @@ use std::path::PathBuf;
 
 use test_support::SeededRng;
 
-use crate::house::House;
 use crate::model::Model;
 use crate::steps::{Fault, Step};
 
@@ -47,14 +46,13 @@ pub(crate) fn pairs(model: &Model, last: Option<Step>, step: Step) -> BTreeSet<S
 /// Draws a kind by its weight, and then one of its steps.
 pub(crate) fn draw(
     rng: &mut SeededRng,
-    house: &House,
+    model: &Model,
     last: Option<Step>,
     covered: &BTreeSet<String>,
 ) -> Step {
-    let model = &house.model;
     // Version 0.3 lacks `--take-over`, and the commands that the scripts of the package run.
     let is_new = |it| matches!(it, Step::Replace(_) | Step::Begin(Fault::Uninstalled(_)));
-    let is_possible = |&it: &Step| model.permits(it) && (house.is_recent || !is_new(it));
+    let is_possible = |&it: &Step| model.permits(it) && (model.is_recent || !is_new(it));
     let mut kinds = BTreeMap::<_, Vec<_>>::new();
     for step in Step::all().into_iter().filter(is_possible) {
         kinds.entry(step.kind()).or_default().push(step);

@@ -19,8 +19,6 @@ pub(crate) struct House {
     /// `None` without power.
     pub(crate) machines: Vec<Option<Machine>>,
     pub(crate) phone: Phone,
-    /// False for version 0.3, which lacks `doctor` and `--take-over`.
-    pub(crate) is_recent: bool,
     /// The revision of the last change of names.
     pub(crate) revision: u64,
     /// The backups that the share has ever had, the oldest first.
@@ -50,7 +48,6 @@ impl House {
             begins_released: released.is_some(),
             machines: shape.places().map(|_| None).collect(),
             phone: network::build(shape),
-            is_recent: true,
             revision: 0,
             backups: Vec::new(),
             first_answers: Vec::new(),

@@ -326,7 +326,7 @@ impl House {
         }
         let found: Vec<_> = statuses.iter().flat_map(|(_, it)| warnings(it)).collect();
         ensure(found.is_empty(), || format!("the status has {found:?}"))?;
-        if !self.is_recent {
+        if !self.model.is_recent {
             return Ok(());
         }
         let report = self.on(0).output("router-hosts doctor").json;
@@ -429,7 +429,7 @@ impl House {
 
     /// The row of `doctor` for this box, from a box of the majority.
     fn forecast(&self, place: Place) -> Result<Option<Value>, String> {
-        let Some(desk) = self.model.desk().filter(|_| self.is_recent) else {
+        let Some(desk) = self.model.desk().filter(|_| self.model.is_recent) else {
             return Ok(None);
         };
         let report = self.on(desk).output("router-hosts doctor");

@@ -63,7 +63,8 @@ fn live(dir: &Path) {
     let path = |variable| env::var_os(variable).map(|it| fs::canonicalize(it).unwrap());
     let read = |list| steps::parse(&fs::read_to_string(list).unwrap()).unwrap();
     let list = path("ROUTER_HOSTS_LIST").map(read);
-    let seed = test_support::seed();
+    // The default is a short run with two boxes, a power cut, an upgrade and a removal.
+    let seed = number("ROUTER_HOSTS_SEED", 159);
     let mut rng = SeededRng::new(seed, "household");
     let (shape, listed, drawn) = match list {
         Some((shape, steps)) => (shape, steps, 0),
@@ -85,7 +86,7 @@ fn live(dir: &Path) {
         let mut repairs = model.faults.iter().map(|&it| Step::Repair(it));
         let step = match listed.get(taken.len()) {
             Some(&step) => step,
-            None if taken.len() < drawn => choice::draw(&mut rng, &house, last, &pairs.covered()),
+            None if taken.len() < drawn => choice::draw(&mut rng, model, last, &pairs.covered()),
             None if drawn == 0 || model.faults.is_empty() => break,
             None => repairs.find(|&it| model.permits(it)).unwrap(),
         };

@@ -9,6 +9,8 @@ use crate::steps::{FAILOVER, HOSTS, Name, Place, Server, Shape, WILDCARDS, lette
 #[derive(Clone)]
 pub(crate) struct Model {
     pub(crate) shape: Shape,
+    /// False for version 0.3, which lacks `doctor` and `--take-over`.
+    pub(crate) is_recent: bool,
     pub(crate) faults: BTreeSet<Fault>,
     /// What the cluster has acknowledged.
     pub(crate) data: Data,
@@ -80,6 +82,7 @@ impl Model {
         };
         let mut model = Self {
             shape,
+            is_recent: true,
             faults: BTreeSet::new(),
             data: Data::default(),
             saved: Data::default(),

@@ -69,8 +69,8 @@ impl House {
         // Each further boot has the new program.
         fs::remove_file(self.dir.join("program")).unwrap();
         symlink("upgrade", self.dir.join("program")).unwrap();
-        self.is_recent = self.on(0).output("router-hosts doctor --help").succeeded;
-        match self.is_recent {
+        self.model.is_recent = self.on(0).output("router-hosts doctor --help").succeeded;
+        match self.model.is_recent {
             true => until(|| self.has_rows()),
             false => Ok(()),
         }
@@ -103,7 +103,11 @@ impl House {
     }
 
     fn take_over(&self) -> &'static str {
-        if self.is_recent { "--take-over" } else { "" }
+        if self.model.is_recent {
+            "--take-over"
+        } else {
+            ""
+        }
     }
 
     fn join(&self, desk: Place, new: Place, invite: &str, join: &str) -> Result<(), String> {
