@@ -6,6 +6,7 @@ Copy this file into your tests. It needs `router-hosts` in PATH, or its path in 
 import json
 import os
 import subprocess
+import time
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
@@ -15,6 +16,10 @@ import pytest
 PROGRAM = os.environ.get("ROUTER_HOSTS_PROGRAM", "router-hosts")
 # Further options of `router-hosts dev`. With --chaos, tests can also break links, disks and hooks.
 DEV_OPTIONS = ["--chaos"]
+
+
+def _flags(options: dict[str, object]) -> list[str]:
+    return [f"--{name.replace('_', '-')}={value}" for name, value in options.items()]
 
 
 class Cluster:
@@ -29,6 +34,7 @@ class Cluster:
         self._env |= {"ROUTER_HOSTS_DEV": ready["dir"], "ROUTER_HOSTS_CONFIG": ready["config"]}
         ip, port = ready["dns"].rsplit(":", 1)
         self.dns_address: tuple[str, int] = (ip, int(port))
+        self.forget_queries()
 
     def run(self, *words: str) -> Any:
         """Runs a command of router-hosts on this cluster, and returns its JSON."""
@@ -37,7 +43,8 @@ class Cluster:
             command, env=self._env, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=90, check=False
         )
         if ended.returncode != 0:
-            raise RuntimeError(f"router-hosts {' '.join(words)}: {ended.stderr}")
+            error = AssertionError if words[:2] == ("assert", "queried") and ended.returncode == 1 else RuntimeError
+            raise error(f"router-hosts {' '.join(words)}: {ended.stderr}")
         return json.loads(ended.stdout or "null")
 
     def add(self, name: str, address: str) -> None:
@@ -52,9 +59,31 @@ class Cluster:
         """Kills a node: `n1`, `leader`, `follower` or `all`."""
         self.run("chaos", "kill", node)
 
-    def break_dns(self, name: str, fault: str, *values: str) -> None:
-        """Breaks the answers for a name: `nxdomain`, `servfail`, `refused`, `timeout`, `stale`, `delay` or `answer`."""
-        self.run("chaos", "dns", name, f"--{fault}", *values)
+    def break_dns(self, name: str, fault: str, *values: str, **limits: object) -> None:
+        """Breaks the answers for a name.
+
+        Faults: `nxdomain`, `servfail`, `refused`, `timeout`, `truncate`, `stale`, `delay` or `answer`.
+        Limits: `times=3`, `probability="30%"` with `seed=7`, and `type="AAAA"`.
+        """
+        self.run("chaos", "dns", name, f"--{fault}", *values, *_flags(limits))
+
+    def queries(self, name: str = "*", **options: object) -> list[dict[str, Any]]:
+        """The queries of this test, each with `time`, `name`, `type`, `transport`, `result` and `fault`."""
+        listed = self.run("chaos", "dns", "--queries", name, *_flags({"since": self._since} | options))
+        if not listed["complete"]:
+            raise RuntimeError("this test has sent more queries than `router-hosts dev` keeps")
+        return list(listed["queries"])
+
+    def assert_queried(self, name: str, **options: object) -> None:
+        """Checks the number of queries of this test. Options: `at_least=2`, `at_most=5`, `type="A"`, `within="5s"`."""
+        self.run("assert", "queried", name, *_flags({"since": self._since} | options))
+
+    def forget_queries(self) -> None:
+        """Hides the queries until now from `queries` and `assert_queried`."""
+        # The times of queries are whole milliseconds.
+        time.sleep(0.001)
+        seconds, nanoseconds = divmod(time.time_ns(), 10**9)
+        self._since = time.strftime(f"%Y-%m-%dT%H:%M:%S.{nanoseconds:09}Z", time.gmtime(seconds))
 
     def heal(self) -> None:
         """Ends all faults, and waits until all nodes have all changes."""
@@ -72,8 +101,9 @@ def shared_cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster
 
 @pytest.fixture
 def cluster(shared_cluster: Cluster) -> Iterator[Cluster]:
-    """The cluster, without the faults and names of earlier tests."""
+    """The cluster, without the faults, names and queries of earlier tests."""
     empty = shared_cluster.run("snapshot", "create")
+    shared_cluster.forget_queries()
     yield shared_cluster
     shared_cluster.heal()
     shared_cluster.run("snapshot", "rollback", empty["snapshot_id"], "--wait")

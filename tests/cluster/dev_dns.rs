@@ -1,4 +1,4 @@
-//! DNS for tests: `dev --dns` and `--detach`, `chaos dns`, `assert resolves`, and the example for pytest.
+//! DNS for tests: `dev --dns` and `--detach`, `chaos dns`, their assertions, and the example for pytest.
 
 use std::fs;
 use std::net::UdpSocket;
@@ -17,14 +17,15 @@ const LIMIT: Duration = Duration::from_secs(120);
 /// A directory for a detached cluster, which is stopped when this is dropped.
 struct Lab {
     dir: TempDir,
-    _slot: ClusterPermit,
+    /// A test takes one permit, also for two clusters.
+    _slot: Option<ClusterPermit>,
 }
 
 impl Lab {
     fn new() -> Self {
         Self {
             dir: tempfile::tempdir().unwrap(),
-            _slot: ClusterPermit::take(),
+            _slot: Some(ClusterPermit::take()),
         }
     }
 
@@ -171,6 +172,132 @@ fn a_detached_cluster_answers_queries_with_faults_until_it_is_stopped() {
     lab.fails("dev stop", 5, "NOT_RUNNING");
 }
 
+/// The value of `key` in each listed query.
+fn queries(lab: &Lab, selection: &str, key: &str) -> Vec<String> {
+    let list = lab.ok(&format!("chaos dns --queries {selection}")).json();
+    let value = |query: &Value| query[key].as_str().unwrap_or("-").to_owned();
+    list["queries"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(value)
+        .collect()
+}
+
+#[test]
+fn a_fault_affects_a_share_of_the_queries_and_all_are_listed() {
+    let lab = Lab::new();
+    lab.fails("assert queried db.lan", 5, "NOT_RUNNING");
+    let ready = lab
+        .ok("dev --nodes 1 --dns 127.0.0.1:0 --detach --dir lab")
+        .json();
+    let client = UdpSocket::bind("127.0.0.1:0").unwrap();
+    client.connect(ready["dns"].as_str().unwrap()).unwrap();
+    client.set_read_timeout(Some(LIMIT)).unwrap();
+    // Asks for the A records of a name in wire format, and returns the response code.
+    let ask = |name: &[u8]| {
+        let query = [b"\0\x07\x01\0\0\x01\0\0\0\0\0\0", name, b"\0\0\x01\0\x01"].concat();
+        client.send(&query).unwrap();
+        let mut reply = [0; 512];
+        client.recv(&mut reply).unwrap();
+        char::from(b'0' + (reply[3] & 0x0f))
+    };
+    lab.ok("host add db.lan 10.0.0.9 --wait");
+    lab.ok("record add www.lan CNAME db.lan --wait");
+    lab.fails(
+        "assert queried db.lan",
+        1,
+        "0 queries for db.lan instead of at least 1",
+    );
+    lab.ok("assert queried db.lan --at-most 0");
+
+    lab.ok("chaos dns db.lan --truncate");
+    lab.ok("assert resolves db.lan 10.0.0.9");
+    assert_eq!(queries(&lab, "db.lan", "transport"), ["udp", "tcp"]);
+    assert_eq!(queries(&lab, "db.lan", "result"), ["truncated", "noerror"]);
+    assert_eq!(queries(&lab, "db.lan", "fault"), ["truncate", "-"]);
+    lab.ok("assert queried db.lan --at-least 2 --at-most 2 --since 1h");
+    lab.ok("assert queried db.lan --type aaaa --at-most 0");
+
+    // The fates are the same in every run and every version.
+    for _ in 0..2 {
+        lab.ok("chaos dns db.lan --servfail --probability 30% --seed 7");
+        let fates: String = (0..20).map(|_| ask(b"\x02db\x03lan")).collect();
+        assert_eq!(fates, "00000220202000000000");
+    }
+    lab.ok("chaos heal");
+    // The fault covers the alias and its target, and counts each query once.
+    lab.ok("chaos dns *.lan --refused --times 2 --type A");
+    let fates: String = (0..4).map(|_| ask(b"\x03www\x03lan")).collect();
+    assert_eq!(fates, "5500");
+
+    assert_eq!(ask(b"\x05=<&\"\n\x04test"), '3');
+    lab.fails(
+        "assert queried *.test --at-most 0 --junit r.xml",
+        1,
+        "at most 0",
+    );
+    let report = fs::read_to_string(lab.path("r.xml")).unwrap();
+    let failure = r"the last was for \061\060\038\034\010.test</failure>";
+    assert!(
+        report.contains("\"queried *.test\"") && report.contains(failure),
+        "{report}"
+    );
+
+    for (line, words) in [
+        ("chaos dns --servfail", "NAME"),
+        ("chaos dns --queries --times 2", "--times"),
+        ("chaos dns db.lan --servfail --seed 2", "--probability"),
+        ("chaos dns db.lan --servfail --since 1s", "with --queries"),
+        (
+            "chaos dns db.lan --answer 10.0.0.1 --type MX",
+            "affects no query",
+        ),
+        (
+            "assert queried db.lan --at-least 2 --at-most 1",
+            "no number",
+        ),
+    ] {
+        lab.fails(line, 2, words);
+    }
+}
+
+#[test]
+fn only_the_names_that_the_cluster_lacks_go_to_the_upstream_server() {
+    // The upstream server is another `dev`, whose list shows what was forwarded.
+    let lab = Lab::new();
+    let upstream = Lab {
+        dir: tempfile::tempdir().unwrap(),
+        _slot: None,
+    };
+    let start = "dev --nodes 1 --dns 127.0.0.1:0 --detach --dir lab";
+    let ready = upstream.ok(start).json();
+    lab.ok(&format!(
+        "{start} --dns-upstream {}",
+        ready["dns"].as_str().unwrap()
+    ));
+    upstream.ok("host add api.test 10.0.0.1 --wait");
+    lab.ok("host add own.api.test 10.0.0.2 --wait");
+    lab.ok("record add www.lan CNAME api.test --wait");
+
+    lab.ok("assert resolves own.api.test 10.0.0.2");
+    lab.fails("assert resolves own.api.test fd00::2", 1, "no address");
+    upstream.ok("assert queried * --at-most 0");
+    let forwarded = ["api.test", "www.lan"].map(|name| format!("assert resolves {name} 10.0.0.1"));
+    for line in &forwarded {
+        lab.ok(line);
+        lab.ok("chaos dns api.test --refused --times 1");
+        lab.fails(line, 1, "REFUSED");
+        lab.ok("chaos dns api.test --truncate");
+        lab.ok(line);
+        lab.ok("chaos heal");
+    }
+    lab.fails("assert resolves none.test 10.0.0.1", 1, "NXDOMAIN");
+    assert_eq!(queries(&upstream, "none.test", "result"), ["nxdomain"]);
+    upstream.ok("chaos dns * --servfail");
+    lab.fails(&forwarded[0], 1, "SERVFAIL");
+}
+
 /// Waits until `dev` and its nodes have ended. Nothing may reap them.
 fn until_ended(processes: &[u64]) {
     wait_for("the cluster has ended", || {
@@ -260,7 +387,7 @@ fn the_example_for_pytest_passes() {
         .current_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("../../examples/pytest"));
     let output = CommandOutput::of(output_within(&mut command, LIMIT));
     assert!(
-        output.status == 0 && output.stdout.contains("6 passed"),
+        output.status == 0 && output.stdout.contains("7 passed"),
         "{output:?}"
     );
 }

@@ -4,6 +4,8 @@
 
 mod cluster_view;
 pub(crate) mod junit;
+#[cfg(feature = "dev")]
+pub(crate) mod queried;
 pub(crate) mod resolves;
 
 use crate::bench;
@@ -28,6 +30,9 @@ pub(crate) enum Assertion {
     NoLostWrites(PathBuf),
     /// A DNS server answers these addresses.
     Resolves(resolves::Resolves),
+    /// The proxy of `dev` has received this many queries.
+    #[cfg(feature = "dev")]
+    Queried(queried::Queried),
 }
 
 /// Checks an assertion, repeatedly for up to `within`. `local` is the directory of a `dev` cluster, whose hosts files
@@ -52,6 +57,8 @@ pub(crate) async fn check(
             interruptible(compare_nodes(assertion, within, local, settings?, timeout)).await?
         }
         Assertion::Resolves(resolves) => interruptible(resolves.compare(within, timeout)).await?,
+        #[cfg(feature = "dev")]
+        Assertion::Queried(queried) => interruptible(queried.compare(within, timeout)).await?,
     };
     Ok(AssertionReport {
         assertion: assertion.command().to_owned(),
@@ -132,6 +139,8 @@ impl Assertion {
             Self::Equal => "equal",
             Self::NoLostWrites(_) => "no-lost-writes",
             Self::Resolves(_) => "resolves",
+            #[cfg(feature = "dev")]
+            Self::Queried(_) => "queried",
         }
     }
 }
@@ -142,6 +151,8 @@ impl fmt::Display for Assertion {
         out.write_str(self.command())?;
         match self {
             Self::Resolves(resolves) => write!(out, " {}", resolves.name.as_str()),
+            #[cfg(feature = "dev")]
+            Self::Queried(queried) => write!(out, " {}", queried.filter.name),
             _ => Ok(()),
         }
     }

@@ -9,6 +9,13 @@ use tokio::net::{TcpStream, UdpSocket};
 /// The largest datagram that is read: the usual maximum of EDNS (RFC 6891, section 6.2.5).
 pub(crate) const DATAGRAM_BYTES_MAX: usize = 4096;
 
+/// Parses `IP` or `IP:PORT`.
+pub(crate) fn server_address(text: &str) -> Result<SocketAddr, String> {
+    text.parse()
+        .or_else(|_| text.parse().map(|ip| SocketAddr::new(ip, 53)))
+        .map_err(|_| format!("`{text}` is not the address of a DNS server: write IP or IP:PORT"))
+}
+
 /// Fails at once if the server is on this machine and its port is closed.
 pub(crate) async fn ask_by_udp(server: SocketAddr, query: &[u8]) -> io::Result<Vec<u8>> {
     let own: IpAddr = match server.ip() {

@@ -9,6 +9,8 @@ pub(crate) mod chaos_run;
 #[cfg(feature = "dev")]
 pub(crate) mod dev;
 #[cfg(feature = "dev")]
+mod queries;
+#[cfg(feature = "dev")]
 mod ready;
 
 pub(crate) use assertions::AssertionReport;
@@ -21,3 +23,5 @@ pub(crate) use chaos::{ChaosReport, FaultReport, NodeReport};
 pub(crate) use chaos_run::{ChaosFault, ChaosPlan, ChaosRun};
 #[cfg(feature = "dev")]
 pub(crate) use dev::{ClusterInfo, FileComparison, NodeFile, NodeOverview, Overview};
+#[cfg(feature = "dev")]
+pub(crate) use queries::{QueryList, QueryReport};

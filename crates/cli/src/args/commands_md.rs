@@ -29,6 +29,7 @@ const NOT_RUN: &[(&str, &str)] = &[
     ("router-hosts dev stop", DEV_DNS),
     ("router-hosts chaos dns", DEV_DNS),
     ("router-hosts assert resolves", DEV_DNS),
+    ("router-hosts assert queried", DEV_DNS),
     ("router-hosts chaos", "they are run below"),
     ("router-hosts session", "they are run below"),
     ("router-hosts chaos run", "it takes a minute"),

@@ -10,7 +10,7 @@ use hosts::Hostname;
 use tokio::time::{sleep, timeout};
 
 use super::INTERVAL;
-use crate::dns_transport::{ask_by_tcp, ask_by_udp};
+use crate::dns_transport::{ask_by_tcp, ask_by_udp, server_address};
 use crate::ready_file::Ready;
 use reports::failure::{Failure, reasons};
 
@@ -94,14 +94,7 @@ impl Resolves {
 impl Server {
     /// Parses `IP` or `IP:PORT`.
     pub(crate) fn parse(text: &str) -> Result<Self, Failure> {
-        let address = text
-            .parse()
-            .or_else(|_| text.parse().map(|ip| SocketAddr::new(ip, 53)));
-        address.map(Self::At).map_err(|_| {
-            Failure::usage(format!(
-                "`{text}` is not the address of a DNS server: write IP or IP:PORT"
-            ))
-        })
+        server_address(text).map(Self::At).map_err(Failure::usage)
     }
 
     fn address(&self) -> Result<SocketAddr, Failure> {

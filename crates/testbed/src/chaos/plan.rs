@@ -147,6 +147,7 @@ impl Step {
             verb,
             nodes: vec![self.on.to_owned()],
             dns: None,
+            queries: None,
             links: Some(LinkFault {
                 from: Vec::new(),
                 way,

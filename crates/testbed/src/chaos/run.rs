@@ -202,6 +202,7 @@ async fn check_ready(dir: &Path) -> Result<File, Failure> {
         nodes,
         faults,
         chaos,
+        ..
     } = send(dir, &Request::of(NodeAction::Status, Vec::new())).await?;
     if !chaos {
         let message = "this `dev` was started without --chaos";

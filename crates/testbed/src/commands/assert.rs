@@ -1,5 +1,8 @@
 //! The command `assert`: checks a cluster and exits with the result.
 
+#[cfg(feature = "dev")]
+mod queried;
+
 use crate::assertions::junit::{self, Case};
 use crate::assertions::resolves::{Resolves, Server};
 use crate::assertions::{self, Assertion};
@@ -98,6 +101,9 @@ Examples:
         #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
         within: Option<Duration>,
     },
+    /// The address of `dev --dns` has received queries for a name
+    #[cfg(feature = "dev")]
+    Queried(queried::QueriedArgs),
 }
 
 /// Runs `router-hosts assert` and returns its exit status.
@@ -119,8 +125,13 @@ pub fn run(global: &Global, args: AssertArgs) -> ExitCode {
     let environment =
         |name: &str| variable(name).filter(|_| !dir_wins || name == "ROUTER_HOSTS_FORMAT");
     let began = Instant::now();
-    // `resolves` needs no settings, and its --server is no node.
-    let is_dns = matches!(args.command, AssertCommand::Resolves { .. });
+    // The assertions about DNS need no settings, and their --server is no node.
+    let is_dns = !matches!(
+        args.command,
+        AssertCommand::Converged { .. }
+            | AssertCommand::Equal { .. }
+            | AssertCommand::NoLostWrites { .. }
+    );
     if is_dns {
         flags.server.clear();
     }
@@ -167,6 +178,8 @@ impl AssertCommand {
             Self::Converged { within } => *within,
             Self::Equal { within } | Self::Resolves { within, .. } => within.unwrap_or_default(),
             Self::NoLostWrites { .. } => Duration::ZERO,
+            #[cfg(feature = "dev")]
+            Self::Queried(args) => args.within.unwrap_or_default(),
         }
     }
 }
@@ -200,6 +213,8 @@ async fn evaluate(
             addresses: addresses.into_iter().collect(),
             server: dns_server(&global.server, dir, local)?,
         }),
+        #[cfg(feature = "dev")]
+        AssertCommand::Queried(args) => Assertion::Queried(args.assertion(dir, global)?),
     };
     junit.as_deref().map(junit::check).transpose()?;
     let report = assertions::check(&assertion, within, local, settings, global.timeout).await;

@@ -1,6 +1,6 @@
 //! The command `chaos`: faults on the nodes of a running `dev`, and on the links between them.
 
-mod dns;
+pub(super) mod dns;
 
 use crate::assertions::junit::{self, Case};
 use crate::chaos;
@@ -132,7 +132,7 @@ Every node of `dev --chaos` has this hook. It runs after the next change of the 
 Example:
   router-hosts chaos hook-fail all")]
     HookFail(NodeArgs),
-    /// Break the DNS answers for a name
+    /// Break the DNS answers for a name, or list the queries
     Dns(dns::DnsArgs),
     /// End all faults of nodes and their links; start or resume nodes that do not run
     #[command(after_help = "Examples:\n  router-hosts chaos heal\n  router-hosts chaos heal n2")]
@@ -303,7 +303,27 @@ async fn execute(args: ChaosArgs, limit: Option<Duration>, output: &Output) -> R
             .await
             .unwrap_or_else(|_| Err(timed_out(&dir, limit, request.verb))),
     };
-    let FaultReply { nodes, faults, .. } = reply?;
+    let FaultReply {
+        nodes,
+        faults,
+        queries,
+        ..
+    } = reply?;
+    if request.queries.is_some() {
+        if !queries.complete {
+            let dropped = queries.dropped;
+            output.note(&format!(
+                "note: the list lacks the {dropped} oldest queries that `dev` received"
+            ));
+        }
+        return output.report(&queries);
+    }
+    if let Some(warning) = request
+        .dns
+        .and_then(|fault| dns::hosts_warning(&dir, &fault.name))
+    {
+        output.note(&warning);
+    }
     output.report(&ChaosReport {
         verb: name,
         done,
@@ -438,6 +458,7 @@ impl LinkArgs {
             verb,
             nodes,
             dns: None,
+            queries: None,
             links: Some(LinkFault {
                 from,
                 way: match one_way {

@@ -19,10 +19,10 @@ use tokio::net::{UnixListener, UnixStream};
 use tokio::time::timeout;
 
 use super::data_dir::temporary;
-use super::dns::DnsFault;
+use super::dns::{DnsFault, QueryFilter};
 use super::layout::PRIVATE;
 use super::node_selector::NodeAction;
-use crate::output::{FaultReport, NodeReport};
+use crate::output::{FaultReport, NodeReport, QueryList};
 
 /// A request from `chaos`.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -37,9 +37,20 @@ pub(crate) struct Request {
     pub(crate) links: Option<LinkFault>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) dns: Option<DnsFault>,
+    /// Asks for these DNS queries, and for nothing else.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) queries: Option<QueryFilter>,
 }
 
 impl Request {
+    /// A request for DNS queries.
+    pub(crate) fn for_queries(filter: QueryFilter) -> Self {
+        Self {
+            queries: Some(filter),
+            ..Self::of(NodeAction::Status, Vec::new())
+        }
+    }
+
     /// A request without a link fault.
     pub(crate) fn of(verb: NodeAction, nodes: Vec<String>) -> Self {
         Self {
@@ -47,6 +58,7 @@ impl Request {
             nodes,
             links: None,
             dns: None,
+            queries: None,
         }
     }
 }
@@ -109,6 +121,9 @@ pub(crate) struct FaultReply {
     pub(crate) faults: Vec<FaultReport>,
     /// Whether `dev` was started with `--chaos`.
     pub(crate) chaos: bool,
+    /// The DNS queries that the request has selected.
+    #[serde(default)]
+    pub(crate) queries: QueryList,
 }
 
 /// Why a request was rejected.
@@ -283,8 +298,8 @@ async fn write_line<T: Serialize + Sync>(stream: &mut UnixStream, value: &T) -> 
 /// `sun_path` has 104 bytes on some systems and 108 on Linux, including the NUL.
 const SOCKET_PATH_BYTES_MAX: usize = 100;
 
-/// Enough for an answer about nine nodes and the 72 links between them, with three faults each.
-const LINE_BYTES_MAX: u64 = 256 * 1024;
+/// Enough for an answer with all DNS queries, each for the longest name.
+pub(super) const LINE_BYTES_MAX: u64 = 16 << 20;
 
 /// For one line, sent on the same machine.
 const LINE_LIMIT: Duration = Duration::from_secs(5);
@@ -310,8 +325,7 @@ mod tests {
                 role: Some("leader".to_owned()),
                 pid: None,
             }],
-            faults: Vec::new(),
-            chaos: false,
+            ..FaultReply::default()
         })
     }
 

@@ -5,6 +5,7 @@
 
 mod fault;
 mod proxy;
+mod queries;
 
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -18,8 +19,9 @@ use tokio::task::JoinSet;
 use super::failure::io_failure;
 use super::layout::{Layout, LayoutError};
 use super::ports;
-pub(crate) use fault::{DnsFault, DnsFaultKind};
+pub(crate) use fault::{DnsFault, DnsFaultKind, STALE_TYPES, Share, patterns};
 pub(super) use proxy::Proxy;
+pub(crate) use queries::QueryFilter;
 use reports::failure::{Failure, reasons};
 
 /// The options `--dns` and `--zone`.
@@ -27,6 +29,8 @@ use reports::failure::{Failure, reasons};
 pub(crate) struct DnsOptions {
     pub(crate) address: SocketAddr,
     pub(crate) zones: Vec<Hostname>,
+    /// That of `--dns-upstream`.
+    pub(crate) upstream: Option<SocketAddr>,
 }
 
 /// The ports of the nodes, and the proxy, which ends when this is dropped.
@@ -50,8 +54,17 @@ impl DnsPorts {
         };
         let (udp, tcp) = bind(options.address).await.map_err(cannot)?;
         let address = udp.local_addr().map_err(cannot)?;
+        let is_own = |server: SocketAddr| {
+            let is_local = address.ip().is_unspecified() && server.ip().is_loopback();
+            server == address || (is_local && server.port() == address.port())
+        };
+        if options.upstream.is_some_and(is_own) {
+            return Err(Failure::usage(
+                "--dns-upstream is the address of --dns: name another DNS server",
+            ));
+        }
         let nodes = free_ports(layout)?;
-        let proxy = Arc::new(Proxy::new(nodes.clone()));
+        let proxy = Arc::new(Proxy::new(nodes.clone(), options.upstream));
         let mut tasks = JoinSet::new();
         tasks.spawn(Arc::clone(&proxy).serve_udp(udp));
         tasks.spawn(Arc::clone(&proxy).serve_tcp(tcp));

@@ -44,10 +44,14 @@ pub(crate) struct FaultRunner {
 impl FaultRunner {
     /// Executes a request. If it fails, some of the selected nodes may already be affected.
     pub(crate) async fn apply(&mut self, request: &Request) -> Answer {
-        let performed = match &request.dns {
-            Some(fault) => self.break_dns(fault).await,
-            None if request.verb == NodeAction::Heal => self.heal_with_dns(request).await,
-            None => self.execute(request).await,
+        let performed = match (&request.dns, &request.queries) {
+            (Some(fault), _) => self.break_dns(fault).await,
+            (_, Some(filter)) => self.dns_ports().map(|dns| FaultReply {
+                queries: dns.proxy.queries(filter),
+                ..FaultReply::default()
+            }),
+            _ if request.verb == NodeAction::Heal => self.heal_with_dns(request).await,
+            _ => self.execute(request).await,
         };
         self.update_faults();
         match performed {
@@ -56,12 +60,15 @@ impl FaultRunner {
         }
     }
 
-    async fn break_dns(&self, fault: &DnsFault) -> Result<FaultReply, FaultRejection> {
-        let dns = self.dns.as_ref().ok_or_else(|| FaultRejection {
+    fn dns_ports(&self) -> Result<&DnsPorts, FaultRejection> {
+        self.dns.as_ref().ok_or_else(|| FaultRejection {
             kind: RejectionKind::NoDns,
             message: "this `dev` was started without --dns".to_owned(),
-        })?;
-        let begun = dns.proxy.begin(fault).await;
+        })
+    }
+
+    async fn break_dns(&self, fault: &DnsFault) -> Result<FaultReply, FaultRejection> {
+        let begun = self.dns_ports()?.proxy.begin(fault).await;
         let kind = RejectionKind::Failed;
         let faults = vec![begun.map_err(|message| FaultRejection { kind, message })?];
         Ok(FaultReply {
@@ -101,6 +108,7 @@ impl FaultRunner {
             nodes,
             links,
             dns: _,
+            queries: _,
         } = request;
         let nodes: Vec<_> = nodes
             .iter()
@@ -175,6 +183,7 @@ impl FaultRunner {
             nodes: reports.collect(),
             faults,
             chaos: self.links.is_some(),
+            ..FaultReply::default()
         })
     }
 

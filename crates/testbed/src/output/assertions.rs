@@ -7,7 +7,7 @@ use serde::Serialize;
 /// The result of an assertion.
 #[derive(Serialize, Clone, PartialEq, Eq, Debug)]
 pub(crate) struct AssertionReport {
-    /// `converged`, `equal`, `no-lost-writes` or `resolves`.
+    /// `converged`, `equal`, `no-lost-writes`, `resolves` or `queried`.
     pub(crate) assertion: String,
     pub(crate) holds: bool,
     pub(crate) took_ms: u64,

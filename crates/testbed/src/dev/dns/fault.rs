@@ -1,14 +1,18 @@
 //! The faults of `chaos dns`, and the answers that they give.
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::net::IpAddr;
 use std::time::{Duration, Instant};
 
-use hickory_proto::op::{Edns, Message, Metadata, ResponseCode};
+use hickory_proto::op::{Edns, Message, Metadata, Query, ResponseCode};
 use hickory_proto::rr::{Name, RData, Record, RecordType};
 use serde::{Deserialize, Serialize};
 
+use super::proxy::Transport;
+use super::queries::name_text;
 use crate::output::FaultReport;
+use crate::seeded_rng::SeededRng;
 
 /// A fault of the queries for one name.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -20,6 +24,24 @@ pub(crate) struct DnsFault {
     /// The time after which it ends by itself.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) length: Option<Duration>,
+    /// The number of the only record type that it affects.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) only_type: Option<u16>,
+    /// Without a share, it affects every query.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) share: Option<Share>,
+}
+
+/// The affected ones among the queries for one name and type.
+#[derive(Copy, Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum Share {
+    First(u64),
+    /// Depends only on the seed, the name, the type and the number of earlier such queries.
+    Random {
+        thousandths: u16,
+        seed: u64,
+    },
 }
 
 /// What happens to a query.
@@ -39,6 +61,8 @@ pub(crate) enum DnsFaultKind {
     Answer(Vec<IpAddr>),
     /// It gets the answer from the start of the fault.
     Stale,
+    /// Over UDP, it gets an empty answer with the TC bit.
+    Truncate,
 }
 
 /// A fault that has begun.
@@ -50,6 +74,8 @@ pub(super) struct ActiveFault {
     answers: Vec<Message>,
     /// The number of affected queries.
     queries: u64,
+    /// For a [`Share`]: the number of queries so far, by the hash of their name and type.
+    counts: BTreeMap<u64, u64>,
 }
 
 /// What the proxy does with a query.
@@ -66,6 +92,7 @@ impl ActiveFault {
             since: Instant::now(),
             answers,
             queries: 0,
+            counts: BTreeMap::new(),
         }
     }
 
@@ -75,14 +102,23 @@ impl ActiveFault {
     }
 
     /// Counts a query that has reached `name` through the CNAME records in `chain`; `None` if the fault does not affect
-    /// this type.
+    /// this query. Also returns the kind of the fault.
     pub(super) fn apply(
         &mut self,
         query: &Message,
         name: &Name,
         chain: &[Record],
-    ) -> Option<Effect> {
-        let asked = query.queries.first()?.query_type();
+        transport: Transport,
+    ) -> Option<(Effect, &'static str)> {
+        let question = query.queries.first()?;
+        let asked = question.query_type();
+        if self
+            .fault
+            .only_type
+            .is_some_and(|only| only != u16::from(asked))
+        {
+            return None;
+        }
         let reply = |code| {
             let mut reply = reply_to(query, code);
             if reply.metadata.authoritative {
@@ -95,6 +131,8 @@ impl ActiveFault {
             DnsFaultKind::ServFail => Effect::Reply(reply(ResponseCode::ServFail)),
             DnsFaultKind::Refused => Effect::Reply(reply(ResponseCode::Refused)),
             DnsFaultKind::Timeout => Effect::Ignore,
+            DnsFaultKind::Truncate if transport == Transport::Tcp => return None,
+            DnsFaultKind::Truncate => Effect::Reply(reply(ResponseCode::NoError).truncate().into()),
             DnsFaultKind::Delay { by_ms } => Effect::Forward { after_ms: *by_ms },
             DnsFaultKind::Answer(_) if !matches!(asked, RecordType::A | RecordType::AAAA) => {
                 return None;
@@ -117,18 +155,63 @@ impl ActiveFault {
                 Effect::Reply(reply)
             }
         };
+        if !self.is_in_share(question) {
+            return None;
+        }
         self.queries += 1;
-        Some(effect)
+        Some((effect, self.fault.kind.word()))
+    }
+
+    /// Counts a query, and decides whether the fault affects the query.
+    fn is_in_share(&mut self, question: &Query) -> bool {
+        let Some(share) = self.fault.share else {
+            return true;
+        };
+        // The hashers of `std` may change between versions, and the fates must not.
+        let mix = |state: u64, value: u64| SeededRng::new(state ^ value).next();
+        let name = name_text(question.name().iter());
+        let asked = u16::from(question.query_type()).into();
+        let mut key = name.bytes().map(u64::from).fold(mix(0, asked), mix);
+        if self.counts.len() >= COUNTS_MAX && !self.counts.contains_key(&key) {
+            key = 0;
+        }
+        let count = self.counts.entry(key).or_default();
+        *count += 1;
+        match share {
+            Share::First(times) => *count <= times,
+            Share::Random { thousandths, seed } => {
+                mix(mix(key, seed), *count) % 1000 < thousandths.into()
+            }
+        }
     }
 
     pub(super) fn report(&self) -> FaultReport {
-        let DnsFault { name, kind, length } = &self.fault;
+        let DnsFault {
+            name,
+            kind,
+            length,
+            only_type,
+            share,
+        } = &self.fault;
+        let only = only_type.map(|only| format!(" of {}", RecordType::from(only)));
+        let share = share.map(|share| match share {
+            Share::First(1) => " (once)".to_owned(),
+            Share::First(times) => format!(" ({times} times)"),
+            Share::Random { thousandths, seed } => {
+                format!(" ({} %, seed {seed})", f64::from(thousandths) / 10.0)
+            }
+        });
         let end = length.map(|length| format!(" for {}", humantime::format_duration(length)));
         FaultReport {
             fault: "dns".to_owned(),
             node: name.clone(),
             to: None,
-            detail: Some(format!("{kind}{}", end.unwrap_or_default())),
+            detail: Some(
+                [Some(kind.to_string()), only, share, end]
+                    .into_iter()
+                    .flatten()
+                    .collect(),
+            ),
             for_ms: u64::try_from(self.since.elapsed().as_millis()).unwrap_or(u64::MAX),
             seen: crate::dev::faults::active::counted(self.queries, "query", "queries"),
         }
@@ -147,7 +230,7 @@ pub(super) fn reply_to(query: &Message, code: ResponseCode) -> Box<Message> {
 }
 
 /// The names of the faults that would affect this name, the closest first.
-pub(super) fn patterns(name: &str) -> impl Iterator<Item = String> {
+pub(crate) fn patterns(name: &str) -> impl Iterator<Item = String> {
     let parents = name
         .match_indices('.')
         .filter_map(|(dot, _)| name.get(dot..));
@@ -155,21 +238,44 @@ pub(super) fn patterns(name: &str) -> impl Iterator<Item = String> {
     std::iter::once(name.to_owned()).chain(wildcards)
 }
 
-impl fmt::Display for DnsFaultKind {
-    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+impl DnsFaultKind {
+    const fn word(&self) -> &'static str {
         match self {
-            Self::NxDomain => out.write_str("nxdomain"),
-            Self::ServFail => out.write_str("servfail"),
-            Self::Refused => out.write_str("refused"),
-            Self::Timeout => out.write_str("timeout"),
-            Self::Delay { by_ms } => write!(out, "delay {by_ms}ms"),
-            Self::Answer(addresses) => {
-                out.write_str("answer")?;
-                addresses
-                    .iter()
-                    .try_for_each(|address| write!(out, " {address}"))
-            }
-            Self::Stale => out.write_str("stale"),
+            Self::NxDomain => "nxdomain",
+            Self::ServFail => "servfail",
+            Self::Refused => "refused",
+            Self::Timeout => "timeout",
+            Self::Delay { .. } => "delay",
+            Self::Answer(_) => "answer",
+            Self::Stale => "stale",
+            Self::Truncate => "truncate",
         }
     }
 }
+
+impl fmt::Display for DnsFaultKind {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        out.write_str(self.word())?;
+        match self {
+            Self::Delay { by_ms } => write!(out, " {by_ms}ms"),
+            Self::Answer(addresses) => addresses
+                .iter()
+                .try_for_each(|address| write!(out, " {address}")),
+            _ => Ok(()),
+        }
+    }
+}
+
+/// The types whose answers `--stale` repeats.
+pub(crate) const STALE_TYPES: [RecordType; 7] = [
+    RecordType::A,
+    RecordType::AAAA,
+    RecordType::CNAME,
+    RecordType::MX,
+    RecordType::PTR,
+    RecordType::SRV,
+    RecordType::TXT,
+];
+
+/// Pairs of name and type that a fault counts separately. All further pairs share one count.
+const COUNTS_MAX: usize = 10_000;

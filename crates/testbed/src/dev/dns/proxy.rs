@@ -1,6 +1,8 @@
 //! The DNS proxy of `dev`: forwards each message unchanged to a running node, unless a fault affects its name or the
 //! target of a CNAME in the reply.
 
+mod upstream;
+
 use std::collections::BTreeMap;
 use std::io;
 use std::net::SocketAddr;
@@ -9,21 +11,27 @@ use std::time::Duration;
 
 use hickory_proto::op::{Message, MessageType, OpCode, Query, ResponseCode};
 use hickory_proto::rr::{Name, RData, Record, RecordType};
+use identity::clock::{Clock as _, SystemClock};
 use parking_lot::{MappedMutexGuard, Mutex, MutexGuard};
 use tokio::io::copy_bidirectional;
 use tokio::net::{TcpListener, TcpStream, UdpSocket};
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
-use super::fault::{ActiveFault, DnsFault, DnsFaultKind, Effect, patterns, reply_to};
+use super::fault::{ActiveFault, DnsFault, DnsFaultKind, Effect, STALE_TYPES, patterns, reply_to};
+use super::queries::{QueryFilter, QueryLog, name_text, result_of};
 use crate::dns_transport::{
     DATAGRAM_BYTES_MAX, ask_by_tcp, ask_by_udp, read_message, write_message,
 };
-use crate::output::FaultReport;
+use crate::output::{FaultReport, QueryList};
 
-/// The state that the tasks of the proxy share.
+/// What the tasks of the proxy share.
 #[derive(Debug)]
-pub(crate) struct Proxy(Mutex<State>);
+pub(crate) struct Proxy {
+    state: Mutex<State>,
+    /// The server for the names that the cluster lacks. The proxy asks no other server than this one and the nodes.
+    upstream: Option<SocketAddr>,
+}
 
 #[derive(Debug)]
 struct State {
@@ -31,10 +39,11 @@ struct State {
     nodes: Vec<SocketAddr>,
     /// By their names.
     faults: BTreeMap<String, ActiveFault>,
+    queries: QueryLog,
 }
 
-#[derive(Copy, Clone, PartialEq, Eq)]
-enum Transport {
+#[derive(Copy, Clone, PartialEq, Eq, Debug)]
+pub(super) enum Transport {
     Udp,
     Tcp,
 }
@@ -43,14 +52,24 @@ enum Transport {
 type Reply = (Vec<u8>, Option<TcpStream>);
 
 impl Proxy {
-    pub(super) fn new(nodes: Vec<SocketAddr>) -> Self {
-        let faults = BTreeMap::new();
-        Self(Mutex::new(State { nodes, faults }))
+    pub(super) fn new(nodes: Vec<SocketAddr>, upstream: Option<SocketAddr>) -> Self {
+        let (faults, queries) = Default::default();
+        let state = Mutex::new(State {
+            nodes,
+            faults,
+            queries,
+        });
+        Self { state, upstream }
+    }
+
+    /// The selected ones among the last queries.
+    pub(crate) fn queries(&self, filter: &QueryFilter) -> QueryList {
+        self.state.lock().queries.list(filter)
     }
 
     /// Sets the nodes that run. Those that have just started are asked last.
     pub(crate) fn set_nodes(&self, running: &[SocketAddr]) {
-        let nodes = &mut self.0.lock().nodes;
+        let nodes = &mut self.state.lock().nodes;
         nodes.retain(|node| running.contains(node));
         for node in running {
             if !nodes.contains(node) {
@@ -69,7 +88,7 @@ impl Proxy {
         if *kind == DnsFaultKind::Stale {
             for asked in STALE_TYPES {
                 let answer = self.present_answer(name, asked).await;
-                answers.push(answer.ok_or_else(|| format!("no node answers for {name}"))?);
+                answers.push(answer.ok_or_else(|| format!("no server answers for {name}"))?);
             }
         }
         let fault = ActiveFault::new(fault.clone(), answers);
@@ -89,7 +108,7 @@ impl Proxy {
 
     /// Locks the faults, without those whose time is over.
     fn active(&self) -> MappedMutexGuard<'_, BTreeMap<String, ActiveFault>> {
-        let mut faults = MutexGuard::map(self.0.lock(), |state| &mut state.faults);
+        let mut faults = MutexGuard::map(self.state.lock(), |state| &mut state.faults);
         faults.retain(|_, fault| !fault.is_over());
         faults
     }
@@ -160,14 +179,39 @@ impl Proxy {
         let query = Message::from_vec(bytes).ok();
         let affected = query.as_ref();
         let affected = affected.filter(|query| query.metadata.op_code == OpCode::Query);
-        let mut effect =
-            affected.and_then(|query| self.effect(query, query.queries.first()?.name(), &[]));
-        let mut forwarded = None;
+        let question = affected.and_then(|query| query.queries.first());
+        let now = SystemClock.now();
+        let number =
+            question.map(|question| self.state.lock().queries.add(now, question, transport));
+        let (mut tried, mut forwarded) = (Vec::new(), None);
+        let mut effect = affected
+            .and_then(|query| self.effect(query, question?.name(), &[], transport, &mut tried));
         if effect.is_none() {
             forwarded = self.forward(bytes, transport).await;
-            effect =
-                affected.and_then(|query| self.effect_on_targets(query, &forwarded.as_ref()?.0));
+            effect = affected.and_then(|query| {
+                self.effect_on_targets(query, &forwarded.as_ref()?.0, transport, &mut tried)
+            });
         }
+        let (effect, fault) = effect.unzip();
+        let reply = self.reply(bytes, query, transport, effect, forwarded).await;
+        if let Some(number) = number {
+            let result = reply
+                .as_ref()
+                .map_or("unanswered", |(reply, _)| result_of(reply));
+            self.state.lock().queries.end(number, result, fault);
+        }
+        reply
+    }
+
+    /// The reply after the effect of a fault; without an effect, the reply that is `forwarded`.
+    async fn reply(
+        &self,
+        bytes: &[u8],
+        query: Option<Message>,
+        transport: Transport,
+        effect: Option<Effect>,
+        mut forwarded: Option<Reply>,
+    ) -> Option<Reply> {
         let reply = match effect {
             Some(Effect::Ignore) => return None,
             Some(Effect::Reply(reply)) => reply,
@@ -186,23 +230,35 @@ impl Proxy {
                 }
             }
         };
-        let encoded = reply.to_vec().ok()?;
-        match transport == Transport::Udp && encoded.len() > query?.max_payload().into() {
-            true => Some((reply.truncate().to_vec().ok()?, None)),
-            false => Some((encoded, None)),
-        }
+        encoded(&reply, &query?, transport)
     }
 
     /// The effect of the closest fault that covers `name`, which a query has reached through the CNAME records in `chain`.
-    fn effect(&self, query: &Message, name: &Name, chain: &[Record]) -> Option<Effect> {
-        let text = name.to_lowercase().to_ascii();
+    ///
+    /// A fault decides once for a query: `tried` has the names of the faults that have decided.
+    fn effect(
+        &self,
+        query: &Message,
+        name: &Name,
+        chain: &[Record],
+        transport: Transport,
+        tried: &mut Vec<String>,
+    ) -> Option<(Effect, &'static str)> {
         let mut faults = self.active();
-        let found = patterns(text.trim_end_matches('.')).find(|name| faults.contains_key(name))?;
-        faults.get_mut(&found)?.apply(query, name, chain)
+        let found = patterns(&name_text(name.iter())).find(|name| faults.contains_key(name))?;
+        let fault = faults.get_mut(&found).filter(|_| !tried.contains(&found))?;
+        tried.push(found);
+        fault.apply(query, name, chain, transport)
     }
 
     /// The effect of the first fault among the targets of the CNAME records that a node has followed for its reply.
-    fn effect_on_targets(&self, query: &Message, reply: &[u8]) -> Option<Effect> {
+    fn effect_on_targets(
+        &self,
+        query: &Message,
+        reply: &[u8],
+        transport: Transport,
+        tried: &mut Vec<String>,
+    ) -> Option<(Effect, &'static str)> {
         let asked = query.queries.first()?.query_type();
         if matches!(asked, RecordType::CNAME | RecordType::ANY) {
             return None;
@@ -212,26 +268,29 @@ impl Proxy {
             let RData::CNAME(target) = &record.data else {
                 break;
             };
-            if let Some(effect) = self.effect(query, target, records.get(..=index)?) {
+            if let Some(effect) =
+                self.effect(query, target, records.get(..=index)?, transport, tried)
+            {
                 return Some(effect);
             }
         }
         None
     }
 
-    /// Asks one node after the other.
+    /// The reply of the cluster, or of the upstream server for a name that the cluster lacks.
     async fn forward(&self, query: &[u8], transport: Transport) -> Option<Reply> {
-        let nodes = self.0.lock().nodes.clone();
+        let reply = self.ask_nodes(query, transport).await?;
+        match self.upstream {
+            Some(server) => self.complete(server, query, reply, transport).await,
+            None => Some(reply),
+        }
+    }
+
+    /// Asks one node after the other.
+    async fn ask_nodes(&self, query: &[u8], transport: Transport) -> Option<Reply> {
+        let nodes = self.state.lock().nodes.clone();
         for node in nodes {
-            let asked = async {
-                match transport {
-                    Transport::Udp => ask_by_udp(node, query).await.map(|reply| (reply, None)),
-                    Transport::Tcp => ask_by_tcp(node, query)
-                        .await
-                        .map(|(reply, stream)| (reply, Some(stream))),
-                }
-            };
-            if let Ok(Ok(reply)) = timeout(NODE_LIMIT, asked).await {
+            if let Some(reply) = ask_server(node, query, transport).await {
                 return Some(reply);
             }
         }
@@ -242,21 +301,32 @@ impl Proxy {
         let name = Name::from_labels(name.split('.').map(str::as_bytes)).ok()?;
         let mut query = Message::new(0, MessageType::Query, OpCode::Query);
         query.add_query(Query::query(name, asked));
+        query.metadata.recursion_desired = true;
         let (reply, _) = self.forward(&query.to_vec().ok()?, Transport::Tcp).await?;
         Message::from_vec(&reply).ok()
     }
 }
 
-/// The types whose answers `--stale` repeats.
-const STALE_TYPES: [RecordType; 7] = [
-    RecordType::A,
-    RecordType::AAAA,
-    RecordType::CNAME,
-    RecordType::MX,
-    RecordType::PTR,
-    RecordType::SRV,
-    RecordType::TXT,
-];
+async fn ask_server(server: SocketAddr, query: &[u8], transport: Transport) -> Option<Reply> {
+    let asked = async {
+        match transport {
+            Transport::Udp => ask_by_udp(server, query).await.map(|reply| (reply, None)),
+            Transport::Tcp => ask_by_tcp(server, query)
+                .await
+                .map(|(reply, stream)| (reply, Some(stream))),
+        }
+    };
+    timeout(SERVER_LIMIT, asked).await.ok()?.ok()
+}
+
+/// A reply of the proxy, which is truncated if the client cannot receive it.
+fn encoded(reply: &Message, query: &Message, transport: Transport) -> Option<Reply> {
+    let bytes = reply.to_vec().ok()?;
+    match transport == Transport::Udp && bytes.len() > query.max_payload().into() {
+        true => Some((reply.truncate().to_vec().ok()?, None)),
+        false => Some((bytes, None)),
+    }
+}
 
 /// The report of all faults must fit into one answer of the control socket.
 const FAULTS_MAX: usize = 100;
@@ -264,8 +334,8 @@ const FAULTS_MAX: usize = 100;
 /// Datagrams without a reply yet, and connections. Each needs a socket to a node.
 const PENDING_MAX: usize = 256;
 
-/// For a node's reply. It answers an update within 3 s.
-const NODE_LIMIT: Duration = Duration::from_secs(4);
+/// For the reply of a node or the upstream server. A node answers an update within 3 s.
+const SERVER_LIMIT: Duration = Duration::from_secs(4);
 
 /// For a client's next message, and for a zone transfer. Longer than clients wait, so `--timeout` is one for them.
 const IDLE_LIMIT: Duration = Duration::from_secs(60);
@@ -278,6 +348,7 @@ const HEADER_BYTES: usize = 12;
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::dev::dns::Share;
     use hickory_proto::rr::rdata::CNAME;
     use std::net::{IpAddr, Ipv4Addr};
 
@@ -289,13 +360,91 @@ mod tests {
 
     /// A proxy without a running node, which answers SERVFAIL where no fault applies.
     async fn with(faults: &[(&str, DnsFaultKind)]) -> Proxy {
-        let proxy = Proxy::new(Vec::new());
+        let proxy = Proxy::new(Vec::new(), None);
         for (name, kind) in faults {
-            let (name, kind) = ((*name).to_owned(), kind.clone());
-            let length = None;
-            proxy.begin(&DnsFault { name, kind, length }).await.unwrap();
+            proxy.begin(&fault(name, kind.clone())).await.unwrap();
         }
         proxy
+    }
+
+    fn fault(name: &str, kind: DnsFaultKind) -> DnsFault {
+        DnsFault {
+            name: name.to_owned(),
+            kind,
+            length: None,
+            only_type: None,
+            share: None,
+        }
+    }
+
+    /// A proxy that refuses a share of the queries for all names.
+    async fn refusing(share: Share, only_type: Option<u16>) -> Proxy {
+        let (proxy, all) = (with(&[]).await, fault("*", DnsFaultKind::Refused));
+        let share = Some(share);
+        proxy
+            .begin(&DnsFault {
+                only_type,
+                share,
+                ..all
+            })
+            .await
+            .unwrap();
+        proxy
+    }
+
+    /// `x` for each refused query, and `.` for each other.
+    async fn fates(proxy: &Proxy, name: &str, asked: RecordType, count: usize) -> String {
+        let mut fates = String::new();
+        for _ in 0..count {
+            let reply = ask(proxy, name, asked, Transport::Udp).await.unwrap();
+            let is_refused = reply.metadata.response_code == ResponseCode::Refused;
+            fates.push(if is_refused { 'x' } else { '.' });
+        }
+        fates
+    }
+
+    #[tokio::test]
+    async fn a_seed_gives_the_same_fates_whatever_else_is_asked() {
+        let random = |seed| {
+            refusing(
+                Share::Random {
+                    thousandths: 300,
+                    seed,
+                },
+                None,
+            )
+        };
+        let first = fates(&random(7).await, "db.lan.", RecordType::A, 2000).await;
+        assert!((540..660).contains(&first.matches('x').count()), "{first}");
+        let (busy, mut second) = (random(7).await, String::new());
+        for _ in 0..100 {
+            fates(&busy, "db.lan.", RecordType::AAAA, 1).await;
+            fates(&busy, "web.lan.", RecordType::A, 2).await;
+            second += &fates(&busy, "DB.lan.", RecordType::A, 1).await;
+        }
+        assert_eq!(second, first[..100]);
+        assert_ne!(
+            second,
+            fates(&random(8).await, "db.lan.", RecordType::A, 100).await
+        );
+    }
+
+    #[tokio::test]
+    async fn the_first_queries_are_counted_for_each_name_and_type() {
+        let proxy = refusing(Share::First(2), None).await;
+        for (name, asked) in [
+            ("a.", RecordType::A),
+            ("a.", RecordType::AAAA),
+            ("b.", RecordType::A),
+        ] {
+            assert_eq!(fates(&proxy, name, asked, 4).await, "xx..");
+        }
+        let proxy = refusing(Share::First(2), Some(RecordType::AAAA.into())).await;
+        assert_eq!(fates(&proxy, "a.", RecordType::A, 3).await, "...");
+        assert_eq!(fates(&proxy, "a.", RecordType::AAAA, 3).await, "xx.");
+        let report = proxy.end("*").unwrap();
+        assert_eq!(report.detail.unwrap(), "refused of AAAA (2 times)");
+        assert_eq!(report.seen.unwrap(), "2 queries");
     }
 
     async fn ask(
@@ -339,9 +488,9 @@ mod tests {
             (3600, ResponseCode::Refused, 1),
             (0, ResponseCode::ServFail, 0),
         ] {
-            let (name, kind) = ("*".to_owned(), DnsFaultKind::Refused);
+            let all = fault("*", DnsFaultKind::Refused);
             let length = Some(Duration::from_secs(seconds));
-            proxy.begin(&DnsFault { name, kind, length }).await.unwrap();
+            proxy.begin(&DnsFault { length, ..all }).await.unwrap();
             for name in ["a.b.test.", "lan.", "."] {
                 let reply = ask(&proxy, name, RecordType::A, Transport::Udp).await;
                 assert_eq!(reply.unwrap().metadata.response_code, code, "{name}");
@@ -358,7 +507,15 @@ mod tests {
         reply.add_answers([alias("a.lan.", "b.lan."), alias("b.lan.", "c.lan.")]);
         let answers = |proxy: &Proxy, asked| {
             let query = Message::from_vec(&query("a.lan.", asked)).unwrap();
-            match proxy.effect_on_targets(&query, &reply.to_vec().unwrap())? {
+            match proxy
+                .effect_on_targets(
+                    &query,
+                    &reply.to_vec().unwrap(),
+                    Transport::Udp,
+                    &mut Vec::new(),
+                )?
+                .0
+            {
                 Effect::Reply(reply) => Some(reply.answers),
                 _ => panic!("the fault gives no reply"),
             }
@@ -406,9 +563,9 @@ mod tests {
     #[test]
     fn a_restarted_node_is_asked_last() {
         let [a, b] = [1, 2].map(|port| SocketAddr::from((Ipv4Addr::LOCALHOST, port)));
-        let proxy = Proxy::new(vec![a, b]);
+        let proxy = Proxy::new(vec![a, b], None);
         proxy.set_nodes(&[b]);
         proxy.set_nodes(&[a, b]);
-        assert_eq!(proxy.0.lock().nodes, [b, a]);
+        assert_eq!(proxy.state.lock().nodes, [b, a]);
     }
 }

@@ -1,0 +1,137 @@
+//! `assert queried`: counts the queries that the proxy of `dev --dns` has received.
+
+use std::path::PathBuf;
+use std::time::{Duration, Instant};
+
+use reports::failure::{Failure, reasons};
+use tokio::time::{sleep, timeout};
+
+use super::INTERVAL;
+use crate::chaos;
+use crate::dev::control::Request;
+use crate::dev::dns::QueryFilter;
+use crate::output::QueryList;
+
+/// The number of the selected queries must be within these bounds.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) struct Queried {
+    /// The directory of `dev`.
+    pub(crate) dir: PathBuf,
+    pub(crate) filter: QueryFilter,
+    pub(crate) at_least: usize,
+    pub(crate) at_most: Option<usize>,
+}
+
+impl Queried {
+    /// Counts until the number is right, or the next count would begin after `within`. Returns a summary and the
+    /// differences. Each request has the time `limit`.
+    ///
+    /// # Errors
+    /// `dev` does not answer the last request, or has no proxy.
+    pub(super) async fn compare(
+        &self,
+        within: Duration,
+        limit: Option<Duration>,
+    ) -> Result<(String, Vec<String>), Failure> {
+        let (began, request) = (Instant::now(), Request::for_queries(self.filter.clone()));
+        let late = |_| {
+            let message = format!("the `dev` in {} did not answer in time", self.dir.display());
+            Err(Failure::of(reasons::CONTROL_LATE, message))
+        };
+        loop {
+            let reply = timeout(
+                limit.unwrap_or(REQUEST_LIMIT),
+                chaos::send(&self.dir, &request),
+            );
+            let compared = reply
+                .await
+                .unwrap_or_else(late)
+                .map(|reply| self.judge(&reply.queries));
+            let is_final = match &compared {
+                Ok((_, problems)) => problems.is_empty(),
+                Err(failure) => failure.reason == reasons::INVALID_ARGUMENT.reason(),
+            };
+            if is_final || began.elapsed() + INTERVAL > within {
+                return compared;
+            }
+            sleep(INTERVAL).await;
+        }
+    }
+
+    fn judge(&self, list: &QueryList) -> (String, Vec<String>) {
+        let (count, name, least) = (list.queries.len(), &self.filter.name, self.at_least);
+        let noun = if count == 1 { "query" } else { "queries" };
+        let detail = format!("{count} {noun} for {name}");
+        let problem = match (self.at_most, list.queries.last()) {
+            (Some(most), Some(last)) if count > most => Some(format!(
+                "{detail} instead of at most {most}; the last was for {}",
+                last.name
+            )),
+            (most, _) if !list.complete && (count < least || most.is_some()) => Some(format!(
+                "`dev` no longer has its {} oldest queries, so nothing is proved: select a shorter time with --since",
+                list.dropped
+            )),
+            _ => (count < least).then(|| format!("{detail} instead of at least {least}")),
+        };
+        (detail, problem.into_iter().collect())
+    }
+}
+
+/// `dev` first completes an earlier request, such as the restart of a node.
+const REQUEST_LIMIT: Duration = Duration::from_secs(30);
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::output::QueryReport;
+
+    #[test]
+    fn dropped_queries_prove_no_upper_bound() {
+        let query = QueryReport {
+            time: String::new(),
+            name: "a.lan".to_owned(),
+            asked: "A".to_owned(),
+            transport: "udp".to_owned(),
+            result: "noerror".to_owned(),
+            fault: None,
+        };
+        for (complete, at_least, at_most, expected) in [
+            (true, 2, Some(2), None),
+            (
+                true,
+                3,
+                None,
+                Some("2 queries for *.lan instead of at least 3"),
+            ),
+            (true, 0, Some(1), Some("at most 1; the last was for a.lan")),
+            (false, 2, None, None),
+            (false, 0, Some(1), Some("at most 1")),
+            (false, 0, Some(2), Some("nothing is proved")),
+            (false, 3, None, Some("nothing is proved")),
+        ] {
+            let filter = QueryFilter {
+                name: "*.lan".to_owned(),
+                only_type: None,
+                since_ms: 0,
+            };
+            let queried = Queried {
+                dir: PathBuf::new(),
+                filter,
+                at_least,
+                at_most,
+            };
+            let list = QueryList {
+                queries: vec![query.clone(); 2],
+                dropped: 5,
+                complete,
+            };
+            let problem = queried.judge(&list).1.pop();
+            assert_eq!(problem.is_some(), expected.is_some(), "{problem:?}");
+            assert!(
+                problem
+                    .unwrap_or_default()
+                    .contains(expected.unwrap_or_default())
+            );
+        }
+    }
+}

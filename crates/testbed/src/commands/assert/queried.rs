@@ -1,0 +1,70 @@
+//! The arguments of `assert queried`.
+
+use crate::assertions::queried::Queried;
+use crate::chaos;
+use crate::commands::chaos::dns::{pattern, record_type, since_ms};
+use crate::dev::dns::QueryFilter;
+use clap::Args;
+use client::flags::{Global, parse_duration};
+use reports::failure::Failure;
+use std::path::PathBuf;
+use std::time::Duration;
+
+#[derive(Args, Debug)]
+#[command(after_help = "\
+Every query counts, also one that a fault affected or that `assert resolves` sent. Most lookups send
+two: A and AAAA. `router-hosts chaos dns --queries` lists them. `dev` has 30s to answer.
+
+Examples:
+  router-hosts assert queried db.lan --type A --at-least 2
+  router-hosts assert queried '*' --at-most 100 --since 10s")]
+pub(super) struct QueriedArgs {
+    /// The name, `*.DOMAIN` for all names below a domain, or `*` for all names
+    #[arg(value_name = "NAME", value_parser = pattern)]
+    pattern: String,
+    /// The least number [default: 1, or 0 with --at-most]
+    #[arg(long, value_name = "N")]
+    at_least: Option<usize>,
+    /// The greatest number
+    #[arg(long, value_name = "N")]
+    at_most: Option<usize>,
+    /// Only queries of this type, such as AAAA
+    #[arg(long = "type", value_name = "TYPE", value_parser = record_type)]
+    only_type: Option<u16>,
+    /// Only queries since then; an age such as 10s, or 2026-01-31T12:00:00Z
+    #[arg(long, value_name = "TIME", value_parser = since_ms)]
+    since: Option<u64>,
+    /// Repeat the check for up to this time [default: check once]
+    #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
+    pub(super) within: Option<Duration>,
+}
+
+impl QueriedArgs {
+    pub(super) fn assertion(
+        self,
+        dir: Option<PathBuf>,
+        global: &Global,
+    ) -> Result<Queried, Failure> {
+        let at_least = self.at_least.unwrap_or(self.at_most.is_none().into());
+        if self.at_most.is_some_and(|most| most < at_least) {
+            return Err(Failure::usage(
+                "--at-least is more than --at-most: no number would pass",
+            ));
+        }
+        if !global.server.is_empty() {
+            return Err(Failure::usage(
+                "only `dev` keeps queries: name its directory with --dir, instead of --server",
+            ));
+        }
+        Ok(Queried {
+            dir: chaos::directory(dir)?,
+            filter: QueryFilter {
+                name: self.pattern,
+                only_type: self.only_type,
+                since_ms: self.since.unwrap_or(0),
+            },
+            at_least,
+            at_most: self.at_most,
+        })
+    }
+}
