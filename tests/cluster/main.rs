@@ -62,6 +62,7 @@ mod snapshot;
 mod start;
 mod stop;
 mod support;
+mod system_dns;
 mod take_over;
 mod two_boxes;
 mod undo;

@@ -29,6 +29,7 @@ mod script;
 mod signals;
 pub(crate) mod sites;
 mod start;
+pub(crate) mod system_dns;
 mod web;
 
 use std::env;
@@ -64,6 +65,7 @@ use reports::failure::{Exit, Failure, reasons};
 use script::Script;
 use signals::owner::{self, Owner};
 use signals::{Signals, StopSignal};
+use system_dns::SystemDns;
 use web::WebAccess;
 
 /// The options of `dev`.
@@ -81,6 +83,8 @@ pub(crate) struct DevOptions {
     /// The networks in which the nodes probe targets, beside loopback.
     pub(crate) allow_checks: Vec<hosts::Network>,
     pub(crate) dns: Option<DnsOptions>,
+    /// The namespaces of `--system-dns`, which this process has entered.
+    pub(crate) system_dns: Option<SystemDns>,
     /// Commands that each node runs after it has written its hosts file.
     pub(crate) hooks: Vec<String>,
     /// Whether example names are added.
@@ -135,6 +139,9 @@ pub(crate) async fn run(options: DevOptions, output: &Output) -> Result<u8, Fail
         }
         _ => ClusterDir::open(options.dir.as_deref())?,
     };
+    let temporary = options.dir.is_none().then(|| dir.path());
+    let system_dns = options.system_dns.as_ref();
+    let sweeper = system_dns.map(|it| it.sweeper(temporary)).transpose()?;
     signals.watch(Owner::new(options.exit_with, dir.lock_file()));
     let ready_files = ReadyFiles::new(dir.path(), options.ready_file.as_deref())?;
     let layout = start::prepare_files(dir.path(), options.cluster, output).await?;
@@ -186,7 +193,7 @@ pub(crate) async fn run(options: DevOptions, output: &Output) -> Result<u8, Fail
     };
     // After `dev stop`, the ports and the directory are free.
     let stop_requests = std::mem::take(&mut cluster.stop_requests);
-    drop(cluster);
+    drop((cluster, sweeper));
     if let Some(kept) = dir.release(keeps_data(&ended)) {
         output.note(&format!(
             "dev: logs and data are kept in {}",
@@ -310,6 +317,9 @@ impl RunningCluster<'_> {
         if let Some(address) = self.ready.dns {
             self.output.note(&format!("dev: DNS at {address}"));
         }
+        if let Some(warning) = self.ready.dns.and_then(system_dns::proxy_warning) {
+            self.output.note(&warning);
+        }
         files.write(&self.ready)?;
         match &options.then {
             WhenReady::Detach | WhenReady::Detached(_) => loop {
@@ -319,16 +329,27 @@ impl RunningCluster<'_> {
                 }
             },
             WhenReady::Once => Ok(0),
-            WhenReady::Run { program, args } => self.run(program, args).await,
+            WhenReady::Run { program, args } => {
+                let mut command = self.command(program);
+                command.args(args);
+                let Some(system_dns) = &options.system_dns else {
+                    return self.run(command).await;
+                };
+                system_dns.prepare(&mut command);
+                tokio::select! {
+                    status = self.run(command) => system_dns.check().and(status),
+                    failure = system_dns.lost() => Err(failure),
+                }
+            }
             WhenReady::Watch => self.watch().await,
         }
     }
 
     /// Runs a program while the nodes run, and returns its exit status. After a signal, the program has [`SCRIPT_LIMIT`]
     /// to end, and the status is that of the signal.
-    async fn run(&mut self, program: &OsString, args: &[OsString]) -> Result<u8, Failure> {
-        let script = Script::start(self.command(program).args(args));
-        let mut script = script.map_err(|cause| {
+    async fn run(&mut self, mut command: Command) -> Result<u8, Failure> {
+        let mut script = Script::start(&mut command).map_err(|cause| {
+            let program = command.as_std().get_program();
             let what = format!("cannot run `{}`", program.display());
             io_failure(reasons::RUN, &what, &cause)
         })?;

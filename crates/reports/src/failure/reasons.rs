@@ -365,6 +365,8 @@ reasons! {
     CHAOS_RUN: Failed, "see the report; the same --seed repeats the same faults";
     /// The proxies between nodes cannot be started.
     LINKS: Failed, "check this user's limits on open files: `ulimit -a`";
+    /// `dev --system-dns` cannot make the test cluster the resolver of its command.
+    SYSTEM_DNS: Failed, "use --dns 127.0.0.1:0, and give the program the address in ROUTER_HOSTS_DNS";
     /// The test cluster's directory cannot be written.
     DIRECTORY: Failed, OTHER_DIRECTORY;
     /// The directory holds files of something else.

@@ -299,6 +299,7 @@ const LOCAL: &[(FailureReason, &str, u8, &str)] = &[
     (r::CHAOS_IN_FORCE, "CHAOS_IN_FORCE", 3, "chaos heal"),
     (r::CHAOS_RUN, "CHAOS_RUN", 1, "--seed"),
     (r::LINKS, "LINKS", 1, "ulimit"),
+    (r::SYSTEM_DNS, "SYSTEM_DNS", 1, "--dns"),
     (r::DIRECTORY, "DIRECTORY", 1, "--dir"),
     (r::DIRECTORY_FOREIGN, "DIRECTORY", 2, "--dir"),
     (r::DIRECTORY_TAKEN, "DIRECTORY", 3, "--dir"),

@@ -6,7 +6,7 @@ use crate::dev::dns::DnsOptions;
 use crate::dev::layout::ClusterOptions;
 use crate::dev::node_selector::NodeAction;
 use crate::dev::sites::NodeSite;
-use crate::dev::{self, DevOptions, WhenReady};
+use crate::dev::{self, DevOptions, WhenReady, system_dns};
 use clap::{Args, Subcommand};
 use client::command::{ended, in_one_thread};
 use client::flags::Global;
@@ -30,6 +30,7 @@ Examples:
   router-hosts dev --sites berlin,berlin,paris
   router-hosts dev --nodes 5 --run sh examples/failover.sh
   router-hosts dev --chaos --run sh examples/chaos.sh
+  router-hosts dev --system-dns --run sh examples/system-dns.sh
   router-hosts dev --dns 127.0.0.1:0 --detach --ready-file ready.json --dir lab
 
 The command of --run inherits ROUTER_HOSTS_CONFIG and ROUTER_HOSTS_DEV, which select this cluster,
@@ -96,10 +97,17 @@ struct StartArgs {
     #[arg(long, conflicts_with_all = ["import", "once"])]
     example: bool,
     /// Answer DNS queries at this address; 127.0.0.1:0 selects a free port
-    #[arg(long, value_name = "IP:PORT")]
+    #[arg(long, value_name = "IP:PORT", group = "dns_server")]
     dns: Option<SocketAddr>,
+    /// Be the resolver of the command of --run; needs Linux, and changes nothing on the machine.
+    /// Without root or sudo, the command has only a loopback of its own
+    #[arg(long, group = "dns_server", requires = "run", conflicts_with_all = ["detach", "once"])]
+    system_dns: bool,
+    /// Ask this DNS server for the names that the cluster lacks [default: no query leaves]
+    #[arg(long, value_name = "IP[:PORT]", requires = "dns_server", value_parser = crate::dns_transport::server_address)]
+    dns_upstream: Option<SocketAddr>,
     /// A further zone for updates and transfers, beside `lan` and `.`; repeatable
-    #[arg(long, value_name = "ZONE", requires = "dns", value_parser = Hostname::parse)]
+    #[arg(long, value_name = "ZONE", requires = "dns_server", value_parser = Hostname::parse)]
     zone: Vec<Hostname>,
     /// A shell command that each node runs after it has written its hosts file; repeatable
     #[arg(long, value_name = "CMD")]
@@ -139,7 +147,7 @@ struct StartArgs {
 pub fn run(global: &Global, args: DevArgs) -> ExitCode {
     let output = client::command::output_without_settings(global).preferring(Format::Table);
     let result = match args.command {
-        None => options(args.dir, args.start)
+        None => options(args.dir, args.start, &output)
             .and_then(|options| in_one_thread(dev::run(options, &output))),
         Some(_) if args.start != StartArgs::default() => Err(Failure::usage(
             "`dev stop` has no options of a start: name only --dir",
@@ -159,13 +167,16 @@ async fn stop(dir: Option<PathBuf>, output: &Output) -> Result<u8, Failure> {
     Ok(0)
 }
 
-fn options(dir: Option<PathBuf>, args: StartArgs) -> Result<DevOptions, Failure> {
+/// With `--system-dns`, this enters the namespaces, which must precede the threads of the runtime.
+fn options(dir: Option<PathBuf>, args: StartArgs, output: &Output) -> Result<DevOptions, Failure> {
     let StartArgs {
         nodes,
         sites,
         import,
         example,
         dns,
+        system_dns,
+        dns_upstream,
         zone,
         hook,
         ready_file,
@@ -196,6 +207,10 @@ fn options(dir: Option<PathBuf>, args: StartArgs) -> Result<DevOptions, Failure>
         None if detach => detached_in.map_or(WhenReady::Detach, WhenReady::Detached),
         None => WhenReady::Watch,
     };
+    let system_dns =
+        system_dns.then(|| system_dns::enter(dns_upstream.map(|server| server.ip()), output));
+    let system_dns = system_dns.transpose()?;
+    let dns = dns.or(system_dns.as_ref().map(|system| system.address));
     Ok(DevOptions {
         dir,
         sites,
@@ -206,7 +221,9 @@ fn options(dir: Option<PathBuf>, args: StartArgs) -> Result<DevOptions, Failure>
         dns: dns.map(|address| DnsOptions {
             address,
             zones: zone,
+            upstream: dns_upstream,
         }),
+        system_dns,
         hooks: hook,
         example,
         ready_file,

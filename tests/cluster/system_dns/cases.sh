@@ -1,0 +1,200 @@
+#!/bin/sh
+# The cases of system_dns.rs: cases.sh CASE PROGRAM, as process 1 of new namespaces, in an empty directory.
+# shellcheck disable=SC2016 # the shell of --run expands these
+set -eu
+[ $$ = 1 ]
+[ "$(ip -o link | wc -l)" = 1 ]
+here=$(dirname "$0")
+
+# The machine: a copy of /etc with the user `tester`, a resolver that does not exist, and shared mounts, as under systemd.
+mkdir bin copy
+mount -t tmpfs -o mode=755 tmpfs copy
+cp -a /etc copy/etc
+rm -f copy/etc/resolv.conf
+echo 'nameserver 127.0.0.99' >copy/etc/resolv.conf
+echo 'tester:x:4321:4321::/home/tester:/bin/sh' >>copy/etc/passwd
+echo 'tester:*:1::::::' >>copy/etc/shadow
+printf 'tester:x:4321:\ncontainers:x:4322:tester\n' >>copy/etc/group
+echo "127.0.0.1 localhost $(uname -n)" >copy/etc/hosts
+echo 'tester ALL=(ALL) NOPASSWD: ALL' >copy/etc/sudoers
+mount --bind copy/etc /etc
+mount -t tmpfs -o mode=755 tmpfs /run
+# The directories of these programs may be closed to `tester`.
+touch bin/router-hosts bin/node
+mount --bind "$2" bin/router-hosts
+mount --bind "$(node -p process.execPath)" bin/node
+mount --make-rshared /
+ip link set lo up
+ip address add 127.0.0.2 dev lo
+mkdir -m 1777 tmp
+export PATH="$PWD/bin:/usr/sbin:/usr/bin:/sbin:/bin" TMPDIR="$PWD/tmp"
+
+as_tester='setpriv --reuid tester --regid tester --init-groups'
+as_container='setpriv --bounding-set -sys_admin,-net_admin,-setfcap'
+
+# dev WAY ARGUMENTS: replaces the shell, so that a run in the background has the id of `dev`.
+dev() {
+    case $1 in
+        root) prefix= ;;
+        user) prefix=$as_tester ;;
+        sudo) prefix="$as_tester sudo env PATH=$PATH TMPDIR=$TMPDIR" ;;
+        confined) prefix="chroot /run/root env -C $PWD $as_tester" ;;
+        container) prefix=$as_container ;;
+    esac
+    shift
+    # shellcheck disable=SC2086 # several words
+    exec $prefix router-hosts dev --nodes 1 --system-dns "$@"
+}
+
+# ends STATUS TEXT WAY ARGUMENTS: the run has this status, and prints this text.
+ends() {
+    expected=$1 text=$2 status=0
+    shift 2
+    (dev "$@") >log 2>&1 || status=$?
+    cat log
+    [ "$status" = "$expected" ]
+    grep -q -- "$text" log
+}
+
+# The test has a time limit.
+await() {
+    set +x
+    until "$@"; do sleep 0.02; done
+    set -x
+}
+
+state_of_machine() {
+    cat /etc/resolv.conf /etc/nsswitch.conf /proc/self/mountinfo
+    ip -o address
+    ls -A tmp
+}
+
+is_alone() {
+    for process in /proc/[0-9]*; do
+        [ "$process" = /proc/1 ] || [ ! -e "$process/ns/mnt" ] || return 1
+    done
+}
+
+three_runs_at_once() {
+    musl-gcc -static -o musl-lookup "$here/lookup.c"
+    cp "$here/clients.sh" .
+    readlink /proc/self/ns/net >network
+    before=$(state_of_machine) runs='' number=0
+    for way in root sudo user; do
+        dev $way --run sh clients.sh $way $((number += 1)) &
+        runs="$runs $!"
+    done
+    await test -e ready-root -a -e ready-sudo -a -e ready-user
+    [ "$(cat /etc/resolv.conf)" = 'nameserver 127.0.0.99' ]
+    for run in $runs; do wait "$run"; done
+    [ "$(state_of_machine)" = "$before" ]
+}
+
+pass_through() {
+    for way in root sudo user; do
+        echo 42 | ends 42 'system DNS in a' $way --run sh -c 'setsid sleep 600 & read -r status; exit $status'
+        kept=$(sed -n 's/.*logs and data are kept in //p' log)
+        [ -s "$kept/n1/log" ]
+        is_alone
+        dev $way --run sh -c 'trap "touch ended-$0; exit" TERM; touch ready-$0; sleep 600 & wait' $way &
+        await test -e ready-$way
+        kill -TERM $!
+        status=0
+        wait $! || status=$?
+        [ $status = 143 ]
+        [ -e ended-$way ]
+    done
+}
+
+sigkill() {
+    before=$(state_of_machine)
+    for way in root sudo user; do
+        dev $way --run sh -c 'setsid sleep 600 & echo $PPID >dev-$0; sleep 600' $way &
+        await test -s dev-$way
+        kill -KILL "$(cat dev-$way)"
+        await is_alone
+        [ "$(state_of_machine)" = "$before" ]
+    done
+}
+
+other_resolvers() {
+    # A file that the machine replaces takes the mount with it: the run must not go on with the machine's resolver.
+    (await test -e started && cp /etc/resolv.conf /etc/new && mv /etc/new /etc/resolv.conf) &
+    ends 1 'was replaced during the run' root --run sh -c 'touch started; sleep 600'
+
+    # As with systemd-resolved and nscd. Without `dns` in this line, no lookup would arrive.
+    sed -i 's/^hosts:.*/hosts: files mdns4_minimal [NOTFOUND=return] resolve/' /etc/nsswitch.conf
+    mkdir /run/resolve /run/nscd
+    touch /run/nscd/socket
+    mv /etc/resolv.conf /run/resolve/stub
+    ln -s ../run/resolve/stub /etc/resolv.conf
+    for way in root user; do
+        (await test -e ready-$way && cp /run/resolve/stub /run/new && mv /run/new /run/resolve/stub && touch replaced-$way) &
+        (
+            export https_proxy=http://me:secret@127.0.0.1:1
+            ends 0 'warning: .* unset https_proxy$' $way --run sh -euc '
+                router-hosts host add db.lan 127.0.0.9 --wait
+                touch ready-$0
+                until [ -e replaced-$0 ]; do sleep 0.02; done
+                getent hosts db.lan
+                getent passwd tester
+                [ ! -e /var/run/nscd/socket ]' $way
+        )
+        [ "$(grep -c secret log)" = 0 ]
+    done
+    [ -e /run/nscd/socket ]
+
+    # A server has port 53 on all addresses, as dnsmasq has by default.
+    node -e 'dgram.createSocket("udp4").bind(53, () => fs.writeFileSync("bound", ""))' &
+    await test -e bound
+    ends 0 'only a loopback of its own.*stop the server' root --run true
+}
+
+refused() {
+    ends "$@" --dir lab --run true
+    [ ! -e lab ]
+}
+
+refusals() {
+    refused 2 'cannot be used with' root --dns 127.0.0.1:0
+    ends 2 '--run' root
+    refused 1 'cannot be reached from a network namespace' user --dns-upstream 192.0.2.1
+    refused 1 'hint: in a container .* use --dns 127.0.0.1:53' container
+    (export SUDO_UID=4399 && refused 1 'unset SUDO_UID' root)
+
+    # A C library that asks elsewhere.
+    printf '#!/bin/sh\nexit 2\n' >bin/getent
+    chmod 755 bin/getent
+    refused 1 'lookups bypass the test cluster' root
+    refused 1 'lookups bypass the test cluster' user
+    rm bin/getent
+
+    # The kernel forbids user namespaces to a process whose root is not that of its mount namespace.
+    mkdir /run/root
+    mount --make-rprivate /
+    mount --rbind / /run/root
+    refused 1 'with sudo: Ubuntu 24.04' confined
+
+    rm /etc/resolv.conf
+    refused 1 'needs a file /etc/resolv.conf' root
+}
+
+example() {
+    $as_tester router-hosts dev --system-dns --run sh system-dns.sh
+}
+
+jobs_of_the_manual() {
+    # An application that tries again.
+    printf '#!/bin/sh\ngetent hosts db.lan || getent hosts db.lan || getent hosts db.lan\n' >my-tests
+    chmod 755 my-tests
+    before=$(state_of_machine)
+    for job in "$as_tester bash -e github.sh" "$as_container sh -e gitlab.sh"; do
+        $job
+        grep 'failures="0"' report.xml
+        rm -r report.xml lab
+        [ "$(state_of_machine)" = "$before" ]
+    done
+}
+
+set -x
+"$1"
