@@ -124,8 +124,11 @@ impl<'a> DnsGroup<'a> {
     fn on(&self, machine: &Machine<'_>) -> Outcome {
         let Some(address) = self.address else {
             // A check can fail for one name, or because the resolver has stopped.
-            return match machine.node.resolver.as_ref().map(|it| it.state) {
-                Some(ResolverState::Right | ResolverState::Checking) => Outcome::Continues,
+            let check = machine.node.resolver.as_ref();
+            return match check.map(|it| (it.state, it.answered_revision)) {
+                // After the node's start, no check has passed yet.
+                Some((ResolverState::Checking, 0)) => Outcome::Unknown,
+                Some((ResolverState::Right | ResolverState::Checking, _)) => Outcome::Continues,
                 _ => Outcome::Unknown,
             };
         };

@@ -217,6 +217,18 @@ fn an_address_on_one_of_three_boxes_gets_a_command_with_its_options() {
 }
 
 #[test]
+fn a_resolver_counts_after_its_first_right_answer() {
+    for (revision, outcome) in [(0, Outcome::Unknown), (7, Outcome::Continues)] {
+        let mut started = plain("b");
+        let check = started.resolver.get_or_insert_default();
+        check.set_state(pb::resolver_check::State::Checking);
+        check.answered_revision = revision;
+        let status = status(0, vec![plain("a"), started], None);
+        assert_eq!(doctor(&status).failures[0].dns[0].outcome, outcome);
+    }
+}
+
+#[test]
 fn a_witness_votes_and_needs_no_resolver_and_a_learner_costs_no_vote() {
     let (mut witness, mut learner) = (plain("w"), plain("l"));
     (witness.resolver, witness.published) = (None, Some(Default::default()));
