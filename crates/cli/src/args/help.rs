@@ -29,6 +29,7 @@ pub(super) const GROUPS: &[Group] = &[
 /// Flags that only `--help` lists.
 const RARE: &[&str] = &[
     "allow-checks",
+    "answer",
     "base-port",
     "call-timeout",
     "clear-aliases",
@@ -56,6 +57,7 @@ const RARE: &[&str] = &[
     "request-id",
     "request-since",
     "require-all",
+    "sites",
     "stale",
     "take-over",
     "truncate",

@@ -219,6 +219,9 @@ async fn evaluate(
     junit.as_deref().map(junit::check).transpose()?;
     let report = assertions::check(&assertion, within, local, settings, global.timeout).await;
     let verdict = match &report {
+        #[cfg(feature = "dev")]
+        Ok(report) if matches!(assertion, Assertion::Queried(_)) => verdict(report)
+            .map_err(|failed| failed.hint("`router-hosts chaos dns --queries` lists the queries")),
         Ok(report) => verdict(report),
         Err(failure) => Err(failure.clone()),
     };

@@ -19,7 +19,7 @@ Examples:
   router-hosts assert queried db.lan --type A --at-least 2
   router-hosts assert queried '*' --at-most 100 --since 10s")]
 pub(super) struct QueriedArgs {
-    /// The name, `*.DOMAIN` for all names below a domain, or `*` for all names
+    /// The name, `*.DOMAIN` for the names below a domain, or `*` for all
     #[arg(value_name = "NAME", value_parser = pattern)]
     pattern: String,
     /// The least number [default: 1, or 0 with --at-most]

@@ -30,7 +30,7 @@ Examples:
   router-hosts chaos dns app.lan --answer 10.0.0.66
   router-hosts chaos dns app.lan --stale")]
 pub(super) struct DnsArgs {
-    /// The name, `*.DOMAIN` for all names below a domain, or `*` for all names
+    /// The name, `*.DOMAIN` for the names below a domain, or `*` for all
     #[arg(value_parser = pattern, required_unless_present = "queries")]
     name: Option<String>,
     /// Answer that the name does not exist
