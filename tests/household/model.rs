@@ -46,7 +46,7 @@ pub(crate) struct BoxState {
     pub(crate) answers: BTreeMap<Name, BTreeSet<String>>,
     /// It has lost power, and had no majority since. It may lack the records of 5 s: two-boxes.md, "What happens when".
     pub(crate) may_lag: bool,
-    /// It may have claimed the address while its node was stopped, which no status shows: virtual-address.md, "Limits".
+    /// It may have claimed the address outside of the majority, which no status shows: virtual-address.md, "Limits".
     pub(crate) may_claim: bool,
 }
 
@@ -352,7 +352,7 @@ impl Model {
                 self.boxes[place].known = self.data.clone();
             }
             let is_on = self.is_on(place);
-            let is_unseen = is_on && self.has(Node(place));
+            let is_unseen = is_on && !is_current;
             let is_shut = self
                 .members()
                 .any(|it| it != place && self.has(Firewall(it)));
