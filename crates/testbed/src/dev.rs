@@ -269,7 +269,7 @@ enum Event {
     Stop(StopSignal),
     /// The node at this index exited by itself.
     Ended(usize),
-    Fault(FaultRequest),
+    Fault(Box<FaultRequest>),
 }
 
 /// Why `dev` no longer waits for the program of `--run`.
@@ -454,7 +454,7 @@ impl RunningCluster<'_> {
         tokio::select! {
             signal = self.signals.next() => Event::Stop(signal),
             index = self.runner.nodes.next_exit() => Event::Ended(index),
-            fault = self.control.next() => Event::Fault(fault),
+            fault = self.control.next() => Event::Fault(Box::new(fault)),
         }
     }
 
@@ -475,7 +475,7 @@ impl RunningCluster<'_> {
                 None
             }
             Event::Fault(stop) if stop.request.verb == NodeAction::Stop => {
-                self.stop_requests.push(stop);
+                self.stop_requests.push(*stop);
                 Some(StopSignal::Terminate)
             }
             Event::Fault(fault) => tokio::select! {
