@@ -109,8 +109,8 @@ fn run_all_examples() {
     let mut failed = String::new();
     let mut ran = 0;
     for document in documents() {
-        let name = document.file_name().unwrap().to_str().unwrap().to_owned();
-        let folder = cluster.scratch(&name);
+        let name = document.strip_prefix(REPOSITORY).unwrap().to_str().unwrap();
+        let folder = cluster.scratch(name);
         prepare(&folder, &cluster);
         for Block {
             line,
@@ -151,7 +151,8 @@ fn every_block_that_is_not_run_has_a_reason() {
 
 fn documents() -> Vec<PathBuf> {
     let root = Path::new(REPOSITORY);
-    let docs = fs::read_dir(root.join("docs")).unwrap();
+    let docs = ["docs", "docs/guides"].into_iter();
+    let docs = docs.flat_map(|folder| fs::read_dir(root.join(folder)).unwrap());
     let mut documents: Vec<_> = docs.map(|entry| entry.unwrap().path()).collect();
     documents.retain(|path| path.extension().is_some_and(|end| end == "md"));
     documents.extend(["README.md", "CONTRIBUTING.md"].map(|name| root.join(name)));

@@ -84,7 +84,7 @@ fn curl_meets_each_fault_in_the_example() {
 
 #[test]
 fn the_shell_lines_of_the_jobs_in_the_manual_work() {
-    let manual = fs::read_to_string(format!("{REPOSITORY}/docs/chaos.md")).unwrap();
+    let manual = fs::read_to_string(format!("{REPOSITORY}/docs/guides/ci.md")).unwrap();
     let block = |first_line: &str| {
         let (_, rest) = manual.split_once(first_line).unwrap();
         rest.split_once("```").unwrap().0.to_owned()

@@ -1,4 +1,4 @@
-//! Follows the section "Two sites" of docs/failover.md literally: dnsmasq in Berlin, Unbound in Paris.
+//! Follows docs/guides/two-sites.md literally: dnsmasq in Berlin, Unbound in Paris.
 //!
 //! The test prints how long the moves took, and asserts no time.
 
@@ -7,7 +7,7 @@ use std::time::Instant;
 use crate::support::Switch;
 use crate::support::namespaces::Machine;
 
-const PAGE: &str = include_str!("../../../docs/failover.md");
+const PAGE: &str = include_str!("../../../docs/guides/two-sites.md");
 
 const BERLIN: &str = "10.1.0.21";
 const PARIS: &str = "10.2.0.21";
@@ -32,10 +32,9 @@ systemctl restart unbound"#;
 
 const PORT_SERIAL: &str = "dig @127.0.0.1 -p 5300 +short SOA lan | cut -d' ' -f3";
 
-/// The blocks of the section.
+/// The blocks that name this file.
 fn blocks() -> [&'static str; 4] {
-    let (_, rest) = PAGE.split_once("\n## Two sites\n").unwrap();
-    let blocks = rest.split("\n## ").next().unwrap().split("```sh\n").skip(1);
+    let blocks = PAGE.split("two_sites.rs runs it -->\n```sh\n").skip(1);
     let blocks = blocks.map(|rest| rest.split_once("```").unwrap().0);
     blocks.collect::<Vec<_>>().try_into().unwrap()
 }
