@@ -1,4 +1,4 @@
-//! The Python example of docs/api.md: one channel to several nodes, and a repeated request.
+//! examples/grpc_client.py: one channel to several nodes, and a repeated request.
 
 use std::fs;
 use std::os::unix::fs::symlink;
@@ -20,9 +20,7 @@ const REQUIRED: &str = "ROUTER_HOSTS_REQUIRE_PYTHON_TESTS";
 const NODES: &str = "192.168.1.11:50051,192.168.1.12:50051,192.168.1.13:50051";
 
 fn example() -> String {
-    let text = fs::read_to_string(Path::new(REPOSITORY).join("docs/api.md")).unwrap();
-    let (_, block) = text.split_once("```python\n").unwrap();
-    block.split("```").next().unwrap().to_owned()
+    fs::read_to_string(Path::new(REPOSITORY).join("examples/grpc_client.py")).unwrap()
 }
 
 /// Whether Python has these modules. If not, prints `not run`, or fails if [`REQUIRED`] is set.
