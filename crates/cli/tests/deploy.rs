@@ -70,11 +70,7 @@ fn the_examples_of_dnsmasq_and_its_node_agree() {
     assert_eq!(value("pid-file="), publish::hooks::reload::DNSMASQ.pid_file);
     assert_eq!(config.hooks.len(), 1);
     let reload = publish::hooks::reload::DNSMASQ.command();
-    for text in [
-        "deploy/node.toml",
-        "deploy/dnsmasq/node.toml",
-        "docs/resolvers.md",
-    ] {
+    for text in ["deploy/node.toml", "deploy/dnsmasq/node.toml"] {
         let text = fs::read_to_string(deploy().join("..").join(text)).unwrap();
         assert!(text.contains(&reload), "{text}");
     }

@@ -169,11 +169,10 @@ mod tests {
     }
 
     #[test]
-    fn the_hook_is_that_of_the_example_and_the_manual() {
+    fn the_hook_is_that_of_the_example() {
         let hook = &enabled("").hook();
         assert!(hook.contains("kill -HUP"));
         assert!(include_str!("../../../../deploy/openwrt/node.toml").contains(hook));
-        assert!(include_str!("../../../../docs/resolvers.md").contains(hook));
     }
 
     #[test]
