@@ -31,7 +31,8 @@ SOURCE_DATE_EPOCH=$(git log -1 --format=%ct)
 export SOURCE_DATE_EPOCH
 cargo test --locked --workspace --all-features
 
-# Routers have little flash memory. A program above the budget gets a warning, one above the limit fails the release.
+# Routers have little flash memory. A program above the limit fails the release. The budget is only a goal, which
+# the program for x86-64 misses (docs/benchmarks.md): a program above it gets a warning.
 router_bytes_budget=$((14 * 1024 * 1024))
 router_bytes_max=$((16 * 1024 * 1024))
 as_root=
