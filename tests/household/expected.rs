@@ -182,7 +182,7 @@ impl Model {
         }
     }
 
-    /// Whether no node can tell that the problem of an open alarm is over: monitoring.md, "When an alarm ends".
+    /// Whether no node can tell that the problem of an open alarm is over: alarms.md, "When an alarm ends".
     pub(crate) fn lacks_evidence(&self, alarm: &Alarm) -> bool {
         let mut missing = self.members().filter(|&it| self.is_missing(it));
         self.desk().is_none()
