@@ -149,7 +149,9 @@ fn configuration(all: &[Vip], is_old: bool) -> String {
     } else {
         "track_file"
     };
+    // Without `router_id`, keepalived looks up the name of the machine before it starts: 10 s without the Internet.
     let mut text = "global_defs {
+  router_id router-hosts
   vrrp_version 3
   dynamic_interfaces
   max_auto_priority -1
