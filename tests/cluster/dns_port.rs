@@ -1,5 +1,6 @@
 //! The DNS port of a node: its answers, its status, and who may use it.
 
+mod all_addresses;
 mod bad_input;
 mod knot;
 mod resolvers;

@@ -19,7 +19,7 @@ pub(super) struct Exchange {
 }
 
 pub(super) enum Channel {
-    Udp(udp::Socket),
+    Udp(udp::Socket, udp::Client),
     Tcp(tcp::Stream),
 }
 
@@ -36,7 +36,7 @@ enum Handled {
 impl Exchange {
     pub(super) fn new(port: Arc<Port>, source: SocketAddr, channel: Channel) -> Self {
         let transport = match channel {
-            Channel::Udp(_) => Transport::Udp,
+            Channel::Udp(..) => Transport::Udp,
             Channel::Tcp(_) => Transport::Tcp,
         };
         Self {
@@ -84,7 +84,7 @@ impl Exchange {
     /// Sends one message.
     pub(super) async fn send(&mut self, message: &[u8]) -> io::Result<()> {
         match &mut self.channel {
-            Channel::Udp(socket) => socket.get_ref().send_to(message, self.source).map(drop),
+            Channel::Udp(socket, client) => client.send(socket.get_ref(), message),
             Channel::Tcp(stream) => stream.send(message).await,
         }
     }

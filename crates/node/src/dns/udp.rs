@@ -1,13 +1,17 @@
 //! Answers datagrams.
 //!
-//! The waiting queries are read and answered first, and the responses are then sent with one system call: the client wakes
-//! up once for all of them. The buffers are used again.
+//! The waiting queries are read and answered first, and the responses are then sent together: the client wakes up once for
+//! all of them. The buffers are used again.
+
+mod client;
+
+pub(super) use client::Client;
 
 use super::Port;
 use super::exchange::{Channel, Exchange};
 use dns::{Outcome, Transport, rcode};
 use std::io::{self, ErrorKind};
-use std::net::{SocketAddr, UdpSocket};
+use std::net::UdpSocket;
 use std::sync::Arc;
 use tokio::io::Interest;
 use tokio::io::unix::AsyncFd;
@@ -31,6 +35,9 @@ const DEFERRED_MAX: usize = 64;
 )]
 pub(super) fn register(socket: UdpSocket) -> io::Result<Socket> {
     socket.set_nonblocking(true)?;
+    if client::has_choice(&socket) {
+        client::report_addresses(&socket)?;
+    }
     AsyncFd::with_interest(socket, Interest::READABLE).map(Arc::new)
 }
 
@@ -44,16 +51,17 @@ pub(super) async fn serve(port: &Arc<Port>, socket: Socket) {
     let mut request = vec![0; REQUEST_BYTES_MAX];
     let mut responses = vec![Vec::new(); BATCH];
     let mut receivers = Vec::with_capacity(BATCH);
+    let has_choice = client::has_choice(socket.get_ref());
     while let Ok(mut ready) = socket.readable().await {
         let mut is_drained = false;
         for _ in 0..BATCH {
-            match socket.get_ref().recv_from(&mut request) {
-                Ok((length, source)) => {
+            match client::receive(socket.get_ref(), has_choice, &mut request) {
+                Ok((length, client)) => {
                     let room = request
                         .get(..length)
                         .zip(responses.get_mut(receivers.len()));
-                    if room.is_some_and(|(bytes, out)| server.answer(bytes, source, out)) {
-                        receivers.push(source);
+                    if room.is_some_and(|(bytes, out)| server.answer(bytes, client, out)) {
+                        receivers.push(client);
                     }
                 }
                 Err(error) if error.kind() == ErrorKind::WouldBlock => {
@@ -80,16 +88,14 @@ struct Server<'a> {
 
 impl Server<'_> {
     /// Returns whether `out` has a response.
-    fn answer(&mut self, bytes: &[u8], source: SocketAddr, out: &mut Vec<u8>) -> bool {
-        let (view, asker) = (
-            self.port.view_for(source),
-            self.port.asker(source, Transport::Udp),
-        );
+    fn answer(&mut self, bytes: &[u8], client: Client, out: &mut Vec<u8>) -> bool {
+        let view = self.port.view_for(client.source);
+        let asker = self.port.asker(client.source, Transport::Udp);
         let code = match dns::answer(bytes, &view, asker, out) {
             Outcome::Answered(code) => code,
             Outcome::Ignored | Outcome::Transfer(_) => return false,
             Outcome::Deferred => {
-                if self.defer(bytes, source) || !asker.is_allowed {
+                if self.defer(bytes, client) || !asker.is_allowed {
                     return false;
                 }
                 dns::error_reply(bytes, rcode::SERVFAIL, out);
@@ -101,13 +107,13 @@ impl Server<'_> {
     }
 
     /// Starts the task for an update or a signed request, unless there are too many.
-    fn defer(&mut self, bytes: &[u8], source: SocketAddr) -> bool {
+    fn defer(&mut self, bytes: &[u8], client: Client) -> bool {
         while self.deferred.try_join_next().is_some() {}
         if self.deferred.len() >= DEFERRED_MAX {
             return false;
         }
         let (port, bytes) = (Arc::clone(self.port), bytes.to_vec());
-        let channel = Channel::Udp(Arc::clone(self.socket));
+        let (source, channel) = (client.source, Channel::Udp(Arc::clone(self.socket), client));
         self.deferred.spawn(async move {
             let mut exchange = Exchange::new(Arc::clone(&port), source, channel);
             if let Err(error) = port.signed.handle(&bytes, &mut exchange).await {
@@ -119,14 +125,27 @@ impl Server<'_> {
 }
 
 /// Sends each response to its receiver. One that cannot be sent is dropped: the client asks again.
+fn send(socket: &UdpSocket, receivers: &[Client], responses: &[Vec<u8>]) {
+    #[cfg(target_os = "linux")]
+    if receivers.iter().all(|to| to.asked.is_none()) {
+        return send_at_once(socket, receivers, responses);
+    }
+    for (to, bytes) in receivers.iter().zip(responses) {
+        if let Err(error) = to.send(socket, bytes) {
+            tracing::debug!(%error, "cannot send a DNS response");
+        }
+    }
+}
+
+/// Sends with one system call, whose wrapper cannot name a source address.
 #[cfg(target_os = "linux")]
-fn send(socket: &UdpSocket, receivers: &[SocketAddr], responses: &[Vec<u8>]) {
+fn send_at_once(socket: &UdpSocket, receivers: &[Client], responses: &[Vec<u8>]) {
     use rustix::net::{MMsgHdr, SendAncillaryBuffer, SendFlags, SocketAddrAny, sendmmsg};
     use std::io::IoSlice;
 
     let parts = receivers.iter().zip(responses).map(|(to, bytes)| {
-        let control = SendAncillaryBuffer::default();
-        (SocketAddrAny::from(*to), [IoSlice::new(bytes)], control)
+        let (to, bytes) = (SocketAddrAny::from(to.source), [IoSlice::new(bytes)]);
+        (to, bytes, SendAncillaryBuffer::default())
     });
     let mut parts: Vec<_> = parts.collect();
     let messages = parts.iter_mut();
@@ -138,14 +157,5 @@ fn send(socket: &UdpSocket, receivers: &[SocketAddr], responses: &[Vec<u8>]) {
             tracing::debug!(%error, "cannot send a DNS response");
             1
         });
-    }
-}
-
-#[cfg(not(target_os = "linux"))]
-fn send(socket: &UdpSocket, receivers: &[SocketAddr], responses: &[Vec<u8>]) {
-    for (to, bytes) in receivers.iter().zip(responses) {
-        if let Err(error) = socket.send_to(bytes, to) {
-            tracing::debug!(%error, "cannot send a DNS response");
-        }
     }
 }
