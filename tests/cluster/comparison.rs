@@ -125,12 +125,14 @@ fn a_wildcard_behind_rebind_protection_fails_only_its_own_wait_and_is_explained(
         json!([false, "A", "10.0.0.7", "10.0.0.7"])
     );
 
-    cli.line("record add old.lan TXT old").json();
-    let deleted = cli.line("record delete old.lan TXT");
-    assert_eq!(
-        warnings(&deleted.json()),
-        json!([["OWN_DATA", ["old.lan"], ["n1"]]])
-    );
+    // The node takes this resolver for a Pi-hole, and leaves out a name when the steps above have used up its queries.
+    let found = wait_for("the deleted name is compared", || {
+        cli.line("record add old.lan TXT old").json();
+        let deleted = cli.line("record delete old.lan TXT").json();
+        let found = Some(warnings(&deleted)).filter(|it| *it != json!([]));
+        found.ok_or(deleted.to_string())
+    });
+    assert_eq!(found, json!([["OWN_DATA", ["old.lan"], ["n1"]]]));
 
     wait_for("the status has the difference", || {
         let status = cli.run(&["status"]).json();

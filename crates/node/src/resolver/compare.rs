@@ -75,7 +75,10 @@ const OPEN_MAX: usize = 8;
 /// How long a node repeats the queries for a change: hooks rest for 1 s, and the resolver then reads the files.
 pub(crate) const REPEAT_TIME: Duration = Duration::from_secs(3);
 
-/// How long after that time the queries of the last round may still get their turn.
+/// The part of that time in which a wrong answer says nothing.
+const RELOAD_TIME: Duration = Duration::from_millis(1200);
+
+/// How long after `REPEAT_TIME` the queries of the last round may still get their turn.
 const LAST_TURN: Duration = Duration::from_millis(300);
 
 const PAUSES: Backoff = Backoff::new(Duration::from_millis(100), Duration::from_secs(1));
@@ -162,7 +165,7 @@ impl Comparer {
     }
 
     /// Compares the answers for `names`, and repeats that for up to `time` for those that a reload may correct. Leaves
-    /// out the names whose queries cannot be sent until `last_turn`.
+    /// out the names whose queries cannot be sent until `last_turn`, unless they have an answer from after the reload.
     pub(super) async fn compare(
         &self,
         names: Vec<RecordName>,
@@ -170,16 +173,20 @@ impl Comparer {
         last_turn: Option<Instant>,
     ) -> Result<Vec<Compared>, JoinError> {
         let (end, mut pause) = (Instant::now() + time, PAUSES.first);
-        let (mut open, mut done) = (names, Vec::new());
+        let reloaded = Instant::now() + RELOAD_TIME;
+        let mut open: Vec<_> = names.into_iter().map(|name| (name, None)).collect();
+        let mut done = Vec::new();
         while !open.is_empty() {
             let (_applied, view) = self.view().await?;
-            let compared = open
-                .drain(..)
-                .map(|name| self.compare_one(&view, name, last_turn));
+            let is_reloaded = Instant::now() >= reloaded;
+            let compared = open.drain(..).map(|(name, earlier)| {
+                let one = self.compare_one(&view, name, last_turn);
+                async { one.await.or(earlier) }
+            });
             for one in join_all(compared).await.into_iter().flatten() {
                 match one.is_final() || Instant::now() + pause > end {
                     true => done.push(one),
-                    false => open.push(one.name),
+                    false => open.push((one.name.clone(), is_reloaded.then_some(one))),
                 }
             }
             if !open.is_empty() {
