@@ -165,6 +165,8 @@ impl Model {
         let is_there = |place| self.shape.places().contains(&place);
         let is_usable = |it| is_there(it) && self.is_on(it);
         match step {
+            // A list with a check needs a node at its site.
+            Add(name) | Change(name) if FAILOVER.contains(&name) && self.has(Site) => false,
             Add(name) => changes && !exists(name),
             Change(name) => changes && exists(name),
             Delete(name) => {
