@@ -81,6 +81,12 @@ fn a_setting_restarts_the_node_and_a_failed_start_restores_the_file() {
             "router-hosts status | tee /dev/stderr | grep -c '{words}'"
         ));
     };
+    // A node announces a new address only once it has the log. In a cluster without hosts, `join` does not wait for that.
+    test_support::wait_for("the second node has the log", || {
+        let status = first.json("router-hosts status");
+        let [leader, own] = [0, 1].map(|it| &status["nodes"][it]["applied"]);
+        (leader == own).then_some(()).ok_or(status.to_string())
+    });
     let before = text();
     second.run("router-hosts config set site paris");
     let in_paris = before.replace("[node]\n", "[node]\nsite = \"paris\"\n");
