@@ -131,7 +131,7 @@ impl Rule {
     }
 }
 
-/// Ends the verdicts "down" on the targets that no member probes: nobody could find them up again. `members` are all
+/// Ends the verdicts "down" on the targets that no member probes: no node could find them up again. `members` are all
 /// members, since one that is silent may be an observer.
 pub(super) fn unobserved(
     targets: &BTreeMap<Target, TargetState>,

@@ -173,7 +173,7 @@ pub(super) fn hosts_warning(dir: &Path, fault: &str) -> Option<String> {
     ))
 }
 
-/// The first name in a hosts file that a fault covers. Nobody expects a wildcard to cover the names of the loopback address.
+/// The first name in a hosts file that a fault covers. A wildcard does not cover the names of the loopback address.
 fn listed_name(hosts: &str, fault: &str) -> Option<String> {
     let lines = hosts.lines().filter_map(|line| line.split('#').next());
     let names = lines.flat_map(|line| line.split_whitespace().skip(1));
