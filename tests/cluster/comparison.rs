@@ -69,11 +69,8 @@ fn every_change_of_records_warns_of_nodes_without_a_dns_port() {
     assert_eq!(warnings(&updated), no_port("d.lan"));
 }
 
-#[test]
-fn a_wildcard_behind_rebind_protection_fails_only_its_own_wait_and_is_explained() {
-    if !Dnsmasq::can_run() {
-        return;
-    }
+/// One node beside a dnsmasq with rebind protection and a name of its own.
+fn beside_strict_dnsmasq() -> (Cluster, Dnsmasq) {
     let table = format!(
         "[dns]\nzones = ['lan']\nlisten = ['{}']\nservers_file = 'servers'\n",
         wire::free_port()
@@ -88,6 +85,32 @@ fn a_wildcard_behind_rebind_protection_fails_only_its_own_wait_and_is_explained(
     cluster.add_settings("n1", &dnsmasq.table());
     cluster.kill(["n1"]);
     cluster.restart(["n1"]);
+    (cluster, dnsmasq)
+}
+
+#[test]
+fn a_deleted_name_that_the_resolver_still_answers_is_a_warning() {
+    if !Dnsmasq::can_run() {
+        return;
+    }
+    let (cluster, _dnsmasq) = beside_strict_dnsmasq();
+    let cli = cluster.via("n1");
+    cli.line("record add *.apps.lan A 10.0.0.9 --wait=answering")
+        .json();
+    cli.line("record add old.lan TXT old").json();
+    let deleted = cli.line("record delete old.lan TXT");
+    assert_eq!(
+        warnings(&deleted.json()),
+        json!([["OWN_DATA", ["old.lan"], ["n1"]]])
+    );
+}
+
+#[test]
+fn a_wildcard_behind_rebind_protection_fails_only_its_own_wait_and_is_explained() {
+    if !Dnsmasq::can_run() {
+        return;
+    }
+    let (cluster, _dnsmasq) = beside_strict_dnsmasq();
     let cli = cluster.via("n1");
 
     let lost = cli.line("record add *.apps.example.com A 10.0.0.9 --wait=answering -f table");
@@ -124,15 +147,6 @@ fn a_wildcard_behind_rebind_protection_fails_only_its_own_wait_and_is_explained(
         explain("nas.lan"),
         json!([false, "A", "10.0.0.7", "10.0.0.7"])
     );
-
-    // The node takes this resolver for a Pi-hole, and leaves out a name when the steps above have used up its queries.
-    let found = wait_for("the deleted name is compared", || {
-        cli.line("record add old.lan TXT old").json();
-        let deleted = cli.line("record delete old.lan TXT").json();
-        let found = Some(warnings(&deleted)).filter(|it| *it != json!([]));
-        found.ok_or(deleted.to_string())
-    });
-    assert_eq!(found, json!([["OWN_DATA", ["old.lan"], ["n1"]]]));
 
     wait_for("the status has the difference", || {
         let status = cli.run(&["status"]).json();
