@@ -1,4 +1,4 @@
-# Runs the slow checks of `just nightly` every night. docs/testing.md describes them.
+# Runs the slow checks of `just nightly` every night. tests/README.md describes them.
 name: nightly
 on:
   schedule:
