@@ -1,6 +1,7 @@
 //! kill -9: no acknowledged write is lost.
 
 use std::fs;
+use std::net::TcpListener;
 
 use hosts::format::render;
 
@@ -108,6 +109,26 @@ fn a_node_that_starts_alone_writes_its_hosts_file() {
     cluster.restart(["n2", "n3"]);
     cluster.until_all_at(last);
     assert!(cluster.assert_same_file_everywhere().contains("h9.lan"));
+}
+
+/// A hosts file that is ahead of the state would stay, whatever the node decides alone.
+#[test]
+fn with_an_autonomous_name_a_killed_node_has_the_revision_of_its_hosts_file() {
+    let cluster = Cluster::of(3);
+    let server = TcpListener::bind("127.0.0.1:0").unwrap();
+    let port = server.local_addr().unwrap().port();
+    // A verdict would be a further entry, whose flush includes the commit index.
+    let _standby = TcpListener::bind(("127.0.0.2", port)).unwrap();
+    let set = format!(
+        "failover set www.lan --to 127.0.0.1 --to 127.0.0.2 --check tcp:{port} --autonomous"
+    );
+    let via = cluster.via_any();
+    cluster.until_healthy();
+    via.run(&set.split(' ').collect::<Vec<_>>()).json();
+    cluster.until_all_at(via.add("nas.lan", "10.0.0.5"));
+    cluster.kill(cluster.names());
+    cluster.restart(["n1"]);
+    assert_eq!(cluster.via("n1").list("local").len(), 3);
 }
 
 /// The kill may hit an apply, a snapshot or a write of the hosts file: a snapshot follows every 100 entries, and there

@@ -16,15 +16,16 @@
 
 #![forbid(unsafe_code)]
 
-use std::mem;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
+use std::{io, mem};
 
 use hosts::failover::{Own, Site};
 use hosts::{Names, Projection, Revision};
 use raft_store::Applied;
 use raft_store::histogram::Histogram;
+use raft_store::log::Log;
 use tokio::sync::{Notify, watch};
 use tokio::task::JoinError;
 use tokio::time::{Instant, sleep_until};
@@ -142,6 +143,8 @@ pub struct PublishOptions {
     pub site: Option<Site>,
     /// The verdicts of this node while it decides alone.
     pub own: watch::Receiver<Own>,
+    /// The log, whose commit index is flushed before a revision with an autonomous name is written.
+    pub log: Option<Log>,
     /// Named in the file's header: the revision of another cluster's file does not count.
     pub cluster: ClusterId,
     /// The least time between two writes, 100 ms by default; the first change after a quiet time is written at once.
@@ -176,6 +179,7 @@ impl PublishOptions {
             comments: false,
             site: None,
             own: watch::channel(None).1,
+            log: None,
             cluster,
             debounce: Duration::from_millis(100),
             check_every: Duration::from_secs(30),
@@ -189,19 +193,23 @@ impl PublishOptions {
     }
 }
 
-/// Why the publisher stopped early. Disk errors are not among these: they are reported, and the write is retried.
+/// Why the publisher stopped early. Errors of the output files are not among these: they are reported, and the write is
+/// retried.
 #[derive(Debug, thiserror::Error)]
 pub enum PublishError {
     /// The thread that renders and writes panicked.
     #[error("the thread that writes the hosts file panicked")]
     Panicked(#[source] JoinError),
+    /// The log has failed.
+    #[error("cannot flush the commit index")]
+    Log(#[source] io::Error),
 }
 
 /// Keeps the hosts file at the newest applied projection until `stop`, and reports its state in `published`. A write in
 /// progress is finished before the return. If `source` is closed, its last value stays valid.
 ///
 /// # Errors
-/// [`PublishError`] if the worker thread panics.
+/// [`PublishError`] if the worker thread panics, or the log fails.
 pub async fn run(
     stop: CancellationToken,
     mut source: watch::Receiver<Arc<Applied>>,

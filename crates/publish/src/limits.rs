@@ -62,6 +62,9 @@ pub(crate) const OUTPUT_BYTES_MAX: u64 = 512 * 1024 * 1024;
 /// Names outside the block that a warning lists; it counts the rest.
 pub(crate) const SHADOWS_SHOWN: usize = 5;
 
+/// How long a write waits for the flush of the commit index: a hung disk of the log must not hold back the hosts file.
+pub(crate) const COMMIT_FLUSH_WAIT: Duration = Duration::from_secs(1);
+
 /// How often the metadata of the settings of dnsmasq and of the servers file are checked.
 pub(crate) const SETTINGS_CHECK: Duration = Duration::from_secs(2);
 

@@ -12,12 +12,12 @@ use std::sync::Arc;
 use hosts::format::Rendering;
 use hosts::format::block::Shadows;
 use hosts::format::render::Header;
-use hosts::{Projection, RenderOptions, Revision};
+use hosts::{Projection, RenderOptions, Revision, failover};
 use tokio::sync::watch;
-use tokio::time::Instant;
+use tokio::time::{Instant, timeout};
 use tracing::{debug, error, info, warn};
 
-use crate::limits::SHADOWS_SHOWN;
+use crate::limits::{COMMIT_FLUSH_WAIT, SHADOWS_SHOWN};
 use raft_store::blocking::run_blocking;
 
 use super::attempt::{Attempt, AttemptResult, WriteFailure, Written};
@@ -369,12 +369,26 @@ impl Output {
         Ok(None)
     }
 
+    /// Makes the commit of a new revision durable if the node may have to decide alone. A node that lost the commit in a
+    /// crash would find a file that is ahead, and could move no name in it before it has a majority again.
+    async fn flush_commit(&self, projection: &Projection) -> Result<(), PublishError> {
+        let is_new = projection.revision() > self.published.borrow().attempted;
+        let mut modes = projection.policy_hosts().map(|host| host.mode());
+        let is_needed = is_new && modes.any(|mode| mode == Some(failover::Mode::Autonomous));
+        let Some(log) = self.options.log.as_ref().filter(|_| is_needed) else {
+            return Ok(());
+        };
+        let flushed = timeout(COMMIT_FLUSH_WAIT, log.flush()).await;
+        flushed.unwrap_or(Ok(())).map_err(PublishError::Log)
+    }
+
     /// Renders `projection` and replaces the file.
     async fn write(
         &mut self,
         state: FileState,
         projection: Arc<Projection>,
     ) -> Result<Option<bool>, PublishError> {
+        self.flush_commit(&projection).await?;
         let revision = projection.revision();
         let rendering = projection.rendered(&self.render_options);
         let offset = projection.serial_offset();

@@ -113,7 +113,7 @@ impl Alone {
                 () = self.until_majority(false) => break,
             }
         }
-        // After a power cut, a node that has lost commits would not write its hosts file before it has them again.
+        // The own verdicts continue this state, so a restart must find it again.
         timeout(DISK_TIME, self.log.flush())
             .await
             .unwrap_or(Ok(()))?;

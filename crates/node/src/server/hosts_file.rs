@@ -115,7 +115,7 @@ impl HostsFile {
 
     pub(super) fn spawn(self, tasks: &mut Tasks, core: &Core, config: &Config, seams: &Seams) {
         let Self {
-            options,
+            mut options,
             published,
             hook_reports,
             alarms,
@@ -130,6 +130,7 @@ impl HostsFile {
             port_stop,
             resolver: _,
         } = self;
+        options.log = Some(core.log.clone());
         let (present, written) = (published.subscribe(), published.subscribe());
         let (applied, reads) = (core.handles.applied.clone(), core.reads.clone());
         let (is_witness, files) = (config.is_witness, Arc::clone(&seams.files));
