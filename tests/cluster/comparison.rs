@@ -29,7 +29,7 @@ fn every_change_of_records_warns_of_nodes_without_a_dns_port() {
     assert_eq!(warnings(&added.json()), no_port("*.apps.lan"));
     let message = added.json()["warnings"][0].as_str().unwrap().to_owned();
     assert!(message.starts_with("*.apps.lan is not served on n1, n2: "));
-    assert!(message.contains("dns connect --apply"), "{message}");
+    assert!(message.contains("dev --dns"), "{message}");
     assert_eq!(added.stderr, format!("warning: {message}\n"));
 
     let run = |line: &str| cli.line(line).json();

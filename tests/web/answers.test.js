@@ -9,7 +9,7 @@ scenario('an import warns of records that are not served, and every kind of name
   await field(page, 'File').setInputFiles({ name: 'apps.conf', mimeType: 'text/plain', buffer: Buffer.from('address=/answers.lan/10.9.0.9\n') });
   await page.getByRole('button', { name: /^Import \d/ }).click();
   // The nodes of this cluster have no DNS port.
-  await sees(page.getByRole('status'), /\*\.answers\.lan is not served on n1, n2, n3: .*dns connect --apply/);
+  await sees(page.getByRole('status'), /\*\.answers\.lan is not served on n1, n2, n3: .*dev --dns/);
   await screenshot(page, 'not served');
   await button(page, 'Dismiss').click();
 

@@ -121,6 +121,8 @@ pub struct Config {
     pub session_idle: Duration,
     /// The networks in which this node probes the targets of failover names.
     pub checks: AllowedNetworks,
+    /// Whether `dev` has started the node. The file has no key for this.
+    pub is_dev: bool,
     /// The address for health checks and metrics, `host:port`; `None`: there is none.
     pub health: Option<String>,
     /// The page and the JSON API; `None`: the node serves none.

@@ -96,7 +96,7 @@ fn new_token(
     if valid_for.is_some_and(|time| time.is_zero() || time > TOKEN_TIME_MAX) {
         return Err(InvalidLogin::Expires);
     }
-    let domain = domain.as_deref().map(Hostname::parse).transpose();
+    let domain = domain.as_deref().map(Hostname::parse_domain).transpose();
     Ok(NewToken {
         role: role(text)?,
         secret: Sha256::from_bytes(array("secret_sha256", secret_sha256)?),

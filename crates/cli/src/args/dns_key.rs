@@ -62,7 +62,7 @@ pub(crate) enum Program {
 fn domain(text: &str) -> Result<String, hosts::InvalidHostname> {
     match text {
         "." => Ok(String::new()),
-        text => Hostname::parse(text).map(|domain| domain.to_string()),
+        text => Hostname::parse_domain(text).map(|domain| domain.to_string()),
     }
 }
 

@@ -61,7 +61,7 @@ pub(crate) enum Token {
         #[arg(long, value_name = "TIME", value_parser = parse_duration)]
         expires: Option<Duration>,
         /// Let an editor change only this name and those below it
-        #[arg(long, value_parser = Hostname::parse)]
+        #[arg(long, value_parser = Hostname::parse_domain)]
         domain: Option<Hostname>,
     },
     /// List the tokens

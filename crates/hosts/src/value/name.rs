@@ -40,6 +40,23 @@ impl Hostname {
         })
     }
 
+    /// Parses a domain, which stands for itself and the names below it.
+    ///
+    /// # Errors
+    /// As [`Self::parse`]; for `*.ci.lan`, the suggestion is `ci.lan`.
+    pub fn parse_domain(text: &str) -> Result<Self, InvalidHostname> {
+        Self::parse(text).map_err(|invalid| match invalid.why {
+            HostnameFault::Wildcard => InvalidHostname {
+                why: HostnameFault::WildcardDomain,
+                suggestion: (text.strip_prefix("*."))
+                    .filter(|domain| canonical(domain).is_ok())
+                    .map(shorten),
+                ..invalid
+            },
+            _ => invalid,
+        })
+    }
+
     /// Restores a stored name, which another version may have parsed: the mapping of UTS #46 is not checked again,
     /// because it depends on the Unicode version.
     ///
@@ -225,7 +242,7 @@ pub struct InvalidHostname {
     pub input: String,
     /// The error.
     pub why: HostnameFault,
-    /// The name that was probably meant, shortened; only for a character that IDNA 2008 does not permit.
+    /// The name that was probably meant, shortened; for a domain with `*`, or a character that IDNA 2008 forbids.
     pub suggestion: Option<String>,
 }
 
@@ -259,6 +276,9 @@ pub enum HostnameFault {
         "hosts files have no wildcards; add one with `router-hosts record add '*.DOMAIN' A IP`"
     )]
     Wildcard,
+    /// A domain contains `*`.
+    #[error("a domain includes the names below it, and has no `*`")]
+    WildcardDomain,
     /// It contains an invalid character.
     #[error("it may not contain {found:?}")]
     Character {
@@ -454,6 +474,13 @@ mod tests {
             "`nas–1.lan` is not a host name: it may not contain `–` (U+2013, EN DASH); \
              did you mean `nas-1.lan`?"
         );
+    }
+
+    #[test]
+    fn a_domain_with_a_wildcard_is_rejected_with_its_parent_as_the_suggestion() {
+        let suggestion = |text| Hostname::parse_domain(text).unwrap_err().suggestion;
+        assert_eq!(suggestion("*.ci.lan").as_deref(), Some("ci.lan"));
+        assert_eq!(suggestion("*.*.lan"), None);
     }
 
     #[test]

@@ -144,6 +144,7 @@ impl Check<'_> {
             retention: self.retention(snapshots, history)?,
             session_idle: self.session_idle(sessions)?,
             checks: self.checks(checks)?,
+            is_dev: false,
             health: self.health(health)?,
             web: web.map(|table| self.web(table)).transpose()?,
             log: self.log(log)?,

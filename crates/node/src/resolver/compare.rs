@@ -4,7 +4,7 @@ use super::ask::{NoAnswer, ask};
 use cluster::backoff::Backoff;
 use cluster::network::Network;
 use dns::check::{Path, asked};
-use dns::compare::{Compared, Context, NAMES_MAX, own_names, select};
+use dns::compare::{Cause, Compared, Context, NAMES_MAX, own_names, select};
 use dns::dnsmasq::Settings;
 use dns::query::Answer;
 use dns::samples::{Paths, Records};
@@ -47,6 +47,7 @@ pub struct Comparer {
     pub(crate) servers_file: Option<PathBuf>,
     pub(crate) work: Work,
     pub(crate) queries: Queries,
+    pub(crate) is_dev: bool,
 }
 
 /// The settings of the dnsmasq that reads the files of this node.
@@ -234,6 +235,16 @@ impl Comparer {
             failing: &failing,
         });
         Some(compared)
+    }
+
+    /// As [`to_wire`]. In `dev` without a resolver, `dns connect` would change the machine and not this node.
+    pub(crate) fn report(&self, compared: &Compared) -> ComparedName {
+        let mut name = to_wire(compared);
+        if self.is_dev && self.state.is_none() && compared.cause == Some(Cause::NoPort) {
+            let advice = "start the cluster again with `router-hosts dev --dns 127.0.0.1:0`";
+            name.problem = format!("there is no DNS port; {advice}");
+        }
+        name
     }
 
     /// The present paths. dnsmasq has one servers file: if another program has taken it, only zones reach the port.

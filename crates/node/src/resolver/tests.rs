@@ -142,6 +142,7 @@ impl Lab {
             servers_file: Some("/etc/servers".into()),
             work: Work::Inline,
             queries: compare::Queries::default(),
+            is_dev: false,
         };
         let mut lab = Self {
             comparer: Arc::new(comparer),

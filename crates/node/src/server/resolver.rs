@@ -57,6 +57,7 @@ pub(super) fn build(
             .and_then(|dns| Some(dns.servers_file.clone()?.0)),
         work: core.handles.work,
         queries: Queries::default(),
+        is_dev: config.is_dev,
     });
     let state = config.resolver.and(file.resolver.clone());
     let check = state.map(|state| {

@@ -45,13 +45,13 @@ pub(crate) struct Connect {
     #[arg(long, value_name = "IP[:PORT]", value_parser = node::config::resolver_address)]
     pub(crate) address: Option<SocketAddr>,
     /// Forward no query for this domain; can be repeated
-    #[arg(long, value_name = "DOMAIN", value_parser = Hostname::parse)]
+    #[arg(long, value_name = "DOMAIN", value_parser = Hostname::parse_domain)]
     pub(crate) local: Vec<Hostname>,
     /// Add no such domain
     #[arg(long, conflicts_with = "local")]
     pub(crate) no_local: bool,
     /// A further zone of the node's DNS port; can be repeated [default: the private domains]
-    #[arg(long, value_name = "DOMAIN", value_parser = Hostname::parse)]
+    #[arg(long, value_name = "DOMAIN", value_parser = Hostname::parse_domain)]
     pub(crate) zone: Vec<Hostname>,
     /// A further address of that port, for updates and secondaries; can be repeated [default: 127.0.0.1:5300]
     #[arg(long, value_name = "IP[:PORT]", value_parser = listen_address)]

@@ -27,6 +27,7 @@ pub(super) fn limit_checks(mut config: Config) -> Result<Config, InvalidNetwork>
         let more = env::var(ALLOWED_CHECKS).unwrap_or_default();
         let more: Result<Vec<Network>, _> = more.split_whitespace().map(str::parse).collect();
         config.checks = config.checks.for_test_cluster(more?);
+        config.is_dev = true;
     }
     Ok(config)
 }

@@ -5,7 +5,7 @@ use crate::api::auth::Permission;
 use crate::api::call::{Call, CallResult};
 use crate::api::{grpc_status, metadata};
 use crate::limits;
-use crate::resolver::compare::{Comparer, REPEAT_TIME, to_wire};
+use crate::resolver::compare::{Comparer, REPEAT_TIME};
 use cluster::peers::ANSWER_GRACE;
 use dns::compare::NAMES_MAX;
 use dns::samples::Records;
@@ -98,7 +98,7 @@ pub(in crate::api) async fn compare_here(
     let compared = timeout_at(before(deadline), compared).await.unwrap_or(late);
     let why = match compared.map_err(grpc_status::internal)? {
         Ok((compared, why)) => {
-            comparison.names = compared.iter().map(to_wire).collect();
+            comparison.names = compared.iter().map(|it| comparer.report(it)).collect();
             why
         }
         Err(why) => why,
