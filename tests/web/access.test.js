@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { act, button, errorAt, field, link, open, row, scenario, sees, signIn } from './browser.js';
+import { act, button, errorAt, field, link, open, row, scenario, sees, signIn, typeNewName } from './browser.js';
 import { addHost, api, cli, fetchText } from './cluster.js';
 
 const PASSWORD = 'correct horse battery';
@@ -89,7 +89,30 @@ scenario('a new account chooses a password, signs in, and gets the controls of i
   await button(page, 'Sign in').waitFor();
 });
 
-scenario('a token is shown once, works, and ends when it is revoked', async ({ page }) => {
+scenario('the only admin account gets a warning before its end, and the history finds it in any case', async ({ page }) => {
+  const { url } = await api('POST', '/users', { name: 'Ada', role: 'admin' });
+  await page.goto(url);
+  await field(page, 'Password').fill(PASSWORD);
+  await button(page, 'Sign in').click();
+  await typeNewName(page, 'by.access.lan', '10.1.0.2');
+  await button(page, 'Save').click();
+  await sees(page, 'by.access.lan saved');
+  await open(page, 'history');
+  await addHost('other.access.lan', '10.1.0.3');
+  await sees(page, 'Added other.access.lan');
+  await field(page, 'Search the history').fill('Ada');
+  await page.locator('.changes').getByText('Added other.access.lan').waitFor({ state: 'detached' });
+  await sees(page.locator('.changes'), 'Added by.access.lan');
+  await open(page, 'access');
+  await act(page, 'Ada', 'Change role');
+  await field(page, 'Role').selectOption('viewer');
+  await sees(page, 'Ada is the only admin account');
+  await button(page, 'Cancel').click();
+  await act(page, 'Ada', 'Remove');
+  await sees(page, 'Ada is the only admin account');
+});
+
+scenario('a token is shown once, works, and ends when it is revoked', async ({ page, allow }) => {
   await signIn(page, 'access');
   await button(page, 'New token').click();
   await field(page, 'Name').fill('deploy');
@@ -108,6 +131,20 @@ scenario('a token is shown once, works, and ends when it is revoked', async ({ p
   await sees(page, 'deploy revoked');
   await row(page, 'deploy').waitFor({ state: 'detached' });
   assert.equal(await status(), 401);
+
+  allow(/status of 400.*tokens/);
+  await button(page, 'New token').click();
+  await field(page, 'Name').fill('limited');
+  await field(page, 'Domain').fill('*.ci.lan');
+  await button(page, 'Save').click();
+  assert.match(await errorAt(page, 'Domain'), /did you mean ci\.lan\?/);
+  await field(page, 'Domain').fill('ci.lan');
+  await button(page, 'Save').click();
+  await page.getByRole('heading', { name: 'The token limited' }).waitFor();
+  await page.keyboard.press('Escape');
+  await button(page, 'Actions for limited').click();
+  await button(page, 'Revoke').waitFor();
+  assert.equal(await button(page, 'Change role').count(), 0);
 });
 
 scenario('the curl example of the manual adds a name, which an open page shows', async ({ page }) => {

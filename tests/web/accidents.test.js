@@ -66,7 +66,7 @@ scenario('an exact import needs consent to skip invalid lines and to delete all 
   const before = (await api('GET', '/hosts')).length;
   allow(/status of 400.*import/);
   await signIn(page, 'import');
-  await field(page, 'File').setInputFiles({ name: 'swapped.hosts', mimeType: 'text/plain', buffer: Buffer.from('nas.lan 192.168.1.10\ntv.lan 192.168.1.11\n') });
+  await field(page, 'File').setInputFiles({ name: 'typos.hosts', mimeType: 'text/plain', buffer: Buffer.from('192.168.1.300 nas.lan\n192.168.1.301 tv.lan\n') });
   await button(page, 'Match the file exactly').click();
   const start = page.getByRole('button', { name: /^Import 0, delete \d+, skip 2$/ });
   assert(await start.isDisabled());
@@ -78,7 +78,7 @@ scenario('an exact import needs consent to skip invalid lines and to delete all 
   assert.equal((await api('GET', '/hosts')).length, before);
 
   await page.getByRole('dialog').getByRole('button', { name: /^Delete \d+ hosts$/ }).click();
-  await sees(page, /swapped\.hosts imported, \d+ hosts deleted/);
+  await sees(page, /typos\.hosts imported, \d+ hosts deleted/);
   assert.deepEqual(await hostsNamed('n1.exact.lan'), []);
   await link(page, 'History').click();
   await page.getByRole('heading', { name: /^Deleted \d+ hosts$/ }).waitFor();

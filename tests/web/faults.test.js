@@ -1,8 +1,8 @@
 // The page under faults: dead nodes, lost answers, reloads, hidden tabs and upgrades.
 
 import assert from 'node:assert/strict';
-import { button, field, link, row, scenario, sees, signIn, slowScenario, typeNewName } from './browser.js';
-import { addHost, api, cli, fetchText, healing, hostsNamed, members } from './cluster.js';
+import { button, field, link, open, row, scenario, sees, signIn, slowScenario, typeNewName } from './browser.js';
+import { addHost, api, cli, fetchText, healing, hostsNamed, members, until } from './cluster.js';
 
 const NO_ANSWER = /net::ERR_|status of 50[34]/;
 const isSave = (request) => request.method() === 'POST' && request.url().endsWith('/hosts');
@@ -74,6 +74,50 @@ scenario('an abandoned save keeps its request id for ten minutes, and no longer'
   }
   assert.deepEqual(sent.map((headers) => headers['idempotency-key'] === sent[0]['idempotency-key']), [true, true, true, true, false, false]);
   assert.equal(sent[4]['router-hosts-request-since'], undefined);
+});
+
+scenario('a waiting save closes only its own field, reports its failure, and ends with Cancel', async ({ page, allow }) => {
+  for (const last of [1, 2]) await addHost(`n${last}.wait.lan`, `10.6.1.${last}`);
+  await signIn(page, 'names/wait.lan');
+  allow(NO_ANSWER, /status of 400/);
+  const held = [];
+  await page.route('**/api/v1/hosts/*', (route) => held.push(route));
+  /** Saves an address, and returns its request, which waits. */
+  async function save(from, to) {
+    await button(page, from).click();
+    await field(page, 'Address').fill(to);
+    await page.keyboard.press('Enter');
+    return until('the save is sent', () => held.pop());
+  }
+  let request = await save('10.6.1.2', '10.6.1.3');
+  await button(page, '10.6.1.1').click();
+  await request.continue();
+  await sees(page, 'n2.wait.lan saved');
+  await page.keyboard.type('typed');
+  assert.equal(await field(page, 'Address').inputValue(), 'typed');
+  await page.keyboard.press('Escape');
+
+  request = await save('10.6.1.3', '');
+  await open(page, 'history');
+  await page.getByRole('heading', { name: 'History' }).waitFor();
+  await request.continue();
+  await sees(page.locator('.toast'), /Saving n2\.wait\.lan: .*enter an address/);
+
+  await open(page, 'names');
+  request = await save('10.6.1.3', '10.6.1.4');
+  await button(page, 'Cancel').click();
+  assert.match(await page.evaluate(() => sessionStorage.getItem('router-hosts-pending')), /abandonedAt/);
+  await request.abort();
+  await sees(page.locator('.toast'), 'Saving n2.wait.lan: it is not known whether this was saved');
+  assert.equal(held.length, 0);
+
+  await page.route('**/api/v1/hosts', (route) => held.push(route));
+  await typeNewName(page, 'n3.wait.lan', '10.6.1.5');
+  await button(page, 'Save').click();
+  request = await until('the save is sent', () => held.pop());
+  await button(page, 'Cancel').click();
+  await request.continue();
+  await sees(page.locator('.toast'), 'New name: it was too late to cancel');
 });
 
 scenario('without a majority the page reads and says why it cannot save; without its node it shows old data', async ({ page, allow }) => {

@@ -1,7 +1,7 @@
 // Invitations of nodes and clients.
 
 import assert from 'node:assert/strict';
-import { button, field, open, row, scenario, sees, signIn } from './browser.js';
+import { act, button, field, open, row, scenario, sees, signIn } from './browser.js';
 import { api, cli, healing, members } from './cluster.js';
 
 scenario('an invitation is shown with its QR code, and is cancelled', async ({ page }) => {
@@ -29,6 +29,10 @@ scenario('a dead node says since when, and is offered a replacement', async ({ p
     await card.getByText(/^No answer since \d\d:\d\d$/).click();
     await sees(card, /(reach|connection to) the node at /);
     assert.doesNotMatch(await card.innerText(), /of cluster|transport/);
+    await act(page, leader.name, 'Remove');
+    await sees(page.getByRole('dialog'), `First start, replace or remove ${dead.name}`);
+    assert(await button(page.getByRole('dialog'), 'Remove').isDisabled());
+    await button(page, 'Cancel').click();
     await button(card, `Replace ${dead.name}`).click();
     const [request] = await Promise.all([page.waitForRequest((it) => it.method() === 'POST'), button(page, 'Create the invitation').click()]);
     assert.equal(request.postDataJSON().replaces, dead.name);

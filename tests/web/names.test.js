@@ -13,6 +13,7 @@ scenario('a name is added by keyboard, arrives on every node, and is undone', as
   await button(page, 'New name').waitFor();
   await page.keyboard.press('n');
   await page.keyboard.type('printer.add.lan');
+  assert.equal(await page.getByRole('dialog').getByRole('banner').count(), 0);
   await page.keyboard.press('Tab');
   await page.keyboard.type('10.2.0.300');
   allow(/status of 400.*hosts/);
@@ -102,6 +103,24 @@ scenario('an address is edited in place, and a selection is changed as one', asy
   await page.mouse.move(0, 0);
   await button(page, 'Undo').click();
   await row(page, 'pc10.bulk.lan').waitFor();
+});
+
+scenario('a field keeps its place, text and focus when names arrive above it, and when its host is deleted', async ({ page }) => {
+  const { id } = await addHost('z.stay.lan', '10.2.12.100');
+  await signIn(page, 'names/stay.lan');
+  await button(page, '10.2.12.100').click();
+  await page.keyboard.type('10.');
+  const { revision } = await api('POST', '/import', Array.from({ length: 60 }, (_, n) => `10.2.12.${n + 1} h${n}.stay.lan\n`).join(''));
+  await row(page, 'h59.stay.lan').waitFor();
+  assert((await field(page, 'Address').boundingBox()).y < page.viewportSize().height);
+  await page.keyboard.type('2.');
+  await api('POST', `/changes/${revision}/undo`);
+  await api('DELETE', `/hosts/${id}`);
+  assert.match(await errorAt(page, 'Address'), /^z\.stay\.lan was deleted meanwhile/);
+  await page.keyboard.type('n');
+  assert.equal(await field(page, 'Address').inputValue(), '10.2.n');
+  await page.keyboard.press('Escape');
+  await sees(page, 'No name matches');
 });
 
 scenario('deleting more than ten names asks first, with their number', async ({ page }) => {
@@ -257,9 +276,9 @@ scenario('the search in the browser finds what the node finds', async ({ page })
 });
 
 scenario('markup stays text, and an export is a download', async ({ page }) => {
-  const comment = '<img src=x onerror=alert(1)><b>bold</b>';
+  const comment = '<img src=x onerror=alert(1)><b>bold</b>\\u{202e}.';
   await api('POST', '/records', { name: 'exported.lan', type: 'TXT', data: 'in the export' });
-  const { id } = await addHost('markup.lan', '10.2.5.1', { comment });
+  const { id } = await addHost('markup.lan', '10.2.5.1', { comment: comment.replace('\\u{202e}', '\u202e') });
   await signIn(page);
   await search(page, 'markup');
   await sees(row(page, 'markup.lan'), comment);

@@ -1,6 +1,7 @@
 // Failover and Nodes.
 
 import assert from 'node:assert/strict';
+import { domainToASCII } from 'node:url';
 import { act, button, editStatus, errorAt, field, link, open, row, scenario, screenshot, sees, signIn, slowScenario } from './browser.js';
 import { api, cli, failoverTargets, members, untilProbed } from './cluster.js';
 
@@ -76,9 +77,7 @@ scenario('leadership is transferred, and the removal of the last spare voter war
   const { followers: [next] } = await members();
   await signIn(page, 'nodes');
   await sees(page, '1 node may fail');
-  await button(page, 'Transfer leadership').click();
-  await field(page, 'New leader').selectOption(next.name);
-  await button(page, 'Transfer').click();
+  await act(page, next.name, 'Make it the leader');
   await sees(page.getByRole('article', { name: next.name }), 'Leader');
   assert.equal((await cli('cluster', 'status')).nodes.find((node) => node.role === 'leader').name, next.name);
 
@@ -100,12 +99,14 @@ scenario('each problem has one line, the worst first, with links instead of comm
     status.alarms = [{ id: 'a', kind: 'NAME_MOVED', text, since: new Date(Date.now() - 300_000).toISOString() }];
     status.problems = [
       { text: 'www.lan has moved to 10.0.0.2', degrades: false, alarm: 'a' },
-      { text: 'the answer for a.lan, b.lan differs on n1: a block list has the name', degrades: false },
+      { text: 'the answer for a.lan, b.lan differs on n1: a path fails; see `router-hosts status`', degrades: false },
       { text: 'n2: the hook `reload` failed at revision 1798287231677: exit status 1', degrades: true, alarm: 'b' },
       { text: 'n1 continues alone: 2 changes, from revision 1798287231677 on, are on n1 only', degrades: true },
     ];
     const revision = 1798287231677;
     for (const node of status.nodes) Object.assign(node, { revision, published: { ...node.published, revision }, leases: undefined });
+    const hook = { name: 'reload-dnsmasq', event: 'success', detail: '', runs: 1, failures: 0 };
+    status.nodes.forEach((node, index) => (node.hooks = [{ ...hook, result: index ? 'succeeded' : 'failed' }]));
   });
   await signIn(page, 'nodes');
   const problems = page.getByRole('list', { name: 'Problems' });
@@ -114,10 +115,13 @@ scenario('each problem has one line, the worst first, with links instead of comm
     'n2: the hook reload failed: exit status 1.',
     'n1 continues alone: 2 changes are on n1 only.',
     'www.lan has moved to 10.0.0.2, because its first choice is down: see the checks of www.lan. Alarm for 5 min',
-    'The answer for a.lan, b.lan differs on n1: a block list has the name.',
+    'The answer for a.lan, b.lan differs on n1: a path fails; see the card of n1.',
   ]);
   assert.doesNotMatch(await page.getByRole('main').innerText(), /\d{13}/);
   assert.equal(await link(problems, 'b.lan').getAttribute('href'), '#/explain/b.lan');
+  assert.equal(await row(page, 'reload-dnsmasq').count(), 1);
+  await link(problems, 'the card of n1').click();
+  await page.getByRole('article', { name: 'n1' }).and(page.locator(':focus')).waitFor();
   await link(problems, 'the checks of www.lan').click();
   await page.getByRole('heading', { name: 'Failover', exact: true }).waitFor();
 });
@@ -141,6 +145,24 @@ scenario('a problem has its remedy below it, and a button copies the command', a
   assert.equal(await page.evaluate(() => navigator.clipboard.readText()), command);
   assert.match(await problems.first().innerText(), /^The daily backup has failed\.\s+The directory must exist\.\s+Run on n2:/);
   await sees(problems.nth(1), 'It ends by itself.');
+});
+
+scenario('names have their letters also where the API has only punycode', async ({ page }) => {
+  await api('PUT', '/failover/k%C3%BCche.move.lan', { addresses: [['127.0.0.35'], ['127.0.0.36']] });
+  await signIn(page, 'failover/küche.move.lan');
+  await act(page, 'küche.move.lan', 'End the failover, and keep the answer');
+  await sees(page, 'küche.move.lan is an ordinary name now');
+  await api('POST', '/records', { name: 'cook.move.lan', type: 'CNAME', data: 'küche.move.lan' });
+  await open(page, 'history');
+  await sees(page, 'Added cook.move.lan');
+  assert.doesNotMatch(await page.getByRole('main').innerText(), /xn--/);
+  await field(page, 'Search the history').fill('küch');
+  await page.getByText('Added cook.move.lan').first().waitFor({ state: 'detached' });
+  await sees(page, 'Added küche.move.lan');
+  const names = ['größenänderung.lan', 'пример.испытание', '他们为什么不说中文.lan', 'a-ü-1.lan'];
+  const others = ['xn--abc-.lan', 'xn--99999999999a.lan', 'xn--ls8h.lan', 'axn--kche-0ra.lan'];
+  const texts = [...names.map(domainToASCII), ...others];
+  assert.deepEqual(await page.evaluate(async (all) => all.map((await import('/format.js')).decoded), texts), [...names, ...others]);
 });
 
 scenario('a failover name warns before it enables an address, and before it ends at other sites', async ({ page }) => {

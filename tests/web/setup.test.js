@@ -70,3 +70,12 @@ scenario('the card of DNS servers has the nodes with a resolver, or else their v
   vips[1] = [{ ...vip, state: 'standby', unanswered: true }];
   await sees(card.getByRole('cell').last(), /Gets no answers from the address/);
 });
+
+scenario('the schedule of backups says that its node does not answer', async (test) => {
+  await editStatus(test, (status) => {
+    status.backup = { ...status.backup, schedule: { node: 'n3', by: 'admin:root@n3.3', directory: '/mnt/nas' } };
+    status.nodes.find((node) => node.name === 'n3').reachable = false;
+  });
+  await signIn(test.page, 'setup');
+  await sees(test.page.locator('.state.warn'), 'Interrupted on n3, which does not answer');
+});

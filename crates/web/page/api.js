@@ -85,6 +85,19 @@ export function renewSession(path, options) {
   return answer;
 }
 
+/** @type {AbortSignal | undefined} */
+let cancellation;
+
+/** Starts work. The signal ends the retries of the change that it sends at its start. @param {() => Promise<unknown>} work @param {AbortSignal} signal */
+export function cancellable(work, signal) {
+  cancellation = signal;
+  try {
+    return work();
+  } finally {
+    cancellation = undefined;
+  }
+}
+
 /**
  * Sends a change until the cluster answers, for at most 30 s after the first failure.
  * @param {string} label what to report if the page is reloaded meanwhile
@@ -98,12 +111,17 @@ export async function change(label, path, options) {
   // A file does not fit into the storage. The version of its preview prevents a second import.
   const isStored = !(options.body instanceof Blob);
   if (isStored) store(request, pending);
+  const signal = cancellation;
+  const abandon = () => store(request, isStored ? { ...pending, abandonedAt: Date.now() } : undefined);
+  // A reload must not complete a cancelled change.
+  signal?.addEventListener('abort', () => stored().some((it) => it.key === pending.key) && abandon());
   let [mayBeApplied, isRetry, deadline] = [Boolean(earlier), Boolean(earlier), Infinity];
   for (;;) {
     try {
       const headers = { 'Idempotency-Key': pending.key, ...(isRetry && { [SINCE]: String(pending.since) }) };
       const answer = await call(path, { ...options, headers });
       store(request);
+      if (signal?.aborted) throw new ApiError(409, { message: 'it was too late to cancel, and the change is made', hint: 'look into the history' });
       reload();
       return answer.data;
     } catch (error) {
@@ -112,16 +130,18 @@ export async function change(label, path, options) {
       mayBeApplied ||= UNKNOWN_OUTCOME.includes(error.status);
       deadline = Math.min(deadline, Date.now() + RETRY_MS_MAX);
       const isTransient = error.status === 503 || UNKNOWN_OUTCOME.includes(error.status);
-      if (!isTransient || Date.now() > deadline) {
+      const mayRetry = isTransient && Date.now() <= deadline;
+      if (mayRetry) await new Promise((resolve) => setTimeout(resolve, RETRY_PAUSE_MS));
+      if (!mayRetry || signal?.aborted) {
         const isUnknown = isTransient && mayBeApplied;
-        store(request, isUnknown && isStored ? { ...pending, abandonedAt: Date.now() } : undefined);
+        if (isUnknown) abandon();
+        else store(request);
         reload();
         const hint = 'look into the history, or save again within 10 minutes: it will not be applied twice';
         throw isUnknown ? new ApiError(error.status, { message: `it is not known whether this was saved: ${error.message}`, hint }) : error;
       }
     }
     isRetry = true;
-    await new Promise((resolve) => setTimeout(resolve, RETRY_PAUSE_MS));
   }
 }
 

@@ -1,6 +1,6 @@
 // Changes and differences of hosts and records, as History, Import and One name show them.
 
-import { amount, amountOf, author, capital, checkOptions, clock, day, letters, listed, moment } from './format.js';
+import { amount, amountOf, author, capital, checkOptions, clock, day, decoded, letters, listed, moment } from './format.js';
 import { answer } from './query.js';
 import { html, Icon, Name } from './ui.js';
 
@@ -74,7 +74,7 @@ export function summary({ action, hosts, records = 0, differences, verdicts = []
   const [move] = moves;
   if (verdicts.length || (names.length === 1 && move && differences.some((it) => subject(it).policy_priority))) {
     const moved = move && (move.before.length && move.after.length ? `${move.name} moved to ${move.after.join(', ')}${move.site ? ` in ${move.site}` : ''}` : `${move.after.length ? 'Added' : 'Deleted'} ${move.name}`);
-    return { kind: 'failover', icon: 'failover', title: moved ?? judged[0], detail: (move && judged.join(', ')) || verdicts[0]?.check || 'Failover name' };
+    return { kind: 'failover', icon: 'failover', title: decoded(moved ?? judged[0]), detail: (move && judged.join(', ')) || verdicts[0]?.check || 'Failover name' };
   }
   const verb = VERBS[action];
   if (!hosts && !records && !differences.length) {

@@ -15,6 +15,36 @@ export const amountOf = (rows) => amount(rows.filter((it) => !it.type).length, r
 /** A name of a host or record, with its letters instead of punycode. @param {{ hostname: string, unicode?: Record<string, string> }} host */
 export const letters = (host, name = host.hostname) => (name.includes('xn--') && host.unicode?.[name]) || name;
 
+/** A text with the letters of each label in punycode, if these lead back to the label. @param {string} text */
+export const decoded = (text) =>
+  text.replace(/(?<![\w-])xn--([a-z\d-]{1,59})(?![\w-])/g, (label, code) => {
+    const name = fromPunycode(code);
+    return /^[\p{L}\p{M}\p{N}-]+$/u.test(name) && URL.canParse(`https://${name}`) && new URL(`https://${name}`).hostname === label ? name : label;
+  });
+
+/** RFC 3492, section 6.2, which browsers do not offer. An invalid code gives some text. @param {string} code */
+function fromPunycode(code) {
+  const split = code.lastIndexOf('-');
+  const output = [...code.slice(0, Math.max(split, 0))];
+  let [point, place, bias, delta, weight, step, damp] = [128, 0, 72, 0, 1, 36, 700];
+  for (const letter of code.slice(split + 1)) {
+    const [digit, threshold] = [(parseInt(letter, 36) + 26) % 36, Math.min(Math.max(step - bias, 1), 26)];
+    [delta, weight, step] = [delta + digit * weight, weight * (36 - threshold), step + 36];
+    if (digit >= threshold) continue;
+    const length = output.length + 1;
+    [point, place] = [point + Math.floor((place + delta) / length), (place + delta) % length];
+    output.splice(place++, 0, String.fromCodePoint(Math.min(point, 0x10ffff)));
+    delta = Math.floor(delta / damp);
+    for (delta += Math.floor(delta / length), bias = 0; delta > 455; bias += 36) delta = Math.floor(delta / 35);
+    [bias, delta, weight, step, damp] = [bias + Math.floor((36 * delta) / (delta + 38)), 0, 1, 36, 2];
+  }
+  return output.join('');
+}
+
+/** A text with `\u{202e}` for each character that hides text or changes its direction, as in hosts/src/shell.rs. @param {string} text */
+export const visible = (text) =>
+  text.replace(/[\xad\u061c\u180e\u200b\u200e\u200f\u2028-\u202e\u2060-\u206f\ufeff\ufff9-\ufffb\u{e0000}-\u{e007f}]/gu, (it) => `\\u{${it.codePointAt(0)?.toString(16)}}`);
+
 /** @param {string} text */
 export const capital = (text) => text.charAt(0).toUpperCase() + text.slice(1);
 

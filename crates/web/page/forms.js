@@ -1,7 +1,7 @@
 // Forms and dialogs. A form keeps what was typed, and shows an error at the field that it is about.
 
 import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { ApiError } from './api.js';
+import { ApiError, cancellable } from './api.js';
 import { once } from './clicks.js';
 import { obstacle, state, update } from './state.js';
 import { Failure, Hint, html, Icon, Notice, Progress, Prose } from './ui.js';
@@ -20,6 +20,8 @@ export function useForm(initial, places = {}) {
   const [values, setValues] = useState(initial);
   const [error, setError] = useState(/** @type {ApiError | undefined} */ (undefined));
   const [busy, setBusy] = useState(false);
+  const life = useRef({ isOver: false, retries: new AbortController() }).current;
+  useLayoutEffect(() => () => void (life.isOver = true), [life]);
   const place = error && (places[error.reason ?? ''] ?? places[error.field ?? ''] ?? error.field);
   return {
     values, error, busy, place, setError,
@@ -30,17 +32,23 @@ export function useForm(initial, places = {}) {
       setValues((before) => ({ ...before, ...changes }));
       if (place && place in changes) setError(undefined);
     },
-    /** The handler of an event that does this work, one at a time. @param {() => Promise<unknown>} work */
-    submit: (work) => async (/** @type {Event} */ event) => {
+    /** Ends the retries of a waiting change. */
+    cancel: () => busy && life.retries.abort(),
+    /**
+     * The handler of an event that does this work, one at a time.
+     * @param {() => Promise<unknown>} work @param {string} [subject] for the message about a failure after the form has closed
+     */
+    submit: (work, subject = 'Your last change') => async (/** @type {Event} */ event) => {
       event.preventDefault();
       if (busy) return;
       setBusy(true);
       setError(undefined);
       try {
-        await once(work);
+        await once(() => cancellable(work, life.retries.signal));
       } catch (failure) {
         if (!(failure instanceof ApiError)) throw failure;
-        setError(failure);
+        if (life.isOver) update({ message: { text: `${subject}: ${failure.message}`, detail: failure.hint ?? undefined, tone: 'bad' } });
+        else setError(failure);
       } finally {
         setBusy(false);
       }
@@ -103,9 +111,9 @@ export const closeDialog = () => update({ dialog: undefined });
 /**
  * A modal form. Without `onSubmit` it only shows something.
  * @param {Parent & { title: string, form?: Form, onSubmit?: () => Promise<unknown>, action?: string, sheet?: boolean,
- *   danger?: boolean }} props
+ *   danger?: boolean, disabled?: boolean }} props
  */
-export function Dialog({ title, form, onSubmit, action = 'Save', sheet, danger, children }) {
+export function Dialog({ title, form, onSubmit, action = 'Save', sheet, danger, disabled, children }) {
   const dialog = useRef(/** @type {HTMLDialogElement | null} */ (null));
   useLayoutEffect(() => {
     const element = /** @type {HTMLDialogElement} */ (dialog.current);
@@ -115,25 +123,27 @@ export function Dialog({ title, form, onSubmit, action = 'Save', sheet, danger, 
     return () => element.close();
   }, []);
   const why = form && obstacle();
+  const cancel = () => (form?.cancel(), closeDialog());
+  // Without a role, header and footer would be landmarks of the whole page.
   return html`
-    <dialog ref=${dialog} class=${sheet ? 'sheet' : ''} aria-labelledby="dialog-title" oncancel=${closeDialog}>
-      <form novalidate onSubmit=${form && onSubmit && form.submit(onSubmit)}>
-        <header><h2 id="dialog-title">${title}</h2><button type="button" class="icon" aria-label="Close" onClick=${closeDialog}><${Icon} name="x" /></button></header>
+    <dialog ref=${dialog} class=${sheet ? 'sheet' : ''} aria-labelledby="dialog-title" oncancel=${cancel}>
+      <form novalidate onSubmit=${form && onSubmit && form.submit(onSubmit, title.replace(/\?$/, ''))}>
+        <header role="none"><h2 id="dialog-title">${title}</h2><button type="button" class="icon" aria-label="Close" onClick=${cancel}><${Icon} name="x" /></button></header>
         ${children}
         ${form && html`<${Outcome} form=${form} />`}
         ${why && !form.busy && html`<${Notice} role="status" title=${why}><p>Nothing can be saved now. The form keeps what you have typed.</p><//>`}
-        <footer>
-          <button type="button" onClick=${closeDialog}>${form ? 'Cancel' : 'Done'}</button>
-          ${form && html`<button class=${danger ? 'danger' : 'primary'} disabled=${Boolean(why)}>${action}</button>`}
+        <footer role="none">
+          <button type="button" onClick=${cancel}>${form ? 'Cancel' : 'Done'}</button>
+          ${form && html`<button class=${danger ? 'danger' : 'primary'} disabled=${disabled || Boolean(why)}>${action}</button>`}
         </footer>
       </form>
     </dialog>`;
 }
 
-/** Asks before a change that cannot be undone. @param {Parent & { title: string, action: string, run: () => Promise<unknown> }} props */
-export function Confirm({ title, action, run, children }) {
+/** Asks before a change that cannot be undone. @param {Parent & { title: string, action: string, run: () => Promise<unknown>, warning?: ComponentChild }} props */
+export function Confirm({ title, action, run, warning, children }) {
   const onSubmit = () => run().then(closeDialog);
-  return html`<${Dialog} danger title=${title} action=${action} form=${useForm({})} onSubmit=${onSubmit}><p>${children}</p><//>`;
+  return html`<${Dialog} danger title=${title} action=${action} form=${useForm({})} onSubmit=${onSubmit}><p>${children}</p>${warning}<//>`;
 }
 
 /** The most names that are deleted without a question. */

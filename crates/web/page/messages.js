@@ -32,6 +32,8 @@ export function parts(text) {
 const PHRASES = [
   [/^(\S+) (\S+) belongs to host \w+$/, '$2 already has the address $1'],
   [/^the record is not valid: /, ''],
+  [/`` is not an IP address/, 'enter an address, such as 192.168.1.20'],
+  [/`` is not data of the type \w+/, 'the data is empty'],
   [/ \([\dA-Z]{26}\)/, ''],
   [/does not have the site of this command.*/, 'has another site: enter the same site here, or change the site of the host'],
 ];
@@ -44,6 +46,7 @@ const LINKS = [
   [/run `router-hosts failover drain ([\da-f.:]+)`/, '', 'drain it', '#/failover/$1'],
   [/(?:list them with|see) `(?:router-hosts )?failover show`/, 'see ', 'Failover', '#/failover'],
   [/with `(?:router-hosts )?failover set --site`/, 'under ', 'Failover', '#/failover'],
+  [/(?<=(?:differs|served) on ([\w.-]+)[:,].* see )`router-hosts status`/, '', 'the card of $1', '#/nodes/$1'],
   [/(?<=[Ss]ee )`router-hosts (?:cluster )?status`/, '', 'Nodes', '#/nodes'],
   [/(?<=[Ss]ee )`router-hosts vip list`/, '', 'Setup', '#/setup'],
   [/, or use --autonomous/, ', or let a node decide alone: edit the name under ', 'Failover', '#/failover'],

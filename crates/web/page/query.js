@@ -1,6 +1,6 @@
 // The search syntax of `host search`, for names that are already in the browser. The rules are in hosts/src/query.rs.
 
-import { letters } from './format.js';
+import { decoded, letters } from './format.js';
 
 /** @import { Host } from './types.js' */
 /** @typedef {(host: Host) => boolean} Test */
@@ -39,7 +39,10 @@ function parseTerm(term) {
 }
 
 /** The address of a host, or the data of a record. @param {Host} host */
-export const answer = (host) => host.notation ?? host.data ?? host.ip_address;
+export const answer = ({ type, notation, data, ip_address }) => (NAMING.includes(type ?? '') ? decoded(notation ?? data ?? '') : (notation ?? data ?? ip_address));
+
+/** The types of records whose data is a name, or ends with one. */
+const NAMING = ['CNAME', 'MX', 'PTR', 'SRV'];
 
 const folded = (/** @type {string} */ text) => text.toLowerCase().normalize();
 

@@ -3,6 +3,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import { ApiError, change, interrupted, url } from './api.js';
 import { once } from './clicks.js';
+import { decoded } from './format.js';
 import { state, update } from './state.js';
 import { Action, html, Icon, Prose, State } from './ui.js';
 
@@ -88,7 +89,7 @@ export function Toast() {
     <div role="status">${message && html`
       <div class="toast" onPointerEnter=${() => setHeld(true)} onPointerLeave=${() => setHeld(false)} onfocusin=${() => setHeld(true)} onfocusout=${() => setHeld(false)}>
         <div>
-          <b class=${message.tone === 'bad' ? 'bad' : ''}>${message.tone === 'bad' ? html`<${Icon} name="warn" /> <${Prose} text=${message.text} />` : message.text}</b>
+          <b class=${message.tone === 'bad' ? 'bad' : ''}>${message.tone === 'bad' ? html`<${Icon} name="warn" /> <${Prose} text=${message.text} />` : decoded(message.text)}</b>
           ${message.detail && html`<p><${Prose} text=${message.detail} /></p>`}
           ${message.warnings?.map((text) => html`<p><${State} tone="warn"><span><${Prose} text=${text} /></span><//></p>`)}
         </div>

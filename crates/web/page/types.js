@@ -61,7 +61,7 @@
  * @typedef {{ kind: string, command: string | null, node: string | null, text: string | null }} Remedy
  * @typedef {{ verdict: string, explanation: string, nodes: Member[], third_vote?: ThirdVote, spare_voters?: number,
  *   problems?: { text: string, degrades: boolean, alarm?: string, fact?: string, remedy?: Remedy }[],
- *   alarms?: { id: string, kind: string, text: string, since: string | null }[], queued?: number, leader_since?: string,
+ *   alarms?: { id: string, kind: string, text: string, since: string | null }[], leader_since?: string,
  *   destinations?: { name: string, origin: string, after_seconds: number, heartbeat: boolean, summary: boolean, error: string | null }[],
  *   backup?: { last: { at: string | null, node: string | null, by: string } | null, unsaved_changes: number, problem: string | null,
  *   schedule: { node: string | null, by: string, directory: string } | null } }} Status

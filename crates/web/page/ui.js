@@ -1,9 +1,9 @@
 // The parts that all views use. Text from the cluster only ever becomes text nodes.
 
 import htm from 'htm';
-import { h } from 'preact';
+import { h, options } from 'preact';
 import { useEffect, useId, useRef, useState } from 'preact/hooks';
-import { moment, sentence, withoutIds } from './format.js';
+import { decoded, moment, sentence, visible, withoutIds } from './format.js';
 import { parts } from './messages.js';
 import { may, obstacle, reload } from './state.js';
 
@@ -16,6 +16,9 @@ import { may, obstacle, reload } from './state.js';
 /** @type {(strings: TemplateStringsArray, ...values: (ComponentChildren | ((argument: any) => unknown))[]) => any} */
 export const html = htm.bind(h);
 
+// The properties of a text node are its text.
+options.vnode = (/** @type {{ props: unknown }} */ node) => void (typeof node.props === 'string' && (node.props = visible(node.props)));
+
 /** @param {{ name: string }} props */
 export const Icon = ({ name }) => html`<svg class="i" aria-hidden="true"><use href="#i-${name}" /></svg>`;
 
@@ -24,7 +27,7 @@ export const State = ({ tone, children }) => html`<span class="state ${tone}"><$
 
 /** A name with its first label stressed. @param {{ name: string, href?: string }} props */
 export function Name({ name, href }) {
-  const [, first, domain] = /^((?:\*\.|_[^.]*\.(?=_))?[^.]*)(.*)$/s.exec(name) ?? [];
+  const [, first, domain] = /^((?:\*\.|_[^.]*\.(?=_))?[^.]*)(.*)$/s.exec(decoded(name)) ?? [];
   return h(href ? 'a' : 'span', { class: 'name', href }, first, h('span', null, domain));
 }
 
@@ -104,12 +107,12 @@ export const Notice = ({ tone = 'warn', title, action, role, children }) => html
 
 /** A message of the API as a sentence, with its code and links, and its times in local time. @param {{ text: string }} props */
 export const Prose = ({ text }) => parts(sentence(withoutIds(text))).map(({ text: part, href, isCode }) =>
-  (href ? html`<a class="inline" href=${href}>${part}</a>` : isCode ? html`<code>${part}</code>` : part.replace(TIME, moment)));
+  (href && href !== location.hash ? html`<a class="inline" href=${href}>${decoded(part)}</a>` : isCode ? html`<code>${part}</code>` : decoded(part).replace(TIME, moment)));
 
 const TIME = /\d{4}-\d\d-\d\dT[\d:.]+Z/g;
 
 /** The next step after an error. @param {{ error: Pick<ApiError, 'hint' | 'taken'> }} props */
-export const Hint = ({ error: { hint, taken } }) => (taken ? html`<a class="inline" href="#/names/${encodeURIComponent(taken)}">Show ${taken}</a>` : hint && html`<${Prose} text=${hint} />`);
+export const Hint = ({ error: { hint, taken } }) => (taken ? html`<a class="inline" href="#/names/${encodeURIComponent(decoded(taken))}">Show ${decoded(taken)}</a>` : hint && html`<${Prose} text=${hint} />`);
 
 /** @param {{ error: ApiError }} props */
 export const Failure = ({ error }) => html`<${Notice} tone="bad" role="alert" title=${html`<${Prose} text=${error.message} />`}><p><${Hint} error=${error} /></p><//>`;

@@ -1,7 +1,7 @@
 // Access: one's own session, accounts, tokens, client certificates, and the root certificate for browsers.
 
 import { API, change, changeOnce, renewSession, url } from '../api.js';
-import { author, capital, date, listed, remaining } from '../format.js';
+import { author, capital, date, decoded, listed, remaining } from '../format.js';
 import { closeDialog, Confirm, Dialog, Field, invalid, openDialog, useForm } from '../forms.js';
 import { signOut } from '../frame.js';
 import { useRead } from '../live.js';
@@ -11,6 +11,7 @@ import { Action, Card, Head, html, Icon, Menu, Missing, Notice, State, Table } f
 import { Invitations } from './invitations.js';
 import { Secret } from './secret.js';
 
+/** @import { ComponentChild } from 'preact' */
 /** @import { Form } from '../forms.js' */
 /** @import { Certificate, Login } from '../types.js' */
 
@@ -40,9 +41,9 @@ const badge = (role) => html`<span class="kind ${role === 'admin' ? 'changed' : 
 /** @param {Login} login */
 const created = ({ created_at, created_by }) => `${date(created_at)} by ${author(created_by)}`;
 
-/** Asks, and then deletes. @param {string} verb @param {string} name @param {string} text @param {string} path */
-const confirmEnd = (verb, name, text, path) => () => openDialog(html`
-  <${Confirm} title="${verb} ${name}?" action=${verb} run=${() => changeOnce(path, { method: 'DELETE' }).then(() => say(`${name} ${verb === 'Remove' ? 'removed' : 'revoked'}`))}>${text}<//>`);
+/** Asks, and then deletes. @param {string} verb @param {string} name @param {string} text @param {string} path @param {ComponentChild} [warning] */
+const confirmEnd = (verb, name, text, path, warning) => () => openDialog(html`
+  <${Confirm} title="${verb} ${name}?" action=${verb} warning=${warning} run=${() => changeOnce(path, { method: 'DELETE' }).then(() => say(`${name} ${verb === 'Remove' ? 'removed' : 'revoked'}`))}>${text}<//>`);
 
 /** @param {{ name: string, url: string }} account */
 const showLink = ({ name, url: link }) => openDialog(html`
@@ -50,16 +51,18 @@ const showLink = ({ name, url: link }) => openDialog(html`
 
 function Accounts() {
   const read = useRead('/users');
-  const rows = /** @type {Login[] | undefined} */ (read.data)?.map((user) => {
+  const rows = /** @type {Login[] | undefined} */ (read.data)?.map((user, _, users) => {
+    const warning = user.role === 'admin' && users.filter((it) => it.role === 'admin').length === 1 && html`
+      <${Notice} role="status" title="${user.name} is the only admin account"><p>Afterwards, an admin can sign in only with a link from <code>router-hosts web</code>.</p><//>`;
     const path = url`/users/${user.name}`;
     // A reset would end this session, and with it the dialog that has the link.
     const isOwn = user.name === state.me?.account;
     const reset = () => openDialog(html`<${Reset} name=${user.name} path="${path}/password" />`);
     const menu = html`
       <${Menu} label="Actions for ${user.name}">
-        <${Action} icon="user" onClick=${() => openDialog(html`<${NewRole} login=${user} path=${path} />`)}>Change role<//>
+        <${Action} icon="user" onClick=${() => openDialog(html`<${NewRole} login=${user} path=${path} warning=${warning} />`)}>Change role<//>
         ${!isOwn && html`<${Action} icon="key" onClick=${reset}>Reset password<//>`}
-        <${Action} icon="trash" onClick=${confirmEnd('Remove', user.name, 'The account and its sessions end at once.', path)}>Remove<//>
+        <${Action} icon="trash" onClick=${confirmEnd('Remove', user.name, 'The account and its sessions end at once.', path, warning)}>Remove<//>
       <//>`;
     return { key: user.name, cells: [user.name, badge(user.role), html`<${State} tone=${user.has_password ? 'ok' : 'wait'}>${user.has_password ? 'Set' : 'Not set yet'}<//>`, created(user), menu] };
   });
@@ -77,10 +80,10 @@ function Tokens() {
     const end = token.expired ? html`<${State} tone="bad">Expired<//>` : token.expires_at ? `In ${remaining(token.expires_at)}` : 'Never';
     const menu = html`
       <${Menu} label="Actions for ${token.name}">
-        <${Action} icon="user" onClick=${() => openDialog(html`<${NewRole} login=${token} path=${path} />`)}>Change role<//>
+        ${!token.domain && html`<${Action} icon="user" onClick=${() => openDialog(html`<${NewRole} login=${token} path=${path} />`)}>Change role<//>`}
         <${Action} icon="trash" onClick=${confirmEnd('Revoke', token.name, 'Programs that use this token are refused at once.', path)}>Revoke<//>
       <//>`;
-    return { key: token.name, cells: [token.name, html`${badge(token.role)}${token.domain && `only ${token.domain}`}`, end, created(token), menu] };
+    return { key: token.name, cells: [token.name, html`${badge(token.role)}${token.domain && `only ${decoded(token.domain)}`}`, end, created(token), menu] };
   });
   return html`
     <${Card} title="Tokens" about="For scripts that use the JSON API." actions=${html`<${Action} icon="plus" onClick=${() => openDialog(html`<${NewLogin} kind="token" />`)}>New token<//>`}>
@@ -95,7 +98,7 @@ function Certificates() {
   const rows = clients?.filter((it) => it.state !== 'revoked').map(({ identity, role, valid_until, state: validity }) => {
     const onRevoke = confirmEnd('Revoke', author(identity), 'Its certificate is refused at once, and an account or token of this identity ends, too.', url`/certificates/${identity}`);
     const isOfMember = state.status?.nodes.some((node) => identity === `admin:root@${node.name}.${node.id}`);
-    const menu = !isOfMember && html`<${Menu} label="Actions for ${identity}"><${Action} icon="trash" onClick=${onRevoke}>Revoke<//><//>`;
+    const menu = !isOfMember && html`<${Menu} label="Actions for ${author(identity)}"><${Action} icon="trash" onClick=${onRevoke}>Revoke<//><//>`;
     const tone = validity === 'valid' ? 'ok' : validity === 'unknown' ? 'wait' : 'bad';
     return { key: identity, cells: [author(identity), badge(role), html`<${State} tone=${tone}>${capital(validity)}<//>`, valid_until ? date(valid_until) : '–', menu] };
   });
@@ -158,8 +161,8 @@ function NewLogin({ kind }) {
     <//>`;
 }
 
-/** @param {{ login: Login, path: string }} props */
-function NewRole({ login: { name, role }, path }) {
+/** @param {{ login: Login, path: string, warning?: ComponentChild }} props `warning`: about the loss of the present role */
+function NewRole({ login: { name, role }, path, warning }) {
   const form = useForm({ role });
   async function onSubmit() {
     const text = `${name} has the role ${form.values.role}`;
@@ -167,7 +170,7 @@ function NewRole({ login: { name, role }, path }) {
     closeDialog();
     say(text);
   }
-  return html`<${Dialog} title="The role of ${name}" form=${form} onSubmit=${onSubmit}><${RoleField} form=${form} /><//>`;
+  return html`<${Dialog} title="The role of ${name}" form=${form} onSubmit=${onSubmit}><${RoleField} form=${form} />${form.values.role !== role && warning}<//>`;
 }
 
 /** @param {{ name: string, path: string }} props */

@@ -55,13 +55,14 @@ function showTest({ deliveries }) {
 }
 
 /** @param {{ status: Status }} props */
-export function Backups({ status: { backup } }) {
+export function Backups({ status: { backup, nodes } }) {
   const { last, schedule, unsaved_changes: unsaved = 0, problem } = backup ?? {};
   const place = (/** @type {{ node: string | null, by: string }} */ { node, by }) => (node ? `on ${node}` : `by ${author(by)}`);
+  const isSilent = nodes.some((node) => node.name === schedule?.node && !node.reachable);
   const cells = [
     last?.at ? `${ago(last.at)} ${place(last)}` : 'None',
     last ? count(unsaved, 'change') : 'Everything',
-    schedule ? html`<${State} tone=${problem ? 'warn' : 'ok'}>${problem ? 'Ended' : 'Daily'} ${place(schedule)}, in ${schedule.directory}<//>`
+    schedule ? html`<${State} tone=${problem || isSilent ? 'warn' : 'ok'}>${problem ? 'Ended' : isSilent ? 'Interrupted' : 'Daily'} ${place(schedule)}, ${isSilent ? 'which does not answer' : `in ${schedule.directory}`}<//>`
       : html`<span><${Prose} text="None: run \`router-hosts backup schedule DIR\` on a node" /></span>`,
   ];
   return html`

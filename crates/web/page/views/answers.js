@@ -1,7 +1,7 @@
 // What the cluster and the resolver of each node answer for a name. Names without a form have only this view.
 
 import { url } from '../api.js';
-import { capital } from '../format.js';
+import { capital, decoded } from '../format.js';
 import { local, useRead } from '../live.js';
 import { state } from '../state.js';
 import { Card, Head, html, Icon, Missing, Prose, State, Table } from '../ui.js';
@@ -12,7 +12,7 @@ import { aboutLease, useLeases } from './lease.js';
 /** @param {{ path: string[] }} props */
 export default function AnyName({ path: [name = ''] }) {
   const lease = useLeases().find((it) => it.name === name && it.used);
-  return html`<section><a class="back" href="#/names"><${Icon} name="back" />All names</a><${Head} title=${name} about=${lease && aboutLease(lease)} /><${Answers} key=${name} name=${name} /></section>`;
+  return html`<section><a class="back" href="#/names"><${Icon} name="back" />All names</a><${Head} title=${decoded(name)} about=${lease && aboutLease(lease)} /><${Answers} key=${name} name=${name} /></section>`;
 }
 
 /** @param {{ name: string }} props */
@@ -43,7 +43,7 @@ function row({ node, site, addresses, why, explanation, dns, problem, comparison
   const tone = why === 'unreachable' ? 'bad' : dns === 'wrong' || trouble ? 'warn' : isAsked ? 'ok' : 'wait';
   const verdict = trouble ?? (isAsked ? 'the resolver agrees' : `not compared: ${not_compared ?? 'the resolver was not asked'}`);
   const cause = html`<${State} tone=${tone}><span><${Prose} text=${verdict} /></span><//>`;
-  return { key: node, cells: [site ? `${node} (${site})` : node, html`${cluster}${why !== 'plain' && html`<p><small>${capital(explanation)}</small></p>`}`, isAsked ? lines('resolver') : 'Not asked', cause] };
+  return { key: node, cells: [site ? `${node} (${site})` : node, html`${cluster}${why !== 'plain' && html`<p><small>${decoded(capital(explanation))}</small></p>`}`, isAsked ? lines('resolver') : 'Not asked', cause] };
 }
 
 const EMPTY = ['no data', 'NXDOMAIN'];

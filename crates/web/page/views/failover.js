@@ -3,9 +3,10 @@
 import { useState } from 'preact/hooks';
 import { url, withQuery } from '../api.js';
 import { failoverLink, failoverNames, position } from '../cluster.js';
-import { author, capital, checkOptions, clock, count, date, elapsed, listed, moment } from '../format.js';
+import { author, capital, checkOptions, clock, count, date, decoded, elapsed, listed, moment } from '../format.js';
 import { Confirm, openDialog } from '../forms.js';
 import { local, useRead } from '../live.js';
+import { storedName } from '../query.js';
 import { may, state } from '../state.js';
 import { attempt, save } from '../toast.js';
 import { Action, Empty, Head, html, Icon, Menu, Missing, Name, Notice, Segments, State } from '../ui.js';
@@ -15,8 +16,8 @@ import { NewName } from './name-form.js';
 /** @import { Tone } from '../ui.js' */
 
 /** @param {{ path: string[] }} props */
-export default function Failover({ path: [wanted, site] }) {
-  const names = failoverNames();
+export default function Failover({ path: [typed = '', site] }) {
+  const [names, wanted] = [failoverNames(), storedName(typed)];
   const [worst] = ['bad', 'warn', 'ok'].flatMap((tone) => names.filter((it) => position(it)[0] === tone));
   const current = names.find((it) => it.name === wanted && it.site === (site ?? null)) ?? names.find((it) => it.name === wanted || it.candidates.some(({ address }) => address === wanted)) ?? worst;
   const add = () => openDialog(html`<${NewName} type="Failover" />`);
@@ -43,7 +44,7 @@ export default function Failover({ path: [wanted, site] }) {
 function Detail({ name }) {
   const [{ check, mode, interval_ms }] = name.candidates;
   const options = checkOptions(name.candidates[0]);
-  const path = url`/failover/${name.name}`;
+  const [title, path] = [decoded(name.name), url`/failover/${name.name}`];
   const observers = state.failover?.observers.filter((it) => !name.site || it.site === name.site) ?? [];
   const canReturn = name.why === 'stayed';
   const onReturn = () => attempt(() => save(`${name.name} returned to the primary`, `${path}/return`, { method: 'POST' }));
@@ -59,24 +60,24 @@ function Detail({ name }) {
     ? save(`${address} resumed`, url`/addresses/${address}/resume`, { method: 'POST' })
     : save(`${address} drained`, url`/addresses/${address}/drain`, { method: 'POST' })));
   const confirm = () => openDialog(html`
-    <${Confirm} title="End the failover of ${name.name} at all sites?" action="End everywhere" run=${end}>This also ends it at ${sites.join(', ')}. Each site keeps its present answer.<//>`);
+    <${Confirm} title="End the failover of ${title} at all sites?" action="End everywhere" run=${end}>This also ends it at ${sites.join(', ')}. Each site keeps its present answer.<//>`);
   const onEnd = () => (sites.length ? confirm() : attempt(end));
   return html`
     <div class="card detail">
       <header>
         <div>
-          <h2>${name.name} <${Icon} name="to" /> <code>${name.addresses.join(', ') || 'no address'}</code>${name.site && ` in ${name.site}`}</h2>
+          <h2>${title} <${Icon} name="to" /> <code>${name.addresses.join(', ') || 'no address'}</code>${name.site && ` in ${name.site}`}</h2>
           ${others.length > 0 && html`<p>${others.map((it) => html`<a href=${failoverLink(it)}>${it.site ? `In ${it.site}` : 'Elsewhere'}: <code>${it.addresses.join(', ') || 'no address'}</code></a>. `)}</p>`}
           <p>${check ? html`Check <code>${check}</code> every ${(interval_ms ?? 0) / 1000} s${options && `: ${options}`}. ${MODES[mode ?? '']}` : 'It has no check, and moves only when an address is drained.'}</p>
         </div>
         <div class="actions">
-          <${Action} needs="admin" onClick=${() => openDialog(html`<${NewName} type="Failover" name=${name.name} failover=${name} />`)}>Edit<//>
+          <${Action} needs="admin" onClick=${() => openDialog(html`<${NewName} type="Failover" name=${title} failover=${name} />`)}>Edit<//>
           ${mode === 'stay' && html`
             <${Action} disabled=${!canReturn} title=${canReturn ? undefined : position(name)[0] === 'ok' ? 'It is on the primary' : 'The primary is not up'} onClick=${onReturn}>Return to primary<//>`}
-          ${may('admin') && html`<${Menu} label="Actions for ${name.name}"><${Action} icon="x" onClick=${onEnd}>End the failover, and keep the answer<//><//>`}
+          ${may('admin') && html`<${Menu} label="Actions for ${title}"><${Action} icon="x" onClick=${onEnd}>End the failover, and keep the answer<//><//>`}
         </div>
       </header>
-      ${/[:;]/.test(name.explanation) && html`<${Notice} role="status" title=${capital(name.explanation)} />`}
+      ${/[:;]/.test(name.explanation) && html`<${Notice} role="status" title=${decoded(capital(name.explanation))} />`}
       <table class="matrix" aria-label="Observations">
         <thead><tr><th>Target</th>${observers.map((it) => html`<th>Seen from ${it.name}</th>`)}<th>Verdict</th></tr></thead>
         <tbody>${name.candidates.map((target) => html`

@@ -3,7 +3,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import { change as send, changeOnce, url, withQuery } from '../api.js';
 import { ChangeList, Differences, Entry, inBrief, subject, summary } from '../changes.js';
-import { amount, amountOf, author, capital, clock, count, day, elapsed, letters, listed, moment } from '../format.js';
+import { amount, amountOf, author, capital, clock, count, day, decoded, elapsed, letters, listed, moment } from '../format.js';
 import { closeDialog, Confirm, Dialog, Field, openDialog, Outcome, useForm } from '../forms.js';
 import { local, useRead } from '../live.js';
 import { answer, storedName } from '../query.js';
@@ -54,10 +54,11 @@ function useFirst(entries, keyOf) {
 function Changes({ chosen, kind, text }) {
   const [limit, setLimit] = useState(PAGE);
   const { data, error, loading } = useRead(local(withQuery('/changes', { limit, failover: kind === 'failover' ? '' : undefined })), { keep: true });
-  const wanted = storedName(useRested(text, 50));
+  const wanted = decoded(storedName(useRested(text, 50)));
   const all = /** @type {Change[]} */ (data ?? []).toReversed();
   const mentions = (/** @type {Change} */ it) =>
-    [it.changed_by, summary(it).title.toLowerCase(), ...(it.moves ?? []).map((move) => move.name), ...it.differences.map((one) => subject(one).hostname)].some((name) => name.includes(wanted));
+    [it.changed_by, author(it.changed_by), summary(it).title, ...(it.moves ?? []).map((move) => move.name), ...it.differences.map((one) => subject(one).hostname)]
+      .some((name) => decoded(name).toLowerCase().includes(wanted));
   const changes = all.filter((it) => (['all', 'failover'].includes(kind) || summary(it).kind === kind) && mentions(it));
   const listedOne = all.find((it) => it.revision === chosen);
   const isOlder = Number.isInteger(chosen) && chosen > 0 && Boolean(data) && !listedOne;
@@ -111,7 +112,7 @@ function OneChange({ change, newer }) {
       </article>`)}
     ${moves.map(({ name, site, before, after }) => html`
       <article class="diff">
-        <header><b>${name}</b><small>answer${site && ` in ${site}`}</small></header>
+        <header><b>${decoded(name)}</b><small>answer${site && ` in ${site}`}</small></header>
         ${before.length > 0 && html`<div class="del"><span>−</span><span>Answer</span><code>${before.join(', ')}</code></div>`}
         ${after.length > 0 && html`<div class="ins"><span>+</span><span>Answer</span><code>${after.join(', ')}</code></div>`}
       </article>`)}

@@ -2,7 +2,7 @@
 
 import { useState } from 'preact/hooks';
 import { url } from '../api.js';
-import { grouped, listed, seconds, words } from '../format.js';
+import { grouped, letters, listed, seconds, words } from '../format.js';
 import { closeDialog, Dialog, Field, invalid, useForm } from '../forms.js';
 import { local, useRead } from '../live.js';
 import { bits, storedName } from '../query.js';
@@ -131,7 +131,7 @@ export function useRivals(name, address, ownId) {
 /** @param {Parent & { name: string, rivals: Host[], isReplaced?: boolean }} props */
 export const SecondAddress = ({ name, rivals, isReplaced, children }) => html`
   <${Notice} role="status" title="${name} already has ${listed(rivals.slice(0, 4).map((host) => host.ip_address))}">
-    <p>${isReplaced ? `Saving changes the address of ${rivals[0].hostname}.` : `Clients would get ${rivals.length === 1 ? 'both' : 'all these'} addresses.`}</p>${children}
+    <p>${isReplaced ? `Saving changes the address of ${letters(rivals[0])}.` : `Clients would get ${rivals.length === 1 ? 'both' : 'all these'} addresses.`}</p>${children}
   <//>`;
 
 /** @param {{ form: Form, isNew: boolean }} props */

@@ -84,7 +84,7 @@ function HostForm({ host, isGone }) {
     const end = 'expires' in typed && { expires: undefined, expires_in_seconds: time(values, 'expires') ?? null };
     const saved = await save(`${values.hostname} saved`, pathOf(host), { method: 'PATCH', body: { ...body, ...end }, version });
     take(host.type ? asHost(saved) : saved);
-  });
+  }, `Saving ${letters(host)}`);
 
   const mine = { ...host, ...typed, ...('tags' in typed && { tags: words(values.tags) }), ...('aliases' in typed && { aliases: words(values.aliases) }) };
   const yours = /** @type {Record<string, string>} */ ({ ...fields(mine), ...('site' in typed && { Site: values.site }), ...('ttl' in typed && { TTL: values.ttl }), ...('expires' in typed && { Expires: values.expires }) });
@@ -101,7 +101,7 @@ function HostForm({ host, isGone }) {
         end=${host.expires_at && `It ends at ${moment(host.expires_at)}. A new time counts from now; without one, the host stays.`} />
       <${Check} form=${form} name="disabled" label="Disabled: no node publishes it" />
       ${hasConflict && html`
-        <${Notice} role="alert" title="${form.error?.status === 412 ? 'Not saved: somebody' : 'Somebody'} else has changed ${base.hostname} meanwhile">
+        <${Notice} role="alert" title="${form.error?.status === 412 ? 'Not saved: somebody' : 'Somebody'} else has changed ${letters(base)} meanwhile">
           <table class="both">
             <thead><tr><td /><th>Theirs</th><th>Yours</th></tr></thead>
             <tbody>${labels.map((label) => html`<tr><th scope="row">${label}</th><td>${fields(host)[label] || '–'}</td><td>${yours[label] || '–'}</td></tr>`)}</tbody>

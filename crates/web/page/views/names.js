@@ -15,8 +15,8 @@ import { asHost, NewName, pathOf } from './name-form.js';
 
 /** @import { ComponentChildren } from 'preact' */
 /** @import { Change, Host, Lease } from '../types.js' */
-/** @typedef {{ key: string, kind: string, host: Host, hosts: Host[], changed: string, lease?: Lease }} Row a failover name has several hosts */
-/** @typedef {{ host: Host, field: 'ip_address' | 'data' | 'comment', text: string }} Draft */
+/** @typedef {{ key: string, kind: string, host: Host, hosts: Host[], changed: string, lease?: Lease, isDeleted?: boolean }} Row a failover name has several hosts */
+/** @typedef {{ row: Row, field: 'ip_address' | 'data' | 'comment', text: string }} Draft `row` is from the time when the field was opened */
 
 /** The search and the order, which stay while another view is open. */
 let lastChoice = { text: '', kind: 'all', by: 'Name', isDescending: false };
@@ -26,6 +26,7 @@ export default function Names({ path: [wanted] }) {
   const [choice, setChoice] = useState(lastChoice);
   const choose = (/** @type {Partial<typeof choice>} */ changes) => setChoice((lastChoice = { ...choice, ...changes }));
   const [picked, setPicked] = useState(/** @type {Set<string>} */ (new Set()));
+  const [draft, setDraft] = useState(/** @type {Draft | undefined} */ (undefined));
   const { text, kind, by, isDescending } = choice;
   if (wanted && location.hash !== '#/names') {
     history.replaceState(null, '', '#/names');
@@ -46,6 +47,8 @@ export default function Names({ path: [wanted] }) {
   const matching = useMemo(() => (equal.length || widened(text) === text ? equal : search(all, widened(text))), [all, equal, text]);
   const rows = useMemo(() => matching.filter((row) => isOfKind(row, kind)), [matching, kind]);
   const selection = picked.size ? rows.filter((row) => picked.has(row.key)) : [];
+  const drafted = draft && stored.flatMap((row) => row.hosts).find((host) => host.id === draft.row.key);
+  const edited = draft && { ...draft.row, host: drafted ?? draft.row.host, isDeleted: !drafted && !first.more };
 
   const isSearching = first.more && (text.trim() !== rested || found.loading);
   const hostsTotal = first.more ? ownNode()?.hosts : first.data?.length;
@@ -60,8 +63,8 @@ export default function Names({ path: [wanted] }) {
   const add = () => openDialog(html`<${NewName} />`);
 
   function content() {
-    if (!first.data || (!rows.length && isSearching)) return html`<${Missing} what="the names" error=${error} rows=${10} />`;
-    if (rows.length) return html`<${NameTable} rows=${rows} choice=${choice} choose=${choose} picked=${picked} setPicked=${setPicked} selected=${selection.length} />`;
+    if (!first.data || (!rows.length && !draft && isSearching)) return html`<${Missing} what="the names" error=${error} rows=${10} />`;
+    if (rows.length || draft) return html`<${NameTable} ...${{ rows, choice, choose, picked, setPicked, draft, setDraft, edited }} selected=${selection.length} />`;
     if (!text && kind === 'all') return html`<${Empty} icon="names" title="No names yet" text="Add the first one, or import a hosts file or the backup of another program. Every node publishes it at once.">${importing}<//>`;
     return html`
       <${Empty} icon="search" title="No name matches" text="Search for a part of a name, an address, a network, tag:NAME or is:disabled.">
@@ -164,12 +167,22 @@ const ORDERS = {
 
 /**
  * @param {{ rows: Row[], choice: typeof lastChoice, choose: (changes: object) => void, picked: Set<string>,
- *   setPicked: (keys: Set<string>) => void, selected: number }} props
+ *   setPicked: (keys: Set<string>) => void, selected: number, draft?: Draft, setDraft: (draft?: Draft) => void, edited?: Row }} props
  */
-function NameTable({ rows, choice: { by, isDescending }, choose, picked, setPicked, selected }) {
+function NameTable({ rows: matching, choice: { by, isDescending }, choose, picked, setPicked, selected, draft, setDraft, edited }) {
+  // The row with the open field is always rendered: also outside the window, and after it has left the list.
+  const last = useRef({ key: edited?.key, index: 0 }).current;
+  const found = edited ? matching.findIndex((row) => row.key === edited.key) : -1;
+  const place = edited && found < 0 ? Math.min(last.index, matching.length) : found;
+  const rows = edited && found < 0 ? matching.toSpliced(place, 0, edited) : matching;
   const { body, start, end, height } = useWindow(rows.length);
-  const [draft, setDraft] = useState(/** @type {Draft | undefined} */ (undefined));
-  const selectable = rows.filter((row) => !row.lease);
+  const indexes = [...new Set([place, ...Array.from({ length: end - start }, (_, index) => start + index)])].filter((index) => index >= 0).sort((a, b) => a - b);
+  // While the user types, the field keeps its place on the screen.
+  useLayoutEffect(() => {
+    if (last.key === edited?.key && document.activeElement?.closest('.cell')) scrollBy(0, (place - last.index) * height);
+    Object.assign(last, { key: edited?.key, index: place });
+  });
+  const selectable = matching.filter((row) => !row.lease);
   const gap = (/** @type {number} */ size) => size > 0 && html`<tr class="gap" aria-hidden="true" style=${{ height: `${size * height}px` }} />`;
   const toggle = (/** @type {string} */ key) => setPicked(new Set(picked.has(key) ? [...picked].filter((it) => it !== key) : [...picked, key]));
   return html`
@@ -185,11 +198,12 @@ function NameTable({ rows, choice: { by, isDescending }, choose, picked, setPick
         <td class="end" />
       </tr></thead>
       <tbody ref=${body}>
-        ${gap(start)}
-        ${rows.slice(start, end).map((row, index) => row.lease ? html`<${LeaseRow} key=${row.key} lease=${row.lease} index=${start + index} />` : html`
-          <${NameRow} key=${row.key} row=${row} index=${start + index} isPicked=${picked.has(row.key)} toggle=${toggle}
-            draft=${draft?.host.id === row.key ? draft : undefined} setDraft=${setDraft} />`)}
-        ${gap(rows.length - end)}
+        ${indexes.flatMap((index, at) => {
+          const row = rows[index];
+          return [gap(index - (indexes[at - 1] ?? -1) - 1), row.lease ? html`<${LeaseRow} key=${row.key} lease=${row.lease} index=${index} />` : html`
+            <${NameRow} key=${row.key} row=${row} index=${index} isPicked=${picked.has(row.key)} toggle=${toggle} draft=${index === place ? draft : undefined} setDraft=${setDraft} />`];
+        })}
+        ${gap(rows.length - Math.max(end, place + 1))}
       </tbody>
     </table>`;
 }
@@ -231,13 +245,13 @@ function NameRow({ row, index, isPicked, toggle, draft, setDraft }) {
 
   /** A cell that a click turns into a field. @param {Draft['field']} field @param {ComponentChildren} content */
   function editable(field, content) {
-    if (draft?.field === field) return html`<${Cell} draft=${draft} current=${host} setDraft=${setDraft} />`;
+    if (draft?.field === field) return html`<${Cell} draft=${draft} row=${row} setDraft=${setDraft} />`;
     if (!may('editor') || isFailover || !host[field] || obstacle()) return content;
-    return html`<button class="plain edit" title="Edit in place" onClick=${() => setDraft({ host, field, text: host[field] ?? '' })}>${content}</button>`;
+    return html`<button class="plain edit" title="Edit in place" onClick=${() => setDraft({ row, field, text: host[field] ?? '' })}>${content}</button>`;
   }
 
   return html`
-    <tr class="${isOff ? 'off' : ''} ${isFresh ? 'fresh' : ''} ${isPicked ? 'picked' : ''}" aria-rowindex=${index + 2}>
+    <tr class="${isOff || row.isDeleted ? 'off' : ''} ${isFresh ? 'fresh' : ''} ${isPicked ? 'picked' : ''}" aria-rowindex=${index + 2}>
       <td class="pick">${may('editor') && html`<input type="checkbox" aria-label="Select ${name}" checked=${isPicked} onChange=${() => toggle(row.key)} />`}</td>
       <th scope="row">
         <${Name} name=${name} href=${href} />
@@ -258,9 +272,9 @@ function NameRow({ row, index, isPicked, toggle, draft, setDraft }) {
     </tr>`;
 }
 
-/** One field, edited in the table. @param {{ draft: Draft, current: Host, setDraft: (draft?: Draft) => void }} props */
-function Cell({ draft, current, setDraft }) {
-  const { host, field, text } = draft;
+/** One field, edited in the table. @param {{ draft: Draft, row: Row, setDraft: (draft?: Draft) => void }} props */
+function Cell({ draft, row: { host: current, isDeleted }, setDraft }) {
+  const { row: { host }, field, text } = draft;
   const form = useForm({});
   const input = useRef(/** @type {HTMLInputElement | null} */ (null));
   useLayoutEffect(() => {
@@ -268,25 +282,28 @@ function Cell({ draft, current, setDraft }) {
     input.current?.select();
   }, []);
   function end() {
-    const row = input.current?.closest('tr');
+    // While the save has waited, another field may have replaced this one.
+    if (!input.current) return;
     setDraft(undefined);
-    row?.querySelector('a')?.focus();
+    if (input.current.form?.matches(':focus-within')) input.current.closest('tr')?.querySelector('a')?.focus();
   }
+  const cancel = () => (form.cancel(), end());
   const isOvertaken = form.error?.status === 412;
   const onSubmit = form.submit(async () => {
     // A change of another field is no conflict. After the warning, the user has seen the other value.
     const base = isOvertaken || current[field] === host[field] ? current : host;
     await save(`${letters(host)} saved`, pathOf(host), { method: 'PATCH', body: { [field]: text.trim() }, version: base.version });
     end();
-  });
-  const error = isOvertaken ? new ApiError(412, { message: `it was changed to \`${current[field] ?? ''}\` meanwhile`, hint: 'Save again to replace that' }) : form.error;
+  }, `Saving ${letters(host)}`);
+  const deletion = isDeleted && new ApiError(404, { message: `${letters(host)} was deleted meanwhile`, hint: 'History shows by whom, and can undo that' });
+  const error = deletion || (isOvertaken ? new ApiError(412, { message: `it was changed to \`${current[field] ?? ''}\` meanwhile`, hint: 'Save again to replace that' }) : form.error);
   return html`
-    <form class="cell" onSubmit=${onSubmit} onKeyDown=${(event) => event.key === 'Escape' && end()}>
+    <form class="cell" onSubmit=${onSubmit} onKeyDown=${(event) => event.key === 'Escape' && cancel()}>
       <div class="actions">
-        <input ref=${input} class=${field === 'comment' ? '' : 'mono'} aria-label=${{ comment: 'Comment', data: 'Data', ip_address: 'Address' }[field]} value=${text} autocapitalize="none" spellcheck=${false}
+        <input ref=${input} class=${field === 'comment' ? '' : 'mono'} aria-label=${{ comment: 'Comment', data: 'Data', ip_address: 'Address' }[field]} value=${text} readonly=${form.busy} autocapitalize="none" spellcheck=${false}
           aria-invalid=${Boolean(error)} aria-describedby=${error && 'cell-error'} onInput=${(event) => setDraft({ ...draft, text: event.currentTarget.value })} />
-        <${Action} type="submit" class="primary small">Save<//>
-        <button type="button" class="icon" aria-label="Cancel" onClick=${end}><${Icon} name="x" /></button>
+        <${Action} type="submit" class="primary small" disabled=${isDeleted}>Save<//>
+        <button type="button" class="icon" aria-label="Cancel" onClick=${cancel}><${Icon} name="x" /></button>
       </div>
       ${form.busy && html`<${Waiting} />`}${error && html`<${FieldError} id="cell-error" error=${error} />`}
     </form>`;

@@ -1,10 +1,10 @@
 // Nodes: the picture of the cluster, the facts of each node, and its members' coming and going.
 
-import { useState } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
 import { ApiError, changeOnce, url, withQuery } from '../api.js';
 import { behind, hasFailed, leader, standing } from '../cluster.js';
 import { ago, capital, count, elapsed, grouped, listed, moment, remaining } from '../format.js';
-import { Check, closeDialog, Dialog, Field, invalid, openDialog, useForm } from '../forms.js';
+import { Check, closeDialog, Dialog, invalid, openDialog, useForm } from '../forms.js';
 import { may, obstacle, ownNode, state } from '../state.js';
 import { attempt, say } from '../toast.js';
 import { Action, Card, Head, html, Icon, Menu, Missing, Notice, Prose, State, Table } from '../ui.js';
@@ -15,20 +15,26 @@ import { Copy } from './secret.js';
 /** @import { Member, Remedy, Status, ThirdVote } from '../types.js' */
 /** @import { Parent, Tone } from '../ui.js' */
 
-export default function Nodes() {
+/** @param {{ path: string[] }} props the path is a node, whose card gets the focus */
+export default function Nodes({ path: [wanted] }) {
   const { status } = state;
+  useEffect(() => {
+    if (!wanted || !status) return;
+    history.replaceState(null, '', '#/nodes');
+    document.getElementById(`node-${wanted}`)?.focus();
+  });
   if (!status) return html`<section><${Head} title="Nodes" /><div class="card"><${Missing} what="the nodes" /></div></section>`;
   const { verdict, spare_voters: spare, nodes } = status;
+  const hasLeases = nodes.some(({ leases }) => leases?.own || leases?.problem);
   const tolerance = spare ? `${count(spare, 'node')} may fail` : spare === 0 ? 'Another failure can stop changes' : count(nodes.length, 'node');
   return html`
     <section>
       <${Head} title="Nodes" about=${verdict === 'no quorum' ? 'No majority' : tolerance}>
-        ${successors().length > 0 && html`<${Action} needs="admin" class="wide" onClick=${() => openDialog(html`<${Transfer} />`)}>Transfer leadership<//>`}
         <${Action} needs="admin" class="primary" icon="plus" aria-keyshortcuts="n" onClick=${() => openDialog(html`<${Invite} />`)}>Add node<//>
       <//>
       ${!obstacle() && html`<${Problems} status=${status} />`}
       <${Picture} status=${status} />
-      <div class="card"><${Table} columns=${['Node', 'Version', 'Memory', 'Disk write', 'Hosts', 'Leases', 'Hooks', 'Certificate', '']} rows=${nodes.map(facts)} /></div>
+      <div class="card"><${Table} columns=${['Node', 'Version', 'Memory', 'Disk write', 'Hosts', ...(hasLeases ? ['Leases'] : []), 'Certificate', '']} rows=${nodes.map((node) => facts(node, hasLeases))} /></div>
       ${may('admin') && html`<${Invitations} />`}
       <${Hooks} nodes=${nodes} /><${Sinks} nodes=${nodes} />
     </section>`;
@@ -60,7 +66,7 @@ const Steps = ({ kind, text, command, node, said }) => html`
   ${command && html`<p>${node ? `Run on ${node}:` : 'Run:'}</p><${Copy} text=${command} />`}`;
 
 /** @param {{ status: Status }} props */
-function Picture({ status: { nodes, third_vote: vote, queued, leader_since: since, verdict } }) {
+function Picture({ status: { nodes, third_vote: vote, leader_since: since, verdict } }) {
   const top = leader();
   const others = nodes.filter((node) => node !== top).map(follower);
   if (vote) others.splice(1, 0, thirdVote(vote));
@@ -74,7 +80,7 @@ function Picture({ status: { nodes, third_vote: vote, queued, leader_since: sinc
         <div><dt>Votes</dt><dd>${present} <small>of ${all}, ${Math.floor(all / 2) + 1} needed</small></dd></div>
         <div><dt>Hosts</dt><dd>${grouped((top ?? ownNode())?.hosts ?? 0)}</dd></div>
       </dl>
-      <dl class="figures right"><div><dt>Waiting changes</dt><dd>${queued ?? '–'}</dd></div><div><dt>Leader for</dt><dd>${age} <small>${unit}</small></dd></div></dl>
+      <dl class="figures right"><div><dt>Leader for</dt><dd>${age} <small>${unit}</small></dd></div></dl>
       <ul class="top">${top ? html`<li class="leader ${look(top)}"><${MemberBox} node=${top} /></li>` : html`
         <li class="gone"><${Box} icon="warn" name="No leader" place="" role=""><p>${verdict === 'no quorum' ? 'A majority of the voters must reach each other.' : 'The voters are electing one.'}</p><//></li>`}
       </ul>
@@ -113,7 +119,7 @@ function thirdVote({ state: holding, held_by, seen_at, problem, changes_on_one_n
 
 /** @param {Parent & { icon: string, name: string, place: string, role: string }} props */
 const Box = ({ icon, name, place, role, children }) => html`
-  <article class="node" aria-label=${name}>
+  <article class="node" id="node-${name}" tabindex="-1" aria-label=${name}>
     <header><span class="glyph"><${Icon} name=${icon} /></span><div><h2>${name}</h2><code>${place}</code></div>${role && html`<span class="kind">${role}</span>`}</header>${children}
   </article>`;
 
@@ -140,26 +146,25 @@ function MemberBox({ node }) {
     <//>`;
 }
 
-/** @param {Member} node */
-function facts(node) {
-  const { name, reachable, version, memory, flush_ms, hosts, leases, hooks, certificate_expires_at: end, web_url } = node;
+/** @param {Member} node @param {boolean} hasLeases */
+function facts(node, hasLeases) {
+  const { name, reachable, version, memory, flush_ms, hosts, leases, certificate_expires_at: end, web_url } = node;
   const size = (/** @type {number} */ bytes) => (bytes < 2 ** 30 ? `${Math.ceil(bytes / 2 ** 20)} MiB` : `${(bytes / 2 ** 30).toFixed(1)} GiB`);
   const share = memory?.limit_bytes && { width: `${Math.max(2, (100 * memory.needed_bytes) / memory.limit_bytes)}%` };
-  const failed = hooks.filter(hasFailed).length;
+  const leased = leases && (leases.problem ? html`<${State} tone="warn">Failed<//>` : leases.own ? `${grouped(leases.own)} from ${listed(leases.sources.map((it) => SOURCES[it] ?? it)) || 'before its restart'}` : 'None');
   const cells = [
     version,
     memory && html`${share && html`<span class="meter" aria-hidden="true"><i style=${share} /></span>`}${size(memory.needed_bytes)}${memory.limit_bytes && ` of ${size(memory.limit_bytes)}`}`,
     flush_ms === undefined ? '–' : `${flush_ms || '<1'} ms`,
     grouped(hosts),
-    leases && (leases.problem ? html`<${State} tone="warn">Failed<//>` : leases.own ? `${grouped(leases.own)} from ${listed(leases.sources.map((it) => SOURCES[it] ?? it)) || 'before its restart'}` : 'None'),
-    hooks.length ? html`<${State} tone=${failed ? 'warn' : 'ok'}>${failed || hooks.length} of ${hooks.length}${failed > 0 && ' failed'}<//>` : 'None',
+    ...(hasLeases ? [leased] : []),
     end && (Date.parse(end) > Date.now() ? `Valid for ${remaining(end)}` : html`<${State} tone="bad">Expired<//>`),
   ];
   const page = name !== state.me?.node && web_url?.startsWith('https://') && html`<a class="button" href="${web_url}/#/nodes"><${Icon} name="to" />Open its page</a>`;
   const menu = (page || may('admin')) && html`
     <${Menu} label="Actions for ${name}">
       ${page}
-      ${successors().includes(node) && html`<${Action} needs="admin" icon="nodes" onClick=${() => attempt(() => transfer(name))}>Make it the leader<//>`}
+      ${reachable && node.role === 'voter' && html`<${Action} needs="admin" icon="nodes" onClick=${() => attempt(() => transfer(name))}>Make it the leader<//>`}
       <${Action} needs="admin" icon="trash" onClick=${() => openDialog(html`<${Remove} name=${name} />`)}>Remove<//>
     <//>`;
   return { key: name, cells: [name, ...cells.map((cell) => (reachable && cell) || '–'), menu] };
@@ -167,7 +172,7 @@ function facts(node) {
 
 /** @param {{ nodes: Member[] }} props */
 function Hooks({ nodes }) {
-  const rows = nodes.flatMap((node) => node.hooks.map((hook) => {
+  const rows = nodes.flatMap((node) => node.hooks.filter((hook) => hasFailed(hook) || !BUILT_IN.includes(hook.name)).map((hook) => {
     const tone = hasFailed(hook) ? 'warn' : hook.result === 'succeeded' ? 'ok' : 'wait';
     const result = html`<${State} tone=${tone}>${capital(hook.result.replace('_', ' '))}${hasFailed(hook) && hook.detail && `: ${hook.detail}`}<//>`;
     return { key: `${node.name} ${hook.event} ${hook.name}`, cells: [hook.name, node.name, capital(hook.event), `${hook.runs}${hook.failures ? `, ${hook.failures} failed` : ''}`, result] };
@@ -187,21 +192,10 @@ function Sinks({ nodes }) {
     <${Card} title="Sinks" about="Clients that write a hosts file of their own."><${Table} columns=${['Sink', 'Client', 'Node', 'Last report', 'State']} rows=${rows} /><//>`;
 }
 
-const successors = () => state.status?.nodes.filter((node) => node.role === 'voter' && node.reachable) ?? [];
-
-/** @param {string} node empty: the most suitable one */
+/** @param {string} node */
 async function transfer(node) {
-  const answer = await changeOnce('/cluster/leader', { method: 'PUT', body: node ? { node } : {} });
+  const answer = await changeOnce('/cluster/leader', { method: 'PUT', body: { node } });
   say(`${answer.leader.name} is the leader`);
-}
-
-function Transfer() {
-  const form = useForm({ node: '' });
-  return html`
-    <${Dialog} title="Transfer leadership" action="Transfer" form=${form} onSubmit=${() => transfer(form.values.node).then(closeDialog)}>
-      <${Field} form=${form} name="node" label="New leader" optional options=${[['', 'The most suitable node'], ...successors().map(({ name }) => [name, name])]}
-        help="Changes wait for some milliseconds, and an open edit session ends." />
-    <//>`;
 }
 
 /** @param {{ name: string }} props */
@@ -210,7 +204,10 @@ function Remove({ name }) {
   const [wasRefused, setRefused] = useState(false);
   const voters = state.status?.nodes.filter((node) => node.role !== 'learner') ?? [];
   const staying = voters.filter((node) => node.name !== name);
-  const isLastSpare = wasRefused || (staying.length < voters.length && staying.filter((node) => node.reachable).length === Math.floor(staying.length / 2) + 1);
+  const silent = staying.filter((node) => !node.reachable).map((node) => node.name);
+  // As in node/src/membership/guards.rs.
+  const spare = staying.length < voters.length ? staying.length - silent.length - (Math.floor(staying.length / 2) + 1) : Infinity;
+  const isLastSpare = spare >= 0 && (wasRefused || spare === 0);
   async function onSubmit() {
     if (isLastSpare && !form.values.without_spare) throw invalid('', 'nothing was removed: tick the box above to confirm');
     try {
@@ -224,13 +221,20 @@ function Remove({ name }) {
     say(`${name} removed`);
   }
   return html`
-    <${Dialog} danger title="Remove ${name}?" action="Remove" form=${form} onSubmit=${onSubmit}>
+    <${Dialog} danger title="Remove ${name}?" action="Remove" disabled=${spare < 0} form=${form} onSubmit=${onSubmit}>
       <p>It leaves the cluster and keeps its last hosts file. To come back, it needs a new invitation.${name === state.me?.node && ' This page is served by it.'}</p>
+      ${spare < 0 && html`
+        <${Notice} tone="bad" role="alert" title=${silent.length ? `Without ${name}, the cluster has no majority` : `${name} is the only voter`}>
+          <p>${silent.length ? `First start, replace or remove ${listed(silent)}, which ${silent.length > 1 ? 'do' : 'does'} not answer.` : 'Add another node first.'}</p>
+        <//>`}
       ${isLastSpare && html`
         <${Notice} title="Without ${name}, another failure stops all changes"><p>Names keep resolving. Add or replace a node first to avoid that risk.</p><//>
         <${Check} form=${form} name="without_spare" label="Remove it all the same" />`}
     <//>`;
 }
+
+/** The hooks that `dns connect` writes. They are listed only after a failure. */
+const BUILT_IN = ['reload-dnsmasq', 'reload-pihole'];
 
 /** @type {Record<string, string>} */
 const SOURCES = { kea: 'Kea', isc: 'ISC DHCP', adguard: 'AdGuard Home', container: 'containers' };
