@@ -65,9 +65,10 @@ impl House {
     pub(crate) fn wire(&mut self) -> Result<(), String> {
         let model = &self.model;
         let places = model.shape.places();
-        // The cables of all go first: no box lives to see a blackout.
+        // The cables of all go first: no box lives to see a blackout. A node without its cable would take the vote file.
         for place in places.clone().filter(|&it| !model.is_on(it)) {
-            if self.machines[place].is_some() {
+            if let Some(machine) = &self.machines[place] {
+                machine.run("systemctl freeze router-hosts")?;
                 shell(&format!("ip link set dev {} down", model.name(place)));
             }
         }

@@ -298,10 +298,11 @@ impl House {
                         && model.majority.iter().all(votes)
                 }
                 true => {
+                    let holder = model.alone.filter(|_| !model.has_forgotten_vote);
                     status["verdict"] != "no quorum"
                         && model.majority.iter().all(votes)
                         && vote_file["held_by"].as_str()
-                            == model.alone.map(|it| model.name(it)).as_deref()
+                            == holder.map(|it| model.name(it)).as_deref()
                 }
             };
             ensure(is_right, || {
@@ -432,11 +433,30 @@ impl House {
         let Some(desk) = self.model.desk().filter(|_| self.model.is_recent) else {
             return Ok(None);
         };
+        until(|| self.sound_boxes_can_take_address(desk))?;
         let report = self.on(desk).output("router-hosts doctor");
         let mut rows = list(&report.json["failures"]).iter();
         let row = rows.find(|it| it["name"] == self.model.name(place));
         let lack = || format!("{DOCTOR}: no row for the box: {}", report.text);
         Ok(Some(row.ok_or_else(lack)?.clone()))
+    }
+
+    /// `doctor` describes one moment, so keepalived must not be starting at that moment.
+    fn sound_boxes_can_take_address(&self, desk: Place) -> Result<(), String> {
+        let (model, status) = (&self.model, self.on(desk).output("router-hosts status"));
+        let is_sound = |&&it: &&Place| !model.has_any(it, &[Keepalived, Resolver, Firewall]);
+        let names = model.majority.iter().filter(is_sound);
+        let names: Vec<_> = names.map(|&it| model.name(it)).collect();
+        let nodes = list(&status.json["nodes"]).iter();
+        let nodes = nodes.filter(|node| names.iter().any(|name| node["name"] == *name));
+        let mut vips = nodes.flat_map(|node| list(&node["vips"]));
+        let is_ready = vips.all(|it| it["state"] == "holds" || it["state"] == "standby");
+        ensure(is_ready, || {
+            format!(
+                "{DOCTOR}: a sound box cannot take the address: {}",
+                status.text
+            )
+        })
     }
 
     fn doctor_was_right(

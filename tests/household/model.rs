@@ -22,6 +22,8 @@ pub(crate) struct Model {
     pub(crate) majority: Group,
     /// The box that has taken the vote file.
     pub(crate) alone: Option<Place>,
+    /// That box has restarted without the folder, so it does not know that it has the file.
+    pub(crate) has_forgotten_vote: bool,
     /// Servers that have recovered after several falls, and may not be used yet: failover.md, "How the nodes decide".
     pub(crate) waiting: [bool; 2],
     /// The daily backup has failed or lost its box, and the owner has not repaired that.
@@ -90,6 +92,7 @@ impl Model {
             boxes: shape.places().map(|_| first.clone()).collect(),
             majority: shape.places().collect(),
             alone: None,
+            has_forgotten_vote: false,
             waiting: [false; 2],
             lacks_backup: false,
             number: 0,
@@ -323,7 +326,7 @@ impl Model {
             _ if members == 1 => vec![running().collect()],
             _ if 2 * connected.len() > members => vec![connected],
             _ if self.shape != Shape::Pair => vec![],
-            Some(it) if self.has_folder(it) || self.majority.contains(&it) => {
+            Some(it) if self.can_use_vote(it) => {
                 vec![running().filter(|&other| other == it).collect()]
             }
             Some(_) => vec![],
@@ -338,8 +341,14 @@ impl Model {
         groups
     }
 
+    /// The holder of the vote file needs the folder only after a start.
+    fn can_use_vote(&self, holder: Place) -> bool {
+        self.has_folder(holder) || self.majority.contains(&holder) && !self.has_forgotten_vote
+    }
+
     /// Gives the data to the boxes of the majority, which is one of [`Self::majorities`].
     pub(crate) fn settle(&mut self, majority: Group) {
+        self.has_forgotten_vote = self.alone.is_some_and(|it| !self.can_use_vote(it));
         if self.shape == Shape::Pair && self.members().count() == 2 {
             match majority.len() {
                 1 => self.alone = majority.first().copied(),
