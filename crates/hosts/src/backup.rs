@@ -216,7 +216,7 @@ impl FileName {
         let parsed = Self::new(
             cluster,
             revision.parse().ok()?,
-            Timestamp::from_display(&time)?,
+            Timestamp::from_rfc_3339(&time)?,
         );
         (parsed.to_string() == name).then_some(parsed)
     }

@@ -28,6 +28,8 @@ pub(super) enum Column {
     Expires,
     /// Known, but without a meaning for the import: the cluster assigns its own versions and times.
     Ignored,
+    /// A MAC address. It is not imported.
+    Mac,
     /// It has no name; often a column at the end that is empty.
     Unnamed,
 }
@@ -54,7 +56,9 @@ impl Columns {
         for (place, name) in names.enumerate() {
             let known = known_name(name);
             columns.push(match known {
-                Some((_, column @ (Column::Ignored | Column::Unnamed))) => Some(column),
+                Some((_, column @ (Column::Ignored | Column::Mac | Column::Unnamed))) => {
+                    Some(column)
+                }
                 _ => None,
             });
             let Some((precision, column)) = known else {
@@ -137,6 +141,7 @@ impl Present {
                 | Column::Address
                 | Column::Hostname
                 | Column::Ignored
+                | Column::Mac
                 | Column::Unnamed => 0,
             };
         }
@@ -274,12 +279,12 @@ const NAMES: &[(&str, Column)] = &[
     ("unicode", Column::Ignored),
     ("createdat", Column::Ignored),
     ("updatedat", Column::Ignored),
-    ("mac", Column::Ignored),
-    ("macaddress", Column::Ignored),
-    ("macadresse", Column::Ignored),
-    ("adressemac", Column::Ignored),
-    ("direcciónmac", Column::Ignored),
-    ("direccionmac", Column::Ignored),
+    ("mac", Column::Mac),
+    ("macaddress", Column::Mac),
+    ("macadresse", Column::Mac),
+    ("adressemac", Column::Mac),
+    ("direcciónmac", Column::Mac),
+    ("direccionmac", Column::Mac),
 ];
 
 #[cfg(test)]

@@ -45,6 +45,7 @@ pub(super) struct FieldTexts<'a> {
     pub(super) policy: PolicyFields<'a>,
     pub(super) ttl: &'a str,
     pub(super) expires: &'a str,
+    pub(super) has_mac: bool,
 }
 
 impl FieldTexts<'_> {
@@ -66,8 +67,9 @@ impl FieldTexts<'_> {
             policy,
             ttl,
             expires,
+            has_mac,
         } = self;
-        let mut warnings = Vec::new();
+        let mut warnings = Vec::from_iter(has_mac.then_some(WarningKind::Reservations));
         let address = parse_address(required(ADDRESS, address)?).map_err(in_field(ADDRESS))?;
         // With aliases or the id of a host, the name was deleted by mistake.
         if NO_NAME.contains(&trim(hostname))
@@ -102,7 +104,10 @@ impl FieldTexts<'_> {
         });
         // Other programs have these columns, too. The end of one of their leases must not delete a host.
         let (ttl, expires) = (trim(ttl), trim(expires));
-        let (own_ttl, own_end) = (ttl.parse().ok(), id.and(Timestamp::from_display(expires)));
+        let (own_ttl, own_end) = (ttl.parse().ok(), id.and(Timestamp::from_rfc_3339(expires)));
+        if id.is_some() && !expires.is_empty() && own_end.is_none() {
+            return Err(in_field(EXPIRES)(ParseFault::NotATime(shorten(expires))));
+        }
         skipped.extend((!ttl.is_empty() && own_ttl.is_none()).then_some(TTL));
         skipped.extend((!expires.is_empty() && own_end.is_none()).then_some(EXPIRES));
         let host = HostFields {

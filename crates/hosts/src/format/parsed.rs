@@ -148,6 +148,9 @@ pub enum WarningKind {
     /// Columns or keys with unknown names, or with the same meaning as another one.
     #[error("these fields are not imported: {0}")]
     SkippedFields(String),
+    /// MAC addresses, or reservations of a DHCP server. One warning is for all of them.
+    #[error("MAC addresses are not imported: keep the reservations in the DHCP server")]
+    Reservations,
     /// A column without a name has content.
     #[error("a column without a name is not imported: name it in the first record")]
     UnnamedColumn,
@@ -237,6 +240,7 @@ pub(super) struct Collector {
     skipped_at: Option<Place>,
     /// The columns of the file; `None` in a hosts file.
     present: Option<Present>,
+    has_reservations: bool,
 }
 
 impl Collector {
@@ -377,6 +381,10 @@ impl Collector {
     }
 
     pub(super) fn warn(&mut self, place: Place, kind: WarningKind) {
+        if kind == WarningKind::Reservations && std::mem::replace(&mut self.has_reservations, true)
+        {
+            return;
+        }
         self.parsed.warnings_total += 1;
         if self.parsed.warnings.len() < LISTED_MAX {
             self.parsed.warnings.push(Warning { place, kind });
@@ -439,6 +447,7 @@ impl Collector {
             skipped: _,
             skipped_at: _,
             present,
+            has_reservations: _,
         } = self;
         if rejected || (invalid == Invalid::Reject && errors.total > 0) {
             return Err(errors);

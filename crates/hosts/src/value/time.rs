@@ -28,12 +28,36 @@ impl Timestamp {
         Self(self.0.saturating_add(millis))
     }
 
-    /// The time that is displayed as this text.
-    pub(crate) fn from_display(text: &str) -> Option<Self> {
-        let millis: u64 = text.get(20..23)?.parse().ok()?;
-        let time = Self(unix_seconds(text)? * SECOND + millis);
+    /// Parses a time of RFC 3339 in the years 1970 to 9999, and drops what is less than a millisecond.
+    pub(crate) fn from_rfc_3339(text: &str) -> Option<Self> {
+        let text = text.to_ascii_uppercase().replacen(' ', "T", 1);
+        let (local, rest) = text.split_at_checked(19)?;
+        let (minute, second) = (local.get(..17)?, local.get(17..)?);
+        let begin = Self(unix_seconds(&format!("{minute}00"))? * SECOND);
         // The comparison rejects other separators, and days that the month does not have.
-        (time.to_string() == text).then_some(time)
+        let is_date = begin.to_string().starts_with(minute);
+        let zone_at = rest.find(['Z', '+', '-']).filter(|_| is_date)?;
+        let (fraction, zone) = rest.split_at_checked(zone_at)?;
+        let number = |text: &str, max: u64| {
+            let number = text.parse().ok().filter(|number| *number <= max);
+            number.filter(|_| !text.starts_with('+'))
+        };
+        let millis = match fraction.strip_prefix('.') {
+            Some(digits) if !digits.is_empty() && digits.bytes().all(|b| b.is_ascii_digit()) => {
+                number(&format!("{digits:0<3.3}"), 999)?
+            }
+            _ => fraction.is_empty().then_some(0)?,
+        };
+        let local = begin.0 + number(second, 60)? * SECOND + millis;
+        let offset =
+            || Some(number(zone.get(1..3)?, 23)? * HOUR + number(zone.get(4..)?, 59)? * MINUTE);
+        let utc = match zone.as_bytes() {
+            b"Z" => local,
+            [b'+', _, _, b':', _, _] => local.checked_sub(offset()?)?,
+            [b'-', _, _, b':', _, _] => local + offset()?,
+            _ => return None,
+        };
+        (civil_date(utc / DAY).0 <= 9999).then_some(Self(utc))
     }
 }
 
@@ -107,26 +131,35 @@ mod tests {
             (253_402_300_799_999, "9999-12-31T23:59:59.999Z"),
         ] {
             assert_eq!(Timestamp::from_millis(millis).to_string(), text);
-            assert_eq!(Timestamp::from_display(text), Some(Timestamp(millis)));
+            assert_eq!(Timestamp::from_rfc_3339(text), Some(Timestamp(millis)));
         }
     }
 
     #[test]
-    fn only_the_displayed_form_of_a_timestamp_is_parsed() {
+    fn every_form_of_rfc_3339_is_parsed_and_no_other() {
+        for (text, millis) in [
+            ("2026-11-20t18:00:00z", 0),
+            ("2026-11-20 20:30:00.5+02:30", 500),
+            ("2026-11-19T23:00:00.123999-19:00", 123),
+            ("2026-11-20T17:59:60-00:00", 0),
+        ] {
+            let expected = Timestamp(1_795_197_600_000 + millis);
+            assert_eq!(Timestamp::from_rfc_3339(text), Some(expected), "{text}");
+        }
         for text in [
             "",
             "1969-12-31T23:59:59.999Z",
             "2026-02-29T18:00:00.000Z",
-            "2026-11-20T18:00:60.000Z",
-            "2026-11-20 18:00:00.000Z",
+            "2026-11-20T18:00:61.000Z",
+            "2026-11-20T18:00:00+24:00",
             "2026-11-20T18:00:00.+00Z",
             "2026-11-20T18:00:00.000",
-            "2026-11-20T18:00:00.0000Z",
+            "2026-11-20T18:00:00.Z",
             "2026-11-20T18:00:00.00ü",
-            "2026-11-20T18:00:00Z",
+            "9999-12-31T23:00:00-01:00",
             "10000-01-01T00:00:00.000Z",
         ] {
-            assert_eq!(Timestamp::from_display(text), None, "{text}");
+            assert_eq!(Timestamp::from_rfc_3339(text), None, "{text}");
         }
     }
 

@@ -78,3 +78,17 @@ fn a_name_that_is_missing_by_mistake_is_an_error() {
         assert_eq!(reason(FileFormat::Json, text), "MISSING");
     }
 }
+
+#[test]
+fn the_end_of_an_exported_host_must_be_a_time() {
+    let file =
+        |end| format!("id,ip,name,expires_at\n01ARZ3NDEKTSV4RRFFQ69G5FAV,10.0.0.5,a,{end}\n");
+    assert_eq!(
+        read(FileFormat::Csv, &file("2036-01-01T12:00:00+02:00")).1,
+        [""; 0]
+    );
+    assert_eq!(
+        reason(FileFormat::Csv, &file("01.01.2036 12:00")),
+        "INVALID_TIME"
+    );
+}

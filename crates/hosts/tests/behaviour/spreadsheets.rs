@@ -159,7 +159,7 @@ fn common_column_names_are_accepted() {
     ] {
         let text = format!("{header}\n10.0.0.5,nas.lan,files.lan,home,attic,x,00:11:22:33:44:55\n");
         assert_eq!(csv(&text), std::slice::from_ref(&expected), "{header}");
-        assert_eq!(warnings(FileFormat::Csv, &text), [], "{header}");
+        assert_eq!(warnings(FileFormat::Csv, &text).len(), 1, "{header}");
     }
 }
 

@@ -120,6 +120,9 @@ pub enum ParseFault {
         /// The text, shortened.
         input: String,
     },
+    /// A field for a time has another text, which is shortened.
+    #[error("`{0}` is not a time of RFC 3339 from 1970 on, such as 2036-01-31T18:00:00Z")]
+    NotATime(String),
     /// A quoted field has no end, or only in a later record.
     #[error(
         "a quoted text in the record that begins here has no end: write each quote inside of it twice, and one after it"
@@ -157,6 +160,7 @@ impl ParseFault {
             Self::Header { .. } => "INVALID_HEADER",
             Self::TooManyFields | Self::Fields { .. } | Self::Incomplete { .. } => "FIELDS",
             Self::NotABool { .. } => "NOT_A_BOOL",
+            Self::NotATime(_) => "INVALID_TIME",
             Self::OpenQuote => "OPEN_QUOTE",
             Self::TooManyRows => "TOO_MANY_ROWS",
         }
