@@ -143,11 +143,12 @@ impl TryFrom<&v1::ImportHostsRequest> for ImportOptions {
             None | Some("" | "skip") => ConflictMode::Skip,
             Some("replace") => ConflictMode::Replace,
             Some("strict") => ConflictMode::Strict,
+            Some("move") => ConflictMode::Move,
             Some("exact") => ConflictMode::Exact,
             Some(_) => {
                 return Err(InvalidMessage::Unknown {
                     field: "conflict_mode",
-                    known: "skip, replace, strict, exact",
+                    known: "skip, replace, strict, move, exact",
                 });
             }
         };
@@ -189,6 +190,7 @@ pub const fn conflict_mode_name(mode: ConflictMode) -> &'static str {
         ConflictMode::Skip => "skip",
         ConflictMode::Replace | ConflictMode::ReplaceLine => "replace",
         ConflictMode::Strict => "strict",
+        ConflictMode::Move => "move",
         ConflictMode::Exact | ConflictMode::ExactLine => "exact",
     }
 }
@@ -328,6 +330,7 @@ mod tests {
             ConflictMode::Skip,
             ConflictMode::Replace,
             ConflictMode::Strict,
+            ConflictMode::Move,
             ConflictMode::Exact,
         ] {
             let chunk = first_chunk(Some("json"), Some(conflict_mode_name(mode)), None);
@@ -382,7 +385,7 @@ mod tests {
         );
         assert_eq!(
             refused(first_chunk(None, Some("merge"), None)),
-            "conflict_mode is none of skip, replace, strict, exact"
+            "conflict_mode is none of skip, replace, strict, move, exact"
         );
     }
 

@@ -67,6 +67,7 @@ pub(crate) fn mode(input: &mut Unstructured<'_>) -> Result<ConflictMode> {
         ConflictMode::Strict,
         ConflictMode::Exact,
         ConflictMode::ExactLine,
+        ConflictMode::Move,
     ];
     input.choose(&modes).copied()
 }

@@ -101,7 +101,7 @@ async fn an_import_with_invalid_options_is_refused() {
         let call = with(&|chunk| chunk.conflict_mode = Some(mode.into()));
         rows.push((
             call,
-            invalid("conflict_mode is none of skip, replace, strict, exact"),
+            invalid("conflict_mode is none of skip, replace, strict, move, exact"),
         ));
     }
     for format in ["yaml", "Hosts", "json ", "text/csv"] {

@@ -215,7 +215,7 @@ pub(crate) struct Import {
     /// Format of the file, or its program [default: by its content, else by its suffix, else hosts]
     #[arg(long, value_parser = import_formats(), value_name = "FORMAT")]
     pub(crate) from: Option<ImportFormat>,
-    /// What to do if a host with the same address and name exists
+    /// What to do if a host with the same address and name exists; move also changes addresses
     #[arg(long, value_enum, default_value_t)]
     pub(crate) conflict: Conflict,
     /// Make the hosts equal to the file: also delete all hosts that it does not contain
@@ -510,6 +510,8 @@ pub(crate) enum Conflict {
     Replace,
     /// Reject the whole file
     Strict,
+    /// As skip, and a host whose name has a new address in the file gets that address
+    Move,
 }
 
 impl From<Conflict> for ConflictMode {
@@ -518,6 +520,7 @@ impl From<Conflict> for ConflictMode {
             Conflict::Skip => Self::Skip,
             Conflict::Replace => Self::Replace,
             Conflict::Strict => Self::Strict,
+            Conflict::Move => Self::Move,
         }
     }
 }

@@ -194,12 +194,19 @@ pub enum ConflictMode {
     /// As `ReplaceLine`, and delete all other enabled hosts, except those of names with a policy: a hosts file has no
     /// disabled hosts, and only the selected ones of such names.
     ExactLine,
+    /// As `Skip`, and a host gets the address of a row with its hostname, if the file lacks its present one.
+    Move,
 }
 
 impl ConflictMode {
     /// Whether hosts that are not in the file are deleted.
     pub const fn is_exact(self) -> bool {
         matches!(self, Self::Exact | Self::ExactLine)
+    }
+
+    /// Whether a row is skipped if a host has its address and name.
+    pub const fn skips(self) -> bool {
+        matches!(self, Self::Skip | Self::Move)
     }
 }
 
@@ -440,6 +447,7 @@ impl Command {
                     ConflictMode::Replace | ConflictMode::ReplaceLine => 2,
                     ConflictMode::Strict => 3,
                     ConflictMode::Exact | ConflictMode::ExactLine => 4,
+                    ConflictMode::Move => 5,
                 });
                 canon.list(rows, |canon, row| canon.fields(&row.host));
                 match rows.iter().any(ImportRow::has_policy) {

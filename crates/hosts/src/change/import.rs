@@ -6,6 +6,7 @@
 pub(crate) mod absent;
 mod conflicts;
 mod known_ids;
+mod moves;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -33,6 +34,7 @@ use known_ids::KnownIds;
 /// row is skipped in every mode.
 /// - `Skip` skips conflicting rows: the first one wins. Those with information that no host has afterwards are
 ///   reported.
+/// - `Move` does the same, after it has given hosts their new addresses: see [`moves`].
 /// - `Strict` rejects the import and lists them.
 /// - `Replace` gives the host with the same names all fields of the row, `ReplaceLine` only those that a line of a
 ///   hosts file has. Of rows with the same address and hostname the last wins; information that only an earlier one had
@@ -65,6 +67,10 @@ pub(crate) fn import(
     let mut conflicts = Conflicts::default();
     let fields = absent::completed(hosts, rows);
     let mut known = KnownIds::find(hosts, rows, &fields, &mut conflicts);
+    let moves = match mode {
+        ConflictMode::Move => moves::find(hosts, &fields, &known),
+        _ => Vec::new(),
+    };
     let mut import = Import {
         hosts,
         mode,
@@ -77,7 +83,7 @@ pub(crate) fn import(
         skipped: Vec::new(),
         conflicts,
     };
-    if mode == ConflictMode::Skip {
+    if mode.skips() {
         for (index, host) in known.remove_conflicting(hosts, &fields) {
             import.skip_update(index, host);
         }
@@ -86,6 +92,12 @@ pub(crate) fn import(
     for (&index, &host) in &known.updates {
         if let Some(row) = fields.get(index) {
             import.update(index, row, host);
+        }
+    }
+    for (index, host, moved) in &moves {
+        let is_free = |row| import.owners(row).is_empty();
+        if is_free(moved) && fields.get(*index).is_some_and(is_free) {
+            import.update(*index, moved, host);
         }
     }
     for (index, row) in fields.iter().enumerate() {
@@ -193,7 +205,7 @@ impl<'a> Import<'a> {
             return;
         }
         match self.mode {
-            ConflictMode::Skip => return self.skipped.push((index, owner)),
+            ConflictMode::Skip | ConflictMode::Move => return self.skipped.push((index, owner)),
             ConflictMode::Replace
             | ConflictMode::ReplaceLine
             | ConflictMode::Exact

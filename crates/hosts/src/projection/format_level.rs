@@ -49,6 +49,9 @@ impl FormatLevel {
     /// The first format in which a hold outlives its hosts, and the lists of sites without a node do not count.
     pub const LASTING_HOLDS: u32 = 14;
 
+    /// The first format with imports that move hosts.
+    pub const MOVES: u32 = 14;
+
     /// The level after a change at `now` has raised it to `format`. It never decreases.
     pub(crate) fn raised(before: Option<Self>, format: u32, now: Timestamp) -> Self {
         let Self { format: old, since } = before.unwrap_or(Self { format, since: now });

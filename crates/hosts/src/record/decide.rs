@@ -87,7 +87,7 @@ pub(crate) fn import(
     for row in rows {
         row.record().ok_or(RecordRejection::HostField)?;
         let kept = distinct.entry((&row.hostname, &row.data)).or_insert(row);
-        if mode != ConflictMode::Skip {
+        if !mode.skips() {
             *kept = row;
         }
     }
@@ -104,7 +104,7 @@ pub(crate) fn import(
         listed.insert(id);
         edit.expected.push(Expected { id, version });
         let events = match mode {
-            ConflictMode::Skip => Vec::new(),
+            ConflictMode::Skip | ConflictMode::Move => Vec::new(),
             ConflictMode::Strict => return Err(super::plan::duplicate(old, id).into()),
             ConflictMode::Replace | ConflictMode::Exact => update_events(old, row),
             // A line of another program has no tags, and its comment is no field.

@@ -1,6 +1,6 @@
 //! Imports in all conflict modes.
 
-use hosts::ConflictMode::{Replace, ReplaceLine, Skip, Strict};
+use hosts::ConflictMode::{Move, Replace, ReplaceLine, Skip, Strict};
 use hosts::format::render::render;
 use hosts::{
     Command, Decision, Holder, HostFields, ImportCounts, LeftOut, Outcome, Rejection,
@@ -333,4 +333,53 @@ fn a_conflicting_late_import_is_rejected_as_a_whole() {
     world.add("10.0.0.3 b.lan");
     assert_eq!(reason(world.apply(&late)), "DUPLICATE");
     assert_eq!(world.lines(), ["10.0.0.3 b.lan"]);
+}
+
+#[test]
+fn a_move_changes_only_the_address_of_the_host() {
+    let mut world = World::new();
+    let id = world.add("10.0.0.1 a.lan b.lan # attic").id;
+    world.add("10.0.0.2 c.lan");
+    world.add("fd00::1 a.lan");
+    let lines = ["10.0.0.2 a.lan", "10.0.0.1 c.lan # new", "10.0.0.3 d.lan"];
+    assert_eq!(world.import(&lines, Move), Ok(lost(1, 2, 0, &[2])));
+    let after = [
+        "10.0.0.1 c.lan",
+        "10.0.0.2 a.lan b.lan # attic",
+        "10.0.0.3 d.lan",
+        "fd00::1 a.lan",
+    ];
+    assert_eq!(world.lines(), after);
+    assert_eq!(world.hosts.host(id).unwrap().data.to_string(), "10.0.0.2");
+    assert_eq!(world.import(&lines, Move), Ok(lost(0, 0, 3, &[2])));
+}
+
+#[test]
+fn a_host_does_not_move_if_the_file_may_mean_another_one() {
+    for (existing, lines) in [
+        (
+            &["10.0.0.1 a.lan", "10.0.0.2 a.lan"][..],
+            &["10.0.0.9 a.lan"][..],
+        ),
+        (
+            &["10.0.0.1 a.lan b.lan"],
+            &["10.0.0.9 a.lan", "10.0.0.1 b.lan"],
+        ),
+        (&["10.0.0.1 a.lan b.lan"], &["10.0.0.9 b.lan"]),
+        (
+            &["10.0.0.1 a.lan b.lan", "10.0.0.9 b.lan"],
+            &["10.0.0.9 a.lan"],
+        ),
+        (&["!10.0.0.1 a.lan"], &["10.0.0.9 a.lan"]),
+        (&["10.0.0.1 a.lan"], &["!10.0.0.9 a.lan"]),
+    ] {
+        let mut world = World::new();
+        world.import(existing, Skip).unwrap();
+        let done = world.import(lines, Move).unwrap();
+        assert_eq!(
+            (done.created, done.updated),
+            (1, 0),
+            "{existing:?} {lines:?}"
+        );
+    }
 }

@@ -29,6 +29,10 @@ pub fn command_format(command: &Command) -> u32 {
         _ if has_new_update(command) => hosts::FormatLevel::UPDATES,
         Command::AddExpiring { .. } | Command::Expire | Command::Undo { .. } => RECORDS,
         Command::Rejoin(_) => SITES,
+        Command::ImportHosts {
+            mode: ConflictMode::Move,
+            ..
+        } => hosts::FormatLevel::MOVES,
         Command::FailoverWithout { .. } => hosts::FormatLevel::LASTING_HOLDS,
         Command::Failover(FailoverCommand::Set(set)) if set.has_options() => CHECK_OPTIONS,
         Command::ImportHosts { rows, .. }
@@ -297,6 +301,7 @@ numbers! {
         4 ReplaceLine,
         5 Exact,
         6 ExactLine,
+        7 Move,
     }
 }
 

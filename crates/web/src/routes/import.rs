@@ -55,7 +55,7 @@ pub(crate) struct ImportOptions {
     wait: Wait,
 }
 
-/// What to do with a host that exists: keep it, replace it, or reject the file.
+/// What to do with a host that exists: keep it, replace it, reject the file, or give it the new address of its name.
 #[derive(Deserialize, ToSchema, Copy, Clone, Default)]
 #[serde(rename_all = "lowercase")]
 enum Conflict {
@@ -63,6 +63,7 @@ enum Conflict {
     Skip,
     Replace,
     Strict,
+    Move,
 }
 
 /// What to do with invalid lines.
@@ -101,6 +102,7 @@ pub(crate) async fn import(
         (_, Conflict::Skip) => ConflictMode::Skip,
         (_, Conflict::Replace) => ConflictMode::Replace,
         (_, Conflict::Strict) => ConflictMode::Strict,
+        (_, Conflict::Move) => ConflictMode::Move,
     };
     let turn = Arc::new(permit(&call.app.imports).await?);
     let mut content = read(&call, &options, mode, body, &turn).await?;

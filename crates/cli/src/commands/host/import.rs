@@ -16,7 +16,7 @@ use client::output::{Format, Output, shell_word, to_stderr};
 use client::signals::Interrupt;
 use client::{Answer, Client, Import, ImportFile, ImportRun, RequestKey, View, required};
 use hosts::limits::IMPORT_ROWS_MAX;
-use hosts::{Absent, ConflictMode, Host, counted};
+use hosts::{Absent, ConflictMode, FormatLevel, Host, SecondAddress, counted};
 use migrate::{Content, Options, Take};
 use reports::difference_lines::SHOWN_MAX;
 use reports::failure::{Failure, FileLines, reasons};
@@ -71,14 +71,15 @@ pub(in crate::commands) async fn run(
     if !existing.is_empty() {
         content = content.beside(&existing, mode).map_err(refused)?;
     }
-    if content.has_check_options {
+    if mode == ConflictMode::Move {
+        client
+            .require_format(FormatLevel::MOVES, "imports that move hosts")
+            .await?;
+    } else if content.has_check_options {
         client.require_check_options().await?;
     } else if content.has_lists {
         client
-            .require_format(
-                hosts::FormatLevel::SITES,
-                "autonomous names and several lists",
-            )
+            .require_format(FormatLevel::SITES, "autonomous names and several lists")
             .await?;
     } else if content.has_lifetimes {
         client.require_records().await?;
@@ -266,6 +267,14 @@ impl FileImport {
             },
         );
         note_lines("warnings", &report.warnings(), output);
+        if !self.mode.is_exact()
+            && self.mode != ConflictMode::Move
+            && (report.warnings.iter()).any(|it| it.reason == SecondAddress::REASON)
+        {
+            output.note(
+                "note: if a device has a new address, `--conflict move` changes its host instead",
+            );
+        }
         if report.changes.is_none() {
             output.note("the node is too old to list the changes");
         }

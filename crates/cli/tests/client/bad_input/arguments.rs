@@ -324,7 +324,7 @@ pub(super) const ARGUMENTS: &[(&str, i32, &str)] = &[
     (
         "host import good.hosts --conflict merge",
         2,
-        "[possible values: skip, replace, strict]",
+        "[possible values: skip, replace, strict, move]",
     ),
     ("host export --output", 2, "a value is required"),
     // Commands without a cluster.

@@ -35,6 +35,7 @@ fn commands_answers_and_rejections_keep_their_bytes() {
         patch,
         expected,
     };
+    assert_eq!(record::command_format(&import(ConflictMode::Move)), 14);
     for (name, command) in [
         ("command_add", Command::AddHost(facts())),
         ("command_update", update(patch, Some(Revision::new(40)))),
@@ -55,6 +56,7 @@ fn commands_answers_and_rejections_keep_their_bytes() {
         ),
         ("command_import_exact", import(ConflictMode::Exact)),
         ("command_import_exact_line", import(ConflictMode::ExactLine)),
+        ("command_import_move", import(ConflictMode::Move)),
         ("command_import_with_ids", import_with_ids()),
         (
             "command_create_snapshot",
