@@ -48,6 +48,10 @@ scenario('pasted lines are corrected and imported, and a backup points to the re
   allow(/status of 400.*import/);
   await field(page, 'File').setInputFiles({ name: 'data.bin', mimeType: 'application/octet-stream', buffer: Buffer.from('binary\0\0\0 data') });
   await sees(page.getByRole('alert'), /^Choose another file, or/);
+  await field(page, 'File').setInputFiles({ name: 'lan.xlsx', mimeType: 'application/zip', buffer: Buffer.from('PK\x03\x04\0xl/workbook.xml') });
+  await sees(page.getByRole('alert'), 'save it as CSV');
+  await field(page, 'File').setInputFiles({ name: 'empty.txt', mimeType: 'text/plain', buffer: Buffer.from('') });
+  await sees(page, 'The file is empty');
   const { path } = await cli('backup', 'create', `${process.env.ROUTER_HOSTS_DEV}/home.backup`);
   await field(page, 'File').setInputFiles(path);
   await sees(page.getByRole('alert'), 'router-hosts cluster init --restore FILE');
@@ -63,4 +67,14 @@ scenario('pasted lines are corrected and imported, and a backup points to the re
   await button(page, 'Import 1, skip 1').click();
   await sees(page, 'Pasted text imported');
   assert.equal((await hostsNamed('pasted.import.lan'))[0].ip_address, '10.5.2.1');
+
+  await link(page, 'Import').click();
+  await field(page, 'Or paste lines').fill('pasted.import.lan 10.5.2.2');
+  await button(page, 'Preview').click();
+  await sees(page, 'A name would get a second address');
+  await button(page, 'Move').click();
+  await sees(row(page, 'pasted.import.lan'), 'Changed');
+  await button(page, 'Import 1').click();
+  await field(page, 'Search names').waitFor();
+  assert.deepEqual((await hostsNamed('pasted.import.lan')).map((it) => [it.ip_address, ...it.aliases]), [['10.5.2.2', 'glued.lan']]);
 });

@@ -1,7 +1,5 @@
 //! DNS rewrites and filter rules of `AdGuard` Home: its configuration `AdGuardHome.yaml`, and the answer of its API to
 //! `/control/rewrite/list`, which is JSON and therefore also YAML.
-//!
-//! The file is read as a stream of events. References are rejected, so that no small file becomes a large one.
 
 mod rules;
 
@@ -10,12 +8,12 @@ use std::net::IpAddr;
 
 use hosts::format::ParseFault;
 use hosts::limits::IMPORT_ROWS_MAX;
-use saphyr_parser::{Event, Parser, ScanError};
+use saphyr_parser::Event;
 
-use crate::limits::{CONFIG_BYTES_MAX, YAML_DEPTH_MAX};
+use crate::limits::CONFIG_BYTES_MAX;
 use crate::records::{Records, WhyLeftOut};
-use crate::text::check_config_size;
 use crate::unreadable;
+use crate::yaml::{self, LIST, Level, is_at, is_indented_by_tab};
 
 /// Whether a text is a configuration of `AdGuard` Home, valid or not, or has a list of its rewrites.
 pub(crate) fn recognises(text: &str) -> bool {
@@ -54,11 +52,14 @@ fn has_rewrites(text: &str) -> bool {
     let mut reader = Reader::default();
     let begin = text.floor_char_boundary(CONFIG_BYTES_MAX);
     let begin = text.get(..begin).unwrap_or_default();
-    let mut events = Parser::new_from_str(part_with_rewrites(begin)).map_while(Result::ok);
-    let has_rewrites = events
-        .any(|(event, _)| reader.read(event, 1).is_err() || reader.has_rewrites)
-        && reader.has_rewrites;
-    has_rewrites || has_rewrites_and_tabs(begin)
+    // `records` reports the errors. The first rewrite ends the search.
+    let _stopped = yaml::walk(part_with_rewrites(begin), |levels, event, line| {
+        reader.read(levels, event, line)?;
+        (!reader.has_rewrites)
+            .then_some(())
+            .ok_or_else(|| unreadable(line, ""))
+    });
+    reader.has_rewrites || has_rewrites_and_tabs(begin)
 }
 
 /// The text from the top-level key on that has the first rewrites. The lists of filters and rules before it may be long,
@@ -84,48 +85,14 @@ fn has_rewrites_and_tabs(text: &str) -> bool {
     text.lines().any(is_indented_by_tab) && ["rewrites:", "domain:", "answer:"].iter().all(has_key)
 }
 
-fn is_indented_by_tab(line: &str) -> bool {
-    line.trim_start_matches(' ').starts_with('\t') && !line.trim().is_empty()
-}
-
 pub(crate) fn records(text: &str) -> Result<Records, (u32, ParseFault)> {
-    check_config_size(text.len())?;
     let mut reader = Reader::default();
-    for event in Parser::new_from_str(text) {
-        let (event, span) = event.map_err(|error| invalid(text, &error))?;
-        reader.read(event, line(span.start.line()))?;
-    }
+    yaml::walk(text, |levels, event, line| reader.read(levels, event, line))?;
     Ok(reader.finish())
-}
-
-/// Rejects a text that is not valid YAML. A tab in the indentation is a common cause, which the parser's message does
-/// not always name.
-fn invalid(text: &str, error: &ScanError) -> (u32, ParseFault) {
-    let at = error.marker().line();
-    // A value may end with the line before the tab.
-    let mut near = (1..).zip(text.lines()).skip(at.saturating_sub(1)).take(2);
-    // In brackets, tabs are permitted.
-    let is_block = !text.trim_start().starts_with(['{', '[']);
-    match near.find(|(_, line)| is_block && is_indented_by_tab(line)) {
-        Some((number, _)) => unreadable(
-            number,
-            "a tab indents this line, and YAML permits only spaces: replace the tabs",
-        ),
-        None => {
-            let why = format!("it is not valid YAML: {}", error.info());
-            unreadable(line(at), &why)
-        }
-    }
-}
-
-fn line(line: usize) -> u32 {
-    u32::try_from(line).unwrap_or(u32::MAX)
 }
 
 #[derive(Default)]
 struct Reader {
-    /// The collections around the current position, the outermost first.
-    levels: Vec<Level>,
     has_rewrites: bool,
     /// Whether all rewrites are switched off.
     are_disabled: bool,
@@ -134,12 +101,6 @@ struct Reader {
     rules: Vec<(u32, String)>,
     /// Records that are neither rewrites nor rules.
     records: Records,
-}
-
-enum Level {
-    /// A mapping, with its current key while the value is read.
-    Mapping(Option<String>),
-    Sequence,
 }
 
 #[derive(Default)]
@@ -159,52 +120,26 @@ const REWRITES: [&[&str]; 4] = [
     &[LIST],
 ];
 
-/// An item of a sequence in a path.
-const LIST: &str = "[]";
-
 impl Reader {
-    fn read(&mut self, event: Event<'_>, line: u32) -> Result<(), (u32, ParseFault)> {
-        if self.levels.len() > YAML_DEPTH_MAX {
-            let why = format!("it is nested more than {YAML_DEPTH_MAX} levels deep");
-            return Err(unreadable(line, &why));
-        }
+    fn read(
+        &mut self,
+        levels: &[Level],
+        event: &Event<'_>,
+        line: u32,
+    ) -> Result<(), (u32, ParseFault)> {
         match event {
-            Event::MappingStart(..) => {
-                if REWRITES.iter().any(|path| is_at(&self.levels, path)) {
-                    self.begin_rewrite(line);
-                }
-                self.levels.push(Level::Mapping(None));
+            Event::MappingStart(..) if REWRITES.iter().any(|path| is_at(levels, path)) => {
+                self.begin_rewrite(line)
             }
             Event::SequenceStart(..) => {
-                self.levels.push(Level::Sequence);
-                let of_program = REWRITES.iter().take(2);
-                self.has_rewrites |= of_program.into_iter().any(|path| is_at(&self.levels, path));
+                self.has_rewrites |= is_at(levels, &["filtering", "rewrites"])
+                    || is_at(levels, &["dns", "rewrites"]);
             }
-            Event::MappingEnd | Event::SequenceEnd => {
-                self.levels.pop();
-                self.end_value("");
-            }
-            Event::Scalar(text, ..) => {
-                self.scalar(&text, line);
-                self.end_value(&text);
-            }
-            Event::Alias(_) => {
-                let why = "references (`*name`) are not supported: write out the value";
-                return Err(unreadable(line, why));
-            }
+            Event::Scalar(text, ..) => self.scalar(levels, text, line),
+            Event::Alias(_) => return Err(unreadable(line, yaml::NO_REFERENCES)),
             _ => {}
         }
         Ok(())
-    }
-
-    /// In a mapping, keys and values alternate.
-    fn end_value(&mut self, text: &str) {
-        if let Some(Level::Mapping(key)) = self.levels.last_mut() {
-            *key = match key {
-                None => Some(text.to_owned()),
-                Some(_) => None,
-            };
-        }
     }
 
     fn begin_rewrite(&mut self, line: u32) {
@@ -218,26 +153,26 @@ impl Reader {
         });
     }
 
-    fn scalar(&mut self, text: &str, line: u32) {
-        if is_at(&self.levels, &["filtering", "rewrites_enabled"]) {
+    fn scalar(&mut self, levels: &[Level], text: &str, line: u32) {
+        if is_at(levels, &["filtering", "rewrites_enabled"]) {
             self.are_disabled = is_false(text);
-        } else if is_at(&self.levels, &["user_rules", LIST]) {
+        } else if is_at(levels, &["user_rules", LIST]) {
             if rules::is_record(text.trim()) {
                 self.rules.push((line, text.trim().to_owned()));
             }
-        } else if is_at(&self.levels, &["dns", "upstream_dns", LIST]) {
+        } else if is_at(levels, &["dns", "upstream_dns", LIST]) {
             if text.trim_start().starts_with("[/") {
                 self.records.leave_out(line, text, WhyLeftOut::Forwarder);
             }
-        } else if is_at(&self.levels, &["dns", "upstream_dns_file"]) && !text.is_empty()
-            || is_at(&self.levels, &["filters", LIST, "url"]) && text.starts_with('/')
+        } else if is_at(levels, &["dns", "upstream_dns_file"]) && !text.is_empty()
+            || is_at(levels, &["filters", LIST, "url"]) && text.starts_with('/')
         {
             self.records.leave_out(line, text, WhyLeftOut::OtherFile);
-        } else if is_at(&self.levels, &["dhcp", "enabled"]) && text.eq_ignore_ascii_case("true") {
+        } else if is_at(levels, &["dhcp", "enabled"]) && text.eq_ignore_ascii_case("true") {
             let record = "dhcp.enabled: true, for data/leases.json";
             self.records.leave_out(line, record, WhyLeftOut::OtherFile);
         }
-        let Some((Level::Mapping(Some(key)), list)) = self.levels.split_last() else {
+        let Some((Level::Mapping(Some(key)), list)) = levels.split_last() else {
             return;
         };
         if !REWRITES.iter().any(|path| is_at(list, path)) {
@@ -317,12 +252,4 @@ impl Rewrite {
 /// Whether a text is `false`, which YAML also accepts as `False` and `FALSE`.
 fn is_false(text: &str) -> bool {
     text.eq_ignore_ascii_case("false")
-}
-
-fn is_at(levels: &[Level], path: &[&str]) -> bool {
-    let is_name = |(level, name): (&Level, &&str)| match level {
-        Level::Mapping(key) => key.as_deref() == Some(*name),
-        Level::Sequence => *name == LIST,
-    };
-    levels.len() == path.len() && levels.iter().zip(path).all(is_name)
 }

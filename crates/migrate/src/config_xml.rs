@@ -243,6 +243,8 @@ impl Reader<'_> {
             }
         }
         if let Some(leased) = self.lease_domains.name(node) {
+            let line = self.line(node);
+            self.records.reservation.get_or_insert(line);
             let is_first = text(node, "domain").is_empty();
             names.insert(if is_first { 0 } else { names.len() }, leased);
         }

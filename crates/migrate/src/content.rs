@@ -4,6 +4,7 @@
 //! to the lines of the original. If its aliases belong to existing hosts, which are otherwise skipped, it becomes JSON: only
 //! a record with an id changes such a host.
 
+mod fence;
 mod format;
 mod json;
 mod notes;
@@ -13,7 +14,8 @@ use std::path::Path;
 
 use hosts::error_chain::chain;
 use hosts::format::{
-    FileFormat, Invalid, ParseError, ParseErrors, ParseFault, Parsed, Place, Row, parse_within,
+    FileFormat, Invalid, ParseError, ParseErrors, ParseFault, Parsed, Place, Row, WarningKind,
+    parse_within,
 };
 use hosts::limits::{LISTED_MAX, TEXT_BYTES_MAX};
 use hosts::memory::ImportRoom;
@@ -61,6 +63,9 @@ pub enum ContentError {
     /// It is a file of another program, and too large to be converted.
     #[error("it is larger than {TEXT_BYTES_MAX} bytes")]
     TooLarge,
+    /// It is in the own format of a spreadsheet program.
+    #[error("it is a spreadsheet: save it as CSV")]
+    Spreadsheet,
     /// It has invalid lines, or cannot be read at all.
     #[error("{why}")]
     Invalid {
@@ -153,6 +158,25 @@ impl Content {
     /// # Errors
     /// Also one for which [`ContentError::is_no_room`] holds.
     pub fn read_within(
+        name: &str,
+        mut file: Vec<u8>,
+        options: Options,
+        room: ImportRoom,
+    ) -> Result<Self, ContentError> {
+        if format::is_spreadsheet(&file) {
+            return Err(ContentError::Spreadsheet);
+        }
+        fence::remove(&mut file);
+        let has_fence = fence::is_in(&file);
+        Self::read_unfenced(name, file, options, room).map_err(|mut error| {
+            if has_fence && let ContentError::Invalid { why, .. } = &mut error {
+                why.push_str("; it has a code fence (```) among other text: keep only the lines inside the fence");
+            }
+            error
+        })
+    }
+
+    fn read_unfenced(
         name: &str,
         file: Vec<u8>,
         options: Options,
@@ -355,7 +379,7 @@ impl Content {
     pub const fn kept_fields(&self, mode: ConflictMode) -> Absent {
         match mode {
             ConflictMode::Exact | ConflictMode::ExactLine => self.absent,
-            ConflictMode::Skip if !self.has_ids => Absent(0),
+            ConflictMode::Skip | ConflictMode::Move if !self.has_ids => Absent(0),
             ConflictMode::Strict => Absent(0),
             _ => Absent(self.absent.0 & !(Absent::TTL | Absent::EXPIRES)),
         }
@@ -363,7 +387,7 @@ impl Content {
 
     /// Whether [`Self::beside`] needs the existing records.
     pub fn needs_records(&self, mode: ConflictMode) -> bool {
-        let replaces = !matches!(mode, ConflictMode::Skip | ConflictMode::Strict);
+        let replaces = !mode.skips() && mode != ConflictMode::Strict;
         let lacks_keys = self.absent_of_records.is_some_and(|absent| absent.0 != 0);
         self.unresolved.is_some() || (replaces && lacks_keys && !self.records.is_empty())
     }
@@ -437,7 +461,7 @@ impl Content {
             _ => Notes::default(),
         };
         let (by_id, by_line) = match mode {
-            ConflictMode::Skip => (migrated.changed.as_slice(), [].as_slice()),
+            _ if mode.skips() => (migrated.changed.as_slice(), [].as_slice()),
             _ => ([].as_slice(), migrated.changed.as_slice()),
         };
         let mut text = String::new();
@@ -459,6 +483,14 @@ impl Content {
         })?;
         let mut content = Self::new(text.into_bytes(), FileFormat::Hosts, &parsed);
         content.warnings = origin.translate(content.warnings);
+        if let Some(line) = migrated.reservation {
+            let message = WarningKind::Reservations.to_string();
+            content
+                .warnings
+                .shown
+                .insert(0, Note::new(Place::line(line), "WARNING", message));
+            content.warnings.total += 1;
+        }
         content.summary.omitted.shown = migrated
             .first_left_out(LISTED_MAX)
             .map(|record| omitted(record, options.take))

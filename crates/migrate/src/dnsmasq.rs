@@ -294,6 +294,7 @@ impl Reader {
             self.leave_out(setting, WhyLeftOut::NoAddress);
         }
         for address in addresses {
+            self.records.reservation.get_or_insert(setting.line);
             let short = name.split('.').next().unwrap_or_default();
             let full = match self.domains.of(address) {
                 Some(domain) => completed(short, Some(domain)),

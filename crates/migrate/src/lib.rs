@@ -9,8 +9,10 @@
 
 mod adguard;
 mod archive;
+mod blocky;
 mod config_xml;
 mod content;
+mod corefile;
 mod dnsmasq;
 mod existing;
 mod journals;
@@ -20,12 +22,15 @@ pub mod limits;
 mod lines;
 mod memory;
 mod mikrotik;
+mod names_first;
 mod openwrt;
 mod pihole;
 mod program;
 mod records;
 mod text;
 mod unbound;
+mod unifi;
+mod yaml;
 mod zone_file;
 
 pub use content::{Content, ContentError, ImportFormat, Note, Notes, Options, Summary, Take};
@@ -105,7 +110,12 @@ fn read_part(
     } else {
         let text = text::decode(file)?;
         let is_toml = program == Program::PiHole && pihole::recognises(&text);
-        if is_toml || program == Program::AdGuardHome {
+        if is_toml
+            || matches!(
+                program,
+                Program::AdGuardHome | Program::Blocky | Program::UniFi
+            )
+        {
             text::check_config_size(file.len())?;
         }
         room = memory::after_text(room, &text)?;

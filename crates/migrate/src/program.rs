@@ -8,7 +8,8 @@ use thiserror::Error;
 
 use crate::records::Records;
 use crate::{
-    adguard, config_xml, dnsmasq, journals, mikrotik, openwrt, pihole, unbound, zone_file,
+    adguard, blocky, config_xml, corefile, dnsmasq, journals, mikrotik, names_first, openwrt,
+    pihole, unbound, unifi, zone_file,
 };
 
 /// A program whose files can be read.
@@ -36,6 +37,14 @@ pub enum Program {
     Kea,
     /// The lease file of ISC dhcpd, `dhcpd.leases`.
     Dhcpd,
+    /// `config.yml`.
+    Blocky,
+    /// A Corefile.
+    CoreDns,
+    /// The list of static DNS records that the API returns.
+    UniFi,
+    /// No program: lines with names before an address.
+    NamesFirst,
 }
 
 /// The name of a program is unknown.
@@ -51,7 +60,10 @@ struct Format {
 
 impl Program {
     /// All programs. A file belongs to the first one that recognises it.
-    pub const ALL: [Self; 11] = [
+    pub const ALL: [Self; 15] = [
+        Self::Blocky,
+        Self::CoreDns,
+        Self::UniFi,
         Self::MikroTik,
         Self::OpenWrt,
         Self::Unbound,
@@ -63,6 +75,7 @@ impl Program {
         Self::Zone,
         Self::Kea,
         Self::Dhcpd,
+        Self::NamesFirst,
     ];
 
     #[rustfmt::skip]
@@ -79,6 +92,10 @@ impl Program {
             Self::Zone => Format { name: "zone", recognises: zone_file::recognises, records: zone_file::records },
             Self::Kea => Format { name: "kea", recognises: journals::is_kea, records: journals::kea },
             Self::Dhcpd => Format { name: "dhcpd", recognises: ::leases::is_isc, records: journals::isc },
+            Self::Blocky => Format { name: "blocky", recognises: blocky::recognises, records: blocky::records },
+            Self::CoreDns => Format { name: "coredns", recognises: corefile::recognises, records: corefile::records },
+            Self::UniFi => Format { name: "unifi", recognises: unifi::recognises, records: unifi::records },
+            Self::NamesFirst => Format { name: "names-first", recognises: names_first::recognises, records: |text| Ok(names_first::records(text)) },
         }
     }
 
@@ -91,7 +108,7 @@ impl Program {
     pub(crate) const fn has_long_lines(self) -> bool {
         matches!(
             self,
-            Self::PiHole | Self::AdGuardHome | Self::OpnSense | Self::PfSense
+            Self::PiHole | Self::AdGuardHome | Self::OpnSense | Self::PfSense | Self::UniFi
         )
     }
 

@@ -32,6 +32,8 @@ pub struct Migrated {
     pub left_out: Vec<LeftOut>,
     /// The number of all such records.
     pub left_out_total: usize,
+    /// The first line that reserves an address in a DHCP server.
+    pub(crate) reservation: Option<u32>,
     pub(crate) has_aliases: bool,
     /// Whether it has reverse names that none of its hosts has.
     pub(crate) has_reverse_records: bool,
@@ -109,6 +111,8 @@ pub(crate) struct Records {
     pub(crate) domain: Option<String>,
     /// The memory that is left for the names that aliases add; `None`: unlimited.
     pub(crate) room: Option<ImportRoom>,
+    /// As in [`Migrated`].
+    pub(crate) reservation: Option<u32>,
     kinds: Kinds,
     /// The number of invalid records among those left out.
     invalid: usize,
@@ -386,6 +390,7 @@ impl Records {
             changed,
             left_out: self.left_out,
             left_out_total: self.left_out_total,
+            reservation: self.reservation,
             has_aliases,
             has_reverse_records,
             candidates,

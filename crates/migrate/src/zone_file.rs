@@ -44,7 +44,11 @@ pub(crate) fn begins_with_record(text: &str) -> bool {
 }
 
 pub(crate) fn records(text: &str) -> Result<Records, (u32, ParseFault)> {
-    let mut records = Records::default();
+    add_to(Records::default(), text)
+}
+
+/// Adds a zone to the records of another file.
+pub(crate) fn add_to(mut records: Records, text: &str) -> Result<Records, (u32, ParseFault)> {
     let is_reverse = before_origin(text).take(ENTRIES).any(|it| it.is_reverse());
     let mut origin = zone_name(text, is_reverse);
     let no_origin = if is_reverse {

@@ -38,6 +38,9 @@ pub mod urls;
 pub mod vrrp;
 pub mod wire_messages;
 
+use files::migrate::read_as;
+use migrate::Program;
+
 /// A fuzz target.
 #[derive(Copy, Clone, Debug)]
 pub struct Target {
@@ -51,12 +54,14 @@ pub struct Target {
 pub const TARGETS: &[Target] = &[
     target("backup", backup::run),
     target("block", files::block::run),
+    target("blocky", |it| read_as(Program::Blocky, it)),
     target("body", body::run),
     target("certificate", certificate::run),
     target("checks", checks::run),
     target("client_config", files::client_config::run),
     target("command_line", command_line::run),
     target("containers", files::containers::run),
+    target("corefile", |it| read_as(Program::CoreDns, it)),
     target("csv", files::csv::run),
     target("decide_apply", decide_apply::run),
     target("dns_answer", dns_answer::run),
@@ -72,6 +77,7 @@ pub const TARGETS: &[Target] = &[
     target("log_segments", log_segments::run),
     target("migrate", files::migrate::run),
     target("names", names::run),
+    target("names_first", |it| read_as(Program::NamesFirst, it)),
     target("node_config", files::node_config::run),
     target("own_files", files::own_files::run),
     target("peer_messages", peer_messages::run),
@@ -84,6 +90,7 @@ pub const TARGETS: &[Target] = &[
     target("snapshot", snapshot::run),
     target("status_line", status_line::run),
     target("tokens", files::tokens::run),
+    target("unifi", |it| read_as(Program::UniFi, it)),
     target("urls", urls::run),
     target("vip_file", files::vip_file::run),
     target("vrrp", vrrp::run),

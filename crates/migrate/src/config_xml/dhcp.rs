@@ -91,6 +91,8 @@ impl Reader<'_> {
         if service.has_short_names {
             names.push(name.to_owned());
         }
+        let line = self.line(node);
+        self.records.reservation.get_or_insert(line);
         self.add(node, address, &names);
     }
 }

@@ -49,6 +49,10 @@ impl ImportFormat {
             "zone" => "zone file",
             "kea" => "lease file of Kea",
             "dhcpd" => "lease file of ISC dhcpd",
+            "blocky" => "Blocky configuration",
+            "coredns" => "Corefile",
+            "unifi" => "static DNS list of UniFi",
+            "names-first" => "list of names before addresses",
             other => other,
         }
     }
@@ -78,6 +82,16 @@ pub(super) fn detect(file: &[u8], by_suffix: FileFormat, room: ImportRoom) -> Op
     };
     (by_suffix != FileFormat::Hosts && is_hosts_file())
         .then_some(ImportFormat::File(FileFormat::Hosts))
+}
+
+/// Whether a file is XLSX, ODS or XLS: by its container, and the name of a part in that.
+pub(super) fn is_spreadsheet(file: &[u8]) -> bool {
+    let has = |name: &[u8]| file.windows(name.len()).any(|bytes| bytes == name);
+    match file {
+        [b'P', b'K', 3, 4, ..] => has(b"xl/workbook.") || has(b"opendocument.spreadsheet"),
+        [0xd0, 0xcf, 0x11, 0xe0, ..] => has(b"W\0o\0r\0k\0b\0o\0o\0k"),
+        _ => false,
+    }
 }
 
 /// The format of a file that begins like JSON, or with the column names of CSV.

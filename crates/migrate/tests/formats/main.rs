@@ -8,6 +8,7 @@ mod answers;
 mod archives;
 mod config_xml;
 mod dnsmasq;
+mod everyday;
 mod existing;
 mod exports;
 mod firewall_names;

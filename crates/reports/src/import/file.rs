@@ -13,6 +13,13 @@ pub fn not_imported(name: &str, error: &ContentError) -> Failure {
             let message = format!("{name} is larger than {TEXT_BYTES_MAX} bytes");
             Failure::of(reasons::FILE_TOO_LARGE, message)
         }
+        ContentError::Spreadsheet => {
+            let failure = Failure::of(
+                reasons::INVALID_FILE,
+                format!("{name} is not imported: {error}"),
+            );
+            failure.hint("then import the CSV file")
+        }
         ContentError::Invalid {
             why,
             lines,

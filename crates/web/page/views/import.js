@@ -90,7 +90,7 @@ export default function Import() {
       ${!source && error && html`<${Failure} error=${error} />`}
       ${!source && html`
         <div class="card drop ${isOver ? 'over' : ''}">
-          <${Empty} icon="up" title="Drop a file here" text="A hosts file, CSV, JSON or a zone file, or the settings of Pi-hole, AdGuard Home, dnsmasq, OpenWrt, unbound, MikroTik, OPNsense or pfSense.">
+          <${Empty} icon="up" title="Drop a file here" text="A hosts file, CSV, JSON or a zone file, or the settings of Pi-hole, AdGuard Home, Blocky, CoreDNS, dnsmasq, OpenWrt, unbound, MikroTik, UniFi, OPNsense or pfSense.">
             <${Action} class="primary" onClick=${choose}>Choose a file<//>
           <//>
         </div>
@@ -119,6 +119,10 @@ export default function Import() {
         </div>`}
       ${error?.lines && html`<div class="card"><table class="preview">${HEAD}<tbody>${lines('Invalid', error.lines, error.lines.length)}</tbody></table></div>`}
       ${form.error && form.error.status !== 412 && html`<${Failure} error=${form.error} />`}
+      ${['skip', 'replace'].includes(mode) && preview?.warnings.some((it) => it.reason === 'SECOND_ADDRESS') && html`
+        <${Notice} title="A name would get a second address">
+          <p>Skip and Update concern hosts with the same name and address. If a device has a new address, choose Move.</p>
+        <//>`}
       ${invalid > 0 && html`
         <${Notice} role="alert" title="The file has ${count(invalid, 'invalid line')}">
           <p>An exact import deletes a host whose line is invalid. Correct the file first.</p>
@@ -157,7 +161,8 @@ const Totals = ({ numbers }) => html`
 function Preview({ preview, changed }) {
   const { invalid, omitted, left_out, warnings, changes = [] } = preview;
   const shown = ['deleted', 'changed', 'added'].flatMap((kind) => changes.filter((it) => it.change === kind)).slice(0, ROWS_MAX);
-  if (!changed && ![invalid, omitted, left_out, warnings].flat().length) return html`<${Empty} icon="ok" title="Nothing to import" text="The cluster already has every name of this file." />`;
+  const why = preview.processed + preview.records.processed ? 'The cluster already has every name of this file.' : 'The file is empty, or has no names.';
+  if (!changed && ![invalid, omitted, left_out, warnings].flat().length) return html`<${Empty} icon="ok" title="Nothing to import" text=${why} />`;
   return html`
     <table class="preview" aria-label="Preview">${HEAD}<tbody>
       ${lines('Not imported', invalid, preview.invalid_total)}${lines('Not imported', omitted, preview.omitted_total)}
@@ -190,12 +195,12 @@ const further = (number, what) => number > 0 && html`<tr><td /><td class="note" 
 
 const COUNTS = /** @type {const} */ (['created', 'updated', 'deleted', 'skipped']);
 const HEAD = html`<thead><tr><th>Result</th><th>Name</th><th>Answer</th><th>Details</th></tr></thead>`;
-const MODES = [['skip', 'Skip'], ['replace', 'Update'], ['exact', 'Match the file exactly']];
+const MODES = [['skip', 'Skip'], ['replace', 'Update'], ['move', 'Move'], ['exact', 'Match the file exactly']];
 /** @type {Record<string, string>} */
 const FORMATS = {
   hosts: 'Hosts file', csv: 'CSV', json: 'JSON', zone: 'Zone file', pihole: 'Pi-hole', adguard: 'AdGuard Home', dnsmasq: 'dnsmasq',
   openwrt: 'OpenWrt', unbound: 'unbound', mikrotik: 'MikroTik', opnsense: 'OPNsense', pfsense: 'pfSense',
-  kea: 'Leases of Kea', dhcpd: 'Leases of ISC dhcpd',
+  kea: 'Leases of Kea', dhcpd: 'Leases of ISC dhcpd', blocky: 'Blocky', coredns: 'Corefile', unifi: 'UniFi', 'names-first': 'Names before addresses',
 };
 const FILE_BYTES_MAX = 128 * 1024 * 1024;
 /** The first bytes of a backup. It has secrets, so it is not sent. */

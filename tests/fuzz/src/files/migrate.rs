@@ -23,18 +23,23 @@ pub fn run(bytes: &[u8]) {
         Err(error) => check_error(&error),
     }
     for program in Program::ALL {
-        match migrate::read(program, bytes) {
-            Ok(migrated) => {
-                check(&migrated);
-                check_records(migrated.clone());
-                if program == Program::Dnsmasq {
-                    check_host_records(bytes, &migrated);
-                }
+        read_as(program, bytes);
+    }
+}
+
+/// Reads a file as that of one program.
+pub fn read_as(program: Program, bytes: &[u8]) {
+    match migrate::read(program, bytes) {
+        Ok(migrated) => {
+            check(&migrated);
+            check_records(migrated.clone());
+            if program == Program::Dnsmasq {
+                check_host_records(bytes, &migrated);
             }
-            Err((line, fault)) => {
-                assert!(line >= 1);
-                check_error(&fault);
-            }
+        }
+        Err((line, fault)) => {
+            assert!(line >= 1);
+            check_error(&fault);
         }
     }
 }
