@@ -230,6 +230,11 @@ fn a_record_and_the_end_of_a_host_are_updated_through_a_follower() {
             "DUPLICATE_RECORD",
         ),
         ("*.apps.lan 10.0.0.12 --old 10.0.0.9", 4, "RECORD_NOT_FOUND"),
+        (
+            "*.apps.lan 10.0.0.10 --old 10.0.0.9 --request-id s",
+            4,
+            "RECORD_NOT_FOUND",
+        ),
         ("*.apps.lan A x --old 10.0.0.11", 2, "INVALID_ARGUMENT"),
         ("*.apps.lan", 2, "INVALID_ARGUMENT"),
         ("apps.lan --disable", 4, "RECORD_NOT_FOUND"),
@@ -256,6 +261,24 @@ fn a_record_and_the_end_of_a_host_are_updated_through_a_follower() {
         "record update a.lan CNAME b.lan",
         "b.lan is no host or record here",
     );
+
+    client.line("record add lock.lan TXT free").json();
+    let take = |n| {
+        client
+            .line(&format!("record update lock.lan TXT t{n} --old free"))
+            .status
+    };
+    let ends = std::thread::scope(|scope| {
+        [0, 1, 2, 3, 4, 5, 6, 7]
+            .map(|n| scope.spawn(move || take(n)))
+            .map(|it| it.join().unwrap())
+    });
+    let count = |codes: &[_]| ends.iter().filter(|it| codes.contains(*it)).count();
+    assert_eq!([count(&[0]), count(&[3, 4])], [1, 7], "{ends:?}");
+    let line = "record update lock.lan --ttl 5 --request-id t --old";
+    let line = format!("{line} t{}", ends.iter().position(|it| *it == 0).unwrap());
+    let [first, again] = [(); 2].map(|()| client.line(&line).json());
+    assert_eq!(first["revision"], again["revision"]);
 
     let guest = client
         .line("host add guest.lan 10.0.0.80 --expires 1h")

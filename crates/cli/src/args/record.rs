@@ -100,7 +100,7 @@ pub(crate) struct Update {
     pub(crate) first: Option<TypeOrAddress>,
     /// New data, as in a zone file
     pub(crate) data: Vec<String>,
-    /// Present data, which selects one of several records
+    /// Present data: it selects the record, and a concurrent change is not overwritten
     #[arg(long, value_name = "DATA", allow_hyphen_values = true)]
     pub(crate) old: Option<String>,
     /// How long resolvers may keep the answer, such as 300 or 5m

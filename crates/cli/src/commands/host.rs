@@ -4,7 +4,7 @@ mod change;
 pub(super) mod export;
 pub(super) mod import;
 mod patch;
-mod read_first;
+pub(super) mod read_first;
 pub(super) mod resolve;
 
 use super::lease;

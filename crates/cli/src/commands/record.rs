@@ -2,7 +2,7 @@
 
 mod export;
 
-use super::host::{import, view};
+use super::host::{import, read_first::earlier_attempt, view};
 use super::wait::Request;
 use crate::args::host::Remark;
 use crate::args::record::{Add, Delete, Record, Update};
@@ -107,22 +107,42 @@ async fn update(update: Update, client: &mut Client, output: &Output) -> Result<
     let listed = client.list_records(Some(name), kind, View::default());
     let Answer { value, revision } = listed.await?;
     request.key = request.key.after(revision);
-    // An earlier command with this request id may have set the new data already.
-    let repeated = update.change.request_id.and(fields.data.as_deref());
-    let before = select(&value, name, kind, update.old.as_deref()).or_else(|failure| {
-        let earlier = repeated.and_then(|data| select(&value, name, kind, Some(data)).ok());
-        earlier
-            .filter(|_| failure.exit == Exit::NotFound)
-            .ok_or(failure)
-    })?;
-    let message = UpdateRecordRequest {
-        id: before.id.to_string(),
-        name: name.to_string(),
-        r#type: before.data.kind().to_string(),
-        ..fields
+    let old = update.old.as_deref();
+    // `--old` is a condition: every version of a node checks that the record is still the one that had this data.
+    let send = async |client: &mut Client, before: &Host| {
+        let message = UpdateRecordRequest {
+            id: before.id.to_string(),
+            name: name.to_string(),
+            r#type: before.data.kind().to_string(),
+            expected_version: old.map(|_| before.version.to_string()),
+            ..fields.clone()
+        };
+        let answer = client.update_record(message, &request.key).await;
+        let answer = answer.map_err(|failure| match &*failure.reason {
+            "VERSION_MISMATCH" => Failure {
+                message: format!("{name} is not updated: another change of the record came first"),
+                ..failure.hint("read it again with `router-hosts record list`")
+            },
+            _ => failure,
+        });
+        Ok::<_, Failure>((before.version, answer?))
     };
-    let answer = client.update_record(message, &request.key).await?;
-    let outcome = match answer.value.host.version == before.version {
+    let mut sent = async { send(client, select(&value, name, kind, old)?).await }.await;
+    // After an earlier command with this request id, the record has other data or another version.
+    let selects = |it: &Host| {
+        kind.is_none_or(|kind| kind == it.data.kind())
+            && select(std::slice::from_ref(it), name, kind, old).is_ok()
+    };
+    if update.change.request_id.is_some()
+        && sent
+            .as_ref()
+            .is_err_and(|it| matches!(it.exit, Exit::Usage | Exit::NotFound))
+        && let Some((before, _)) = earlier_attempt(client, &request.key, selects).await?
+    {
+        sent = send(client, &before).await;
+    }
+    let (version, answer) = sent?;
+    let outcome = match answer.value.host.version == version {
         true => Outcome::Unchanged,
         false => Outcome::Updated,
     };

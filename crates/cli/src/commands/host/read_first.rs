@@ -42,7 +42,8 @@ pub(super) async fn change<T>(
     if !target.may_be_repeated || !matches!(failure.exit, Exit::Usage | Exit::NotFound) {
         return Err(failure);
     }
-    let Some((before, key)) = earlier_attempt(client, &target).await? else {
+    let selects = |host: &Host| !host.is_record() && resolve::selects(target.named, host);
+    let Some((before, key)) = earlier_attempt(client, target.key, selects).await? else {
         return Err(failure);
     };
     if target.version.is_some_and(|typed| typed != before.version) {
@@ -88,17 +89,18 @@ async fn in_rounds<T>(
     }
 }
 
-/// The host before an earlier command with this request id changed it, and the key of that request.
-async fn earlier_attempt(
+/// The selected host or record before an earlier command with this request id changed it, and the key of that request.
+pub(in crate::commands) async fn earlier_attempt(
     client: &mut Client,
-    Target { named, key, .. }: &Target<'_>,
+    key: &RequestKey,
+    selects: impl Fn(&Host) -> bool,
 ) -> Result<Option<(Host, RequestKey)>, Failure> {
     // Staged changes have no history.
     if client.session().is_some() {
         return Ok(None);
     }
     let all = ListChanges {
-        records: false,
+        records: true,
         after: None,
         limit: None,
         host: None,
@@ -109,7 +111,7 @@ async fn earlier_attempt(
     Ok(changes.iter().rev().find_map(|change| {
         let key = key_of(&change.request, key)?;
         let before = change.differences.first()?.before.as_deref()?;
-        resolve::selects(named, before).then(|| (before.clone(), key))
+        selects(before).then(|| (before.clone(), key))
     }))
 }
 
