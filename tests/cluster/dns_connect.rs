@@ -320,10 +320,7 @@ fn the_setup_asks_in_a_terminal_and_flags_answer_for_scripts() {
     ] {
         let printed = machine.run(&command);
         has(&printed, &[words]);
-        if let Some((before, after)) = printed.split_once(question) {
-            assert!(!before.contains("/etc/dnsmasq"), "{printed}");
-            assert_eq!(after.contains("/etc/dnsmasq"), is_connected, "{printed}");
-        }
+        assert!(!printed.contains("/etc/dnsmasq"), "{printed}");
         // Only a terminal gets the link to the page.
         assert_eq!(
             printed.contains("https://127.0.0.1:8053/#login="),

@@ -155,7 +155,8 @@ fn documents() -> Vec<PathBuf> {
     let docs = docs.flat_map(|folder| fs::read_dir(root.join(folder)).unwrap());
     let mut documents: Vec<_> = docs.map(|entry| entry.unwrap().path()).collect();
     documents.retain(|path| path.extension().is_some_and(|end| end == "md"));
-    documents.extend(["README.md", "CONTRIBUTING.md"].map(|name| root.join(name)));
+    documents.extend(["", "dist", "tests"].map(|it| root.join(it).join("README.md")));
+    documents.push(root.join("CONTRIBUTING.md"));
     documents.sort();
     documents
 }

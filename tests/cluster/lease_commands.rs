@@ -95,10 +95,7 @@ fn a_lease_of_one_node_is_listed_and_kept_through_another() {
     }
     let reservation = "on n1:\n  dhcp-host=02:00:00:00:00:01,10.0.0.21\n";
     let kept = cli.on_terminal("lease keep phone --wait");
-    has(
-        &kept,
-        &["added phone.lan 10.0.0.21 at revision", reservation],
-    );
+    has(&kept, &["added phone.lan 10.0.0.21\n", reservation]);
     has(&cluster.file("n1"), &["phone.lan"]);
     until_line(&cluster, " phone.lan", false);
     has(

@@ -23,7 +23,7 @@ use wire::{
     literal,
 };
 
-/// Limits for the growth of a node's peak memory (debug build): several times the measurements in `docs/testing.md`.
+/// Limits for the growth of a node's peak memory (debug build): several times the measurements in `tests/README.md`.
 const GROWTH_SMALL: u64 = 12 << 20;
 /// For 128 connections with their buffers.
 const GROWTH_CONNECTIONS: u64 = 24 << 20;

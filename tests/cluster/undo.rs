@@ -19,6 +19,12 @@ fn changes_and_an_expiry_are_undone_on_the_command_line() {
     let error = run(&format!("undo {imported}")).refused(3, "UNDO_CONFLICT");
     assert!(error.message.contains("nas.lan"), "{error:?}");
     assert!(error.hint.contains("--partial"), "{error:?}");
+    let hint = run("undo").refused(2, "INVALID_ARGUMENT").hint;
+    let is_offered = hint.contains(&format!("`router-hosts undo {moved}`"));
+    assert!(
+        is_offered && hint.ends_with("10.0.0.7 → 10.0.0.9"),
+        "{hint}"
+    );
     run("undo 999999").refused(4, "CHANGE_NOT_FOUND");
     let tried = run(&format!("undo {imported} --partial --dry-run")).json();
     assert_eq!([&tried["deleted"], &tried["left_out"]], [1, 1]);

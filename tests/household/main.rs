@@ -1,7 +1,7 @@
 //! A year of a household: a seed chooses what the owner does and what fails, and seven invariants hold after each step.
 //!
 //! Each box has the real program, dnsmasq and keepalived. The test uses only the command line, so the program can be a
-//! release. docs/testing.md has the variables.
+//! release. tests/README.md has the variables.
 
 #![expect(
     clippy::unwrap_used,

@@ -71,7 +71,7 @@ impl Output {
             }),
             is_configured: configured.is_some(),
             page: Page {
-                width: terminal.then(terminal_width).flatten(),
+                width: terminal.then(terminal_width),
                 color: color && terminal,
             },
             color_of_errors: color && io::stderr().is_terminal(),
@@ -273,8 +273,14 @@ pub fn is_json_chosen(arguments: impl IntoIterator<Item = OsString>) -> bool {
         .is_some_and(|format| format == Format::Json.as_str())
 }
 
-fn terminal_width() -> Option<u16> {
-    terminal_size::terminal_size().map(|(width, _)| width.0)
+/// A serial console, and the terminal of some containers, report no size.
+fn terminal_width() -> u16 {
+    let reported = terminal_size::terminal_size().map(|(width, _)| width.0);
+    let variable = || std::env::var("COLUMNS").ok()?.parse().ok();
+    reported
+        .or_else(variable)
+        .filter(|it| *it > 0)
+        .unwrap_or(80)
 }
 
 /// Converts the result of a write to standard output.

@@ -73,16 +73,17 @@ impl CommitInfo {
         fact(self.revision, self.staged_in.as_deref())
     }
 
-    /// The end of the report's table: ` at revision 41`, and a line for every node.
-    pub fn tail(&self) -> String {
+    /// The end of the report's table: ` at revision 41` in a pipe, and a line for every node.
+    pub fn tail(&self, page: Page) -> String {
         if let Some(session) = &self.staged_in {
             return format!(" in edit session {session}, for its owner only\n");
         }
-        let mut text = format!(" at revision {}\n", self.revision);
+        let mut text = page.in_pipe(format!(" at revision {}", self.revision)) + "\n";
         for node in self.published.iter().flatten() {
             let (result, revision) = (node.result, node.revision);
+            let file = page.in_pipe(format!(", file at revision {revision}"));
             let state = match result {
-                PublicationState::Published => format!("published, file at revision {revision}"),
+                PublicationState::Published => format!("published{file}"),
                 PublicationState::Unreachable => "unreachable, not waited for".to_owned(),
                 PublicationState::Failed => "cannot write its file".to_owned(),
                 PublicationState::Pending => "not yet published".to_owned(),
@@ -145,8 +146,9 @@ pub enum Outcome {
 
 impl Outcome {
     /// The table of a report about this host or record.
-    pub(crate) fn sentence(self, row: &str, done: &CommitInfo) -> String {
-        let tail = done.tail();
+    pub(crate) fn sentence(self, row: &str, id: &str, done: &CommitInfo, page: Page) -> String {
+        let row = format!("{row}{}", page.in_pipe(format!(" ({id})")));
+        let tail = done.tail(page);
         match self {
             Self::Added => format!("added {row}{tail}"),
             Self::Updated => format!("updated {row}{tail}"),
@@ -192,10 +194,10 @@ impl Report for Changed {
         Some(self.done.fact())
     }
 
-    fn table(&self, _: Page) -> String {
+    fn table(&self, page: Page) -> String {
         let host = &self.host;
-        let host = format!("{} {} ({})", host.hostname, host.ip_address, host.id);
-        self.outcome.sentence(&host, &self.done)
+        let row = format!("{} {}", page.letters(&host.hostname), host.ip_address);
+        self.outcome.sentence(&row, &host.id, &self.done, page)
     }
 
     fn csv(&self) -> Vec<Vec<String>> {
@@ -227,10 +229,11 @@ pub struct Deleted {
 impl Report for Deleted {
     const CSV: Csv = Csv::Change(&["id", "deleted"]);
 
-    fn table(&self, _: Page) -> String {
+    fn table(&self, page: Page) -> String {
+        let named = page.letters(&self.named);
         match &self.done {
-            Some(done) => format!("deleted {}{}", self.named, done.tail()),
-            None => format!("there is no {}: nothing to delete\n", self.named),
+            Some(done) => format!("deleted {named}{}", done.tail(page)),
+            None => format!("there is no {named}: nothing to delete\n"),
         }
     }
 }

@@ -210,9 +210,11 @@ impl Name {
         resolves(&self.name, self.site.as_deref(), &self.answer.addresses)
     }
 
-    /// The addresses with this standing.
+    /// The addresses with this standing. One that is answered for lack of a better one is also `down`.
     fn with_standing(&self, standing: &str) -> Vec<&str> {
-        let found = self.candidates.iter().filter(|it| it.standing == standing);
+        let found = self.candidates.iter().filter(|it| {
+            it.standing == standing || (it.standing == "answer" && it.verdict == Some(standing))
+        });
         found.map(|candidate| &*candidate.address).collect()
     }
 }

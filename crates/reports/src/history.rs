@@ -237,15 +237,17 @@ impl Report for Changes {
         if self.0.is_empty() {
             return "no changes\n".to_owned();
         }
-        Table::of(&self.0)
+        let table = Table::of(&self.0)
             .fixed("REVISION", |change| change.revision)
             .fixed("TIME", |change| &change.changed_at)
             .flowing("BY", |change| &change.changed_by_name)
             .flowing("ACTION", |change| &change.action)
-            .flowing("WHAT", ChangeView::what)
-            .spare("FROM", |change| or(change.changed_from.as_ref(), ""))
-            .spare("REQUEST", |change| &change.request_id)
-            .text(page)
+            .flowing("WHAT", |change| page.letters(&change.what()))
+            .spare("FROM", |change| or(change.changed_from.as_ref(), ""));
+        match page.width {
+            Some(_) => table.text(page),
+            None => table.fixed("REQUEST", |it| &it.request_id).text(page),
+        }
     }
 
     fn csv(&self) -> Vec<Vec<String>> {

@@ -4,7 +4,7 @@
 use crate::table::{Table, or, pairs, records};
 use crate::{Page, Report, failover};
 use hosts::format::{PolicyColumns, PolicyRecord};
-use hosts::{Host, Hostname, Ttl};
+use hosts::{Host, Ttl};
 use serde::{Serialize, Serializer};
 use std::collections::BTreeMap;
 
@@ -189,12 +189,6 @@ impl HostView {
     }
 }
 
-/// A name in a table: its letters on a terminal, and as resolvers have it in a pipe.
-fn shown(name: &Hostname, page: Page) -> String {
-    let letters = page.width.and_then(|_| name.unicode());
-    letters.unwrap_or_else(|| name.to_string())
-}
-
 /// Whether a terminal has no room for a column of aliases beside the hostnames.
 fn is_tight(hosts: &[Host], width: u16) -> bool {
     /// For tags, comment, state and all gaps.
@@ -255,13 +249,13 @@ impl Report for Hosts {
             return "no hosts\n".to_owned();
         }
         let names = |host: &Host, skipped: usize| {
-            texts(host.names().skip(skipped).map(|name| shown(name, page))).join(" ")
+            page.letters(&texts(host.names().skip(skipped)).join(" "))
         };
         let table = Table::of(&self.0).fixed("ADDRESS", |host| or(host.data.address(), ""));
         let table = match page.width.is_some_and(|width| is_tight(&self.0, width)) {
             true => table.flowing("NAMES", |host| names(host, 0)),
             false => table
-                .fixed("HOSTNAME", |host| shown(&host.hostname, page))
+                .fixed("HOSTNAME", |host| page.letters(host.hostname.as_str()))
                 .flowing("ALIASES", |host| names(host, 1)),
         };
         let table = table

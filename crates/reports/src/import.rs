@@ -272,7 +272,7 @@ impl Report for Imported {
         }
     }
 
-    fn table(&self, _: Page) -> String {
+    fn table(&self, page: Page) -> String {
         let Self {
             dry_run: _,
             processed,
@@ -303,7 +303,7 @@ impl Report for Imported {
         text.push_str(&match at {
             Imports::Done(done) => format!(
                 "imported {processed} {rows}: {created} created, {updated} updated{deleted}, {skipped} skipped{records}{}",
-                done.tail()
+                done.tail(page)
             ),
             Imports::DryRun { revision, .. } => format!(
                 "dry run at revision {revision}: of {processed} {rows}, {created} would be created, \

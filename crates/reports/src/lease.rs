@@ -187,9 +187,13 @@ impl Report for Kept {
         self.added.done()
     }
 
-    fn table(&self, _: Page) -> String {
+    fn table(&self, page: Page) -> String {
         let Changed { host, done, .. } = &self.added;
-        let (name, address, tail) = (&host.hostname, &host.ip_address, done.tail());
+        let (name, address, tail) = (
+            page.letters(&host.hostname),
+            &host.ip_address,
+            done.tail(page),
+        );
         let mut text = match self.added.outcome {
             Outcome::Unchanged => format!("no change: {name} {address} is a host{tail}"),
             Outcome::Added | Outcome::Updated => format!("added {name} {address}{tail}"),

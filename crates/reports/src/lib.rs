@@ -95,5 +95,29 @@ pub struct Page {
     pub color: bool,
 }
 
+impl Page {
+    /// `text` in a pipe, and nothing on a terminal: for ids and revisions in results.
+    pub fn in_pipe(self, text: String) -> String {
+        self.width.map_or(text, |_| String::new())
+    }
+
+    /// `text` with the letters of its names on a terminal. A pipe gets them as resolvers have them, in punycode.
+    pub(crate) fn letters(self, text: &str) -> String {
+        if self.width.is_none() || !text.contains("xn--") {
+            return text.to_owned();
+        }
+        let is_border = |c: char| !c.is_ascii_alphanumeric() && !matches!(c, '-' | '_');
+        let pieces = text.split_inclusive(is_border).map(|piece| {
+            let label = piece.trim_end_matches(is_border);
+            let letters = label
+                .parse()
+                .ok()
+                .and_then(|it: hosts::Hostname| it.unicode());
+            letters.map_or_else(|| piece.to_owned(), |it| piece.replacen(label, &it, 1))
+        });
+        pieces.collect()
+    }
+}
+
 #[cfg(test)]
 mod tests;

@@ -108,10 +108,7 @@ impl Report for RecordList {
             return "no records\n".to_owned();
         }
         Table::of(&self.0)
-            .fixed("NAME", |record| {
-                let letters = page.width.and(record.unicode.get(&record.name));
-                letters.unwrap_or(&record.name)
-            })
+            .fixed("NAME", |record| page.letters(&record.name))
             .fixed("TYPE", |record| &record.kind)
             .flowing("DATA", |record| record.shown())
             .fixed("TTL", |record| or(record.ttl, ""))
@@ -156,11 +153,10 @@ impl RecordAdded {
 impl Report for RecordAdded {
     const CSV: Csv = Csv::Change(&FIELDS);
 
-    fn table(&self, _: Page) -> String {
-        let record = &self.record;
-        let (name, kind, data) = (&record.name, &record.kind, record.shown());
-        let text = format!("{name} {kind} {data} ({})", record.id);
-        self.outcome.sentence(&text, &self.done)
+    fn table(&self, page: Page) -> String {
+        let (record, name) = (&self.record, page.letters(&self.record.name));
+        let row = format!("{name} {} {}", record.kind, record.shown());
+        self.outcome.sentence(&row, &record.id, &self.done, page)
     }
 }
 
@@ -182,11 +178,11 @@ pub struct RecordsDeleted {
 impl Report for RecordsDeleted {
     const CSV: Csv = Csv::Change(&["name", "type", "deleted"]);
 
-    fn table(&self, _: Page) -> String {
-        let (name, kind) = (&self.name, &self.kind);
+    fn table(&self, page: Page) -> String {
+        let (name, kind) = (page.letters(&self.name), &self.kind);
         let records = counted(self.deleted, &format!("{kind} record"));
         match &self.done {
-            Some(done) => format!("deleted {records} of {name}{}", done.tail()),
+            Some(done) => format!("deleted {records} of {name}{}", done.tail(page)),
             None => format!("{name} has no such {kind} record: nothing to delete\n"),
         }
     }

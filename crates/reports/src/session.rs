@@ -165,7 +165,7 @@ impl SessionFinished {
 impl Report for SessionFinished {
     const CSV: Csv = Csv::Change(&["created", "updated", "deleted", "left_out"]);
 
-    fn table(&self, _: Page) -> String {
+    fn table(&self, page: Page) -> String {
         let (created, updated, deleted) = (self.created, self.updated, self.deleted);
         let left_out = match self.left_out {
             0 => String::new(),
@@ -176,7 +176,7 @@ impl Report for SessionFinished {
             _ => format!(
                 "finished: {created} created, {updated} updated, {deleted} deleted{left_out}{}{}",
                 ChangedRecords::clause(self.records),
-                self.done.tail()
+                self.done.tail(page)
             ),
         }
     }

@@ -138,8 +138,8 @@ impl SnapshotCreated {
 impl Report for SnapshotCreated {
     const CSV: Csv = Csv::Change(&["snapshot_id", "created_at", "entry_count"]);
 
-    fn table(&self, _: Page) -> String {
-        let (id, hosts, tail) = (&self.snapshot_id, self.entry_count, self.done.tail());
+    fn table(&self, page: Page) -> String {
+        let (id, hosts, tail) = (&self.snapshot_id, self.entry_count, self.done.tail(page));
         format!("created snapshot {id} of {hosts} hosts{tail}")
     }
 }
@@ -170,8 +170,12 @@ impl SnapshotDeleted {
 impl Report for SnapshotDeleted {
     const CSV: Csv = Csv::Change(&["snapshot_id", "deleted"]);
 
-    fn table(&self, _: Page) -> String {
-        format!("deleted snapshot {}{}", self.snapshot_id, self.done.tail())
+    fn table(&self, page: Page) -> String {
+        format!(
+            "deleted snapshot {}{}",
+            self.snapshot_id,
+            self.done.tail(page)
+        )
     }
 }
 
@@ -253,8 +257,8 @@ impl Report for RolledBack {
         "changed",
     ]);
 
-    fn table(&self, _: Page) -> String {
-        let tail = self.done.tail();
+    fn table(&self, page: Page) -> String {
+        let tail = self.done.tail(page);
         match &self.new_snapshot_id {
             Some(id) => format!(
                 "rolled back: {}{tail}the previous state is in snapshot {id}\n",
@@ -381,8 +385,8 @@ impl Report for Differences {
         Table::of(&self.sides().collect::<Vec<_>>())
             .fixed("", |(sign, _)| sign)
             .fixed("ADDRESS", |(_, host)| host.value())
-            .fixed("HOSTNAME", |(_, host)| &host.hostname)
-            .flowing("ALIASES", |(_, host)| host.aliases.join(" "))
+            .fixed("HOSTNAME", |(_, host)| page.letters(&host.hostname))
+            .flowing("ALIASES", |(_, host)| page.letters(&host.aliases.join(" ")))
             .flowing("TAGS", |(_, host)| host.tags.join(" "))
             .flowing("COMMENT", |(_, host)| or(host.comment.as_ref(), ""))
             .flowing("STATE", |(_, host)| host.state_cell(page))

@@ -330,7 +330,7 @@ impl From<pb::StatusResponse> for Status {
                 .into_iter()
                 .map(Destination::from)
                 .collect(),
-            backup: message.backup.map(Backups::from),
+            backup: message.backup.map(|it| Backups::new(it, &nodes)),
             machines: message.machines.into_iter().map(Machine::from).collect(),
             alarms: message.alarms.into_iter().map(Alarm::from).collect(),
             nodes: nodes.into_iter().map(node).map(complete).collect(),

@@ -7,7 +7,7 @@ use crate::status::{
 };
 use hosts::{Aliases, Comment, Host, HostFields, Revision, Tag, Tags, Timestamp};
 
-const PIPE: Page = Page {
+pub(crate) const PIPE: Page = Page {
     width: None,
     color: false,
 };
@@ -309,6 +309,12 @@ fn reports_of_a_change_equal_the_golden_files() {
         },
     );
     assert_eq!(changed.table(PIPE), include_str!("golden/changed.txt"));
+    let width = Some(80);
+    let short = changed.table(Page { width, ..PIPE });
+    assert!(
+        short.starts_with("added nas.lan 10.0.0.7\n  attic: published\n"),
+        "{short}"
+    );
     assert_eq!(json(&changed), include_str!("golden/changed.json"));
     let csv = changed.csv();
     let [.., published, staged_in] = &csv[0][..] else {
@@ -493,4 +499,19 @@ fn hosts_fit_a_terminal_without_broken_words_and_show_their_letters() {
         wide.contains("01ARYZ") && wide.contains("xn--kche-0ra.lan"),
         "{wide}"
     );
+}
+
+#[test]
+fn the_schedule_of_a_node_that_does_not_answer_is_marked() {
+    for (reachable, words) in [
+        (true, "on nas, in"),
+        (false, "on nas (which does not answer), in"),
+    ] {
+        let mut message = proto::cluster::StatusResponse::default();
+        message.backup.get_or_insert_default().schedule_by = "admin:root@nas.11".into();
+        message.nodes.push(proto::cluster::NodeStatus::default());
+        (message.nodes[0].name, message.nodes[0].reachable) = ("nas".into(), reachable);
+        let table = Status::from(message).backup.unwrap().table(PIPE);
+        assert!(table.contains(words), "{table}");
+    }
 }

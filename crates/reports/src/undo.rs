@@ -76,8 +76,8 @@ impl Report for Undone {
         "undone", "created", "updated", "deleted", "left_out", "changed",
     ]);
 
-    fn table(&self, _: Page) -> String {
-        let (undone, counts, tail) = (self.counts.undone, self.counts.text(), self.done.tail());
+    fn table(&self, page: Page) -> String {
+        let (undone, counts, tail) = (self.counts.undone, self.counts.text(), self.done.tail(page));
         match self.changed {
             true => format!("undid revision {undone} ({counts}){tail}"),
             false => format!("no change: nothing of revision {undone} is undone ({counts}){tail}"),

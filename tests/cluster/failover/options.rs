@@ -107,7 +107,14 @@ fn options_see_a_dead_backend_a_virtual_host_and_a_chunked_body() {
     assert_has(&printed, &["redirect 301", "--status 200", "--status 301"]);
     assert_has(&shown(), &["n1: up (301)"]);
     let printed = set(&client, &format!("http:{port}/health --status 200"), &[]);
-    assert_has(&printed, &["answers 301", "All addresses are down."]);
+    assert_has(
+        &printed,
+        &[
+            "answers 301",
+            "All addresses are down, so",
+            "Down: 127.0.0.2",
+        ],
+    );
     // The report has the state after the probes, and not the verdict of the replaced check.
     passes(set(
         &client,

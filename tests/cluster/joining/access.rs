@@ -52,11 +52,16 @@ fn a_known_client_is_listed_and_revoked_and_an_unknown_one_is_not_found() {
     for wrong in ["Laptop", "lapptop", "admin:laptop"] {
         let refused = root.run(&["cert", "revoke", wrong]);
         let message = refused.refused(4, "CLIENT_NOT_FOUND").message;
-        assert!(message.contains("are editor:laptop, "), "{message}");
+        assert!(
+            message.contains("are editor:laptop, root on attic"),
+            "{message}"
+        );
     }
-    let node = root.run(&["cert", "revoke", "attic"]);
-    let hint = node.refused(4, "CLIENT_NOT_FOUND").hint;
-    assert!(hint.contains("cluster remove"), "{hint}");
+    for name in ["attic", "root@attic"] {
+        let node = root.run(&["cert", "revoke", name]);
+        let hint = node.refused(4, "CLIENT_NOT_FOUND").hint;
+        assert!(hint.contains("cluster remove"), "{hint}");
+    }
     assert_eq!(listed(&root).0, expected);
     laptop.client().add("nas.lan", "10.0.0.7");
 

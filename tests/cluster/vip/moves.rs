@@ -244,6 +244,10 @@ fn an_address_that_cannot_work_is_refused_and_nothing_changes() {
         &format!("unshare -m sh -c 'mount --bind /dev/null /usr/sbin/keepalived; {ADD}'"),
         &["apt install keepalived"],
     );
+    machine.fails(
+        &format!("unshare -m sh -c 'mount --bind -o ro /proc/sys /proc/sys; {ADD}'"),
+        &["Read-only file system", "mount -o remount,rw /proc/sys"],
+    );
     let file = "/etc/router-hosts/vip.toml";
     machine.run(&format!("printf '[[vip]]\\naddress = \"192.168.1.53\"\\nrouter_id = 1\\ninterface = \"a }}\"' >{file}"));
     for command in [ADD, &format!("router-hosts vip run --config {file}")] {

@@ -17,6 +17,10 @@ use std::process::ExitCode;
 /// Longer than any message about arguments of a usual length.
 const MESSAGE_BYTES_MAX: usize = 2000;
 
+/// For the command of the earlier single server.
+const SERVER: &str = "use `router-hosts serve`, with the configuration that `router-hosts cluster init` writes; \
+                      see docs/earlier-clients.md";
+
 /// Prints the error, or the requested help, and returns the exit status.
 pub(crate) fn report(
     error: clap::Error,
@@ -102,6 +106,9 @@ fn hint(error: &clap::Error, definition: &clap::Command, arguments: &[OsString])
     match error.kind() {
         ErrorKind::InvalidSubcommand => {
             let unknown = invalid(ContextKind::InvalidSubcommand)?;
+            if unknown == "server" {
+                return Some(SERVER.to_owned());
+            }
             let form = tips::right_form(definition, &words, &unknown)?;
             Some(format!("use `{form}`"))
         }

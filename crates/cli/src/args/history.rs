@@ -39,8 +39,8 @@ pub(crate) struct Watch {
 
 #[derive(Args, Debug)]
 pub(crate) struct Undo {
-    /// Revision of the change (see `log`)
-    pub(crate) revision: Revision,
+    /// Revision of the change (see `log`); without it, the command names the last change
+    pub(crate) revision: Option<Revision>,
     /// Leave out hosts that were changed again, and restore the others
     #[arg(long)]
     pub(crate) partial: bool,

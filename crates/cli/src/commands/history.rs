@@ -162,6 +162,9 @@ pub(super) async fn undo(undo: Undo, client: &mut Client, output: &Output) -> Re
     } = undo;
     // The history contains only committed changes.
     client.enter(None);
+    let Some(undone) = undone else {
+        return Err(offer_last(client).await?);
+    };
     if dry_run {
         let result = client.try_undo(undone, partial).await?;
         return output.report(&TriedUndo::new(undone, &result));
@@ -173,4 +176,27 @@ pub(super) async fn undo(undo: Undo, client: &mut Client, output: &Output) -> Re
     let (done, waited) = request.finish(client, revision, output).await?;
     output.report(&Undone::new(undone, &value, done))?;
     waited
+}
+
+/// The failure of `undo` without a revision. The last change is only offered: it may be that of someone else.
+async fn offer_last(client: &mut Client) -> Result<Failure, Failure> {
+    let recent = ListChanges {
+        records: true,
+        after: None,
+        limit: Some(LISTED),
+        host: None,
+        consistency: Consistency::Linearizable,
+        failover: None,
+    };
+    let changes = client.list_changes(&recent).await?.value;
+    let last = changes.iter().rfind(|it| it.hosts > 0 || it.records > 0);
+    let hint = match last.filter(|it| !it.differences.is_empty()) {
+        Some(last) => format!(
+            "run `router-hosts undo {}` to reverse the last change of names:\n  {}",
+            last.revision,
+            ChangeView::from(last).line()
+        ),
+        None => "find it with `router-hosts log`".to_owned(),
+    };
+    Ok(Failure::usage("nothing is undone: name the revision of a change").hint(hint))
 }

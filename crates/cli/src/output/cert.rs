@@ -111,13 +111,11 @@ impl Report for RevokedIdentities {
         Some(format!("revision {} is committed", self.revision))
     }
 
-    fn table(&self, _: Page) -> String {
+    fn table(&self, page: Page) -> String {
         let revoked = self.revoked.join(", ");
         let cancelled: String = self.cancelled.iter().map(cancelled_line).collect();
-        format!(
-            "revoked {revoked} at revision {}\n{cancelled}",
-            self.revision
-        )
+        let revision = page.in_pipe(format!(" at revision {}", self.revision));
+        format!("revoked {revoked}{revision}\n{cancelled}")
     }
 
     fn csv(&self) -> Vec<Vec<String>> {

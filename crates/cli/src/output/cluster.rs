@@ -1,6 +1,6 @@
 //! Reports of commands that change the leader or the members.
 
-use reports::members::ClusterNode;
+use reports::members::{ClusterNode, label};
 use reports::table::records;
 use reports::{Csv, Page, Report, harmless};
 use serde::Serialize;
@@ -79,6 +79,7 @@ impl Report for Rotated {
             ),
             format!("SHA-256: {}", self.fingerprint),
         ];
+        let clients = self.clients.iter().map(|it| label(it)).collect();
         for (names, text) in [
             (
                 &self.renewed,
@@ -88,7 +89,7 @@ impl Report for Rotated {
                 &self.pending,
                 "these nodes may accept them until they have caught up",
             ),
-            (&self.clients, "these clients keep their access"),
+            (&clients, "these clients keep their access"),
         ] {
             if !names.is_empty() {
                 lines.push(format!("{text}: {}", names.join(", ")));

@@ -45,12 +45,12 @@ impl Edited {
 impl Report for Edited {
     const CSV: Csv = Csv::Change(&["created", "updated", "deleted"]);
 
-    fn table(&self, _: Page) -> String {
+    fn table(&self, page: Page) -> String {
         let (created, updated, deleted) = (self.created, self.updated, self.deleted);
         match &self.done {
             Some(done) => format!(
                 "edited: {created} created, {updated} updated, {deleted} deleted{}",
-                done.tail()
+                done.tail(page)
             ),
             None => "no changes\n".to_owned(),
         }

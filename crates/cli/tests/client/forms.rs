@@ -147,6 +147,7 @@ fn a_command_in_the_wrong_place_gets_the_right_form() {
         ("host update nas.lan 10.0.0.8", "--ip 10.0.0.8"),
         ("host rm nas.lan 10.0.0.8", "NAME@10.0.0.8"),
         ("host get 10.0.0.8", "NAME@10.0.0.8"),
+        ("server --config server.toml", "docs/earlier-clients.md"),
     ] {
         let ended = bench.run(line);
         assert_eq!(ended.status, 2);
@@ -239,6 +240,21 @@ fn the_letters_of_a_name_are_listed_and_do_not_disturb_an_import() {
     let listed = bench.run("host list");
     let letters = json!({ "xn--kche-0ra.lan": "küche.lan" });
     assert_eq!(listed.json()[0]["unicode"], letters);
+    let config = bench
+        .place
+        .configure(std::slice::from_ref(&bench.node.address));
+    for (line, words) in [
+        ("host add tür.lan 10.0.0.8", "added tür.lan 10.0.0.8\r\n"),
+        ("host search tür", "10.0.0.8  tür.lan"),
+        ("host rm tür.lan@10.0.0.8", "deleted tür.lan@10.0.0.8\r\n"),
+        ("log --no-color", "küche.lan"),
+    ] {
+        // This terminal reports no size.
+        if let Some(shown) = on_terminal(&config, line, &[("COLUMNS", "90".as_ref())], "") {
+            let fits = shown.lines().all(|line| line.chars().count() <= 90);
+            assert!(fits && shown.contains(words), "{shown}");
+        }
+    }
     let file = bench.place.write("list.json", &listed.stdout);
     let imported = bench.run(&format!("host import {} -f table", file.display()));
     let printed = imported.stdout + &imported.stderr;

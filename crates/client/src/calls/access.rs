@@ -8,7 +8,7 @@ use hosts::{Actor, Sha256};
 use identity::join_token::JoinToken;
 use proto::certificates as pb;
 use reports::failure::{Exit, Failure, escaped, reasons};
-use reports::members::{Holder, OpenInvitation, holder, invitation};
+use reports::members::{Holder, OpenInvitation, holder, invitation, label};
 use serde::Serialize;
 
 /// The nodes and clients that the cluster knows, and the open invitations.
@@ -89,16 +89,17 @@ impl Access {
             strsim::levenshtein(&lower, &one.name.to_lowercase())
         });
         let shown = clients.iter().take(SUGGESTIONS_MAX);
-        let mut known: Vec<_> = shown.map(|one| one.identity.as_str()).collect();
-        known.extend((clients.len() > SUGGESTIONS_MAX).then_some("…"));
+        let mut known: Vec<_> = shown.map(|one| label(&one.identity)).collect();
+        known.extend((clients.len() > SUGGESTIONS_MAX).then(|| "…".to_owned()));
         let known = known.join(", ");
         let message = format!(
             "nothing is revoked: the cluster has no client {wanted}; its clients are {known}"
         );
         let failure = Failure::of(reasons::CLIENT_NOT_FOUND, message);
+        let name = name.strip_prefix("root@").unwrap_or(name);
         match nodes.iter().any(|node| node.name == name) {
             true => failure.hint(format!(
-                "{name} is a node: remove it with `router-hosts cluster remove`"
+                "{name} is a node, and root on it has access as long as it is one: remove it with `router-hosts cluster remove`"
             )),
             false => failure,
         }

@@ -61,7 +61,9 @@ pub(crate) async fn offer(
         // The question has named it.
         report.resolver = None;
     }
-    user.note(report.summary().trim_end());
+    // `dns connect` lists them.
+    report.steps.clear();
+    report.summary().lines().for_each(|line| user.note(line));
     user.note(&apply(&node, &plan).await?.result());
     Ok(())
 }

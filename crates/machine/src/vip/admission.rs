@@ -216,7 +216,7 @@ fn on_trial<T>(
     let failed = |cause| Failure::of(reasons::VIP, format!("cannot use {path}: {cause}"));
     let before = fs::read_to_string(&path).map_err(failed)?;
     // 3: no answers for addresses with the scope `host` (ip-sysctl in the manual of Linux).
-    fs::write(&path, "3").map_err(failed)?;
+    fs::write(&path, "3").map_err(|cause| failed(cause).hint(WRITABLE))?;
     let address = format!("{address}/32");
     let ip = |verb| {
         run(&[
@@ -229,6 +229,9 @@ fn on_trial<T>(
     fs::write(&path, before).map_err(failed)?;
     result
 }
+
+const WRITABLE: &str = "nothing was changed; in a container, run `mount -o remount,rw /proc/sys` or start it with a \
+                        writable /proc/sys, and run the command again";
 
 #[cfg(test)]
 mod tests {

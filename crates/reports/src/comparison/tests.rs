@@ -60,7 +60,7 @@ fn each_cause_gives_one_warning_and_no_differing_resolver_is_said_to_answer() {
         ]
     );
     assert_eq!(
-        done.tail(),
+        done.tail(crate::tests::PIPE),
         " at revision 7\n  \
          n1: published, file at revision 7, but its resolver is wrong (*.apps.lan: rebind)\n  \
          n2: published, file at revision 7, but its resolver is wrong (*.apps.lan: rebind)\n  \

@@ -1,6 +1,6 @@
 //! The report of a change of failover names.
 
-use super::{Name, Names};
+use super::{Name, Names, some};
 use crate::change::CommitInfo;
 use crate::failure::Failure;
 use crate::table::{record, with_header};
@@ -106,7 +106,7 @@ impl Report for FailoverChanged {
         Some(self.done.fact())
     }
 
-    fn table(&self, _: Page) -> String {
+    fn table(&self, page: Page) -> String {
         let has_names = !self.effect.names.is_empty();
         let own = match &self.command {
             FailoverCommand::Set(_) | FailoverCommand::Return { .. } if has_names => None,
@@ -123,19 +123,23 @@ impl Report for FailoverChanged {
         let names = self.effect.names.iter();
         let names = names.map(|name| (name.resolves(), others(name)));
         let lines = own.map(|own| (own, String::new())).into_iter().chain(names);
-        let revision = self.done.revision;
-        let mut commit = Some(match (self.effect.changed, self.effect.deleted) {
-            (false, _) => format!(" (no change, revision {revision})"),
-            (true, 0) => format!(" (revision {revision})"),
-            (true, hosts) => format!(" (revision {revision}, {} deleted)", counted(hosts, "host")),
-        });
+        let Effect {
+            changed, deleted, ..
+        } = self.effect;
+        let notes = [
+            (!changed).then(|| "no change".to_owned()),
+            some(page.in_pipe(format!("revision {}", self.done.revision))),
+            (deleted > 0).then(|| format!("{} deleted", counted(deleted, "host"))),
+        ];
+        let notes: Vec<_> = notes.into_iter().flatten().collect();
+        let mut commit = some(notes.join(", ")).map(|notes| format!(" ({notes})"));
         let mut text = String::new();
         for (fact, others) in lines {
             let commit = commit.take().unwrap_or_default();
             text.push_str(&format!("{fact}{commit}.{others}\n"));
         }
-        let tail = self.done.tail();
-        text + tail.split_once('\n').map_or("", |(_, nodes)| nodes)
+        let tail = self.done.tail(page);
+        page.letters(&text) + tail.split_once('\n').map_or("", |(_, nodes)| nodes)
     }
 
     fn csv(&self) -> Vec<Vec<String>> {
@@ -151,11 +155,11 @@ impl Report for FailoverChanged {
     }
 }
 
-/// Sentences about the addresses that are not in the answer.
+/// Sentences about the addresses that are down, or not in the answer.
 fn others(name: &Name) -> String {
     let mut text = String::new();
     if name.answer.why == "all_down" {
-        text.push_str(" All addresses are down.");
+        text.push_str(" All addresses are down, so the last answer stays.");
     }
     text.extend(
         name.answer

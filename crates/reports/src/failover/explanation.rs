@@ -10,6 +10,7 @@ use hosts::RecordName;
 use proto::cluster::Comparison;
 use proto::failover as pb;
 use serde::Serialize;
+use std::collections::BTreeSet;
 
 /// Report of `explain`.
 #[derive(Serialize, Clone, PartialEq, Eq, Debug, utoipa::ToSchema)]
@@ -87,12 +88,30 @@ impl Explanation {
                 .or_else(|| answer.difference().cloned());
             answer
         });
+        let mut nodes: Vec<_> = nodes.collect();
+        name_sites(&mut nodes);
         Self {
             name: name.to_string(),
             revision,
-            nodes: nodes.collect(),
+            nodes,
             records,
             warnings: ResolverWarning::all(&compared),
+        }
+    }
+}
+
+/// Adds the reason to each node without an address, if only other sites have one.
+fn name_sites(nodes: &mut [NodeAnswer]) {
+    let served = nodes.iter().filter(|it| !it.answer.addresses.is_empty());
+    let sites: BTreeSet<_> = served.map(|it| it.site.clone()).collect();
+    let places = sites.iter().map(|site| match site {
+        Some(site) => format!("of the site {site}"),
+        None => "without a site".to_owned(),
+    });
+    let places = places.collect::<Vec<_>>().join(" and ");
+    for node in nodes.iter_mut().filter(|it| it.answer.why == "no_address") {
+        if !sites.is_empty() && !sites.contains(&node.site) {
+            node.answer.explanation = format!("only the nodes {places} have an address for it");
         }
     }
 }

@@ -225,7 +225,7 @@ impl Report for Names {
         }
         let with = |name: &Name, standing| cell(Some(name.with_standing(standing).join(" ")));
         let table = Table::of(&self.names)
-            .fixed("NAME", |name| &name.name)
+            .fixed("NAME", |name| page.letters(&name.name))
             .fixed("SITE", |name| cell(name.site.as_ref()))
             .fixed("ANSWER", |name| cell(Some(name.answer.addresses.join(" "))))
             .fixed("STANDBY", |name| with(name, "standby"))

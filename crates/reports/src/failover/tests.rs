@@ -188,6 +188,13 @@ fn a_change_names_the_answer_and_the_other_addresses() {
     );
     let row = "db.lan,,10.0.0.7,first_choice,false,0,0,0,52,r,\n";
     assert!(csv(&repeated.csv()).ends_with(row), "{:?}", repeated.csv());
+    let mut stranded = vec![candidate(1, "down", &[]), candidate(2, "down", &[])];
+    stranded[0].standing = "answer".to_owned();
+    let (name, width) = ("db.lan".parse().unwrap(), Some(80));
+    assert_eq!(
+        report(FailoverCommand::Return { name }, 2, stranded).table(Page { width, ..PIPE }),
+        "db.lan resolves to 10.0.0.7. Down: 10.0.0.7, 10.0.0.8.\n"
+    );
 }
 
 #[test]
@@ -245,6 +252,15 @@ fn explain_tells_which_nodes_may_answer_otherwise() {
         crate::comparison::tests::node(4, "it does not answer", &[]),
     ];
     let name = "files.lan".parse().unwrap();
+    let mut of_site = message.clone();
+    let cellar = of_site.nodes[1].answer.as_mut().unwrap();
+    (cellar.addresses, cellar.why) = (Vec::new(), "no_address".to_owned());
+    assert_eq!(
+        Explanation::new(&name, of_site, Ok(Vec::new())).nodes[1]
+            .answer
+            .explanation,
+        "only the nodes of the site berlin have an address for it"
+    );
     assert_eq!(
         Explanation::new(&name, message.clone(), Ok(compared)).table(PIPE),
         "NODE    SITE    ANSWER    DNS            WHY\n\

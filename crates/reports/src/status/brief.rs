@@ -63,7 +63,7 @@ impl Report for Brief<'_> {
             .flowing("STATE", |node| self.state(node))
             .flowing("HOSTS FILE", |node| self.file(node))
             .flowing("DNS", NodeStatus::dns);
-        if status.has_leases() {
+        if status.has_found_leases() {
             table = table.flowing("LEASES", NodeStatus::leases_cell);
         }
         let mut below = status.remarks() + &status.verdict_line(page) + &self.numbers();

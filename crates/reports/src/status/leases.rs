@@ -35,9 +35,15 @@ impl From<pb::LeaseStatus> for NodeLeases {
 }
 
 impl Status {
-    /// Whether the tables have the column LEASES. Scripts for clusters without leases keep their columns.
+    /// Whether the wide table has the column LEASES. Scripts for clusters without leases keep their columns.
     pub(super) fn has_leases(&self) -> bool {
         self.nodes.iter().any(|node| node.leases.is_some())
+    }
+
+    /// Whether that column has more to say than that no leases were found.
+    pub(super) fn has_found_leases(&self) -> bool {
+        let mut all = self.nodes.iter().flat_map(|node| &node.leases);
+        all.any(|it| it.problem.is_some() || !it.sources.is_empty() || it.own > 0)
     }
 }
 
@@ -93,6 +99,8 @@ mod tests {
             assert!(!table.contains("LEASES"), "{table}");
         }
         let none = pb::LeaseStatus::default;
+        let has_column = tables(vec![Some(none()), None]).map(|it| it.contains("LEASES"));
+        assert_eq!(has_column, [true, false]);
         let found = pb::LeaseStatus {
             own: 19,
             sources: vec!["dnsmasq".into()],

@@ -55,6 +55,9 @@ pub struct Backups {
     pub unsaved_changes: u64,
     /// Why the schedule counts as ended, with the command that repairs it.
     pub problem: Option<String>,
+    /// Whether the node of the schedule does not answer.
+    #[serde(skip)]
+    pub is_silent: bool,
 }
 
 /// A backup.
@@ -116,11 +119,15 @@ impl From<pb::Delivery> for Delivery {
     }
 }
 
-impl From<pb::BackupStatus> for Backups {
-    fn from(message: pb::BackupStatus) -> Self {
+impl Backups {
+    pub(super) fn new(message: pb::BackupStatus, nodes: &[pb::NodeStatus]) -> Self {
         let node = |by: &str| Some(by.parse::<Actor>().ok()?.root_of()?.to_owned());
         let since = timestamp_from_wire("unsaved_since", message.unsaved_since);
+        let owner = node(&message.schedule_by);
         Self {
+            is_silent: nodes
+                .iter()
+                .any(|it| !it.reachable && Some(&it.name) == owner.as_ref()),
             last: some(message.last_by).map(|by| LastBackup {
                 at: timestamp_from_wire("last_at", message.last_at).ok(),
                 node: node(&by),
@@ -139,9 +146,7 @@ impl From<pb::BackupStatus> for Backups {
             problem: some(message.problem),
         }
     }
-}
 
-impl Backups {
     pub(super) fn is_absent(backups: &Option<Self>) -> bool {
         backups
             .as_ref()
@@ -183,8 +188,13 @@ impl Report for Backups {
                 duration(it.within_seconds),
             );
             let keep = it.keep.map(|keep| format!("; keeps {keep}"));
+            let silent = if self.is_silent {
+                " (which does not answer)"
+            } else {
+                ""
+            };
             format!(
-                "daily {place}, in {}{}; an alarm if a change has none for {within}",
+                "daily {place}{silent}, in {}{}; an alarm if a change has none for {within}",
                 it.directory,
                 keep.unwrap_or_default()
             )
