@@ -65,8 +65,6 @@ for patch in "$here"/planted/*.patch; do
   patch -p1 --quiet --no-backup-if-mismatch <"$patch" || { echo "$patch does not apply" >&2 && exit 1; }
 done
 [ "$seeds" != --check ] || exit 0
-# openraft depends on this crate: with the original path, cargo reuses the existing build of openraft.
-sed -i "s|\"crates/base2histogram\" }|\"$root/crates/base2histogram\" }|; /^  \"crates\/base2histogram\",/d" Cargo.toml
 profile=${ROUTER_HOSTS_PROFILE:-campaign}
 # An example does not replace the program `sim` of other campaigns in the same target directory.
 printf '\n[[example]]\nname = "planted"\npath = "src/main.rs"\n' >>tests/sim/Cargo.toml

@@ -1,8 +1,7 @@
 //! Sends the leader's heartbeats.
 //!
-//! openraft checks its timers at each of its ticks, 25 times per second with the default settings. A leader needs them
-//! only for heartbeats. So it switches them off, which saves most wake-ups of an idle leader, and this task sends the
-//! heartbeats: half as many while they are answered quickly.
+//! openraft would send them at a fixed interval. This task sends half as many while they are answered quickly, and one at
+//! the moment when the leader must take the third vote.
 
 use crate::raft::{Raft, quorum_silence};
 use crate::tasks::PartResult;
@@ -23,6 +22,7 @@ pub async fn run(
     interval: Duration,
     stop: CancellationToken,
 ) -> PartResult {
+    raft.runtime_config().tick(false);
     tokio::select! {
         () = send(&raft, &third_vote, interval) => {}
         () = stop.cancelled() => {}
@@ -39,8 +39,6 @@ async fn send(raft: &Raft, third_vote: &ThirdVote, interval: Duration) {
     let mut next = interval;
     loop {
         let leads = metrics.borrow_watched().state.is_leader();
-        // All other nodes need the ticks for elections.
-        raft.runtime_config().tick(!leads);
         if leads && raft.trigger().heartbeat().await.is_err() {
             return;
         }

@@ -141,7 +141,7 @@ impl LeaderWatch {
             let request = VoteRequest {
                 vote: RaftVote::new(vote.leader_id.term + 1, self.own),
                 last_log_id: self.raft.data_metrics().borrow_watched().last_log,
-                leadership_transfer: true,
+                leadership_transfer_from: Some(vote),
             };
             if !is_third_vote(voter) || peers.is_silent(vote.leader_id.voted_for, silence) {
                 let answer = link.pre_vote(request, RPCOption::new(lease)).await;
@@ -158,7 +158,7 @@ impl LeaderWatch {
 /// Whether this node grants a pre-vote that openraft has refused with `refusal`: both nodes have evidence, and only the lease
 /// is in the way.
 pub fn overrides(peers: &Peers, request: &VoteRequest, refusal: &VoteResponse) -> bool {
-    request.leadership_transfer
+    request.leadership_transfer_from.is_some()
         && is_gone(peers, refusal.vote)
         && request.vote.leader_id.term > refusal.vote.leader_id.term
         && request.last_log_id >= refusal.last_log_id

@@ -7,8 +7,8 @@ use crate::limits;
 use crate::peers::Peers;
 use crate::raft::Raft;
 use openraft::async_runtime::WatchReceiver as _;
-use openraft::errors::Fatal;
-use raft_store::raft::{RaftLogId, RaftVote, TypeConfig, VoteRequest};
+use openraft::errors::{Fatal, RaftError};
+use raft_store::raft::{RaftLogId, RaftVote, TypeConfig, VoteRequest, VoteResponse};
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use third_vote::is_third_vote;
@@ -96,11 +96,28 @@ async fn resign(raft: &Raft, own: u64, successor: u64) {
             vote: RaftVote::new(term, successor),
             // Newer than each entry of this node.
             last_log_id: Some(RaftLogId::new_term_index(term, 0)),
-            leadership_transfer: true,
+            leadership_transfer_from: Some(metrics.vote),
         }
     };
     // If a slow disk blocks Raft, this takes effect later.
     if let Ok(Err(error)) = timeout(limits::TRANSFER_TIME, raft.vote(request)).await {
         tracing::warn!(%error, "cannot end the leadership after a failed transfer");
     }
+}
+
+/// Answers the request of another node for a vote. openraft ignores the lease only for a transfer by the leader that this
+/// node follows. The message does not name that leader, which has led the term before the candidate's.
+///
+/// # Errors
+/// Raft has stopped.
+pub async fn vote(
+    raft: &Raft,
+    mut request: VoteRequest,
+) -> Result<VoteResponse, RaftError<TypeConfig>> {
+    if request.leadership_transfer_from.is_some() {
+        let own = raft.with_raft_state(|state| *state.vote_ref()).await?;
+        let is_next = own.leader_id.term + 1 == request.vote.leader_id.term;
+        request.leadership_transfer_from = is_next.then_some(own);
+    }
+    raft.vote(request).await
 }

@@ -2,9 +2,9 @@
 
 use crate::peers::Transport;
 use futures::future::BoxFuture;
-use openraft::errors::{Fatal, LinearizableReadError, RaftError};
+use openraft::errors::{LinearizableReadError, RaftError};
 use openraft::metrics::RaftServerMetrics;
-use openraft::{Config, Instant as _, LinearizerOption};
+use openraft::{Config, ConfigError, Instant as _, LinearizerOption};
 use raft_store::raft::TypeConfig;
 use raft_store::{LogStore, StateMachine};
 use std::sync::Arc;
@@ -29,7 +29,7 @@ pub fn start(
     transport: Transport,
     log: LogStore,
     machine: StateMachine,
-) -> BoxFuture<'static, Result<Raft, Fatal<TypeConfig>>> {
+) -> BoxFuture<'static, Result<Raft, RaftError<TypeConfig, ConfigError>>> {
     Box::pin(Raft::new(id, Arc::new(config), transport, log, machine))
 }
 

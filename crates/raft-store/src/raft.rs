@@ -3,7 +3,7 @@
 //! They exist in memory only: `record` encodes them for the disk and for peers. The aliases name
 //! openraft's generic types without their parameters.
 
-mod runtime;
+mod append_response;
 mod timings;
 
 use std::fmt;
@@ -19,7 +19,7 @@ pub use openraft::storage::{IOFlushed, RaftLogStorage, RaftStateMachine};
 pub use openraft::type_config::TypeConfigExt;
 pub use openraft::{RaftLogReader, RaftSnapshotBuilder};
 
-pub use self::runtime::MinTimeoutRuntime;
+pub use self::append_response::AppendEntriesResponse;
 pub use self::timings::{InvalidTimings, RaftTimings, openraft_config};
 use crate::limits::PROPOSAL_BYTES_MAX;
 use crate::record::{self, ChangeTooLong, DecodeError, Proposal};
@@ -36,9 +36,11 @@ impl RaftTypeConfig for TypeConfig {
     type Term = u64;
     type LeaderId = LeaderId;
     type Vote = RaftVote;
+    type Membership = RaftMembership;
+    type MembershipEdit = openraft::impls::ChangeMembers<NodeId, Member>;
     type Payload = RaftPayload;
     type Entry = RaftEntry;
-    type AsyncRuntime = MinTimeoutRuntime<openraft_rt_tokio::TokioRuntime>;
+    type AsyncRuntime = openraft_rt_tokio::TokioRuntime;
     type Responder<T>
         = openraft::impls::ProgressResponder<Self, T>
     where
@@ -61,22 +63,22 @@ pub type RaftLogId = openraft::LogId<CommittedLeaderId>;
 /// A node's vote: the term, the candidate, and whether a majority accepted it.
 pub type RaftVote = openraft::Vote<LeaderId>;
 /// The payload of an entry: blank, a proposal or a membership.
-pub type RaftPayload = openraft::EntryPayload<EncodedProposal, NodeId, Member>;
+pub type RaftPayload = openraft::EntryPayload<EncodedProposal, RaftMembership>;
 /// A log entry.
 pub type RaftEntry = openraft::Entry<CommittedLeaderId, RaftPayload>;
 /// The voters and learners of the cluster.
 pub type RaftMembership = openraft::Membership<NodeId, Member>;
 /// A membership and the log id of the entry that set it.
-pub type StoredMembership = openraft::StoredMembership<CommittedLeaderId, NodeId, Member>;
+pub type StoredMembership = openraft::StoredMembership<CommittedLeaderId, RaftMembership>;
 /// The last entry of a snapshot, and the membership at that entry.
-pub type SnapshotMeta = openraft::SnapshotMeta<CommittedLeaderId, NodeId, Member>;
+pub type SnapshotMeta = openraft::SnapshotMeta<CommittedLeaderId, RaftMembership>;
 /// A snapshot file and its metadata.
 pub type RaftSnapshot =
-    openraft::Snapshot<CommittedLeaderId, NodeId, Member, crate::snapshot::SnapshotFile>;
+    openraft::Snapshot<CommittedLeaderId, RaftMembership, crate::snapshot::SnapshotFile>;
 /// An append request; without entries it is a heartbeat.
 pub type AppendEntriesRequest = openraft::raft::AppendEntriesRequest<TypeConfig>;
-/// The answer to [`AppendEntriesRequest`].
-pub type AppendEntriesResponse = openraft::raft::AppendEntriesResponse<TypeConfig>;
+/// The last entry that a follower has flushed for an [`AppendEntriesRequest`], or its refusal.
+pub type AppendResult = openraft::raft::AppendResult<TypeConfig>;
 /// A request for a vote or a pre-vote.
 pub type VoteRequest = openraft::raft::VoteRequest<TypeConfig>;
 /// The answer to [`VoteRequest`].

@@ -27,7 +27,7 @@ async fn an_active_leader_grants_no_vote_for_extreme_terms() {
         let request = encode_vote_request(&VoteRequest {
             vote: RaftVote::new(term, 2),
             last_log_id: Some(RaftLogId::new_term_index(term, index)),
-            leadership_transfer: false,
+            leadership_transfer_from: None,
         });
         let answer = peer.pre_vote(envelope(&test_node, request.clone())).await;
         let answer = decode_vote_response(&answer.unwrap().into_inner().body).unwrap();

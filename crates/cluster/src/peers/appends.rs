@@ -10,10 +10,9 @@ use super::{Peer, Purpose};
 use crate::limits;
 use bytes::Bytes;
 use openraft::errors::{NetworkError, Unreachable};
-use openraft::raft::StreamAppendResult;
 use proto::metadata::ACCEPTS_REPEATS;
 use proto::peer::{Envelope, Reply, Route};
-use raft_store::raft::{AppendEntriesRequest, AppendEntriesResponse, RaftLogId, TypeConfig};
+use raft_store::raft::{AppendEntriesRequest, AppendResult, RaftLogId, TypeConfig};
 use raft_store::record;
 use std::collections::VecDeque;
 use std::pin::Pin;
@@ -53,21 +52,6 @@ struct Sent {
     bytes: usize,
     at: Instant,
     overdue: Instant,
-}
-
-/// A message with the peer's answer.
-#[derive(Debug)]
-pub(super) struct Answered {
-    sent: Sent,
-    pub(super) response: AppendEntriesResponse,
-}
-
-impl Answered {
-    /// Converts the answer to openraft's result for a stream: the last matching log id, or the conflict.
-    pub(super) fn into_result(self) -> StreamAppendResult<TypeConfig> {
-        self.response
-            .into_stream_result(self.sent.previous, self.sent.last)
-    }
 }
 
 impl Appends {
@@ -148,7 +132,7 @@ impl Appends {
     }
 
     /// Waits for the answer to the oldest unanswered message. Dropping the future loses nothing.
-    pub(super) async fn answer(&mut self) -> Rpc<Answered> {
+    pub(super) async fn answer(&mut self) -> Rpc<AppendResult> {
         let replied = loop {
             tokio::select! {
                 biased;
@@ -189,12 +173,12 @@ impl Appends {
             // The next message waited for this answer: its timeout starts now, because only a standstill counts.
             next.overdue = next.overdue.max(Instant::now() + self.answer_timeout);
         }
-        if response.is_conflict() && sent.previous.is_none() {
-            // All logs match before their first entry, so this conflict is impossible.
-            let text = "the peer reports a conflict before the first log entry";
-            return Err(NetworkError::from_string(text).into());
-        }
-        Ok(Answered { sent, response })
+        response
+            .into_result(sent.previous, sent.last)
+            .ok_or_else(|| {
+                let text = "the peer reports a conflict before the first log entry";
+                NetworkError::from_string(text).into()
+            })
     }
 }
 

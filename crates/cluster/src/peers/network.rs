@@ -14,14 +14,13 @@ use futures::future::BoxFuture;
 use futures::stream::{self, BoxStream, StreamExt as _};
 use openraft::errors::{NetworkError, RPCError, ReplicationClosed, StreamingError, Unreachable};
 use openraft::network::RPCOption;
-use openraft::raft::StreamAppendResult;
 use openraft::{RaftNetworkFactory, RaftNetworkV2};
 use proto::peer::peer_service_client::PeerServiceClient;
 use proto::peer::{Envelope, Reply};
 use raft_store::blocking::run_blocking;
 use raft_store::disk::Work;
 use raft_store::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, Member, RaftSnapshot, RaftVote, SnapshotResponse,
+    AppendEntriesRequest, AppendResult, Member, RaftSnapshot, RaftVote, SnapshotResponse,
     TransferLeaderRequest, TransferLeaderResponse, TypeConfig, VoteRequest, VoteResponse,
 };
 use raft_store::record::{self, DecodeError, SnapshotOffer};
@@ -104,11 +103,11 @@ impl RaftNetworkV2<TypeConfig> for Connection {
         &mut self,
         request: AppendEntriesRequest,
         _: RPCOption,
-    ) -> Rpc<AppendEntriesResponse> {
+    ) -> Rpc<AppendResult> {
         let time = append_time(self.purpose, self.lease);
         let mut appends = self.send_first(&request, time).await?;
-        let response = appends.answer().await?.response;
-        if response.is_success() {
+        let response = appends.answer().await?;
+        if response.is_ok() {
             self.appends = Some(appends);
         }
         Ok(response)
@@ -118,13 +117,11 @@ impl RaftNetworkV2<TypeConfig> for Connection {
         &'s mut self,
         mut requests: S,
         _: RPCOption,
-    ) -> BoxFuture<'s, Rpc<BoxStream<'s, Rpc<StreamAppendResult<TypeConfig>>>>>
+    ) -> BoxFuture<'s, Rpc<BoxStream<'s, Rpc<AppendResult>>>>
     where
         S: Stream<Item = AppendEntriesRequest> + Send + Unpin + 'static,
     {
         Box::pin(async move {
-            // openraft applies its backoff when its first request is polled. Failing before that would retry an
-            // unreachable node without any pause.
             let Some(first) = requests.next().await else {
                 return Ok(stream::empty().boxed());
             };
@@ -241,9 +238,7 @@ struct Session<'s, S> {
 
 impl<S: Stream<Item = AppendEntriesRequest> + Unpin> Session<'_, S> {
     /// Returns the next answer, and the session unless it has ended.
-    async fn next(
-        session: Option<Self>,
-    ) -> Option<(Rpc<StreamAppendResult<TypeConfig>>, Option<Self>)> {
+    async fn next(session: Option<Self>) -> Option<(Rpc<AppendResult>, Option<Self>)> {
         let mut session = session?;
         let answered = loop {
             if session.requests.is_done() && !session.appends.awaits() {
@@ -264,9 +259,8 @@ impl<S: Stream<Item = AppendEntriesRequest> + Unpin> Session<'_, S> {
             }
         };
         Some(match answered {
-            Ok(answered) => {
+            Ok(result) => {
                 session.has_answer = true;
-                let result = answered.into_result();
                 let more = result.is_ok().then_some(session);
                 (Ok(result), more)
             }

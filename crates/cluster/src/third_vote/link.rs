@@ -11,10 +11,9 @@ use futures::{FutureExt as _, Stream};
 use openraft::RaftNetworkV2;
 use openraft::errors::{NetworkError, RPCError, ReplicationClosed, StreamingError, Unreachable};
 use openraft::network::{Backoff, RPCOption};
-use openraft::raft::StreamAppendResult;
 use raft_store::blocking::run_blocking;
 use raft_store::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, Member, RaftLogId, RaftSnapshot, RaftVote,
+    AppendEntriesRequest, AppendResult, Member, RaftLogId, RaftSnapshot, RaftVote,
     SnapshotResponse, TransferLeaderRequest, TransferLeaderResponse, TypeConfig, VoteRequest,
     VoteResponse,
 };
@@ -118,14 +117,14 @@ impl RaftNetworkV2<TypeConfig> for FileLink {
         &mut self,
         request: AppendEntriesRequest,
         _: RPCOption,
-    ) -> Rpc<AppendEntriesResponse> {
+    ) -> Rpc<AppendResult> {
         let term = request.vote.leader_id.term;
         let last = request.entries.last().map(|entry| entry.log_id);
         let last = last.or(request.prev_log_id);
         // The file needs no entries, and this may wait.
         drop(request);
         self.store(term, last).await?;
-        Ok(AppendEntriesResponse::Success)
+        Ok(Ok(last))
     }
 
     async fn vote(&mut self, request: VoteRequest, _: RPCOption) -> Rpc<VoteResponse> {
@@ -178,7 +177,7 @@ impl RaftNetworkV2<TypeConfig> for Link {
         &mut self,
         request: AppendEntriesRequest,
         option: RPCOption,
-    ) -> Rpc<AppendEntriesResponse> {
+    ) -> Rpc<AppendResult> {
         match self {
             Self::Node(node) => node.append_entries(request, option).await,
             Self::ThirdVote(file) => file.append_entries(request, option).await,
@@ -189,7 +188,7 @@ impl RaftNetworkV2<TypeConfig> for Link {
         &'s mut self,
         requests: S,
         option: RPCOption,
-    ) -> BoxFuture<'s, Rpc<BoxStream<'s, Rpc<StreamAppendResult<TypeConfig>>>>>
+    ) -> BoxFuture<'s, Rpc<BoxStream<'s, Rpc<AppendResult>>>>
     where
         S: Stream<Item = AppendEntriesRequest> + Send + Unpin + 'static,
     {

@@ -288,7 +288,7 @@ async fn entries_wait_for_the_file_but_not_for_ever() {
     assert!(late.is_err() && began.elapsed().as_secs() == 10);
     let waiting = entries.append_entries(append(0), options());
     let (stored, voted) = tokio::join!(waiting, votes(&node));
-    assert!(voted && stored.unwrap().is_success());
+    assert!(voted && stored.unwrap().is_ok());
 }
 
 #[tokio::test(start_paused = true)]
@@ -490,7 +490,7 @@ async fn the_file_answers_only_for_flushed_entries() {
         log.append(vec![entry], Box::new(|_| {})).unwrap();
         let mut entries = link(&node, Purpose::Calls);
         let answer = entries.append_entries(append(index), options()).await;
-        assert!(answer.unwrap().is_success());
+        assert!(answer.unwrap().is_ok());
 
         let after_power_cut = disk.fork();
         after_power_cut.crash(index);

@@ -27,8 +27,8 @@ use bytes::Bytes;
 use cluster::divergence::{Diverged, Divergence};
 use cluster::forward::Router;
 use cluster::leader::{Submission, WriteOperation, is_long};
-use cluster::leader_gone;
 use cluster::raft::{ReadIndexError, known_leader, read_index};
+use cluster::{leader_gone, leadership_transfer};
 use futures::stream::{self, BoxStream, StreamExt as _};
 use hosts::error_chain::chain;
 use hosts::{Actor, Fingerprint, RequestId, Revision, Sha256};
@@ -153,7 +153,7 @@ impl PeerService for PeerApi {
     async fn vote(&self, request: Request<Envelope>) -> CallResult<Reply> {
         let body = self.raft_message(request).await?;
         let request = readable(record::decode_vote_request(&body))?;
-        let response = answered(self.handles.raft.vote(request)).await?;
+        let response = answered(leadership_transfer::vote(&self.handles.raft, request)).await?;
         reply(record::encode_vote_response(&response))
     }
 

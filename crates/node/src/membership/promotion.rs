@@ -94,7 +94,7 @@ impl Membership {
     fn confirmed_by_learners(&self) -> (u64, BTreeMap<u64, u64>) {
         let metrics = self.raft.metrics();
         let metrics = metrics.borrow_watched();
-        let learners = metrics.membership_config.membership().learner_ids();
+        let learners = metrics.membership_config.membership().non_write_voter_ids();
         let replicated = metrics.replication.as_ref();
         let confirmed = |id: u64| Some((id, replicated?.get(&id)?.as_ref()?.index));
         let last = metrics.last_log_index.unwrap_or(0);
@@ -193,7 +193,7 @@ impl Membership {
 fn may_promote(metrics: &RaftServerMetrics<TypeConfig>) -> bool {
     let membership = metrics.membership_config.membership();
     let nodes = membership.voter_ids().filter(|id| !is_third_vote(*id));
-    let learners = membership.learner_ids();
+    let learners = membership.non_write_voter_ids();
     metrics.current_leader == Some(metrics.id) && is_due(nodes.count(), learners.count())
 }
 

@@ -59,7 +59,7 @@ pub(super) fn spawn(
 
 /// Ends with an error when Raft does: its log has failed, and nothing may be acknowledged.
 async fn alive(raft: Raft, stop: CancellationToken) -> PartResult {
-    // Closed when Raft ends. Unlike `metrics`, they do not change at each of Raft's ticks.
+    // Closed when Raft ends. Unlike `metrics`, they do not change with each entry.
     let mut metrics = raft.server_metrics();
     let ended = async { while metrics.changed().await.is_ok() {} };
     tokio::select! {

@@ -83,8 +83,7 @@ pub fn openraft_config(timings: &RaftTimings) -> Result<Config, InvalidTimings> 
     }
     let config = Config {
         cluster_name: format!("{cluster:032x}"),
-        // openraft's ticks take 13/64 of this, and each wakes the node. The leader's heartbeats are
-        // sent by the node, not at ticks.
+        // Only for a node that stops. Until then the node sends the heartbeats (cluster/heartbeats.rs).
         heartbeat_interval: millis(heartbeat.saturating_mul(2)),
         election_timeout_min: millis(election_min),
         election_timeout_max: millis(election_max),
@@ -108,7 +107,7 @@ pub fn openraft_config(timings: &RaftTimings) -> Result<Config, InvalidTimings> 
         // Each commit during a long change adds a small message. If the channel were full, openraft
         // would neither send nor answer heartbeats until the change is applied.
         state_machine_channel_size: Some(65_536),
-        backoff: "200ms ...2s".to_owned(),
+        backoff: Some("200ms ...2s".to_owned()),
         snapshot_policy: SnapshotPolicy::LogsSinceLast(snapshot_entries),
         // The node purges entries itself, later than openraft would.
         max_in_snapshot_log_to_keep: u64::MAX,

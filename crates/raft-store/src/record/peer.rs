@@ -62,7 +62,7 @@ pub fn encode_append_entries_request(request: &AppendEntriesRequest) -> Bytes {
     encoded(&AppendEntriesRequestShape {
         vote: Some(vote_shape(vote)),
         previous: prev_log_id.as_ref().map(log_id_shape),
-        committed: commit_of(vote, *leader_commit).as_ref().map(log_id_shape),
+        committed: leader_commit.as_ref().map(log_id_shape),
         entries: entries
             .iter()
             .map(|RaftEntry { log_id, payload }| EntryShape {
@@ -100,9 +100,8 @@ pub fn decode_append_entries_request(bytes: &Bytes) -> Result<AppendEntriesReque
 
 /// The commit index that a leader with `vote` may announce: none of a later term.
 ///
-/// If a node loses and regains leadership while one of its threads stalls, openraft can send the
-/// old vote and entries with the new commit index. A follower would commit an entry that has been
-/// replaced (ADR 8). Sender and receiver both check this, because either may be of version 0.1.
+/// A node of version 0.1 that loses and regains leadership while one of its threads stalls can send the old vote and
+/// entries with the new commit index. A follower would commit an entry that has been replaced (ADR 8).
 fn commit_of(vote: &RaftVote, committed: Option<RaftLogId>) -> Option<RaftLogId> {
     committed.filter(|id| log_id_shape(id).term <= vote.leader_id.term)
 }
@@ -198,16 +197,17 @@ pub fn encode_vote_request(request: &VoteRequest) -> Bytes {
     let VoteRequest {
         vote,
         last_log_id,
-        leadership_transfer,
+        leadership_transfer_from,
     } = request;
     encoded(&VoteRequestShape {
         vote: Some(vote_shape(vote)),
         last: last_log_id.as_ref().map(log_id_shape),
-        leadership_transfer: *leadership_transfer,
+        leadership_transfer: leadership_transfer_from.is_some(),
     })
 }
 
-/// Decodes a request for a vote or a pre-vote.
+/// Decodes a request for a vote or a pre-vote. The message does not name the leader that transfers leadership: the request
+/// has the candidate's vote in that place, and the receiver must replace it.
 pub fn decode_vote_request(bytes: &Bytes) -> Result<VoteRequest, DecodeError> {
     const WHAT: &str = "a request for a vote";
     let VoteRequestShape {
@@ -215,11 +215,11 @@ pub fn decode_vote_request(bytes: &Bytes) -> Result<VoteRequest, DecodeError> {
         last,
         leadership_transfer,
     } = message(WHAT, bytes, PEER_MESSAGE_BYTES_MAX)?;
-    let vote = required("vote", vote).map_err(|error| error.in_record(WHAT))?;
+    let vote = vote_from(required("vote", vote).map_err(|error| error.in_record(WHAT))?);
     Ok(VoteRequest {
-        vote: vote_from(vote),
+        vote,
         last_log_id: last.map(log_id_from),
-        leadership_transfer,
+        leadership_transfer_from: leadership_transfer.then_some(vote),
     })
 }
 
@@ -456,7 +456,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_commit_index_of_a_later_term_is_neither_sent_nor_accepted() {
+    fn a_commit_index_of_a_later_term_is_not_accepted() {
         for (term, is_kept) in [(1, true), (2, true), (3, false)] {
             let request = AppendEntriesRequest {
                 vote: RaftVote::new_committed(2, 1),
@@ -464,16 +464,10 @@ mod tests {
                 entries: vec![],
                 leader_commit: Some(RaftLogId::new_term_index(term, 13)),
             };
-            let unchecked = encoded(&AppendEntriesRequestShape {
-                vote: Some(vote_shape(&request.vote)),
-                committed: request.leader_commit.as_ref().map(log_id_shape),
-                ..AppendEntriesRequestShape::default()
-            });
-
             let sent = encode_append_entries_request(&request);
-            let received = decode_append_entries_request(&unchecked).unwrap();
 
-            assert_eq!(sent == unchecked, is_kept, "term {term}");
+            let received = decode_append_entries_request(&sent).unwrap();
+
             assert_eq!(received.leader_commit.is_some(), is_kept, "term {term}");
         }
     }

@@ -12,9 +12,8 @@ use openraft::errors::{RPCError, ReplicationClosed, StreamingError, Unreachable}
 use openraft::network::RPCOption;
 use openraft::{AnyError, OptionalSend, Raft, RaftNetworkFactory, RaftNetworkV2};
 use raft_store::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, EncodedProposal, Member, RaftSnapshot,
-    RaftTimings, RaftVote, Response, SnapshotResponse, TypeConfig, VoteRequest, VoteResponse,
-    openraft_config,
+    AppendEntriesRequest, AppendResult, EncodedProposal, Member, RaftSnapshot, RaftTimings,
+    RaftVote, Response, SnapshotResponse, TypeConfig, VoteRequest, VoteResponse, openraft_config,
 };
 use raft_store::record::Proposal;
 use raft_store::snapshot::SnapshotFile;
@@ -178,7 +177,7 @@ impl RaftNetworkV2<TypeConfig> for NoPeers {
         &mut self,
         _rpc: AppendEntriesRequest,
         _option: RPCOption,
-    ) -> Result<AppendEntriesResponse, RPCError<TypeConfig>> {
+    ) -> Result<AppendResult, RPCError<TypeConfig>> {
         Err(unreachable().into())
     }
 

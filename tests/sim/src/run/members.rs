@@ -326,7 +326,7 @@ impl Run {
         let applied = Arc::clone(&internals.applied.borrow());
         let membership = applied.membership.membership();
         let voters = membership.voter_ids().filter(|id| !is_third_vote(*id));
-        let learners = membership.learner_ids();
+        let learners = membership.non_write_voter_ids();
         !matches!(
             (voters.count(), learners.count()),
             (1 | 2 | 4 | 6, 1..) | (3 | 5, 2..)

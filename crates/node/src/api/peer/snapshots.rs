@@ -61,12 +61,6 @@ impl PeerApi {
         // If Raft did not need it, its hosts and its file are removed now.
         drop_on_thread(self.handles.work, file);
         let response = installed.map_err(|fatal| grpc_status::internal(chain(&fatal)))?;
-        // openraft answers at once if it knows the entries as committed, although they may not be flushed here (ADR 8).
-        let log = self.log.clone();
-        let flushed =
-            run_blocking(self.handles.work, move || log.until_appends_are_durable()).await;
-        let flushed = flushed.map_err(grpc_status::internal)?;
-        flushed.map_err(grpc_status::internal)?;
         reply(record::encode_snapshot_response(&response))
     }
 

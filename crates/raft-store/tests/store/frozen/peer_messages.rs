@@ -53,7 +53,7 @@ fn messages_between_peers_keep_their_bytes() {
         );
     }
     let mut request = VoteRequest::new(vote, Some(at(2, 8)));
-    request.leadership_transfer = true;
+    request.leadership_transfer_from = Some(request.vote);
     frozen(
         "vote_request",
         &request,
