@@ -31,6 +31,8 @@ pub const APPLIED: &str = "router-hosts-applied";
 pub const NODE: &str = "router-hosts-node";
 /// In answers to streams of appends: the node accepts an empty message as a repetition of the last heartbeat.
 pub const ACCEPTS_REPEATS: &str = "router-hosts-accepts-repeats";
+/// In answers to forwarded commands: the node reads further commands from the stream.
+pub const ACCEPTS_MORE: &str = "router-hosts-accepts-more";
 
 /// Marks a request as a change that the cluster applies at most once: see [`REQUEST_ID`] and [`REQUEST_SINCE`].
 pub fn identify(request: &mut MetadataMap, id: &RequestId, since: Option<Revision>) {

@@ -1,11 +1,11 @@
 //! Messages between nodes: only to the right node of the right cluster, and only after that node was prepared.
 
 use crate::support::{
-    CallerIdentity, Cluster, Hosts, added, address, block_all_threads, in_time, listed, reason,
-    runtime_with_few_blocking_threads, text, until,
+    CallerIdentity, Cluster, Hosts, added, address, block_all_threads, forward_outcome, in_time,
+    listed, reason, runtime_with_few_blocking_threads, text, until,
 };
 use bytes::Bytes;
-use futures::TryStreamExt as _;
+use futures::{StreamExt as _, TryStreamExt as _, stream};
 use hosts::{Address, Command, ConflictMode, HostFields, Hostname, Role};
 use proto::cluster::{RemoveNodeRequest, StatusRequest};
 use proto::peer::peer_service_client::PeerServiceClient;
@@ -16,8 +16,7 @@ use proto::peer::{
 };
 use raft_store::raft::{AppendEntriesRequest, AppendEntriesResponse, RaftVote};
 use raft_store::record::{
-    ForwardOutcome, decode_append_entries_response, decode_forward_outcome,
-    encode_append_entries_request, encode_command,
+    ForwardOutcome, decode_append_entries_response, encode_append_entries_request, encode_command,
 };
 use std::time::{Duration, Instant};
 use tokio::time::sleep;
@@ -360,15 +359,13 @@ async fn the_leader_checks_a_forwarded_command_again() {
             from: String::new(),
             request: id.into(),
             command_bytes: promised as u64,
-            since: None,
-            fingerprint: None,
-            key: None,
+            ..Default::default()
         };
         let message = ForwardRequest {
             head: Some(head),
             command: command.clone(),
         };
-        async move { client.forward(futures::stream::iter([message])).await }
+        async move { client.forward(stream::iter([message])).await }
     };
     let len = command.len();
     for (actor, promised, id, code) in [
@@ -384,7 +381,7 @@ async fn the_leader_checks_a_forwarded_command_again() {
         assert_eq!(answer.unwrap_err().code(), code, "{actor} {promised} {id}");
     }
     let answer = ask(leader, follower, "editor:bob", len, "a").await.unwrap();
-    let outcome = decode_forward_outcome(&answer.into_inner().body).unwrap();
+    let outcome = forward_outcome(answer).await;
     assert_eq!(
         outcome,
         ForwardOutcome::NotLeader,
@@ -394,12 +391,43 @@ async fn the_leader_checks_a_forwarded_command_again() {
     assert_eq!(listed(client).await, []);
 
     let answer = ask(follower, leader, "editor:bob", len, "a").await.unwrap();
-    let outcome = decode_forward_outcome(&answer.into_inner().body).unwrap();
+    let outcome = forward_outcome(answer).await;
     assert!(
         matches!(outcome, ForwardOutcome::Answered(_)),
         "{outcome:?}"
     );
     assert_eq!(listed(client).await.len(), 1);
+    cluster.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn each_command_of_a_stream_is_checked_and_an_idle_stream_ends() {
+    let cluster = Cluster::of(1).await;
+    let message = |(actor, name): (&str, &str)| {
+        let address = Address::parse("10.0.0.7").unwrap();
+        let host = HostFields::new(address, Hostname::parse(name).unwrap());
+        let command = encode_command(&Command::AddHost(host));
+        let head = Some(ForwardHead {
+            route: Some(route(&cluster, 2, 1)),
+            actor: actor.into(),
+            request: name.into(),
+            command_bytes: command.len() as u64,
+            timeout_ms: 60_000,
+            ..Default::default()
+        });
+        ForwardRequest { head, command }
+    };
+    for (second, replies) in [
+        (("viewer:eve", "eve.lan"), Err(Code::PermissionDenied)),
+        (("editor:bob", "bob.lan"), Ok(2)),
+    ] {
+        let commands = [("editor:ada", "ada.lan"), second].map(message);
+        let open = stream::iter(commands).chain(stream::pending());
+        let response = cluster.peer(1, 2).forward(open).await.unwrap();
+        let all = in_time(response.into_inner().try_collect::<Vec<_>>()).await;
+        assert_eq!(all.map(|it| it.len()).map_err(|it| it.code()), replies);
+    }
+    assert_eq!(listed(&mut cluster.editor(1)).await.len(), 2);
     cluster.end().await;
 }
 
@@ -424,17 +452,15 @@ fn a_long_import_is_decided_while_all_threads_parse_files() {
             from: String::new(),
             request: "a".into(),
             command_bytes: command.len() as u64,
-            since: None,
-            fingerprint: None,
-            key: None,
+            ..Default::default()
         };
         let message = ForwardRequest {
             head: Some(head),
             command,
         };
         let mut peer = cluster.peer(1, 2);
-        let answer = peer.forward(futures::stream::iter([message])).await;
-        let outcome = decode_forward_outcome(&answer.unwrap().into_inner().body).unwrap();
+        let answer = peer.forward(stream::iter([message])).await;
+        let outcome = forward_outcome(answer.unwrap()).await;
         assert!(
             matches!(outcome, ForwardOutcome::Answered(_)),
             "{outcome:?}"
@@ -482,9 +508,7 @@ async fn call_all(
         from: String::new(),
         request: "a".into(),
         command_bytes: 1,
-        since: None,
-        fingerprint: None,
-        key: None,
+        ..Default::default()
     };
     let forward = ForwardRequest {
         head: Some(head),
@@ -535,11 +559,11 @@ async fn call_all(
         ),
         (
             "snapshot",
-            done(client.snapshot(futures::stream::iter([envelope()])).await),
+            done(client.snapshot(stream::iter([envelope()])).await),
         ),
         (
             "forward",
-            done(client.forward(futures::stream::iter([forward])).await),
+            done(client.forward(stream::iter([forward])).await),
         ),
         ("read_index", done(client.read_index(envelope()).await)),
         ("status", done(client.status(status).await)),
@@ -577,7 +601,7 @@ async fn appended<const N: usize>(
     client: &mut PeerClient,
     messages: [Envelope; N],
 ) -> Result<Vec<AppendEntriesResponse>, Status> {
-    let answers = client.append(futures::stream::iter(messages)).await?;
+    let answers = client.append(stream::iter(messages)).await?;
     let answers: Vec<Reply> = answers.into_inner().try_collect().await?;
     let answers = answers.iter();
     let answers = answers.map(|reply| decode_append_entries_response(&reply.body).unwrap());
@@ -594,7 +618,7 @@ async fn a_client_is_refused_before_it_sends_a_message() {
     let cluster = Cluster::of(1).await;
     let mut client = Grpc::new(cluster.channel(1, CallerIdentity::Client(Role::Viewer)));
     client.ready().await.unwrap();
-    let never = futures::stream::pending::<Envelope>();
+    let never = stream::pending::<Envelope>();
     let path = PathAndQuery::from_static("/router_hosts.peer.v1.PeerService/Vote");
     let codec = ProstCodec::<Envelope, Reply>::default();
     let answer = in_time(client.client_streaming(Request::new(never), path, codec)).await;

@@ -7,8 +7,8 @@ mod network;
 mod time_limit;
 
 pub(crate) use self::cluster::{
-    CallerIdentity, Cluster, EDITOR, address, health_address, in_time, issue_node, name, text,
-    until,
+    CallerIdentity, Cluster, EDITOR, address, forward_outcome, health_address, in_time, issue_node,
+    name, text, until,
 };
 pub(crate) use altered_log::rename_last_host;
 pub(crate) use bytes::Bytes;

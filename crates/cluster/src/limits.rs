@@ -40,6 +40,12 @@ pub(crate) const SEND_BUFFER_BYTES: usize = 32 * 1024;
 /// `h2`, which cannot be changed here), so a connection holds 50 MB at most.
 pub const CALLS_PER_CONNECTION: u32 = 128;
 
+/// Streams for forwarded commands that are used again: half of the calls of a connection, so that they starve no other call.
+pub(crate) const FORWARD_STREAMS_KEPT: usize = CALLS_PER_CONNECTION as usize / 2;
+
+/// How long a leader keeps such a stream without a command. A follower uses it for half as long.
+pub const FORWARD_IDLE_TIME: Duration = Duration::from_secs(2);
+
 /// Bytes of one answer from another node that wait here while the client does not read: two chunks. For all calls of a
 /// connection, that is 16 MiB.
 pub(crate) const SHARED_WINDOW_BYTES: u32 = 128 * 1024;

@@ -5,6 +5,7 @@
 
 mod appends;
 mod calls;
+mod forwarding;
 mod instances;
 mod last_heard;
 mod lineage;
@@ -97,6 +98,8 @@ pub struct Peer {
     /// That of this node, which the peer may refuse.
     removal: Arc<Removal>,
     calls: PeerServiceClient<Channel>,
+    /// Streams of that channel.
+    forward_streams: forwarding::IdleStreams,
     heartbeats: PeerServiceClient<Channel>,
     bulk: PeerServiceClient<Channel>,
     waits: PeerServiceClient<Channel>,
@@ -220,6 +223,7 @@ impl Peers {
             instances: Instances::default(),
             removal: Arc::clone(&self.removal),
             calls: client(Pings::Always),
+            forward_streams: forwarding::IdleStreams::default(),
             // Status requests detect a dead connection before a vote needs it.
             heartbeats: client(Pings::WhileUsed),
             bulk: client(Pings::WhileUsed),

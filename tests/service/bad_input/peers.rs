@@ -164,9 +164,7 @@ async fn an_incomplete_or_invalid_command_is_not_applied() {
         from: String::new(),
         request: "r1".into(),
         command_bytes: bytes,
-        since: None,
-        fingerprint: None,
-        key: None,
+        ..Default::default()
     };
     let one = |head: ForwardHead, command: Bytes| {
         vec![ForwardRequest {

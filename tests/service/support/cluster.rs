@@ -2,7 +2,7 @@
 
 mod clients;
 
-pub(crate) use clients::{CallerIdentity, EDITOR, issue_node};
+pub(crate) use clients::{CallerIdentity, EDITOR, forward_outcome, issue_node};
 
 use super::network::MemoryNetwork;
 use super::time_limit;

@@ -3,24 +3,20 @@
 //! Each has a deadline, and its error tells whether it may have had an effect.
 
 use super::{Peers, Purpose};
-use crate::forward::WriteRequest;
 use crate::{connect, limits};
 use bytes::Bytes;
 use futures::{Stream, StreamExt as _, TryStreamExt as _};
-use hosts::Revision;
 use identity::issue::Authority;
 use proto::cluster;
 use proto::peer::peer_service_client::PeerServiceClient;
 use proto::peer::{
     AuthorityKey, CheckReport, ComparePeer, Envelope, FetchAuthorityRequest, FetchSnapshotRequest,
-    ForwardHead, ForwardRequest, LeaseHoldings, LeaseList, PeerStatus, Reply, ShareLeasesRequest,
-    ShareLeasesResponse, StatusPeer, UseVoteFolderRequest, UseVoteFolderResponse,
-    WaitPublishedPeer, WatchChecksRequest, use_vote_folder_request,
+    LeaseHoldings, LeaseList, PeerStatus, Reply, ShareLeasesRequest, ShareLeasesResponse,
+    StatusPeer, UseVoteFolderRequest, UseVoteFolderResponse, WaitPublishedPeer, WatchChecksRequest,
+    use_vote_folder_request,
 };
 use rustls_pki_types::CertificateDer;
 use std::future::Future;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 use tokio::time::Instant;
 use tonic::transport::Channel;
@@ -41,52 +37,6 @@ pub enum CallError {
 }
 
 impl Peers {
-    /// Forwards an encoded command to `leader`, which answers with an encoded outcome.
-    ///
-    /// # Errors
-    /// After [`CallError::Unanswered`] it is unknown whether the command takes effect.
-    pub(crate) async fn forward(
-        &self,
-        leader: u64,
-        request: &WriteRequest,
-        since: Revision,
-        command: Bytes,
-        deadline: Instant,
-    ) -> Result<Bytes, CallError> {
-        let head = ForwardHead {
-            route: Some(self.route(leader)),
-            actor: request.by.to_string(),
-            request: request.request.to_string(),
-            command_bytes: command.len() as u64,
-            since: Some(since.get()),
-            fingerprint: request
-                .fingerprint
-                .map(|one| Bytes::copy_from_slice(one.as_bytes())),
-            from: request.from.map(|ip| ip.to_string()).unwrap_or_default(),
-            key: request
-                .key
-                .map(|one| Bytes::copy_from_slice(one.as_bytes())),
-        };
-        let purpose = if command.len() > limits::CHUNK_BYTES {
-            Purpose::Bulk
-        } else {
-            Purpose::Calls
-        };
-        let decided = Arc::new(AtomicBool::new(false));
-        let stream = futures::stream::iter(messages(head, command, Arc::clone(&decided)));
-        let called = self.call(leader, purpose, deadline, |mut client, timeout| async move {
-            client.forward(with_timeout(stream, timeout)).await
-        });
-        match called.await {
-            Ok(reply) => Ok(reply.body),
-            // The transport never requested the first message: there was no connection, or no free stream on it.
-            Err(CallError::Unanswered(why)) if !decided.swap(true, Ordering::Relaxed) => {
-                Err(CallError::NotSent(why))
-            }
-            Err(error) => Err(error),
-        }
-    }
-
     /// Requests the read index of `leader`.
     ///
     /// # Errors
@@ -446,7 +396,7 @@ impl Peers {
     }
 
     /// Makes one call with a deadline, and records whether the peer answers.
-    async fn call<T, F>(
+    pub(super) async fn call<T, F>(
         &self,
         id: u64,
         purpose: Purpose,
@@ -489,35 +439,7 @@ const SILENCE_MIN: Duration = Duration::from_millis(500);
 /// How much later than its deadline an answer may arrive, for the way back.
 pub const ANSWER_GRACE: Duration = Duration::from_millis(500);
 
-/// The messages that forward a command. `decided` is set by the first of two events: the transport requests the first
-/// message, or the caller gives up and reports that nothing was sent. In the second case the iterator yields nothing
-/// afterwards, so the report stays true.
-fn messages(
-    head: ForwardHead,
-    command: Bytes,
-    decided: Arc<AtomicBool>,
-) -> impl Iterator<Item = ForwardRequest> {
-    let mut head = Some(head);
-    pieces(command).map_while(move |command| {
-        let head = head.take();
-        let too_late = head.is_some() && decided.swap(true, Ordering::Relaxed);
-        (!too_late).then_some(ForwardRequest { head, command })
-    })
-}
-
-/// Splits a body into pieces of up to [`limits::CHUNK_BYTES`]; an empty body is one empty piece.
-fn pieces(mut body: Bytes) -> impl Iterator<Item = Bytes> {
-    let mut first = true;
-    std::iter::from_fn(move || {
-        if body.is_empty() && !first {
-            return None;
-        }
-        first = false;
-        Some(body.split_to(body.len().min(limits::CHUNK_BYTES)))
-    })
-}
-
-fn with_timeout<T>(message: T, timeout: Duration) -> tonic::Request<T> {
+pub(super) fn with_timeout<T>(message: T, timeout: Duration) -> tonic::Request<T> {
     let mut request = tonic::Request::new(message);
     request.set_timeout(timeout);
     request
@@ -540,26 +462,4 @@ pub(super) fn is_from_peer(status: &Status) -> bool {
 
 pub(super) fn describe(status: &Status) -> String {
     hosts::error_chain::with_causes(status.message().to_owned(), status)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_command_reported_as_not_sent_is_never_sent() {
-        let command = Bytes::from(vec![0; limits::CHUNK_BYTES + 1]);
-        let decided = Arc::new(AtomicBool::new(false));
-        let late = messages(
-            ForwardHead::default(),
-            command.clone(),
-            Arc::clone(&decided),
-        );
-        let sent: Vec<_> =
-            messages(ForwardHead::default(), command, Arc::clone(&decided)).collect();
-        let heads: Vec<bool> = sent.iter().map(|message| message.head.is_some()).collect();
-        assert_eq!(heads, [true, false]);
-        assert!(decided.load(Ordering::Relaxed), "it may have arrived");
-        assert_eq!(late.count(), 0);
-    }
 }

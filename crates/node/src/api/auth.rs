@@ -89,12 +89,15 @@ pub(super) fn permitted(
 ///
 /// # Errors
 /// `REMOVED` or `PERMISSION_DENIED`.
-pub fn refuse_revoked(call: &Request<()>, has_removed: impl Fn(u64) -> bool) -> Result<(), Status> {
+pub fn refuse_revoked(
+    connection: &Connection,
+    has_removed: impl Fn(u64) -> bool,
+) -> Result<(), Status> {
     let Connection {
         caller,
         revoked_later,
         ..
-    } = connection(call)?;
+    } = connection;
     match caller.principal {
         _ if !revoked_later.is_set() => Ok(()),
         Principal::Node(id) if has_removed(id) => Err(grpc_status::removed(id)),

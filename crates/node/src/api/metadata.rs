@@ -79,9 +79,12 @@ pub(super) fn own_request_id(clock: &dyn Clock) -> RequestId {
 /// It is slightly before the caller's own deadline, so that the caller receives the error of this node instead of a
 /// plain timeout.
 pub(super) fn deadline(metadata: &MetadataMap, default: Duration) -> Instant {
-    let timeout = requested_timeout(metadata)
-        .unwrap_or(default)
-        .min(limits::CALL_TIME_MAX);
+    deadline_in(requested_timeout(metadata).unwrap_or(default))
+}
+
+/// Like [`deadline`], for a caller that waits for `timeout`.
+pub(super) fn deadline_in(timeout: Duration) -> Instant {
+    let timeout = timeout.min(limits::CALL_TIME_MAX);
     let margin = (timeout / 10).min(limits::ANSWER_MARGIN_MAX);
     Instant::now() + (timeout - margin)
 }

@@ -26,12 +26,10 @@ use crate::resolver::compare::Comparer;
 use bytes::Bytes;
 use cluster::divergence::{Diverged, Divergence};
 use cluster::forward::Router;
-use cluster::leader::{Submission, WriteOperation, is_long};
 use cluster::raft::{ReadIndexError, known_leader, read_index};
 use cluster::{leader_gone, leadership_transfer};
 use futures::stream::{self, BoxStream, StreamExt as _};
 use hosts::error_chain::chain;
-use hosts::{Actor, Fingerprint, RequestId, Revision, Sha256};
 use identity::issue::Authority;
 use monitoring::Handles;
 use monitoring::cluster_status::StatusCollector;
@@ -41,11 +39,11 @@ use proto::metadata::ACCEPTS_REPEATS;
 use proto::peer::peer_service_server::PeerService;
 use proto::peer::{
     AuthorityKey, CheckReport, ComparePeer, Envelope, FetchAuthorityRequest, FetchSnapshotRequest,
-    ForwardHead, ForwardRequest, KeepAuthorityResponse, PeerStatus, ReadIndexReply, Reply,
-    RoundTrip, ShareLeasesRequest, ShareLeasesResponse, StatusPeer, TestDestinationsPeer,
+    ForwardRequest, KeepAuthorityResponse, PeerStatus, ReadIndexReply, Reply, RoundTrip,
+    ShareLeasesRequest, ShareLeasesResponse, StatusPeer, TestDestinationsPeer,
     UseVoteFolderRequest, UseVoteFolderResponse, WaitPublishedPeer, WatchChecksRequest,
 };
-use raft_store::blocking::{drop_on_thread, run_blocking};
+use raft_store::blocking::run_blocking;
 use raft_store::log::Log;
 use raft_store::raft::AppendEntriesRequest;
 use raft_store::record;
@@ -55,7 +53,6 @@ use sender::instance_of;
 pub(super) use sender::{check_route, is_newcomer};
 use std::error::Error;
 use std::future::Future;
-use std::net::AddrParseError;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU32;
 use std::task::Poll;
@@ -182,64 +179,13 @@ impl PeerService for PeerApi {
         self.receive_snapshot(request).await
     }
 
-    async fn forward(&self, request: Request<Streaming<ForwardRequest>>) -> CallResult<Reply> {
-        let from = auth::peer(&request)?;
-        let connection = auth::connection(&request)?.clone();
-        let deadline = metadata::deadline(request.metadata(), limits::CALL_TIME);
-        let mut messages = request.into_inner();
-        let Some(ForwardRequest {
-            head: Some(head),
-            command,
-        }) = messages.message().await?
-        else {
-            return Err(truncated());
-        };
-        let ForwardHead {
-            route,
-            actor,
-            request,
-            command_bytes,
-            since,
-            fingerprint,
-            from: address,
-            key,
-        } = head;
-        self.check(from, route.as_ref())?;
-        let by: Actor = actor
-            .parse()
-            .map_err(|error| grpc_status::invalid(&error))?;
-        let key = key.as_deref().map(key_from).transpose()?;
-        auth::check_revocation(&connection, &by, key.as_ref())?;
-        let address = match address.as_str() {
-            "" => None,
-            ip => Some(
-                ip.parse()
-                    .map_err(|error: AddrParseError| grpc_status::invalid(&error))?,
-            ),
-        };
-        let request = RequestId::parse(&request).map_err(|error| grpc_status::invalid(&error))?;
-        let received = self.receive_command(command, command_bytes, &mut messages, deadline);
-        let (command, permit) = match received.await? {
-            Ok(received) => received,
-            Err(refusal) => return reply(record::encode_forward_outcome(&refusal)),
-        };
-        if !auth::may_send(by.role, &command) {
-            return Err(grpc_status::forbidden(&by, auth::Permission::Write));
-        }
-        let submission = Submission {
-            order: WriteOperation::Command(Arc::clone(&command)),
-            by,
-            from: address,
-            request,
-            since: since.map(Revision::new),
-            fingerprint: fingerprint.as_deref().map(fingerprint_from).transpose()?,
-            deadline,
-        };
-        let outcome = self.router.write_here(submission).await;
-        if is_long(&command) {
-            drop_on_thread(self.handles.work, (command, permit));
-        }
-        reply(record::encode_forward_outcome(&outcome))
+    type ForwardStream = BoxStream<'static, Result<Reply, Status>>;
+
+    async fn forward(
+        &self,
+        request: Request<Streaming<ForwardRequest>>,
+    ) -> Result<Response<BoxStream<'static, Result<Reply, Status>>>, Status> {
+        self.execute_commands(request).await
     }
 
     async fn read_index(&self, request: Request<Envelope>) -> CallResult<ReadIndexReply> {
@@ -541,16 +487,6 @@ impl PeerApi {
         self.check(from, route.as_ref())?;
         Ok(body)
     }
-}
-
-fn fingerprint_from(bytes: &[u8]) -> Result<Fingerprint, Status> {
-    let bytes = bytes.try_into().map_err(|_| truncated())?;
-    Ok(Fingerprint::from_bytes(bytes))
-}
-
-fn key_from(bytes: &[u8]) -> Result<Sha256, Status> {
-    let bytes = bytes.try_into().map_err(|_| truncated())?;
-    Ok(Sha256::from_bytes(bytes))
 }
 
 async fn answered<T, E: Error>(

@@ -244,8 +244,8 @@ impl Apis {
         let membership = Arc::clone(&self.peer.membership);
         let seen = Arc::clone(&self.certificates.seen);
         let still_valid = InterceptorLayer::new(move |call: Request<()>| {
-            auth::refuse_revoked(&call, |node| membership.has_removed(node, 0))?;
             let connection = auth::connection(&call)?;
+            auth::refuse_revoked(connection, |node| membership.has_removed(node, 0))?;
             if let Some(end) = connection.issued_until {
                 seen.note(connection.caller.actor(), end);
             }

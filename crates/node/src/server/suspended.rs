@@ -233,7 +233,7 @@ async fn serve(
 ) -> PartResult {
     // Only the others know which nodes were removed.
     let still_valid = InterceptorLayer::new(|call: Request<()>| {
-        auth::refuse_revoked(&call, |_| false)?;
+        auth::refuse_revoked(auth::connection(&call)?, |_| false)?;
         Ok::<_, Status>(call)
     });
     let closing = node.closing.clone();

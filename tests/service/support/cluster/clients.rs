@@ -9,12 +9,13 @@ use identity::clock::{Clock as _, SystemClock};
 use identity::issue::{Authority, Issued};
 use proto::cluster::{NodeStatus, StatusRequest, StatusResponse, cluster_service_client as ops};
 use proto::peer::peer_service_client::PeerServiceClient;
-use proto::peer::{ForwardHead, ForwardRequest, Route, StatusPeer};
+use proto::peer::{ForwardHead, ForwardRequest, Reply, Route, StatusPeer};
 use proto::v1::hosts_service_client::HostsServiceClient;
 use raft_store::record::{ForwardOutcome, decode_forward_outcome, encode_command};
 use std::sync::Arc;
 use std::time::Duration;
 use tonic::transport::{Certificate, Channel, ClientTlsConfig, Endpoint, Identity};
+use tonic::{Response, Streaming};
 use tower::service_fn;
 
 /// The certificate of a caller.
@@ -22,6 +23,12 @@ use tower::service_fn;
 pub(crate) enum CallerIdentity {
     Client(Role),
     Node(u64),
+}
+
+/// The first outcome in the response to `Forward`.
+pub(crate) async fn forward_outcome(response: Response<Streaming<Reply>>) -> ForwardOutcome {
+    let reply = response.into_inner().message().await.unwrap();
+    decode_forward_outcome(&reply.unwrap().body).unwrap()
 }
 
 /// Timeout for the answer to each call; a stream may take longer after its first message.
@@ -156,7 +163,7 @@ impl Cluster {
             .peer(to, from)
             .forward(futures::stream::iter([message]))
             .await;
-        decode_forward_outcome(&answer.unwrap().into_inner().body).unwrap()
+        forward_outcome(answer.unwrap()).await
     }
 
     /// The leader, as reported by a running node.

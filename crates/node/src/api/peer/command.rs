@@ -1,21 +1,27 @@
-//! Receives a forwarded command. The follower may have more memory than this node, so each step checks the room first.
+//! Executes forwarded commands. The follower may have more memory than this node, so each step checks the room first.
 
 use super::{PeerApi, readable, truncated};
-use crate::api::grpc_status;
+use crate::api::{auth, grpc_status, metadata};
 use crate::limits;
 use bytes::{Bytes, BytesMut};
-use cluster::leader::is_long;
-use cluster::limits::CHUNK_BYTES;
-use hosts::Command;
+use cluster::accept::Connection;
+use cluster::leader::{Submission, WriteOperation, is_long};
+use cluster::limits::{CHUNK_BYTES, FORWARD_IDLE_TIME};
+use futures::stream::{self, BoxStream, StreamExt as _};
 use hosts::memory::{ImportRoom, OverMemory, check_import};
-use proto::peer::ForwardRequest;
-use raft_store::blocking::run_blocking;
+use hosts::{Actor, Command, Fingerprint, RequestId, Revision, Sha256};
+use proto::metadata::ACCEPTS_MORE;
+use proto::peer::{ForwardHead, ForwardRequest, Reply};
+use raft_store::blocking::{drop_on_thread, run_blocking};
 use raft_store::disk::Work;
 use raft_store::record::{self, ForwardOutcome, MemberTooSmall};
+use std::net::AddrParseError;
 use std::sync::Arc;
+use std::time::Duration;
 use tokio::sync::OwnedSemaphorePermit;
-use tokio::time::{Instant, timeout_at};
-use tonic::{Status, Streaming};
+use tokio::time::{Instant, timeout, timeout_at};
+use tonic::metadata::MetadataValue;
+use tonic::{Request, Response, Status, Streaming};
 
 /// A command, with the permit for an import if the command is large; or the answer that refuses the command.
 type Received = Result<(Arc<Command>, Option<OwnedSemaphorePermit>), ForwardOutcome>;
@@ -24,8 +30,106 @@ type Received = Result<(Arc<Command>, Option<OwnedSemaphorePermit>), ForwardOutc
 const ENCODED_ROW_BYTES: u64 = 40;
 
 impl PeerApi {
+    /// Executes the commands of a stream, one after the other.
+    pub(super) async fn execute_commands(
+        &self,
+        request: Request<Streaming<ForwardRequest>>,
+    ) -> Result<Response<BoxStream<'static, Result<Reply, Status>>>, Status> {
+        let connection = auth::connection(&request)?.clone();
+        let deadline = metadata::deadline(request.metadata(), limits::CALL_TIME);
+        let mut messages = request.into_inner();
+        let first = messages.message().await?.ok_or_else(truncated)?;
+        let first = self.execute(&connection, first, &mut messages, deadline);
+        let first = stream::iter([Ok(first.await?)]);
+        let further = stream::try_unfold(
+            Box::new((self.clone(), connection, messages)),
+            async |mut open| {
+                let reply = open.0.execute_next(&open.1, &mut open.2).await?;
+                Ok(reply.map(|reply| (reply, open)))
+            },
+        );
+        let mut response = Response::new(first.chain(further).boxed());
+        let metadata = response.metadata_mut();
+        metadata.insert(ACCEPTS_MORE, MetadataValue::from_static("1"));
+        Ok(response)
+    }
+
+    /// `None`: no command has come in time, or the node stops.
+    async fn execute_next(
+        &self,
+        connection: &Connection,
+        messages: &mut Streaming<ForwardRequest>,
+    ) -> Result<Option<Reply>, Status> {
+        let next = timeout(FORWARD_IDLE_TIME, messages.message());
+        let next = self.closing.run_until_cancelled(next).await;
+        let Some(next) = next.and_then(Result::ok).transpose()?.flatten() else {
+            return Ok(None);
+        };
+        auth::refuse_revoked(connection, |node| self.membership.has_removed(node, 0))?;
+        let time = next.head.as_ref().map_or(0, |head| head.timeout_ms);
+        let deadline = metadata::deadline_in(Duration::from_millis(time.into()));
+        let reply = self.execute(connection, next, messages, deadline).await?;
+        Ok(Some(reply))
+    }
+
+    async fn execute(
+        &self,
+        connection: &Connection,
+        ForwardRequest { head, command }: ForwardRequest,
+        messages: &mut Streaming<ForwardRequest>,
+        deadline: Instant,
+    ) -> Result<Reply, Status> {
+        let ForwardHead {
+            route,
+            actor,
+            request,
+            command_bytes,
+            since,
+            fingerprint,
+            from: address,
+            key,
+            timeout_ms: _,
+        } = head.ok_or_else(truncated)?;
+        self.check(auth::node_of(connection)?, route.as_ref())?;
+        let by: Actor = actor
+            .parse()
+            .map_err(|error| grpc_status::invalid(&error))?;
+        let key = key.as_deref().map(key_from).transpose()?;
+        auth::check_revocation(connection, &by, key.as_ref())?;
+        let address = match address.as_str() {
+            "" => None,
+            ip => Some(
+                ip.parse()
+                    .map_err(|error: AddrParseError| grpc_status::invalid(&error))?,
+            ),
+        };
+        let request = RequestId::parse(&request).map_err(|error| grpc_status::invalid(&error))?;
+        let received = self.receive_command(command, command_bytes, messages, deadline);
+        let (command, permit) = match received.await? {
+            Ok(received) => received,
+            Err(refusal) => return Ok(reply(&refusal)),
+        };
+        if !auth::may_send(by.role, &command) {
+            return Err(grpc_status::forbidden(&by, auth::Permission::Write));
+        }
+        let submission = Submission {
+            order: WriteOperation::Command(Arc::clone(&command)),
+            by,
+            from: address,
+            request,
+            since: since.map(Revision::new),
+            fingerprint: fingerprint.as_deref().map(fingerprint_from).transpose()?,
+            deadline,
+        };
+        let outcome = self.router.write_here(submission).await;
+        if is_long(&command) {
+            drop_on_thread(self.handles.work, (command, permit));
+        }
+        Ok(reply(&outcome))
+    }
+
     /// Reads and decodes a command of `promised` bytes, which begins with `first`.
-    pub(super) async fn receive_command(
+    async fn receive_command(
         &self,
         first: Bytes,
         promised: u64,
@@ -76,6 +180,21 @@ impl PeerApi {
         let decoded = run_blocking(work, decode).await;
         Ok(decoded.map_err(grpc_status::internal)??.map_err(too_small))
     }
+}
+
+fn reply(outcome: &ForwardOutcome) -> Reply {
+    let body = record::encode_forward_outcome(outcome);
+    Reply { body }
+}
+
+fn fingerprint_from(bytes: &[u8]) -> Result<Fingerprint, Status> {
+    let bytes = bytes.try_into().map_err(|_| truncated())?;
+    Ok(Fingerprint::from_bytes(bytes))
+}
+
+fn key_from(bytes: &[u8]) -> Result<Sha256, Status> {
+    let bytes = bytes.try_into().map_err(|_| truncated())?;
+    Ok(Sha256::from_bytes(bytes))
 }
 
 /// Reads the rest of a command, up to the length in its head.
