@@ -12,6 +12,8 @@ use crate::{head, ms, percentile, row};
 const TIME: &str = "5s";
 const TIME_ETCD: Duration = Duration::from_secs(5);
 
+const VIA: [&str; 2] = ["leader", "follower"];
+
 const COLUMNS: [&str; 7] = [
     "operation",
     "program",
@@ -70,8 +72,8 @@ pub(crate) fn load() {
     flush(&ours);
 }
 
-/// Compares the rate of writers at the leader in short turns: with a cluster that has 100,000 hosts, with earlier programs
-/// and with etcd. Other load on the machine changes a rate at once, so the median of the ratios counts.
+/// Compares the rate of writers in short turns: with a cluster that has 100,000 hosts, with earlier programs and with etcd.
+/// Other load on the machine changes a rate at once, so the median of the ratios counts.
 pub(crate) fn turns() {
     let runtime = Runtime::new().unwrap();
     let etcd = runtime.block_on(Etcd::start());
@@ -86,35 +88,40 @@ pub(crate) fn turns() {
     let names = clusters.iter().map(|(name, _)| name.as_str());
     let names = Vec::from_iter(names.chain(etcd.iter().map(|_| "etcd")));
     head(
-        "Writers at the leader, in turns",
+        "Writers, in turns",
         &["writers", "cluster", "per second", "this program to it"],
     );
-    for (writers, turns, seconds) in [(1, 15, 1), (32, 5, 2), (128, 5, 2)] {
+    for (writers, turns, seconds) in [(1, 9, 1), (32, 5, 2), (128, 5, 2)] {
         let (count, time) = (writers.to_string(), format!("{seconds}s"));
-        let args = ["--writers", &count, "--readers", "0", "--for", &time];
-        let args = [&args[..], &["--via", "leader"]].concat();
-        let turn = |_| {
+        let turn = |via| {
+            let args = ["--writers", &count, "--readers", "0", "--for", &time];
+            let args = [&args[..], &["--via", via]].concat();
             let mut rates = Vec::new();
             for (_, cluster) in &clusters {
                 rates.push(cluster.bench("add", &args).per_second);
                 cluster.run(&["bench", "clean"]);
             }
             let time = Duration::from_secs(seconds);
-            let of_etcd = etcd.iter().map(|etcd| etcd.writes(writers, "leader", time));
+            let of_etcd = etcd.iter().map(|etcd| etcd.writes(writers, via, time));
             rates.extend(of_etcd.map(|writes| runtime.block_on(writes).per_second));
             rates
         };
-        let all = Vec::from_iter((0..turns).map(turn));
-        for (at, name) in names.iter().enumerate() {
-            let mut rates = Vec::from_iter(all.iter().map(|turn| turn[at]));
-            let mut ratios = Vec::from_iter(all.iter().map(|turn| turn[0] / turn[at]));
-            let [median, min, max] = [0.5, 0.0, 1.0].map(|share| percentile(&mut ratios, share));
-            row(&[
-                count.clone(),
-                (*name).to_owned(),
-                format!("{:.0}", percentile(&mut rates, 0.5)),
-                format!("{median:.2} ({min:.2} to {max:.2})"),
-            ]);
+        let all = Vec::from_iter((0..turns).map(|_| VIA.map(turn)));
+        for (way, via) in VIA.iter().enumerate() {
+            for (at, name) in names.iter().enumerate() {
+                // The row of this program has its ratio to the rate at the leader.
+                let base = if at == 0 { 0 } else { way };
+                let mut rates = Vec::from_iter(all.iter().map(|turn| turn[way][at]));
+                let ratios = all.iter().map(|turn| turn[way][0] / turn[base][at]);
+                let mut ratios = Vec::from_iter(ratios);
+                let [median, min, max] = [0.5, 0.0, 1.0].map(|it| percentile(&mut ratios, it));
+                row(&[
+                    format!("{count} via {via}"),
+                    (*name).to_owned(),
+                    format!("{:.0}", percentile(&mut rates, 0.5)),
+                    format!("{median:.2} ({min:.2} to {max:.2})"),
+                ]);
+            }
         }
     }
     head("Resident memory afterwards", &["cluster", "nodes"]);
