@@ -111,7 +111,7 @@ pub(super) const ENVIRONMENT: &[(&str, &str, i32, &str)] = &[
 /// The content of a hosts file to import, and a part of standard error.
 pub(super) const HOSTS_FILES: &[(&str, &str)] = &[
     ("10.0.0.7 -", "1 line is not valid"),
-    ("nas.lan 10.0.0.7", "1 line is not valid"),
+    ("nas.lan 10.0.0.7\n10.0.0.8 tv.lan", "1 line is not valid"),
     ("10.0.0.7 nas.lan\n10.0.0.300 tv.lan\n", "2     "),
     ("10.0.0.7 nas..lan\n", "1     "),
     ("10.0.0.7 {esc}\n", "1     "),
