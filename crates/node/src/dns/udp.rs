@@ -20,11 +20,11 @@ use tokio::task::{JoinSet, yield_now};
 /// A socket that the runtime watches for requests only. With tokio's own, each response would wake the thread again.
 pub(super) type Socket = Arc<AsyncFd<UdpSocket>>;
 
-/// The most datagrams of one system call, and between two turns of the other tasks.
-const BATCH: usize = if cfg!(target_os = "linux") { 32 } else { 1 };
+/// The most datagrams between two turns of the other tasks.
+const BATCH: usize = 32;
 
-/// Room for the longest request. A longer one is cut, and so is malformed.
-type Buffer = [u8; 4096];
+/// The longest request. A longer one is cut, and so is malformed.
+const REQUEST_BYTES_MAX: usize = 4096;
 
 /// The most updates and signed requests of one address in progress. Further ones get SERVFAIL.
 const DEFERRED_MAX: usize = 64;
@@ -48,26 +48,27 @@ pub(super) async fn serve(port: &Arc<Port>, socket: Socket) {
         socket: &socket,
         deferred: JoinSet::new(),
     };
-    let mut requests = Box::new([[0; _]; BATCH]);
+    let mut request = vec![0; REQUEST_BYTES_MAX];
     let mut responses = vec![Vec::new(); BATCH];
-    let (mut received, mut receivers) = (Vec::new(), Vec::new());
+    let mut receivers = Vec::with_capacity(BATCH);
     let has_choice = client::has_choice(socket.get_ref());
     while let Ok(mut ready) = socket.readable().await {
-        let result = client::receive(socket.get_ref(), has_choice, &mut requests, &mut received);
-        let is_drained = match result {
-            Ok(()) => received.len() < BATCH,
-            Err(error) if error.kind() == ErrorKind::WouldBlock => true,
-            Err(error) => {
-                tracing::debug!(%error, "cannot receive a DNS request");
-                false
-            }
-        };
-        for ((length, client), request) in received.drain(..).zip(requests.iter()) {
-            let room = request
-                .get(..length)
-                .zip(responses.get_mut(receivers.len()));
-            if room.is_some_and(|(bytes, out)| server.answer(bytes, client, out)) {
-                receivers.push(client);
+        let mut is_drained = false;
+        for _ in 0..BATCH {
+            match client::receive(socket.get_ref(), has_choice, &mut request) {
+                Ok((length, client)) => {
+                    let room = request
+                        .get(..length)
+                        .zip(responses.get_mut(receivers.len()));
+                    if room.is_some_and(|(bytes, out)| server.answer(bytes, client, out)) {
+                        receivers.push(client);
+                    }
+                }
+                Err(error) if error.kind() == ErrorKind::WouldBlock => {
+                    is_drained = true;
+                    break;
+                }
+                Err(error) => tracing::debug!(%error, "cannot receive a DNS request"),
             }
         }
         send(socket.get_ref(), &receivers, &responses);

@@ -1,12 +1,12 @@
-//! Receives datagrams, and responds from the address to which each was sent: ip(7), RFC 3542.
+//! Receives a datagram, and responds from the address to which it was sent: ip(7), RFC 3542.
 //!
 //! A socket at `0.0.0.0` or `[::]` would respond from the address that the route selects, and the client would drop that.
 
-use super::{BATCH, Buffer};
 use nix::libc::{in_pktinfo, in6_pktinfo};
-use nix::sys::socket::{ControlMessage, MsgFlags, SockaddrStorage, sendmsg, setsockopt, sockopt};
-use std::io::{self, IoSlice};
-use std::net::{SocketAddr, UdpSocket};
+use nix::sys::socket::{ControlMessage, ControlMessageOwned, MsgFlags, SockaddrStorage};
+use nix::sys::socket::{recvmsg, sendmsg, setsockopt, sockopt};
+use std::io::{self, ErrorKind, IoSlice, IoSliceMut};
+use std::net::{Ipv6Addr, SocketAddr, UdpSocket};
 use std::os::fd::AsRawFd as _;
 
 /// The sender of a request.
@@ -37,50 +37,24 @@ pub(super) fn report_addresses(socket: &UdpSocket) -> io::Result<()> {
     Ok(setsockopt(socket, sockopt::Ipv4PacketInfo, &true)?)
 }
 
-/// Receives the waiting datagrams, one for each of `buffers` at most, and appends their lengths and senders to `out`. `ask` is
-/// [`has_choice`] of the socket.
-#[cfg(target_os = "linux")]
+/// Returns the length and the sender of the next datagram. `ask` is [`has_choice`] of the socket.
 pub(super) fn receive(
     socket: &UdpSocket,
     ask: bool,
-    buffers: &mut [Buffer; BATCH],
-    out: &mut Vec<(usize, Client)>,
-) -> io::Result<()> {
-    use nix::sys::socket::{MultiHeaders, recvmmsg};
-
-    // Headers cannot be used again: they keep the lengths of the last addresses and control messages.
-    let control = ask.then(|| nix::cmsg_space!(in_pktinfo, in6_pktinfo));
-    let mut headers = MultiHeaders::preallocate(BATCH, control);
-    let mut parts = buffers.each_mut().map(|it| [io::IoSliceMut::new(it)]);
-    let fd = socket.as_raw_fd();
-    for got in recvmmsg(fd, &mut headers, &mut parts, MsgFlags::empty(), None)? {
-        out.push((got.bytes, client_of(&got)?));
+    out: &mut [u8],
+) -> io::Result<(usize, Client)> {
+    if !ask {
+        let ((length, source), asked) = (socket.recv_from(out)?, None);
+        return Ok((length, Client { source, asked }));
     }
-    Ok(())
-}
-
-/// Receives one datagram.
-#[cfg(not(target_os = "linux"))]
-pub(super) fn receive(
-    socket: &UdpSocket,
-    _ask: bool,
-    [buffer]: &mut [Buffer; BATCH],
-    out: &mut Vec<(usize, Client)>,
-) -> io::Result<()> {
-    let ((length, source), asked) = (socket.recv_from(buffer)?, None);
-    out.push((length, Client { source, asked }));
-    Ok(())
-}
-
-#[cfg(target_os = "linux")]
-fn client_of(got: &nix::sys::socket::RecvMsg<'_, '_, SockaddrStorage>) -> io::Result<Client> {
-    use nix::sys::socket::ControlMessageOwned;
-
+    let mut control = nix::cmsg_space!(in_pktinfo, in6_pktinfo);
+    let (fd, mut parts) = (socket.as_raw_fd(), [IoSliceMut::new(out)]);
+    let got = recvmsg::<SockaddrStorage>(fd, &mut parts, Some(&mut control), MsgFlags::empty())?;
     let source = got.address.and_then(|address| {
         let ipv4 = address.as_sockaddr_in().map(|it| (*it).into());
         ipv4.or_else(|| address.as_sockaddr_in6().map(|it| (*it).into()))
     });
-    let source = source.ok_or(io::ErrorKind::InvalidData)?;
+    let source = source.ok_or(ErrorKind::InvalidData)?;
     let asked = got.cmsgs()?.find_map(|message| match message {
         // The kernel sends from `ipi_spec_dst`, which is an address of the machine also after a broadcast.
         ControlMessageOwned::Ipv4PacketInfo(mut info) => {
@@ -88,7 +62,7 @@ fn client_of(got: &nix::sys::socket::RecvMsg<'_, '_, SockaddrStorage>) -> io::Re
             Some(Asked::V4(info))
         }
         ControlMessageOwned::Ipv6PacketInfo(mut info) => {
-            let ip = std::net::Ipv6Addr::from(info.ipi6_addr.s6_addr);
+            let ip = Ipv6Addr::from(info.ipi6_addr.s6_addr);
             if !ip.is_unicast_link_local() {
                 info.ipi6_ifindex = 0;
             }
@@ -97,7 +71,7 @@ fn client_of(got: &nix::sys::socket::RecvMsg<'_, '_, SockaddrStorage>) -> io::Re
         }
         _ => None,
     });
-    Ok(Client { source, asked })
+    Ok((got.bytes, Client { source, asked }))
 }
 
 impl Client {
