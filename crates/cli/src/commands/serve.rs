@@ -21,6 +21,7 @@ use reports::failure::{Exit, Failure};
 use reports::harmless;
 use std::error::Error;
 use std::io::{self, IsTerminal as _, Write as _};
+use std::num::NonZero;
 use std::path::Path;
 use std::process::ExitCode;
 use std::sync::Arc;
@@ -160,11 +161,17 @@ impl Ended {
 }
 
 fn live(config: Config, seams: Seams) -> Result<(), Ended> {
-    // At least two, so that one handles heartbeats while the other encrypts or decodes. Longer work has threads of its
-    // own.
-    let threads = thread::available_parallelism().map_or(2, |n| n.get().clamp(2, 4));
-    let runtime = runtime::Builder::new_multi_thread()
-        .worker_threads(threads)
+    let mut builder = match thread::available_parallelism().map_or(1, NonZero::get) {
+        // Long work has threads of its own, which need a core, too. A second thread for tasks would cause nearly half of
+        // all context switches, and gain nothing (docs/benchmarks.md).
+        ..=2 => runtime::Builder::new_current_thread(),
+        cores => {
+            let mut builder = runtime::Builder::new_multi_thread();
+            builder.worker_threads(cores.min(4));
+            builder
+        }
+    };
+    let runtime = builder
         .max_blocking_threads(4)
         .enable_all()
         .build()
