@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
+use std::thread;
 
 use hickory_proto::op::{Edns, Message, OpCode, ResponseCode};
 use hickory_proto::rr::{DNSClass, RData, RecordType};
@@ -44,25 +45,27 @@ fn generated_queries_get_the_responses_of_knot() {
         "[dns]\nzones = {origins:?}\nlisten = ['127.0.0.1:0']\ntransfer = ['{secondary}']\n"
     );
     let cluster = Cluster::with(1, &table);
-    for Row {
-        name,
-        kind,
-        data,
-        ttl,
-    } in &rows
-    {
-        let (kind, ttl) = (kind.to_string(), ttl.to_string());
-        let add = match kind.starts_with('A') && !name.starts_with('*') {
-            true => vec!["host", "add", name, data],
-            false => ["record", "add", name, &kind]
-                .into_iter()
-                .chain(data.split(' '))
-                .collect(),
-        };
-        cluster
-            .via("n1")
-            .run(&[&add[..], &["--ttl", &ttl]].concat())
-            .json();
+    let add = |words: &[&str], row: &Row| {
+        let ttl = row.ttl.to_string();
+        let words = [words, &["--ttl", &ttl]].concat();
+        cluster.via("n1").run(&words).json();
+    };
+    // A change of records waits up to 3 s for the secondary, which does not run. The order matters only for hosts.
+    for rows in rows.chunks(32) {
+        thread::scope(|scope| {
+            for row in rows {
+                let kind = row.kind.to_string();
+                if kind.starts_with('A') && !row.name.starts_with('*') {
+                    add(&["host", "add", &row.name, &row.data], row);
+                    continue;
+                }
+                scope.spawn(move || {
+                    let mut words = vec!["record", "add", &row.name, &kind];
+                    words.extend(row.data.split(' '));
+                    add(&words, row);
+                });
+            }
+        });
     }
     let copies = copies(&rows);
     let files: Vec<_> = origins
@@ -106,7 +109,7 @@ fn generated_queries_get_the_responses_of_knot() {
 }
 
 /// What is compared. The additional section is not: Knot adds the addresses of MX and SRV targets, and a node does not.
-#[derive(PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug)]
 struct Response {
     code: ResponseCode,
     /// AA, TC, RD, RA and CD.
@@ -130,6 +133,8 @@ enum Difference {
     LongerChain,
     /// A node follows a CNAME record into its other zones.
     ChainIntoOtherZone,
+    /// Knot notices a loop through a wildcard only after it has added that record again.
+    RecordTwice,
 }
 
 impl Difference {
@@ -143,6 +148,12 @@ impl Difference {
         if question.query_type() == RecordType::ANY {
             let has_set = |one: &Response| !one.answers.is_empty() || one.flags[1];
             return (has_set(ours) && has_set(knots)).then_some(Self::OtherSetForAny);
+        }
+        let mut once = knots.clone();
+        once.answers.dedup();
+        once.chain.pop();
+        if once == *ours && once.answers != knots.answers {
+            return Some(Self::RecordTwice);
         }
         let is_truncated = ours.flags[1];
         if !is_truncated && !ours.chain.starts_with(&knots.chain) {
@@ -231,7 +242,13 @@ fn rows(rng: &mut SeededRng, origin: &str, number: usize) -> Vec<Row> {
         data: "t".into(),
         ttl: 60,
     });
-    let mut rows: Vec<_> = chain.chain(order).collect();
+    let circle = Row {
+        name: format!("*.loop.{origin}"),
+        kind: CNAME,
+        data: format!("x.loop.{origin}."),
+        ttl: 60,
+    };
+    let mut rows: Vec<_> = chain.chain(order).chain([circle]).collect();
     let count = rows.len() + 25;
     while rows.len() < count {
         let owner =

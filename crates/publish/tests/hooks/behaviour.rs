@@ -9,13 +9,15 @@ use tokio::time::timeout;
 #[tokio::test]
 async fn a_hook_gets_its_environment_and_no_input() {
     let mut lab = Lab::of(
-        r#"cat > $D/input; env | grep ^ROUTER_HOSTS_ | grep -vE "^ROUTER_HOSTS_(REQUIRE|CUTS)" > $D/facts"#,
+        "cat > $D/input; env | grep ^ROUTER_HOSTS_ > $D/facts",
         TIMEOUT,
     );
     let run = lab.run().await;
     assert_eq!(run.result, HookResult::Succeeded);
     let facts = fs::read_to_string(lab.path("facts")).unwrap();
     let mut facts: Vec<_> = facts.lines().collect();
+    // A hook inherits the settings of a campaign.
+    facts.retain(|fact| std::env::vars().all(|(name, value)| *fact != format!("{name}={value}")));
     facts.sort_unstable();
     let file = format!("ROUTER_HOSTS_FILE={}", lab.path("hosts").display());
     assert_eq!(
