@@ -54,6 +54,11 @@ tests() {
 cluster() {
     tests --test cluster -- --nocapture "$@"
 }
+# household [PART...]
+household() {
+    test=$(tests --test household --no-run --color never 2>&1 | sed -n 's/.*Executable.*(\(.*\))$/\1/p')
+    ROUTER_HOSTS_LOGS=$work/household/$ROUTER_HOSTS_SEED tests/household/campaign.sh "$test" $((share * 5)) "$@"
+}
 # seeds PART OPTION...: simulates for this part of the minutes.
 seeds() {
     "$built/sim" --seeds 1000000 --from "$ROUTER_HOSTS_SEED" --minutes $(((minutes + $1 - 1) / $1)) "${@:2}"
@@ -82,10 +87,7 @@ campaign() {
     kills) ROUTER_HOSTS_KILLS=$((share * 10)) cluster kill::a_node_alone ;;
     two-boxes) ROUTER_HOSTS_TWO_BOXES=$((share * 10)) cluster two_boxes:: ;;
     copies) ROUTER_HOSTS_COPIES=20 ROUTER_HOSTS_RESTORES=16 cluster copies:: restored_folder:: ;;
-    household)
-        test=$(tests --test household --no-run --color never 2>&1 | sed -n 's/.*Executable.*(\(.*\))$/\1/p')
-        ROUTER_HOSTS_LOGS=$work/household/$ROUTER_HOSTS_SEED tests/household/campaign.sh "$test" $((share * 5))
-        ;;
+    household) household ;;
     nas) ROUTER_HOSTS_PROGRAM=$program tests/nas/run.sh ;;
     sshfs) ROUTER_HOSTS_PROGRAM=$program tests/nas/sshfs.sh ;;
     # Some minutes and up to 2 GB of memory each.
@@ -97,7 +99,7 @@ campaign() {
     dns-clients) needs micromamba pebble kea-dhcp-ddns && tests/dns-clients.sh "$program" ;;
     patroni) needs patroni etcd && tests/patroni.sh "$program" ;;
     upgrade) needs "${ROUTER_HOSTS_RELEASED:-ROUTER_HOSTS_RELEASED}" dig nsupdate &&
-        tests/released/upgrade.sh "$ROUTER_HOSTS_RELEASED" "$program" ;;
+        tests/released/upgrade.sh "$ROUTER_HOSTS_RELEASED" "$program" && household upgrades ;;
     packages) tests/packages/run.sh ;;
     arm64 | armhf) tests/packages/arm.sh "$1" ;;
     install) cargo install --debug --locked --force --git "file://$PWD" --root "$work/installed" router-hosts ;;

@@ -3,9 +3,10 @@
 #
 # TEST is the test program `household`, and ROUTER_HOSTS_BINARY another program than the one of its build. The parts are
 #   lists    each list in lists/ must pass
+#   upgrades only the lists named upgrad*
 #   seeds    new seeds from ROUTER_HOSTS_SEED on, with 40 steps each, begin for MINUTES
 #   proof    with version 0.3.0 in ROUTER_HOSTS_FAULTY, lists must reveal five faults, and seeds three of them
-# Households with the name upgraded-* are set up with the program in ROUTER_HOSTS_RELEASED, if that is set.
+# Households with the name upgraded-* or upgrading-* are set up with the program in ROUTER_HOSTS_RELEASED, if that is set.
 # ROUTER_HOSTS_JOBS households (4) run side by side. The logs and the covered pairs are in ROUTER_HOSTS_LOGS.
 set -u
 test=$1 minutes=$2 lists=$(dirname "$0")/lists status=0
@@ -18,7 +19,7 @@ mkdir -p "$logs"
 run() {
     while [ "$(jobs -pr | wc -l)" -ge "${ROUTER_HOSTS_JOBS:-4}" ]; do wait -n; done
     ran+=("$logs/$1")
-    [[ $1 != upgraded-* || -z ${ROUTER_HOSTS_RELEASED:-} ]] || set -- "$@" ROUTER_HOSTS_FIRST_BINARY="$ROUTER_HOSTS_RELEASED"
+    [[ $1 != upgrad* || -z ${ROUTER_HOSTS_RELEASED:-} ]] || set -- "$@" ROUTER_HOSTS_FIRST_BINARY="$ROUTER_HOSTS_RELEASED"
     env RUST_BACKTRACE=0 "${@:2}" "$test" --nocapture a_household >"$logs/$1" 2>&1 &
 }
 # Each household of `ran` must have passed.
@@ -62,8 +63,9 @@ proof() {
 for part; do
     ran=()
     case $part in
-    lists)
-        for list in "$lists"/*; do run "${list##*/}" ROUTER_HOSTS_LIST="$list"; done
+    lists | upgrades)
+        [ "$part" = lists ] && prefix='' || prefix=upgrad
+        for list in "$lists/$prefix"*; do run "${list##*/}" ROUTER_HOSTS_LIST="$list"; done
         report
         ;;
     seeds)

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use crate::machine::Machine;
-use crate::model::Model;
+use crate::model::{Group, Model};
 use crate::network::{self, INTERNET, Phone, firewall, shell};
 use crate::steps::Fault::{self, *};
 use crate::steps::{Place, Shape};
@@ -14,8 +14,8 @@ use crate::steps::{Place, Shape};
 pub(crate) struct House {
     pub(crate) model: Model,
     pub(crate) dir: PathBuf,
-    /// Whether the boxes begin with a released program, and are upgraded after the setup.
-    pub(crate) begins_released: bool,
+    /// The boxes that have the released program until their upgrade.
+    pub(crate) outdated: Group,
     /// `None` without power.
     pub(crate) machines: Vec<Option<Machine>>,
     pub(crate) phone: Phone,
@@ -45,7 +45,7 @@ impl House {
         Self {
             model: Model::new(shape),
             dir: dir.to_owned(),
-            begins_released: released.is_some(),
+            outdated: shape.places().filter(|_| released.is_some()).collect(),
             machines: shape.places().map(|_| None).collect(),
             phone: network::build(shape),
             revision: 0,

@@ -80,7 +80,10 @@ fn live(dir: &Path) {
 
     eprintln!("{shape}");
     let setup = released.map(|it| format!(" ROUTER_HOSTS_FIRST_BINARY={}", it.display()));
-    let mut result = house.move_in().and_then(|()| house.begin_to_live());
+    // Such a list upgrades the boxes by its own steps.
+    let is_upgrading = |list: PathBuf| list.to_string_lossy().contains("upgrading-");
+    let mut result = house.move_in(!path("ROUTER_HOSTS_LIST").is_some_and(is_upgrading));
+    result = result.and_then(|()| house.begin_to_live());
     while result.is_ok() {
         let (model, last) = (&house.model, taken.last().copied());
         let mut repairs = model.faults.iter().map(|&it| Step::Repair(it));

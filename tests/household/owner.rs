@@ -18,7 +18,8 @@ pub(crate) const KEEP: usize = 18;
 
 impl House {
     /// Sets up the boxes, the address, the names, the alarms and the daily backup, which has run for 16 days.
-    pub(crate) fn move_in(&mut self) -> Result<(), String> {
+    /// With `upgrades`, outdated boxes get the new program before the last backup.
+    pub(crate) fn move_in(&mut self, upgrades: bool) -> Result<(), String> {
         self.wire()?;
         self.first_answers = ask(&self.model.address(0), &asked_names("first.example.com"));
         let init = format!("router-hosts init {}", self.options(0));
@@ -42,7 +43,10 @@ impl House {
         ))?;
         for day in 2..=16 {
             if day == 16 {
-                self.prepare_last_backup()?;
+                self.await_rows()?;
+                if upgrades {
+                    self.upgrade_all()?;
+                }
             }
             let change = format!("router-hosts host update {} --comment {day}", HOSTS[0]);
             self.on(0).run(&format!("{change}\n{TIMER}"))?;
@@ -50,26 +54,35 @@ impl House {
         Ok(())
     }
 
-    /// Upgrades the boxes in turn, as upgrade.md says, and waits until the cluster knows what each has.
-    fn prepare_last_backup(&mut self) -> Result<(), String> {
-        for place in self
-            .model
-            .shape
-            .places()
-            .rev()
-            .filter(|_| self.begins_released)
-        {
-            let program = "/run/tools/router-hosts";
-            let unpack = format!("umount --lazy {program}; mount --bind /run/upgrade {program}");
-            self.on(place)
-                .run(&format!("{unpack}\n{}", installation()))?;
+    /// Upgrades the boxes in turn, as upgrade.md says.
+    fn upgrade_all(&mut self) -> Result<(), String> {
+        while let Some(&place) = self.outdated.last() {
+            self.upgrade(place)?;
             let is_healthy = "router-hosts status -f table | tee /dev/stderr | grep -q ^healthy";
             until(|| self.on(place).run(is_healthy))?;
         }
+        Ok(())
+    }
+
+    /// Installs the package.
+    fn upgrade(&mut self, place: Place) -> Result<(), String> {
+        if !self.outdated.remove(&place) {
+            return self.on(place).run(&installation()).map(drop);
+        }
+        let program = "/run/tools/router-hosts";
+        let unpack = format!("umount --lazy {program}; mount --bind /run/upgrade {program}");
+        self.on(place)
+            .run(&format!("{unpack}\n{}", installation()))?;
         // Each further boot has the new program.
         fs::remove_file(self.dir.join("program")).unwrap();
         symlink("upgrade", self.dir.join("program")).unwrap();
-        self.model.is_recent = self.on(0).output("router-hosts doctor --help").succeeded;
+        self.await_rows()
+    }
+
+    /// With a recent program on all boxes, waits until the cluster knows what each has.
+    fn await_rows(&mut self) -> Result<(), String> {
+        self.model.is_recent =
+            self.outdated.is_empty() && self.on(0).output("router-hosts doctor --help").succeeded;
         match self.model.is_recent {
             true => until(|| self.has_rows()),
             false => Ok(()),
@@ -138,7 +151,7 @@ impl House {
                 self.machines[it] = None;
                 self.wire()?;
             }
-            Upgrade(it) => drop(self.on(it).run(&installation())?),
+            Upgrade(it) => self.upgrade(it)?,
             Replace(it) => {
                 self.machines[it] = None;
                 self.wire()?;
