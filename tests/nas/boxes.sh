@@ -200,16 +200,20 @@ either_node_may_fail_in_quick_succession() {
     done
 }
 
-# A virus scanner or a backup reads the file.
-the_file_may_be_open() {
-    within 60 "the third vote is free" is_free attic
-    on attic sh -c 'set -- /nas/router-hosts-*.free && exec sleep 30 <"$1"' &
+# Starts a process that keeps the file open. That fails while a node has the third vote.
+open_file() {
+    nsenter --target "$(cat /run/attic)" --mount -- sh -c 'set -- /nas/router-hosts-*.free && exec sleep infinity <"$1"' &
     reader=$!
     sleep 1
-    kill -0 "$reader" || fail "the file cannot be opened"
+    kill -0 "$reader"
+}
+
+# A virus scanner or a backup reads the file.
+the_file_may_be_open() {
+    within 60 "the free file is open" open_file
     lose attic true
     within 20 "a change while the file is open" change cellar
-    wait "$reader"
+    kill "$reader" || fail "the file has not stayed open"
     serve attic
 }
 
