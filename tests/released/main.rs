@@ -197,7 +197,10 @@ fn the_configurations_of_a_release_are_taken() {
 #[test]
 fn the_virtual_address_of_a_release_keeps_its_settings() {
     for release in releases_with("vip") {
-        let all = node::vip::read(&release.join("vip/vip.toml")).unwrap();
+        let file = release.join("vip/vip.toml");
+        let all = node::vip::read(&file).unwrap();
+        let has_key = fs::read_to_string(file).unwrap().contains("no_upstream");
+        assert!(all.iter().all(|vip| vip.no_upstream_check == has_key));
         let then = serde_json::json!([{
             "address": "192.168.7.53", "interface": "lan", "router_id": 7, "prefer": true, "ipv6": "fd42:7a10::53",
         }]);

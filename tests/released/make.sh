@@ -189,7 +189,7 @@ node=
 
 # --- Clusters of `cluster init` and `cluster join`.
 
-# The rows of record format 13, which upgrade.sh cannot make with an earlier release. The alarms go to loopback.
+# The rows of record formats 13 and 14, which upgrade.sh cannot make with an earlier release. The alarms go to loopback.
 fill_newest() {
     python3 -c 'from http.server import *
 class Accept(BaseHTTPRequestHandler):
@@ -200,13 +200,15 @@ class Accept(BaseHTTPRequestHandler):
 HTTPServer(("127.0.39.31", 19080), Accept).serve_forever()' &
     receiver=$!
     until curl --silent --data ready http://127.0.39.31:19080; do sleep 0.1; done
-    router-hosts alarm add http://127.0.39.31:19080/secret --name phone --after 1h
+    router-hosts alarm add http://127.0.39.31:19080/secret --name phone --after 1h --summary
     kill $receiver
     router-hosts record add nas.home.arpa HTTPS 1 . alpn=h2
     router-hosts record update '*.apps.home.arpa' 192.168.7.62
     router-hosts host update visitor.home.arpa --expires 9years
     router-hosts failover set own.home.arpa --to 127.0.39.24 --to 127.0.39.25 --check tcp:9 --autonomous
     router-hosts failover set own.home.arpa --to 127.0.39.25 --to 127.0.39.24 --check tcp:9 --autonomous --site berlin
+    router-hosts failover set strict.home.arpa --to 127.0.39.26 --check http:9/health --status 200,401 --contains ready \
+        --host www.home.arpa --down-after 2s
     until test "$(router-hosts failover show | jq '[.names[].candidates[] | select(.check) | .verdict] | all(. == "down")')" = true; do
         sleep 0.1
     done
@@ -214,6 +216,13 @@ HTTPServer(("127.0.39.31", 19080), Accept).serve_forever()' &
     router-hosts failover set held.home.arpa --to 192.168.7.75 --to 192.168.7.76 --stay
     router-hosts failover drain 192.168.7.75
     router-hosts failover resume 192.168.7.75
+    # This hold remembers the host that it has lost.
+    router-hosts failover set lost.home.arpa --to 192.168.7.77 --to 192.168.7.78 --stay
+    router-hosts failover drain 192.168.7.77
+    router-hosts failover resume 192.168.7.77
+    router-hosts host delete "$(router-hosts host search 192.168.7.78 | jq -r '.[0].id')"
+    echo '192.168.7.31 tv.home.arpa' | router-hosts host import - --conflict move
+    until_status '(.machines | length) == (.nodes | length)'
     # The last backup is a note.
     mkdir -p "$work/backups"
     router-hosts backup schedule "$work/backups" --no-service --keep 90 --within 10years
@@ -222,7 +231,10 @@ HTTPServer(("127.0.39.31", 19080), Accept).serve_forever()' &
 questions_newest() {
     questions_joined
     ask host list --filter name:own.home.arpa
-    cut='map({name, after_seconds})'
+    ask host list --filter name:strict.home.arpa
+    cut='{machines}'
+    ask status
+    cut='map({name, after_seconds, summary})'
     ask alarm list
     cut='{last, schedule}'
     ask backup schedule

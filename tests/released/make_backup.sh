@@ -12,7 +12,7 @@ node=
 trap 'test -z "$node" || { kill "$node"; wait "$node"; }; rm -r "$work"' EXIT
 export ROUTER_HOSTS_FORMAT=json
 
-"$program" cluster init --dir "$work/attic" --name attic --address 127.0.39.1:19051 --no-service
+"$program" cluster init --dir "$work/attic" --name attic --address 127.0.39.1:19051 --site berlin --no-service
 "$program" serve --config "$work/attic/node.toml" &
 node=$!
 export ROUTER_HOSTS_CONFIG="$work/attic/client.toml"
@@ -26,6 +26,7 @@ done
 "$program" snapshot create --name 'before the move'
 "$program" host update nas.home.arpa --ip 192.168.7.11
 "$program" token create ci --role viewer >/dev/null
+until test "$("$program" status | jq '.machines | length')" = 1; do sleep 1; done
 "$program" backup create "$out/cluster.backup"
 "$program" backup key >"$out/key.json"
 "$program" backup verify "$out/cluster.backup" --recovery-key-file "$out/key.json" | jq 'del(.path)' >"$out/verified.json"
@@ -35,7 +36,7 @@ ask() {
 }
 {
     # The test repeats this question until the node answers.
-    echo '{"ask":["cluster","status"],"answer":{"verdict":"healthy"}}'
+    echo '{"ask":["cluster","status"],"answer":{"verdict":"healthy","machines":[{"name":"attic","site":"berlin"}]}}'
     ask host list
     ask host history nas.home.arpa
     ask record list

@@ -12,4 +12,4 @@ ip link set switch up
 ip address add 192.168.7.2/24 dev lan
 ip address add fd42:7a10::2/64 dev lan nodad
 dnsmasq --conf-file=/dev/null --no-resolv --no-hosts
-"$1" vip add 192.168.7.53 --prefer --ipv6 fd42:7a10::53 --router-id 7 --no-service --dir "$(dirname "$0")/$2/vip"
+"$1" vip add 192.168.7.53 --prefer --ipv6 fd42:7a10::53 --router-id 7 --no-upstream-check --no-service --dir "$(dirname "$0")/$2/vip"
