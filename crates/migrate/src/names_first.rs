@@ -4,7 +4,6 @@ use hosts::{Address, Hostname};
 
 use crate::limits::NAMES_MAX;
 use crate::records::Records;
-use crate::text::statements;
 
 /// Whether all lines have this order, and one is valid. The lines of `resolv.conf` have it, too.
 pub(crate) fn recognises(text: &str) -> bool {
@@ -18,7 +17,7 @@ pub(crate) fn recognises(text: &str) -> bool {
                 .count()
                 > 2
     };
-    let lines = || statements(text).map(split);
+    let lines = || entries(text).map(|(_, entry)| entry);
     lines().all(|(names, address, _)| {
         is_address(address) && names.first().is_some_and(|name| *name != "nameserver")
     }) && lines().any(|(names, address, _)| {
@@ -28,18 +27,32 @@ pub(crate) fn recognises(text: &str) -> bool {
 
 pub(crate) fn records(text: &str) -> Records {
     let mut records = Records::default();
-    for (line, (names, address, comment)) in (1..).zip(text.lines().map(split)) {
-        if !address.is_empty() {
-            records.host(line, address, &names, Some(comment));
-        }
+    for (line, (names, address, comment)) in entries(text) {
+        records.host(line, address, &names, Some(comment));
     }
     records
+}
+
+/// The lines with their numbers, without empty ones, comments and a title.
+fn entries(text: &str) -> impl Iterator<Item = (u32, (Vec<&str>, &str, &str))> {
+    let lines = (1..).zip(text.lines());
+    let mut lines = lines.filter(|(_, it)| !split(it).1.is_empty()).peekable();
+    lines.next_if(|(_, line)| is_title(line));
+    lines.map(|(number, line)| (number, split(line)))
+}
+
+/// Whether a line is like `Name  IP`. With another separator than spaces, it begins a CSV file.
+fn is_title(line: &str) -> bool {
+    let last = split(line).1.rsplit('-').next().unwrap_or_default();
+    let is_last = |word: &&str| word.eq_ignore_ascii_case(last);
+    !line.contains([',', ';', '\t']) && ["ip", "address", "adresse"].iter().any(is_last)
 }
 
 /// The names, the last word, and the comment of a line.
 fn split(line: &str) -> (Vec<&str>, &str, &str) {
     let (text, comment) = line.split_once('#').unwrap_or((line, ""));
-    let mut words = text.split_whitespace();
+    let words = text.split(|c: char| c.is_whitespace() || matches!(c, ',' | ';'));
+    let mut words = words.filter(|word| !word.is_empty());
     let address = words.next_back().unwrap_or_default();
     (words.take(NAMES_MAX).collect(), address, comment)
 }

@@ -54,6 +54,22 @@ fn each_entry_becomes_a_host_or_a_record_or_is_listed() {
 }
 
 #[test]
+fn a_list_with_the_name_first_may_have_a_title_and_other_separators() {
+    let clean = read("nas.lan 10.0.0.5\ntv.lan 10.0.0.6\n").unwrap().bytes;
+    for text in [
+        "Name IP\r\nnas.lan 10.0.0.5\r\n\r\ntv.lan\t10.0.0.6\r\n",
+        "# mine\nGerät   IP-Adresse\nnas.lan 10.0.0.5\ntv.lan  10.0.0.6",
+        "nas.lan,10.0.0.5\n,\ntv.lan, 10.0.0.6,\n",
+        "nas.lan;10.0.0.5\ntv.lan;10.0.0.6\n",
+    ] {
+        assert_eq!(read(text).unwrap().bytes, clean, "{text}");
+    }
+    for csv in ["name,ip\nnas.lan,10.0.0.5", "Name\tIP\nnas.lan\t10.0.0.5"] {
+        assert_eq!(migrate::detect(csv.as_bytes()), None);
+    }
+}
+
+#[test]
 fn reservations_cause_one_warning_also_in_a_code_fence() {
     for text in [
         "dhcp-host=02:00:00:00:00:05,nas,10.0.0.5\ndhcp-host=tv,10.0.0.6",
