@@ -48,11 +48,15 @@ fn is_title(line: &str) -> bool {
     !line.contains([',', ';', '\t']) && ["ip", "address", "adresse"].iter().any(is_last)
 }
 
-/// The names, the last word, and the comment of a line.
+/// The names, the address and the comment of a line. A comma or semicolon follows exactly one name: a cell with spaces,
+/// or a further cell, may be a description.
 fn split(line: &str) -> (Vec<&str>, &str, &str) {
     let (text, comment) = line.split_once('#').unwrap_or((line, ""));
-    let words = text.split(|c: char| c.is_whitespace() || matches!(c, ',' | ';'));
-    let mut words = words.filter(|word| !word.is_empty());
+    let text = text.trim_end().trim_end_matches([',', ';']);
+    if let Some((name, address)) = text.rsplit_once([',', ';']) {
+        return (vec![name.trim()], address.trim(), comment);
+    }
+    let mut words = text.split_whitespace();
     let address = words.next_back().unwrap_or_default();
     (words.take(NAMES_MAX).collect(), address, comment)
 }

@@ -64,6 +64,20 @@ fn a_list_with_the_name_first_may_have_a_title_and_other_separators() {
     ] {
         assert_eq!(read(text).unwrap().bytes, clean, "{text}");
     }
+    // A comment of another program, a description, and a further column give no names.
+    for line in [
+        "; old.lan 10.0.0.9",
+        "Kitchen radio,10.0.0.9",
+        "pc,attic,10.0.0.9",
+    ] {
+        let content = read(format!("nas.lan,10.0.0.5\ntv.lan,10.0.0.6\n{line}")).unwrap();
+        assert_eq!(
+            content.bytes.trim_ascii_end(),
+            clean.trim_ascii_end(),
+            "{line}"
+        );
+        assert_eq!(content.summary.omitted.shown[0].place.line, 3, "{line}");
+    }
     for csv in ["name,ip\nnas.lan,10.0.0.5", "Name\tIP\nnas.lan\t10.0.0.5"] {
         assert_eq!(migrate::detect(csv.as_bytes()), None);
     }
