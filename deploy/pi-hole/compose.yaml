@@ -17,7 +17,7 @@ services:
 
   node:
     # From `docker load`; no registry has this image.
-    image: router-hosts:0.4.0
+    image: router-hosts:0.5.0
     pull_policy: never
     network_mode: host
     volumes:
