@@ -6,8 +6,10 @@
 # ARCH is amd64, arm64 or armhf; OUT is a folder. The formats are tar.gz, deb, ipk and oci; default: all. The program should be
 # static, as dist/build.sh makes it. The same input gives the same bytes.
 #
-#   HOST_PROGRAM        the same version for this machine, if PROGRAM is for another processor: it writes completions and
-#                       manual pages
+# The program writes the manual pages and completions of tar.gz and deb. If it is for another processor, set one of the first two:
+#
+#   EMULATOR            runs PROGRAM on this machine, such as qemu-aarch64
+#   HOST_PROGRAM        the same version for this machine
 #   VERSION             instead of the version in Cargo.toml
 #   MAINTAINER          who publishes the package: NAME <ADDRESS>
 #   SOURCE_DATE_EPOCH   time of all files; default: that of the commit
@@ -42,11 +44,14 @@ amd64 | arm64 | armhf) ;;
     ;;
 esac
 
-tool=${HOST_PROGRAM:-$program}
-if ! "$tool" --version >/dev/null 2>&1; then
-    echo "$tool does not run on this machine: set HOST_PROGRAM to the same version for it" >&2
-    exit 2
-fi
+# tool ARGUMENTS...: runs router-hosts on this machine.
+tool() {
+    if [ -n "${HOST_PROGRAM:-}" ]; then
+        "$HOST_PROGRAM" "$@"
+    else
+        ${EMULATOR:+"$EMULATOR"} "$program" "$@"
+    fi
+}
 
 umask 022
 work=$(mktemp -d)
@@ -80,13 +85,6 @@ lay_out() {
     put 755 deploy/openwrt/router-hosts-vip.init etc/init.d/router-hosts-vip
     put 644 deploy/openwrt/sysupgrade.sh lib/upgrade/router-hosts.sh
 
-    for shell in bash zsh fish; do "$tool" completion "$shell" >"$work/$shell"; done
-    put 644 "$work/bash" usr/share/bash-completion/completions/router-hosts
-    put 644 "$work/zsh" usr/share/zsh/site-functions/_router-hosts
-    put 644 "$work/fish" usr/share/fish/vendor_completions.d/router-hosts.fish
-    "$tool" man "$tree/usr/share/man/man1" >/dev/null
-    gzip -9n "$tree"/usr/share/man/man1/*.1
-
     for file in LICENSE-MIT LICENSE-APACHE CHANGELOG.md; do put 644 $file usr/share/doc/router-hosts/$file; done
     examples=usr/share/doc/router-hosts/examples
     for file in node.toml client.toml dnsmasq/node.toml dnsmasq/dnsmasq.conf openwrt/node.toml \
@@ -94,6 +92,20 @@ lay_out() {
         put 644 deploy/$file $examples/$file
     done
     for file in home-assistant.sh mail.sh ntfy.sh; do put 755 deploy/alarms/$file $examples/alarms/$file; done
+}
+
+# Adds the manual pages and completions to the tree.
+lay_out_manuals() {
+    if ! tool --version >/dev/null; then
+        echo "${HOST_PROGRAM:-$program} does not run on this machine: set EMULATOR, or HOST_PROGRAM to the same version for it" >&2
+        exit 2
+    fi
+    for shell in bash zsh fish; do tool completion "$shell" >"$work/$shell"; done
+    put 644 "$work/bash" usr/share/bash-completion/completions/router-hosts
+    put 644 "$work/zsh" usr/share/zsh/site-functions/_router-hosts
+    put 644 "$work/fish" usr/share/fish/vendor_completions.d/router-hosts.fish
+    tool man "$tree/usr/share/man/man1" >/dev/null
+    gzip -9n "$tree"/usr/share/man/man1/*.1
 }
 
 # part FOLDER PATH...: copies these paths of the tree into a folder.
@@ -198,6 +210,7 @@ pack_oci() {
 }
 
 lay_out
+case " $* " in *" tar.gz "* | *" deb "*) lay_out_manuals ;; esac
 for format; do
     case $format in
     tar.gz) pack_tar_gz ;;
