@@ -8,21 +8,18 @@
 # MORE_RUSTFLAGS has further flags for the compiler, separated by spaces (dist/profiled.sh).
 #
 # Another processor needs the standard library of its target, by `rustup target add` or dist/debian-rust.sh, and Debian's
-# package gcc-aarch64-linux-gnu or gcc-arm-linux-gnueabihf.
+# package gcc-aarch64-linux-gnu or gcc-arm-linux-gnueabihf. dist/package.sh checks for both.
 set -eu
 arch=${1:?which processor}
 profile=${2:-release}
 cd "$(dirname "$0")/.."
 
-case $arch in
-amd64) target=x86_64-unknown-linux-gnu tools=x86_64-linux-gnu ;;
-arm64) target=aarch64-unknown-linux-gnu tools=aarch64-linux-gnu ;;
-armhf) target=armv7-unknown-linux-gnueabihf tools=arm-linux-gnueabihf ;;
-*)
+# shellcheck source=dist/processor.sh
+. dist/processor.sh
+if ! choose_processor "$arch"; then
     echo "$arch is not one of amd64, arm64, armhf" >&2
     exit 2
-    ;;
-esac
+fi
 case $profile in
 release) features='' flags='' ;;
 # Fewer tables for backtraces make a smaller program.
@@ -32,10 +29,6 @@ router) features="--no-default-features --features web" flags=" -C force-unwind-
     exit 2
     ;;
 esac
-
-compiler=$tools-gcc
-# That of the computer itself may have no other name than `cc`.
-if [ "$(uname -m)" = "${target%%-*}" ] && ! command -v "$compiler" >/dev/null; then compiler=cc; fi
 
 # Cargo and the crate `cc` read these.
 variable=$(echo "$target" | tr a-z- A-Z_)

@@ -1,0 +1,107 @@
+#!/bin/sh
+# Tests dist/package.sh with stand-ins for Rust, the compilers and the emulators, on Debian and without root:
+#
+#   tests/packages/one-command.sh
+#
+# Nothing is compiled or downloaded. The packages are real, except for their program.
+set -eu
+cd "$(dirname "$0")/../.."
+sandbox=$(mktemp -d)
+trap 'rm -rf "$sandbox"' EXIT
+# The copy is like a source archive, without a commit.
+mkdir "$sandbox/the source" "$sandbox/bin"
+cp -a dist deploy Cargo.toml CHANGELOG.md LICENSE-* "$sandbox/the source"
+cd "$sandbox/the source"
+for tool in cat chmod cp cut date dirname dpkg-deb du find getconf grep gzip head id install ls md5sum mkdir mktemp mv realpath \
+    rm rmdir sed sha256sum sort stat tail tar touch tr uname; do
+    ln -s "$(command -v $tool)" "$sandbox/bin"
+done
+
+# stand_in NAME SCRIPT
+stand_in() {
+    printf '#!/bin/sh\n%s\n' "$2" >"$sandbox/bin/$1"
+    chmod +x "$sandbox/bin/$1"
+}
+
+fail() {
+    echo "$*" >&2
+    cat "$sandbox/output" "$sandbox/builds" >&2
+    exit 1
+}
+
+# package STATUS BUILDS ARGUMENTS...: runs the script, which must end with this status after so many builds.
+package() {
+    expected="$1 $2"
+    shift 2
+    status=0
+    : >"$sandbox/builds"
+    env -i PATH="$sandbox/bin" sandbox="$sandbox" RUSTFLAGS=-g dist/package.sh "$@" >"$sandbox/output" 2>&1 || status=$?
+    found="$status $(wc -l <"$sandbox/builds")"
+    [ "$found" = "$expected" ] || fail "dist/package.sh $*: status and builds are $found, not $expected"
+}
+
+printed() {
+    grep -qF -- "$1" "$sandbox/output" || fail "not printed: $1"
+}
+
+package 0 0 --help
+printed Examples:
+package 2 0 arm64
+printed Usage:
+package 2 0 mips deb
+printed "amd64, arm64, armhf"
+package 2 0 arm64 rpm
+printed "deb, ipk, tar.gz, oci"
+package 1 0 arm64 deb
+printed https://rustup.rs
+
+# shellcheck disable=SC2016 # the stand-ins expand their variables
+{
+    stand_in rustc 'case $1 in
+        -vV) echo "host: x86_64-unknown-linux-gnu" && echo "release: $(cat "$sandbox/version")" ;;
+        *) echo "$sandbox/rustlib/${4:-}" ;;
+        esac'
+    stand_in cargo 'echo "$*" >>"$sandbox/builds"
+        [ -z "${RUSTFLAGS:-}" ] || exit 1
+        while [ "$1" != --target ]; do shift; done
+        mkdir -p "target/$2/$4" && cp "$sandbox/bin/program" "target/$2/$4/router-hosts"
+        echo "built_for=$2/$4" >>"target/$2/$4/router-hosts"'
+    stand_in program 'grep -q "^built_for=x86" "$0" || [ -n "${emulated:-}" ] || exit 126
+        [ "$1" != man ] || { mkdir -p "$2" && echo page >"$2/router-hosts.1"; }'
+    add_target='mkdir -p "$sandbox/rustlib/$3" && touch "$sandbox/rustlib/$3/libstd-0.rlib"'
+    emulate='emulated=1 exec "$@"'
+}
+echo 1.63.0 >"$sandbox/version"
+package 1 0 arm64 deb
+printed "rustup update"
+echo 1.200.0 >"$sandbox/version"
+
+package 1 0 arm64 deb
+printed "apt install gcc libc6-dev gcc-aarch64-linux-gnu libc6-dev-arm64-cross qemu-user"
+package 1 0 amd64 deb
+printed "apt install gcc libc6-dev make"
+for tool in cc make x86_64-linux-gnu-gcc aarch64-linux-gnu-gcc arm-linux-gnueabihf-gcc; do stand_in $tool true; done
+
+stand_in rustup false
+package 1 0 arm64 ipk
+printed "rustup target add aarch64-unknown-linux-gnu"
+stand_in rustup "$add_target"
+# A package without manual pages needs no emulator.
+package 0 1 arm64 ipk
+
+stand_in qemu-aarch64 false
+package 1 1 arm64 deb
+printed "the build is kept"
+! ls packages/*.deb >/dev/null 2>&1 || fail "a failure has left a package"
+stand_in qemu-aarch64 "$emulate"
+stand_in qemu-arm-static "$emulate"
+
+for arch in amd64 arm64 armhf; do
+    for format in deb:release tar.gz:release ipk:router oci:router; do
+        package 0 1 $arch "${format%:*}"
+        grep -q -- "--profile ${format#*:}" "$sandbox/builds" || fail "$format: another profile was built"
+        [ -s "$(sed -n 's/^The package is //p' "$sandbox/output")" ] || fail "$arch $format: the named package does not exist"
+    done
+    dpkg-deb --contents packages/*_$arch.deb | grep -q man1/router-hosts.1.gz || fail "$arch: the .deb has no manual page"
+done
+echo "dist/package.sh: passed"
