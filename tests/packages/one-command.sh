@@ -102,6 +102,6 @@ for arch in amd64 arm64 armhf; do
         grep -q -- "--profile ${format#*:}" "$sandbox/builds" || fail "$format: another profile was built"
         [ -s "$(sed -n 's/^The package is //p' "$sandbox/output")" ] || fail "$arch $format: the named package does not exist"
     done
-    dpkg-deb --contents packages/*_$arch.deb | grep -q man1/router-hosts.1.gz || fail "$arch: the .deb has no manual page"
+    dpkg-deb --contents packages/*_$arch.deb | grep man1/router-hosts.1.gz >/dev/null || fail "$arch: the .deb has no manual page"
 done
 echo "dist/package.sh: passed"
