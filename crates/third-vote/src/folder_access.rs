@@ -3,14 +3,21 @@
 use std::fmt;
 use std::fs::{self, File};
 use std::io::{self, Write as _};
-use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
 
-use rustix::fs::{Access, AtFlags, CWD, StatxFlags, accessat, major, statfs, statx};
+use rustix::fs::{Access, AtFlags, CWD, accessat};
 use rustix::io::Errno;
 
+#[cfg(target_os = "linux")]
+mod linux;
+#[cfg(not(target_os = "linux"))]
+mod macos;
 mod memory;
 
+#[cfg(target_os = "linux")]
+use linux as system;
+#[cfg(not(target_os = "linux"))]
+use macos as system;
 pub use memory::MemoryFolder;
 
 /// The operations on a shared folder. Each blocks, perhaps for ever.
@@ -37,17 +44,7 @@ pub struct SharedFolder;
 
 impl FolderAccess for SharedFolder {
     fn list(&self, folder: &Path) -> io::Result<Vec<String>> {
-        // NFS keeps a directory for up to a minute. Asking the server for its attributes makes the next read a new one.
-        match statx(
-            CWD,
-            folder,
-            AtFlags::STATX_FORCE_SYNC,
-            StatxFlags::BASIC_STATS,
-        ) {
-            // Linux before 4.11, and some containers.
-            Ok(_) | Err(Errno::NOSYS) => {}
-            Err(error) => return Err(error.into()),
-        }
+        system::refresh(folder)?;
         let names = fs::read_dir(folder)?.map(|entry| Ok(entry?.file_name().into_string().ok()));
         // Names that are not UTF-8 are none of ours.
         names.filter_map(Result::transpose).collect()
@@ -69,8 +66,7 @@ impl FolderAccess for SharedFolder {
     }
 
     fn is_local(&self, folder: &Path) -> io::Result<bool> {
-        let kind = u32::try_from(statfs(folder)?.f_type).unwrap_or(0);
-        Ok(!is_network(kind, major(fs::metadata(folder)?.dev())))
+        system::is_local(folder)
     }
 
     fn check_writable(&self, folder: &Path) -> io::Result<()> {
@@ -79,47 +75,5 @@ impl FolderAccess for SharedFolder {
             // Old kernels and filters of system calls have other errors, which say nothing about the folder.
             Ok(()) | Err(_) => Ok(()),
         }
-    }
-}
-
-/// Whether a file system of this type (statfs(2)) is on another machine. FUSE can be both: sshfs has no device, ntfs-3g
-/// has that of the disk.
-fn is_network(kind: u32, device_major: u32) -> bool {
-    NETWORK.contains(&kind) || (kind == FUSE && device_major == 0)
-}
-
-/// NFS, CIFS, SMB 2, 9P, Ceph, AFS.
-const NETWORK: [u32; 6] = [
-    0x6969,
-    0xff53_4d42,
-    0xfe53_4d42,
-    0x0102_1997,
-    0x00c3_6400,
-    0x5346_414f,
-];
-const FUSE: u32 = 0x6573_5546;
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn file_systems_of_other_machines_are_known() {
-        const EXT4: u32 = 0xef53;
-        for (kind, device_major, expected) in [
-            (0x6969, 0, true),
-            (0xfe53_4d42, 0, true),
-            (FUSE, 0, true),
-            (FUSE, 8, false),
-            (EXT4, 8, false),
-        ] {
-            assert_eq!(
-                is_network(kind, device_major),
-                expected,
-                "{kind:x} {device_major}"
-            );
-        }
-        assert!(SharedFolder.is_local(Path::new("/proc")).unwrap());
-        assert!(SharedFolder.is_local(Path::new("/no such folder")).is_err());
     }
 }
