@@ -1,20 +1,19 @@
 //! Finds out from the kernel's list of mounts whether a file system is in memory, so that a reboot deletes its files.
 //!
-//! The list is `/proc/self/mountinfo` (proc_pid_mountinfo(5)).
+//! The list is `/proc/self/mountinfo` (proc_pid_mountinfo(5)). On a system without it, every file system counts as a disk.
 
-use rustix::fs::{major, minor};
+use rustix::fs::{major, minor, stat};
 use std::fs;
-use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
 /// Whether a reboot deletes `path`, which need not exist yet.
 pub fn path_is_in_memory(path: &Path) -> bool {
     // The last ancestor of a relative path is empty: join it to `.`.
     let mut ancestors = path.ancestors().map(|it| Path::new(".").join(it));
-    let Some(found) = ancestors.find_map(|path| fs::metadata(path).ok()) else {
+    let Some(found) = ancestors.find_map(|path| stat(path).ok()) else {
         return false;
     };
-    let device = format!("{}:{}", major(found.dev()), minor(found.dev()));
+    let device = format!("{}:{}", major(found.st_dev), minor(found.st_dev));
     let mountinfo = fs::read("/proc/self/mountinfo").unwrap_or_default();
     is_in_memory(&String::from_utf8_lossy(&mountinfo), &device)
 }

@@ -4,13 +4,13 @@ use super::validate::{DEFAULT_HEALTH, DEFAULT_LISTEN};
 use super::*;
 use publish::hooks::Event;
 use publish::limits::HOOK_TIME;
-use std::process::Command;
 
 #[test]
+#[cfg(target_os = "linux")]
 fn a_data_directory_on_tmpfs_is_detected() {
     let mut config = Config::parse(GOOD, Path::new("/node.toml"), |_| None).unwrap();
     for place in ["/", "/proc", "/dev/shm"] {
-        let kind = Command::new("stat")
+        let kind = std::process::Command::new("stat")
             .args(["-f", "-c", "%T", place])
             .output();
         let kind = String::from_utf8(kind.unwrap().stdout).unwrap();

@@ -51,7 +51,11 @@ impl Listener {
     pub fn open(own: Ipv4Addr) -> io::Result<Self> {
         let protocol = NonZeroU32::new(PROTOCOL).map(Protocol::from_raw);
         let (family, kind) = (AddressFamily::INET, SocketType::RAW);
-        let socket = UdpSocket::from(socket_with(family, kind, SocketFlags::CLOEXEC, protocol)?);
+        let flags = cfg_select! {
+            target_os = "linux" => SocketFlags::CLOEXEC,
+            _ => SocketFlags::empty(),
+        };
+        let socket = UdpSocket::from(socket_with(family, kind, flags, protocol)?);
         socket.join_multicast_v4(&GROUP, &own)?;
         socket.set_read_timeout(Some(Duration::from_millis(50)))?;
         let end = Instant::now() + LISTEN_TIME;
