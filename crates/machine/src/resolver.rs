@@ -28,7 +28,7 @@ pub use report::Connection;
 
 use crate::User;
 use crate::system::own_node::{OwnNode, config_path, load};
-use crate::system::{Service, require_root};
+use crate::system::{Service, require_linux, require_root};
 use additions::Additions;
 use find::Resolver;
 use plan::Plan;
@@ -43,6 +43,7 @@ pub(crate) const ONLY_ROOT: &str =
 
 /// Lists the steps that connect the resolver, and performs them if `arguments` say so.
 pub async fn connect(arguments: &Connect) -> Result<Connection, Failure> {
+    require_linux("connecting a resolver")?;
     require_root(ONLY_ROOT)?;
     let node = OwnNode::find()?;
     let resolver = Resolver::find(arguments.resolver).ok_or_else(not_found)?;

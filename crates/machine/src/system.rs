@@ -23,6 +23,12 @@ pub(crate) fn has_procd() -> bool {
     Path::new("/sbin/procd").exists()
 }
 
+/// Fails on other systems than Linux. `what` is the subject of the message.
+pub fn require_linux(what: &str) -> Result<(), Failure> {
+    let usable = cfg!(target_os = "linux").then_some(());
+    usable.ok_or_else(|| Failure::usage(format!("{what} needs Linux")))
+}
+
 /// Fails with `refusal` unless the user is root.
 pub(crate) fn require_root(refusal: &str) -> Result<(), Failure> {
     let is_root = rustix::process::geteuid().is_root();

@@ -15,7 +15,7 @@ pub use report::{VipAdded, VipRemoved};
 
 use crate::User;
 use crate::resolver::find::{Kind, Resolver};
-use crate::system::{Service, require_root};
+use crate::system::{Service, require_linux, require_root};
 use client::client_files::{ClientFiles, absolute, unusable};
 use client::command::in_one_thread;
 use client::output::shell_word;
@@ -79,6 +79,7 @@ pub struct Settings {
 impl Settings {
     /// Reads the settings in `dir`, or else in the directory of the system. Only root may change them.
     pub fn of(dir: Option<&Path>, no_service: bool) -> Result<Self, Failure> {
+        require_linux("a virtual address")?;
         require_root(
             "only root can change the addresses of this machine: run the command with sudo",
         )?;

@@ -3,7 +3,7 @@
 use super::Options;
 use crate::resolver::leases::first_table;
 use crate::resolver::openwrt::{self, Dnsmasq};
-use crate::system::{Service, is_openwrt};
+use crate::system::{Service, is_openwrt, require_linux};
 use client::client_files::{ClientFiles, absolute};
 use client::settings::SYSTEM_DIRECTORY;
 use node::config::Config;
@@ -43,7 +43,11 @@ impl Machine {
                     "a service needs the directories of the system: omit --dir, or add --no-service and run the node yourself",
                 ));
             }
-            (false, None) => Service::find()?,
+            (false, None) => {
+                let hint = "add `--dir DIR --no-service`, and run the node yourself";
+                require_linux("a service").map_err(|failure| failure.hint(hint))?;
+                Service::find()?
+            }
         };
         let typed = setup.hosts.as_deref().map(absolute).transpose()?;
         let (directory, data_dir, hosts, dnsmasq) = match &setup.dir {

@@ -17,6 +17,7 @@ use tokio::signal::unix::{SignalKind, signal};
 
 /// Runs `vip run` until SIGTERM or SIGINT; with `clean_up`, only removes the addresses.
 pub fn run(path: &Path, clean_up: bool) -> Result<(), Failure> {
+    system::require_linux("a virtual address")?;
     let all = read(path)?;
     if vip::is_running() {
         return Err(Failure::of(

@@ -14,7 +14,7 @@ use client::output::{Notes, Output};
 use client::settings::{Settings, Source};
 use hosts::backup::FileName;
 use machine::backup::{DailyBackup, is_scheduled, scheduled_keep};
-use machine::system::Service;
+use machine::system::{Service, require_linux};
 use proto::cluster::NewSchedule;
 use proto::cluster::change_setting_request::Change;
 use proto::convert::Consistency;
@@ -219,6 +219,8 @@ fn turn_off(global: &Global) -> ExitCode {
 }
 
 fn service() -> Result<Option<Service>, Failure> {
+    let hint = "get a line for your crontab with --no-service";
+    require_linux("a service").map_err(|failure| failure.hint(hint))?;
     Service::find().map_err(|_| {
         Failure::usage("only root can change the schedule: run the command with sudo, or get a line for your crontab with --no-service")
     })
