@@ -79,7 +79,7 @@ fn serve(path: &Path, output: &Output) -> u8 {
     if let Err(error) = logging::start(&config.log, procd::log_streams()) {
         return fail(BAD_CONFIGURATION, &error);
     }
-    #[cfg(all(feature = "testbed", target_os = "linux"))]
+    #[cfg(feature = "testbed")]
     if let Err(error) = dev::end_with_parent() {
         return fail(Exit::Failed as u8, &error);
     }

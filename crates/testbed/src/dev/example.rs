@@ -23,6 +23,12 @@ const FAILOVER_NAME: &str = "proxy.lan";
 /// Its addresses, the preferred one first. `dev` probes only loopback.
 const TARGETS: [Ipv4Addr; 2] = [Ipv4Addr::new(127, 0, 0, 2), Ipv4Addr::new(127, 0, 0, 3)];
 
+/// The hint if a target cannot listen. On macOS, loopback has only 127.0.0.1 at first.
+const NO_TARGET: &str = match cfg!(target_os = "macos") {
+    true => "run `sudo ifconfig lo0 alias 127.0.0.2` and the same for 127.0.0.3, or omit --example",
+    false => "omit --example",
+};
+
 /// Devices, each with the last byte of its address and the hours until its lease ends. A host has the last name.
 const DEVICES: [(&str, u8, u64); 5] = [
     ("phone", 120, 11),
@@ -69,8 +75,7 @@ pub(super) async fn fill(
     let (mut targets, mut port) = (JoinSet::new(), 0);
     for ip in TARGETS {
         let cannot = |cause| {
-            io_failure(reasons::PORT, &format!("cannot listen at {ip}"), &cause)
-                .hint("omit --example")
+            io_failure(reasons::PORT, &format!("cannot listen at {ip}"), &cause).hint(NO_TARGET)
         };
         let listener = TcpListener::bind((ip, port)).await.map_err(cannot)?;
         port = listener.local_addr().map_err(cannot)?.port();

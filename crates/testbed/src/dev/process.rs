@@ -2,7 +2,7 @@
 //!
 //! The process has its own process group, so that Ctrl-C on the terminal reaches only `dev`. Its standard error goes to
 //! its log. Only this module waits for it, so its process id cannot be reused while it is known here. The process is
-//! killed when this is dropped, and on Linux also when `dev` is killed.
+//! killed when this is dropped, and also when `dev` is killed.
 
 use std::fs::{self, File};
 use std::os::unix::fs::OpenOptionsExt as _;

@@ -3,12 +3,9 @@
 use hosts::{InvalidNetwork, Network};
 use node::config::Config;
 use node::{Seams, chaos};
-#[cfg(target_os = "linux")]
-use rustix::process::{Signal, getppid, set_parent_process_death_signal};
-use std::env;
-#[cfg(target_os = "linux")]
-use std::io;
+use rustix::process::{Signal, getppid};
 use std::path::Path;
+use std::{env, io};
 use testbed::{ALLOWED_CHECKS, DEV_PROCESS, FAULT_FLAGS};
 
 /// The interfaces to disk and network. Under `dev --chaos`, they can inject faults.
@@ -33,12 +30,11 @@ pub(super) fn limit_checks(mut config: Config) -> Result<Config, InvalidNetwork>
 }
 
 /// Makes a node of `dev` end with its parent, even if that is killed: the node would keep running unnoticed.
-#[cfg(target_os = "linux")]
 pub(super) fn end_with_parent() -> io::Result<()> {
     let Some(dev) = env::var_os(DEV_PROCESS).filter(|dev| !dev.is_empty()) else {
         return Ok(());
     };
-    set_parent_process_death_signal(Some(Signal::KILL))?;
+    kill_after_parent()?;
     // The parent may have ended before this call.
     match getppid().map(|parent| parent.to_string()) {
         Some(parent) if *parent == *dev => Ok(()),
@@ -46,4 +42,25 @@ pub(super) fn end_with_parent() -> io::Result<()> {
             "the `dev` that started this node has ended",
         )),
     }
+}
+
+#[cfg(target_os = "linux")]
+fn kill_after_parent() -> io::Result<()> {
+    rustix::process::set_parent_process_death_signal(Some(Signal::KILL)).map_err(Into::into)
+}
+
+/// Only Linux sends a signal at the end of the parent. This thread polls instead, and ends with the process.
+#[cfg(not(target_os = "linux"))]
+fn kill_after_parent() -> io::Result<()> {
+    use rustix::process::{getpid, kill_process};
+    use std::{thread, time::Duration};
+
+    let parent = getppid();
+    let watch = thread::Builder::new().name("parent".into()).spawn(move || {
+        while getppid() == parent {
+            thread::sleep(Duration::from_millis(100));
+        }
+        kill_process(getpid(), Signal::KILL)
+    });
+    watch.map(drop)
 }
