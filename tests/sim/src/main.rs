@@ -98,6 +98,9 @@ impl Args {
 
 fn main() -> Result<ExitCode, Box<dyn Error>> {
     let args = Args::parse();
+    if !cfg!(target_os = "linux") {
+        return Err("the simulation needs Linux: it replaces functions of its C library".into());
+    }
     match args.seed {
         Some(seed) => run_seed(seed, &args),
         None => runner::run_seeds(&runner::Options {
