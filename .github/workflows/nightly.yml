@@ -33,12 +33,25 @@ jobs:
           apt-get update -q
           apt-get install -qy --no-install-recommends bindfs busybox-static chromium debootstrap dnsmasq-base dnsutils e2fsprogs \
             gcc-aarch64-linux-gnu gcc-arm-linux-gnueabihf libc6-dev-arm64-cross libc6-dev-armhf-cross iproute2 \
-            dpkg-dev nettle-dev pkgconf python3-seccomp systemd \
+            dpkg-dev fish groff-base nettle-dev pkgconf prometheus python3-seccomp sudo systemd zsh \
             isc-dhcp-server kea-dhcp-ddns-server kea-dhcp4-server knot musl-tools openssh-sftp-server pipx \
             etcd-server faketime jq keepalived lego nftables nginx-light patroni pebble postgresql python3-etcd \
             python3-dnspython python3-pip python3-pytest python3-venv qemu-system-x86 qemu-user-static sshfs unbound
           PIPX_BIN_DIR=/usr/local/bin pipx install schemathesis
           pip install --break-system-packages grpcio-tools
-          cargo install --debug --locked --git "file://$PWD" --rev 69fd3dc1 --root /opt/released router-hosts
+          cargo install --debug --locked --git "file://$PWD" --rev 3581ca0d --root /opt/released router-hosts
       # These runners have only control groups of version 2.
       - run: ROUTER_HOSTS_RELEASED=/opt/released/bin/router-hosts tests/nightly.sh 120 --without-cgroups
+  # The two commands of the README.
+  macos:
+    runs-on: macos-15
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v4
+      - run: rustup update stable
+      - run: cargo run -p router-hosts --all-features -- dev --import examples/home.hosts --once
+      # The tests listen at more addresses of loopback than 127.0.0.1, and run many nodes in one process.
+      - run: |
+          for last in 2 3 4 5 6 7 8 9; do sudo ifconfig lo0 alias "127.0.0.$last"; done
+          ulimit -n 4096
+          cargo test --workspace --all-features
