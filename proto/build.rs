@@ -35,7 +35,8 @@ fn main() -> Result<(), Box<dyn Error>> {
     for file in FILES {
         let (package, _) = file.rsplit_once('/').ok_or(file)?;
         let path = Path::new(&out).join(package.replace('/', ".") + ".rs");
-        fs::write(&path, erase_types(&fs::read_to_string(&path)?)?)?;
+        let code = erase_types(&fs::read_to_string(&path)?)?;
+        fs::write(&path, without_async_trait(&code)?)?;
     }
     Ok(())
 }
@@ -55,6 +56,26 @@ fn erase_types(generated: &str) -> Result<String, &'static str> {
         true => Ok(code),
         false => Err("tonic generates other code than `erase_types` expects"),
     }
+}
+
+/// Lets the traits of the services return `impl Future`. The bounds that `async_trait` adds to a method keep the compiler from
+/// caching its proofs of `Send`, which doubles the time of checking `node`.
+fn without_async_trait(generated: &str) -> Result<String, &'static str> {
+    const UNEXPECTED: &str = "tonic generates other code than `without_async_trait` expects";
+    let mut services = generated.split("#[async_trait]");
+    let mut code = services.next().unwrap_or_default().to_owned();
+    for service in services {
+        let (methods, rest) = service.split_once("\n    }\n").ok_or(UNEXPECTED)?;
+        let mut methods = methods.split(" async fn ");
+        code += methods.next().unwrap_or_default();
+        for method in methods {
+            let (head, after) = method.split_once(") -> ").ok_or(UNEXPECTED)?;
+            let (output, next) = after.split_once(';').ok_or(UNEXPECTED)?;
+            code += &format!(" fn {head}) -> impl Future<Output = {output}> + Send;{next}");
+        }
+        code += &format!("\n    }}\n{rest}");
+    }
+    Ok(code)
 }
 
 const CODEC: &str = "tonic_prost::ProstCodec::default()";

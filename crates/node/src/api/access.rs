@@ -34,7 +34,6 @@ pub struct AccessApi {
     pub(crate) ca: PathBuf,
 }
 
-#[tonic::async_trait]
 impl AccessService for AccessApi {
     async fn list_logins(
         &self,

@@ -46,7 +46,6 @@ pub struct CertificateApi {
     pub(crate) handles: Handles,
 }
 
-#[tonic::async_trait]
 impl CertificateService for CertificateApi {
     async fn list(&self, request: Request<ListRequest>) -> CallResult<ListResponse> {
         caller(&request, Permission::Manage)?;

@@ -73,7 +73,6 @@ pub struct ClusterApi {
     pub backups: Arc<Semaphore>,
 }
 
-#[tonic::async_trait]
 impl ClusterService for ClusterApi {
     type BackupStream = AnswerStream<BackupResponse>;
 

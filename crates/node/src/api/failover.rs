@@ -44,7 +44,6 @@ const BELOW_WILDCARD: &str = "any-name";
 
 type Changed = CallResult<ChangeFailoverResponse>;
 
-#[tonic::async_trait]
 impl FailoverService for FailoverApi {
     async fn set_failover(&self, request: Request<SetFailoverRequest>) -> Changed {
         self.change(request.map(TryInto::try_into)).await

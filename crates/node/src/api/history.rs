@@ -26,7 +26,6 @@ use tonic::Request;
 #[derive(Clone, Debug)]
 pub struct HistoryApi(pub HostsApi);
 
-#[tonic::async_trait]
 impl HistoryService for HistoryApi {
     type ShowSnapshotStream = AnswerStream<ShowSnapshotResponse>;
     type DiffSnapshotStream = AnswerStream<DiffSnapshotResponse>;

@@ -54,7 +54,6 @@ type AskLeader<M, T> =
 /// Pause before a call is repeated.
 const PAUSE: Duration = Duration::from_millis(100);
 
-#[tonic::async_trait]
 impl JoinService for JoinApi {
     async fn greet(&self, _: Request<GreetRequest>) -> CallResult<GreetResponse> {
         let view = self.0.reads.local();

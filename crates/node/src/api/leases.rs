@@ -14,7 +14,6 @@ use tonic::{Request, Response};
 #[derive(Clone, Debug)]
 pub(crate) struct LeaseApi(pub(crate) Option<watch::Receiver<Shown>>);
 
-#[tonic::async_trait]
 impl LeaseService for LeaseApi {
     async fn list_leases(
         &self,

@@ -104,7 +104,6 @@ pub struct PeerApi {
     pub closing: CancellationToken,
 }
 
-#[tonic::async_trait]
 impl PeerService for PeerApi {
     type AppendStream = BoxStream<'static, Result<Reply, Status>>;
 

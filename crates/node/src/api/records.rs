@@ -19,7 +19,6 @@ use tonic::Request;
 #[derive(Clone, Debug)]
 pub struct RecordApi(pub HostsApi);
 
-#[tonic::async_trait]
 impl RecordService for RecordApi {
     type ListRecordsStream = AnswerStream<ListRecordsResponse>;
 

@@ -58,7 +58,6 @@ impl HostsApi {
     }
 }
 
-#[tonic::async_trait]
 impl SessionService for SessionApi {
     type DiffSessionStream = AnswerStream<DiffSnapshotResponse>;
 

@@ -7,7 +7,6 @@ use proto::certificates as pb;
 use proto::certificates::certificate_service_server::CertificateService;
 use tonic::{Request, Response, Status};
 
-#[tonic::async_trait]
 impl CertificateService for Service {
     async fn list(
         &self,

@@ -11,7 +11,6 @@ use tonic::{Code, Request, Response, Status};
 /// The folder of the third vote.
 const FOLDER: &str = "/mnt/nas/home";
 
-#[tonic::async_trait]
 impl ClusterService for Service {
     type BackupStream = futures::stream::Empty<Result<pb::BackupResponse, Status>>;
 

@@ -8,7 +8,6 @@ use proto::v1;
 use proto::v1::hosts_service_server::HostsService;
 use tonic::{Request, Response, Status};
 
-#[tonic::async_trait]
 impl HostsService for Service {
     async fn add_host(
         &self,

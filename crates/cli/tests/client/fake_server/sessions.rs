@@ -130,7 +130,6 @@ impl Service {
     }
 }
 
-#[tonic::async_trait]
 impl SessionService for Service {
     async fn get_session(
         &self,

@@ -90,7 +90,6 @@ impl Service {
     }
 }
 
-#[tonic::async_trait]
 impl HistoryService for Service {
     type ShowSnapshotStream = Answers<history::ShowSnapshotResponse>;
     type DiffSnapshotStream = Answers<history::DiffSnapshotResponse>;

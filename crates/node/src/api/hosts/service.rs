@@ -26,7 +26,6 @@ use std::sync::Arc;
 use tonic::metadata::MetadataMap;
 use tonic::{Request, Response, Streaming};
 
-#[tonic::async_trait]
 impl HostsService for HostsApi {
     type ListHostsStream = AnswerStream<v1::ListHostsResponse>;
     type SearchHostsStream = AnswerStream<v1::SearchHostsResponse>;
