@@ -16,9 +16,13 @@ fix:
 test:
     cargo test --workspace --all-features --lib --bins
 
-# All tests, real clusters included: the README's test command.
+# All tests that need neither root nor another program, real clusters included: the README's test command.
 test-all:
     cargo test --workspace --all-features
+
+# The other tests, as root: namespaces, real servers, Python, the household and slow repetitions.
+system *FILTER:
+    cargo test --workspace --all-features --test system {{FILTER}}
 
 # Real clusters alone.
 cluster *FILTER:
@@ -26,7 +30,7 @@ cluster *FILTER:
 
 # Nodes that fail at named places of their code, in random order.
 failpoints TRIALS="100":
-    ROUTER_HOSTS_SEED={{seed}} ROUTER_HOSTS_FAILPOINTS={{TRIALS}} cargo test --workspace --all-features --test cluster -- --nocapture failpoints::
+    ROUTER_HOSTS_SEED={{seed}} ROUTER_HOSTS_FAILPOINTS={{TRIALS}} cargo test --workspace --all-features --test system -- --nocapture failpoints::
 
 # Real clusters under load and real faults, as root: `just trials 42`, `just trials 20 "power cut"`.
 trials COUNT="25" FAULT="":
@@ -54,8 +58,8 @@ nightly MINUTES="240" *CAMPAIGNS: lint-all
 
 # Lints of benches and of all feature sets, docs, dependencies (needs `cargo install cargo-deny`), and the fuzz engine.
 lint-all:
-    cargo clippy --workspace --all-features --all-targets -- -D warnings
-    cargo clippy -p router-hosts -- -D warnings
+    cargo clippy --workspace --all-features --all-targets --test '*' -- -D warnings
+    RUSTFLAGS='--cfg jemalloc' cargo clippy -p router-hosts -- -D warnings
     cargo clippy -p router-hosts --no-default-features -- -D warnings
     cargo clippy -p router-hosts --no-default-features --features node -- -D warnings
     cargo clippy -p router-hosts --no-default-features --features testbed -- -D warnings

@@ -29,6 +29,8 @@ router) features="--no-default-features --features web" flags=" -C force-unwind-
     exit 2
     ;;
 esac
+# See crates/cli/src/allocator.rs.
+[ "$arch $profile" != "amd64 release" ] || flags=" --cfg jemalloc"
 
 # Cargo and the crate `cc` read these.
 variable=$(echo "$target" | tr a-z- A-Z_)

@@ -9,7 +9,7 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
 # Crates of this repository have a folder behind the version.
-cargo tree --locked -p router-hosts -e normal --prefix none --format '{p}' |
+RUSTFLAGS='--cfg jemalloc' cargo tree --locked -p router-hosts -e normal --prefix none --format '{p}' |
     grep -v ' (/' | sed 's/ (\*)$//' | sort -u >"$work/crates"
 while read -r name version _; do
     # jemalloc has its own licence in a folder of its crate.

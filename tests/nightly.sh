@@ -44,7 +44,7 @@ built=$target/${ROUTER_HOSTS_PROFILE/#dev/debug}
 work=$target/nightly
 program=$built/router-hosts
 mkdir -p "$work/logs"
-# Tests and scripts then print `not run` for what the machine lacks.
+# Scripts then print `not run` for what the machine lacks; a test fails.
 unset "${!ROUTER_HOSTS_REQUIRE_@}"
 
 # All campaigns select the same packages and features, so they share one build.
@@ -52,12 +52,12 @@ tests() {
     cargo test --profile "$ROUTER_HOSTS_PROFILE" --workspace --all-features "$@"
 }
 cluster() {
-    tests --test cluster -- --nocapture "$@"
+    tests --test cluster --test system -- --nocapture "$@"
 }
 # household [PART...]
 household() {
-    test=$(tests --test household --no-run --color never 2>&1 | sed -n 's/.*Executable.*(\(.*\))$/\1/p')
-    ROUTER_HOSTS_LOGS=$work/household/$ROUTER_HOSTS_SEED tests/household/campaign.sh "$test" $((share * 5)) "$@"
+    test=$(tests --test system --no-run --color never 2>&1 | sed -n 's/.*Executable.*(\(.*\))$/\1/p')
+    ROUTER_HOSTS_LOGS=$work/household/$ROUTER_HOSTS_SEED tests/system/household/campaign.sh "$test" $((share * 5)) "$@"
 }
 # seeds PART OPTION...: simulates for this part of the minutes.
 seeds() {
@@ -81,7 +81,7 @@ campaign() {
     seeds-two-boxes) seeds 5 --two-boxes ;;
     # Two fifths of the time, at seven trials in two minutes.
     trials) ROUTER_HOSTS_TRIALS=$((minutes * 7 / 5)) tests --test trials -- --nocapture --test-threads 1 ;;
-    store-cuts) ROUTER_HOSTS_CUTS=$((share * 20)) tests --test power_cut -- --nocapture ;;
+    store-cuts) ROUTER_HOSTS_CUTS=$((share * 20)) cluster store_cuts:: ;;
     cluster-cuts) ROUTER_HOSTS_CUTS=$((share * 8)) cluster power_cut:: ;;
     failpoints) ROUTER_HOSTS_FAILPOINTS=$((share * 8)) cluster failpoints:: ;;
     kills) ROUTER_HOSTS_KILLS=$((share * 10)) cluster kill::a_node_alone ;;
@@ -94,7 +94,9 @@ campaign() {
     model) for bounds in 3,4,4 3,3,6; do ROUTER_HOSTS_MODEL=$bounds tests --test model -- --nocapture; done ;;
     full-size)
         tests/newest-dnsmasq.sh "$work/dnsmasq"
-        PATH=$work/dnsmasq:$PATH ROUTER_HOSTS_FULL_SIZE=1 tests --no-fail-fast -- "${skipped[@]}"
+        export PATH=$work/dnsmasq:$PATH ROUTER_HOSTS_FULL_SIZE=1
+        tests --no-fail-fast
+        tests --test system -- "${skipped[@]}"
         ;;
     dns-clients) needs micromamba pebble kea-dhcp-ddns && tests/dns-clients.sh "$program" ;;
     patroni) needs patroni etcd && tests/patroni.sh "$program" ;;

@@ -8,7 +8,7 @@ use std::time::Duration;
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 
-use crate::session::Editor;
+use crate::support::Editor;
 use crate::support::{
     Cluster, CommandOutput, Writers, binary, output_within, process_of, wait_for,
 };

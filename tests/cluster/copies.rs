@@ -2,7 +2,6 @@
 //!
 //! `ROUTER_HOSTS_COPIES=N` starts N copies of two nodes under writers, instead of one.
 
-use std::path::PathBuf;
 use std::{fs, thread};
 
 use test_support::process::copy;
@@ -59,9 +58,13 @@ impl NodeCopy {
 }
 
 /// The ids of the processes of all nodes.
-fn processes(cluster: &Cluster) -> Vec<PathBuf> {
-    let processes = cluster.names().into_iter().map(|name| cluster.proc(&name));
-    processes.filter(|process| process.exists()).collect()
+fn processes(cluster: &Cluster) -> Vec<rustix::process::Pid> {
+    let dirs = cluster
+        .names()
+        .into_iter()
+        .map(|name| cluster.node_dir(&name));
+    dirs.filter_map(|dir| crate::support::process_of(&dir))
+        .collect()
 }
 
 /// Runs a copy under writers, and asserts that the cluster has not changed and has all their hosts.

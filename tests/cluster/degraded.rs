@@ -47,6 +47,7 @@ fn a_hosts_file_that_cannot_be_written_is_reported_and_written_later() {
     assert_eq!(written, cluster.file("n1"));
 }
 
+#[cfg(target_os = "linux")] // /dev/full
 #[test]
 fn a_log_that_cannot_be_written_does_not_end_the_node() {
     let mut cluster = Cluster::of(1);

@@ -2,29 +2,15 @@
 
 use std::fs;
 use std::io::{BufRead as _, BufReader};
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 use std::time::Duration;
 
 use rustix::process::{Pid, Signal, kill_process};
 
+use crate::support::dev::{dev, new_dev};
 use crate::support::{
     ClusterPermit, CommandOutput, Service, binary, free_ports, output_within, process_of, wait_for,
 };
-
-const REPOSITORY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
-
-/// A `dev` for a new cluster.
-fn new_dev() -> Command {
-    binary(["dev", "--base-port", &free_ports().to_string()])
-}
-
-/// Runs `dev` in the repository's directory. The limit is above the sum of its own timeouts.
-pub(crate) fn dev(words: &[&str]) -> CommandOutput {
-    let _slot = ClusterPermit::take();
-    let mut command = new_dev();
-    command.args(words).current_dir(REPOSITORY);
-    CommandOutput::of(output_within(&mut command, Duration::from_secs(180)))
-}
 
 #[test]
 fn dev_imports_the_home_network_and_writes_equal_files() {
@@ -137,12 +123,7 @@ fn processes_that_the_command_leaves_end_with_dev() {
     assert_eq!(output.status, 0, "{output:?}");
     let id = fs::read_to_string(file).unwrap();
     wait_for("the process has ended", || {
-        // Empty for a process that has ended and was not waited for.
-        let command = fs::read(format!("/proc/{}/cmdline", id.trim())).unwrap_or_default();
-        match command.is_empty() {
-            true => Ok(()),
-            false => Err(String::from_utf8_lossy(&command).into_owned()),
-        }
+        test_support::process::command_line(id.trim()).map_or(Ok(()), Err)
     });
 }
 

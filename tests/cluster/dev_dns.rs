@@ -1,15 +1,14 @@
-//! DNS for tests: `dev --dns` and `--detach`, `chaos dns`, their assertions, and the example for pytest.
+//! DNS for tests: `dev --dns` and `--detach`, `chaos dns`, and their assertions.
 
 use std::fs;
 use std::net::UdpSocket;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
 use serde_json::Value;
 use tempfile::TempDir;
 
-use crate::python::can_run;
 use crate::support::{ClusterPermit, CommandOutput, binary, output_within, wait_for};
 
 const LIMIT: Duration = Duration::from_secs(120);
@@ -301,10 +300,9 @@ fn only_the_names_that_the_cluster_lacks_go_to_the_upstream_server() {
 /// Waits until `dev` and its nodes have ended. Nothing may reap them.
 fn until_ended(processes: &[u64]) {
     wait_for("the cluster has ended", || {
-        let stat = |id| fs::read_to_string(format!("/proc/{id}/stat")).ok();
-        let mut stats = processes.iter().filter_map(stat);
-        stats
-            .find(|stat| !stat.contains(") Z "))
+        processes
+            .iter()
+            .find_map(test_support::process::command_line)
             .map_or(Ok(()), Err)
     });
 }
@@ -372,22 +370,4 @@ fn the_example_household_has_a_failover_name_that_is_up() {
         }
         lab.ok("dev stop");
     }
-}
-
-#[test]
-fn the_example_for_pytest_passes() {
-    if !can_run("pytest, dns.resolver") {
-        return;
-    }
-    let _slot = ClusterPermit::take();
-    let mut command = Command::new("python3");
-    command
-        .args(["-B", "-m", "pytest", "-q", "-p", "no:cacheprovider"])
-        .env("ROUTER_HOSTS_PROGRAM", env!("CARGO_BIN_EXE_router-hosts"))
-        .current_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("../../examples/pytest"));
-    let output = CommandOutput::of(output_within(&mut command, LIMIT));
-    assert!(
-        output.status == 0 && output.stdout.contains("7 passed"),
-        "{output:?}"
-    );
 }

@@ -1,47 +1,19 @@
 //! The DNS port of a node: its answers, its status, and who may use it.
 
-mod all_addresses;
 mod bad_input;
-mod knot;
-mod resolvers;
-pub(crate) mod unbound;
 
 use std::io::{Read as _, Write as _};
-use std::net::{SocketAddr, UdpSocket};
+use std::net::UdpSocket;
 
 use hickory_proto::op::{Message, OpCode, ResponseCode};
 use hickory_proto::rr::{RData, RecordType};
 use serde_json::{Value, json};
 
+use crate::support::dns_port::{address, status};
 use crate::support::{Cluster, wait_for, wire};
 
 /// The zone `lan`, on a free port.
 const LAN: &str = "[dns]\nzones = ['lan']\nlisten = ['127.0.0.1:0']\n";
-
-/// The status of the DNS port of a node.
-fn status(cluster: &Cluster, node: &str) -> Value {
-    let status = cluster.via(node).run(&["cluster", "status"]).json();
-    let mut nodes = status["nodes"].as_array().unwrap().iter();
-    nodes.find(|one| one["name"] == node).unwrap()["dns"].clone()
-}
-
-/// Waits until the port of a node is open, and returns its address.
-#[track_caller]
-pub(crate) fn address(cluster: &Cluster, node: &str) -> SocketAddr {
-    wait_for(&format!("the DNS port of {node} is open"), || {
-        let status = status(cluster, node);
-        let open = status["listening"][0]
-            .as_str()
-            .map(|text| text.parse().unwrap());
-        open.ok_or_else(|| status.to_string())
-    })
-}
-
-/// Runs a command whose arguments have no spaces, which must succeed.
-#[track_caller]
-fn run(cluster: &Cluster, line: &str) {
-    cluster.via_any().line(line).json();
-}
 
 fn serial(message: &Message) -> u32 {
     match &message.answers[0].data {

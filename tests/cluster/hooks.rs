@@ -58,7 +58,9 @@ command = "echo $$ > ${ROUTER_HOSTS_FILE%/*}/shell; sleep 1000"
     let words = "n1: the hook `hangs` failed at revision";
     assert!(status.explanation.contains(words), "{status:?}");
     let shell = lines(&cluster, "n1/shell").pop().unwrap();
-    assert!(!fs::exists(format!("/proc/{shell}")).unwrap(), "{shell}");
+    let shell = rustix::process::Pid::from_raw(shell.to_string().parse().unwrap());
+    let signalled = rustix::process::test_kill_process(shell.unwrap());
+    assert_eq!(signalled, Err(rustix::io::Errno::SRCH));
 }
 
 #[test]

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use test_support::size;
 
-use crate::joining::{Machine, directory, join};
+use crate::support::installed::{Machine, directory, join};
 use crate::support::{Cluster, Writers};
 
 #[test]

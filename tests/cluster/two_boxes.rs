@@ -11,7 +11,7 @@ use std::{env, fs};
 
 use rustix::process::{Signal, kill_process};
 
-use crate::joining::{Machine, directory, join};
+use crate::support::installed::{Machine, directory, join};
 use crate::support::{Cli, Cluster, Load, Writers, process_of, wait_for};
 
 /// Two nodes, n1 and n2, and the folder of their third vote.

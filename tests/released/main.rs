@@ -5,21 +5,19 @@
 
 #![expect(clippy::unwrap_used, clippy::panic, reason = "tests")]
 
-mod ahead;
+mod copy;
 
 use std::{
-    fs::{self, DirBuilder, Permissions},
-    os::unix::fs::{DirBuilderExt as _, PermissionsExt as _},
+    fs::{self},
     path::{Path, PathBuf},
-    process::Command,
     thread::sleep,
     time::{Duration, Instant},
 };
 
+use copy::{Copy, answer_of, copy_all, program, releases_with};
 use rustix::process::Signal;
 use serde::Deserialize;
 use serde_json::Value;
-use tempfile::TempDir;
 use test_support::{LIMIT, Process, free_ports};
 
 #[test]
@@ -172,7 +170,7 @@ fn the_configurations_of_a_release_are_taken() {
     for release in releases() {
         // The certificates that the examples name are there.
         let copy = Copy::of(&release.join("box"));
-        copy_all(&release.join("deploy"), &copy.0.path().join("deploy"));
+        copy_all(&release.join("deploy"), copy.path("deploy").as_ref());
         copy.replace("~/cluster/alice/cert.pem", "/etc/router-hosts/client.pem");
         copy.replace(
             "~/cluster/alice/key.pem",
@@ -213,101 +211,14 @@ fn releases() -> Vec<PathBuf> {
     releases_with("dev")
 }
 
-/// The folders of the releases that have files of this kind.
-fn releases_with(kind: &str) -> Vec<PathBuf> {
-    let here = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/released");
-    let entries = fs::read_dir(here).unwrap();
-    let mut found: Vec<_> = entries.map(|entry| entry.unwrap().path()).collect();
-    found.retain(|release| release.join(kind).is_dir());
-    assert!(!found.is_empty(), "no release has {kind}");
-    found
-}
-
-/// Files of a release in a temporary folder, which may be changed.
-struct Copy(TempDir);
-
-impl Copy {
-    fn of(folder: &Path) -> Self {
-        // On a disk: a node with its data in memory gets no third vote.
-        let copy = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
-        copy_all(folder, copy.path());
-        Self(copy)
-    }
-
-    fn root(&self) -> &str {
-        self.0.path().to_str().unwrap()
-    }
-
-    fn path(&self, name: &str) -> String {
-        format!("{}/{name}", self.root())
-    }
-
-    /// Has all absolute paths in its configurations begin here.
-    fn take_as_root(&self) {
-        self.replace("\"/", &format!("\"{}/", self.root()));
-    }
-
-    /// Puts `to` for `from` in all its configurations.
-    fn replace(&self, from: &str, to: &str) {
-        for_each_file(self.0.path(), &mut |path| {
-            let end = path.extension().or(path.file_name()).unwrap();
-            if end == "toml" || end == "json" || end == "MEMBER" {
-                let text = fs::read_to_string(path).unwrap();
-                fs::write(path, text.replace(from, to)).unwrap();
-            }
-        });
-    }
-}
-
-/// Copies a folder for this user alone: there are keys in it, which a node refuses when others can read them.
-fn copy_all(from: &Path, to: &Path) {
-    for_each_file(from, &mut |path| {
-        let copy = to.join(path.strip_prefix(from).unwrap());
-        let mut folder = DirBuilder::new();
-        folder.recursive(true).mode(0o700);
-        folder.create(copy.parent().unwrap()).unwrap();
-        // It stands for an empty folder, which git does not keep.
-        if path.file_name().unwrap() != ".empty" {
-            fs::copy(path, &copy).unwrap();
-            fs::set_permissions(&copy, Permissions::from_mode(0o600)).unwrap();
-        }
-    });
-}
-
-fn for_each_file(folder: &Path, act: &mut impl FnMut(&Path)) {
-    for entry in fs::read_dir(folder).unwrap() {
-        let path = entry.unwrap().path();
-        match path.is_dir() {
-            true => for_each_file(&path, act),
-            false => act(&path),
-        }
-    }
-}
-
 /// An unused address.
 fn free_address() -> String {
     format!("127.0.0.1:{}", free_ports())
 }
 
-/// The program, without anything of this environment but where programs are.
-fn program(words: &[&str]) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_router-hosts"));
-    let path = std::env::var_os("PATH").unwrap();
-    command.args(words).env_clear().env("PATH", path);
-    command
-}
-
 /// What a command answers, or why it does not.
 fn run(words: &[&str]) -> Result<Value, String> {
     answer_of(program(words))
-}
-
-fn answer_of(mut command: Command) -> Result<Value, String> {
-    let output = command.args(["--format", "json"]).output().unwrap();
-    match output.status.success() {
-        true => Ok(serde_json::from_slice(&output.stdout).unwrap()),
-        false => Err(String::from_utf8(output.stderr).unwrap()),
-    }
 }
 
 /// A running `dev` or `serve`.

@@ -11,7 +11,6 @@ use proto::history::WatchChangesRequest;
 use proto::history::history_service_client::HistoryServiceClient;
 use proto::v1;
 use proto::v1::watch_hosts_response::Payload;
-use std::fs;
 use std::io::{self, Write as _};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -71,10 +70,7 @@ async fn read(
 
 /// Resident memory of this process, which includes the node and all clients, in KiB.
 fn memory() -> u64 {
-    let status = fs::read_to_string("/proc/self/status").unwrap();
-    let line = status.lines().find(|line| line.starts_with("VmRSS:"));
-    let mut words = line.unwrap().split_whitespace();
-    words.nth(1).unwrap().parse().unwrap()
+    test_support::process::memory(std::process::id(), "VmRSS") >> 10
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! The allocator of the normal program on x86-64 is jemalloc.
+//! The allocator of the released program for x86-64 is jemalloc: `dist/build.sh` passes `--cfg jemalloc`.
 //!
 //! With it, a node needs a sixth less processor time per change than with glibc, a third less with 100,000 hosts, and
 //! returns memory of deleted hosts by itself. Programs for routers keep the allocator of their C library, which is smaller.

@@ -1,6 +1,6 @@
 //! The program: the library with the allocator and the name lookup of this target.
 
-#[cfg(all(feature = "jemalloc", target_os = "linux", target_arch = "x86_64"))]
+#[cfg(jemalloc)]
 mod allocator;
 #[cfg(all(target_os = "linux", target_env = "gnu"))]
 mod name_lookup;

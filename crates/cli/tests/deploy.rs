@@ -2,8 +2,7 @@
 #![cfg(feature = "node")]
 #![expect(
     clippy::unwrap_used,
-    clippy::print_stdout,
-    reason = "the helpers of these tests stop them where they fail, and say what was not run"
+    reason = "the helpers of these tests stop them where they fail"
 )]
 
 use node::config::Config;
@@ -141,7 +140,7 @@ fn the_systemd_unit_uses_existing_commands_and_files() {
 
 /// tests/service/monitoring.rs checks that the metrics exist.
 #[test]
-fn the_dashboard_is_valid_and_the_alert_rules_fire_as_documented() {
+fn the_dashboard_is_valid() {
     let dashboard = fs::read(deploy().join("grafana/router-hosts.json")).unwrap();
     let dashboard: serde_json::Value = serde_json::from_slice(&dashboard).unwrap();
     let panels = dashboard["panels"].as_array().unwrap();
@@ -150,14 +149,6 @@ fn the_dashboard_is_valid_and_the_alert_rules_fire_as_documented() {
             .iter()
             .all(|panel| panel["targets"][0]["expr"].is_string())
     );
-    let tested = Command::new("promtool")
-        .args(["test", "rules", "alerts.test.yml"])
-        .current_dir(deploy().join("prometheus"))
-        .output();
-    match tested {
-        Ok(tested) => assert!(tested.status.success(), "{tested:?}"),
-        Err(error) => println!("not run: promtool, of Debian's package prometheus: {error}"),
-    }
 }
 
 /// With a shorter timeout, the service manager would kill a node that flushes its log.

@@ -6,7 +6,7 @@
 //!
 //! Each subject has a file, in which one function has both the condition and the words of a problem. A new problem is
 //! such a function, a [`Cause`], and a line in [`Survey::problems`]. The tests then demand a row in their table, and one
-//! in `docs/monitoring.md`. A remedy with a command also needs a row in `tests/cluster/remedies.rs`.
+//! in `docs/monitoring.md`. A remedy with a command also needs a row in `tests/system/remedies.rs`.
 //! `ends` has the evidence that a problem is over.
 
 mod certificates;

@@ -1,4 +1,4 @@
-//! Backups in a directory: retention, a missing or full one, and the line for a crontab.
+//! Backups in a directory: retention, a missing one, and the line for a crontab.
 
 use std::collections::BTreeSet;
 use std::fs::{self, File};
@@ -8,19 +8,9 @@ use std::time::SystemTime;
 
 use hosts::backup::{MAGIC, Trailer};
 
-use super::files::{joined, parts};
-use super::{LIMIT, create, one_node, verify};
-use crate::joining::directory;
-use crate::support::{ClusterPermit, CommandOutput, in_mount_namespace, namespaces, output_within};
-
-fn files(directory: &Path) -> BTreeSet<PathBuf> {
-    let entries = fs::read_dir(directory).unwrap();
-    entries.map(|entry| entry.unwrap().path()).collect()
-}
-
-fn path_of(made: &CommandOutput) -> PathBuf {
-    made.json()["path"].as_str().unwrap().into()
-}
+use crate::support::backup::{LIMIT, create, files, joined, one_node, parts, path_of, verify};
+use crate::support::installed::directory;
+use crate::support::{ClusterPermit, CommandOutput, output_within};
 
 #[test]
 fn a_directory_keeps_the_newest_states_of_its_cluster_and_all_other_files() {
@@ -205,67 +195,4 @@ fn no_backup_is_deleted_by_a_number_that_the_user_did_not_choose() {
     std::os::unix::fs::symlink(&nas, &link).unwrap();
     assert_eq!(create(&cli, &link, &[]).json()["deleted"], 1);
     assert_eq!(files(&nas).len(), 16);
-}
-
-#[test]
-fn the_number_of_an_earlier_timer_is_kept_and_a_directory_in_memory_gets_a_warning() {
-    let _permit = ClusterPermit::take();
-    let Some(machine) = namespaces::Machine::boot() else {
-        return;
-    };
-    machine.run(
-        "router-hosts cluster init --name attic --address 127.0.0.1; mkdir /run/disk/b /tmp/b",
-    );
-    let warned = machine.run("router-hosts backup schedule /tmp/b");
-    assert!(warned.contains("/tmp/b is in memory"), "{warned}");
-    let scheduled = machine.run("router-hosts backup schedule /run/disk/b --keep 90");
-    assert!(!scheduled.contains("memory"), "{scheduled}");
-    // Only the timer has the number, as after an upgrade from version 0.3.
-    let timer = "/etc/systemd/system/router-hosts-backup.service";
-    machine.run(&format!(
-        "mv {timer} /tmp/timer
-        router-hosts backup schedule /tmp/b --no-service
-        for n in $(seq 14); do
-            router-hosts host add h$n.lan 10.0.0.$n
-            router-hosts backup create /run/disk/b
-        done
-        router-hosts backup schedule /run/disk/b --no-service --within 9d
-        mv /tmp/timer {timer}"
-    ));
-    let stored = || machine.json("router-hosts backup schedule")["schedule"].clone();
-    assert!(stored()["keep"].is_null());
-    machine.run("router-hosts backup create /run/disk/b --keep 90");
-    assert_eq!(stored()["keep"], 90);
-    assert_eq!(stored()["within_seconds"], 9 * 24 * 3600);
-    // An outdated timer deletes nothing that the schedule keeps.
-    machine.run(&format!("sed -i 's/\"90\"/\"2\"/' {timer}"));
-    let daily = machine.json("router-hosts backup create /run/disk/b --keep 2");
-    assert_eq!(daily["deleted"], 0);
-}
-
-#[test]
-fn a_full_disk_costs_no_backup() {
-    in_mount_namespace("backup::directory::a_full_disk_costs_no_backup", |disk| {
-        let mut mount = Command::new("mount");
-        mount
-            .args(["-t", "tmpfs", "-o", "size=256k", "backups"])
-            .arg(disk);
-        assert!(mount.status().unwrap().success());
-        let home = directory();
-        let machine = one_node(&home);
-        let cli = machine.client();
-        let old = path_of(&create(&cli, disk, &[]));
-        let (filler, content) = (disk.join("filler"), fs::read(&old).unwrap());
-        fs::write(&filler, vec![1; 1 << 20]).unwrap_err();
-        cli.add("tv.lan", "10.0.0.8");
-        for (path, more) in [(disk, &["--keep", "1"][..]), (old.as_path(), &[])] {
-            let refused = create(&cli, path, more).refused(1, "OUTPUT");
-            assert!(refused.message.contains("No space left"), "{refused:?}");
-            assert_eq!(files(disk), [old.clone(), filler.clone()].into());
-            assert_eq!(fs::read(&old).unwrap(), content);
-        }
-        fs::remove_file(&filler).unwrap();
-        let new = path_of(&create(&cli, disk, &["--keep", "1"]));
-        assert_eq!(files(disk), [new].into());
-    });
 }

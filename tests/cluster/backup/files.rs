@@ -4,30 +4,16 @@ use std::fs;
 use std::io::Cursor;
 
 use hosts::Timestamp;
-use hosts::backup::{Encoder, FileName, MAGIC, Trailer, check};
+use hosts::backup::{FileName, Trailer, check};
 use identity::issue::Authority;
 use identity::recovery_key::RecoveryKey;
 use identity::uri_name::ClusterId;
 use node::backup::{BackupFault, open};
 use serde_json::Value;
 
-use super::{LIMIT, create, one_node, verify};
-use crate::joining::directory;
+use crate::support::backup::{LIMIT, create, joined, one_node, parts, verify};
+use crate::support::installed::directory;
 use crate::support::{ClusterPermit, CommandOutput, binary, output_within};
-
-/// The snapshot and the trailer of a backup.
-pub(super) fn parts(backup: &[u8]) -> (Vec<u8>, Trailer) {
-    let checked = check(&mut Cursor::new(backup)).unwrap();
-    let end = usize::try_from(checked.snapshot.end).unwrap();
-    (backup[MAGIC.len()..end].to_vec(), checked.trailer)
-}
-
-/// A backup with a matching hash.
-pub(super) fn joined(snapshot: &[u8], trailer: &Trailer) -> Vec<u8> {
-    let mut encoder = Encoder::after_magic();
-    encoder.add(snapshot);
-    [MAGIC.as_slice(), snapshot, &encoder.end(trailer)].concat()
-}
 
 /// The snapshot with a head of this record format, and the matching CRC32C.
 fn with_format(snapshot: &[u8], format: u8) -> Vec<u8> {

@@ -6,7 +6,7 @@ use std::process::Stdio;
 
 use serde_json::{Value, json};
 
-use super::{published, table, text};
+use crate::support::failover::{published, table, text};
 use crate::support::{Cluster, binary};
 
 #[test]

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::{published, table};
+use crate::support::failover::{published, table};
 use crate::support::{Cluster, CommandOutput, binary, output_within};
 
 #[test]

@@ -6,9 +6,7 @@ use std::path::{Path, PathBuf};
 use serde_json::{Value, json};
 
 use super::{LIMIT, Machine, directory, join, until_in_all_files, until_voters};
-use crate::support::{
-    Cli, Cluster, ClusterPermit, CommandOutput, binary, namespaces, output_within, wait_for,
-};
+use crate::support::{Cli, Cluster, ClusterPermit, CommandOutput, binary, output_within, wait_for};
 use crate::two_boxes::{TwoNodes, add_soon};
 
 pub(super) fn recover(dir: &Path, more: &[&str]) -> CommandOutput {
@@ -231,56 +229,4 @@ fn a_cluster_from_invitations_keeps_its_clients_and_takes_a_new_node() {
         status.node("new").digest == status.node("attic").digest
     });
     assert!(actions(&new.client()).contains(&"recover".to_owned()));
-}
-
-#[test]
-fn the_service_stops_only_after_a_yes_and_runs_again_after_the_recovery() {
-    let Some(machine) = namespaces::Machine::boot() else {
-        return;
-    };
-    // The directory of the system is in memory here, and such a node gets no vote.
-    machine.run(
-        "mkdir /run/disk/attic /var/lib/router-hosts; mount --bind /run/disk/attic /var/lib/router-hosts",
-    );
-    let first = machine.json("router-hosts cluster init --name attic --address 127.0.0.1:50051");
-    let token = first["next"]["token"].as_str().unwrap();
-    machine.run(&format!(
-        "cd /run/disk; router-hosts cluster join {token} --name cellar --address 127.0.0.2:50052 --dir cellar --no-service
-        setsid router-hosts serve --config cellar/node.toml >log 2>&1 </dev/null & echo $! >pid"
-    ));
-    machine.until("router-hosts cluster status | grep '\"voter\"'");
-    machine.run("router-hosts host add tv.lan 192.168.1.7");
-    machine.restarts();
-    machine.fails("router-hosts cluster recover --yes", &["needs no recovery"]);
-    assert_eq!(machine.restarts(), "");
-
-    machine.run("kill -9 $(cat /run/disk/pid)");
-    machine.until("router-hosts cluster status | grep 'no quorum'");
-    machine.fails(
-        "router-hosts cluster recover",
-        &["cellar does not answer", "attic has 1 host", "add --yes"],
-    );
-    let shown =
-        machine.run("echo n | script -qec 'router-hosts cluster recover' /dev/null || true");
-    for words in [
-        "No acknowledged change is lost.",
-        "Continue with attic alone? [y/N]",
-        "nothing was changed",
-    ] {
-        assert!(shown.contains(words), "{shown}");
-    }
-    assert_eq!(machine.restarts(), "");
-    machine.until("router-hosts cluster status | grep 'no quorum'");
-
-    machine.run("chown nobody /var/lib/router-hosts");
-    let shown =
-        machine.run("echo y | script -qec 'router-hosts cluster recover -f json' /dev/null");
-    assert_eq!(shown.matches("[y/N]").count(), 1, "{shown}");
-    assert!(shown.contains("\"rh1-"), "{shown}");
-    assert_eq!(machine.restarts(), "router-hosts");
-    assert_eq!(
-        machine.run("stat -c %U /var/lib/router-hosts/FORMER"),
-        "nobody\n"
-    );
-    machine.run("router-hosts host add nas.lan 192.168.1.8 --wait; grep tv.lan /etc/hosts");
 }

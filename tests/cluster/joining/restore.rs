@@ -1,9 +1,6 @@
 //! `cluster init --restore`, and the nodes that a restore or a recovery leaves behind.
 
 use std::fs;
-use std::io::Write as _;
-use std::path::Path;
-use std::process::{Command, Stdio};
 
 use hickory_proto::rr::{RData, RecordType};
 use identity::clock::{Clock as _, SystemClock};
@@ -11,10 +8,8 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use super::{LIMIT, Machine, directory, join, until_in_all_files, until_voters};
-use crate::dns_port::unbound::Unbound;
-use crate::support::{
-    Cli, ClusterPermit, CommandOutput, binary, output_within, replace_in, wait_for, wire,
-};
+use crate::support::installed::first_node;
+use crate::support::{Cli, ClusterPermit, CommandOutput, binary, output_within, wait_for, wire};
 
 /// A backup, and its recovery key.
 pub(super) struct Saved {
@@ -49,18 +44,6 @@ impl Saved {
 #[track_caller]
 fn run(client: &Cli, line: &str) -> Value {
     client.line(line).json()
-}
-
-/// A cluster of one node that has the host nas.lan, and has never invited.
-fn first_node(home: &TempDir) -> Machine {
-    let mut attic = Machine::new(home, "attic");
-    attic.set_up(&["init"]).json();
-    // An account needs the page, and other tests may have its usual port.
-    replace_in(&attic.dir.join("node.toml"), ":8053\"", ":0\"");
-    attic.serve();
-    until_voters(&[&attic]);
-    attic.client().add("nas.lan", "10.0.0.7");
-    attic
 }
 
 /// Waits until the node has ended with status 64.
@@ -283,29 +266,18 @@ fn a_restore_is_refused_before_any_write_and_repeated_after_an_interruption() {
             .then_some(())
             .ok_or_else(|| now.to_string())
     });
-    let shown = type_key(&barn, &saved, &home.path().join("terminal"));
+    let shown = type_key(&barn, &saved);
     assert!(shown.contains("Recovery key (Enter: none): "), "{shown}");
     assert!(serial(&mut barn) > first_serial);
     assert!(barn.client().add("tv.lan", "10.0.0.8") > first + 1000);
     assert_eq!(run(&barn.client(), "backup key")["recovery_key"], saved.key);
 }
 
-/// Restores in a terminal, which the program `script` provides, and types the key. Returns what the terminal shows.
-fn type_key(machine: &Machine, saved: &Saved, log: &Path) -> String {
-    let program = binary([""]).get_program().display().to_string();
-    let words = machine.words(&["init", "--restore", &saved.file]).join(" ");
-    let mut script = Command::new("script");
-    script
-        .args(["-qec", &format!("{program} {words}")])
-        .arg(log);
-    let script = script.stdin(Stdio::piped()).stdout(Stdio::null());
-    let mut script = script.spawn().unwrap();
-    writeln!(script.stdin.as_ref().unwrap(), "{}", saved.key).unwrap();
-    let status = wait_for("the command ends", || {
-        script.try_wait().unwrap().ok_or_else(String::new)
-    });
-    let shown = fs::read_to_string(log).unwrap();
-    assert!(status.success(), "{shown}");
+/// Restores in a terminal, and types the key. Returns what the terminal shows.
+fn type_key(machine: &Machine, saved: &Saved) -> String {
+    let restore = binary(machine.words(&["init", "--restore", &saved.file]));
+    let (shown, status) = test_support::on_terminal(&restore, &format!("{}\n", saved.key), 0);
+    assert_eq!(status, Some(0), "{shown}");
     shown
 }
 
@@ -380,53 +352,4 @@ fn two_nodes_that_have_both_recovered_keep_running_and_report_each_other() {
     }
     cellar.kill();
     until_voters(&[&attic]);
-}
-
-#[test]
-fn a_secondary_follows_a_restore_that_lowers_the_serial() {
-    let Some(unbound) = Unbound::new() else {
-        return;
-    };
-    let _permit = ClusterPermit::take();
-    let home = directory();
-    let backup = |machine: &mut Machine, name: &str| {
-        let file = home.path().join(name).to_str().unwrap().to_owned();
-        run(&machine.client(), &format!("backup create {file}"));
-        machine.kill();
-        file
-    };
-    let restore = |name: &str, file: &str, tables: &str| {
-        let mut machine = Machine::new(&home, name);
-        machine.set_up(&["init", "--restore", file]).json();
-        let settings = machine.dir.join("node.toml");
-        let text = fs::read_to_string(&settings).unwrap();
-        fs::write(settings, text.replace(":8053\"", ":0\"") + tables).unwrap();
-        machine.serve();
-        until_voters(&[&machine]);
-        machine
-    };
-    let serial = || match &wire::ask(unbound.address, "lan", RecordType::SOA).answers[0].data {
-        RData::SOA(soa) => soa.serial,
-        other => panic!("{other:?}"),
-    };
-    // Each restore raises the serial of its backup by the same step.
-    let first = backup(&mut first_node(&home), "first.backup");
-    let second = backup(&mut restore("shed", &first, ""), "second.backup");
-    let mut barn = restore("barn", &second, &unbound.table());
-    let _daemon = unbound.start(home.path());
-    run(
-        &barn.client(),
-        "host update nas.lan --ip 10.0.0.8 --wait=answering",
-    );
-    let high = serial();
-    barn.kill();
-
-    let cellar = restore("cellar", &first, &unbound.table());
-    run(
-        &cellar.client(),
-        "host add tv.lan 10.0.0.9 --wait=answering",
-    );
-    assert!(serial() < high);
-    let answers = wire::ask(unbound.address, "nas.lan", RecordType::A).answers;
-    assert_eq!(wire::lines(&answers), ["nas.lan. 60 A 10.0.0.7"]);
 }

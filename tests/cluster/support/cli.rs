@@ -91,13 +91,20 @@ impl Cli {
         self.run(&line.split(' ').collect::<Vec<_>>())
     }
 
-    /// Runs a command on a terminal, which the program `script` provides, and returns what that shows.
+    /// Runs a command line without quotes on a terminal, and returns what the terminal shows.
     pub(crate) fn on_terminal(&self, line: &str) -> String {
-        let program = binary([""]).get_program().display().to_string();
-        let mut script = std::process::Command::new("script");
-        script.args(["-qec", &format!("{program} --no-color {line}"), "/dev/null"]);
-        let output = output_within(script.env("ROUTER_HOSTS_CONFIG", &self.config), LIMIT);
-        String::from_utf8_lossy(&output.stdout).replace('\r', "")
+        self.on_terminal_with(0, line)
+    }
+
+    /// The same, on a terminal that reports this width.
+    pub(crate) fn on_terminal_with(&self, columns: u16, line: &str) -> String {
+        let mut command = binary(["--no-color"].into_iter().chain(line.split(' ')));
+        test_support::on_terminal(
+            command.env("ROUTER_HOSTS_CONFIG", &self.config),
+            "",
+            columns,
+        )
+        .0
     }
 
     /// Adds a host, which must succeed. Returns the revision.

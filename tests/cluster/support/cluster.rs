@@ -13,7 +13,7 @@ use test_support::{Dev, SeededRng, seed};
 
 use super::cli::{Cli, CommandOutput};
 use super::cluster_limit::ClusterPermit;
-use super::process::start_dev;
+use super::process::{process_of, start_dev};
 use super::status::{NodeStatus, Status};
 use super::writers::WriteOutcomes;
 use super::{LIMIT, binary, free_ports, output_within, wait_for};
@@ -132,10 +132,11 @@ impl Cluster {
             .run(&["cluster", "remove", name, "--yes"]);
         assert_eq!(removed.json()["removed"]["name"], name);
         self.forget(name);
-        let process = self.proc(name);
-        wait_for(&format!("{name} ends"), || match process.exists() {
-            true => Err(self.log(name)),
-            false => Ok(()),
+        wait_for(&format!("{name} ends"), || {
+            match process_of(&self.node_dir(name)) {
+                Some(_) => Err(self.log(name)),
+                None => Ok(()),
+            }
         });
     }
 
@@ -374,7 +375,7 @@ impl Cluster {
     /// Whether a node has a process.
     #[cfg(feature = "failpoints")]
     pub(crate) fn runs(&self, name: &str) -> bool {
-        super::process::process_of(&self.node_dir(name)).is_some()
+        process_of(&self.node_dir(name)).is_some()
     }
 
     /// Sends SIGSTOP.
@@ -431,11 +432,8 @@ impl Cluster {
 
     /// The highest resident memory of a node so far, in bytes.
     pub(crate) fn memory(&self, node: &str) -> u64 {
-        let status = fs::read_to_string(self.proc(node).join("status")).unwrap();
-        let mut lines = status.lines();
-        let most = lines.find_map(|line| line.strip_prefix("VmHWM:")).unwrap();
-        let kib = most.trim().strip_suffix(" kB").unwrap();
-        kib.parse::<u64>().unwrap() << 10
+        let process = process_of(&self.node_dir(node)).unwrap();
+        test_support::process::memory(process.as_raw_nonzero(), "VmHWM")
     }
 
     /// Changes a node's configuration; a restart applies it.

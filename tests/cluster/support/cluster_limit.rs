@@ -9,8 +9,11 @@ use parking_lot::{Condvar, Mutex};
 /// Permission to run a cluster, released when dropped. It holds the shares that the cluster uses.
 pub(crate) struct ClusterPermit(usize);
 
-/// The shares of one core, all of which a cluster under load uses.
-const CORE: usize = 3;
+/// The shares of one core.
+const CORE: usize = 8;
+
+/// The shares of a cluster under load.
+const BUSY: usize = 4;
 
 /// The shares of a cluster whose test mostly waits.
 const WAITING: usize = 2;
@@ -43,7 +46,7 @@ impl ClusterPermit {
         let module = test.name().and_then(|name| name.split_once("::"));
         let shares = match module {
             Some((module, _)) if !LOADED.contains(&module) => WAITING,
-            _ => CORE,
+            _ => BUSY,
         };
         // Some tests have two clusters.
         let all = CORE * thread::available_parallelism().map_or(2, |cores| cores.get().max(2));

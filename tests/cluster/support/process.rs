@@ -45,10 +45,6 @@ pub(super) fn start_dev(dir: &Path, log: &Path, args: &[String]) -> Dev {
 pub(crate) fn process_of(dir: &Path) -> Option<Pid> {
     let id = fs::read_to_string(dir.join("pid")).ok()?;
     let id = id.trim().parse::<i32>().ok()?;
-    let command = fs::read(format!("/proc/{id}/cmdline")).unwrap_or_default();
-    let config = dir.join("config.toml");
-    let ours = command
-        .split(|&byte| byte == 0)
-        .any(|word| word == config.as_os_str().as_encoded_bytes());
+    let ours = test_support::process::command_line(id)?.contains(dir.join("config.toml").to_str()?);
     Pid::from_raw(id).filter(|_| ours)
 }

@@ -33,8 +33,7 @@ use resolver::Resolver;
 
 #[test]
 fn outages_move_the_name_on_every_node() {
-    let test = "failover::outages_move_the_name_on_every_node";
-    in_namespaces(test, |namespaces| {
+    in_namespaces(|namespaces| {
         let outages = test_support::number("ROUTER_HOSTS_OUTAGES", 2);
         let only = env::var("ROUTER_HOSTS_SERIES").unwrap_or_default();
         run(&["nft", DROP_SILENT]);

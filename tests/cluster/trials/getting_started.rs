@@ -34,7 +34,7 @@ mount --bind $1/run /run
 echo $2 >/proc/sys/kernel/hostname
 exec sh -euc \"$3\"";
 
-const SYSTEMCTL: &str = include_str!("../support/systemctl");
+const SYSTEMCTL: &str = include_str!("../../system/support/systemctl");
 
 /// A Debian machine with dnsmasq, on a network without the Internet: no machine has the address of its upstream server.
 const INSTALL: &str = "\
@@ -198,9 +198,7 @@ fn invitation(printed: &str) -> Option<String> {
 
 #[test]
 fn the_guide_leads_to_three_resolvers_and_through_the_loss_of_a_machine() {
-    let test =
-        "getting_started::the_guide_leads_to_three_resolvers_and_through_the_loss_of_a_machine";
-    in_namespaces(test, |namespaces| {
+    in_namespaces(|namespaces| {
         assert!(Path::new("/proc/sys/kernel/hostname").exists());
         let home = Home::new(namespaces);
         for name in &NAMES[..4] {

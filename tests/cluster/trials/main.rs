@@ -7,8 +7,7 @@
 //!                     then the oracle compares all answers with the committed log
 //! ```
 //!
-//! A trial is inconclusive if its fault was not observed or the load was too low. These tests need root; without it
-//! they print `not run`, or fail with `ROUTER_HOSTS_REQUIRE_ROOT_TESTS=1`.
+//! A trial is inconclusive if its fault was not observed or the load was too low. These tests need root.
 //!
 //! | Variable | Effect |
 //! |---|---|
@@ -51,57 +50,51 @@ const TRIALS: usize = 25;
 /// wait behind them.
 #[test]
 fn a_large_import_crosses_a_link_of_one_megabit() {
-    namespaces::in_namespaces(
-        "a_large_import_crosses_a_link_of_one_megabit",
-        |namespaces| {
-            let network = net::Network::new(3, 1);
-            // Settings that `deploy/node.toml` recommends for slow links.
-            let patient = "[raft]\nheartbeat = \"250ms\"\nelection_timeout = \"1s\"\n";
-            let cluster = cluster::TrialCluster::form(&namespaces.dir, "slow", 3, patient);
-            let leader = cluster.leader();
-            network.set_all(net::LinkFaults {
-                bytes_per_second: Some(125_000),
-                ..net::LinkFaults::default()
-            });
-            let file: String = (0..20_000)
-                .map(|n| format!("0.0.0.0 host-{n}.example.com\n"))
-                .collect();
-            let begun = Instant::now();
-            cluster.admin.import(leader, file.as_bytes());
-            cluster.wait_until_level();
-            eprintln!(
-                "all nodes had {} bytes of hosts after {:?}",
-                file.len(),
-                begun.elapsed()
-            );
-            assert!(network.counts().late > 0, "the link delayed no frame");
-        },
-    );
+    namespaces::in_namespaces(|namespaces| {
+        let network = net::Network::new(3, 1);
+        // Settings that `deploy/node.toml` recommends for slow links.
+        let patient = "[raft]\nheartbeat = \"250ms\"\nelection_timeout = \"1s\"\n";
+        let cluster = cluster::TrialCluster::form(&namespaces.dir, "slow", 3, patient);
+        let leader = cluster.leader();
+        network.set_all(net::LinkFaults {
+            bytes_per_second: Some(125_000),
+            ..net::LinkFaults::default()
+        });
+        let file: String = (0..20_000)
+            .map(|n| format!("0.0.0.0 host-{n}.example.com\n"))
+            .collect();
+        let begun = Instant::now();
+        cluster.admin.import(leader, file.as_bytes());
+        cluster.wait_until_level();
+        eprintln!(
+            "all nodes had {} bytes of hosts after {:?}",
+            file.len(),
+            begun.elapsed()
+        );
+        assert!(network.counts().late > 0, "the link delayed no frame");
+    });
 }
 
 #[test]
 fn all_answers_agree_with_the_log_under_every_fault() {
-    namespaces::in_namespaces(
-        "all_answers_agree_with_the_log_under_every_fault",
-        |namespaces| {
-            let count = test_support::number("ROUTER_HOSTS_TRIALS", TRIALS);
-            let only = env::var("ROUTER_HOSTS_FAULT").unwrap_or_default();
-            let campaign = campaign::run(namespaces, count, &only);
-            campaign.show();
-            assert_eq!(
-                campaign.violations, 0,
-                "violations, with seed {}",
-                campaign.seed
-            );
-            assert!(
-                campaign.checked_clusters > 0,
-                "linearizability was checked for no cluster"
-            );
-            let conclusive = campaign.conclusive();
-            assert!(
-                conclusive >= count,
-                "{conclusive} conclusive trials instead of {count}"
-            );
-        },
-    );
+    namespaces::in_namespaces(|namespaces| {
+        let count = test_support::number("ROUTER_HOSTS_TRIALS", TRIALS);
+        let only = env::var("ROUTER_HOSTS_FAULT").unwrap_or_default();
+        let campaign = campaign::run(namespaces, count, &only);
+        campaign.show();
+        assert_eq!(
+            campaign.violations, 0,
+            "violations, with seed {}",
+            campaign.seed
+        );
+        assert!(
+            campaign.checked_clusters > 0,
+            "linearizability was checked for no cluster"
+        );
+        let conclusive = campaign.conclusive();
+        assert!(
+            conclusive >= count,
+            "{conclusive} conclusive trials instead of {count}"
+        );
+    });
 }

@@ -11,7 +11,6 @@ use std::{env, fs};
 
 use parking_lot::Mutex;
 use test_support::namespaces::{inside, run_again};
-use test_support::needs;
 use test_support::process::{run, succeeds};
 
 /// Prefix of directories and control groups outside of the namespaces.
@@ -23,8 +22,8 @@ pub(crate) struct Namespaces {
     pub(crate) dir: PathBuf,
 }
 
-/// Runs the test with this name again in new namespaces, and there calls `body`.
-pub(crate) fn in_namespaces(test: &str, body: impl FnOnce(&Namespaces)) {
+/// Runs the calling test again in new namespaces, and there calls `body`.
+pub(crate) fn in_namespaces(body: impl FnOnce(&Namespaces)) {
     if let Some(dir) = inside() {
         let namespaces = Namespaces { dir };
         // `ip netns` keeps its names here; this mount ends with the namespace.
@@ -36,8 +35,7 @@ pub(crate) fn in_namespaces(test: &str, body: impl FnOnce(&Namespaces)) {
         return body(&namespaces);
     }
     if let Some(missing) = missing() {
-        needs::met(false, missing);
-        return;
+        panic!("the test needs {missing}");
     }
     // One test at a time: each needs the whole machine.
     static TURN: Mutex<()> = Mutex::new(());
@@ -52,7 +50,7 @@ pub(crate) fn in_namespaces(test: &str, body: impl FnOnce(&Namespaces)) {
         .args(["--pdeathsig", "KILL", "unshare"])
         .args(["--mount", "--propagation", "private", "--net"])
         .args(["--pid", "--fork", "--kill-child", "--mount-proc"]);
-    let result = run_again(test, unshare, dir.path());
+    let result = run_again(unshare, dir.path());
     clear_groups(&group_name(dir.path()));
     result.unwrap();
 }

@@ -14,12 +14,14 @@ mod daemon;
 mod dev;
 mod dnsmasq;
 mod machine;
+#[cfg(target_os = "linux")]
 pub mod namespaces;
 pub mod needs;
 mod ports;
 pub mod process;
 mod seeded_rng;
 mod settings;
+mod terminal;
 mod wait;
 pub mod wire;
 
@@ -40,4 +42,5 @@ pub use ports::free_ports;
 pub use process::Process;
 pub use seeded_rng::SeededRng;
 pub use settings::{cases, is_full_size, number, seed, size};
+pub use terminal::on_terminal;
 pub use wait::{LIMIT, wait_for};

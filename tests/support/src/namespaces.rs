@@ -2,35 +2,35 @@
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
-use std::{env, fs};
+use std::{env, fs, thread};
 
 use crate::needs;
 use crate::process::succeeds;
 
-/// Runs the test with this name again in its own mount namespace, and there `body` with a directory for
+/// Runs the calling test again in its own mount namespace, and there `body` with a directory for
 /// [machines](crate::Machine). Needs root and loop devices.
-pub fn in_mount_namespace(test: &str, body: impl FnOnce(&Path)) {
+pub fn in_mount_namespace(body: impl FnOnce(&Path)) {
     if let Some(dir) = inside() {
         dies_with_parent();
         return body(&dir);
     }
-    let is_possible = rustix::process::geteuid().is_root()
-        && succeeds(&["losetup", "--find"])
-        && succeeds(&["unshare", "--mount", "true"])
-        && succeeds(&["mkfs.ext4", "-V"]);
-    if needs::met(is_possible, "root, loop devices and mkfs.ext4") {
-        let dir = tempfile::tempdir().unwrap();
-        let mut unshare = Command::new("unshare");
-        unshare.args(["--mount", "--propagation", "private"]);
-        run_again(test, unshare, dir.path()).unwrap();
-    }
+    needs::namespaces(&["--mount"]);
+    needs::programs(&["losetup", "mkfs.ext4"]);
+    needs::met(succeeds(&["losetup", "--find"]), "a loop device");
+    let dir = tempfile::tempdir().unwrap();
+    let mut unshare = Command::new("unshare");
+    unshare.args(["--mount", "--propagation", "private"]);
+    run_again(unshare, dir.path()).unwrap();
 }
 
-/// Runs the test with this name again as the last arguments of `unshare`. There, [`inside`] returns `dir`.
+/// Runs the calling test again as the last arguments of `unshare`. There, [`inside`] returns `dir`.
 ///
 /// # Errors
-/// The test has failed, or no test has this name.
-pub fn run_again(test: &str, mut unshare: Command, dir: &Path) -> Result<(), String> {
+/// The test has failed, or the calling thread is not that of a test.
+pub fn run_again(mut unshare: Command, dir: &Path) -> Result<(), String> {
+    // The harness names the thread after the test.
+    let thread = thread::current();
+    let test = thread.name().unwrap_or_default();
     let status = unshare
         .arg(env::current_exe().unwrap())
         .args(["--exact", test, "--nocapture"])

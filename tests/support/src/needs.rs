@@ -1,46 +1,89 @@
-//! What a test needs of its machine. A test that lacks a program or root prints `not run` and passes, unless
-//! `ROUTER_HOSTS_REQUIRE_ROOT_TESTS` is 1.
+//! What a test needs of its machine. A test that lacks something fails, and names what to install.
 
 use std::env;
-use std::io::{Write as _, stderr};
 use std::path::PathBuf;
 
-use crate::settings::is_set;
+use crate::process::succeeds;
 
-/// Whether these programs are installed; see [`met`].
+/// Fails unless these programs are installed.
 #[track_caller]
-pub fn programs(names: &[&str]) -> bool {
-    let is_installed = |name: &&str| path_of(name).is_absolute();
-    met(names.iter().all(is_installed), &names.join(" and "))
-}
-
-/// Returns `is_met`. If that is false, prints that the test needs `what`, or fails where all tests must run.
-#[track_caller]
-pub fn met(is_met: bool, what: &str) -> bool {
-    met_if_required("ROUTER_HOSTS_REQUIRE_ROOT_TESTS", is_met, what)
-}
-
-/// As [`met`], for a need that another variable requires.
-#[track_caller]
-pub fn met_if_required(variable: &str, is_met: bool, what: &str) -> bool {
-    if !is_met {
-        assert!(
-            !is_set(variable),
-            "{variable} is set, and the test needs {what}"
-        );
-        // The test harness would capture `eprintln`, because the test passes.
-        let mut console = stderr();
-        writeln!(console, "not run: needs {what}").unwrap();
+pub fn programs(names: &[&str]) {
+    for name in names {
+        path_of(name);
     }
-    is_met
 }
 
-/// The path of a program; only its name if it is not installed. Servers are in directories that only root has in `PATH`.
-pub(crate) fn path_of(name: &str) -> PathBuf {
+/// The path of a program, which must be installed. Servers are in directories that only root has in `PATH`.
+#[track_caller]
+pub fn path_of(name: &str) -> PathBuf {
     let path = env::var_os("PATH").unwrap_or_default();
     let places = env::split_paths(&path).chain(["/usr/sbin".into(), "/sbin".into()]);
     let mut paths = places.map(|place| place.join(name));
-    paths
-        .find(|path| path.is_file())
-        .unwrap_or_else(|| name.into())
+    let found = paths.find(|path| path.is_file());
+    met(found.is_some(), &with_package(name));
+    found.unwrap()
+}
+
+/// Fails unless this user is root, and `unshare` works with these options.
+#[track_caller]
+pub fn namespaces(options: &[&str]) {
+    met(rustix::process::geteuid().is_root(), "root");
+    programs(&["unshare", "ip"]);
+    let command = [&["unshare"], options, &["true"]].concat();
+    met(succeeds(&command), "permission to create namespaces");
+}
+
+/// Fails unless this Python can import `modules`, which are separated by commas.
+#[track_caller]
+pub fn python(program: &str, modules: &str) {
+    programs(&[program]);
+    for module in modules.split(", ") {
+        let is_there = succeeds(&[program, "-c", &format!("import {module}")]);
+        met(
+            is_there,
+            &format!("{program} with {}", with_package(module)),
+        );
+    }
+}
+
+/// Fails unless `is_met`, and says that the test needs `what`.
+#[track_caller]
+pub fn met(is_met: bool, what: &str) {
+    assert!(is_met, "the test needs {what}");
+}
+
+/// A program or a module of Python, and where to get it.
+pub fn with_package(name: &str) -> String {
+    let package = match name.rsplit('/').next().unwrap_or(name) {
+        "dnsmasq-newest" => {
+            return format!("{name} in PATH: `tests/newest-dnsmasq.sh DIRECTORY` builds it");
+        }
+        "grpc" | "grpc_tools" => return format!("{name}: `pip install grpcio-tools`"),
+        "pytest" | "dns.resolver" => {
+            return format!("{name}: `pip install -r examples/pytest/requirements.txt`");
+        }
+        "busybox" => "busybox-static",
+        "cc" => "gcc",
+        "dhcpd" => "isc-dhcp-server",
+        "dig" | "nsupdate" => "bind9-dnsutils",
+        "dnsmasq" => "dnsmasq-base",
+        "groff" => "groff-base",
+        "http.server" => "python3",
+        "ip" => "iproute2",
+        "kea-dhcp4" | "kea-lfc" => "kea-dhcp4-server",
+        "knotd" => "knot",
+        "losetup" => "mount",
+        "mkfs.ext4" => "e2fsprogs",
+        "musl-gcc" => "musl-tools",
+        "nft" => "nftables",
+        "nginx" => "nginx-light",
+        "node" => "nodejs",
+        "pgrep" => "procps",
+        "promtool" => "prometheus",
+        "seccomp" => "python3-seccomp",
+        "systemd-analyze" => "systemd",
+        "unshare" => "util-linux",
+        same => same,
+    };
+    format!("{name}: on Debian, `apt install {package}`")
 }

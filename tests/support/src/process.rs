@@ -1,6 +1,7 @@
 //! Child processes that end with their test, and commands that must succeed.
 
-use std::fs::File;
+use std::fmt::Display;
+use std::fs::{self, File};
 use std::io::Read as _;
 use std::ops::{Deref, DerefMut};
 use std::path::Path;
@@ -129,6 +130,39 @@ pub fn succeeds(command: &[&str]) -> bool {
         .stderr(Stdio::null())
         .status();
     status.is_ok_and(|status| status.success())
+}
+
+/// The arguments of a process, separated by spaces; `None` if it has ended, also while its parent has not waited for it.
+pub fn command_line(id: impl Display) -> Option<String> {
+    let line = if cfg!(target_os = "linux") {
+        // Unlike the arguments, the state is also there while a process replaces its program.
+        let stat = fs::read_to_string(format!("/proc/{id}/stat")).ok()?;
+        let arguments = fs::read(format!("/proc/{id}/cmdline")).ok()?;
+        let state = stat.rsplit(") ").next()?.chars().next()?;
+        format!(
+            "{state} {}",
+            String::from_utf8_lossy(&arguments).replace('\0', " ")
+        )
+    } else {
+        let mut ps = Command::new("ps");
+        let listed = ps.args(["-wwo", "state=,command=", "-p", &id.to_string()]);
+        String::from_utf8(listed.output().unwrap().stdout).unwrap()
+    };
+    let (state, arguments) = line.trim_start().split_once(' ')?;
+    (!state.starts_with(['Z', 'X'])).then(|| arguments.trim().to_owned())
+}
+
+/// The memory of a process in bytes, by its key in `/proc/ID/status`. Other systems than Linux give the resident memory.
+#[track_caller]
+pub fn memory(id: impl Display, key: &str) -> u64 {
+    let text = if cfg!(target_os = "linux") {
+        let status = fs::read_to_string(format!("/proc/{id}/status")).unwrap();
+        status.split_once(&format!("{key}:")).unwrap().1.to_owned()
+    } else {
+        run(&["ps", "-o", "rss=", "-p", &id.to_string()])
+    };
+    let kib: u64 = text.split_whitespace().next().unwrap().parse().unwrap();
+    kib << 10
 }
 
 /// Copies a directory with all attributes.

@@ -11,7 +11,7 @@ const HEAD: &str = "\
 # Commands
 
 The output of `-h` for every command, generated from the program. A test runs every example
-(`tests/cluster/examples.rs`), except those with a comment that says why not. `status`, `init`, `invite` and `join`
+(`tests/system/examples.rs`), except those with a comment that says why not. `status`, `init`, `invite` and `join`
 are short for the same commands of `cluster`.
 ";
 
@@ -66,7 +66,7 @@ const NOT_RUN: &[(&str, &str)] = &[
     ("router-hosts dns withdraw", CONNECTS),
     (
         "router-hosts dns park",
-        "it needs a killed node; tests/cluster/routes.rs runs it",
+        "it needs a killed node; tests/system/routes.rs runs it",
     ),
     ("router-hosts cluster vote", NEEDS_TWO),
     ("router-hosts cluster vote add", NEEDS_TWO),
@@ -75,10 +75,10 @@ const NOT_RUN: &[(&str, &str)] = &[
 ];
 
 const SETS_UP: &str = "tests/cluster/joining.rs sets up machines";
-const DOCTOR: &str = "its exit status depends on the cluster; tests/cluster/doctor.rs runs it";
-const RESTARTS: &str = "it restarts a service; tests/cluster/doctor.rs runs it";
-const BACKS_UP: &str = "it needs a share or a saved key; tests/cluster/backup.rs runs it";
-const CONNECTS: &str = "it changes services; tests/cluster/dns_connect.rs runs it";
+const DOCTOR: &str = "its exit status depends on the cluster; tests/system/doctor.rs runs it";
+const RESTARTS: &str = "it restarts a service; tests/system/doctor.rs runs it";
+const BACKS_UP: &str = "it needs a share or a saved key; tests/system/backup.rs runs it";
+const CONNECTS: &str = "it changes services; tests/system/dns_connect.rs runs it";
 const DEV_DNS: &str = "it needs a cluster of its own; tests/cluster/dev_dns.rs runs it";
 const SENDS: &str = "it needs a receiver of alarms; the cluster tests have one on loopback";
 const MOVES: &str = "it changes the machine's addresses; the cluster tests run it in namespaces";

@@ -158,7 +158,8 @@ fn documents_name_only_commands_that_exist() {
 #[test]
 fn every_flag_is_typed_in_a_test() {
     let here = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let tests = ["tests/client", "../../tests/cluster"].map(|tests| texts_below(&here.join(tests)));
+    let tests = ["tests/client", "../../tests/cluster", "../../tests/system"]
+        .map(|tests| texts_below(&here.join(tests)));
     let typed = tests.concat();
     for (words, command) in example_check::commands() {
         for flag in command.get_arguments().filter_map(|arg| arg.get_long()) {

@@ -60,12 +60,12 @@ impl Desk {
     }
 
     /// Runs `edit` on a terminal, as [`on_terminal`].
-    fn ask(&self, lines: &str, answers: &str) -> Option<String> {
+    fn ask(&self, lines: &str, answers: &str) -> String {
         self.ask_with("", lines, answers)
     }
 
     /// The same with flags.
-    fn ask_with(&self, flags: &str, lines: &str, answers: &str) -> Option<String> {
+    fn ask_with(&self, flags: &str, lines: &str, answers: &str) -> String {
         let editor = self.bench.place.write("editor", lines);
         let editor = format!("sh -eu '{}'", editor.display());
         let texts = self.bench.place.path("texts");
@@ -196,9 +196,8 @@ fn an_unchanged_text_opens_no_session() {
             .all(|(call, _)| *call != "StartEdit")
     );
     // The editor may have returned while its window is still open.
-    if let Some(printed) = desk.ask("true", "") {
-        assert!(printed.contains("code --wait"), "{printed}");
-    }
+    let printed = desk.ask("true", "");
+    assert!(printed.contains("code --wait"), "{printed}");
 }
 
 #[test]

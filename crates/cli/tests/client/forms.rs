@@ -227,10 +227,10 @@ fn only_a_terminal_shows_the_addresses_that_begin_with_an_unknown_one() {
         .place
         .configure(std::slice::from_ref(&bench.node.address));
     let shown = || on_terminal(&config, "host search 10.0.0.3", &[], "");
-    let Some(similar) = shown() else { return };
+    let similar = shown();
     assert!(similar.contains("tv.lan"), "{similar}");
     bench.add("10.0.0.3", "nas.lan", "");
-    assert!(!shown().unwrap().contains("tv.lan"));
+    assert!(!shown().contains("tv.lan"));
 }
 
 #[test]
@@ -244,16 +244,15 @@ fn the_letters_of_a_name_are_listed_and_do_not_disturb_an_import() {
         .place
         .configure(std::slice::from_ref(&bench.node.address));
     for (line, words) in [
-        ("host add tür.lan 10.0.0.8", "added tür.lan 10.0.0.8\r\n"),
+        ("host add tür.lan 10.0.0.8", "added tür.lan 10.0.0.8\n"),
         ("host search tür", "10.0.0.8  tür.lan"),
-        ("host rm tür.lan@10.0.0.8", "deleted tür.lan@10.0.0.8\r\n"),
+        ("host rm tür.lan@10.0.0.8", "deleted tür.lan@10.0.0.8\n"),
         ("log --no-color", "küche.lan"),
     ] {
         // This terminal reports no size.
-        if let Some(shown) = on_terminal(&config, line, &[("COLUMNS", "90".as_ref())], "") {
-            let fits = shown.lines().all(|line| line.chars().count() <= 90);
-            assert!(fits && shown.contains(words), "{shown}");
-        }
+        let shown = on_terminal(&config, line, &[("COLUMNS", "90".as_ref())], "");
+        let fits = shown.lines().all(|line| line.chars().count() <= 90);
+        assert!(fits && shown.contains(words), "{shown}");
     }
     let file = bench.place.write("list.json", &listed.stdout);
     let imported = bench.run(&format!("host import {} -f table", file.display()));

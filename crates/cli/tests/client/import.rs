@@ -169,9 +169,7 @@ fn on_a_terminal_an_exact_import_asks_before_it_deletes_all_hosts() {
     let path = setup.place.write("new.hosts", "10.0.0.9 new.lan\n");
     let line = format!("host import {} --exact", path.display());
     for (answers, outcome, hosts) in [("n\n", "status 130", 2), ("y\n", "2 deleted", 1)] {
-        let Some(seen) = on_terminal(&config, &line, &[], answers) else {
-            return;
-        };
+        let seen = on_terminal(&config, &line, &[], answers);
         for words in [
             "This deletes all 2 hosts",
             "- 10.0.0.7 ",

@@ -4,8 +4,7 @@
     clippy::unwrap_used,
     clippy::panic,
     clippy::indexing_slicing,
-    clippy::print_stdout,
-    reason = "tests, which print what was not run"
+    reason = "tests"
 )]
 
 mod bad_input;

@@ -99,9 +99,7 @@ fn on_a_terminal_the_command_asks_before_a_removal_that_leaves_no_spare_voter() 
         ("n\n", "status 130"),
         ("\n", "status 130"),
     ] {
-        let Some(seen) = on_terminal(&config, line, &[], answer) else {
-            return;
-        };
+        let seen = on_terminal(&config, line, &[], answer);
         let question =
             "without n2, changes need the only voter left; remove it all the same? [y/N]";
         for words in [question, outcome] {

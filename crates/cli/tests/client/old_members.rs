@@ -39,9 +39,7 @@ fn an_older_node_fails_the_commands_for_leases_and_gives_no_hints() {
         .place
         .configure(std::slice::from_ref(&bench.node.address));
     for (line, end) in [("host list", "status 0"), ("host get tv.lan", "status 4")] {
-        let Some(seen) = on_terminal(&config, line, &[], "") else {
-            return;
-        };
+        let seen = on_terminal(&config, line, &[], "");
         let is_plain = !seen.contains("lease") && !seen.contains("version,");
         assert!(is_plain && seen.contains(end), "{seen}");
     }

@@ -2,12 +2,12 @@
 
 use crate::fake_server::unused_address;
 use crate::joining::{free_address, run_in, token};
-use crate::run::{Finished, Setup, end, on_terminal, run};
+use crate::run::{Finished, Setup, on_terminal, run};
 use identity::join_token::Invitee;
 use std::fs::{self, Permissions};
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::Command;
 
 /// Sets up a node in `home`, and returns its directory.
 fn init(home: &Path, more: &str) -> PathBuf {
@@ -21,64 +21,6 @@ fn init(home: &Path, more: &str) -> PathBuf {
 
 fn append(path: &Path, text: &str) {
     fs::write(path, fs::read_to_string(path).unwrap() + text).unwrap();
-}
-
-/// Runs a script in `home`, in a network of its own that has only loopback; `None` if this user cannot create one.
-fn in_own_network(home: &Path, script: &str) -> Option<Finished> {
-    let unshare = |script: &str| {
-        let mut command = Command::new("unshare");
-        command.args(["-rn", "sh", "-ec", &format!("ip link set lo up\n{script}")]);
-        command
-            .env("rh", env!("CARGO_BIN_EXE_router-hosts"))
-            .current_dir(home);
-        command.stdout(Stdio::piped()).stderr(Stdio::piped());
-        command.spawn().ok().map(end)
-    };
-    if unshare("").is_none_or(|tried| tried.status != 0) {
-        println!("not run: needs unshare and ip");
-        return None;
-    }
-    unshare(script)
-}
-
-#[test]
-fn init_names_its_address_and_takes_no_bridge_of_docker() {
-    let home = tempfile::tempdir().unwrap();
-    let script = "ip address add 203.0.113.7/32 dev lo
-        ip address add 172.17.0.1/32 dev lo label docker0
-        $rh cluster init --dir a --no-service -f table
-        $rh cluster init --dir b --no-service -f table --address 127.0.0.1/8";
-    let Some(Finished { stdout, stderr, .. }) = in_own_network(home.path(), script) else {
-        return;
-    };
-    for address in ["203.0.113.7", "127.0.0.1"] {
-        assert!(
-            stdout.contains(&format!("Its address is {address}:50051.")),
-            "{stdout}{stderr}"
-        );
-    }
-    assert!(!stderr.contains("does not have"), "{stderr}");
-}
-
-#[test]
-fn an_address_that_the_machine_does_not_have_is_noticed() {
-    let home = tempfile::tempdir().unwrap();
-    for (command, status) in [
-        ("cluster init --dir a --no-service --address 192.0.2.77", 0),
-        ("config check --config a/client.toml", 0),
-        ("host list --config a/client.toml", 5),
-    ] {
-        let Some(ended) = in_own_network(home.path(), &format!("$rh {command}")) else {
-            return;
-        };
-        assert_eq!(ended.status, status, "{}", ended.stderr);
-        assert!(
-            ended.stderr.contains("does not have 192.0.2.77")
-                && ended.stderr.contains("config set address IP --dir"),
-            "{command}: {}",
-            ended.stderr
-        );
-    }
 }
 
 #[test]
@@ -187,12 +129,11 @@ fn leave_asks_and_undoes_init() {
 
     let leave = format!("cluster leave --dir {} -f json", place.display());
     run_in(home.path(), &leave).refused(2, "INVALID_ARGUMENT");
-    if let Some(shown) = on_terminal(Path::new("/dev/null"), &leave, &[], "n\n") {
-        assert!(
-            shown.contains("ALL HOSTS") && shown.contains("status 130"),
-            "{shown}"
-        );
-    }
+    let shown = on_terminal(Path::new("/dev/null"), &leave, &[], "n\n");
+    assert!(
+        shown.contains("ALL HOSTS") && shown.contains("status 130"),
+        "{shown}"
+    );
     assert!(place.join("data/MEMBER").exists());
 
     let left = run_in(home.path(), &format!("{leave} --yes")).json();

@@ -126,36 +126,20 @@ pub(crate) fn start(config: &Path, arguments: &[&str]) -> Child {
         .unwrap()
 }
 
-/// Runs a command line on a terminal and types these answers. Returns the output, followed by the exit status; `None`
-/// without the program `script`, which provides the terminal.
+/// Runs a command line without quotes on a terminal and types these answers. Returns the output, followed by the exit status.
 pub(crate) fn on_terminal(
     config: &Path,
     line: &str,
     environment: &[(&str, &OsStr)],
     answers: &str,
-) -> Option<String> {
-    let program = env!("CARGO_BIN_EXE_router-hosts");
-    let script = Command::new("script")
-        .args([
-            "-qec",
-            &format!("{program} {line}; echo status $?"),
-            "/dev/null",
-        ])
+) -> String {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_router-hosts"));
+    command
+        .args(line.split_whitespace())
         .env("ROUTER_HOSTS_CONFIG", config)
-        .envs(environment.iter().copied())
-        .stdin(Stdio::piped())
-        .stdout(Stdio::piped())
-        .stderr(Stdio::piped())
-        .spawn();
-    let Ok(mut script) = script else {
-        println!("not run: needs script");
-        return None;
-    };
-    let mut stdin = script.stdin.take().unwrap();
-    stdin.write_all(answers.as_bytes()).unwrap();
-    drop(stdin);
-    let output = script.wait_with_output().unwrap();
-    Some(String::from_utf8_lossy(&output.stdout).into_owned())
+        .envs(environment.iter().copied());
+    let (shown, status) = test_support::on_terminal(&command, answers, 0);
+    format!("{shown}status {}\n", status.unwrap())
 }
 
 /// Sends a signal, such as `-INT`.

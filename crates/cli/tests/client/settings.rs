@@ -120,12 +120,10 @@ fn completion_and_help_need_no_configuration() {
     ended.refused(2, "CONFIG");
 }
 
-/// Skips shells that are not installed.
 #[test]
-fn completion_scripts_are_valid_in_their_shells() {
+fn completion_scripts_have_commands_and_flags() {
     let nowhere = Path::new("/nonexistent/client.toml");
-    let place = ClientDir::new();
-    for (shell, check) in [("bash", "-n"), ("zsh", "-n"), ("fish", "--no-execute")] {
+    for shell in ["bash", "zsh", "fish"] {
         let script = crate::run::run(nowhere, &["completion", shell], b"").stdout;
         for word in ["host", "import", "--request-id", "conflict"] {
             let word = match shell {
@@ -134,31 +132,11 @@ fn completion_scripts_are_valid_in_their_shells() {
             };
             assert!(script.contains(word), "{shell}: {word}");
         }
-        let path = place.write(shell, &script);
-        match Command::new(shell).arg(check).arg(&path).output() {
-            Ok(checked) => assert!(
-                checked.status.success(),
-                "{shell}: {}",
-                String::from_utf8_lossy(&checked.stderr)
-            ),
-            Err(cause) if cause.kind() == std::io::ErrorKind::NotFound => {
-                println!("not run: there is no {shell}");
-            }
-            Err(cause) => panic!("{shell}: {cause}"),
-        }
     }
-    // bash is always installed, so its completions are checked, too.
-    let path = place.path("bash");
-    let ask = format!(
-        "source {} && COMP_WORDS=(router-hosts host im) COMP_CWORD=2 && _router__hosts router-hosts im host && echo ${{COMPREPLY[@]}}",
-        path.display()
-    );
-    let answered = Command::new("bash").args(["-c", &ask]).output().unwrap();
-    assert_eq!(String::from_utf8_lossy(&answered.stdout), "import\n");
 }
 
 #[test]
-fn manual_pages_are_valid() {
+fn manual_pages_are_written() {
     let place = ClientDir::new();
     let nowhere = Path::new("/nonexistent/client.toml");
     let directory = place.path("man/man1");
@@ -168,23 +146,6 @@ fn manual_pages_are_valid() {
     assert!(files.len() > 20, "{written}");
     let page = fs::read_to_string(directory.join("router-hosts-host-add.1")).unwrap();
     assert!(page.contains("Add a host"), "{page}");
-    // The pages have no warnings. One process formats all of them, as `man --warnings` does with each.
-    let mut groff = Command::new("groff");
-    groff.args(["-K", "utf8", "-t", "-man", "-wmac", "-Tutf8", "-Z"]);
-    groff.args(files.iter().map(|file| file.as_str().unwrap()));
-    match groff.output() {
-        Ok(shown) => assert_eq!(
-            (
-                shown.status.code(),
-                String::from_utf8_lossy(&shown.stderr).as_ref()
-            ),
-            (Some(0), "")
-        ),
-        Err(cause) if cause.kind() == std::io::ErrorKind::NotFound => {
-            println!("not run: there is no groff");
-        }
-        Err(cause) => panic!("{cause}"),
-    }
     let taken = place.write("taken", "a file");
     let words = ["man", taken.to_str().unwrap(), "-f", "json"];
     crate::run::run(nowhere, &words, b"").refused(1, "OUTPUT");
@@ -263,6 +224,7 @@ fn the_format_of_errors_comes_from_flags_then_the_environment() {
     assert!(printed.contains(&down), "{printed}");
 }
 
+#[cfg(target_os = "linux")] // /dev/full
 #[test]
 fn a_closed_pipe_is_no_failure_and_a_full_disk_is_one() {
     let bench = Setup::new();
@@ -286,6 +248,7 @@ fn a_closed_pipe_is_no_failure_and_a_full_disk_is_one() {
 }
 
 /// Standard error of a command whose output goes to a full disk.
+#[cfg(target_os = "linux")] // /dev/full
 fn without_room(config: &Path, line: &str) -> String {
     let full = fs::File::options().write(true).open("/dev/full").unwrap();
     let ended = Command::new(env!("CARGO_BIN_EXE_router-hosts"))
@@ -300,6 +263,7 @@ fn without_room(config: &Path, line: &str) -> String {
     printed
 }
 
+#[cfg(target_os = "linux")] // /dev/full
 #[test]
 fn an_output_error_names_the_committed_change() {
     let bench = Setup::new();

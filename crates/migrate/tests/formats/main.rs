@@ -4,7 +4,6 @@
 
 mod adguard;
 mod adguard_rules;
-mod answers;
 mod archives;
 mod config_xml;
 mod dnsmasq;

@@ -1,7 +1,7 @@
 //! Runs one hook with the real shell. Only this module uses the interface of the node.
 
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -135,12 +135,7 @@ pub(crate) struct Process(i32);
 
 impl Process {
     pub(crate) fn is_alive(self) -> bool {
-        let stat = fs::read_to_string(Path::new("/proc").join(self.0.to_string()).join("stat"));
-        // The state follows the name, which is in parentheses.
-        let state = stat
-            .ok()
-            .and_then(|stat| stat.rsplit(')').next()?.trim().chars().next());
-        state.is_some_and(|state| !"ZX".contains(state))
+        test_support::process::command_line(self.0).is_some()
     }
 
     pub(crate) async fn until_dead(self) {

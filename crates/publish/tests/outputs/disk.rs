@@ -2,7 +2,7 @@
 
 use std::ffi::OsString;
 use std::fs::{self, Permissions};
-use std::io::{self, ErrorKind, Write as _};
+use std::io::ErrorKind;
 use std::os::unix::fs::{MetadataExt, PermissionsExt, chown, symlink};
 use std::os::unix::net::UnixListener;
 use std::path::{Path, PathBuf};
@@ -86,19 +86,6 @@ fn owner_and_group_of_the_old_file_are_kept() {
         (new.uid(), new.gid(), new.mode()),
         (old.uid(), old.gid(), old.mode())
     );
-}
-
-#[test]
-fn extended_attributes_are_kept_where_there_are_any() {
-    let (_dir, path) = place();
-    fs::write(&path, "old\n").unwrap();
-    if let Err(cause) = xattr::set(&path, "user.label", b"kept") {
-        // The tests in `mounts` use a file system that supports them.
-        writeln!(io::stderr(), "not run: no attributes here: {cause}").unwrap();
-        return;
-    }
-    replace(&path, b"new\n").unwrap();
-    assert_eq!(xattr::get(&path, "user.label").unwrap().unwrap(), b"kept");
 }
 
 #[test]

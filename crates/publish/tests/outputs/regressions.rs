@@ -7,7 +7,6 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::mounts::{bind, with_machine};
 use crate::support::{DEBOUNCE, History, Publisher, options, pass};
 use hosts::Address;
 use hosts::format::render::header;
@@ -59,55 +58,6 @@ async fn localhost_the_own_name_and_local_lines_are_never_lost() {
         }
         publisher.stop().await;
     }
-}
-
-#[test]
-fn the_hosts_file_of_a_container_can_be_written() {
-    let name = "regressions::the_hosts_file_of_a_container_can_be_written";
-    with_machine(name, |machine| {
-        // Docker binds a file of the host over the one of the container.
-        let outside = machine.path("hosts-of-the-container");
-        let path = machine.path("hosts");
-        fs::write(&outside, "127.0.0.1 localhost\n").unwrap();
-        fs::write(&path, "").unwrap();
-        bind(&outside, &path);
-        let refused = fs::rename(&outside, &path).unwrap_err();
-        assert!(
-            matches!(
-                refused.kind(),
-                ErrorKind::ResourceBusy | ErrorKind::CrossesDevices
-            ),
-            "{refused}"
-        );
-        let replaced = RealFiles::new().replace(&path, &[b"10.0.0.1 a.lan\n"], Overwrite::Anything);
-        assert!(replaced.unwrap().in_place.is_some());
-        assert_eq!(fs::read(&path).unwrap(), b"10.0.0.1 a.lan\n");
-        // An editor on the host replaces the file: the container keeps the old one.
-        let edited = machine.path("edited");
-        fs::write(&edited, "127.0.0.1 localhost\n").unwrap();
-        fs::rename(&edited, &outside).unwrap();
-        let replaced = RealFiles::new().replace(&path, &[b"10.0.0.2 a.lan\n"], Overwrite::Anything);
-        let why = replaced.unwrap().in_place.unwrap().to_string();
-        assert!(why.contains("other side of its mount"), "{why}");
-    });
-}
-
-#[test]
-fn a_renamed_file_is_flushed_with_its_directory() {
-    let name = "regressions::a_renamed_file_is_flushed_with_its_directory";
-    with_machine(name, |machine| {
-        let dir = machine.path("etc");
-        fs::create_dir(&dir).unwrap();
-        machine.sync();
-        let path = dir.join("hosts");
-        for text in ["10.0.0.1 a.lan\n", "10.0.0.2 a.lan\n"] {
-            let replaced = RealFiles::new().replace(&path, &[text.as_bytes()], Overwrite::Anything);
-            replaced.unwrap();
-            machine.cut();
-            machine.restart();
-            assert_eq!(fs::read_to_string(&path).unwrap(), text);
-        }
-    });
 }
 
 #[tokio::test(start_paused = true)]

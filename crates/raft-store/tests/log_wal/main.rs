@@ -18,6 +18,7 @@ mod group_commit;
 #[cfg(test)]
 mod kill;
 #[cfg(test)]
+#[cfg(target_os = "linux")] // /proc
 mod race;
 
 #[cfg(test)]

@@ -271,6 +271,7 @@ fn an_incomplete_page_table_of_sled_is_removed() {
 }
 
 /// sled's own lock can outlast the node that held it, for example in a child process.
+#[cfg(target_os = "linux")] // /proc
 #[test]
 fn a_state_that_is_still_locked_is_not_damaged() {
     let dir = tempfile::tempdir().unwrap();
@@ -298,6 +299,7 @@ fn a_state_that_is_still_locked_is_not_damaged() {
 }
 
 /// Number of handles to this file in this process.
+#[cfg(target_os = "linux")] // /proc
 fn handles(path: &Path) -> usize {
     let files = fs::read_dir("/proc/self/fd").unwrap().flatten();
     let targets = files.filter_map(|file| fs::read_link(file.path()).ok());

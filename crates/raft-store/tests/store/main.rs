@@ -3,6 +3,7 @@
 #[cfg(test)]
 mod change_parts;
 #[cfg(test)]
+#[cfg(target_os = "linux")] // /proc
 mod closed_state;
 #[cfg(test)]
 mod consistency;
@@ -36,6 +37,8 @@ mod stop;
 mod trust;
 #[cfg(test)]
 mod watched_states;
+#[cfg(test)]
+mod with_openraft;
 #[cfg(test)]
 mod write_order;
 #[cfg(test)]

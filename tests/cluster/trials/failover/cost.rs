@@ -14,23 +14,19 @@ use crate::namespaces::in_namespaces;
 
 #[test]
 fn an_idle_cluster_is_measured() {
-    in_namespaces(
-        "failover::cost::an_idle_cluster_is_measured",
-        |namespaces| {
-            let dev = settled(Dev::start(&namespaces.dir, 1, 3));
-            let revision = || dev.until_healthy()["nodes"][0]["last_log_index"].take();
-            let before = revision();
-            eprintln!("{HEAD}");
-            measure(&dev, "none");
-            assert_eq!(revision(), before, "an idle cluster has written its log");
-        },
-    );
+    in_namespaces(|namespaces| {
+        let dev = settled(Dev::start(&namespaces.dir, 1, 3));
+        let revision = || dev.until_healthy()["nodes"][0]["last_log_index"].take();
+        let before = revision();
+        eprintln!("{HEAD}");
+        measure(&dev, "none");
+        assert_eq!(revision(), before, "an idle cluster has written its log");
+    });
 }
 
 #[test]
 fn a_hundred_targets_are_probed_without_log_entries() {
-    let test = "failover::cost::a_hundred_targets_are_probed_without_log_entries";
-    in_namespaces(test, |namespaces| {
+    in_namespaces(|namespaces| {
         static PROBES: AtomicU32 = AtomicU32::new(0);
         // The namespace has only the loopback device.
         let listener = TcpListener::bind((Ipv4Addr::UNSPECIFIED, 80)).unwrap();

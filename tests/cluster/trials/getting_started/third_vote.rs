@@ -23,8 +23,7 @@ fn join_with(home: &Home, namespaces: &Namespaces, folder: &str) -> String {
 
 #[test]
 fn either_node_may_fail_as_soon_as_join_says_so() {
-    let test = "getting_started::third_vote::either_node_may_fail_as_soon_as_join_says_so";
-    in_namespaces(test, |namespaces| {
+    in_namespaces(|namespaces| {
         let home = Home::new(namespaces);
         let printed = join_with(&home, namespaces, "vote");
         assert!(
@@ -42,8 +41,7 @@ fn either_node_may_fail_as_soon_as_join_says_so() {
 
 #[test]
 fn join_reports_a_folder_that_fails_its_test() {
-    let test = "getting_started::third_vote::join_reports_a_folder_that_fails_its_test";
-    in_namespaces(test, |namespaces| {
+    in_namespaces(|namespaces| {
         let home = Home::new(namespaces);
         let printed = join_with(&home, namespaces, "another");
         assert!(

@@ -16,15 +16,13 @@ fn on_a_terminal_the_deletion_of_all_hosts_is_a_second_question() {
         // With --yes, the editor runs only once.
         ("--yes", "e\nn\n", 2),
     ] {
-        let Some(seen) = desk.ask_with(words, delete, answers) else {
-            return;
-        };
+        let seen = desk.ask_with(words, delete, answers);
         let asked = seen.matches("[y]es").count();
         assert_eq!(asked, questions, "{words} {answers}: {seen}");
         assert!(seen.contains("status 130"), "{seen}");
         assert_eq!((desk.hosts().len(), desk.called("StartEdit")), (3, 0));
     }
-    let seen = desk.ask_with("", delete, "y\ny\n").unwrap();
+    let seen = desk.ask_with("", delete, "y\ny\n");
     assert!(seen.contains("This deletes all 3 hosts"), "{seen}");
     assert!(
         seen.contains("edited: 0 created, 0 updated, 3 deleted"),
@@ -36,7 +34,7 @@ fn on_a_terminal_the_deletion_of_all_hosts_is_a_second_question() {
         ("--yes --delete-all", ""),
     ] {
         let desk = Desk::new();
-        let seen = desk.ask_with(words, delete, answers).unwrap();
+        let seen = desk.ask_with(words, delete, answers);
         assert!(seen.contains("3 deleted"), "{words}: {seen}");
     }
 }
@@ -46,15 +44,13 @@ fn on_a_terminal_edit_asks_for_confirmation() {
     let desk = Desk::new();
     let editor = "if grep -q new.lan \"$1\"; then sed -i s/new.lan/newer.lan/ \"$1\"\n\
                   else echo 10.0.0.10 new.lan >>\"$1\"; fi";
-    let Some(left) = desk.ask(editor, "n\n") else {
-        return;
-    };
+    let left = desk.ask(editor, "n\n");
     assert!(
         left.contains("new.lan") && left.contains("status 130"),
         "{left}"
     );
     assert_eq!((desk.hosts().len(), desk.kept().len()), (3, 1), "{left}");
-    let done = desk.ask(editor, "what\ne\ny\n").unwrap();
+    let done = desk.ask(editor, "what\ne\ny\n");
     assert!(
         done.contains("edited: 1 created") && done.contains("status 0"),
         "{done}"
@@ -69,9 +65,7 @@ fn an_invalid_line_is_marked_and_edited_again() {
     let editor = "if grep -A1 '^##! .*10.0.0.300' \"$1\" | grep -q '^10.0.0.300 new.lan'; then\n\
                   sed -i 's/^10.0.0.300/10.0.0.30/' \"$1\"\n\
                   else echo '10.0.0.300 new.lan' >>\"$1\"; fi";
-    let Some(seen) = desk.ask(editor, "y\n") else {
-        return;
-    };
+    let seen = desk.ask(editor, "y\n");
     assert!(seen.contains("edited: 1 created"), "{seen}");
     assert_eq!(desk.names()[3], "10.0.0.30 new.lan");
 }
@@ -81,9 +75,7 @@ fn an_emptied_text_keeps_the_text_of_the_previous_round() {
     let desk = Desk::new();
     let editor = "if grep -q '^##!' \"$1\"; then truncate -s 0 \"$1\"\n\
                   else echo '10.0.0.300 new.lan' >>\"$1\"; fi";
-    let Some(seen) = desk.ask(editor, "") else {
-        return;
-    };
+    let seen = desk.ask(editor, "");
     assert!(seen.contains("your text is kept in"), "{seen}");
     assert!(seen.contains("status 2"), "{seen}");
     assert!(desk.kept_text().contains("10.0.0.300 new.lan"));
@@ -99,9 +91,7 @@ fn a_conflict_is_edited_again_together_with_the_users_changes() {
          {program} host add --ip 10.0.0.20 --hostname theirs.lan >/dev/null\n\
          sed -i 's/tag:lab/tag:mine/; s/tv.lan/telly.lan/' \"$1\""
     );
-    let Some(seen) = desk.ask(&editor, "y\ny\n") else {
-        return;
-    };
+    let seen = desk.ask(&editor, "y\ny\n");
     assert!(
         seen.contains("others changed these hosts meanwhile"),
         "{seen}"
@@ -129,9 +119,7 @@ fn after_a_late_conflict_the_own_session_does_not_block_the_next_attempt() {
     desk.bench.node.behave(Behavior::Overtaken);
     let editor = "if grep -q '^##!' \"$1\"; then sed -i '/# mine/d' \"$1\"\n\
                   else printf '%s\\n' '192.168.0.1 busy.lan # mine' '10.0.0.20 new.lan' >>\"$1\"; fi";
-    let Some(seen) = desk.ask(editor, "y\ny\n") else {
-        return;
-    };
+    let seen = desk.ask(editor, "y\ny\n");
     assert!(seen.contains("edited: 1 created"), "{seen}");
     assert_eq!((desk.finished(), desk.hosts().len()), (2, 5));
     assert_eq!(desk.bench.run("session list").json(), json!([]));
@@ -141,9 +129,7 @@ fn after_a_late_conflict_the_own_session_does_not_block_the_next_attempt() {
 fn an_edit_with_an_unknown_outcome_is_not_offered_again() {
     let desk = Desk::new();
     desk.bench.node.behave(Behavior::UnsureOfSessions);
-    let Some(seen) = desk.ask("echo 10.0.0.10 new.lan >>\"$1\"", "y\nn\n") else {
-        return;
-    };
+    let seen = desk.ask("echo 10.0.0.10 new.lan >>\"$1\"", "y\nn\n");
     assert_eq!(seen.matches("Commit this?").count(), 1, "{seen}");
     assert!(seen.contains("status 7"), "{seen}");
     assert!(!seen.contains("nothing was changed"), "{seen}");
@@ -154,9 +140,7 @@ fn an_edit_with_an_unknown_outcome_is_not_offered_again() {
 fn a_session_whose_token_was_lost_is_found_again() {
     let desk = Desk::new();
     desk.bench.node.behave(Behavior::LosesTokens);
-    let Some(seen) = desk.ask("echo 10.0.0.10 new.lan >>\"$1\"", "y\ny\n") else {
-        return;
-    };
+    let seen = desk.ask("echo 10.0.0.10 new.lan >>\"$1\"", "y\ny\n");
     assert!(seen.contains("nothing was changed"), "{seen}");
     assert!(seen.contains("edited: 1 created"), "{seen}");
     assert_eq!((desk.called("StartEdit"), desk.finished()), (3, 1));

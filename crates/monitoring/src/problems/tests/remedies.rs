@@ -1,4 +1,4 @@
-//! The commands of remedies. `tests/cluster/remedies.rs` runs them.
+//! The commands of remedies. `tests/system/remedies.rs` runs them.
 
 use super::services::row;
 use super::*;
@@ -108,9 +108,9 @@ VipVacant n2: sudo router-hosts vip add 10.0.0.53";
 #[test]
 fn each_problem_with_a_command_has_a_test_that_runs_it() {
     let tests = [
-        include_str!("../../../../../tests/cluster/remedies.rs"),
-        include_str!("../../../../../tests/cluster/dns_connect/pihole.rs"),
-        include_str!("../../../../../tests/cluster/vip/scenarios.rs"),
+        include_str!("../../../../../tests/system/remedies.rs"),
+        include_str!("../../../../../tests/system/dns_connect/pihole.rs"),
+        include_str!("../../../../../tests/system/vip/scenarios.rs"),
     ];
     let rows = tests.iter().flat_map(|it| it.split("Printed::of(").skip(1));
     let run = BTreeSet::from_iter(rows.filter_map(|it| it.split('"').nth(1)));

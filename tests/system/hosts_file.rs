@@ -1,0 +1,13 @@
+//! The publisher on real mounts, and its file as real resolvers read it.
+
+mod libc;
+mod mounts;
+mod readers;
+
+#[path = "../../crates/publish/tests/outputs/records.rs"]
+mod records;
+#[path = "../../crates/publish/tests/outputs/samples.rs"]
+mod samples;
+#[path = "../../crates/publish/tests/outputs/support.rs"]
+#[expect(dead_code, reason = "the tests of `publish` use the rest")]
+mod support;

@@ -1,0 +1,135 @@
+//! A year of a household: a seed chooses what the owner does and what fails, and seven invariants hold after each step.
+//!
+//! Each box has the real program, dnsmasq and keepalived. The test uses only the command line, so the program can be a
+//! release. tests/README.md has the variables.
+
+mod choice;
+mod expected;
+mod house;
+mod invariants;
+mod machine;
+mod model;
+mod network;
+mod owner;
+mod steps;
+
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::sync::LazyLock;
+use std::time::Instant;
+use std::{env, fs};
+
+use test_support::{SeededRng, namespaces, needs, number};
+
+use choice::Pairs;
+use house::House;
+use model::Model;
+use steps::{Shape, Step};
+
+#[test]
+fn a_household_keeps_its_invariants() {
+    if let Some(dir) = namespaces::inside() {
+        return live(&dir);
+    }
+    let namespaces = ["--mount", "--net", "--pid", "--kill-child", "--mount-proc"];
+    needs::namespaces(&namespaces);
+    needs::programs(&["dnsmasq", "keepalived", "nft", "pgrep", "bindfs"]);
+    let dir = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
+    let mut unshare = Command::new("setpriv");
+    unshare
+        .args(["--pdeathsig=KILL", "unshare"])
+        .args(namespaces);
+    if let Err(error) = namespaces::run_again(unshare, dir.path()) {
+        panic!("{error}; {} has the disks", dir.keep().display());
+    }
+}
+
+/// Runs a list, or draws steps and then repairs what is left.
+fn live(dir: &Path) {
+    let path = |variable| env::var_os(variable).map(|it| fs::canonicalize(it).unwrap());
+    let read = |list| steps::parse(&fs::read_to_string(list).unwrap()).unwrap();
+    let list = path("ROUTER_HOSTS_LIST").map(read);
+    // The default is a short run with two boxes, a power cut, an upgrade and a removal.
+    let seed = number("ROUTER_HOSTS_SEED", 159);
+    let mut rng = SeededRng::new(seed, "household");
+    let (shape, listed, drawn) = match list {
+        Some((shape, steps)) => (shape, steps, 0),
+        None => (shape_of(seed), Vec::new(), number("ROUTER_HOSTS_STEPS", 6)),
+    };
+    let program = path("ROUTER_HOSTS_BINARY").unwrap_or(env!("CARGO_BIN_EXE_router-hosts").into());
+    let pairs =
+        Pairs::new(env::var_os("ROUTER_HOSTS_PAIRS").map_or(dir.join("pairs"), PathBuf::from));
+    // Version 0.3 cannot set up two sites with its command line.
+    let released = path("ROUTER_HOSTS_FIRST_BINARY").filter(|_| shape != Shape::Sites);
+    let mut house = House::new(shape, dir, &program, released.as_deref());
+    let mut taken = Vec::<Step>::new();
+
+    eprintln!("{shape}");
+    let setup = released.map(|it| format!(" ROUTER_HOSTS_FIRST_BINARY={}", it.display()));
+    // Such a list upgrades the boxes by its own steps.
+    let is_upgrading = |list: PathBuf| list.to_string_lossy().contains("upgrading-");
+    let mut result = house.move_in(!path("ROUTER_HOSTS_LIST").is_some_and(is_upgrading));
+    result = result.and_then(|()| house.begin_to_live());
+    while result.is_ok() {
+        let (model, last) = (&house.model, taken.last().copied());
+        let mut repairs = model.faults.iter().map(|&it| Step::Repair(it));
+        let step = match listed.get(taken.len()) {
+            Some(&step) => step,
+            None if taken.len() < drawn => choice::draw(&mut rng, model, last, &pairs.covered()),
+            None if drawn == 0 || model.faults.is_empty() => break,
+            None => repairs.find(|&it| model.permits(it)).unwrap(),
+        };
+        let new = choice::pairs(model, last, step);
+        eprintln!("{:<28}# {} s", step.to_string(), BEGUN.elapsed().as_secs());
+        taken.push(step);
+        result = house.live_through(step).inspect(|()| pairs.cover(&new));
+    }
+    let (count, covered) = (taken.len(), pairs.covered().len());
+    note(&format!(
+        "{shape}: {count} steps; {covered} pairs are covered"
+    ));
+    if let Err(violation) = result {
+        for machine in house.machines.iter().flatten() {
+            let report = "hostname; router-hosts status -f table || true; tail -n 15 /var/lib/log";
+            eprintln!("\n{}", machine.output(report).text);
+        }
+        let lines: Vec<_> = taken.iter().map(Step::to_string).collect();
+        let list = format!("# seed {seed}\n{shape}\n{}\n", lines.join("\n"));
+        let file = dir.join("list");
+        fs::write(&file, &list).unwrap();
+        panic!(
+            "{violation}\n\n{list}\nROUTER_HOSTS_LIST={}{} runs these steps again",
+            file.display(),
+            setup.unwrap_or_default()
+        );
+    }
+}
+
+/// Consecutive seeds take the shapes in turn.
+fn shape_of(seed: u64) -> Shape {
+    Shape::ALL[usize::try_from(seed % 3).unwrap()]
+}
+
+static BEGUN: LazyLock<Instant> = LazyLock::new(Instant::now);
+
+/// Prints a comment between the steps.
+fn note(text: &str) {
+    eprintln!("    # {} s: {text}", BEGUN.elapsed().as_secs());
+}
+
+/// The lists run only in the campaign, so a change of the model could break them unnoticed.
+#[test]
+fn the_model_permits_each_kept_list() {
+    let lists = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/system/household/lists");
+    for file in fs::read_dir(lists).unwrap().map(|it| it.unwrap().path()) {
+        let (shape, steps) = steps::parse(&fs::read_to_string(&file).unwrap()).unwrap();
+        let mut model = Model::new(shape);
+        model.settle(shape.places().collect());
+        model.saved = model.data.clone();
+        for step in steps {
+            assert!(model.permits(step), "{}: {step}", file.display());
+            model.apply(step);
+            model.settle(model.majorities().remove(0));
+        }
+    }
+}

@@ -1,0 +1,83 @@
+//! Draws steps, and prefers pairs that no run has had. A step forms a pair with the step before, and with each present fault.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs::{self, File};
+use std::io::Write as _;
+use std::path::PathBuf;
+
+use test_support::SeededRng;
+
+use super::model::Model;
+use super::steps::{Fault, Step};
+
+/// The pairs after which all invariants have held.
+pub(crate) struct Pairs {
+    /// Has one pair on a line. Several runs can share it.
+    file: PathBuf,
+}
+
+impl Pairs {
+    pub(crate) fn new(file: PathBuf) -> Self {
+        Self { file }
+    }
+
+    pub(crate) fn covered(&self) -> BTreeSet<String> {
+        let mut file = File::options();
+        file.create(true).append(true).open(&self.file).unwrap();
+        let text = fs::read_to_string(&self.file).unwrap();
+        text.lines().map(str::to_owned).collect()
+    }
+
+    pub(crate) fn cover(&self, pairs: &BTreeSet<String>) {
+        let covered = self.covered();
+        let mut file = File::options().append(true).open(&self.file).unwrap();
+        for pair in pairs.difference(&covered) {
+            file.write_all(format!("{pair}\n").as_bytes()).unwrap();
+        }
+    }
+}
+
+pub(crate) fn pairs(model: &Model, last: Option<Step>, step: Step) -> BTreeSet<String> {
+    let earlier = model.faults.iter().map(|&it| Step::Begin(it)).chain(last);
+    let pair = |first: Step| format!("{}, {}", first.kind(), step.kind());
+    earlier.map(pair).collect()
+}
+
+/// Draws a kind by its weight, and then one of its steps.
+pub(crate) fn draw(
+    rng: &mut SeededRng,
+    model: &Model,
+    last: Option<Step>,
+    covered: &BTreeSet<String>,
+) -> Step {
+    // Version 0.3 lacks `--take-over`, and the commands that the scripts of the package run.
+    let is_new = |it| matches!(it, Step::Replace(_) | Step::Begin(Fault::Uninstalled(_)));
+    let is_possible = |&it: &Step| model.permits(it) && (model.is_recent || !is_new(it));
+    let mut kinds = BTreeMap::<_, Vec<_>>::new();
+    for step in Step::all().into_iter().filter(is_possible) {
+        kinds.entry(step.kind()).or_default().push(step);
+    }
+    let mut lots = Vec::new();
+    for steps in kinds.values() {
+        let new = pairs(model, last, steps[0]).difference(covered).count();
+        let count = weight(model, steps[0]) * (1 + 4 * new);
+        lots.extend(std::iter::repeat_n(steps, count));
+    }
+    let steps = rng.pick(&lots);
+    rng.pick(steps)
+}
+
+/// Favours the steps that are rarely possible, and the faults that lead to them.
+fn weight(model: &Model, step: Step) -> usize {
+    match step {
+        Step::Begin(_) if model.faults.len() >= FAULTS_MAX => 0,
+        Step::Recover(_) => 30,
+        Step::Repair(_) | Step::Begin(Fault::Power(_)) => 6,
+        Step::Night if model.has(Fault::Folder) => 8,
+        Step::Begin(_) | Step::Reboot(_) | Step::Night => 2,
+        _ => 1,
+    }
+}
+
+/// For drawn steps. A list can have more.
+const FAULTS_MAX: usize = 2;

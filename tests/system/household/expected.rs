@@ -1,0 +1,220 @@
+//! What the manual promises in a state of the model: the answers of a device, and the alarms on the phone.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::model::{Entry, Model, Names};
+use super::network::Alarm;
+use super::steps::Fault::{self, *};
+use super::steps::{FAILOVER, Name, Place, Server, Shape, WILDCARDS, names};
+
+/// The answer for a name without an address.
+pub(crate) const NO_ADDRESS: &str = "no address";
+
+impl Entry {
+    pub(crate) fn address(self) -> String {
+        format!("10.0.0.{}", self.number)
+    }
+
+    /// The servers of a failover name. Each site prefers another one.
+    pub(crate) fn servers(self, lan: u8) -> [Server; 2] {
+        let first = usize::from((self.number + lan - 1) % 2);
+        [first, 1 - first]
+    }
+}
+
+impl Model {
+    /// For each name, the right answers in this network.
+    pub(crate) fn answers(&self, known: &Names, lan: u8) -> BTreeMap<Name, BTreeSet<String>> {
+        let site = self.site(lan);
+        let answers = |name| match known.entries.get(name) {
+            Some(entry) if FAILOVER.contains(&name) && site != Some("rome") => {
+                let servers = self.choices(entry.servers(lan), known.drained, lan);
+                servers.map(|it| self.shape.web_address(it)).collect()
+            }
+            Some(entry) if !FAILOVER.contains(&name) && entry.site.or(site) == site => {
+                [entry.address()].into()
+            }
+            _ => [NO_ADDRESS.to_owned()].into(),
+        };
+        names().map(|name| (name, answers(name))).collect()
+    }
+
+    /// The first healthy server, and the next one while that waits. Without a healthy one, the last answer stays.
+    fn choices(
+        &self,
+        order: [Server; 2],
+        drained: Option<Server>,
+        lan: u8,
+    ) -> impl Iterator<Item = Server> {
+        let is_cut = |it| self.has(Tunnel) && self.shape.lan(2 * it) != lan;
+        let usable = order.into_iter().filter(|&it| Some(it) != drained);
+        let is_up = |&it: &Server| !self.has(Web(it)) && !is_cut(it);
+        let choices = match usable.clone().filter(is_up).collect::<Vec<_>>()[..] {
+            [] => usable.collect(),
+            [first, second] if self.waiting[first] => vec![first, second],
+            [first, ..] => vec![first],
+        };
+        choices.into_iter()
+    }
+
+    /// Whether a device gets replies from the resolver at this place.
+    pub(crate) fn replies(&self, place: Place) -> bool {
+        self.is_on(place) && !self.has_any(place, &[Resolver, Link, Firewall])
+    }
+
+    pub(crate) fn has_upstream(&self, place: Place) -> bool {
+        !self.has(Internet) && !self.has(Upstream(place))
+    }
+
+    /// The boxes of which one serves the device in this network. One address has one holder, so the device gets what the
+    /// best boxes have in common: virtual-address.md, "When the address moves".
+    pub(crate) fn best_boxes(&self, lan: u8) -> Vec<Place> {
+        let is_fit = |&it: &Place| {
+            self.shape.lan(it) == lan
+                && self.replies(it)
+                && !self.has_any(it, &[Keepalived, Uninstalled])
+        };
+        let rank = |it| {
+            let runs = self.runs(it);
+            let is_right = runs && !self.has(Settings(it));
+            let is_current = is_right && self.majority.contains(&it);
+            (self.has_upstream(it), runs, is_right, is_current)
+        };
+        let fit = || self.members().filter(is_fit);
+        let best = fit().map(rank).max();
+        let may_hold = |&it: &Place| Some(rank(it)) == best || self.boxes[it].may_claim;
+        fit().filter(may_hold).collect()
+    }
+
+    /// The answers that the resolver at this place may give; `None` if the manual promises none.
+    pub(crate) fn promised(&self, place: Place, name: Name) -> Option<&BTreeSet<String>> {
+        let own = &self.boxes[place];
+        let answers = &own.answers[name];
+        let is_promised = match WILDCARDS.contains(&name) {
+            true => self.runs(place) && !own.may_lag && !self.has(Settings(place)),
+            // Without the settings, the resolver forwards unknown names.
+            false => !self.has(Settings(place)) || !answers.contains(NO_ADDRESS),
+        };
+        is_promised.then_some(answers)
+    }
+
+    /// Whether nothing can notice that the device is shut out: virtual-address.md, "Limits".
+    pub(crate) fn hides_firewall(&self, lan: u8) -> bool {
+        let boxes = self.members().filter(|&it| self.shape.lan(it) == lan);
+        matches!(boxes.collect::<Vec<_>>()[..], [only] if self.has(Firewall(only)))
+    }
+
+    fn is_missing(&self, place: Place) -> bool {
+        self.boxes[place].is_member && !self.majority.contains(&place)
+    }
+
+    /// The alarm that belongs to a fault, and must not end while the fault lasts.
+    pub(crate) fn sign(&self, fault: Fault) -> Option<Sign> {
+        let (kind, words) = match fault {
+            _ if fault.place().is_some_and(|it| !self.boxes[it].is_member) => return None,
+            Power(it) | Node(it) | Link(it) | Uninstalled(it) => ("NODE_SILENT", self.name(it)),
+            Resolver(it) | Settings(it) => ("RESOLVER_WRONG", self.name(it)),
+            Keepalived(it) => ("VIP", self.name(it)),
+            Folder if self.shape == Shape::Pair && self.members().count() == 2 => {
+                ("THIRD_VOTE", String::new())
+            }
+            Web(it) if self.data.names.drained != Some(it) => {
+                ("ADDRESS_DOWN", self.shape.web_address(it))
+            }
+            _ => return None,
+        };
+        Some(Sign { kind, words })
+    }
+
+    /// The alarms that must be open, because a node sees the problem and reaches the receiver.
+    pub(crate) fn needed_alarms(&self) -> Vec<Sign> {
+        let sign = |kind, words: &str| Sign {
+            kind,
+            words: words.to_owned(),
+        };
+        let has_leader = self.desk().is_some();
+        let is_seen = |fault: &&Fault| match **fault {
+            Resolver(it) | Settings(it) | Keepalived(it) => self.speaks(it),
+            Folder => self.majority.len() == 2 && self.alone.is_none(),
+            Web(_) => has_leader,
+            _ => false,
+        };
+        let seen = self.faults.iter().filter(is_seen);
+        let mut needed: Vec<_> = seen.filter_map(|&it| self.sign(it)).collect();
+        if !has_leader {
+            let speaks = self.members().any(|it| self.speaks(it));
+            needed.extend(speaks.then(|| sign("NO_QUORUM", "")));
+            return needed;
+        }
+        let missing = self.members().filter(|&it| self.is_missing(it));
+        needed.extend(missing.map(|it| sign("NODE_SILENT", &self.name(it))));
+        let Names { entries, drained } = &self.data.names;
+        let is_judged = self.majority.iter().any(|&it| self.shape.lan(it) == 1);
+        for name in FAILOVER.into_iter().filter(|_| is_judged) {
+            let order = entries.get(name).map(|it| it.servers(1));
+            let usable = order.iter().flatten().filter(|&&it| Some(it) != *drained);
+            match usable.map(|&it| self.has(Web(it))).collect::<Vec<_>>()[..] {
+                [true] | [true, true] => needed.push(sign("NAME_DOWN", name)),
+                [true, false] if !self.has(Tunnel) => needed.push(sign("NAME_MOVED", name)),
+                _ => {}
+            }
+        }
+        needed
+    }
+
+    /// Whether a present fault explains the alarm.
+    pub(crate) fn explains(&self, alarm: &Alarm) -> bool {
+        let node = self.members().find(|&it| self.name(it) == alarm.node);
+        let anywhere = |faults| self.members().any(|it| self.has_any(it, faults));
+        let has_vacancy = self.boxes.iter().any(|it| !it.is_member);
+        let mut troubled = (0..2).filter(|&it| self.is_troubled(it));
+        match &*alarm.kind {
+            "NODE_SILENT" => node.is_some_and(|it| self.is_missing(it)),
+            "NO_QUORUM" => self.members().any(|it| self.is_missing(it)),
+            "RESOLVER_WRONG" => node.is_some_and(|it| self.has_any(it, &[Resolver, Settings])),
+            "HOOK_FAILS" => node.is_some_and(|it| self.has(Resolver(it))),
+            "VIP" => has_vacancy || anywhere(&[Resolver, Keepalived, Firewall, Upstream]),
+            "THIRD_VOTE" => self.shape == Shape::Pair && self.has(Folder),
+            "ADDRESS_DOWN" => troubled.any(|it| alarm.text.contains(&self.shape.web_address(it))),
+            "NAME_MOVED" | "NAME_DOWN" => troubled.next().is_some(),
+            "BACKUP_MISSING" => self.lacks_backup,
+            _ => false,
+        }
+    }
+
+    /// Whether no node can tell that the problem of an open alarm is over: alarms.md, "When an alarm ends".
+    pub(crate) fn lacks_evidence(&self, alarm: &Alarm) -> bool {
+        let mut missing = self.members().filter(|&it| self.is_missing(it));
+        self.desk().is_none()
+            || match &*alarm.kind {
+                "THIRD_VOTE" => missing.next().is_some(),
+                "VIP" => missing.next().is_some() || self.has(Internet),
+                "ADDRESS_DOWN" | "NAME_MOVED" | "NAME_DOWN" => {
+                    let is_unjudged = self.has(Site) || self.majority.len() < 3;
+                    self.shape == Shape::Sites && is_unjudged
+                }
+                _ => missing.any(|it| self.name(it) == alarm.node),
+            }
+    }
+}
+
+/// Describes alarms by their kind, and by their node or some words of their text.
+#[derive(Debug, PartialEq)]
+pub(crate) struct Sign {
+    pub(crate) kind: &'static str,
+    pub(crate) words: String,
+}
+
+impl Sign {
+    pub(crate) fn fits(&self, alarm: &Alarm) -> bool {
+        alarm.kind == self.kind
+            && match self.kind {
+                "NODE_SILENT" | "RESOLVER_WRONG" => alarm.node == self.words,
+                // The two texts of the alarm about one machine.
+                "VIP" => ["cannot take", "holds"]
+                    .iter()
+                    .any(|verb| alarm.text.starts_with(&format!("{} {verb}", self.words))),
+                _ => alarm.text.contains(&self.words),
+            }
+    }
+}

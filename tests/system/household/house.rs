@@ -1,0 +1,221 @@
+//! The real household, and how its faults are caused and repaired.
+
+use std::fs;
+use std::os::unix::fs::{PermissionsExt as _, symlink};
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+
+use super::machine::Machine;
+use super::model::{Group, Model};
+use super::network::{self, INTERNET, Phone, firewall, shell};
+use super::steps::Fault::{self, *};
+use super::steps::{Place, Shape};
+
+pub(crate) struct House {
+    pub(crate) model: Model,
+    pub(crate) dir: PathBuf,
+    /// The boxes that have the released program until their upgrade.
+    pub(crate) outdated: Group,
+    /// `None` without power.
+    pub(crate) machines: Vec<Option<Machine>>,
+    pub(crate) phone: Phone,
+    /// The revision of the last change of names.
+    pub(crate) revision: u64,
+    /// The backups that the share has ever had, the oldest first.
+    pub(crate) backups: Vec<PathBuf>,
+    /// What a resolver answered before the installation.
+    pub(crate) first_answers: Vec<String>,
+    /// For each box, the last time at which it was in a majority with another one.
+    pub(crate) last_contacts: Vec<Instant>,
+    /// For each web server: how often it may have fallen, and when it is back in use at the latest.
+    falls: [(u32, Instant); 2],
+}
+
+impl House {
+    /// A house without boxes. With a `released` program, the boxes begin with that one.
+    pub(crate) fn new(shape: Shape, dir: &Path, program: &Path, released: Option<&Path>) -> Self {
+        symlink(released.unwrap_or(program), dir.join("program")).unwrap();
+        symlink(program, dir.join("upgrade")).unwrap();
+        let systemctl = dir.join("systemctl");
+        fs::write(&systemctl, include_str!("systemctl")).unwrap();
+        fs::set_permissions(systemctl, fs::Permissions::from_mode(0o755)).unwrap();
+        for folder in ["share/vote", "share/backups"] {
+            fs::create_dir_all(dir.join(folder)).unwrap();
+        }
+        Self {
+            model: Model::new(shape),
+            dir: dir.to_owned(),
+            outdated: shape.places().filter(|_| released.is_some()).collect(),
+            machines: shape.places().map(|_| None).collect(),
+            phone: network::build(shape),
+            revision: 0,
+            backups: Vec::new(),
+            first_answers: Vec::new(),
+            last_contacts: shape.places().map(|_| Instant::now()).collect(),
+            falls: [(0, Instant::now()); 2],
+        }
+    }
+
+    #[track_caller]
+    pub(crate) fn on(&self, place: Place) -> &Machine {
+        self.machines[place].as_ref().unwrap()
+    }
+
+    /// Makes power, cables, firewalls and mounts agree with the model.
+    pub(crate) fn wire(&mut self) -> Result<(), String> {
+        let model = &self.model;
+        let places = model.shape.places();
+        // The cables of all go first: no box lives to see a blackout. A node without its cable would take the vote file.
+        for place in places.clone().filter(|&it| !model.is_on(it)) {
+            if let Some(machine) = &self.machines[place] {
+                machine.run("systemctl freeze router-hosts")?;
+                shell(&format!("ip link set dev {} down", model.name(place)));
+            }
+        }
+        let mut booted = Vec::new();
+        for (place, machine) in self.machines.iter_mut().enumerate() {
+            if !model.is_on(place) {
+                *machine = None;
+            } else if machine.is_none() {
+                let (name, lan) = (model.name(place), model.shape.lan(place));
+                *machine = Some(Machine::boot(&self.dir, &name, lan, &model.address(place)));
+                booted.push(place);
+            }
+        }
+        let rules = model.faults.iter().filter_map(|&fault| match fault {
+            Internet => Some(format!("ip daddr {INTERNET} th dport 53 drop")),
+            Upstream(it) => Some(format!(
+                "iifname lan{} ip saddr {} ip daddr {INTERNET} th dport 53 drop",
+                model.shape.lan(it),
+                model.address(it)
+            )),
+            Web(it) => Some(format!("ip daddr {} drop", model.shape.web_address(it))),
+            Tunnel => Some(TUNNEL_CUT.to_owned()),
+            _ => None,
+        });
+        shell(&firewall(&rules.collect::<Vec<_>>(), &[]));
+        for place in places.filter(|&it| model.is_on(it)) {
+            self.wire_box(place)?;
+        }
+        for place in booted {
+            self.on(place).run("systemctl boot")?;
+        }
+        Ok(())
+    }
+
+    fn wire_box(&self, place: Place) -> Result<(), String> {
+        let model = &self.model;
+        let (mut arriving, mut leaving) = (Vec::new(), Vec::new());
+        if model.has(Firewall(place)) {
+            arriving.push("iifname eth0 th dport 53 drop".to_owned());
+        }
+        for end in ["sport", "dport"].iter().filter(|_| model.has(Port(place))) {
+            arriving.push(format!("iifname eth0 tcp {end} 50051 drop"));
+            leaving.push(format!("oifname eth0 tcp {end} 50051 drop"));
+        }
+        // Nodes refuse a folder on a disk of their machine.
+        let mount = match model.has_folder(place) {
+            true => {
+                "[ -d /mnt/nas/vote ] || bindfs -o attr_timeout=0,entry_timeout=0 /run/share /mnt/nas"
+            }
+            false => "[ ! -d /mnt/nas/vote ] || umount --lazy /mnt/nas",
+        };
+        self.on(place)
+            .run(&(firewall(&arriving, &leaving) + mount))?;
+        let state = if model.has(Link(place)) { "down" } else { "up" };
+        shell(&format!("ip link set dev {} {state}", model.name(place)));
+        Ok(())
+    }
+
+    /// The file on the disk of a box that keeps a unit from starting.
+    fn broken(&self, place: Place, unit: &str) -> PathBuf {
+        let disk = self.dir.join(self.model.name(place));
+        disk.join("lib/broken").join(unit)
+    }
+
+    pub(crate) fn begin(&mut self, fault: Fault) -> Result<(), String> {
+        let script = match (fault, unit(fault)) {
+            (_, Some((place, unit))) => {
+                fs::write(self.broken(place, unit), "").unwrap();
+                format!("systemctl crash {unit}")
+            }
+            (Settings(_), _) => "rm /etc/dnsmasq.d/*; systemctl restart dnsmasq".to_owned(),
+            (Uninstalled(_), _) => {
+                let removal = package(include_str!("../../../dist/debian/prerm"), "remove");
+                format!("touch {PACKAGE_UNITS}\n{removal}")
+            }
+            (Site, _) => "router-hosts config set site rome".to_owned(),
+            _ => return self.wire(),
+        };
+        self.on(fault.place().unwrap()).run(&script).map(drop)
+    }
+
+    pub(crate) fn repair(&mut self, fault: Fault) -> Result<(), String> {
+        let script = match (fault, unit(fault)) {
+            (_, Some((place, unit))) => {
+                fs::remove_file(self.broken(place, unit)).unwrap();
+                if !self.model.is_on(place) {
+                    return Ok(());
+                }
+                format!("systemctl start {unit}")
+            }
+            // The status has to print the command.
+            (Settings(_), _) if self.model.faults.is_empty() => return Ok(()),
+            (Settings(_), _) => "router-hosts dns connect --apply".to_owned(),
+            (Uninstalled(_), _) => format!("rm {PACKAGE_UNITS}\n{}", installation()),
+            (Site, _) => "router-hosts config set site paris".to_owned(),
+            _ => return self.wire(),
+        };
+        self.on(fault.place().unwrap()).run(&script).map(drop)
+    }
+
+    /// Counts the falls of the web servers that a repaired fault may have caused. Each doubles the wait of 30 s.
+    pub(crate) fn count_falls(&mut self, repaired: Fault) {
+        let model = &self.model;
+        let servers = match repaired {
+            Web(it) => it..it + 1,
+            Tunnel => 0..2,
+            // A box that decides without its cable finds both dead.
+            Link(it) if model.shape == Shape::Sites || model.majority == [it].into() => 0..2,
+            _ => 0..0,
+        };
+        for (falls, back) in &mut self.falls[servers] {
+            *falls += 1;
+            // The test itself waits for the first return.
+            if *falls > 1 {
+                let wait = (15 << (*falls).min(6)).min(600);
+                *back = Instant::now() + Duration::from_secs(wait + 30);
+            }
+        }
+    }
+
+    pub(crate) fn waiting_servers(&self) -> [bool; 2] {
+        self.falls.map(|(_, back)| Instant::now() < back)
+    }
+}
+
+fn unit(fault: Fault) -> Option<(Place, &'static str)> {
+    match fault {
+        Node(it) => Some((it, "router-hosts")),
+        Resolver(it) => Some((it, "dnsmasq")),
+        Keepalived(it) => Some((it, "router-hosts-vip")),
+        _ => None,
+    }
+}
+
+/// What the .deb runs after an installation or an upgrade.
+pub(crate) fn installation() -> String {
+    package(include_str!("../../../dist/debian/postinst"), "configure")
+}
+
+/// A script of the .deb with its argument, as `dist/pack.sh` joins it.
+fn package(script: &str, action: &str) -> String {
+    let withdraw = include_str!("../../../dist/withdraw.sh");
+    format!("set -- {action}\n{withdraw}{script}").replace("/usr/bin/router-hosts", "router-hosts")
+}
+
+/// Without the package, these units do not start.
+const PACKAGE_UNITS: &str = "/var/lib/broken/router-hosts /var/lib/broken/router-hosts-vip";
+
+const TUNNEL_CUT: &str =
+    "iifname lan1 ip daddr 192.168.2.0/24 drop\niifname lan2 ip daddr 192.168.1.0/24 drop";

@@ -1,0 +1,511 @@
+//! The seven invariants, which docs/reliability.md lists. After each step, the test waits until all of them hold at once.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::atomic::{AtomicU32, Ordering};
+use std::time::{Duration, Instant};
+use std::{fs, thread};
+
+use serde_json::Value;
+
+use super::house::House;
+use super::model::{Group, Model};
+use super::network::{NO_REPLY, PUBLIC_ANSWER, VIRTUAL_ADDRESS, ask, open};
+use super::note;
+use super::owner::KEEP;
+use super::steps::Fault::*;
+use super::steps::{FAILOVER, Place, Step, names};
+
+const ANSWERS: &str = "1, the device gets the answers";
+const HEALTHY: &str = "2, healthy is true";
+const DEGRADED: &str = "3, degraded is true";
+const PHONE: &str = "4, the phone agrees";
+pub(crate) const NO_LOSS: &str = "5, nothing is lost";
+const DOCTOR: &str = "6, doctor was right";
+const REMOVAL: &str = "7, a removal leaves nothing";
+
+/// The longest wait of the manual is 60 s, after which an alarm takes up to 30 s to end. The rest is for a loaded machine.
+const LIMIT: Duration = Duration::from_secs(150);
+/// How long a problem lasts before the owner runs its remedy.
+const PATIENCE: Duration = Duration::from_secs(12);
+
+/// Returns the last error after [`LIMIT`].
+pub(crate) fn until<T>(mut poll: impl FnMut() -> Result<T, String>) -> Result<T, String> {
+    let begun = Instant::now();
+    loop {
+        match poll() {
+            Err(_) if begun.elapsed() < LIMIT => {
+                thread::sleep((begun.elapsed() / 4).clamp(POLL / 8, POLL));
+            }
+            result => return result,
+        }
+    }
+}
+
+const POLL: Duration = Duration::from_secs(2);
+
+fn ensure(holds: bool, violation: impl FnOnce() -> String) -> Result<(), String> {
+    holds.then_some(()).ok_or_else(violation)
+}
+
+fn all(results: impl IntoIterator<Item = Result<(), String>>) -> Result<(), String> {
+    let violations: Vec<_> = results.into_iter().filter_map(Result::err).collect();
+    ensure(violations.is_empty(), || violations.join("\n"))
+}
+
+pub(crate) fn list(value: &Value) -> &[Value] {
+    value.as_array().map_or(&[], Vec::as_slice)
+}
+
+/// The names of the model, and then a public one.
+pub(crate) fn asked_names(public: &str) -> Vec<&str> {
+    [&Vec::from_iter(names())[..], &[public]].concat()
+}
+
+/// The answers of a server for [`asked_names`]. No cache has the public name.
+fn answers(server: &str) -> Vec<String> {
+    static COUNT: AtomicU32 = AtomicU32::new(0);
+    let public = format!("{}.example.com", COUNT.fetch_add(1, Ordering::Relaxed));
+    ask(server, &asked_names(&public))
+}
+
+/// The errors and warnings at any depth of a status.
+fn warnings(value: &Value) -> Vec<&Value> {
+    let fields = value.as_object().into_iter().flatten();
+    let own = fields.flat_map(|(key, value)| match &**key {
+        "problem" | "error" if value.is_string() => vec![value],
+        "warnings" => list(value).iter().collect(),
+        // The result of each node's last attempt is history, and only `alarm list` shows it.
+        "destinations" => Vec::new(),
+        _ => warnings(value),
+    });
+    own.chain(list(value).iter().flat_map(warnings)).collect()
+}
+
+/// What was so before a step.
+struct Before {
+    model: Model,
+    /// The number of messages on the phone.
+    messages: usize,
+    /// What `doctor` has said about the box that the step lets fail.
+    forecast: Option<Value>,
+}
+
+impl House {
+    /// Takes a step, and waits for the invariants.
+    pub(crate) fn live_through(&mut self, step: Step) -> Result<(), String> {
+        ensure(self.model.permits(step), || {
+            format!("the model does not permit `{step}` here")
+        })?;
+        let mut before = self.before();
+        if let Step::Begin(Power(place) | Link(place)) = step {
+            before.forecast = self.forecast(place)?;
+        }
+        if let Step::Repair(fault) = step {
+            self.count_falls(fault);
+        }
+        self.model.apply(step);
+        for place in before.model.members() {
+            let (name, group) = (before.model.name(place), &before.model.majority);
+            if group.len() > 1 && group.contains(&place) {
+                self.last_contacts[place] = Instant::now();
+            }
+            if !self.model.members().any(|it| self.model.name(it) == name) {
+                self.phone.lose_sender(&name, self.last_contacts[place]);
+            }
+        }
+        self.take(step, &before.model)?;
+        if step == Step::Restore {
+            before.messages = 0;
+        }
+        self.settle(&before)
+    }
+
+    pub(crate) fn begin_to_live(&mut self) -> Result<(), String> {
+        self.settle(&self.before())
+    }
+
+    fn before(&self) -> Before {
+        Before {
+            model: self.model.clone(),
+            messages: self.phone.messages().len(),
+            forecast: None,
+        }
+    }
+
+    fn settle(&mut self, before: &Before) -> Result<(), String> {
+        let majority = until(|| self.majority())?;
+        let mut first_seen = BTreeMap::new();
+        let mut done = BTreeSet::new();
+        let reached = until(|| {
+            self.model.waiting = self.waiting_servers();
+            self.model.settle(majority.clone());
+            self.note_backups();
+            let statuses = self.statuses();
+            let problems = statuses.iter().flat_map(|(_, it)| list(&it["problems"]));
+            for (place, command) in problems.flat_map(|it| self.remedies(it)) {
+                let remedy = format!("on {}: {command}", self.model.name(place));
+                let since = first_seen
+                    .entry(remedy.clone())
+                    .or_insert_with(Instant::now);
+                if since.elapsed() > PATIENCE && done.insert(remedy.clone()) {
+                    let failure = self.on(place).run(&command).err();
+                    note(&failure.unwrap_or(remedy));
+                }
+            }
+            self.all_hold(before, &statuses)
+        });
+        self.model.lacks_backup &= !self.model.faults.is_empty();
+        self.note_backups();
+        // Waiting cannot mend a violation of the last two.
+        all([
+            reached,
+            self.keeps_backups(),
+            self.ends_no_alarm_early(before),
+        ])
+    }
+
+    /// The majority of the model. After a race for the vote file, the boxes tell who has won.
+    fn majority(&self) -> Result<Group, String> {
+        let mut groups = self.model.majorities();
+        if groups.len() > 1 {
+            let statuses = self.statuses();
+            let has_won = |&it: &Place| {
+                let mut own = statuses.iter().filter(|(place, _)| *place == it);
+                own.any(|(_, status)| status["third_vote"]["held_by"] == self.model.name(it))
+            };
+            groups.retain(|group| group.iter().all(has_won));
+        }
+        ensure(groups.len() == 1, || {
+            format!("{} boxes have the vote file", groups.len())
+        })?;
+        Ok(groups.remove(0))
+    }
+
+    /// The status on each box whose node runs.
+    pub(crate) fn statuses(&self) -> Vec<(Place, Value)> {
+        let status = |it| (it, self.on(it).output("router-hosts status").json);
+        let running = self.model.members().filter(|&it| self.model.runs(it));
+        thread::scope(|scope| {
+            let threads: Vec<_> = running.map(|it| scope.spawn(move || status(it))).collect();
+            threads.into_iter().map(|it| it.join().unwrap()).collect()
+        })
+    }
+
+    fn all_hold(&self, before: &Before, statuses: &[(Place, Value)]) -> Result<(), String> {
+        let model = &self.model;
+        let device = |lan| match lan {
+            1 => (lan, answers(VIRTUAL_ADDRESS)),
+            _ => (lan, answers(&model.address(2))),
+        };
+        let devices: Vec<_> = model.shape.lans().map(device).collect();
+        let numbered = |name: &str, result: Result<(), String>| {
+            result.map_err(|violation| format!("{name}: {violation}"))
+        };
+        let mut results = Vec::new();
+        for (lan, got) in &devices {
+            results.push(numbered(ANSWERS, self.serves_device(*lan, got)));
+            results.push(numbered(HEALTHY, self.healthy_is_true(*lan, got, statuses)));
+        }
+        results.push(numbered(DEGRADED, self.degraded_is_true(statuses)));
+        results.push(numbered(PHONE, self.phone_agrees(before)));
+        all(results)?;
+        // These need further queries and commands, so they wait for the others.
+        numbered(ANSWERS, self.boxes_answer())?;
+        numbered(DEGRADED, self.has_no_warning(statuses))?;
+        numbered(NO_LOSS, self.has_all_changes())?;
+        numbered(DOCTOR, self.doctor_was_right(before, &devices))?;
+        numbered(REMOVAL, self.removal_leaves_nothing())
+    }
+
+    fn serves_device(&self, lan: u8, got: &[String]) -> Result<(), String> {
+        let model = &self.model;
+        let best = model.best_boxes(lan);
+        let all =
+            |test: &dyn Fn(Place) -> bool| !best.is_empty() && best.iter().all(|&it| test(it));
+        let right = model.answers(&model.data.names, lan);
+        for (name, got) in names().zip(got) {
+            let right = &right[name];
+            let has_it = |it| {
+                model
+                    .promised(it, name)
+                    .is_some_and(|it| it.is_subset(right))
+            };
+            ensure(!all(&has_it) || right.contains(got), || {
+                format!("in network {lan}, {name} is {got} instead of {right:?}")
+            })?;
+        }
+        let public = got.last().unwrap();
+        ensure(
+            !all(&|it| model.has_upstream(it)) || public == PUBLIC_ANSWER,
+            || format!("in network {lan}, a public name is {public}"),
+        )
+    }
+
+    /// Each resolver has the names of its node's last time in the majority.
+    fn boxes_answer(&self) -> Result<(), String> {
+        let model = &self.model;
+        let is_asked = |&it: &Place| model.replies(it) && !model.has(Uninstalled(it));
+        for place in model.members().filter(is_asked) {
+            let got = ask(&model.address(place), &Vec::from_iter(names()));
+            for (name, got) in names().zip(got) {
+                let right = model.promised(place, name);
+                ensure(right.is_none_or(|it| it.contains(&got)), || {
+                    let resolver = model.name(place);
+                    format!("on {resolver}, {name} is {got} instead of {right:?}")
+                })?;
+            }
+        }
+        Ok(())
+    }
+
+    fn healthy_is_true(
+        &self,
+        lan: u8,
+        got: &[String],
+        statuses: &[(Place, Value)],
+    ) -> Result<(), String> {
+        let model = &self.model;
+        let right = model.answers(&model.data.names, lan);
+        let wrong = names()
+            .zip(got)
+            .find(|(name, got)| !right[name].contains(*got));
+        let healthy = statuses.iter().find(|(_, it)| it["verdict"] == "healthy");
+        match wrong.zip(healthy) {
+            Some(((name, got), (place, _))) if !model.hides_firewall(lan) => Err(format!(
+                "in network {lan}, {name} is {got}, and {} says healthy",
+                model.name(*place)
+            )),
+            _ => Ok(()),
+        }
+    }
+
+    /// The boxes agree with the model about the majority, and without a fault they have no problem.
+    fn degraded_is_true(&self, statuses: &[(Place, Value)]) -> Result<(), String> {
+        let model = &self.model;
+        for (place, status) in statuses {
+            let votes = |&it: &Place| {
+                let mut nodes = list(&status["nodes"]).iter();
+                let node = nodes.find(|node| node["name"] == model.name(it));
+                node.is_some_and(|node| node["role"] == "leader" || node["role"] == "voter")
+            };
+            let vote_file = &status["third_vote"];
+            let is_right = match model.majority.contains(place) {
+                false => status["verdict"] == "no quorum",
+                true if model.faults.is_empty() => {
+                    let mut problems = list(&status["problems"]).iter();
+                    status["verdict"] == "healthy"
+                        && problems.all(|it| self.is_about_waiting(&it["text"]))
+                        && model.majority.iter().all(votes)
+                }
+                true => {
+                    let holder = model.alone.filter(|_| !model.has_forgotten_vote);
+                    status["verdict"] != "no quorum"
+                        && model.majority.iter().all(votes)
+                        && vote_file["held_by"].as_str()
+                            == holder.map(|it| model.name(it)).as_deref()
+                }
+            };
+            ensure(is_right, || {
+                let (verdict, explanation) = (&status["verdict"], &status["explanation"]);
+                format!("{} says {verdict}: {explanation}", model.name(*place))
+            })?;
+        }
+        Ok(())
+    }
+
+    fn is_about_waiting(&self, text: &Value) -> bool {
+        let text = text.as_str().unwrap();
+        let mut waiting = (0..2).filter(|&it| self.model.waiting[it]);
+        waiting.any(|it| {
+            text.contains(&self.model.shape.web_address(it)) || text.contains("has moved to")
+        })
+    }
+
+    fn has_no_warning(&self, statuses: &[(Place, Value)]) -> Result<(), String> {
+        if !self.model.faults.is_empty() {
+            return Ok(());
+        }
+        let found: Vec<_> = statuses.iter().flat_map(|(_, it)| warnings(it)).collect();
+        ensure(found.is_empty(), || format!("the status has {found:?}"))?;
+        if !self.model.is_recent {
+            return Ok(());
+        }
+        let report = self.on(0).output("router-hosts doctor").json;
+        let is_warning = |it: &&Value| it["level"] == "problem" || it["level"] == "warning";
+        let mut warnings = list(&report["todo"]).iter().filter(is_warning);
+        let is_fine = warnings.all(|it| self.is_about_waiting(&it["text"]));
+        // The only box in Paris is critical.
+        let critical = self.model.shape.lans().count() - 1;
+        let is_safe = report["critical"].as_array().map(Vec::len) == Some(critical);
+        ensure(is_fine && is_safe, || format!("doctor says {report}"))
+    }
+
+    fn phone_agrees(&self, before: &Before) -> Result<(), String> {
+        let model = &self.model;
+        let messages = self.phone.messages();
+        let (earlier, now) = (open(&messages[..before.messages]), open(&messages));
+        for sign in model.needed_alarms() {
+            ensure(now.iter().any(|it| sign.fits(it)), || {
+                format!("no alarm {} {} is open", sign.kind, sign.words)
+            })?;
+        }
+        now.iter().filter(|it| !it.is_orphan).try_for_each(|alarm| {
+            let is_old = before.model.explains(alarm) || earlier.iter().any(|it| it.id == alarm.id);
+            ensure(
+                model.explains(alarm) || is_old && model.lacks_evidence(alarm),
+                || format!("{} is open: {}", alarm.kind, alarm.text),
+            )
+        })
+    }
+
+    fn ends_no_alarm_early(&self, before: &Before) -> Result<(), String> {
+        let messages = self.phone.messages();
+        let lasting = self.model.faults.intersection(&before.model.faults);
+        let is_same = |&&it: &&_| before.model.sign(it) == self.model.sign(it);
+        for sign in lasting
+            .filter(is_same)
+            .filter_map(|&it| self.model.sign(it))
+        {
+            let is_open = |count| open(&messages[..count]).iter().any(|it| sign.fits(it));
+            let end = (before.messages..messages.len()).find(|&it| is_open(it) && !is_open(it + 1));
+            if let Some(end) = end.map(|it| &messages[it]) {
+                let (kind, text) = (&end.kind, &end.text);
+                return Err(format!("{PHONE}: {kind} ends too early: {text}"));
+            }
+        }
+        Ok(())
+    }
+
+    fn has_all_changes(&self) -> Result<(), String> {
+        let model = &self.model;
+        let Some(desk) = model.desk() else {
+            return Ok(());
+        };
+        let row = |it: &Value| {
+            let text = |keys: [&str; 2]| keys.iter().find_map(|key| it[key].as_str()).unwrap();
+            let (name, address) = (text(["hostname", "name"]), text(["ip_address", "data"]));
+            (
+                name.to_owned(),
+                address.to_owned(),
+                it["policy_drained"] == true,
+            )
+        };
+        let export = self.on(desk).run("router-hosts export")?;
+        let found: BTreeSet<_> = list(&export).iter().map(row).collect();
+        let mut rows = BTreeSet::new();
+        for (&name, entry) in &model.data.names.entries {
+            match FAILOVER.contains(&name) {
+                true => rows.extend((0..2).map(|it| {
+                    let is_drained = model.data.names.drained == Some(it);
+                    (name.to_owned(), model.shape.web_address(it), is_drained)
+                })),
+                false => rows.extend([(name.to_owned(), entry.address(), false)]),
+            }
+        }
+        ensure(found == rows, || {
+            format!("the cluster has {found:?} instead of {rows:?}")
+        })
+    }
+
+    /// Tells the model of a new backup.
+    fn note_backups(&mut self) {
+        let files = fs::read_dir(self.dir.join("share/backups")).unwrap();
+        let files = files.map(|it| it.unwrap().path());
+        let mut new: Vec<_> = files.filter(|it| !self.backups.contains(it)).collect();
+        new.retain(|it| it.extension().is_some_and(|it| it == "backup"));
+        new.sort_by_key(|it| fs::metadata(it).unwrap().modified().unwrap());
+        if !new.is_empty() {
+            self.model.saved = self.model.data.clone();
+        }
+        self.backups.extend(new);
+    }
+
+    fn keeps_backups(&self) -> Result<(), String> {
+        let kept = self.backups.iter().rev().take(KEEP);
+        let lost = kept.filter(|it| !it.exists()).count();
+        ensure(lost == 0, || {
+            format!("{NO_LOSS}: {lost} of the newest {KEEP} backups were deleted")
+        })
+    }
+
+    /// The row of `doctor` for this box, from a box of the majority.
+    fn forecast(&self, place: Place) -> Result<Option<Value>, String> {
+        let Some(desk) = self.model.desk().filter(|_| self.model.is_recent) else {
+            return Ok(None);
+        };
+        until(|| self.sound_boxes_can_take_address(desk))?;
+        let report = self.on(desk).output("router-hosts doctor");
+        let mut rows = list(&report.json["failures"]).iter();
+        let row = rows.find(|it| it["name"] == self.model.name(place));
+        let lack = || format!("{DOCTOR}: no row for the box: {}", report.text);
+        Ok(Some(row.ok_or_else(lack)?.clone()))
+    }
+
+    /// `doctor` describes one moment, so keepalived must not be starting at that moment.
+    fn sound_boxes_can_take_address(&self, desk: Place) -> Result<(), String> {
+        let (model, status) = (&self.model, self.on(desk).output("router-hosts status"));
+        let is_sound = |&&it: &&Place| !model.has_any(it, &[Keepalived, Resolver, Firewall]);
+        let names = model.majority.iter().filter(is_sound);
+        let names: Vec<_> = names.map(|&it| model.name(it)).collect();
+        let nodes = list(&status.json["nodes"]).iter();
+        let nodes = nodes.filter(|node| names.iter().any(|name| node["name"] == *name));
+        let mut vips = nodes.flat_map(|node| list(&node["vips"]));
+        let is_ready = vips.all(|it| it["state"] == "holds" || it["state"] == "standby");
+        ensure(is_ready, || {
+            format!(
+                "{DOCTOR}: a sound box cannot take the address: {}",
+                status.text
+            )
+        })
+    }
+
+    fn doctor_was_right(
+        &self,
+        before: &Before,
+        devices: &[(u8, Vec<String>)],
+    ) -> Result<(), String> {
+        let (model, Some(row)) = (&self.model, &before.forecast) else {
+            return Ok(());
+        };
+        let change = "router-hosts snapshot create --timeout 5s";
+        let mut speakers = model.members().filter(|&it| model.speaks(it));
+        let changes = speakers.any(|it| self.on(it).output(change).succeeded);
+        ensure(
+            row["changes"] == if changes { "continues" } else { "ends" },
+            || format!("a change succeeds: {changes}, after {row}"),
+        )?;
+        for way in list(&row["dns"]) {
+            let lan = if way["address"].is_null() { 2 } else { 1 };
+            let Some((_, got)) = devices.iter().find(|(it, _)| *it == lan) else {
+                continue;
+            };
+            // doctor.md, "Limits": it sees no firewall of a standby, and counts a box without a node as failed.
+            let mut boxes = model.members().filter(|&it| model.shape.lan(it) == lan);
+            let is_right = match (way["outcome"].as_str(), got[0] != NO_REPLY) {
+                (Some("continues"), false) => boxes.any(|it| model.has(Firewall(it))),
+                (Some("ends"), true) => {
+                    boxes.any(|it| model.replies(it) && !before.model.majority.contains(&it))
+                }
+                _ => true,
+            };
+            ensure(is_right, || {
+                format!("the device gets {}, after {row}", got[0])
+            })?;
+        }
+        Ok(())
+    }
+
+    fn removal_leaves_nothing(&self) -> Result<(), String> {
+        let model = &self.model;
+        let is_asked = |&it: &Place| model.replies(it) && model.has_upstream(it);
+        let removed = model.members().filter(|&it| model.has(Uninstalled(it)));
+        removed.filter(is_asked).try_for_each(|place| {
+            let (got, first) = (answers(&model.address(place)), &self.first_answers);
+            let addresses = self.on(place).output("ip address").text;
+            ensure(
+                got == *first && !addresses.contains(VIRTUAL_ADDRESS),
+                || format!("it answers {got:?} instead of {first:?}, and has {addresses}"),
+            )
+        })
+    }
+}

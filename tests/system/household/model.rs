@@ -1,0 +1,381 @@
+//! The model: the names, the present faults, and the boxes that have a majority. It follows the manual, not the code.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::steps::Fault::{self, *};
+use super::steps::Step::{self, *};
+use super::steps::{FAILOVER, HOSTS, Name, Place, Server, Shape, WILDCARDS, letter};
+
+#[derive(Clone)]
+pub(crate) struct Model {
+    pub(crate) shape: Shape,
+    /// False for version 0.3, which lacks `doctor` and `--take-over`.
+    pub(crate) is_recent: bool,
+    pub(crate) faults: BTreeSet<Fault>,
+    /// What the cluster has acknowledged.
+    pub(crate) data: Data,
+    /// What the newest backup has.
+    pub(crate) saved: Data,
+    /// The names before the last change, if that can be undone.
+    undone: Option<Names>,
+    pub(crate) boxes: Vec<BoxState>,
+    pub(crate) majority: Group,
+    /// The box that has taken the vote file.
+    pub(crate) alone: Option<Place>,
+    /// That box has restarted without the folder, so it does not know that it has the file.
+    pub(crate) has_forgotten_vote: bool,
+    /// Servers that have recovered after several falls, and may not be used yet: failover.md, "How the nodes decide".
+    pub(crate) waiting: [bool; 2],
+    /// The daily backup has failed or lost its box, and the owner has not repaired that.
+    pub(crate) lacks_backup: bool,
+    /// The number of the last address or snapshot.
+    number: u8,
+}
+
+pub(crate) type Group = BTreeSet<Place>;
+
+#[derive(Clone)]
+pub(crate) struct BoxState {
+    /// How many boxes this place has had.
+    pub(crate) generation: u8,
+    /// False after another box was recovered.
+    pub(crate) is_member: bool,
+    /// It has acknowledged changes that the recovered box lacked, and must save them: recovery.md, "Former nodes".
+    pub(crate) has_lost_changes: bool,
+    /// The data of its last time in the majority.
+    pub(crate) known: Data,
+    /// For each name, the answers that its files may have.
+    pub(crate) answers: BTreeMap<Name, BTreeSet<String>>,
+    /// It has lost power, and had no majority since. It may lack the records of 5 s: two-boxes.md, "What happens when".
+    pub(crate) may_lag: bool,
+    /// It may have claimed the address outside of the majority, which no status shows: virtual-address.md, "Limits".
+    pub(crate) may_claim: bool,
+}
+
+#[derive(Clone, Default)]
+pub(crate) struct Data {
+    pub(crate) names: Names,
+    pub(crate) snapshot: Option<(String, Names)>,
+}
+
+#[derive(Clone, Default, PartialEq)]
+pub(crate) struct Names {
+    pub(crate) entries: BTreeMap<Name, Entry>,
+    pub(crate) drained: Option<Server>,
+}
+
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) struct Entry {
+    /// The last byte of the address. For a failover name, 1 reverses the order of the servers.
+    pub(crate) number: u8,
+    pub(crate) site: Option<&'static str>,
+}
+
+impl Model {
+    pub(crate) fn new(shape: Shape) -> Self {
+        let first = BoxState {
+            generation: 1,
+            is_member: true,
+            has_lost_changes: false,
+            known: Data::default(),
+            answers: BTreeMap::new(),
+            may_lag: false,
+            may_claim: false,
+        };
+        let mut model = Self {
+            shape,
+            is_recent: true,
+            faults: BTreeSet::new(),
+            data: Data::default(),
+            saved: Data::default(),
+            undone: None,
+            boxes: shape.places().map(|_| first.clone()).collect(),
+            majority: shape.places().collect(),
+            alone: None,
+            has_forgotten_vote: false,
+            waiting: [false; 2],
+            lacks_backup: false,
+            number: 0,
+        };
+        for name in [HOSTS[0], FAILOVER[0], HOSTS[1], WILDCARDS[0]] {
+            model.apply(Add(name));
+        }
+        if shape == Shape::Sites {
+            model.apply(Move(HOSTS[1]));
+        }
+        model.undone = None;
+        model
+    }
+
+    pub(crate) fn has(&self, fault: Fault) -> bool {
+        self.faults.contains(&fault)
+    }
+
+    pub(crate) fn has_any(&self, place: Place, faults: &[fn(Place) -> Fault]) -> bool {
+        faults.iter().any(|fault| self.has(fault(place)))
+    }
+
+    pub(crate) fn name(&self, place: Place) -> String {
+        format!("{}{}", letter(place), self.boxes[place].generation)
+    }
+
+    pub(crate) fn address(&self, place: Place) -> String {
+        let number = 100 + 50 * place + usize::from(self.boxes[place].generation % 50);
+        format!("192.168.{}.{number}", self.shape.lan(place))
+    }
+
+    pub(crate) fn site(&self, lan: u8) -> Option<&'static str> {
+        (self.shape == Shape::Sites).then(|| match lan {
+            1 => "berlin",
+            _ if self.has(Site) => "rome",
+            _ => "paris",
+        })
+    }
+
+    pub(crate) fn members(&self) -> impl Iterator<Item = Place> {
+        self.shape.places().filter(|&it| self.boxes[it].is_member)
+    }
+
+    pub(crate) fn is_on(&self, place: Place) -> bool {
+        !self.has(Blackout) && !self.has(Power(place))
+    }
+
+    /// Whether its node runs.
+    pub(crate) fn runs(&self, place: Place) -> bool {
+        self.is_on(place) && !self.has_any(place, &[Node, Uninstalled])
+    }
+
+    /// Whether its node runs, and reaches the receiver of alarms.
+    pub(crate) fn speaks(&self, place: Place) -> bool {
+        self.runs(place) && !self.has(Link(place))
+    }
+
+    pub(crate) fn has_folder(&self, place: Place) -> bool {
+        !self.has(Folder) && !self.has(Link(place))
+    }
+
+    /// The box on which the owner makes changes. It varies, so that followers get changes, too.
+    pub(crate) fn desk(&self) -> Option<Place> {
+        let desks = self.majority.iter().filter(|&&it| self.speaks(it));
+        desks.cycle().nth(self.number.into()).copied()
+    }
+
+    /// Whether the owner can take this step, and the manual says what follows.
+    pub(crate) fn permits(&self, step: Step) -> bool {
+        let names = &self.data.names;
+        let (changes, sites) = (self.desk().is_some(), self.shape == Shape::Sites);
+        let exists = |name| names.entries.contains_key(name);
+        let is_there = |place| self.shape.places().contains(&place);
+        let is_usable = |it| is_there(it) && self.is_on(it);
+        match step {
+            // A list with a check needs a node at its site.
+            Add(name) | Change(name) if FAILOVER.contains(&name) && self.has(Site) => false,
+            Add(name) => changes && !exists(name),
+            Change(name) => changes && exists(name),
+            Delete(name) => {
+                changes && exists(name) && ![HOSTS[0], WILDCARDS[0], FAILOVER[0]].contains(&name)
+            }
+            Move(name) => changes && sites && exists(name) && HOSTS[1..].contains(&name),
+            // A drain needs a healthy address in each list.
+            Drain(server) => {
+                let is_known = !sites || self.majority.len() == 3 && !self.has(Site);
+                changes && is_known && names.drained.is_none() && !self.is_troubled(1 - server)
+            }
+            Resume => changes && names.drained.is_some(),
+            Undo => changes && self.undone.is_some(),
+            Snapshot => changes,
+            Rollback => changes && self.data.snapshot.is_some(),
+            Night | Wait => true,
+            Reboot(it) => is_usable(it),
+            Upgrade(it) => is_usable(it) && !self.has_any(it, &[Node, Keepalived, Uninstalled]),
+            Replace(it) => is_there(it) && !(it == 2 && self.has(Site)) && self.admits(it),
+            Recover(it) => {
+                let is_lost = |other| {
+                    other == it
+                        || self.has(Power(other)) && !self.has_any(other, &[Settings, Uninstalled])
+                };
+                let is_stuck = is_there(it) && self.runs(it) && self.majority.is_empty();
+                is_stuck && self.members().all(is_lost)
+            }
+            Restore => !self.has(Folder) && !self.has(Tunnel),
+            Begin(fault) if self.has(fault) || !fault.place().is_none_or(is_usable) => false,
+            Begin(Keepalived(it)) if self.shape.lan(it) == 2 => false,
+            Begin(Node(it) | Resolver(it) | Keepalived(it)) => !self.has(Uninstalled(it)),
+            Begin(Settings(it)) => !self.has_any(it, &[Resolver, Uninstalled]),
+            Begin(Uninstalled(it)) => !self.has_any(it, &[Node, Resolver, Keepalived, Settings]),
+            Begin(Tunnel) => sites,
+            Begin(Site) => sites && self.runs(2),
+            Begin(_) => true,
+            Repair(fault) if !self.has(fault) => false,
+            Repair(Power(it)) if !self.boxes[it].is_member => {
+                let faults = self.faults.iter().filter(|fault| fault.place() == Some(it));
+                faults.filter(|&&fault| fault != Site).count() == 1 && self.admits(it)
+            }
+            Repair(Settings(it)) => self.runs(it) && !self.has(Resolver(it)),
+            Repair(Uninstalled(it)) => self.is_on(it),
+            Repair(Site) => self.runs(2),
+            Repair(_) => true,
+        }
+    }
+
+    /// Whether the cluster would go on without the box at this place, and a box there could join it.
+    fn admits(&self, place: Place) -> bool {
+        let mut without = self.clone();
+        without.faults.insert(Power(place));
+        let is_open = |&it: &Place| !self.has_any(it, &[Link, Port]);
+        let goes_on = |group: &Group| !group.is_empty() && group.iter().all(is_open);
+        !self.has(Folder) && !self.has(Tunnel) && without.majorities().iter().all(goes_on)
+    }
+
+    /// Whether some node may take the server for dead.
+    pub(crate) fn is_troubled(&self, server: Server) -> bool {
+        self.has(Web(server)) || self.has(Tunnel) || self.waiting[server]
+    }
+
+    /// Applies a permitted step. [`Self::settle`] must follow.
+    pub(crate) fn apply(&mut self, step: Step) {
+        let before = self.data.names.clone();
+        let names = &mut self.data.names;
+        self.number = self.number % 250 + 1;
+        let number = self.number;
+        match step {
+            Add(name) => {
+                let number = if FAILOVER.contains(&name) {
+                    number % 2
+                } else {
+                    number
+                };
+                names.entries.insert(name, Entry { number, site: None });
+            }
+            Change(name) => {
+                let entry = names.entries.get_mut(name).unwrap();
+                entry.number = if FAILOVER.contains(&name) {
+                    1 - entry.number
+                } else {
+                    number
+                };
+            }
+            Delete(name) => drop(names.entries.remove(name)),
+            Move(name) => {
+                let site = &mut names.entries.get_mut(name).unwrap().site;
+                *site = match *site {
+                    None => Some("paris"),
+                    Some("paris") => Some("berlin"),
+                    Some(_) => None,
+                };
+            }
+            Drain(server) => names.drained = Some(server),
+            Resume => names.drained = None,
+            Undo => *names = self.undone.take().unwrap(),
+            Snapshot => self.data.snapshot = Some((format!("state-{number}"), before.clone())),
+            Rollback => *names = self.data.snapshot.clone().unwrap().1,
+            Night | Wait => {}
+            Reboot(it) | Upgrade(it) => {
+                self.majority.remove(&it);
+                self.boxes[it].may_lag |= step == Reboot(it);
+            }
+            Replace(it) => self.renew(it),
+            Recover(survivor) => {
+                self.data = self.boxes[survivor].known.clone();
+                for (place, it) in self.boxes.iter_mut().enumerate() {
+                    let is_ahead = it.known.names == before && before != self.data.names;
+                    it.has_lost_changes |= it.is_member && is_ahead;
+                    it.is_member = place == survivor;
+                }
+                self.lacks_backup = true;
+            }
+            Restore => {
+                self.faults.remove(&Blackout);
+                self.shape.places().for_each(|it| self.renew(it));
+                self.data = self.saved.clone();
+            }
+            Begin(fault) => drop(self.faults.insert(fault)),
+            Repair(fault) => {
+                self.faults.remove(&fault);
+                if let Power(it) = fault {
+                    self.boxes[it].is_member = true;
+                }
+            }
+        }
+        match step {
+            Recover(_) | Restore => (self.undone, self.alone) = (None, None),
+            // These are two changes each.
+            Delete(name) if FAILOVER.contains(&name) => self.undone = None,
+            Add(name) | Change(name) if FAILOVER.contains(&name) && self.shape == Shape::Sites => {
+                self.undone = None;
+            }
+            Rollback if self.data.names == before => self.undone = None,
+            _ if self.data.names != before => self.undone = Some(before),
+            _ => {}
+        }
+    }
+
+    fn renew(&mut self, place: Place) {
+        self.faults.retain(|fault| fault.place() != Some(place));
+        self.boxes[place].generation += 1;
+        self.boxes[place].is_member = true;
+    }
+
+    /// The groups that can have the majority now; several if two boxes race for the vote file. An empty group is none.
+    pub(crate) fn majorities(&self) -> Vec<Group> {
+        let running = || self.members().filter(|&it| self.runs(it));
+        let is_cut = |it| self.has_any(it, &[Link, Port]) || it == 2 && self.has(Tunnel);
+        let connected: Group = running().filter(|&it| !is_cut(it)).collect();
+        let members = self.members().count();
+        let mut groups: Vec<Group> = match self.alone {
+            _ if members == 1 => vec![running().collect()],
+            _ if 2 * connected.len() > members => vec![connected],
+            _ if self.shape != Shape::Pair => vec![],
+            Some(it) if self.can_use_vote(it) => {
+                vec![running().filter(|&other| other == it).collect()]
+            }
+            Some(_) => vec![],
+            None => {
+                let takers = running().filter(|&it| self.has_folder(it));
+                takers.map(|it| [it].into()).collect()
+            }
+        };
+        if groups.is_empty() {
+            groups.push(Group::new());
+        }
+        groups
+    }
+
+    /// The holder of the vote file needs the folder only after a start.
+    fn can_use_vote(&self, holder: Place) -> bool {
+        self.has_folder(holder) || self.majority.contains(&holder) && !self.has_forgotten_vote
+    }
+
+    /// Gives the data to the boxes of the majority, which is one of [`Self::majorities`].
+    pub(crate) fn settle(&mut self, majority: Group) {
+        self.has_forgotten_vote = self.alone.is_some_and(|it| !self.can_use_vote(it));
+        if self.shape == Shape::Pair && self.members().count() == 2 {
+            match majority.len() {
+                1 => self.alone = majority.first().copied(),
+                2 if !self.has(Folder) => self.alone = None,
+                _ => {}
+            }
+        }
+        self.majority = majority;
+        for place in self.shape.places() {
+            let is_current = self.majority.contains(&place);
+            if is_current {
+                self.boxes[place].known = self.data.clone();
+            }
+            let is_on = self.is_on(place);
+            let is_unseen = is_on && !is_current;
+            let is_shut = self
+                .members()
+                .any(|it| it != place && self.has(Firewall(it)));
+            let own = &mut self.boxes[place];
+            own.may_lag = (own.may_lag || !is_on) && !is_current;
+            own.may_claim = (own.may_claim || is_shut) && is_unseen;
+            own.has_lost_changes &= !is_current;
+            // The failover names of two sites are autonomous.
+            if is_current || self.shape == Shape::Sites && self.runs(place) {
+                let known = &self.boxes[place].known.names;
+                self.boxes[place].answers = self.answers(known, self.shape.lan(place));
+            }
+        }
+    }
+}

@@ -1,0 +1,309 @@
+//! The commands of the owner, as the manual has them.
+
+use std::os::unix::fs::symlink;
+use std::time::Duration;
+use std::{fs, thread};
+
+use serde_json::Value;
+
+use super::house::{House, installation};
+use super::invariants::{NO_LOSS, asked_names, list, until};
+use super::model::Model;
+use super::network::{INTERNET, VIRTUAL_ADDRESS, ask};
+use super::steps::Step::{self, *};
+use super::steps::{FAILOVER, Fault, HOSTS, Name, Place, Shape, WILDCARDS};
+
+/// The number of backups that the schedule keeps. It is above the default, and a run soon reaches it.
+pub(crate) const KEEP: usize = 18;
+
+impl House {
+    /// Sets up the boxes, the address, the names, the alarms and the daily backup, which has run for 16 days.
+    /// With `upgrades`, outdated boxes get the new program before the last backup.
+    pub(crate) fn move_in(&mut self, upgrades: bool) -> Result<(), String> {
+        self.wire()?;
+        self.first_answers = ask(&self.model.address(0), &asked_names("first.example.com"));
+        let init = format!("router-hosts init {}", self.options(0));
+        self.on(0).run(&init)?;
+        for place in self.model.shape.places().skip(1) {
+            self.join(0, place, "", &self.options(place))?;
+        }
+        for place in self.model.shape.places() {
+            if self.model.shape.lan(place) == 1 {
+                let add = format!("router-hosts vip add {VIRTUAL_ADDRESS}");
+                self.on(place).run(&add)?;
+            }
+        }
+        for &name in self.model.data.names.entries.keys() {
+            self.on(0).run(&self.command(Add(name), &self.model))?;
+        }
+        self.on(0).run(&format!(
+            "router-hosts alarm add http://{INTERNET}/phone --after 8s
+            router-hosts backup schedule /mnt/nas/backups --keep {KEEP}
+            router-hosts backup key >/mnt/nas/key"
+        ))?;
+        for day in 2..=16 {
+            if day == 16 {
+                self.await_rows()?;
+                if upgrades {
+                    self.upgrade_all()?;
+                }
+            }
+            let change = format!("router-hosts host update {} --comment {day}", HOSTS[0]);
+            self.on(0).run(&format!("{change}\n{TIMER}"))?;
+        }
+        Ok(())
+    }
+
+    /// Upgrades the boxes in turn, as upgrade.md says.
+    fn upgrade_all(&mut self) -> Result<(), String> {
+        while let Some(&place) = self.outdated.last() {
+            self.upgrade(place)?;
+            let is_healthy = "router-hosts status -f table | tee /dev/stderr | grep -q ^healthy";
+            until(|| self.on(place).run(is_healthy))?;
+        }
+        Ok(())
+    }
+
+    /// Installs the package.
+    fn upgrade(&mut self, place: Place) -> Result<(), String> {
+        if !self.outdated.remove(&place) {
+            return self.on(place).run(&installation()).map(drop);
+        }
+        let program = "/run/tools/router-hosts";
+        let unpack = format!("umount --lazy {program}; mount --bind /run/upgrade {program}");
+        self.on(place)
+            .run(&format!("{unpack}\n{}", installation()))?;
+        // Each further boot has the new program.
+        fs::remove_file(self.dir.join("program")).unwrap();
+        symlink("upgrade", self.dir.join("program")).unwrap();
+        self.await_rows()
+    }
+
+    /// With a recent program on all boxes, waits until the cluster knows what each has.
+    fn await_rows(&mut self) -> Result<(), String> {
+        self.model.is_recent =
+            self.outdated.is_empty() && self.on(0).output("router-hosts doctor --help").succeeded;
+        match self.model.is_recent {
+            true => until(|| self.has_rows()),
+            false => Ok(()),
+        }
+    }
+
+    fn has_rows(&self) -> Result<(), String> {
+        let status = self.on(0).output("router-hosts status").json;
+        let has_address = |it: &&Value| !list(&it["addresses"]).is_empty();
+        let (rows, shape) = (list(&status["machines"]), self.model.shape);
+        let sharing = shape.places().filter(|&it| shape.lan(it) == 1).count();
+        let is_complete = rows.len() == shape.places().len()
+            && rows.iter().filter(has_address).count() == sharing;
+        let lack = || format!("the cluster does not learn what the boxes have: {rows:?}");
+        is_complete.then_some(()).ok_or_else(lack)
+    }
+
+    /// The options of `init` and `join` for a new box.
+    fn options(&self, place: Place) -> String {
+        match self.model.site(self.model.shape.lan(place)) {
+            Some(site) => format!("--connect --site {site}"),
+            None => format!("--connect {}", self.vote()),
+        }
+    }
+
+    fn vote(&self) -> &'static str {
+        match self.model.shape {
+            Shape::Pair => "--vote /mnt/nas/vote",
+            Shape::Trio | Shape::Sites => "",
+        }
+    }
+
+    fn take_over(&self) -> &'static str {
+        if self.model.is_recent {
+            "--take-over"
+        } else {
+            ""
+        }
+    }
+
+    fn join(&self, desk: Place, new: Place, invite: &str, join: &str) -> Result<(), String> {
+        let invitation = until(|| self.on(desk).run(&format!("router-hosts invite {invite}")))?;
+        let command = format!("router-hosts join {} {join}", invitation["token"]);
+        self.on(new).run(&command).map(drop)
+    }
+
+    /// Takes a step that the model has applied already. `before` is the model without it.
+    pub(crate) fn take(&mut self, step: Step, before: &Model) -> Result<(), String> {
+        let desk_without = |place| *before.majority.iter().find(|&&it| it != place).unwrap();
+        match step {
+            Begin(fault) => self.begin(fault)?,
+            Repair(Fault::Power(it)) if !before.boxes[it].is_member => {
+                self.wire()?;
+                self.join(desk_without(it), it, "", &format!("--yes {}", self.vote()))?;
+                if before.boxes[it].has_lost_changes {
+                    let saved = self
+                        .on(it)
+                        .run("ls /var/lib/router-hosts/saved-hosts-*.json");
+                    saved.map_err(|error| format!("{NO_LOSS}: {error}"))?;
+                }
+            }
+            Repair(fault) => self.repair(fault)?,
+            Wait => thread::sleep(Duration::from_secs(30)),
+            Night => self.night()?,
+            Reboot(it) => {
+                self.machines[it] = None;
+                self.wire()?;
+            }
+            Upgrade(it) => self.upgrade(it)?,
+            Replace(it) => {
+                self.machines[it] = None;
+                self.wire()?;
+                let (invite, options) = match before.boxes[it].is_member {
+                    true => {
+                        let options = format!("--connect {}", self.vote());
+                        (format!("--replaces {}", before.name(it)), options)
+                    }
+                    false => (String::new(), self.options(it)),
+                };
+                let options = format!("{options} {}", self.take_over());
+                self.join(desk_without(it), it, &invite, &options)?;
+            }
+            Recover(it) => drop(self.on(it).run("router-hosts cluster recover --yes")?),
+            Restore => self.restore()?,
+            _ => {
+                let command = self.command(step, before);
+                let result = self.on(before.desk().unwrap()).run(&command)?;
+                if step != Snapshot {
+                    self.revision = result["revision"].as_u64().unwrap_or_default();
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// The command that gives the cluster the data of the model.
+    fn command(&self, step: Step, before: &Model) -> String {
+        let model = &self.model;
+        let entry = |name: Name| model.data.names.entries[name];
+        let snapshot = || &model.data.snapshot.as_ref().unwrap().0;
+        let web = |server| model.shape.web_address(server);
+        let words = match step {
+            Add(name) | Change(name) if FAILOVER.contains(&name) => {
+                let set = |lan| {
+                    let [first, second] = entry(name).servers(lan).map(web);
+                    let site = ["", "berlin", "paris"][usize::from(lan)];
+                    let mode = match model.shape {
+                        Shape::Sites => format!("--site {site} --autonomous"),
+                        Shape::Pair | Shape::Trio => String::new(),
+                    };
+                    format!("failover set {name} --to {first} --to {second} --check tcp:80 {mode}")
+                };
+                let lists: Vec<_> = model.shape.lans().map(set).collect();
+                lists.join("\nrouter-hosts ")
+            }
+            Delete(name) if FAILOVER.contains(&name) => format!(
+                "failover delete {name}
+                for id in $(router-hosts host list -f csv | grep -F {name} | cut -d, -f1); do router-hosts host delete $id; done"
+            ),
+            Add(name) if WILDCARDS.contains(&name) => {
+                format!("record add '{name}' A {}", entry(name).address())
+            }
+            Change(name) if WILDCARDS.contains(&name) => {
+                format!("record update '{name}' A {}", entry(name).address())
+            }
+            Delete(name) if WILDCARDS.contains(&name) => format!("record delete '{name}' A"),
+            Add(name) => {
+                let site = entry(name).site.map(|it| format!("--site {it}"));
+                let address = entry(name).address();
+                format!("host add {name} {address} {}", site.unwrap_or_default())
+            }
+            Change(name) => format!("host update {name} --ip {}", entry(name).address()),
+            Delete(name) => format!("host delete {name}"),
+            Move(name) => match entry(name).site {
+                Some(site) => format!("host update {name} --site {site}"),
+                None => format!("host update {name} --clear-site"),
+            },
+            Drain(server) => format!("failover drain {}", web(server)),
+            Resume => format!("failover resume {}", web(before.data.names.drained.unwrap())),
+            Undo => format!("undo {}", self.revision),
+            Snapshot => format!("snapshot create --name {}", snapshot()),
+            Rollback => format!("snapshot rollback {}", snapshot()),
+            _ => panic!("`{step}` is no change"),
+        };
+        format!("router-hosts {words}")
+    }
+
+    /// Runs the timer of each box that has one. It must succeed with a majority and the share.
+    fn night(&mut self) -> Result<(), String> {
+        let model = &self.model;
+        let mut timers = 0;
+        let mut has_failed = false;
+        for place in model.members() {
+            let is_enabled = "systemctl is-enabled router-hosts-backup.timer";
+            let is_installed = model.is_on(place) && !model.has(Fault::Uninstalled(place));
+            if is_installed && self.on(place).output(is_enabled).succeeded {
+                timers += 1;
+                match self.on(place).run(TIMER) {
+                    Err(error) if model.majority.contains(&place) && model.has_folder(place) => {
+                        return Err(format!("{NO_LOSS}: {error}"));
+                    }
+                    result => has_failed |= result.is_err(),
+                }
+            }
+        }
+        if timers == 0 && model.faults.is_empty() {
+            return Err(format!("{NO_LOSS}: no box has the daily backup"));
+        }
+        self.model.lacks_backup |= has_failed;
+        Ok(())
+    }
+
+    fn restore(&mut self) -> Result<(), String> {
+        self.machines.fill_with(|| None);
+        // No node knows of the open alarms any more: recovery.md, "All nodes are lost".
+        self.phone.clear();
+        self.wire()?;
+        let newest = self.backups.last().unwrap();
+        self.on(0).run(&format!(
+            "router-hosts init --restore /mnt/nas/backups/{} --recovery-key-file /mnt/nas/key {} {}",
+            newest.file_name().unwrap().display(),
+            self.options(0),
+            self.take_over()
+        ))?;
+        for place in self.model.shape.places().skip(1) {
+            let options = format!("{} {}", self.options(place), self.take_over());
+            self.join(0, place, "", &options)?;
+        }
+        Ok(())
+    }
+
+    /// What the owner does about a problem of the status: a box and a command. While faults are present, the owner
+    /// only clears up after those that are repaired.
+    pub(crate) fn remedies(&self, problem: &Value) -> Vec<(Place, String)> {
+        let model = &self.model;
+        let text = problem["text"].as_str().unwrap();
+        let running = || model.members().filter(|&it| model.runs(it));
+        if text.contains("saved its hosts") {
+            let delete = "rm -f /var/lib/router-hosts/saved-hosts-*";
+            return running().map(|it| (it, delete.to_owned())).collect();
+        }
+        let is_shut = model.members().any(|it| model.has(Fault::Firewall(it)));
+        let is_old_claim = text.contains("did not answer there") && !is_shut;
+        if !model.faults.is_empty() && !is_old_claim {
+            return Vec::new();
+        }
+        // Version 0.3 has its commands only in the text.
+        let remedy = &problem["remedy"];
+        let command = match remedy.is_null() {
+            true if is_old_claim => Some("systemctl restart router-hosts-vip"),
+            true => text.split('`').nth(1),
+            false => remedy["command"].as_str(),
+        };
+        let named = remedy["node"].as_str().unwrap_or(text);
+        let position = |it| Some((named.find(&model.name(it))?, it));
+        let place = running().filter_map(position).min().map(|(_, it)| it);
+        let place = place.or_else(|| running().next());
+        Vec::from_iter(place.zip(command.map(str::to_owned)))
+    }
+}
+
+/// What systemd runs for the timer of the daily backup.
+const TIMER: &str =
+    "sed -n 's/^ExecStart=//p' /etc/systemd/system/router-hosts-backup.service | grep . | sh -e";

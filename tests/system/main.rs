@@ -1,0 +1,51 @@
+//! Tests that need root, namespaces, a server or Python, and slow repetitions. Only Linux runs them.
+//!
+//! A test that lacks something fails, and names the package. `.ci/run` installs all of them. The rules of `tests/cluster`
+//! apply here, too.
+
+#![expect(
+    clippy::unwrap_used,
+    clippy::panic,
+    clippy::indexing_slicing,
+    clippy::print_stderr,
+    reason = "tests"
+)]
+
+mod answers;
+mod backup;
+mod comparison;
+mod disk;
+mod dns_connect;
+mod dns_port;
+mod dns_updates;
+mod doctor;
+mod examples;
+mod failover;
+#[cfg(feature = "failpoints")]
+mod failpoints;
+mod hosts_file;
+mod household;
+mod lease_commands;
+mod leases;
+mod migrated_answers;
+mod openssl;
+mod overload;
+mod own_address;
+mod paths;
+mod power_cut;
+mod python;
+mod recovery;
+mod recovery_manual;
+mod released_ahead;
+mod remedies;
+mod resolver;
+mod routes;
+mod shipped_files;
+mod small_node;
+mod store_cuts;
+mod support;
+mod system_dns;
+mod take_over;
+mod unit_filters;
+mod vip;
+mod web;

@@ -1,0 +1,256 @@
+//! Causes each problem that has a command, runs the command as the status prints it, and sees the problem end.
+//!
+//! Each call of [`Printed::of`] is a row of this table. A test in `monitoring` demands one for each such problem.
+
+use std::collections::BTreeSet;
+use std::thread;
+
+use serde_json::Value;
+
+use crate::support::namespaces::Machine;
+use crate::support::{Switch, wait_for};
+
+/// The command that the status prints for a problem.
+pub(crate) struct Printed<'a> {
+    cause: &'static str,
+    words: &'static str,
+    command: String,
+    /// The machine that the remedy names.
+    machine: &'a Machine,
+}
+
+impl<'a> Printed<'a> {
+    /// Waits until the first of the `machines` has a command for the problem with these `words`.
+    #[track_caller]
+    pub(crate) fn of(cause: &'static str, words: &'static str, machines: &[&'a Machine]) -> Self {
+        let remedy = wait_for(cause, || {
+            let all = problems(machines[0]);
+            let mut found = all
+                .iter()
+                .filter(|it| it["fact"].to_string().contains(words));
+            let found = found.find(|it| it["remedy"]["kind"] == "run");
+            found
+                .map(|it| it["remedy"].clone())
+                .ok_or(format!("{all:#?}"))
+        });
+        let command = remedy["command"].as_str().unwrap().to_owned();
+        let table = machines[0].run("router-hosts status -f table || true");
+        assert!(table.lines().any(|line| line.trim() == command), "{table}");
+        let is_named = |it: &&&Machine| {
+            machines.len() == 1 || remedy["node"] == it.run("cat /proc/sys/kernel/hostname").trim()
+        };
+        let machine = machines.iter().find(is_named).unwrap();
+        Self {
+            cause,
+            words,
+            command,
+            machine,
+        }
+    }
+
+    /// Runs the command, and waits until the problem is over. Returns the output.
+    #[track_caller]
+    pub(crate) fn ends_it(self) -> String {
+        let Self {
+            cause,
+            words,
+            command,
+            machine,
+        } = self;
+        let before = possessions(machine);
+        // The real sudo would not look into /run/tools.
+        let output = machine.run(&format!("sudo() {{ \"$@\"; }}; {command}"));
+        wait_for(&format!("the end of {cause} after `{command}`"), || {
+            let all = problems(machine);
+            // Without a majority, the status hides other problems.
+            let is_open = |it: &Value| {
+                [words, "election", "changed"]
+                    .iter()
+                    .any(|one| it["fact"].to_string().contains(one))
+            };
+            (!all.iter().any(is_open))
+                .then_some(())
+                .ok_or(format!("{all:#?}"))
+        });
+        let after = possessions(machine);
+        assert_eq!(
+            Vec::from_iter(before.difference(&after)),
+            [""; 0],
+            "`{command}` has deleted them"
+        );
+        output
+    }
+}
+
+#[track_caller]
+fn problems(machine: &Machine) -> Vec<Value> {
+    let status = wait_for("a status", || {
+        let text = machine.run("router-hosts status -f json 2>/dev/null || true");
+        serde_json::from_str::<Value>(&text).map_err(|_| text)
+    });
+    status["problems"].as_array().cloned().unwrap_or_default()
+}
+
+/// The names of the cluster, and the files of a machine that are its settings or backups.
+#[track_caller]
+fn possessions(machine: &Machine) -> BTreeSet<String> {
+    let listed = machine.run(
+        "router-hosts host list -f csv --timeout 60s >/tmp/names; router-hosts record list -f csv >>/tmp/names
+        cut -d, -f1-3 /tmp/names; find /etc /var/lib/*backups* -type f ! -name '.*' 2>/dev/null || true",
+    );
+    listed.lines().map(str::to_owned).collect()
+}
+
+/// A box with dnsmasq, whose node begins a cluster or joins that of `first`.
+fn node(switch: &Switch, number: u8, first: Option<&Machine>, options: &str) -> Machine {
+    let machine = new_box(switch, number);
+    match first.map(|first| first.json("router-hosts invite")["token"].take()) {
+        Some(token) => machine.run(&format!("router-hosts join {token} {options}")),
+        None => machine.run(&format!(
+            "router-hosts init {options}; router-hosts host add nas.lan 10.0.0.5"
+        )),
+    };
+    machine
+}
+
+fn new_box(switch: &Switch, number: u8) -> Machine {
+    let machine = switch.add_machine(number);
+    machine.run(&format!(
+        "echo n{number} >/proc/sys/kernel/hostname; mkdir /var/lib/misc
+        echo no-resolv >/etc/dnsmasq.conf; systemctl restart dnsmasq"
+    ));
+    machine
+}
+
+const ADD: &str = "router-hosts vip add 192.168.1.53 --router-id 7 --no-upstream-check";
+
+/// The groups mostly wait, so they run side by side, each in its own network.
+#[test]
+fn each_printed_command_ends_its_problem_and_deletes_nothing() {
+    Machine::boot().needs(&["keepalived", "bindfs"]);
+    let groups: [fn(&Switch); 7] = [
+        resolvers,
+        a_record,
+        settings,
+        addresses,
+        a_stopped_service,
+        vacancies,
+        third_vote,
+    ];
+    thread::scope(|scope| {
+        for group in groups {
+            scope.spawn(move || group(&Switch::boot()));
+        }
+    });
+}
+
+fn resolvers(switch: &Switch) {
+    let first = node(switch, 11, None, "--connect");
+    let second = node(switch, 12, Some(&first), "--no-connect");
+    let both = [&first, &second];
+    Printed::of("ResolverUnchecked", "no resolver is checked on n12", &both).ends_it();
+
+    first.run("router-hosts record add '*.apps.lan' A 10.0.0.6");
+    second.run("rm /etc/dnsmasq.d/*; systemctl restart dnsmasq; systemctl restart router-hosts");
+    Printed::of("ResolverWrong", "the resolver of n12", &both).ends_it();
+}
+
+/// The node checks its resolver, and has no DNS port for a record.
+fn a_record(switch: &Switch) {
+    let only = node(switch, 11, None, "--no-connect");
+    only.run(
+        r#"router-hosts record add '*.apps.lan' A 10.0.0.6 --wait; systemctl restart dnsmasq
+        printf '\n[resolver]\naddress = "127.0.0.1:53"\n' >>/etc/router-hosts/node.toml; systemctl restart router-hosts"#,
+    );
+    Printed::of("NamesDiffer", "apps.lan differs", &[&only]).ends_it();
+}
+
+fn a_stopped_service(switch: &Switch) {
+    let only = node(switch, 11, None, "--connect");
+    only.run(&format!("{ADD}; systemctl stop router-hosts-vip"));
+
+    Printed::of("VipUnfit", "cannot take 192.168.1.53", &[&only]).ends_it();
+}
+
+fn settings(switch: &Switch) {
+    const SERVE: &str = r#"python3 -c '
+import http.server as http
+class Handler(http.BaseHTTPRequestHandler):
+    def do_POST(self):
+        self.rfile.read(int(self.headers["Content-Length"]))
+        self.send_response(200)
+        self.end_headers()
+http.HTTPServer(("", 80), Handler).serve_forever()
+' >/dev/null 2>&1 </dev/null &"#;
+    let (only, server) = (
+        node(switch, 11, None, "--no-connect"),
+        switch.add_machine(99),
+    );
+    only.run(
+        r#"ip address add 192.168.1.98/24 dev eth0; python3 -m http.server 80 -d /tmp >/dev/null 2>&1 </dev/null &
+        router-hosts failover set www.lan --to 192.168.1.99 --to 192.168.1.98 --check tcp:80 --stay
+        router-hosts alarm add http://192.168.1.99/ --name phone --after 1h || true
+        cd /var/lib; mkdir "Ann's backups"; router-hosts backup schedule "Ann's backups" --keep 90
+        for n in $(seq 15); do router-hosts host add h$n.lan 10.0.1.$n; router-hosts backup create "Ann's backups"; done
+        mv "Ann's backups" away; ! router-hosts backup create "/var/lib/Ann's backups" --keep 90; mv away "Ann's backups""#,
+    );
+    Printed::of("BackupMissing", "the daily backup", &[&only]).ends_it();
+
+    let fails = Printed::of("DestinationFails", "no node can send to phone", &[&only]);
+    only.until("router-hosts status | grep 'www.lan has moved'");
+    server.run(SERVE);
+    server.until("curl -sd '' http://127.0.0.1/");
+    fails.ends_it();
+    Printed::of("NameMoved", "www.lan has moved", &[&only]).ends_it();
+}
+
+fn addresses(switch: &Switch) {
+    let first = node(switch, 11, None, "--connect");
+    first.run(ADD);
+    let second = node(switch, 12, Some(&first), "--connect");
+    let both = [&first, &second];
+    Printed::of("VipAlone", "only n11 can take", &both).ends_it();
+    second.run("router-hosts config set site paris");
+    Printed::of("VipSites", "have different sites", &both).ends_it();
+}
+
+fn vacancies(switch: &Switch) {
+    let lost = node(switch, 11, None, "--connect --site berlin");
+    lost.run(&format!(
+        "{ADD}; router-hosts host add tv.lan 10.0.0.7 --site berlin"
+    ));
+    lost.until("router-hosts status -f json | grep '\"router_id\": *7'");
+    let dir = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
+    let backup = format!(
+        "/run/shared/{}/home.backup",
+        dir.path().file_name().unwrap().display()
+    );
+    lost.run(&format!("router-hosts backup create {backup}"));
+    drop(lost);
+    let new = new_box(switch, 21);
+    new.run(&format!("router-hosts init --restore {backup} --connect"));
+    Printed::of("SiteVacant", "no node has the site berlin", &[&new]).ends_it();
+    Printed::of("VipVacant", "no machine has 192.168.1.53", &[&new]).ends_it();
+}
+
+fn third_vote(switch: &Switch) {
+    let dir = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
+    let share = format!("/run/shared/{}", dir.path().file_name().unwrap().display());
+    // Nodes refuse a folder on a disk of their machine.
+    let mount =
+        format!("mkdir /run/nas; bindfs -o attr_timeout=0,entry_timeout=0 {share} /run/nas");
+    let first = new_box(switch, 11);
+    first.run(&format!(
+        "{mount}; router-hosts init --no-connect --vote /run/nas; router-hosts host add nas.lan 10.0.0.5"
+    ));
+    let second = node(switch, 12, Some(&first), "--no-connect");
+    let missing = Printed::of(
+        "ThirdVoteMissing",
+        "the third vote was not created",
+        &[&first],
+    );
+    second.run(&mount);
+    missing.ends_it();
+    first.run(&format!("rm {share}/*"));
+    Printed::of("ThirdVoteUnusable", "if a node fails now", &[&first]).ends_it();
+}

@@ -1,0 +1,145 @@
+//! The servers file and the aliases, on a machine with a real dnsmasq whose upstream servers are mocks on loopback.
+
+use crate::support::namespaces::Machine;
+
+const SERVERS: &str = "/etc/dnsmasq.router-hosts";
+const SECOND_FILE: &str = "/run/router-hosts-leases/hosts";
+
+/// Two upstream servers: the public one, and that of a company. They answer all names.
+const UPSTREAM: &str = "mock='dnsmasq -C /dev/null -R -h -z -a 127.0.0.1 -u nobody --local=/#/'
+$mock -x /run/public.pid -p 5401 -A /#/198.18.0.1 -A /#/2001:2::1 --mx-host=example.com,mx.example.com
+$mock -x /run/corp.pid -p 5402 -A /#/198.18.0.2";
+
+const SETTINGS: &str = "no-resolv\nserver=127.0.0.1#5401\nserver=/corp.example.net/127.0.0.1#5402\ndomain-needed\nbogus-priv";
+
+/// A connected node with these hosts (`NAME ADDRESS`) and records (`NAME TYPE DATA`), separated by `;`.
+fn with_rows(rows: &str) -> Machine {
+    let machine = Machine::boot();
+    machine.run(&format!(
+        "{UPSTREAM}; echo '{SETTINGS}' >/etc/dnsmasq.conf; systemctl restart dnsmasq
+        router-hosts cluster init --name attic --address 127.0.0.1:50051 --connect"
+    ));
+    for row in rows.split(';') {
+        let kind = match row.split_whitespace().count() {
+            2 => "host",
+            _ => "record",
+        };
+        machine.run(&format!("set -f; router-hosts {kind} add {row}"));
+    }
+    machine
+}
+
+/// Waits for each row `NAME TYPE CODE DATA…`, separated by `;`. A query that times out has no code.
+#[track_caller]
+fn answers(machine: &Machine, rows: &str) {
+    for row in rows.split(';') {
+        let words: Vec<_> = row.split_whitespace().collect();
+        let (question, expected) = (words[..2].join(" "), words[2..].join(" "));
+        machine.until(&format!(
+            r#"found=$(dig +time=1 +tries=1 @127.0.0.1 {question} +noall +comments +answer |
+                awk '/status:/ {{sub(",", "", $6); printf "%s", $6}} /^[^;]/ {{printf " %s", $NF}}')
+            echo "$found" >&2; cat {SERVERS} >&2; test "$found" = '{expected}'"#
+        ));
+    }
+}
+
+#[test]
+fn a_line_changes_only_the_answers_for_its_own_name() {
+    let rows = "nas.lan 10.0.0.5; music.example.com 10.0.0.7; example.com 10.0.0.7; git.corp.example.net 10.0.0.11;\
+                example.org TXT spf; 99.0.0.10.in-addr.arpa PTR nas.lan; _ipp._tcp.lan PTR p._ipp._tcp.lan;\
+                files CNAME nas.lan; a.lan CNAME b.lan; b.lan CNAME a.lan; work.lan CNAME laptop.lan";
+    let machine = with_rows(rows);
+    answers(
+        &machine,
+        "work.lan CNAME NOERROR laptop.lan.; files A NOERROR 10.0.0.5; 5.0.0.10.in-addr.arpa PTR NOERROR nas.lan.;\
+         music.example.com A NOERROR 10.0.0.7; music.example.com AAAA NOERROR; music.example.com HTTPS NOERROR;\
+         cdn.music.example.com AAAA NOERROR 2001:2::1; git.corp.example.net AAAA NOERROR;\
+         x.git.corp.example.net A NOERROR 198.18.0.2; example.com MX NOERROR mx.example.com.;\
+         example.org TXT NOERROR \"spf\"; www.example.org A NOERROR 198.18.0.1;\
+         99.0.0.10.in-addr.arpa PTR NOERROR nas.lan.; _ipp._tcp.lan PTR NOERROR p._ipp._tcp.lan.;\
+         x.nas.lan A NXDOMAIN; x.work.lan A NXDOMAIN",
+    );
+    let aliases = machine.run(&format!("grep -v '^#' {SECOND_FILE}"));
+    assert_eq!(aliases, "10.0.0.5 nas.lan files\n");
+
+    // The file follows the settings without a change of hosts.
+    machine.run("sed -i 's,^local=/lan/,server=/lan/127.0.0.1#5402,' /etc/dnsmasq.d/*; systemctl restart dnsmasq");
+    answers(
+        &machine,
+        "x.work.lan A NOERROR 198.18.0.2; x.nas.lan A NOERROR 198.18.0.2; nas.lan A NOERROR 10.0.0.5",
+    );
+    machine.until(&format!("grep -x server=/nas.lan/ {SERVERS}"));
+
+    // So it does after another program has emptied it.
+    machine.run(&format!(": >{SERVERS}; systemctl restart dnsmasq"));
+    answers(&machine, "example.org TXT NOERROR \"spf\"");
+}
+
+#[test]
+fn no_query_waits_for_a_port_that_is_closed() {
+    let rows = "nas.lan 10.0.0.5; nas.lan TXT rack; tv.lan 10.0.0.6; backup.lan CNAME nas.lan; lan MX 10 nas.lan;\
+                *.lan A 10.0.0.9";
+    let machine = with_rows(rows);
+    let hosts = "nas.lan A NOERROR 10.0.0.5; nas.lan AAAA NOERROR; tv.lan AAAA NOERROR; backup.lan A NOERROR 10.0.0.5";
+    let running = format!("wiki.lan A NOERROR 10.0.0.9; nas.lan TXT NOERROR \"rack\"; {hosts}");
+    // The hook empties the cache, which would answer otherwise.
+    let parked = format!("wiki.lan A REFUSED; lan MX REFUSED; backup.lan AAAA NOERROR; {hosts}");
+    let inode = || machine.run(&format!("stat -c %i {SERVERS}"));
+    let park = || machine.json("router-hosts dns park")["changed"].clone();
+    let before = inode();
+    answers(&machine, &running);
+    machine.fails("router-hosts dns park", &["the node runs"]);
+
+    machine.run("systemctl stop router-hosts");
+    answers(&machine, &parked);
+    assert_eq!(park(), false);
+    machine.run("systemctl restart router-hosts");
+    answers(&machine, &running);
+
+    let kill = "kill -KILL $(cat /run/router-hosts.pid); rm /run/router-hosts.pid";
+    machine.run(kill);
+    machine.until("$(sed -n 's/^ExecStopPost=-//p' /etc/systemd/system/router-hosts.service) | grep '^parked'");
+    answers(&machine, &parked);
+    assert_eq!(park(), false);
+
+    // Another program has the port, and would give a wrong answer.
+    machine.run(
+        "dnsmasq -C /dev/null -R -h -z -a 127.0.0.1 -x /run/other.pid -p 5300 -A /#/10.6.6.6
+        systemctl restart router-hosts",
+    );
+    machine.until("router-hosts host add new.lan 10.0.0.7 --wait");
+    answers(&machine, &format!("new.lan AAAA NOERROR; {parked}"));
+    machine.run("kill $(cat /run/other.pid)");
+    answers(&machine, &running);
+
+    // A node that cannot start parks the lines of its last run.
+    machine.run(kill);
+    machine.run(
+        "mv /var/lib/router-hosts/raft/wal /var/lib/wal; touch /var/lib/router-hosts/raft/wal",
+    );
+    machine.until(&format!(
+        "router-hosts serve --config /etc/router-hosts/node.toml || true; grep '#0$' {SERVERS}"
+    ));
+    answers(&machine, &parked);
+    assert_eq!(inode(), before);
+}
+
+#[test]
+fn a_hook_that_hangs_is_ended_at_a_stop_and_a_node_that_leaves_has_no_lines() {
+    let machine = with_rows("*.apps.lan A 10.0.0.9");
+    machine.run(
+        r#"printf '[[hooks.on_success]]\nname = "slow"\ncommand = "test ! -e /run/hang || sleep 600"\ntimeout = "1s"\n' \
+            >>/etc/router-hosts/node.toml
+        systemctl restart router-hosts"#,
+    );
+    answers(&machine, "a.apps.lan A NOERROR 10.0.0.9");
+    machine.run("touch /run/hang; systemctl stop router-hosts; rm /run/hang");
+    machine.run("grep 'parked, but the hook `slow` failed' /var/lib/log; tail -n 1 /var/lib/log | grep stopped");
+    answers(&machine, "a.apps.lan A REFUSED");
+
+    // Without the service, the command leaves the settings of dnsmasq.
+    machine.run(&format!(
+        "router-hosts cluster leave --yes --no-service; test -f {SERVERS} -a ! -s {SERVERS}"
+    ));
+    answers(&machine, "a.apps.lan A NXDOMAIN");
+}

@@ -1,0 +1,15 @@
+//! The helpers of `tests/cluster`, and those that need root or a server.
+
+#[path = "../cluster/support/mod.rs"]
+mod clusters;
+mod knot;
+pub(crate) mod namespaces;
+mod resolver;
+mod switch;
+
+pub(crate) use clusters::*;
+pub(crate) use knot::Knot;
+pub(crate) use resolver::Dnsmasq;
+pub(crate) use switch::Switch;
+pub(crate) use test_support::Machine;
+pub(crate) use test_support::namespaces::in_mount_namespace;

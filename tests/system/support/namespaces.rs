@@ -1,0 +1,172 @@
+//! A machine for commands that need root: its own network, host name, processes, `/etc`, `/run`, `/var/lib` and `/tmp`.
+
+use std::fs;
+use std::io::{BufRead as _, BufReader};
+use std::os::unix::fs::symlink;
+use std::path::Path;
+use std::process::{Child, Command, Output, Stdio};
+
+use serde_json::Value;
+use tempfile::TempDir;
+use test_support::needs;
+
+use super::{chosen_program, wait_for};
+
+/// Process 1 of the machine, with its files in `$1`. It ends with its standard input, and the kernel then ends all others.
+/// The programs are in /run/tools, because the build directory may be below /tmp. /run/disk is on a real disk.
+/// /run/shared is `CARGO_TARGET_TMPDIR`, for files that several machines use.
+const BOOT: &str = r#"
+cp -a /etc "$1/etc"
+mount --bind "$1/etc" /etc
+mount -t tmpfs tmpfs /var/lib
+mount -t tmpfs -o mode=755 tmpfs /run
+mkdir -p /run/tools /run/systemd/system /etc/systemd/system /run/disk /run/shared "$1/disk"
+mount --bind "$1/.." /run/shared
+mount --bind "$1/disk" /run/disk
+cp "$2" /run/tools/systemctl
+touch /run/tools/router-hosts
+mount --bind "$1/program" /run/tools/router-hosts
+mount -t tmpfs tmpfs /tmp
+rm -rf /etc/resolv.conf /etc/dnsmasq.* /etc/router-hosts /etc/systemd/system/router-hosts.*
+mkdir /etc/dnsmasq.d
+touch /etc/resolv.conf /etc/dnsmasq.conf
+echo "127.0.0.1 localhost" >/etc/hosts
+ip link set lo up
+echo ready
+# `cat` as a child: the shell reaps orphans while it waits.
+cat >/dev/null
+exit"#;
+
+const NAMESPACES: [&str; 6] = [
+    "--mount",
+    "--net",
+    "--uts",
+    "--pid",
+    "--fork",
+    "--mount-proc",
+];
+
+pub(crate) struct Machine {
+    unshare: Child,
+    /// The id of its process 1 outside of it.
+    init: String,
+    _dir: TempDir,
+}
+
+impl Machine {
+    /// Starts a machine without a node or a resolver.
+    pub(crate) fn boot() -> Self {
+        needs::programs(&["dnsmasq", "dig"]);
+        needs::namespaces(&NAMESPACES);
+        let dir = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
+        symlink(chosen_program(), dir.path().join("program")).unwrap();
+        let stub =
+            Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/system/support/systemctl");
+        let mut unshare = Command::new("unshare")
+            .args(NAMESPACES)
+            .args(["sh", "-euc", BOOT, "sh"])
+            .args([dir.path(), &stub])
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            .spawn()
+            .unwrap();
+        let mut line = String::new();
+        BufReader::new(unshare.stdout.take().unwrap())
+            .read_line(&mut line)
+            .unwrap();
+        assert_eq!(line, "ready\n");
+        let parent = format!("\nPPid:\t{}\n", unshare.id());
+        let is_child = |process: &fs::DirEntry| {
+            fs::read_to_string(process.path().join("status"))
+                .is_ok_and(|text| text.contains(&parent))
+        };
+        let init = fs::read_dir("/proc").unwrap().flatten().find(is_child);
+        Self {
+            unshare,
+            init: init.unwrap().file_name().into_string().unwrap(),
+            _dir: dir,
+        }
+    }
+
+    /// Fails unless the machine has these programs.
+    #[track_caller]
+    pub(crate) fn needs(&self, programs: &[&str]) {
+        for name in programs {
+            let found = self.output(&format!("command -v {name}"));
+            needs::met(found.status.success(), &needs::with_package(name));
+        }
+    }
+
+    /// The id of its process 1 outside of it.
+    pub(super) fn process(&self) -> &str {
+        &self.init
+    }
+
+    fn output(&self, script: &str) -> Output {
+        Command::new("nsenter")
+            .args(["--mount", "--net", "--uts", "--pid", "--target", &self.init])
+            .args(["sh", "-euc", script])
+            .env_clear()
+            .env("PATH", "/run/tools:/usr/sbin:/usr/bin:/sbin:/bin")
+            .env("HOME", "/nonexistent")
+            .output()
+            .unwrap()
+    }
+
+    /// Runs a script, which must succeed. Returns its standard output, and after that its standard error.
+    #[track_caller]
+    pub(crate) fn run(&self, script: &str) -> String {
+        let output = self.output(script);
+        let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+        assert!(output.status.success(), "{script}: {text}{}", self.log());
+        text
+    }
+
+    /// Runs a script that prints JSON.
+    #[track_caller]
+    pub(crate) fn json(&self, script: &str) -> Value {
+        let text = self.run(script);
+        let mut values = serde_json::Deserializer::from_str(&text).into_iter();
+        values.next().unwrap().unwrap()
+    }
+
+    /// Runs a script that must fail with a message that has all of `words`.
+    #[track_caller]
+    pub(crate) fn fails(&self, script: &str, words: &[&str]) {
+        let output = self.output(script);
+        let text = String::from_utf8(output.stderr).unwrap();
+        assert!(!output.status.success(), "{script}: {text}");
+        assert!(
+            words.iter().all(|words| text.contains(words)),
+            "{script}: {text}"
+        );
+    }
+
+    /// Waits until a script succeeds.
+    #[track_caller]
+    pub(crate) fn until(&self, script: &str) {
+        wait_for(script, || match self.output(script) {
+            ended if ended.status.success() => Ok(()),
+            ended => Err(String::from_utf8_lossy(&ended.stderr).into_owned() + &self.log()),
+        });
+    }
+
+    /// The services that were restarted since the last call.
+    #[track_caller]
+    pub(crate) fn restarts(&self) -> String {
+        let listed =
+            self.run("touch /var/lib/restarts; cat /var/lib/restarts; rm /var/lib/restarts");
+        listed.trim().replace('\n', " ")
+    }
+
+    fn log(&self) -> String {
+        String::from_utf8_lossy(&self.output("tail -n 20 /var/lib/log").stdout).into_owned()
+    }
+}
+
+impl Drop for Machine {
+    fn drop(&mut self) {
+        // This closes its standard input first.
+        self.unshare.wait().ok();
+    }
+}

@@ -1,0 +1,43 @@
+//! A network that connects machines of a test, and nothing else.
+
+use std::process::Command;
+
+use super::namespaces::Machine;
+
+/// A bridge in a machine of its own. The network is 192.168.1.0/24, and has no gateway.
+pub(crate) struct Switch {
+    /// Has the interface `eth0` in the network, without an address: for devices such as DHCP clients.
+    pub(crate) machine: Machine,
+}
+
+impl Switch {
+    pub(crate) fn boot() -> Self {
+        let machine = Machine::boot();
+        machine.run(
+            "ip link add lan up type bridge
+            ip link add port0 up master lan type veth peer name eth0
+            ip link set eth0 up",
+        );
+        Self { machine }
+    }
+
+    /// Starts a machine whose `eth0` has the address 192.168.1.`number`, and whose `/var/lib` is on a disk, so that its
+    /// node can vote. The other end of its cable is the interface `port{number}` of the switch.
+    #[track_caller]
+    pub(crate) fn add_machine(&self, number: u8) -> Machine {
+        let machine = Machine::boot();
+        // Only the network of the switch is entered: both process ids are those outside of the machines.
+        let cable = format!("link add port{number} up master lan type veth peer name eth0");
+        let mut add = Command::new("nsenter");
+        add.args(["--net", "--target", self.machine.process(), "ip"]);
+        add.args(cable.split(' '))
+            .args(["netns", machine.process()]);
+        assert!(add.status().unwrap().success(), "{add:?}");
+        machine.run(&format!(
+            "ip address add 192.168.1.{number}/24 dev eth0
+            ip link set eth0 up
+            mount --bind /run/disk /var/lib"
+        ));
+        machine
+    }
+}

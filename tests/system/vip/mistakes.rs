@@ -1,0 +1,49 @@
+//! `vip add` beside other machines, and beside a VRRP group of the user.
+
+use super::moves::{ADD, with_resolver};
+use crate::support::Switch;
+
+/// A group of the user with the id that `vip add 192.168.1.53` takes by default.
+const OWN_GROUP: &str = "printf 'global_defs {\\nvrrp_version 3\\n}\\nvrrp_instance own {\\ninterface eth0
+virtual_router_id 53\\nadvert_int 0.5\\nvirtual_ipaddress {\\n192.168.1.200/32\\n}\\n}\\n' >/tmp/own.conf
+keepalived --dont-fork --vrrp --use-file /tmp/own.conf --pid /tmp/own.pid --vrrp_pid /tmp/vrrp.pid >/dev/null 2>&1 </dev/null &";
+
+#[test]
+fn mistakes_that_other_machines_show_are_refused_or_get_a_warning() {
+    let switch = Switch::boot();
+    switch.machine.needs(&["keepalived"]);
+    let [first, second] = [11, 12].map(|number| with_resolver(&switch, number));
+    let gateway = switch.add_machine(1);
+    gateway.run(OWN_GROUP);
+    gateway.until("ip -4 address show | grep -q 192.168.1.200");
+    let foreign = "192.168.1.1 has another VRRP group with the id 53";
+    first.fails(ADD, &[foreign, "--router-id N"]);
+
+    let alone = first.run(&format!("{ADD} --router-id 7"));
+    assert!(
+        alone.contains("warning: this machine is no node"),
+        "{alone}"
+    );
+    second.fails(ADD, &["is no node", "cluster join"]);
+
+    first.run("router-hosts cluster init");
+    let invitation = first.json("router-hosts cluster invite")["token"].to_string();
+    second.run(&format!("router-hosts cluster join {invitation}"));
+    second.until("router-hosts vip list -f table | grep 'n11.*holds'");
+    second.fails(&format!("{ADD} --router-id 8"), &["--router-id 7"]);
+    let typo = second.run("router-hosts vip add 192.168.1.35 --no-service -f table");
+    assert!(typo.contains("n11 has 192.168.1.53 in this"), "{typo}");
+    assert!(!typo.contains("Run the same command"), "{typo}");
+
+    second.run(
+        "echo dhcp-range=192.168.1.100,192.168.1.150 >/etc/dnsmasq.d/mine.conf; systemctl restart dnsmasq",
+    );
+    let added = second.run(&format!("{ADD} --router-id 7 --ipv6 fd00::53 --no-service"));
+    for text in [
+        "n11 has no --ipv6",
+        "eth0 has no address in the network of fd00::53",
+        "dhcp-option=tag:eth0,option:dns-server,192.168.1.53",
+    ] {
+        assert!(added.contains(text), "{added}");
+    }
+}
