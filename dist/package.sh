@@ -23,8 +23,8 @@
 # The script runs on Linux, without root. It downloads Rust's standard library for ARCH. If other
 # tools are missing, it prints the command that installs them, and builds nothing.
 #
-# The one release build takes about 15 minutes on two cores. Later runs reuse it: deb and tar.gz
-# share the normal program, ipk and oci the small one for routers.
+# The one release build takes about 30 minutes on two cores, and 9 GB of memory. Later runs reuse
+# it: deb and tar.gz share the normal program, ipk and oci the small one for routers.
 set -eu
 
 main() {
@@ -170,7 +170,8 @@ build() {
     # Each of them would replace the flags that make the program static.
     [ -z "${RUSTFLAGS:-}${CARGO_ENCODED_RUSTFLAGS:-}" ] || echo "warning: RUSTFLAGS is ignored; use MORE_RUSTFLAGS" >&2
     unset RUSTFLAGS CARGO_ENCODED_RUSTFLAGS
-    echo "Building the program for $arch. The first build takes about 15 minutes on two cores; its last step shows no progress." >&2
+    echo "Building the program for $arch. The first build takes about 30 minutes on two cores, and 9 GB of memory." >&2
+    echo "Its last step takes half of that time, and shows no progress." >&2
     program=$(dist/build.sh "$arch" "$profile")
     program=$(realpath "$program")
 }
